@@ -53,7 +53,12 @@ class ByteWriter {
     Varint(value.size());
     Raw(value);
   }
-  void Raw(std::string_view value) { out_->append(value); }
+  void Raw(std::string_view value) {
+    // The few bytes that follow very many are not to move all of them to a larger place.
+    constexpr size_t kMany = 1 << 20, kFew = 4096;
+    if (value.size() >= kMany) out_->reserve(out_->size() + value.size() + kFew);
+    out_->append(value);
+  }
 
  private:
   void Fixed(std::unsigned_integral auto value) {

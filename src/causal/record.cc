@@ -111,7 +111,8 @@ size_t Record::MemoryBytes() const {
   size_t bytes = sizeof(Record) + context.HeapBytes();
   if (versions.capacity() > 1) bytes += versions.capacity() * sizeof(Version);
   for (const Version& version : versions) {
-    if (version.payload.capacity() > inside) bytes += version.payload.capacity() + 1;
+    const size_t capacity = version.payload.str().capacity();
+    if (capacity > inside) bytes += capacity + 1;
   }
   return bytes;
 }

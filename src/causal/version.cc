@@ -50,10 +50,10 @@ bool Version::DecodeBody(ByteReader& in, Version* out) {
   out->expires_ms = has_expiry ? in.U64() : kNever;
   out->written = has_written ? in.U64() : 0;
   if (has_written && out->written == 0) return false;
-  out->payload.clear();
+  out->payload.Assign({});
   if (out->kind == Kind::kTombstone) return in.ok() && !has_expiry;
   if (has_expiry && out->expires_ms == kNever) return false;
-  out->payload = in.Bytes();
+  out->payload.Assign(in.Bytes());
   return in.ok();
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/shared_bytes.h"
 #include "causal/dot.h"
 
 namespace kindred {
@@ -26,7 +27,7 @@ struct Version {
   bool guarded = false;  // written under a grant, so that it spreads only once it is decided
   // What a client wrote unguarded, named anew under a grant.
   bool renamed = false;
-  std::string payload;
+  SharedBytes payload;
   // The time of the write, if it has been named anew since, be it a client's or not; 0: the dot's.
   uint64_t written = 0;
 
@@ -43,7 +44,7 @@ struct Version {
   void Bury() {
     kind = Kind::kTombstone;
     expires_ms = kNever;
-    payload = std::string();
+    payload = {};
   }
 
   bool operator==(const Version&) const = default;

@@ -2,8 +2,10 @@
 #include <string>
 #include <vector>
 
+#include "base/edits.h"
 #include "command/bitfield.h"
 #include "command/bits.h"
+#include "command/edit_string.h"
 #include "command/families.h"
 #include "command/handler_tools.h"
 
@@ -63,7 +65,9 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
       Run(operation, &next.payload, reply);
     }
   }
-  return next.payload == old.payload ? Change::None() : Change::Put(std::move(next));
+  auto edits = EditsBetween(old.payload, next.payload, next.payload.size() / 2);
+  if (!edits.has_value()) return Change::Put(std::move(next));
+  return edits->empty() ? Change::None() : EditString(value, *std::move(edits));
 }
 
 void BitfieldRo(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {

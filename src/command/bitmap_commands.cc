@@ -1,6 +1,7 @@
 #include <string>
 
 #include "command/bits.h"
+#include "command/edit_string.h"
 #include "command/families.h"
 #include "command/handler_tools.h"
 
@@ -37,12 +38,9 @@ Change Setbit(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   reply.Integer(was_on);
   const size_t bytes = offset / 8 + 1;
   if (was_on == on && bytes <= old.size()) return Change::None();
-  Value next = {Kind::kString, value != nullptr ? value->expires_ms : kNever, {}};
-  next.payload.reserve(std::max(bytes, old.size()));
-  next.payload = old;
-  if (next.payload.size() < bytes) next.payload.resize(bytes);
-  WriteField(&next.payload, offset, 1, on);
-  return Change::Put(std::move(next));
+  std::string byte(1, bytes <= old.size() ? old[bytes - 1] : '\0');
+  WriteField(&byte, offset % 8, 1, on);
+  return EditString(value, bytes - 1, byte);
 }
 
 void Getbit(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {

@@ -1,5 +1,6 @@
 #include <string>
 
+#include "command/edit_string.h"
 #include "command/families.h"
 #include "command/handler_tools.h"
 #include "command/set_options.h"
@@ -69,11 +70,8 @@ Change Append(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   const ValueView old = value != nullptr ? *value : ValueView{};
   const size_t bytes = old.payload.size() + args[2].size();
   if (!ExpectLength(bytes, call, reply)) return Change::None();
-  Value next = {Kind::kString, old.expires_ms, {}};
-  next.payload.reserve(bytes);
-  next.payload.append(old.payload).append(args[2]);
   reply.Integer(static_cast<int64_t>(bytes));
-  return Change::Put(std::move(next));
+  return EditString(value, old.payload.size(), args[2]);
 }
 
 constexpr CommandRow kRows[] = {

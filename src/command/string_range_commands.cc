@@ -1,5 +1,6 @@
 #include <string>
 
+#include "command/edit_string.h"
 #include "command/families.h"
 #include "command/handler_tools.h"
 #include "command/index_range.h"
@@ -24,13 +25,8 @@ Change Setrange(const ValueView* value, Args args, const Call& call, ReplyWriter
   // The sum cannot wrap around: an offset is less than 2^63.
   const size_t at = static_cast<size_t>(offset);
   if (!ExpectLength(at + piece.size(), call, reply)) return Change::None();
-  Value next = {Kind::kString, old.expires_ms, {}};
-  next.payload.reserve(std::max(old.payload.size(), at + piece.size()));
-  next.payload = old.payload;
-  if (next.payload.size() < at + piece.size()) next.payload.resize(at + piece.size());
-  next.payload.replace(at, piece.size(), piece);
-  reply.Integer(static_cast<int64_t>(next.payload.size()));
-  return Change::Put(std::move(next));
+  reply.Integer(static_cast<int64_t>(std::max(old.payload.size(), at + piece.size())));
+  return EditString(value, at, piece);
 }
 
 void Getrange(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {

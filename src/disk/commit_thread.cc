@@ -43,6 +43,31 @@ bool ChangesMeta(const CommitGroup& group) {
   return false;
 }
 
+// The group is atomic, so nothing is written that a later change of its key replaces. Walking
+// backwards meets that first.
+std::vector<const Batch::Change*> LastingChanges(const CommitGroup& group) {
+  std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
+  std::vector<const Batch::Change*> lasting;
+  for (auto batch = group.batches.rbegin(); batch != group.batches.rend(); ++batch) {
+    for (auto change = batch->changes.rbegin(); change != batch->changes.rend(); ++change) {
+      auto& keys = replaced[static_cast<size_t>(change->column)];
+      const bool lasts = change->what == Batch::What::kPatch ? !keys.contains(change->key)
+                                                             : keys.insert(change->key).second;
+      if (lasts) lasting.push_back(&*change);
+    }
+  }
+  std::ranges::reverse(lasting);
+  return lasting;
+}
+
+rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* column,
+                      const Batch::Change& change) {
+  const rocksdb::Slice key = SliceOf(change.key), value = SliceOf(change.value);
+  if (change.what == Batch::What::kDelete) return batch->Delete(column, key);
+  return change.what == Batch::What::kPatch ? batch->Merge(column, key, value)
+                                            : batch->Put(column, key, value);
+}
+
 // The changes of all, in their order, as disk/log_format.h has them.
 rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
   std::string bytes(kGroupHeaderBytes, '\0');
@@ -105,39 +130,31 @@ bool CommitThread::CommitOnce() {
   if (group.batches.empty()) return true;
   BuildBatch(group);
   bool sync = settings_.fsync == AppendFsync::kAlways || ChangesMeta(group);
+  const size_t batches = group.batches.size();
+  if (group.bytes > kBatchBytesKept) group.batches.clear();  // before RocksDB makes a third copy
   const TimePoint begun = Clock::now();
   if (!WriteBatchToDisk(sync)) return false;
   const TimePoint ended = Clock::now();
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - begun);
   if (listeners_.on_written) listeners_.on_written(took, sync);
-  gathering_ = sync ? NextGathering(group.batches.size(), queue_.waiting(), took) : Gathering();
+  gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   Announce(group.last_sequence);
   queue_.Done(group);
+  if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
   return true;
 }
 
-// The group is atomic, so of several changes of one key only the last is written. Walking backwards
-// meets it first.
 void CommitThread::BuildBatch(const CommitGroup& group) {
-  if (batch_.GetDataSize() > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
+  if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch(group.bytes + kBatchBytesKept);
   batch_.Clear();
   const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
   CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
-  std::array<absl::flat_hash_set<std::string_view>, kColumns> seen;
-  std::vector<CountChange> counts;
-  for (auto batch = group.batches.rbegin(); batch != group.batches.rend(); ++batch) {
-    for (auto change = batch->changes.rbegin(); change != batch->changes.rend(); ++change) {
-      auto column = static_cast<size_t>(change->column);
-      if (!seen[column].insert(change->key).second) continue;
-      rocksdb::Status status =
-          change->is_delete
-              ? batch_.Delete(database_.HandleOf(change->column), SliceOf(change->key))
-              : batch_.Put(database_.HandleOf(change->column), SliceOf(change->key),
-                           SliceOf(change->value));
-      CHECK(status.ok());
-    }
+  for (const Batch::Change* change : LastingChanges(group)) {
+    const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change->column), *change);
+    CHECK(status.ok());
   }
+  std::vector<CountChange> counts;
   for (const Batch& batch : group.batches) {
     counts.insert(counts.end(), batch.counts.begin(), batch.counts.end());
   }

@@ -21,8 +21,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// 1: no version has another time than its dot's.
-constexpr uint8_t kFormat = 2;
+// 1: no version has another time than its dot's. 2: there are no patches.
+constexpr uint8_t kFormat = 3;
 constexpr const char* kFormatKey = "format";
 // A manifest, a new log and what is filled ahead of it.
 constexpr uint64_t kBytesToOpen = 8u << 20;

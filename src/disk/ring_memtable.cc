@@ -323,7 +323,8 @@ rocksdb::MemTableRep::Iterator* RingMemtable::GetIterator(rocksdb::Arena* arena)
 rocksdb::MemTableRep::Iterator* RingMemtable::GetDynamicPrefixIterator(rocksdb::Arena* arena) {
   if (arena != nullptr) return ArenaUser(arena).NewIterator(*this, false);
   // MemTableRep::Get takes one of these for each look-up and never deletes it, so each thread has
-  // one to use again. (Merges and updates in place would delete theirs; Kindred uses neither.)
+  // one to use again. (With max_successive_merges, or updates in place, RocksDB would delete
+  // its own; Kindred uses neither.)
   static thread_local std::optional<RingIterator> iterator;
   iterator.emplace(*this, false);
   return &*iterator;

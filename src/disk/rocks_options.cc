@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "disk/log_file_system.h"
+#include "disk/patch_merger.h"
 #include "disk/ring_memtable.h"
 #include "disk/rocks_log.h"
 #include "disk/table_filters.h"
@@ -76,6 +77,7 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
                                                 const std::shared_ptr<BackgroundPace>& pace) {
   rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
   options.memtable_factory = NewRingMemtableFactory();
+  options.merge_operator = NewPatchMerger();
   SetMemtableBytes(settings.memtable_bytes, &options);
   // Writes go on while one table is flushed and another waits for it.
   options.max_write_buffer_number = 4;

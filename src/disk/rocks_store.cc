@@ -10,6 +10,7 @@
 #include "disk/disk_probe.h"
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
+#include "store/patch.h"
 #include "system/log.h"
 #include "system/worker_pool.h"
 
@@ -38,6 +39,24 @@ int64_t SteadyMs() {
 Found FoundOf(const rocksdb::Status& status) {
   if (status.ok()) return Found::kFound;
   return status.IsNotFound() ? Found::kMissing : Found::kNotInMemory;
+}
+
+// A value that has no patches, and needs no I/O. DB::Get will not do: RocksDB 7.8 runs into an
+// assertion where it has patches in memory, and not the blob that they are for. Here it leaves out
+// such a blob, and says that the answer is incomplete if there is more than one piece.
+rocksdb::Status GetFromMemory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                              std::string_view key, std::string* value) {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::GetMergeOperandsOptions one{.expected_max_number_of_operands = 1};
+  rocksdb::PinnableSlice piece;
+  int pieces = 0;
+  rocksdb::Status status =
+      db.GetMergeOperands(options, handle, SliceOf(key), &piece, &one, &pieces);
+  if (!status.ok()) return status;
+  if (pieces != 1 || MayBePatch(piece.ToStringView())) return rocksdb::Status::Incomplete();
+  value->assign(piece.ToStringView());
+  return status;
 }
 
 [[noreturn]] void EndAtStart(const rocksdb::Status& status) {
@@ -86,11 +105,9 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
     loads_.fetch_add(1, std::memory_order_relaxed);
     return Found::kNotInMemory;
   }
-  rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kBlockCacheTier;
   const rocksdb::Status status =
       database_->Read(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-        return db.Get(options, handle, SliceOf(key), value);
+        return GetFromMemory(db, handle, key, value);
       });
   const Found found = FoundOf(status);
   odds_.Note(found != Found::kNotInMemory);

@@ -41,7 +41,7 @@ uint64_t CursorOf(std::string_view record_key) {
 std::string PlaceOf(std::string_view record_key) { return PositionOf(CursorOf(record_key)); }
 
 ScanTell::Item ItemOfPage(std::string key, Record record) {
-  for (Version& version : record.versions) version.payload.clear();
+  for (Version& version : record.versions) version.payload = {};
   return {std::move(key), std::move(record)};
 }
 

@@ -27,11 +27,12 @@ struct CachedRecord {
     return pins == 0 && logged == nullptr && sequence <= durable && logged_sequence <= durable;
   }
 
-  absl::InlinedVector<char, 40> key_bytes;  // most keys lie within
+  absl::InlinedVector<char, 32> key_bytes;  // most keys lie within
   uint64_t sequence = 0;                    // of the batch that brought what is shown
   uint32_t pins = 0;                        // by operations in flight
   bool used : 1 = false;                    // since the cache has passed it
   bool settled : 1 = false;                 // what is shown is known to be decided
+  bool is_as_stored : 1 = false;            // the store is known to have just these bytes
   uint32_t use : KeyUses::kBits = 0;        // how lately, or how often, it is used
   Record record;                            // what this replica shows
   // What the store holds, where that differs: a primary's own copy is logged before it shows.

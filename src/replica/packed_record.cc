@@ -90,7 +90,7 @@ PackedRecord* PackedRecord::Make(const CachedRecord& entry, SharedNumbers& grant
   packed->expires_ = only->expires_ms != kNever;
   to = Append(to, &only->dot, sizeof(Dot));
   if (packed->expires_) to = Append(to, &only->expires_ms, sizeof(uint64_t));
-  Append(to, only->payload.data(), only->payload.size());
+  Append(to, only->payload.str().data(), only->payload.size());
   return packed;
 }
 
@@ -122,7 +122,7 @@ void PackedRecord::Open(const SharedNumbers& grants, CachedRecord* entry) const 
   version.guarded = guarded_;
   version.renamed = renamed_;
   version.written = 0;
-  version.payload.assign(from, end);
+  version.payload.Assign({from, end});
   record.context = Context();
   record.context.Add(version.dot);
 }

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "replica/record_patch.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -86,12 +87,13 @@ void Stripe::OnLoaded(const std::string& key, Found found, std::string_view byte
   CHECK(found != Found::kNotInMemory);
   if (cache_.Find(key) != nullptr) return;
   Record record;
-  if (found == Found::kFound) {
+  if (found == Found::kFound && !bytes.empty()) {
     ByteReader in(bytes);
     const bool decoded = Record::Decode(in, &record);
     CHECK(decoded);  // RocksDB has checked the block's checksum: another format is a bug
   }
   CachedRecord* entry = cache_.Insert(key, std::move(record));
+  entry->is_as_stored = true;
   Normalize(*entry);
   cache_.Trim(store_.durable(), entry);
 }
@@ -99,22 +101,29 @@ void Stripe::OnLoaded(const std::string& key, Found found, std::string_view byte
 void Stripe::Normalize(CachedRecord& entry) {
   const uint64_t flushed = flushed_[DbOf(entry.key())];
   if (flushed == 0) return;
-  if (entry.logged != nullptr) *entry.logged = DropUpTo(std::move(*entry.logged), flushed);
+  if (entry.logged != nullptr) {
+    *entry.logged = DropUpTo(std::move(*entry.logged), flushed);
+    entry.is_as_stored = false;
+  }
   const bool below = std::any_of(entry.record.context.begin(), entry.record.context.end(),
                                  [&](const Dot& dot) { return dot.time <= flushed; });
   if (!below) return;
+  entry.is_as_stored = false;
   entry.record = DropUpTo(std::move(entry.record), flushed);
   cache_.Resized(entry);
 }
 
-void Stripe::AddTo(Batch* batch, const CachedRecord& entry, const Record& after) {
+void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   const std::string_view key = entry.key();
   const Record& before = entry.logged != nullptr ? *entry.logged : entry.record;
   if (after.empty() || (is_alone_ && IsDead(after))) {
     batch->Delete(Column::kRecords, std::string(key));
+  } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after) : std::nullopt) {
+    batch->Patch(std::string(key), *std::move(patch));
   } else {
     batch->Put(Column::kRecords, std::string(key), EncodeRecord(after));
   }
+  entry.is_as_stored = true;
   ChangeExpiry(key, before, after, batch);
   const auto parts = SplitRecordKey(key);
   CHECK(parts.has_value());
@@ -342,7 +351,7 @@ void Stripe::Settle(std::span<CachedRecord* const> entries, uint32_t vnode, uint
   Batch batch;
   RaiseFence(vnode, fence, &batch);
   std::vector<Record> settled;
-  for (const CachedRecord* entry : entries) {
+  for (CachedRecord* entry : entries) {
     AddTo(&batch, *entry, settled.emplace_back(Settled(entry->record)));
   }
   const uint64_t sequence = store_.Commit(std::move(batch));

@@ -160,7 +160,7 @@ class Stripe {
 
  private:
   // Adds that the store's record of the entry becomes `after`.
-  void AddTo(Batch* batch, const CachedRecord& entry, const Record& after);
+  void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
   void Shown(CachedRecord& entry, Record next, uint64_t sequence);
   static void AddTo(Batch* batch, const Guarded& group);
   void ForgetEarlier(const Guarded& group, Batch* batch);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "store/patch.h"
 
 namespace kindred {
 
@@ -65,8 +66,11 @@ void MemoryStore::ApplyFront() {
   Queued& front = queue_.front();
   for (Batch::Change& change : front.batch.changes) {
     auto& entries = columns_[static_cast<size_t>(change.column)];
-    if (change.is_delete) {
+    if (change.what == Batch::What::kDelete) {
       entries.erase(change.key);
+    } else if (change.what == Batch::What::kPatch) {
+      const bool fits = ApplyPatch(change.value, &entries[change.key]);
+      CHECK(fits);  // this disk has no gaps
     } else {
       entries.insert_or_assign(std::move(change.key), std::move(change.value));
     }

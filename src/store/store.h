@@ -25,18 +25,23 @@ inline constexpr size_t kColumns = 4;
 
 // Changes that become durable together or not at all.
 struct Batch {
+  enum class What : uint8_t { kPut, kPatch, kDelete };
   struct Change {
     Column column;
-    bool is_delete;
+    What what;
     std::string key;
     std::string value;  // empty for a delete
   };
 
   void Put(Column column, std::string key, std::string value) {
-    changes.push_back({column, false, std::move(key), std::move(value)});
+    changes.push_back({column, What::kPut, std::move(key), std::move(value)});
+  }
+  // Of a record; see store/patch.h.
+  void Patch(std::string key, std::string patch) {
+    changes.push_back({Column::kRecords, What::kPatch, std::move(key), std::move(patch)});
   }
   void Delete(Column column, std::string key) {
-    changes.push_back({column, true, std::move(key), {}});
+    changes.push_back({column, What::kDelete, std::move(key), {}});
   }
 
   std::vector<Change> changes;

@@ -14,6 +14,14 @@ bool Operate(Kind kind, std::string_view operations, std::string* value) {
   return type != nullptr && type->change != nullptr && type->change(operations, value);
 }
 
+// A copy with room for what operations are likely to add.
+std::string CopyFor(std::string_view operations, std::string_view value) {
+  std::string copy;
+  copy.reserve(value.size() + operations.size());
+  copy = value;
+  return copy;
+}
+
 }  // namespace
 
 void Change::Add(Change next) {
@@ -24,21 +32,28 @@ void Change::Add(Change next) {
   }
   CHECK(what != What::kDelete && next.kind == kind);
   expires_ms = next.expires_ms;
+  if (next.bytes.empty()) return;
+  std::string both = CopyFor(next.bytes, bytes);
   if (what == What::kPart) {
-    bytes += next.bytes;
+    both += next.bytes.str();
   } else {
-    const bool fits = Operate(kind, next.bytes, &bytes);
+    const bool fits = Operate(kind, next.bytes, &both);
     CHECK(fits);
   }
+  bytes = std::move(both);
 }
 
 bool Change::Complete(const Version* newest) {
   if (what != What::kPart) return true;
   if (newest == nullptr || newest->kind != kind) return false;
-  std::string value = newest->payload;
-  if (!Operate(kind, bytes, &value)) return false;
+  if (bytes.empty()) {
+    bytes = newest->payload;
+  } else {
+    std::string value = CopyFor(bytes, newest->payload);
+    if (!Operate(kind, bytes, &value)) return false;
+    bytes = std::move(value);
+  }
   what = What::kPut;
-  bytes = std::move(value);
   return true;
 }
 
@@ -58,7 +73,7 @@ bool Change::Decode(ByteReader& in, Change* out) {
   if (out->what != What::kPut && out->what != What::kPart) return true;
   out->kind = static_cast<Kind>(in.U8());
   out->expires_ms = in.U64();
-  out->bytes = in.Bytes();
+  out->bytes.Assign(in.Bytes());
   return in.ok() && out->kind != Kind::kTombstone && IsKind(static_cast<uint8_t>(out->kind));
 }
 
@@ -69,7 +84,7 @@ Version VersionOf(const Dot& dot, Change change, bool guarded, bool renamed, uin
 
 Change ChangeOf(const Version& version) {
   if (version.kind == Kind::kTombstone) return Change::Delete();
-  return Change::Put({version.kind, version.expires_ms, version.payload});
+  return {Change::What::kPut, version.kind, version.expires_ms, version.payload};
 }
 
 const ValueView* Draft::value() {
@@ -80,19 +95,19 @@ const ValueView* Draft::value() {
   }
   view_ = ViewOf(*base_);
   if (changed()) view_.expires_ms = change_.expires_ms;
-  if (changed() && !change_.bytes.empty()) view_.payload = changed_;
+  const std::string_view operations = change_.bytes;
+  if (operations.empty()) return &view_;
+  if (operated_ == 0) changed_ = CopyFor(operations, base_->payload);
+  const bool fits = Operate(change_.kind, operations.substr(operated_), &changed_);
+  CHECK(fits);
+  operated_ = operations.size();
+  view_.payload = changed_;
   return &view_;
 }
 
 void Draft::Take(Change next, bool buries) {
   if (next.what == Change::What::kNone) return;
   if (next.what == Change::What::kDelete && !exists_ && !buries) return;
-  if (next.what == Change::What::kPart && !next.bytes.empty() &&
-      change_.what != Change::What::kPut) {
-    if (change_.bytes.empty()) changed_ = base_->payload;
-    const bool fits = Operate(next.kind, next.bytes, &changed_);
-    CHECK(fits);
-  }
   exists_ = next.what != Change::What::kDelete;
   change_.Add(std::move(next));
 }

@@ -23,7 +23,7 @@ struct Change {
   What what = What::kNone;
   Kind kind = Kind::kTombstone;  // kPut, kPart: of the value
   uint64_t expires_ms = kNever;  // kPut, kPart: of the value from now on; absolute
-  std::string bytes;             // kPut: the value's; kPart: operations of its type, maybe none
+  SharedBytes bytes;             // kPut: the value's; kPart: operations of its type, maybe none
 
   static Change None() { return {}; }
   // Returned also where there is no value: a newest version that is dead may hide siblings that a
@@ -80,7 +80,9 @@ class Draft {
   const Version* base_;
   bool exists_;
   Change change_;
-  std::string changed_;  // the base's bytes, if operations have changed them
+  // The base's bytes after so much of the operations. Made only if somebody looks.
+  std::string changed_;
+  size_t operated_ = 0;
   ValueView view_;
 };
 

@@ -4,11 +4,14 @@
 #include <cstddef>
 
 #include "base/check.h"
+#include "base/edits.h"
 
 namespace kindred {
 namespace {
 
-constexpr ValueType kString = {"string"};
+bool Edit(std::string_view edits, std::string* value) { return ApplyEdits(edits, value); }
+
+constexpr ValueType kString = {"string", Edit};
 
 // By kind, of which a stored version has four bits.
 std::array<const ValueType*, 16> types = {nullptr, &kString};

@@ -40,7 +40,7 @@ void SiblingsCheck::OnVersion(const Version& version) {
   if (version.kind == Kind::kTombstone) return;
   const auto [known, is_new] = by_dot_.emplace(version.dot, version.payload);
   if (!is_new && known->second != version.payload) {
-    wrong_dot_ = "one dot names two values: " + known->second + " and " + version.payload;
+    wrong_dot_ = "one dot names two values: " + known->second + " and " + version.payload.str();
   }
   const auto found = by_value_.find(version.payload);
   if (found != by_value_.end() && !version.guarded) events_[found->second].dot = version.dot;

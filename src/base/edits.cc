@@ -1,0 +1,59 @@
+#include "base/edits.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+
+namespace kindred {
+namespace {
+
+// No value is longer, so that a few wrong bytes cannot ask for all memory.
+constexpr uint64_t kOffsetMax = uint64_t{1} << 32;
+// What is the same is passed over in long steps, what differs is taken in short ones.
+constexpr size_t kLongStep = 4096, kShortStep = 32;
+
+}  // namespace
+
+void AddEdit(size_t offset, std::string_view bytes, std::string* edits) {
+  ByteWriter out(edits);
+  out.Varint(offset);
+  out.Bytes(bytes);
+}
+
+bool ApplyEdits(std::string_view edits, std::string* bytes, size_t from) {
+  size_t size = bytes->size();
+  for (ByteReader in(edits); in.remaining() > 0;) {
+    const uint64_t offset = in.Varint();
+    size = std::max<size_t>(size, from + offset + in.Bytes().size());
+    if (!in.ok() || offset > kOffsetMax) return false;
+  }
+  bytes->resize(size);
+  for (ByteReader in(edits); in.remaining() > 0;) {
+    const uint64_t offset = in.Varint();
+    std::ranges::copy(in.Bytes(), bytes->data() + from + offset);
+  }
+  return true;
+}
+
+std::optional<std::string> EditsBetween(std::string_view before, std::string_view after,
+                                        size_t bytes_max) {
+  if (after.size() < before.size()) return {};
+  const std::string_view common = after.substr(0, before.size());
+  const auto is_same = [&](size_t at, size_t step) {
+    return at < before.size() && before.substr(at, step) == common.substr(at, step);
+  };
+  std::string edits;
+  for (size_t at = before.data() == after.data() ? before.size() : 0; at < after.size();) {
+    while (is_same(at, kLongStep)) at += kLongStep;
+    while (is_same(at, kShortStep)) at += kShortStep;
+    const size_t begin = at = std::min(at, before.size());
+    while (at < after.size() && at - begin <= bytes_max && !is_same(at, kShortStep))
+      at += kShortStep;
+    const std::string_view differing = after.substr(begin, at - begin);
+    if (edits.size() + differing.size() > bytes_max) return {};
+    if (!differing.empty()) AddEdit(begin, differing, &edits);
+  }
+  return edits;
+}
+
+}  // namespace kindred

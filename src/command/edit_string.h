@@ -1,0 +1,19 @@
+// What APPEND, SETRANGE, SETBIT and BITFIELD make of a string: of a long one they change only the
+// bytes that they touch. Pure functions, any thread.
+#ifndef KINDRED_COMMAND_EDIT_STRING_H_
+#define KINDRED_COMMAND_EDIT_STRING_H_
+
+#include <string>
+#include <string_view>
+
+#include "value/change.h"
+
+namespace kindred {
+
+// `edits`: base/edits.h. A key that does not exist has the empty string.
+Change EditString(const ValueView* value, std::string edits);
+Change EditString(const ValueView* value, size_t offset, std::string_view bytes);
+
+}  // namespace kindred
+
+#endif  // KINDRED_COMMAND_EDIT_STRING_H_

@@ -1,0 +1,20 @@
+// What the store is told of a large record that has changed a little (store/patch.h), whatever its
+// type, and whichever way the change has come. A pure function.
+#ifndef KINDRED_REPLICA_RECORD_PATCH_H_
+#define KINDRED_REPLICA_RECORD_PATCH_H_
+
+#include <optional>
+#include <string>
+
+#include "causal/record.h"
+
+namespace kindred {
+
+// What makes the stored form of `after` of that of `before`. Nothing: it is to be written whole.
+// That is also so now and then for a small change, as who reads the record has to go through all
+// patches since: on average when these are as large as the record.
+std::optional<std::string> PatchBetween(const Record& before, const Record& after);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REPLICA_RECORD_PATCH_H_
