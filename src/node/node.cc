@@ -358,16 +358,15 @@ void Node::OnComputed(uint64_t request, uint64_t now_ms) {
 
 void Node::OnLoaded(const std::string& key, Found found, std::string_view value, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
+  const auto loading = loading_.extract(key);
+  if (loading.empty()) return;
   {
     Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(key))).stripe;
     std::lock_guard lock(stripe.mutex());
-    stripe.OnLoaded(key, found, value);
+    // Otherwise those who wait find what has taken its place, or have that loaded.
+    if (stripe.loads().End(key, loading.mapped().ticket)) stripe.OnLoaded(key, found, value);
   }
-  const auto waiting = loading_.find(key);
-  if (waiting == loading_.end()) return;
-  const std::vector<Deferred> deferred = std::move(waiting->second);
-  loading_.erase(waiting);
-  for (const Deferred& again : deferred) again(turn);
+  for (const Deferred& again : loading.mapped().waiting) again(turn);
   SettleHandovers(turn);
 }
 
@@ -457,9 +456,12 @@ CachedRecord* Node::FindUnlessLoading(Stripe& stripe, const std::string& key) {
   return IsLoading(key) ? nullptr : stripe.Find(key);
 }
 
-void Node::DeferUntilLoaded(std::string key, Deferred again) {
-  std::vector<Deferred>& waiting = loading_[key];
-  if (waiting.empty()) outbox_.loads.push_back({std::move(key)});
+void Node::DeferUntilLoaded(Stripe& stripe, std::string key, Deferred again) {
+  auto& [ticket, waiting] = loading_[key];
+  if (waiting.empty()) {
+    ticket = stripe.loads().Begin(key);
+    outbox_.loads.push_back({std::move(key)});
+  }
   waiting.push_back(std::move(again));
 }
 

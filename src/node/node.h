@@ -123,7 +123,7 @@ class Node {
     CachedRecord* entry = FindUnlessLoading(stripe, key);
     if (entry != nullptr) return entry;
     std::string to_load = key;  // what comes later may take the key with it
-    DeferUntilLoaded(std::move(to_load), later());
+    DeferUntilLoaded(stripe, std::move(to_load), later());
     return nullptr;
   }
   // The same for several keys; the entries stay where they are as long as they are held on to.
@@ -223,7 +223,7 @@ class Node {
     }
   }
   CachedRecord* FindUnlessLoading(Stripe& stripe, const std::string& key);
-  void DeferUntilLoaded(std::string key, Deferred again);
+  void DeferUntilLoaded(Stripe& stripe, std::string key, Deferred again);
 
   Shared& shared_;
   const uint32_t loop_;
@@ -246,7 +246,11 @@ class Node {
   std::unique_ptr<Gossiper> gossiper_;
   Announcer announcer_;
   Publisher publisher_;
-  std::map<std::string, std::vector<Deferred>, std::less<>> loading_;
+  struct Loading {
+    uint64_t ticket = 0;  // replica/loads.h
+    std::vector<Deferred> waiting;
+  };
+  std::map<std::string, Loading, std::less<>> loading_;
   // Groups that are to be concluded when it is known what their decisions say.
   struct InDoubt {
     std::vector<Guarded> groups;

@@ -124,6 +124,7 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
     batch->Put(Column::kRecords, std::string(key), EncodeRecord(after));
   }
   entry.is_as_stored = true;
+  loads_.OnChange(key);
   ChangeExpiry(key, before, after, batch);
   const auto parts = SplitRecordKey(key);
   CHECK(parts.has_value());

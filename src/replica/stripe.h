@@ -22,6 +22,7 @@
 #include "message/message.h"
 #include "replica/grants.h"
 #include "replica/kept_bytes.h"
+#include "replica/loads.h"
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
 #include "store/store.h"
@@ -46,6 +47,7 @@ class Stripe {
   // The same for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
+  Loads& loads() { return loads_; }
   // What a load brought. Does nothing if the key has come in meanwhile.
   void OnLoaded(const std::string& key, Found found, std::string_view bytes);
 
@@ -173,6 +175,7 @@ class Stripe {
   std::mutex mutex_;
   Store& store_;
   RecordCache cache_;
+  Loads loads_;
   uint64_t found_at_hand_ = 0;
   Grants grants_;
   uint64_t grants_sequence_ = 0;

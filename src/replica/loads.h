@@ -1,0 +1,51 @@
+// The records that are on their way from the disk. While one is, another loop may come by it
+// sooner, change it, and lose it from the cache again: what arrives then is out of date.
+//
+// Part of a stripe; guarded by its lock.
+#ifndef KINDRED_REPLICA_LOADS_H_
+#define KINDRED_REPLICA_LOADS_H_
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/check.h"
+#include "base/hash.h"
+
+namespace kindred {
+
+class Loads {
+ public:
+  // Returns what End wants to know.
+  uint64_t Begin(std::string_view key) {
+    Key& loading = keys_[Hash64(key)];
+    ++loading.loads;
+    return loading.changes;
+  }
+
+  void OnChange(std::string_view key) {
+    if (keys_.empty()) return;
+    if (const auto found = keys_.find(Hash64(key)); found != keys_.end()) ++found->second.changes;
+  }
+
+  // Whether what has arrived is what the store has.
+  bool End(std::string_view key, uint64_t ticket) {
+    const auto found = keys_.find(Hash64(key));
+    CHECK(found != keys_.end());
+    const bool is_current = found->second.changes == ticket;
+    if (--found->second.loads == 0) keys_.erase(found);
+    return is_current;
+  }
+
+ private:
+  struct Key {
+    uint64_t loads = 0;
+    uint64_t changes = 0;
+  };
+  absl::flat_hash_map<uint64_t, Key> keys_;  // by hash: two that meet cost a load more
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REPLICA_LOADS_H_
