@@ -7,8 +7,8 @@
 
 namespace kindred {
 
-void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events, uint32_t lane,
-                       Outbox* out) {
+void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events,
+                       const DatabaseMap& databases, uint32_t lane, Outbox* out) {
   const uint32_t wished = directory.wished();
   const auto tell = [&](std::string channel, const std::string& message) {
     Publisher::Send(directory, lane, {0, false, std::move(channel), message}, out);
@@ -16,10 +16,10 @@ void TellNotifications(const ChannelDirectory& directory, const KeyEvents& event
   for (const KeyEvent& event : events) {
     if (event.name.empty() || (wished & EventBit(event.letter)) == 0) continue;
     if ((wished & EventBit('K')) != 0) {
-      tell(fmt::format("__keyspace@{}__:{}", event.db, event.key), event.name);
+      tell(fmt::format("__keyspace@{}__:{}", databases.Named(event.db), event.key), event.name);
     }
     if ((wished & EventBit('E')) != 0) {
-      tell(fmt::format("__keyevent@{}__:{}", event.db, event.name), event.key);
+      tell(fmt::format("__keyevent@{}__:{}", databases.Named(event.db), event.name), event.key);
     }
   }
 }

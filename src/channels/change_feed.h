@@ -14,13 +14,14 @@
 
 #include "channels/channel_directory.h"
 #include "message/outbox.h"
+#include "topology/database_map.h"
 #include "value/key_event.h"
 
 namespace kindred {
 
 // On links of `lane`. All events of a key take the same, and so keep their order.
-void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events, uint32_t lane,
-                       Outbox* out);
+void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events,
+                       const DatabaseMap& databases, uint32_t lane, Outbox* out);
 // `writer`: see KeysChanged.
 void TellChangedKeys(const ChannelDirectory& directory, const KeyEvents& events, uint64_t writer,
                      uint32_t lane, Outbox* out);

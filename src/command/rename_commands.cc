@@ -69,7 +69,7 @@ uint8_t CopyDbOfKey(Args args, size_t i, uint8_t db) {
 void Copy(Values values, Args args, const Call& call, ReplyWriter& reply,
           std::span<Change> changes) {
   const CopyOptions options = CopyOptionsOf(args);
-  const bool same_db = options.db.value_or(call.db) == call.db;
+  const bool same_db = !options.db || call.databases().Stored(*options.db) == call.db;
   if (same_db && args[1] == args[2]) return reply.Error(kSameObject);
   CountLookup(values[0], call);
   const bool copies = values[0] != nullptr && (values[1] == nullptr || options.replace);

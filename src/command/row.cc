@@ -58,4 +58,17 @@ uint32_t AclCategoriesOf(const CommandRow& row) {
   return acl;
 }
 
+static_assert(DatabaseMap::kSize == kDatabases);
+
+DatabaseMap Call::databases() const {
+  return topology != nullptr ? topology->databases() : DatabaseMap();
+}
+
+uint8_t StoredDbOfKey(const CommandRow& row, Args args, size_t i, uint8_t db,
+                      const DatabaseMap& databases) {
+  if (row.db_of_key == nullptr) return db;
+  if (row.kind == RowKind::kScript) return row.db_of_key(args, i, db);  // a node has written these
+  return databases.Stored(row.db_of_key(args, i, databases.Named(db)));
+}
+
 }  // namespace kindred

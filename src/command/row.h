@@ -11,6 +11,7 @@
 
 #include "causal/record.h"
 #include "resp/reply_writer.h"
+#include "topology/database_map.h"
 #include "topology/topology.h"
 #include "value/change.h"
 #include "value/key_event.h"
@@ -26,9 +27,9 @@ struct ScriptContext;  // script/script_context.h
 // What a handler may know besides the value and the arguments, and where it says what it read.
 struct Call {
   uint64_t now_ms = 0;  // by which keys expire
-  uint8_t db = 0;
+  uint8_t db = 0;       // its stored number
   size_t value_bytes_max = 512u << 20;
-  const Topology* topology = nullptr;  // for SIBLINGS, which names nodes; otherwise unused
+  const Topology* topology = nullptr;  // for the names of nodes and databases
   Lookups* lookups = nullptr;          // where CountLookup (handler_tools.h) adds; null: nowhere
   // When 1970 began, by now_ms: later than 0 if the wall clocks were set back. For times that
   // clients name, or are told.
@@ -40,6 +41,8 @@ struct Call {
   // How long the key has not been used, and how often it is: less than 0 where nobody counts that.
   int64_t idle_s = 0;
   int frequency = -1;
+
+  DatabaseMap databases() const;
 };
 
 // `value` is null where the key does not exist (never written, deleted or expired). Exactly one
@@ -215,6 +218,10 @@ struct KeyRange {
 KeyRange KeysOf(const CommandRow& row, Args args);
 KeyRange ChannelsOf(const CommandRow& row, Args args);  // likewise
 
+// The stored number of the i-th key's database, where that of the session's is `db`. REQUIRES:
+// `check` has let the arguments pass.
+uint8_t StoredDbOfKey(const CommandRow& row, Args args, size_t i, uint8_t db,
+                      const DatabaseMap& databases);
 // Whether all of them are of one slot.
 bool InOneSlot(const CommandRow& row, Args args, const Topology& topology);
 

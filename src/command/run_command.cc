@@ -15,7 +15,7 @@ namespace {
 void TakeChange(const CommandRow& row, Args args, size_t i, Draft& draft, Change change,
                 const Call& call, bool buries) {
   if (call.events != nullptr) {
-    const uint8_t db = row.db_of_key == nullptr ? call.db : row.db_of_key(args, i, call.db);
+    const uint8_t db = StoredDbOfKey(row, args, i, call.db, call.databases());
     NoteChange(row, args[KeysOf(row, args).At(i)], db, draft, change, call.events);
   }
   draft.Take(std::move(change), buries);

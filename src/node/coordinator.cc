@@ -18,13 +18,14 @@ namespace kindred {
 namespace {
 
 // The database of a command's i-th key.
-uint8_t DbOfKey(const GroupRequest::Command& command, size_t i) {
+uint8_t DbOfKey(const GroupRequest::Command& command, size_t i, const Topology& topology) {
   const CommandRow& row = *command.row;
   if (row.db_of_key == nullptr) return command.db;
   std::string unused;
   ReplyWriter writer(&unused, 2);
   const bool passes = row.check == nullptr || row.check(command.args, writer);
-  return passes ? row.db_of_key(command.args, i, command.db) : command.db;
+  return passes ? StoredDbOfKey(row, command.args, i, command.db, topology.databases())
+                : command.db;
 }
 
 }  // namespace
@@ -125,7 +126,8 @@ std::shared_ptr<const Commands> Coordinator::MakeCommands(
     into.db = command.db;
     const KeyRange keys = KeysOf(*command.row, command.args);
     for (size_t i = 0; i < keys.count; ++i) {
-      node_.Locate(command.args[keys.At(i)], DbOfKey(command, i), &record_key, &made->vnode);
+      node_.Locate(command.args[keys.At(i)], DbOfKey(command, i, node_.topology()), &record_key,
+                   &made->vnode);
       into.keys.push_back(place());
     }
   }

@@ -101,6 +101,8 @@ class Members {
     enum class Step : uint8_t { kNone, kAgrees, kPauses, kInstalls };
     Step step = Step::kNone;
     bool takes_all = false;  // each member has to answer
+    // Clients see the difference: who asked is answered when all members have it, or is told.
+    bool is_for_all = false;
   };
 
   template <typename AnyHeartbeat>
@@ -123,6 +125,9 @@ class Members {
   void AskToChange(std::vector<std::string> words, const Turn& turn);
   void EndOwnChange(std::string error);
   void StartWanted(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  // Why no change can begin that takes all members, in one sentence; empty: it can.
+  std::string WhyNotWithAll(const ClusterView& view) const;
 
   // --- while there are keys (members_change.cc)
   void StartChange(const Joiner& asker, Topology next, const Turn& turn);
@@ -147,6 +152,8 @@ class Members {
 
   // The member that runs joins: of those that can be reached the one with the lowest id.
   static Peer RunnerOf(const ClusterView& view);
+  static constexpr std::string_view kMemberIsDown =
+      "a member is down, and all of them have to be up for this; try again";
 
   Node& node_;
   Shared& shared_;

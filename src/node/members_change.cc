@@ -28,6 +28,7 @@ constexpr uint64_t kAtRestMs = 100;   // so long it is waited for writes that ha
 constexpr uint64_t kInstallMs = 500;  // and for members that do not answer
 constexpr uint64_t kPausedMs = 300;   // who hears no more goes on by himself
 constexpr uint64_t kFilledMs = 100;   // so often it is told
+constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
 constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
 
 }  // namespace
@@ -36,6 +37,7 @@ void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) 
   running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs};
   running_->step = Running::Step::kAgrees;
   running_->install_at_ms = turn.now_ms;
+  running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   GoOnWithChange(turn);
 }
 
@@ -61,16 +63,29 @@ void Members::GoOnWithChange(const Turn& turn) {
     change.id = ++last_id_;
     change.install_at_ms = turn.now_ms + kInstallMs;
     change.open = TellMembers(Install{change.id, change.next.Encode()}, turn);
-    // Only who goes is waited for, as the link to him does, too. All others hear of it in any case.
+    // Most often only who goes is waited for, as the link to him does, too. All others hear of it
+    // in any case.
     const auto goes = [&](const NodeInfo& node) {
       return !change.next.IndexOf(node.id).has_value();
     };
-    if (std::ranges::none_of(turn.view->topology().nodes(), goes)) change.open.clear();
+    if (change.is_for_all) {
+      change.open.insert(turn.view->members().begin(), turn.view->members().end());
+      change.open.erase(kSelf);
+      change.install_at_ms = turn.now_ms + kInstallAtAllMs;
+    } else if (std::ranges::none_of(turn.view->topology().nodes(), goes)) {
+      change.open.clear();
+    }
     if (!change.open.empty()) return;
   }
   if (!change.open.empty() && waits) return;
   const Running done = *std::exchange(running_, std::nullopt);
   shared_.Install(done.next);
+  if (done.is_for_all && !done.open.empty()) {
+    return AnswerJoin(done.joiner,
+                      "it is done, so do not repeat it; but a member has not answered, and follows "
+                      "only when it is back",
+                      turn);
+  }
   const auto& colocation = done.next.colocation_change();
   if (!colocation.has_value()) return AnswerJoin(done.joiner, {}, turn);
   if (done.joiner.is_nobody) return;

@@ -29,31 +29,22 @@ namespace {
 
 constexpr uint64_t kToldMs = 20;  // so often members tell what they have found
 constexpr size_t kShownBytesMax = 200;
-constexpr std::string_view kMemberIsDown =
-    "a member is down, and all of them have to be up for this; try again";
 
-std::string IsInTheWay(std::string_view record_key) {
+std::string IsInTheWay(std::string_view record_key, const Topology& topology) {
   const auto parts = SplitRecordKey(record_key);
   if (!parts.has_value()) return "a member has a key that would get another slot";
   return fmt::format(
       "key {}{} of database {} would get another slot, and what is stored does not move",
       Quoted(parts->key.substr(0, kShownBytesMax)), parts->key.size() > kShownBytesMax ? "..." : "",
-      parts->db);
+      topology.databases().Named(parts->db));
 }
 
 }  // namespace
 
 void Members::StartColocation(const Joiner& asker, Colocation colocation, const Turn& turn) {
-  const ClusterView& view = *turn.view;
-  const Topology& topology = view.topology();
-  if (running_.has_value() || topology.colocation_change().has_value()) {
-    return AnswerJoin(asker, "the cluster is being changed at this moment; try again", turn);
-  }
-  if (topology.is_moving()) {
-    return AnswerJoin(asker, "data moves between the nodes at this moment; try again", turn);
-  }
-  if (!std::ranges::all_of(view.members(), [&](Peer peer) { return view.link_up(peer); })) {
-    return AnswerJoin(asker, std::string(kMemberIsDown), turn);
+  const Topology& topology = turn.view->topology();
+  if (std::string why = WhyNotWithAll(*turn.view); !why.empty()) {
+    return AnswerJoin(asker, std::move(why), turn);
   }
   if (colocation == topology.colocation()) return AnswerJoin(asker, {}, turn);
   StartChange(asker, PlanColocation(topology, std::move(colocation)), turn);
@@ -93,7 +84,7 @@ void Members::GoOnWithColocation(const Turn& turn) {
     const std::string displaced = has_looked ? filled_[peer].displaced : std::string();
     is_open = is_open || !has_looked;
     if (!displaced.empty()) {
-      why_not = IsInTheWay(displaced);
+      why_not = IsInTheWay(displaced, view.topology());
     } else if (!view.link_up(peer) && why_not.empty()) {
       why_not = kMemberIsDown;
     }

@@ -199,7 +199,7 @@ void Members::EndJoin(std::string error, const Turn& turn) {
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
   const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
   if (moves) {
-    running_->open.erase(peer);
+    if (!running_->is_for_all) running_->open.erase(peer);
   } else if (running_.has_value() && running_->open.contains(peer)) {
     EndJoin(
         "a member could not be reached, and all others have to be up when a node is replaced; try "

@@ -1,13 +1,15 @@
-// What clients want to be otherwise in the whole cluster: CONFIG SET colocate, and KINDRED LEAVE,
-// WEIGHT, ZONE, REPLICAS and REBALANCE. Whoever runs joins does it, one change at a time, and the
-// client is answered when it stands; data may move for long after that.
+// What clients want to be otherwise in the whole cluster: CONFIG SET colocate, SWAPDB, and KINDRED
+// LEAVE, WEIGHT, ZONE, REPLICAS and REBALANCE. Whoever runs joins does it, one change at a time,
+// and the client is answered when it stands; data may move for long after that.
 #include <algorithm>
 #include <utility>
 
+#include "base/number.h"
 #include "fmt/format.h"
 #include "node/members.h"
 #include "node/node.h"
 #include "topology/moves.h"
+#include "topology/planner.h"
 
 namespace kindred {
 namespace {
@@ -31,6 +33,10 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
     if (!colocation.ok()) return colocation.status();
     return std::vector<std::string>{"colocate", colocation->text()};
   }
+  if (request.row->name == "swapdb") {
+    return std::vector<std::string>{"swapdb", std::string(request.args[1]),
+                                    std::string(request.args[2])};
+  }
   std::vector<std::string> words = {std::string(request.row->name.substr(kOwnCommand.size()))};
   for (size_t i = 2; i < request.args.size(); ++i) words.emplace_back(request.args[i]);
   const auto wanted = PlanWanted(topology, words);
@@ -42,7 +48,7 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
 
 bool Members::Runs(const CommandRow& row) {
   return row.kind == RowKind::kKeyspace &&
-         (row.name == "config|set" || row.name.starts_with(kOwnCommand));
+         (row.name == "config|set" || row.name == "swapdb" || row.name.starts_with(kOwnCommand));
 }
 
 // --- the client's node
@@ -129,6 +135,7 @@ void Members::OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& t
 void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& words,
                           const Turn& turn) {
   const Topology& topology = turn.view->topology();
+  if (words.size() == 3 && words[0] == "swapdb") return StartSwap(asker, words, turn);
   if (words.size() == 2 && words[0] == "colocate") {
     auto colocation = Colocation::Parse(words[1]);
     if (colocation.ok()) return StartColocation(asker, *std::move(colocation), turn);
@@ -142,6 +149,30 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   Topology next = PlanMoves(topology, *target);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
   StartChange(asker, std::move(next), turn);
+}
+
+// A member that had not heard of it would serve its clients from the other database.
+void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& words,
+                        const Turn& turn) {
+  const auto one = static_cast<uint64_t>(ParseInt64(words[1]).value_or(-1));
+  const auto other = static_cast<uint64_t>(ParseInt64(words[2]).value_or(-1));
+  std::string why_not =
+      std::max(one, other) < kDatabases ? WhyNotWithAll(*turn.view) : "there is no such database";
+  if (!why_not.empty()) return AnswerJoin(asker, std::move(why_not), turn);
+  StartChange(
+      asker,
+      PlanSwap(turn.view->topology(), static_cast<uint8_t>(one), static_cast<uint8_t>(other)),
+      turn);
+}
+
+std::string Members::WhyNotWithAll(const ClusterView& view) const {
+  if (running_.has_value() || view.topology().colocation_change().has_value()) {
+    return "the cluster is being changed at this moment; try again";
+  }
+  if (view.topology().is_moving()) return "data moves between the nodes at this moment; try again";
+  const bool are_up =
+      std::ranges::all_of(view.members(), [&](Peer peer) { return view.link_up(peer); });
+  return are_up ? std::string() : std::string(kMemberIsDown);
 }
 
 }  // namespace kindred

@@ -81,12 +81,13 @@ Turn Node::TurnAt(uint64_t now_ms) {
   return {now_ms, TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &leases_, &outbox_};
 }
 
-Submitted Node::Submit(const Request& request, std::string* reply, uint64_t now_ms) {
+Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   ReplyWriter writer(reply, request.protocol);
   if (request.row->check != nullptr && !request.row->check(request.args, writer)) {
     return {true, 0, 0};
   }
   const Turn turn = TurnAt(now_ms);
+  request.db = topology().databases().Stored(request.db);
   if (ScriptLibrary::Has(*request.row)) {
     return Settled(script_library_.Submit(request, reply, turn), reply, turn);
   }
@@ -114,8 +115,15 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
   return {true, 0, 0};
 }
 
-Submitted Node::SubmitGroup(const GroupRequest& request, std::string* reply, uint64_t now_ms) {
+Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
+  const DatabaseMap& databases = topology().databases();
+  for (GroupRequest::Command& command : request.commands) command.db = databases.Stored(command.db);
+  for (GroupRequest::Watch& watch : request.watches) {
+    watch.db = databases.Stored(watch.db);
+    // After a swap the client has seen nothing of the key that has this name.
+    if (watch.seen_in.value_or(watch.db) != watch.db) watch.seen = {};
+  }
   return Settled(coordinator_.SubmitGroup(request, turn), reply, turn);
 }
 
@@ -393,6 +401,8 @@ void Node::OnTick(uint64_t now_ms) {
   if (loop_ == 0) shared_.WatchLog(now_ms);
   const Turn turn = TurnAt(now_ms);
   DispatchEarly(turn);
+  if (databases_ != topology().databases()) ForgetCopies(turn);
+  databases_ = topology().databases();
   coordinator_.OnTick(turn);
   TickDelayedPrepares(turn);
   TickDelayedAcks(turn);

@@ -48,8 +48,9 @@ class Node {
   Node(Shared& shared, uint32_t loop, uint64_t seed);
   ~Node();
 
-  // A client's command. If it can be answered at once the reply is appended to `reply`.
-  Submitted Submit(const Request& request, std::string* reply, uint64_t now_ms);
+  // A client's command. If it can be answered at once the reply is appended to `reply`. Here and
+  // in the next two, databases are as clients name them; below they have their stored numbers.
+  Submitted Submit(Request request, std::string* reply, uint64_t now_ms);
 
   // Commands on these keys are about to come: has their memory at hand. A hint.
   static constexpr size_t kKeysAheadMax = 16;
@@ -57,7 +58,7 @@ class Node {
 
   // Several commands as one. REQUIRES: they have keys, and all keys are in one slot if the node is
   // not alone.
-  Submitted SubmitGroup(const GroupRequest& request, std::string* reply, uint64_t now_ms);
+  Submitted SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms);
 
   // The session that waited for request `id` is gone; its reply is not wanted any more.
   void Abandon(uint64_t id);
@@ -269,6 +270,7 @@ class Node {
     Answered ack;
   };
   EarlyMessages early_;
+  DatabaseMap databases_;                 // as of the last tick
   std::vector<DelayedAck> delayed_acks_;  // of changes that readers have not been told of
   uint64_t steady_us_ = 0;
   uint64_t sweep_groups_ms_ = 0;  // when it is next looked for groups that nobody touches

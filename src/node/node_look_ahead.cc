@@ -24,7 +24,7 @@ constexpr size_t kPayloadBytesMax = 128;
 }  // namespace
 
 void Node::LookAhead(std::span<const std::string_view> keys, uint8_t db) {
-  view();
+  db = view().topology().databases().Stored(db);
   const size_t count = std::min(keys.size(), kKeysAheadMax);
   std::array<Stripe*, kKeysAheadMax> stripes;
   std::array<RecordCache::Glance, kKeysAheadMax> glances;

@@ -3,6 +3,7 @@
 #define KINDRED_NODE_REQUEST_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,7 @@ struct GroupRequest {
     uint8_t db = 0;
     Context seen;
     bool existed = false;
+    std::optional<uint8_t> seen_in = {};  // the stored number that the database had then
   };
   std::vector<Command> commands;
   std::vector<Watch> watches;

@@ -429,7 +429,7 @@ void Shared::OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* o
 void Shared::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane,
                         Outbox* out) const {
   if (events.empty()) return;
-  TellNotifications(channels_, events, lane, out);
+  TellNotifications(channels_, events, view()->topology().databases(), lane, out);
   TellChangedKeys(channels_, events, writer, lane, out);
 }
 

@@ -82,7 +82,7 @@ std::string ScriptRun::Run(Args args) {
     const KeyRange range = KeysOf(*row, args);
     std::vector<Draft*> keys;
     for (size_t i = 0; i < range.count; ++i) {
-      const uint8_t db = row->db_of_key != nullptr ? row->db_of_key(args, i, call_.db) : call_.db;
+      const uint8_t db = StoredDbOfKey(*row, args, i, call_.db, call_.databases());
       keys.push_back(DraftOf(args[range.At(i)], db));
     }
     if (keys.empty()) {
@@ -110,7 +110,10 @@ bool ScriptRun::RunHere(const CommandRow& row, Args args, ReplyWriter& reply) {
     reply.Bulk(std::to_string(script_call_.time_us / kUsPerSecond));
     reply.Bulk(std::to_string(script_call_.time_us % kUsPerSecond));
   } else if (row.name == "select") {
-    if (ExpectDatabase(args[1], &call_.db, reply)) reply.Simple("OK");
+    uint8_t named = 0;
+    if (!ExpectDatabase(args[1], &named, reply)) return true;
+    call_.db = call_.databases().Stored(named);
+    reply.Simple("OK");
   } else {
     return false;
   }

@@ -87,6 +87,7 @@ constexpr CommandDifference kDifferences[] = {
     {"readwrite", kNothingToSwitch, true},
     {"publish", "On the cluster face it returns how many of the node's own clients got it."},
     {"restore", "Takes the payloads of Redis 7."},
+    {"swapdb", "All nodes have to be up, and no data may be moving. Not in scripts."},
     {"role", "Always a master without replicas."},
     {"save", "Syncs what was written until now, whatever `appendfsync` says.", true},
     {"scan", "Reads a majority of each range, so it costs more."},
@@ -112,8 +113,8 @@ and replicas themselves, databases keep their numbers, and there are no modules.
 
 )";
 
-constexpr std::string_view kRefused[] = {
-    "failover", "module|load", "module|loadex", "module|unload", "replicaof", "slaveof", "swapdb"};
+constexpr std::string_view kRefused[] = {"failover",      "module|load", "module|loadex",
+                                         "module|unload", "replicaof",   "slaveof"};
 
 using Rows = std::vector<const CommandRow*>;
 

@@ -487,13 +487,14 @@ std::vector<Counts::Number> Server::CountKeys(Face face) {
     bool counts = face == Face::kPlain ? view->IsReplica(vnode) : view->PrimaryOf(vnode) == kSelf;
     if (counts) vnodes.push_back(vnode);
   }
-  std::vector<Counts::Number> by_db = shared_.CountKeys(vnodes);
-  if (face == Face::kCluster) return by_db;
-  const std::vector<Counts::Number> far = shared_.far_keys();
-  for (size_t db = 0; db < by_db.size(); ++db) {
-    by_db[db].AddTotal(far[db]);
+  const std::vector<Counts::Number> here = shared_.CountKeys(vnodes), far = shared_.far_keys();
+  std::vector<Counts::Number> by_name;
+  for (uint8_t named = 0; named < kDatabases; ++named) {
+    const uint8_t stored = view->topology().databases().Stored(named);
+    by_name.push_back(here[stored]);
+    if (face == Face::kPlain) by_name.back().AddTotal(far[stored]);
   }
-  return by_db;
+  return by_name;
 }
 
 }  // namespace kindred

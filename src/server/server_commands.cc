@@ -47,20 +47,28 @@ void Lolwut(Session&, Args args, ReplyWriter& reply, uint64_t) {
   reply.Verbatim(fmt::format("Redis ver. {}\n", kRedisVersion));
 }
 
-// Keys carry the number of their database with them, on the disks of several nodes: to exchange two
-// databases would be to write all of their keys anew.
-void SwapDb(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  if (session.face() == Face::kCluster) return reply.Error(kSwapDbInCluster);
+// Empty: two databases are named.
+std::string_view WhyNotToSwap(Session& session, Args args) {
+  if (session.face() == Face::kCluster) return kSwapDbInCluster;
   const std::optional<int64_t> first = ParseInt64(args[1]), second = ParseInt64(args[2]);
-  if (!first || *first != static_cast<int32_t>(*first)) return reply.Error(kInvalidFirstDb);
-  if (!second || *second != static_cast<int32_t>(*second)) return reply.Error(kInvalidSecondDb);
+  if (!first || *first != static_cast<int32_t>(*first)) return kInvalidFirstDb;
+  if (!second || *second != static_cast<int32_t>(*second)) return kInvalidSecondDb;
   for (int64_t db : {*first, *second}) {
-    if (db < 0 || db >= static_cast<int64_t>(Stripe::kDatabases)) {
-      return reply.Error(kDbIndexOutOfRange);
-    }
+    if (db < 0 || db >= static_cast<int64_t>(kDatabases)) return kDbIndexOutOfRange;
   }
-  if (*first == *second) return reply.Simple("OK");
-  reply.Error(kSwapDbNotSupported);
+  return {};
+}
+
+// The nodes have to agree on it (node/members_requested.cc).
+const CommandRow* SwapDbAtNode(Session& session, Args args) {
+  static constexpr CommandRow kRow = {
+      .name = "swapdb", .arity = 3, .flags = kFlagWrite, .kind = RowKind::kKeyspace};
+  return WhyNotToSwap(session, args).empty() && args[1] != args[2] ? &kRow : nullptr;
+}
+
+void SwapNothing(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  const std::string_view error = WhyNotToSwap(session, args);
+  error.empty() ? reply.Simple("OK") : reply.Error(error);
 }
 
 constexpr SessionCommand kCommands[] = {
@@ -110,7 +118,8 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(N) where N is the count of clients watching or blocking on keys from "
                            "both databases.",
              .arguments = "index1:integer index2:integer"},
-     .run = SwapDb},
+     .run = SwapNothing,
+     .at_node = SwapDbAtNode},
 };
 
 }  // namespace

@@ -186,8 +186,6 @@ inline constexpr std::string_view kInvalidFirstDb = "ERR invalid first DB index"
 inline constexpr std::string_view kInvalidSecondDb = "ERR invalid second DB index";
 
 // Kindred's own.
-inline constexpr std::string_view kSwapDbNotSupported =
-    "ERR SWAPDB is not supported: it would have to write all keys of both databases anew";
 inline std::string ClusterNotSupported(std::string_view subcommand) {
   return fmt::format(
       "ERR CLUSTER {} is not supported: nodes join with the option join, and deal out the slots "

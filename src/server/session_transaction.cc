@@ -112,11 +112,12 @@ bool Session::Watch(const CommandRow& row, Args args) {
     Refuse(kTransactionTooLarge);
     return false;
   }
+  const uint8_t stored = node_.view().topology().databases().Stored(db_);
   for (std::string_view key : args.subspan(1)) {
     const bool known = std::any_of(
         transaction.watches.begin(), transaction.watches.end(),
         [&](const Transaction::Watched& each) { return each.key == key && each.db == db_; });
-    if (!known) transaction.watches.push_back({std::string(key), db_, {}, false});
+    if (!known) transaction.watches.push_back({std::string(key), db_, {}, false, stored});
   }
   transaction.is_exec = false;
   transaction.PlanWatch(from, node_.view().topology());
@@ -203,7 +204,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   request.deadline_ms = deadline_ms;
   request.user = ScriptUser();
   if (tracking_.no_loop) request.writer = writer();
-  return node_.SubmitGroup(request, reply, now_ms);
+  return node_.SubmitGroup(std::move(request), reply, now_ms);
 }
 
 void Session::TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms) {

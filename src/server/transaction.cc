@@ -140,7 +140,8 @@ GroupRequest Transaction::GroupOfStep() {
   }
   for (size_t i : step.watched) {
     const Watched& watched = watches[i];
-    group.watches.push_back({watched.key, watched.db, watched.seen, watched.existed});
+    group.watches.push_back(
+        {watched.key, watched.db, watched.seen, watched.existed, watched.seen_in});
   }
   return group;
 }

@@ -63,6 +63,7 @@ class Transaction {
     uint8_t db = 0;
     Context seen;
     bool existed = false;
+    uint8_t seen_in = 0;  // See GroupRequest::Watch.
   };
   struct Step {
     enum class What {

@@ -60,7 +60,8 @@ Topology PlanMoves(const Topology& topology, const Topology& target) {
   std::vector<uint16_t> now = Replicas(topology, Of::kNow, nodes);
   std::vector<uint16_t> next = Replicas(target, Of::kNow, nodes);
   return Topology(topology.epoch() + 1, target.replicas_wanted(), topology.vnode_count(),
-                  std::move(nodes), std::move(now), 0, topology.colocation(), std::move(next));
+                  std::move(nodes), std::move(now), 0, topology.colocation(), std::move(next), {},
+                  topology.databases());
 }
 
 bool IsSameButEpoch(const Topology& topology, const Topology& next) {
@@ -82,7 +83,8 @@ Topology PlanMoved(const Topology& topology) {
   std::erase_if(nodes, [](const NodeInfo& node) { return node.is_leaving; });
   std::vector<uint16_t> replicas = Replicas(topology, Of::kNext, nodes);
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
-                  std::move(nodes), std::move(replicas), 0, topology.colocation());
+                  std::move(nodes), std::move(replicas), 0, topology.colocation(), {}, {},
+                  topology.databases());
 }
 
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words) {

@@ -106,7 +106,7 @@ Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t re
     flat.insert(flat.end(), assignment[vnode].begin(), assignment[vnode].end());
   }
   return Topology(epoch, replicas_wanted, vnodes, std::move(nodes), std::move(flat), epoch,
-                  topology.colocation());
+                  topology.colocation(), {}, {}, topology.databases());
 }
 
 // With another one in the place of this member.
@@ -153,7 +153,8 @@ std::vector<uint16_t> AllNextReplicas(const Topology& topology) {
 Topology WithNodes(const Topology& topology, std::vector<NodeInfo> nodes) {
   return Topology(topology.epoch(), topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), AllReplicas(topology), topology.dealt_epoch(),
-                  topology.colocation(), AllNextReplicas(topology), topology.colocation_change());
+                  topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
+                  topology.databases());
 }
 
 // The next epoch, where other keys may share a slot.
@@ -162,7 +163,8 @@ Topology WithColocation(const Topology& topology, Colocation colocation,
   CHECK(!topology.is_moving());
   const uint64_t epoch = topology.epoch() + 1;
   return Topology(epoch, topology.replicas_wanted(), topology.vnode_count(), topology.nodes(),
-                  AllReplicas(topology), epoch, std::move(colocation), {}, std::move(change));
+                  AllReplicas(topology), epoch, std::move(colocation), {}, std::move(change),
+                  topology.databases());
 }
 
 size_t PlaceOf(const std::vector<NodeInfo>& nodes, std::string_view id) {
@@ -272,7 +274,8 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   std::ranges::for_each(next, rename);
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(replicas), topology.dealt_epoch(),
-                  topology.colocation(), std::move(next), topology.colocation_change());
+                  topology.colocation(), std::move(next), topology.colocation_change(),
+                  topology.databases());
 }
 
 Topology PlanFilled(const Topology& topology, std::string_view id) {
@@ -303,6 +306,15 @@ Topology PlanLaterAddresses(const Topology& topology, const Topology& other) {
     if (knows_filled && !told.is_filling) member.is_filling = false;
   }
   return WithNodes(topology, std::move(nodes));
+}
+
+Topology PlanSwap(const Topology& topology, uint8_t one, uint8_t other) {
+  DatabaseMap databases = topology.databases();
+  databases.Swap(one, other);
+  return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
+                  topology.nodes(), AllReplicas(topology), topology.dealt_epoch(),
+                  topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
+                  databases);
 }
 
 }  // namespace kindred

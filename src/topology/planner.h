@@ -66,6 +66,9 @@ Topology PlanAddress(const Topology& topology, const NodeInfo& node);
 // the two topologies, and whether one of them knows it to be filled.
 Topology PlanLaterAddresses(const Topology& topology, const Topology& other);
 
+// Each of two databases has the keys of the other.
+Topology PlanSwap(const Topology& topology, uint8_t one, uint8_t other);
+
 }  // namespace kindred
 
 #endif  // KINDRED_TOPOLOGY_PLANNER_H_

@@ -17,6 +17,7 @@ constexpr uint8_t kFormatWithReplacements = 4;
 constexpr uint8_t kFormatWithColocation = 5;
 constexpr uint8_t kFormatWithMoves = 6;
 constexpr uint8_t kFormatWithColocationChange = 7;
+constexpr uint8_t kDatabasesFollow = 8;  // and behind them any of these
 constexpr uint8_t kIsFilling = 1, kIsLeaving = 2;
 
 bool IsFilling(const NodeInfo& node) { return node.is_filling; }
@@ -109,7 +110,7 @@ bool HasSameAddress(const NodeInfo& a, const NodeInfo& b) {
 Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_count,
                    std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas,
                    uint64_t dealt_epoch, Colocation colocation, std::vector<uint16_t> next,
-                   std::optional<ColocationChange> colocation_change)
+                   std::optional<ColocationChange> colocation_change, DatabaseMap databases)
     : epoch_(epoch),
       dealt_epoch_(dealt_epoch == 0 ? epoch : dealt_epoch),
       replicas_wanted_(replicas_wanted),
@@ -118,7 +119,8 @@ Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_coun
       replicas_(std::move(replicas)),
       next_(std::move(next)),
       colocation_(std::move(colocation)),
-      colocation_change_(std::move(colocation_change)) {
+      colocation_change_(std::move(colocation_change)),
+      databases_(databases) {
   CHECK(Valid());
 }
 
@@ -207,6 +209,10 @@ std::string Topology::Encode() const {
   std::string bytes;
   ByteWriter writer(&bytes);
   const uint8_t version = FormatFor(*this);
+  if (databases_ != DatabaseMap()) {
+    writer.U8(kDatabasesFollow);
+    databases_.Encode(writer);
+  }
   writer.U8(version);
   writer.Varint(epoch_);
   writer.Varint(replicas_wanted_);
@@ -227,11 +233,16 @@ std::string Topology::Encode() const {
 
 absl::StatusOr<Topology> Topology::Decode(std::string_view bytes) {
   ByteReader reader(bytes);
-  const uint8_t version = reader.U8();
+  Topology topology;
+  uint8_t version = reader.U8();
+  if (version == kDatabasesFollow) {
+    DatabaseMap& databases = topology.databases_;
+    if (DatabaseMap::Decode(reader, &databases) && databases != DatabaseMap())
+      version = reader.U8();
+  }
   if (version < kFormatWithoutTls || version > kFormatWithColocationChange) {
     return absl::InvalidArgumentError("a topology in a format that this version does not know");
   }
-  Topology topology;
   topology.epoch_ = reader.Varint();
   topology.replicas_wanted_ = ReadVarint32(&reader);
   topology.vnode_count_ = ReadVarint32(&reader);

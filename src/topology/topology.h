@@ -7,7 +7,8 @@
 // later one of two holds. Nodes are named by their index in nodes(), which holds for one epoch
 // only: what outlives an epoch names them by id.
 //
-//   topology := u8(version) varint(epoch) varint(replicas wanted) varint(vnodes)
+//   topology := [u8(8) databases]                if some are swapped (topology/database_map.h)
+//               u8(version) varint(epoch) varint(replicas wanted) varint(vnodes)
 //               [varint(dealt epoch)] [bytes(colocation)]
 //               [bytes(other colocation) u8(1: it has held)] [varint(replicas)] varint(nodes)
 //               nodes*node vnodes*(replicas*u16(index)) [vnodes*(next replicas*u16(index))]
@@ -31,6 +32,7 @@
 
 #include "absl/status/statusor.h"
 #include "topology/colocation.h"
+#include "topology/database_map.h"
 #include "topology/slot.h"
 
 namespace kindred {
@@ -85,7 +87,7 @@ class Topology {
   Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_count,
            std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas, uint64_t dealt_epoch = 0,
            Colocation colocation = {}, std::vector<uint16_t> next = {},
-           std::optional<ColocationChange> colocation_change = {});
+           std::optional<ColocationChange> colocation_change = {}, DatabaseMap databases = {});
 
   uint64_t epoch() const { return epoch_; }
   // When the vnodes were last dealt anew. Later epochs have only put a node into another's place: a
@@ -113,6 +115,8 @@ class Topology {
     return colocation_change_.has_value() &&
            !colocation_.PlacesAlike(colocation_change_->other, key);
   }
+
+  const DatabaseMap& databases() const { return databases_; }
 
   // Vnodes are runs of neighbouring slots, as equally long as can be.
   uint32_t VnodeOf(uint16_t slot) const { return slot * vnode_count_ / kSlots; }
@@ -153,6 +157,7 @@ class Topology {
   std::vector<uint16_t> next_;      // likewise
   Colocation colocation_;
   std::optional<ColocationChange> colocation_change_;
+  DatabaseMap databases_;
 };
 
 }  // namespace kindred

@@ -48,7 +48,7 @@ constexpr CommandRow kRows[] = {
     {.name = "mset", .arity = -3, .summary = "Atomic.", .since = "1.0.1", .group = "string"},
     {.name = "del", .arity = 3, .summary = "Deletes.", .since = "1.0.0", .group = "generic"},
     {.name = "owners", .arity = 2, .summary = "Tells.", .since = "0.1.0", .group = "string"},
-    {.name = "swapdb", .arity = 3, .summary = "Swaps.", .since = "4.0.0", .group = "server"},
+    {.name = "slaveof", .arity = 3, .summary = "Follows.", .since = "4.0.0", .group = "server"},
 };
 
 std::string TablesOfSome() {
@@ -82,7 +82,7 @@ TEST(CommandsPage, SaysOfNoCommandThatThereIsNotWhatItDoesHere) {
 }
 
 TEST(CommandsPage, TellsOfWhatIsRefusedOnlyTheName) {
-  EXPECT_TRUE(TablesOfSome().ends_with("\n\n`SWAPDB`\n")) << TablesOfSome();
+  EXPECT_TRUE(TablesOfSome().ends_with("\n\n`SLAVEOF`\n")) << TablesOfSome();
 }
 
 // With as many arguments as it needs.
