@@ -6,6 +6,8 @@
 //
 //   frame := length:u32 message*        length: of the messages together; there is at least one
 //          | 0:u32 bytes:u32              who says it is busy with something that large
+//          | 2^31+length:u32 left:u32 bytes      a piece of a message (message/pieces.h), of which
+//                                                so much is left; length: of the last two
 //
 // No I/O here: a writer fills the link's buffer of bytes to be sent, a reader is fed what arrived.
 // Each is owned by the loop that owns the link.
@@ -17,6 +19,7 @@
 #include <utility>
 
 #include "message/message.h"
+#include "message/pieces.h"
 
 namespace kindred {
 
@@ -30,8 +33,11 @@ inline constexpr size_t kFrameHeaderBytes = 4;
 class FrameWriter {
  public:
   explicit FrameWriter(size_t frame_bytes_max = kFrameBytesMax,
-                       size_t message_bytes_max = kMessageBytesMax)
-      : frame_bytes_max_(frame_bytes_max), message_bytes_max_(message_bytes_max) {}
+                       size_t message_bytes_max = kMessageBytesMax,
+                       size_t piece_bytes = kPieceBytes)
+      : frame_bytes_max_(frame_bytes_max),
+        message_bytes_max_(message_bytes_max),
+        pieces_(piece_bytes) {}
 
   // Begins a turn. The frames are appended to `*out`, which is left alone by everybody else until
   // Finish. REQUIRES: no turn has been begun
@@ -39,10 +45,15 @@ class FrameWriter {
 
   // False if the message is too large to be sent at all; the frame is then as if it had never
   // been. REQUIRES: Begin
-  bool Add(const Message& message);
+  bool Add(const Message& message, Stream stream = kNeverPassed);
 
   // Ends the turn. A turn without messages leaves no bytes. REQUIRES: Begin
   void Finish();
+
+  // Of messages that are in no turn's frame, as they leave in pieces.
+  size_t waiting_bytes() const { return pieces_.bytes(); }
+  // Appends the frame of the next piece. REQUIRES: there is one, and no turn has been begun
+  void TakePiece(std::string* out);
 
  private:
   void OpenFrame();
@@ -50,6 +61,8 @@ class FrameWriter {
 
   const size_t frame_bytes_max_;
   const size_t message_bytes_max_;
+  Pieces pieces_;
+  std::string encoded_;         // the last message; kept for its memory
   std::string* out_ = nullptr;  // of this turn
   size_t frame_start_ = 0;      // where the open frame's length stands in `*out_`
 };
@@ -76,15 +89,16 @@ class FrameReader {
   // What the other side has said to be busy with, since the last call; 0: nothing.
   size_t TakeBusyBytes() { return std::exchange(busy_bytes_, 0); }
 
-  // How long the frame is that has arrived in part only; 0: there is none.
-  size_t AwaitedBytes() const { return buffer_.size() < frame_end_ ? frame_end_ - read_ : 0; }
+  // How long the frame or the message is that has arrived in part only; 0: there is none.
+  size_t AwaitedBytes() const;
 
   // The memory that it takes, which follows what has arrived (at most twice that) and not what
   // was announced.
-  size_t MemoryBytes() const { return buffer_.capacity(); }
+  size_t MemoryBytes() const { return buffer_.capacity() + pieces_.size(); }
 
  private:
   bool OpenFrame();
+  Result ReadPiece(Message* message);
   void DropRead();
   Result Fail();
 
@@ -94,6 +108,9 @@ class FrameReader {
   size_t frame_end_ =
       0;  // Invariant: read_ <= frame_end_ while a frame is open, else they are equal
   size_t busy_bytes_ = 0;
+  bool is_piece_ = false;  // the open frame
+  std::string pieces_;     // of one message,
+  size_t left_ = 0;        // of which so much is to come
   bool failed_ = false;
 };
 

@@ -20,7 +20,7 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 21;
+inline constexpr uint8_t kMessageVersion = 22;
 
 void EncodeMessage(const Message& message, std::string* out);
 

@@ -83,9 +83,14 @@ void AcceptedLink::OnEnd(int error) {
   host_.OnAcceptedInput(*this);
 }
 
+void AcceptedLink::OnSent() {
+  host_.OnMoving(stream_.unsent_bytes());
+  if (has_more()) host_.OnAcceptedInput(*this);
+}
+
 bool AcceptedLink::Flush() {
   if (over_) return false;
-  host_.OnMoving(frames_.turn_bytes());
+  host_.OnMoving(frames_.waiting_bytes());
   if (frames_.Flush(stream_)) return true;
   why_ = stream_.broken() ? "sending failed" : "the peer does not take what it is sent";
   return false;

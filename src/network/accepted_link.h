@@ -59,7 +59,7 @@ class AcceptedLink : private TcpStream::Owner {
   class Host {
    public:
     virtual void OnRequest(AcceptedLink& link, Message&& message) = 0;
-    // After the messages of one read, or when the link is broken.
+    // After the messages of one read, when the link is broken, or has room for more.
     virtual void OnAcceptedInput(AcceptedLink& link) = 0;
     // So many bytes are sent or received in one go, and have just begun to move, or go on.
     virtual void OnMoving(size_t bytes) = 0;
@@ -83,14 +83,15 @@ class AcceptedLink : private TcpStream::Owner {
   // It has ended because what came was no message.
   bool foreign() const { return foreign_; }
 
-  void Send(const Message& message) { frames_.Add(message); }
+  void Send(const Message& message) { frames_.Add(message, kAnyOrder); }
+  bool has_more() const { return frames_.waiting_bytes() > 0; }  // for Flush
   // The end of a turn. False: it is over, and why() says so.
   bool Flush();
 
  private:
   void OnBytes(std::string_view bytes) override;
   void OnEnd(int error) override;
-  void OnSent() override { host_.OnMoving(stream_.unsent_bytes()); }
+  void OnSent() override;
 
   Host& host_;
   const LinkId id_;

@@ -147,7 +147,7 @@ void DialedLink::OnFrameBytes(std::string_view bytes) {
 void DialedLink::OnSent() {
   if (!up_) return;
   heard_ms_ = Now();
-  host_.OnPart(*this, stream_->unsent_bytes());
+  host_.OnPart(*this, stream_->unsent_bytes() + frames_->waiting_bytes());
 }
 
 void DialedLink::OnEnd(int error) {
@@ -160,9 +160,9 @@ void DialedLink::OnEnd(int error) {
                               : "the peer has closed it");
 }
 
-void DialedLink::Send(const Message& message) {
+void DialedLink::Send(const Message& message, Stream stream) {
   // A message that is too large for a link is dropped like one that is lost.
-  if (up_) frames_->Add(message);
+  if (up_) frames_->Add(message, stream);
 }
 
 void DialedLink::SayBusy(size_t bytes) {
@@ -172,7 +172,7 @@ void DialedLink::SayBusy(size_t bytes) {
 
 void DialedLink::Flush() {
   if (!up_) return;
-  host_.OnMoving(frames_->turn_bytes());
+  host_.OnMoving(frames_->waiting_bytes());
   if (!frames_->Flush(*stream_)) {
     Fail(stream_->broken() ? "sending failed" : "the peer does not take what it is sent");
   }

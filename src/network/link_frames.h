@@ -21,10 +21,12 @@ inline constexpr size_t kLinkUnsentBytesMax = size_t{256} << 20;
 class LinkFrames {
  public:
   // Adds to this turn's frame. False if the message is too large for any link.
-  bool Add(const Message& message);
-
-  size_t turn_bytes() const { return turn_begun_ ? turn_.size() : 0; }
-  // Sends the turn's frame. False if the link has to be closed: it is broken, or the peer too slow.
+  bool Add(const Message& message, Stream stream);
+  // That the stream has not been given yet.
+  size_t waiting_bytes() const { return turn_.size() + writer_.waiting_bytes(); }
+  // Sends the turn's frame, and some pieces if the stream has room: while bytes are waiting it is
+  // to
+  // be called again. False if the link has to be closed: it is broken, or the peer too slow.
   bool Flush(TcpStream& stream);
 
   // What the peer has said to be busy with, since the last call; 0: nothing.
@@ -36,11 +38,14 @@ class LinkFrames {
   bool OnBytes(std::string_view bytes, const std::function<void(Message&&)>& on_message);
 
  private:
+  void SendPieces(TcpStream& stream);
+
   FrameWriter writer_;
   FrameReader reader_;
   bool turn_begun_ = false;
   std::string turn_;          // the turn's frame; kept for its memory
-  size_t largest_bytes_ = 0;  // of the frames that may still wait to be sent
+  size_t largest_bytes_ = 0;  // of the turns that may still wait to be sent
+  size_t earlier_bytes_ = 0;  // in pieces that waited when the turn began
 };
 
 }  // namespace kindred

@@ -9,6 +9,7 @@
 #include "fmt/format.h"
 #include "network/loop.h"
 #include "node/patience.h"
+#include "node/streams.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -168,6 +169,7 @@ void PeerLinks::OnPart(DialedLink& link, size_t bytes) {
   for (const Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link || dialed.peer == kSelf) continue;
     loop_.shared().OnHeard(dialed.peer, lane_, loop_.now_ms());
+    if (link.has_more()) Touch(touched_peers_, dialed.peer);
   }
 }
 
@@ -240,13 +242,17 @@ void PeerLinks::OnTick(uint64_t steady_ms) {
       dialed.link = NewLink(*std::exchange(dialed.next, std::nullopt));
     }
     dialed.link->OnTick(steady_ms, more_silence_ms);
+    if (dialed.link->has_more()) Touch(touched_peers_, dialed.peer);
+  }
+  for (const auto& [id, link] : accepted_) {
+    if (link->has_more()) Touch(touched_links_, id);
   }
 }
 
 void PeerLinks::Send(Peer to, const Message& message) {
   DialedLink* link = LinkTo(to);
   if (link == nullptr) return;
-  link->Send(message);
+  link->Send(message, StreamOf(message, loop_.shared(), loop_.node().view().topology()));
   Touch(touched_peers_, to);
 }
 

@@ -19,7 +19,7 @@
 //      for good, as a crash would show it, and the new primary has not heard of it (Withdraw).
 //      "Nothing was done" is said only when that is durable.
 //   5. Links. They deliver in order and at most once, and all about a stripe's writes takes the
-//      same ones (Shared::LaneOf, network/accepted_link.h).
+//      same ones (Shared::LaneOf, node/streams.h, network/accepted_link.h).
 //   6. Decided. Only what a majority has durably is copied by others. A read that meets anything
 //      else has the primary confirm the key (node/dot_clock.h, coordinator_read.cc).
 //

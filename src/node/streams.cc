@@ -1,0 +1,52 @@
+#include "node/streams.h"
+
+#include "node/shared.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+// Those of stripes come before.
+constexpr Stream kFirstOfCommands = kSlots;
+constexpr Stream kOfPublished = 2 * kSlots;
+
+uint32_t VnodeOf(std::string_view record_key, const Topology& topology) {
+  return topology.VnodeOf(SplitRecordKey(record_key).value().slot);
+}
+
+// All of its keys are of one vnode.
+Stream StreamOfCommands(const Forward& forward, const Shared& shared, const Topology& topology) {
+  for (const Forward::Command& command : forward.commands) {
+    const absl::InlinedVector<std::string_view, 6> args(command.args.begin(), command.args.end());
+    const KeyRange keys = KeysOf(*shared.commands().FindFor(args), args);
+    if (keys.count > 0)
+      return kFirstOfCommands + topology.VnodeOf(topology.SlotOf(args[keys.first]));
+  }
+  return kNeverPassed;
+}
+
+}  // namespace
+
+Stream StreamOf(const Message& request, const Shared& shared, const Topology& topology) {
+  const Ask* ask = std::get_if<Ask>(&request);
+  if (ask != nullptr && !ask->primary.has_value()) return kAnyOrder;
+  return std::visit(
+      [&]<typename M>(const M& m) -> Stream {
+        if constexpr (std::is_same_v<M, Forward>) {
+          return StreamOfCommands(m, shared, topology);
+        } else if constexpr (std::is_same_v<M, Publish>) {
+          return kOfPublished;
+        } else if constexpr (std::is_same_v<M, Prepare>) {
+          return shared.StripeOf(m.items.at(0).vnode);
+        } else if constexpr (std::is_same_v<M, Guarded> || std::is_same_v<M, Ask>) {
+          return shared.StripeOf(VnodeOf(m.items.at(0).key, topology));
+        } else if constexpr (requires { m.key; }) {
+          return shared.StripeOf(VnodeOf(m.key, topology));
+        } else {
+          return kNeverPassed;
+        }
+      },
+      request);
+}
+
+}  // namespace kindred
