@@ -332,7 +332,7 @@ void Coordinator::Finish(uint64_t id, Outcome outcome, uint64_t after, std::stri
     case Pending::For::kDeciding:
       return OnDoubtEnded(pending->commands->keys.front(), outcome, bytes, turn);
     case Pending::For::kAgreeing:
-      return OnAgreed(outcome, bytes, turn);
+      return OnAgreed(*pending, outcome, bytes, turn);
     case Pending::For::kNobody:
       return;
   }
@@ -346,16 +346,19 @@ void Coordinator::AgreeOn(const Topology& next, const Turn& turn) {
   pending.what_for = Pending::For::kAgreeing;
   pending.commands = MakeCommands({&succeed, 1}, {}, false, 2);
   pending.to_primary = pending.when_durable = true;
+  pending.confirm = next.epoch() == 0;
   Begin(pending.id, turn);
 }
 
-void Coordinator::OnAgreed(Outcome outcome, const std::string& bytes, const Turn& turn) {
+void Coordinator::OnAgreed(const Pending& asked, Outcome outcome, const std::string& bytes,
+                           const Turn& turn) {
   ReplyNode reply;
   const auto used = ParseReply(bytes, &reply);
   const bool is_text = outcome == Outcome::kDone && used.ok() && used->has_value() &&
                        reply.type == ReplyNode::Type::kBulk;
   const auto stands = Topology::Decode(is_text ? reply.text : std::string_view());
-  node_.OnAgreed(stands.ok() ? std::optional(*stands) : std::nullopt, turn);
+  const auto known = stands.ok() ? std::optional(*stands) : std::nullopt;
+  asked.confirm ? node_.OnToldAgreed(known, turn) : node_.OnAgreed(known, turn);
 }
 
 void Coordinator::Evict(const std::string& record_key, bool only_volatile, const Turn& turn) {

@@ -71,7 +71,7 @@ class Coordinator {
   void Decide(const std::string& decision, const Turn& turn);
 
   // Has all nodes agree on the successor of their topology. Node::OnAgreed hears which one stands,
-  // maybe at once.
+  // maybe at once. The empty topology only asks, and Node::OnToldAgreed hears of it.
   void AgreeOn(const Topology& next, const Turn& turn);
 
   size_t pending() const { return pending_.size(); }
@@ -183,7 +183,7 @@ class Coordinator {
   std::string NewDecision(Dot since, const Turn& turn);
   std::shared_ptr<const Commands> DecisionOf(const std::string& decision, std::string_view what);
   void TellVerdict(const Verdict& verdict, const Turn& turn);
-  void OnAgreed(Outcome outcome, const std::string& bytes, const Turn& turn);
+  void OnAgreed(const Pending& asked, Outcome outcome, const std::string& bytes, const Turn& turn);
   void OnDoubtEnded(const std::string& decision, Outcome outcome, const std::string& bytes,
                     const Turn& turn);
 

@@ -58,7 +58,8 @@ Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& repl
   // What was agreed on before the cluster held keys may have been forgotten since.
   const bool stays = stands.ok() && stands->epoch() >= next->epoch();
   reply.Bulk(stays ? value->payload : args[2]);
-  return stays ? Change::None() : Change::Put({Kind::kString, kNever, std::string(args[2])});
+  if (stays || next->epoch() == 0) return Change::None();
+  return Change::Put({Kind::kString, kNever, std::string(args[2])});
 }
 
 constexpr CommandRow kRows[] = {

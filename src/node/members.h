@@ -68,6 +68,7 @@ class Members {
   void OnLinkUp(Peer peer, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
+  void OnSecond(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn) { displaced_keys_.OnScanned(page, turn); }
   void SendHeartbeat(Peer peer, const Turn& turn);
   // CONFIG SET colocate PATTERNS, KINDRED LEAVE and the like.
@@ -75,6 +76,7 @@ class Members {
   Submitted SubmitChange(const Request& request, std::string* reply, const Turn& turn);
   // See Coordinator::AgreeOn.
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
+  void OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn);
 
  private:
   // Where the answer to a JoinAsk or a ChangeAsk goes, and the ask's number there.
@@ -168,6 +170,7 @@ class Members {
   uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
   Joiner paused_for_;                     // who wants to hear that they have come to rest
   std::map<Peer, Filled> filled_;         // what each has told last
+  uint64_t asked_at_view_ = 0;            // its version, when it was last asked what is agreed on
   uint64_t look_at_moves_ms_ = 0;
   uint64_t moved_ms_ = 0;  // the next epoch may come; 0: not all have done what this one asks
   DisplacedKeys displaced_keys_;

@@ -38,6 +38,7 @@ void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) 
   running_->step = Running::Step::kAgrees;
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
+  if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
   GoOnWithChange(turn);
 }
 
@@ -107,12 +108,31 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   if (!stands.has_value()) {
     // Where nothing can be written, as the nodes' clocks differ, it takes all of them.
     const ClusterView& view = *turn.view;
-    change.takes_all = std::ranges::all_of(view.members(), [&](Peer p) { return view.link_up(p); });
+    change.takes_all = !change.is_for_all &&
+                       std::ranges::all_of(view.members(), [&](Peer p) { return view.link_up(p); });
     change.install_at_ms = turn.now_ms + kAskAgainMs;
     if (change.takes_all) BeginPause(turn);
     return;
   }
   BeginPause(turn);
+}
+
+// Whoever ran a change may have died when it was agreed on, and nobody had installed it. The next
+// change would find that out, but databases are not to be swapped days after a client has asked.
+void Members::OnSecond(const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const bool is_idle = !running_.has_value() && !view.topology().is_moving();
+  if (view.is_alone() || !is_idle || RunnerOf(view) != kSelf) return;
+  if (std::exchange(asked_at_view_, view.version()) != view.version()) node_.AskAgreed(turn);
+}
+
+void Members::OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn) {
+  if (!stands.has_value() || running_.has_value()) {
+    asked_at_view_ = 0;
+  } else if (stands->epoch() > turn.view->epoch() &&
+             stands->databases() != turn.view->topology().databases()) {
+    StartByItself(*stands, turn);
+  }
 }
 
 void Members::BeginPause(const Turn& turn) {

@@ -66,6 +66,8 @@ void Node::OnSecond(uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   far_counts_.OnSecond(turn);
   gossiper_->OnSecond(turn);
+  members_.OnSecond(turn);
+  SettleHandovers(turn);
 }
 
 const ClusterView& Node::view() {

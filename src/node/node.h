@@ -176,6 +176,10 @@ class Node {
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn) {
     members_.OnAgreed(stands, turn);
   }
+  void AskAgreed(const Turn& turn) { coordinator_.AgreeOn(Topology(), turn); }
+  void OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn) {
+    members_.OnToldAgreed(stands, turn);
+  }
   void AskToJoin(Peer member, const Turn& turn) { members_.AskToJoin(member, turn); }
   // What stands in a decision. REQUIRES: no stripe's lock is held.
   void OnVerdict(const Verdict& verdict, const Turn& turn);

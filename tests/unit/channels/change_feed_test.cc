@@ -35,10 +35,10 @@ class ChangeFeedTest : public ::testing::Test {
 
 TEST_F(ChangeFeedTest, OnlyWhatSomebodyWishesIsTold) {
   HearOf(kA, 1, EventBit('K') | EventBit('$'));
-  TellNotifications(directory_, events_, 0, &out_);
+  TellNotifications(directory_, events_, {}, 0, &out_);
   EXPECT_EQ(Told(), "__keyspace@3__:k set;");
   HearOf(kA, 2, EventBit('E') | kUsualEvents);
-  TellNotifications(directory_, events_, 0, &out_);
+  TellNotifications(directory_, events_, {}, 0, &out_);
   EXPECT_EQ(Told(), "__keyevent@3__:set k;__keyevent@3__:expire k;");
 }
 
