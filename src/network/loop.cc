@@ -163,6 +163,7 @@ void Loop::OnMessage(Peer from, LinkId link, Message&& message, bool routine) {
 }
 
 void Loop::OnLinkUp(Peer peer, const DialedLink::Target& target) {
+  TellOfFirstLink(peer, true);
   node_.OnLinkUp(peer, now_ms());
   if (target.node_id.empty()) {
     if (seeds_ != nullptr) seeds_->OnUp(target.host, target.port);
@@ -172,8 +173,16 @@ void Loop::OnLinkUp(Peer peer, const DialedLink::Target& target) {
 }
 
 void Loop::OnLinkDown(Peer peer) {
+  TellOfFirstLink(peer, false);
   node_.OnLinkDown(peer, now_ms());
   OnInput();
+}
+
+void Loop::TellOfFirstLink(Peer peer, bool up) {
+  for (uint32_t i = 1; index_ == 0 && i < loops_; ++i) {
+    Loop& other = *(*all_)[i];
+    other.Call([&other, peer, up] { other.links_.OnFirstLink(peer, up); });
+  }
 }
 
 void Loop::SetTick(uint64_t period_ms) {

@@ -173,6 +173,7 @@ class Loop {
   void SetTick(uint64_t period_ms);
 
   void NoteBusy();
+  void TellOfFirstLink(Peer peer, bool up);
   void Route(Outbox::Reply reply);
   void RouteSends(std::vector<Outbox::Send>& sends);
   void RunOnWorker(std::function<void()> task);

@@ -10,6 +10,7 @@
 #include "network/loop.h"
 #include "node/patience.h"
 #include "node/streams.h"
+#include "server/server.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -47,6 +48,7 @@ void PeerLinks::OnInput() { loop_.DrainOutbox(); }
 std::unique_ptr<TlsSession> PeerLinks::NewTls() { return loop_.NewTlsToPeer(); }
 
 void PeerLinks::FitMembers(const ClusterView& view) {
+  may_rest_ = lane_ != 0 && view.members().size() > kAllLinkedMembersMax;
   bool all_linked = true;
   for (size_t i = 0; i < view.members().size(); ++i) {
     const Peer peer = view.members()[i];
@@ -55,7 +57,10 @@ void PeerLinks::FitMembers(const ClusterView& view) {
     DialedLink::Target target{node.id, node.host, node.peer_port, lane_, lanes_};
     Dialed* dialed = DialedTo(peer);
     all_linked = all_linked && dialed != nullptr && dialed->link->up();
-    if (dialed == nullptr) {
+    if (dialed == nullptr && may_rest_) {
+      dialed_.push_back({NewLink(std::move(target)), peer});
+      dialed_.back().demand.Rest();
+    } else if (dialed == nullptr) {
       Dial(std::move(target));
       dialed_.back().peer = peer;
     } else if (dialed->link->target() != target) {
@@ -122,6 +127,8 @@ void PeerLinks::OnLinkUp(DialedLink& link) {
     if (dialed.link.get() != &link) continue;
     dialed.peer = peer;
     dialed.told_down = false;
+    for (const Message& message : dialed.demand.OnDialed()) Send(peer, message);
+    if (std::exchange(dialed.counts_as_up, true)) return;  // it has only rested
   }
   Log(LogLevel::kVerbose, "lane {}: linked to {} at {}:{}", lane_, link.peer_id().substr(0, 8),
       link.target().host, link.target().port);
@@ -137,6 +144,8 @@ void PeerLinks::OnLinkDown(DialedLink& link, const std::string& why, bool refuse
       Log(LogLevel::kNotice, "no link to {}:{}: {}", link.target().host, link.target().port, why);
     }
     dialed.told_down = true;
+    dialed.counts_as_up = false;
+    dialed.demand.OnDialed();
     if (dialed.peer != kSelf) loop_.OnLinkDown(dialed.peer);
   }
 }
@@ -235,24 +244,51 @@ void PeerLinks::OnAcceptedInput(AcceptedLink& link) {
   loop_.DrainOutbox();
 }
 
-void PeerLinks::OnTick(uint64_t steady_ms) {
-  const uint64_t more_silence_ms = loop_.shared().patience().MoreMs(loop_.now_ms());
-  for (Dialed& dialed : dialed_) {
-    if (dialed.next.has_value() && !dialed.link->up()) {
-      dialed.link = NewLink(*std::exchange(dialed.next, std::nullopt));
-    }
-    dialed.link->OnTick(steady_ms, more_silence_ms);
-    if (dialed.link->has_more()) Touch(touched_peers_, dialed.peer);
+void PeerLinks::OnFirstLink(Peer peer, bool up) {
+  if (up) {
+    first_links_.insert(peer);
+  } else {
+    first_links_.erase(peer);
   }
+  Dialed* dialed = DialedTo(peer);
+  if (dialed != nullptr && dialed->demand.rests()) FollowFirstLink(*dialed);
+}
+
+void PeerLinks::FollowFirstLink(Dialed& dialed) {
+  const bool up = first_links_.contains(dialed.peer);
+  if (up) loop_.shared().OnHeard(dialed.peer, lane_, loop_.now_ms());
+  if (std::exchange(dialed.counts_as_up, up) == up) return;
+  up ? loop_.OnLinkUp(dialed.peer, dialed.link->target()) : loop_.OnLinkDown(dialed.peer);
+}
+
+void PeerLinks::Tick(Dialed& dialed, uint64_t steady_ms) {
+  const uint64_t more_ms = loop_.shared().patience().MoreMs(loop_.now_ms());
+  const uint64_t unused_ms = kLinkUnusedMsMax + loop_.server().request_timeout_ms() + more_ms;
+  if (may_rest_ && !dialed.link->has_more() && dialed.demand.IsUnusedFor(unused_ms, steady_ms)) {
+    dialed.demand.Rest();
+    dialed.link = NewLink(dialed.link->target());
+  }
+  if (dialed.next.has_value() && !dialed.link->up()) {
+    dialed.link = NewLink(*std::exchange(dialed.next, std::nullopt));
+  }
+  if (dialed.demand.rests()) return FollowFirstLink(dialed);
+  dialed.link->OnTick(steady_ms, more_ms);
+  if (dialed.link->has_more()) Touch(touched_peers_, dialed.peer);
+}
+
+void PeerLinks::OnTick(uint64_t steady_ms) {
+  for (Dialed& dialed : dialed_) Tick(dialed, steady_ms);
   for (const auto& [id, link] : accepted_) {
     if (link->has_more()) Touch(touched_links_, id);
   }
 }
 
 void PeerLinks::Send(Peer to, const Message& message) {
-  DialedLink* link = LinkTo(to);
-  if (link == nullptr) return;
-  link->Send(message, StreamOf(message, loop_.shared(), loop_.node().view().topology()));
+  Dialed* dialed = DialedTo(to);
+  if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
+  if (dialed->demand.Lets(message, uv_now(loop_.uv()))) {
+    dialed->link->Send(message, StreamOf(message, loop_.shared(), loop_.node().view().topology()));
+  }
   Touch(touched_peers_, to);
 }
 
@@ -267,14 +303,19 @@ void PeerLinks::Flush() {
   // A link that ends may have others say something.
   while (!touched_peers_.empty() || !touched_links_.empty()) {
     flushing_peers_.swap(touched_peers_);
-    for (Peer peer : flushing_peers_) {
-      if (DialedLink* link = LinkTo(peer); link != nullptr) link->Flush();
-    }
+    for (Peer peer : flushing_peers_) FlushDialed(peer);
     flushing_peers_.clear();
     flushing_links_.swap(touched_links_);
     for (LinkId id : flushing_links_) FlushAccepted(id);
     flushing_links_.clear();
   }
+}
+
+void PeerLinks::FlushDialed(Peer peer) {
+  Dialed* dialed = DialedTo(peer);
+  if (dialed == nullptr) return;
+  if (dialed->demand.wakes()) dialed->link->OnTick(uv_now(loop_.uv()), 0);
+  dialed->link->Flush();
 }
 
 void PeerLinks::FlushAccepted(LinkId id) {

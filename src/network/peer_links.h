@@ -1,7 +1,8 @@
 #ifndef KINDRED_NETWORK_PEER_LINKS_H_
 #define KINDRED_NETWORK_PEER_LINKS_H_
 
-// All links of one loop: those that it dials, one to each other member, and those that peers have
+// All links of one loop: those that it dials, one to each other member (in a large cluster while
+// they are needed: network/link_demand.h), and those that peers have
 // dialed for this lane. Feeds what arrives to the loop's Node.
 //
 // Owned by its loop.
@@ -10,12 +11,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "network/accepted_link.h"
 #include "network/dialed_link.h"
+#include "network/link_demand.h"
 
 namespace kindred {
 
@@ -39,6 +42,8 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   bool is_linked_to_all() const { return is_linked_to_all_; }
 
   void OnPeerEvent(PeerEvent event);
+  // The first loop's link to the peer has come up, or is down.
+  void OnFirstLink(Peer peer, bool up);
   void OnTick(uint64_t steady_ms);
 
   // For the end of the turn; dropped if there is no such link.
@@ -74,6 +79,9 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   struct Dialed;
   Dialed* DialedTo(Peer peer);
   DialedLink* LinkTo(Peer peer);
+  void Tick(Dialed& dialed, uint64_t steady_ms);
+  void FollowFirstLink(Dialed& dialed);
+  void FlushDialed(Peer peer);
   void DropOthersTo(Peer peer, const DialedLink& link);
   bool IsElsewhere(Peer peer, const NodeInfo& node);
   void Refuse(PeerEvent event, Peer peer);
@@ -92,9 +100,13 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
     bool told_down = false;  // the log has been told that there is no link
     // Where to dial when the link is down, if that is somewhere else.
     std::optional<DialedLink::Target> next = {};
+    LinkDemand demand = {};
+    bool counts_as_up = false;  // for the Node
   };
   std::vector<Dialed> dialed_;
   bool is_linked_to_all_ = false;
+  bool may_rest_ = false;
+  std::set<Peer> first_links_;       // that are up
   std::vector<Peer> touched_peers_;  // with something to send at the end of the turn
   std::vector<Peer> flushing_peers_;
 

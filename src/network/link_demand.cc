@@ -1,0 +1,26 @@
+#include "network/link_demand.h"
+
+#include <utility>
+
+namespace kindred {
+
+bool LinkDemand::Lets(const Message& message, uint64_t now_ms) {
+  // That nobody subscribes to anything is news only to who may have been told otherwise.
+  const auto* audience = std::get_if<Audience>(&message);
+  const bool is_news = audience != nullptr ? !audience->IsNothing() || used_ms_ != 0
+                                           : !std::holds_alternative<Heartbeat>(message);
+  if (is_news) used_ms_ = now_ms;
+  if (state_ == State::kDialed) return true;
+  if (is_news && waiting_.size() < kWaitingMax) {
+    state_ = State::kWakes;
+    waiting_.push_back(message);
+  }
+  return false;
+}
+
+std::vector<Message> LinkDemand::OnDialed() {
+  state_ = State::kDialed;
+  return std::exchange(waiting_, {});
+}
+
+}  // namespace kindred
