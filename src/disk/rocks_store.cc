@@ -1,6 +1,7 @@
 #include "disk/rocks_store.h"
 
 #include <fmt/format.h>
+#include <rocksdb/cache.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -240,12 +241,22 @@ RocksStore::MemoryFigures RocksStore::memory() const {
     db.GetIntProperty(handle, rocksdb::DB::Properties::kBlockCacheUsage, &figures.block_bytes);
     db.GetAggregatedIntProperty(rocksdb::DB::Properties::kSizeAllMemTables,
                                 &figures.memtable_bytes);
+    db.GetIntProperty(handle, rocksdb::DB::Properties::kEstimateNumKeys, &figures.entries);
     return rocksdb::Status::OK();
   };
   database_->Read(Column::kRecords, measure).PermitUncheckedError();
   figures.lookups = lookups_.load(std::memory_order_relaxed);
   figures.loads = loads_.load(std::memory_order_relaxed);
   return figures;
+}
+
+void RocksStore::SetBlockCacheBytes(uint64_t bytes) {
+  const auto resize = [bytes](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    rocksdb::Cache& cache = *db.GetOptions(handle).blob_cache;  // which is that of blocks
+    if (cache.GetCapacity() != bytes) cache.SetCapacity(bytes);
+    return rocksdb::Status::OK();
+  };
+  database_->Read(Column::kRecords, resize).PermitUncheckedError();
 }
 
 std::string RocksStore::Property(const std::string& name) const {

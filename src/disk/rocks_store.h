@@ -83,10 +83,12 @@ class RocksStore : public Store {
   struct MemoryFigures {
     uint64_t block_bytes = 0;
     uint64_t memtable_bytes = 0;
+    uint64_t entries = 0;  // about so many are stored
     uint64_t lookups = 0;
     uint64_t loads = 0;
   };
   MemoryFigures memory() const;
+  void SetBlockCacheBytes(uint64_t bytes);
 
   // One of RocksDB's properties, such as "rocksdb.total-sst-files-size", for all columns together
   // if it is a number, else for the records. Empty if there is no such property.

@@ -92,6 +92,7 @@ class Shared {
   uint32_t StripeOf(uint32_t vnode) const { return vnode % settings_.stripes; }
   StripeAndPrimary& stripe(uint32_t index) { return *stripes_[index]; }
   uint32_t stripes() const { return settings_.stripes; }
+  CacheBudget& cache_budget() { return cache_budget_; }
   // What an orderly stop leaves: the next start goes on as the same actor, if it may.
   Batch LastBatch();
   // Which loop's links carry the writes of a stripe, its grants and its repairs. Writes to a key

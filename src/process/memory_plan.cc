@@ -8,14 +8,21 @@ namespace {
 // Larger ones make no write cheaper, and a start reads what was in them from the log.
 constexpr uint64_t kMemtableBytesMax = 64u << 20;
 constexpr uint64_t kMemtables = 2;
+// Of filters (disk/table_filters.h) and indexes.
+constexpr uint64_t kBytesOfEntry = 4;
 
 }  // namespace
 
-MemoryPlan PlanMemory(uint64_t bytes) {
+MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need) {
   MemoryPlan plan{.all_bytes = bytes};
   plan.memtable_bytes = std::clamp(bytes / 6, kMemtableBytesMin, kMemtableBytesMax);
-  const uint64_t rest = bytes - std::min(bytes, kMemtables * plan.memtable_bytes);
-  plan.record_bytes = plan.block_bytes = std::max(rest / 2, bytes / 4);
+  const uint64_t rest =
+      std::max(bytes - std::min(bytes, kMemtables * plan.memtable_bytes), bytes / 2);
+  const uint64_t for_blocks =
+      std::min(need.stored_entries * kBytesOfEntry + rest / 16, rest / 4 * 3);
+  const uint64_t for_records = std::max(need.record_bytes + bytes / 8, rest / 2);
+  plan.record_bytes = std::min(for_records, rest - for_blocks);
+  plan.block_bytes = rest - plan.record_bytes;
   return plan;
 }
 

@@ -3,9 +3,10 @@
 
 // How the memory for data, which users name as one number, is shared out. A pure value.
 //
-// A record at hand is answered ten times as fast as one in a block of the store's files, and takes
-// more room. So both get one half of what is left by the memtables, of which there are two most of
-// the time.
+// The memtables come first, of which there are two most of the time. The rest goes by need. Filters
+// and indexes get what they take, as each look-up on the disk goes through them. Records get all
+// else, as they come: one at hand is answered ten times as fast as one in a block, whose neighbours
+// are any keys. Blocks of data have what records do not use, up to a half.
 
 #include <cstdint>
 
@@ -22,7 +23,13 @@ struct MemoryPlan {
   uint64_t memtable_bytes = 0;  // of one memtable of the records
 };
 
-MemoryPlan PlanMemory(uint64_t bytes);
+struct MemoryNeed {
+  uint64_t record_bytes = 0;    // that are at hand
+  uint64_t stored_entries = 0;  // in the store's files
+};
+
+// It holds until records have grown by an eighth of all, and is made anew before.
+MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need = {});
 
 }  // namespace kindred
 

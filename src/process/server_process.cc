@@ -292,6 +292,7 @@ absl::Status ServerProcess::WaitForTheEnd() {
     wish_ = TakeWish(joins_, *server_);
     if (wish_.has_value()) return absl::OkStatus();
     watch_->Look();
+    ShareMemory();
     if (Clock::now() < next_second) continue;
     next_second = Clock::now() + milliseconds(1000);
     server_->OnSecond(SteadyTimeMs());
@@ -303,6 +304,13 @@ absl::Status ServerProcess::WaitForTheEnd() {
     }
   }
   return absl::OkStatus();
+}
+
+void ServerProcess::ShareMemory() {
+  CacheBudget& records = shared_->cache_budget();
+  const MemoryPlan plan = PlanMemory(memory_.all_bytes, {records.used(), store_->memory().entries});
+  store_->SetBlockCacheBytes(plan.block_bytes);
+  records.set_bytes_max(plan.record_bytes);
 }
 
 void ServerProcess::Stop() {

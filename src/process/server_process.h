@@ -68,6 +68,7 @@ class ServerProcess {
   absl::Status SettleUsers(bool has_joined);
   void ServeClients();
   absl::Status WaitForTheEnd();
+  void ShareMemory();
   void Stop();
 
   const Config config_;

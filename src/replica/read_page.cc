@@ -16,7 +16,11 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.until = scan.until;
   request.entries_max = scan.entries_max;
   Page page = store.Scan(request);
-  if (!scan.expiry) return page;
+  if (!scan.expiry) {
+    // What is left of patches whose record a damaged log has lost.
+    std::erase_if(page, [](const Entry& entry) { return entry.value.empty(); });
+    return page;
+  }
   std::vector<std::string_view> keys;
   for (const Entry& entry : page) {
     const auto parts = SplitExpiryKey(entry.key);

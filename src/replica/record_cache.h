@@ -45,22 +45,24 @@ class CacheBudget {
 
   CacheBudget(size_t bytes_max, size_t caches, size_t open_bytes_max = kOpenBytesMax)
       : bytes_max_(bytes_max),
-        share_(bytes_max / caches),
+        caches_(caches),
         open_share_(std::min(open_bytes_max, bytes_max / 4) / caches) {}
 
   void Charge(size_t before, size_t now) {
     used_.fetch_add(now - before, std::memory_order_relaxed);
   }
   bool IsExceededBy(size_t cache_bytes) const {
-    return cache_bytes > share_ && used_.load(std::memory_order_relaxed) > bytes_max_;
+    const size_t bytes_max = bytes_max_.load(std::memory_order_relaxed);
+    return cache_bytes * caches_ > bytes_max && used() > bytes_max;
   }
+  void set_bytes_max(size_t bytes) { bytes_max_.store(bytes, std::memory_order_relaxed); }
   size_t used() const { return used_.load(std::memory_order_relaxed); }
   // For the open records of one cache.
   size_t open_share() const { return open_share_; }
 
  private:
-  const size_t bytes_max_;
-  const size_t share_;
+  std::atomic<size_t> bytes_max_;
+  const size_t caches_;
   const size_t open_share_;
   std::atomic<size_t> used_{0};
 };

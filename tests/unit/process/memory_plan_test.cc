@@ -20,5 +20,23 @@ TEST(MemoryPlan, OfVeryLittleEachPartGetsSome) {
   EXPECT_GE(plan.memtable_bytes, kMemtableBytesMin);
 }
 
+TEST(MemoryPlan, RecordsGrowIntoAllThatFiltersDoNotNeed) {
+  constexpr uint64_t kAll = 1000u << 20;
+  MemoryPlan plan = PlanMemory(kAll);
+  for (int look = 0; look < 8; ++look) {
+    plan = PlanMemory(kAll, {plan.record_bytes, 10'000'000});
+    EXPECT_EQ(plan.record_bytes + plan.block_bytes + 2 * plan.memtable_bytes, kAll);
+  }
+  EXPECT_GT(plan.record_bytes, kAll / 4 * 3);
+  EXPECT_GT(plan.block_bytes, 40'000'000u);
+}
+
+TEST(MemoryPlan, RecordsGiveWayToTheFiltersOfManyKeys) {
+  constexpr uint64_t kAll = 1000u << 20;
+  const MemoryPlan plan = PlanMemory(kAll, {kAll, 150'000'000});
+  EXPECT_GT(plan.block_bytes, 600'000'000u);
+  EXPECT_GT(PlanMemory(kAll, {kAll, 15'000'000'000}).record_bytes, kAll / 5);
+}
+
 }  // namespace
 }  // namespace kindred
