@@ -28,8 +28,8 @@ void TestNode::Start(uint64_t now_ms) {
   ++life_;
   BootOptions options;
   options.self = info_;
-  options.replicas = 3;
-  options.vnodes = 8;
+  options.replicas = outside_.replicas;
+  options.vnodes = outside_.vnodes;
   options.new_actor_after_crash = settings_.rules.new_actor_after_crash;
   auto booted = Boot(store_, options, now_ms, random_);
   CHECK(booted.ok());
@@ -185,6 +185,7 @@ void TestNode::Flush(uint64_t now_ms) {
   if (node_->WantsEndTurn()) {
     outside_.turn != nullptr ? outside_.turn() : node_->EndTurn(now_ms);
   }
+  if (node_->outbox().empty()) return Release(now_ms);
   Outbox out;
   std::swap(out, node_->outbox());
   CHECK(out.handovers.empty());  // there is one loop

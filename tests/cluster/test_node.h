@@ -26,6 +26,7 @@ class TestNode {
   // What leaves the node. A link is named by who opened it and how many he had opened before: an
   // answer to a link that is gone finds nobody.
   struct Outside {
+    uint32_t replicas = 3, vnodes = 8;  // of a cluster that begins with this node
     std::function<void(size_t to, Message message)> request;  // on our link to `to`
     std::function<void(size_t to, uint64_t link, Message message)>
         answer;                           // on the link that `to` opened

@@ -3,6 +3,12 @@ add_library(kindred_sim_world STATIC
   transactions.cc locks.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
+if(NOT KINDRED_SANITIZER)
+  # As for the server.
+  target_link_options(kindred_sim_world INTERFACE LINKER:--no-as-needed)
+  target_link_libraries(kindred_sim_world INTERFACE PkgConfig::jemalloc)
+endif()
+
 # One seed, or a range of them: make sim SEED=42
 add_executable(kindred_sim main.cc)
 target_link_libraries(kindred_sim PRIVATE kindred_sim_world CLI11::CLI11)

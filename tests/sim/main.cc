@@ -47,11 +47,13 @@ int main(int argc, char** argv) {
   for (const kindred::WorldFeature& each : kindred::WorldFeatures()) {
     app.add_flag(std::string("--") + each.name, options.*each.option, each.summary);
   }
+  app.add_option("--nodes", options.nodes, "so many in each world")->check(CLI::Range(5, 250));
   bool swarm = false;
   app.add_flag("--swarm", swarm, "each seed draws more of these");
   uint64_t jobs = 1;
   app.add_option("--jobs", jobs, "run so many seeds at a time")->check(CLI::Range(1, 256));
   CLI11_PARSE(app, argc, argv);
+  options.hashes_messages = twice;
 
   if (!left_out.empty() && !kindred::LeaveOut(left_out, &options)) {
     std::fprintf(stderr, "there is no rule %s\n", left_out.c_str());

@@ -25,6 +25,10 @@ constexpr WorldFeature kFeatures[] = {
     {"moves", &WorldOptions::moves, "nodes join and leave, and their data moves", 0.4},
     {"calm", &WorldOptions::calm, "nothing fails, so that no command is refused", 0},
     {"patterns", &WorldOptions::patterns, "it changes which keys share a slot", 0.3},
+    {"pieces", &WorldOptions::pieces, "some messages are large, and others pass them", 0.3},
+    {"shapes", &WorldOptions::shapes, "up to nine nodes, with other N, W and R", 0.2},
+    {"failing-disks", &WorldOptions::failing_disks, "syncs fail now and then, for a while", 0.3},
+    {"few-hints", &WorldOptions::few_hints, "stand-ins have room for a few hints only", 0.3},
 };
 
 }  // namespace
@@ -36,8 +40,6 @@ WorldOptions DrawOptions(uint64_t seed, WorldOptions options) {
   for (const WorldFeature& each : kFeatures) {
     if (random.Chance(each.chance)) options.*each.option = true;
   }
-  // What a stand-in has taken while data moves may be the only copy when a disk is lost.
-  if (options.stand_ins && options.moves) options.lost_disks = false;
   return options;
 }
 

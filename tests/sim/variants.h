@@ -59,6 +59,11 @@ inline constexpr std::array<RuleName, 39> kRuleNames = {{
 
 // False: there is no such rule.
 inline bool LeaveOut(std::string_view name, WorldOptions* options) {
+  if (name == "StreamsInOrder") {  // of the links
+    options->pieces = options->pipelines = true;
+    options->pieces_keep_order = false;
+    return true;
+  }
   for (const RuleName& each : kRuleNames) {
     if (each.name != name) continue;
     options->rules.*each.rule = false;

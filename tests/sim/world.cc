@@ -9,6 +9,7 @@
 #include "command/families.h"
 #include "command/table.h"
 #include "message/message_codec.h"
+#include "node/streams.h"
 #include "tests/cluster/info_at.h"
 #include "topology/planner.h"
 
@@ -22,7 +23,6 @@ constexpr uint64_t kNoticedWithinUs = 20'000;
 constexpr uint64_t kMoveUs = 300'000;      // on average, from one change of the cluster to the next
 constexpr uint64_t kPatternsUs = 150'000;  // likewise, of which keys share a slot
 constexpr uint64_t kLookForLeftUs = 20'000;
-constexpr size_t kMembersMin = 3;        // where nodes join and leave
 constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does the time between two
 constexpr uint64_t kSlowDisk = 50;  // so many times as long, but at most
 constexpr uint64_t kSlowSyncMaxUs = 300'000;
@@ -44,9 +44,21 @@ World::World(uint64_t seed, const WorldOptions& options)
       moves_(Hash64("moves", seed)),
       full_disks_(Hash64("full disks", seed)),
       patterns_(Hash64("patterns", seed)),
+      pieces_(Hash64("pieces", seed)),
+      shapes_(Hash64("shapes", seed)),
+      failing_disks_(Hash64("failing disks", seed)),
       options_(options) {
   const size_t drawn = options.duels ? 3 : OneOf<size_t>(random_, {3, 3, 3, 3, 4, 5, 7});
-  const size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
+  size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
+  uint32_t replicas = 3;
+  if (options.shapes && !options.duels) {
+    size = std::max<size_t>(size, 3 + shapes_.Below(7));
+    replicas = std::min<uint32_t>(OneOf<uint32_t>(shapes_, {3, 4, 5}), size);
+  }
+  if (options.nodes != 0) {
+    size = options.nodes;
+    members_min_ = std::max(members_min_, size - size / 10 - 1);
+  }
   loss_ = OneOf<double>(random_, {0, 0, 0.01, 0.05, 0.15});
   delay_max_us_ = OneOf<uint64_t>(random_, {500, 2000, 10000});
   sync_max_us_ = OneOf<uint64_t>(random_, {500, 4000, 20000});
@@ -110,7 +122,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.settle_rest_ms = OneOf<uint64_t>(leases, {0, 5, 100});
   }
   if (options.stand_ins) {
-    settings.hint_bytes_max = 1 << 20;
+    settings.hint_bytes_max = options.few_hints ? 1000 : 1 << 20;
     settings.suspect_after_ms = 60;
     settings.anti_entropy_ms = 300;
   }
@@ -124,11 +136,13 @@ World::World(uint64_t seed, const WorldOptions& options)
     wall_ahead_ms_.push_back(skew_ms_.back());
     pace_.push_back(0.9 + 0.2 * leases.UniformDouble());
     TestNode::Outside outside;
+    outside.replicas = replicas;
+    if (options.nodes != 0) outside.vnodes = static_cast<uint32_t>(2 * size);
     outside.request = [this, i](size_t to, Message message) {
-      SendOn(i, to, false, LinkOf(i, to).number, message);
+      SendOn(i, to, false, LinkOf(i, to).number, std::move(message));
     };
     outside.answer = [this, i](size_t to, uint64_t link, Message message) {
-      SendOn(to, i, true, link, message);
+      SendOn(to, i, true, link, std::move(message));
     };
     outside.steady_us = [this, i] { return SteadyUs(i); };
     if (options.clocks) {
@@ -163,7 +177,7 @@ void World::BootCluster() {
     ids_.push_back(nodes_[i]->id());
   }
   Topology topology = nodes_[0]->node().view().topology();
-  const size_t members = options_.moves ? kMembersMin : nodes_.size();
+  const size_t members = options_.moves ? members_min_ : nodes_.size();
   for (size_t i = 1; i < members; ++i) {
     const Topology alone = nodes_[i]->node().view().topology();
     auto next = PlanJoin(topology, alone.nodes()[0]);
@@ -189,6 +203,9 @@ void World::BootCluster() {
     After(kLookForLeftUs, [this] { EndLeft(); });
   }
   if (options_.full_disks) After(full_disks_.Below(kOutageUs), [this] { DrawFullDisk(); });
+  if (options_.failing_disks) {
+    After(failing_disks_.Below(kOutageUs), [this] { DrawFailingDisk(); });
+  }
   if (options_.patterns) After(patterns_.Below(kPatternsUs), [this] { DrawPatterns(); });
   if (!options_.clocks) return;
   After(kMetUs + clocks_.Below(kClockSetUs), [this] { SetWallClock(); });
@@ -200,7 +217,7 @@ int64_t World::DrawWallClock() {
 
 // Fewer than half of the members, of which there may be just three.
 size_t World::WrongClocksMax() const {
-  return ((options_.moves ? kMembersMin : paused_until_us_.size()) - 1) / 2;
+  return ((options_.moves ? members_min_ : paused_until_us_.size()) - 1) / 2;
 }
 
 // One of the first nodes'.
@@ -223,15 +240,22 @@ uint64_t World::SteadyUs(size_t index) const {
 }
 
 void World::After(uint64_t delay_us, std::function<void()> what) {
-  events_.emplace(std::make_pair(now_us_ + delay_us, ++order_), std::move(what));
+  if (free_actions_.empty()) {
+    free_actions_.push_back(actions_.size());
+    actions_.emplace_back();
+  }
+  actions_[free_actions_.back()] = std::move(what);
+  events_.push({{now_us_ + delay_us, ++order_}, free_actions_.back()});
+  free_actions_.pop_back();
 }
 
 void World::RunUntil(uint64_t time_us) {
-  while (!events_.empty() && events_.begin()->first.first <= time_us) {
-    now_us_ = events_.begin()->first.first;
-    const std::function<void()> what = std::move(events_.begin()->second);
-    events_.erase(events_.begin());
-    what();
+  while (!events_.empty() && events_.top().when.first <= time_us) {
+    const Event event = events_.top();
+    events_.pop();
+    now_us_ = event.when.first;
+    free_actions_.push_back(event.action);
+    std::exchange(actions_[event.action], nullptr)();
   }
   now_us_ = time_us;
 }
@@ -251,8 +275,7 @@ bool World::Lost(size_t from, size_t to) {
 }
 
 // `opener` opened the link; a request goes from it to `other`, an answer comes back.
-void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number,
-                   const Message& message) {
+void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Message&& message) {
   if (on_message) on_message(message);
   Link& link = LinkOf(opener, other);
   const size_t from = answer ? other : opener, to = answer ? opener : other;
@@ -262,34 +285,53 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number,
   if (random_.Chance(0.02)) at += random_.Below(30'000);
   at = std::max(at, last);  // a link keeps its order
   last = at;
-  const auto deliver = [this, opener, other, answer, number, message] {
-    Deliver(opener, other, answer, number, message);
+  if (options_.pieces) at = InPieces(link, from, answer, message, at);
+  auto deliver = [this, opener, other, answer, number, message = std::move(message)]() mutable {
+    Deliver(opener, other, answer, number, std::move(message));
   };
-  After(at - now_us_, deliver);
-  if (options_.links_repeat && random_.Chance(0.05))
-    After(at - now_us_ + random_.Below(100'000), deliver);
+  if (options_.links_repeat && random_.Chance(0.05)) {
+    After(at - now_us_, deliver);
+    at += random_.Below(100'000);
+  }
+  After(at - now_us_, std::move(deliver));
 }
 
-void World::Deliver(size_t opener, size_t other, bool answer, uint64_t number,
-                    const Message& message) {
+// When a message arrives that would at `at_us`, if it is large or waits behind one that is.
+uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& message,
+                         uint64_t at_us) {
+  const Shared& shared = nodes_[from]->shared();
+  const Stream stream = answer ? kAnyOrder : StreamOf(message, shared, shared.view()->topology());
+  if (stream == kNeverPassed) return at_us;
+  // That a command was not run takes few words.
+  const auto* ran = std::get_if<Forwarded>(&message);
+  const bool may_be_large = ran == nullptr || ran->outcome == Outcome::kDone;
+  if (may_be_large && !healed_ && pieces_.Chance(0.05)) at_us += pieces_.Below(80'000);
+  if (stream == kAnyOrder || !options_.pieces_keep_order) return at_us;
+  uint64_t& last_us = link.last_of_stream_us[stream];
+  return last_us = std::max(last_us, at_us);
+}
+
+void World::Deliver(size_t opener, size_t other, bool answer, uint64_t number, Message&& message) {
   if (LinkOf(opener, other).number != number) return;
   const size_t from = answer ? other : opener, to = answer ? opener : other;
-  WhenRunning(to, [this, from, to, answer, number, opener, other, message] {
-    if (LinkOf(opener, other).number != number) return;
-    std::string line =
-        std::to_string(from) + (answer ? " => " : " -> ") + std::to_string(to) + "  ";
-    if (options_.trace) {
-      line += Describe(message);
-    } else {
-      EncodeMessage(message, &line);
-    }
-    Trace(line);
-    if (answer) {
-      nodes_[to]->OnAnswerMessage(from, message, NowMs(to));
-    } else {
-      nodes_[to]->OnRequestMessage(from, number, message, NowMs(to));
-    }
-  });
+  if (!can_serve(to)) {
+    return WhenRunning(to, [=, this, message = std::move(message)]() mutable {
+      Deliver(opener, other, answer, number, std::move(message));
+    });
+  }
+  if (options_.trace) {
+    line_ = std::to_string(from) + (answer ? " => " : " -> ") + std::to_string(to) + "  " +
+            Describe(message);
+  } else {
+    line_ = {static_cast<char>(from), static_cast<char>(to)};
+    if (options_.hashes_messages) EncodeMessage(message, &line_);
+  }
+  Trace(line_);
+  if (answer) {
+    nodes_[to]->OnAnswerMessage(from, std::move(message), NowMs(to));
+  } else {
+    nodes_[to]->OnRequestMessage(from, number, std::move(message), NowMs(to));
+  }
 }
 
 // A paused process does it when it goes on, a dead one never.
@@ -337,7 +379,9 @@ void World::TickNode(size_t index) {
 }
 
 void World::SyncNode(size_t index) {
-  if (can_serve(index)) nodes_[index]->Sync(NowMs(index));
+  if (can_serve(index) && !nodes_[index]->shared().disk_failed()) {
+    nodes_[index]->Sync(NowMs(index));
+  }
   const uint64_t delay_us = 1 + random_.Below(sync_max_us_);
   const bool slow = index == slow_disk_ && !healed_;
   After(slow ? std::min(kSlowDisk * delay_us, kSlowSyncMaxUs) : delay_us,
@@ -443,7 +487,7 @@ void World::DrawMove() {
   if (moves_.Chance(0.3)) change = {"weight", id, moves_.Chance(0.5) ? "1" : "2"};
   const auto& nodes = nodes_[by]->node().view().topology().nodes();
   const auto leaving = std::ranges::count_if(nodes, &NodeInfo::is_leaving);
-  if (change[0] == "leave" && nodes.size() - static_cast<size_t>(leaving) <= kMembersMin) return;
+  if (change[0] == "leave" && nodes.size() - static_cast<size_t>(leaving) <= members_min_) return;
   Trace(change[0] + " " + std::to_string(index));
   nodes_[by]->shared().requested_change().Request(change);
 }
@@ -512,6 +556,19 @@ void World::DrawFullDisk() {
   After(full_disks_.Below(kOutageUs), [this] { DrawFullDisk(); });
 }
 
+// What is queued stays so, and is lost with a crash.
+void World::DrawFailingDisk() {
+  if (healed_) return;
+  const size_t index = failing_disks_.Below(nodes_.size());
+  const auto set = [this, index](bool fails) {
+    Trace((fails ? "failing " : "well ") + std::to_string(index));
+    if (nodes_[index]->up()) nodes_[index]->shared().set_disk_failed(fails);
+  };
+  set(true);
+  After(failing_disks_.Below(kOutageUs), [set] { set(false); });
+  After(failing_disks_.Below(2 * kOutageUs), [this] { DrawFailingDisk(); });
+}
+
 void World::DrawFault() {
   if (healed_) return;
   if (options_.lost_disks && losses_.Chance(0.2)) {
@@ -578,6 +635,9 @@ void World::Command(size_t index, std::vector<std::string> args, const Consisten
   const char kind = args.size() > 1 ? args[1].front() : '-';
   Consistency own = consistency;
   own.strict = kind != 'h' && kind != 's';
+  if (options_.shapes && !healed_ && shapes_.Chance(0.1)) {
+    (shapes_.Chance(0.5) ? own.read : own.write) = Level::All();
+  }
   request.consistency = &own;
   request.deadline_ms = NowMs(index) + timeout_ms;
   if (options_.calm) {

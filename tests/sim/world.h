@@ -12,11 +12,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <queue>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/random.h"
+#include "message/pieces.h"
 #include "node/settings.h"
 #include "tests/cluster/test_node.h"
 
@@ -25,6 +27,7 @@ namespace kindred {
 struct WorldOptions {
   Rules rules;         // the sabotaged variants leave one out
   bool trace = false;  // prints every event
+  bool hashes_messages = false;  // with all of their bytes, for who compares two runs
   bool links_repeat = false;
   // Three nodes of which each runs what it is asked: who is primary changes with every command.
   bool duels = false;
@@ -63,6 +66,17 @@ struct WorldOptions {
   // It changes which keys share a slot, whenever none of them is there; clients mostly write and
   // delete these. Off, likewise.
   bool patterns = false;
+  // Some messages are large, and others pass them (node/streams.h). Off, likewise.
+  bool pieces = false;
+  bool pieces_keep_order = true;  // within a stream; a sabotage leaves it out
+  // Three to nine nodes, of which up to five hold a key; clients ask for more than majorities, too.
+  // Off, likewise.
+  bool shapes = false;
+  // Syncs fail now and then, for a while. Off, likewise.
+  bool failing_disks = false;
+  // Stand-ins have room for a few hints only. Off, likewise.
+  bool few_hints = false;
+  size_t nodes = 0;  // 0: as the seed draws it
 };
 
 class World {
@@ -141,6 +155,7 @@ class World {
     bool up = false;
     bool noticed = true;  // that it is not, by who opened it
     uint64_t last_request_us = 0, last_answer_us = 0;
+    std::map<Stream, uint64_t> last_of_stream_us;  // of requests that others pass
   };
 
   uint64_t NowMs(size_t index) const;
@@ -150,9 +165,9 @@ class World {
   size_t WrongClocksMax() const;
   Link& LinkOf(size_t from, size_t to) { return links_[from * nodes_.size() + to]; }
   bool Lost(size_t from, size_t to);
-  void Deliver(size_t opener, size_t to_or_from, bool answer, uint64_t number,
-               const Message& message);
-  void SendOn(size_t opener, size_t other, bool answer, uint64_t number, const Message& message);
+  void Deliver(size_t opener, size_t other, bool answer, uint64_t number, Message&& message);
+  void SendOn(size_t opener, size_t other, bool answer, uint64_t number, Message&& message);
+  uint64_t InPieces(Link& link, size_t from, bool answer, const Message& message, uint64_t at_us);
   void WhenRunning(size_t index, std::function<void()> what);
   void BringUp(size_t from, size_t to);
   void BreakLink(size_t from, size_t to, uint64_t noticed_within_us);
@@ -165,6 +180,7 @@ class World {
   void DrawOutage();
   void DrawMove();
   void DrawFullDisk();
+  void DrawFailingDisk();
   void DrawPatterns();
   void EndLeft();
   void CrashNode(size_t index);
@@ -181,10 +197,20 @@ class World {
   Random moves_;
   Random full_disks_;
   Random patterns_;
+  Random pieces_;
+  Random shapes_;
+  Random failing_disks_;
   const WorldOptions options_;
   uint64_t now_us_ = 0;
   uint64_t order_ = 0;
-  std::map<std::pair<uint64_t, uint64_t>, std::function<void()>> events_;
+  struct Event {
+    std::pair<uint64_t, uint64_t> when;  // time and order
+    size_t action = 0;
+    bool operator<(const Event& other) const { return when > other.when; }
+  };
+  std::priority_queue<Event> events_;
+  std::vector<std::function<void()>> actions_;
+  std::vector<size_t> free_actions_;
   std::vector<std::unique_ptr<TestNode>> nodes_;
   std::vector<std::string> ids_;
   double cold_ = 0;               // how often a record has to come from the disk
@@ -195,6 +221,8 @@ class World {
   std::vector<uint64_t> paused_until_us_;
   std::vector<uint64_t> crashed_us_;
   uint64_t lease_ms_ = 0;
+  size_t members_min_ = 3;  // where nodes join and leave
+  std::string line_;        // of the trace; kept for its memory
   std::vector<Link> links_;
   std::vector<bool> cut_;  // from * size + to
   bool healed_ = false;
