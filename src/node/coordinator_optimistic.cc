@@ -169,7 +169,8 @@ void Coordinator::OnComputed(uint64_t id, const Turn& turn) {
 void Coordinator::EndDone(Pending& whole, const Turn& turn) {
   Optimistic& run = *whole.optimistic;
   shared_.OnScriptEnded(run.script, loop_, turn.out);
-  TellNotifications(shared_.channels(), run.events, loop_, turn.out);
+  TellNotifications(shared_.channels(), run.events, turn.view->topology().databases(), loop_,
+                    turn.out);
   Finish(whole.id, Outcome::kDone, run.after, std::move(run.reply), turn);
 }
 

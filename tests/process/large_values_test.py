@@ -1,6 +1,7 @@
 """Values of many megabytes on three nodes. They take their time, and nobody is taken for dead
 meanwhile: small commands go on at all nodes, and none fails."""
 
+import random
 import threading
 
 from kindred import SLOWNESS, Cluster, info, run
@@ -57,6 +58,56 @@ def test_large_values_are_kept_while_small_commands_go_on(directory):
     for server in cluster:
         assert info(server, "kindred")["nodes_alive"] == "3"
         assert "no link to" not in server.log_text(), server.log_text()
+
+
+def written_bytes(server):
+    """To files and sockets."""
+    with open(f"/proc/{server.pid}/io", encoding="ascii") as figures:
+        return int(dict(line.split(":") for line in figures)["wchar"])
+
+
+def edit(client, value, chance):
+    """A small change of the key, and of what it should hold."""
+    at, kind = chance.randrange(len(value) - 8), chance.randrange(5)
+    if kind == 0:
+        value += b"more"
+        assert client("append", "k", "more") == len(value)
+    elif kind == 1:
+        value[at:at + 5] = b"other"
+        assert client("setrange", "k", at, "other") == len(value)
+    elif kind == 2:
+        assert client("setbit", "k", at * 8 + 7, 1) == value[at] & 1
+        value[at] |= 1
+    elif kind == 3:
+        value[at] = (value[at] + 3) % 256
+        assert client("bitfield", "k", "incrby", "u8", at * 8, 3) == [value[at]]
+    else:
+        assert client("expire", "k", 10_000 + at) == 1
+
+
+def test_small_changes_of_a_large_value_cost_little_and_outlive_crashes(directory):
+    cluster = Cluster(directory).start()
+    chance = random.Random(1)
+    value = bytearray(chance.randbytes(MIB))
+    with cluster[0].client() as client:
+        assert client("with", "w", "all", "set", "k", bytes(value)) == "OK"
+        before = sum(map(written_bytes, cluster))
+        for _ in range(500):
+            edit(client, value, chance)
+        # Whole it would be sent twice and logged three times: 2,500 MiB.
+        assert sum(map(written_bytes, cluster)) - before < 100 * MIB
+    for away in cluster:  # it misses some
+        away.kill()
+        cluster.wait_ready(alive=2)
+        others = [server for server in cluster if server is not away]
+        with others[0].client() as client:
+            for _ in range(50):
+                edit(client, value, chance)
+        for server in others:
+            server.kill()
+        cluster.restart()
+        with away.client() as client:
+            assert client("with", "r", "all", "get", "k") == value
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 import os
 import shutil
+import threading
+import time
 
 from kindred import Cluster, ReplyError, Server, free_port, info, run, wait_until
 
@@ -111,6 +113,69 @@ def test_a_copy_of_a_living_nodes_directory_is_refused(directory):
                "the copy is told why")
     wait_for_addresses(cluster)
     expect_it_serves(cluster, "k")
+
+
+class Writers:
+    """Clients that know two nodes each, and as usual send a command to the other one when their
+    connection has ended. Each reads what it has written."""
+
+    def __init__(self, cluster):
+        self.written, self.failures, self.is_over = [], [], False
+        self.threads = [threading.Thread(target=self._run, daemon=True,
+                                         args=(i, [cluster[i % 3], cluster[(i + 1) % 3]]))
+                        for i in range(6)]
+        for thread in self.threads:
+            thread.start()
+
+    def _run(self, number, known):
+        client, count = known[0].client(), 0
+
+        def ask(*command):
+            nonlocal client
+            try:
+                return client(*command)
+            except ConnectionError:
+                known.reverse()
+                client = known[0].client()
+                return client(*command)
+
+        while not self.is_over:
+            count += 1
+            key = f"{number}:{count}"
+            try:
+                assert ask("set", key, key) == "OK" and ask("get", key) == key.encode(), key
+                self.written.append(key)
+            except (OSError, ReplyError, AssertionError) as failure:
+                self.failures.append(repr(failure))
+                time.sleep(0.01)
+
+    def go_on(self):
+        wanted = len(self.written) + 1000
+        wait_until(lambda: len(self.written) > wanted, 30.0, "clients go on")
+
+    def end(self):
+        self.is_over = True
+        for thread in self.threads:
+            thread.join()
+
+
+def test_no_request_fails_in_a_rolling_restart_with_new_addresses(directory):
+    cluster = Cluster(directory).start()
+    writers = Writers(cluster)
+    for server in cluster:
+        writers.go_on()
+        assert server.stop() == 0
+        writers.go_on()
+        move(server)
+        server.start().wait_ready()
+        wait_for_addresses(cluster)
+    writers.go_on()
+    writers.end()
+    assert not writers.failures, writers.failures
+    with cluster[0].client() as client:
+        for first in range(0, len(writers.written), 500):
+            keys = writers.written[first:first + 500]
+            assert client("with", "r", "all", "mget", *keys) == [key.encode() for key in keys]
 
 
 run(globals())

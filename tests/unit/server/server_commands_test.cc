@@ -35,13 +35,12 @@ TEST_F(ServerCommandsTest, ItIsAMasterWithoutReplicasAndNobodyMayChangeThat) {
               "instead.\r\n"}});
 }
 
-TEST_F(ServerCommandsTest, DatabasesAreNotSwapped) {
+TEST_F(ServerCommandsTest, OnlyDatabasesThatThereAreCanBeSwapped) {
   ExpectAll({{"SWAPDB 3 3", "+OK\r\n"},
              {"SWAPDB a 1", "-ERR invalid first DB index\r\n"},
              {"SWAPDB 0 b", "-ERR invalid second DB index\r\n"},
              {"SWAPDB 0 16", "-ERR DB index is out of range\r\n"},
              {"SWAPDB -1 0", "-ERR DB index is out of range\r\n"}});
-  EXPECT_TRUE(Say("SWAPDB 0 1\r\n").starts_with("-ERR SWAPDB is not supported: "));
 }
 
 TEST_F(ServerCommandsTest, WhatIsAnsweredIsSaved) {
