@@ -50,9 +50,8 @@ struct Operation {
 
   // A client's context asks to keep both sides, and fewer replicas than a majority are its choice
   // of speed: nothing keeps two nodes from running it.
-  bool IsGuarded(const ReplicaSet& replicas) const {
-    return !context.has_value() && need >= replicas.Majority();
-  }
+  // It stays as it began, also where the key comes to have more replicas meanwhile.
+  bool is_guarded = true;
 };
 using OperationPtr = std::shared_ptr<Operation>;
 

@@ -36,7 +36,9 @@ Primary::~Primary() = default;
 
 void Primary::Run(OperationPtr operation, const Turn& turn) {
   const Commands& commands = *operation->commands;
-  operation->need = NeedOf(*operation, turn.view->ReplicasOf(commands.vnode));
+  const ReplicaSet& replicas = turn.view->ReplicasOf(commands.vnode);
+  operation->need = NeedOf(*operation, replicas);
+  operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
   const bool is_part = !commands.decision.empty();
   if (is_part && EndHeld(commands.decision, commands.vnode)) {
     queues_.AddFirst(operation);
@@ -89,7 +91,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   if (MayStart(*first, turn)) work.batch.push_back(first);
   const auto joins = [&](const Operation* next) {
     return next != nullptr && next->entries.size() == 1 && next->commands->MayFollow() &&
-           next->IsGuarded(work.replicas);
+           next->is_guarded;
   };
   const CachedRecord* key = first->entries.front();
   if (joins(first.get()) && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
@@ -104,9 +106,18 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   Start(work, turn);
 }
 
-void Primary::Start(Work& work, const Turn& turn) {
+// There may be more or fewer of them than when the operations came.
+void Primary::TakeReplicas(Work& work, const Turn& turn) {
   work.replicas = turn.view->ReplicasOf(work.vnode);
-  if (!work.batch.front()->IsGuarded(work.replicas)) return StartUnguarded(work, turn);
+  for (const OperationPtr& operation : work.batch) {
+    const uint32_t least = operation->is_guarded ? work.replicas.Majority() : 1;
+    operation->need = std::clamp(operation->need, least, work.replicas.n());
+  }
+}
+
+void Primary::Start(Work& work, const Turn& turn) {
+  TakeReplicas(work, turn);
+  if (!work.batch.front()->is_guarded) return StartUnguarded(work, turn);
   if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
     return LetStandIn(work, turn);
   }
@@ -123,7 +134,7 @@ void Primary::PassOn(Work& work, const Turn& turn) {
 }
 
 void Primary::NeedGrant(Work& work, const Turn& turn) {
-  work.replicas = turn.view->ReplicasOf(work.vnode);
+  TakeReplicas(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
   const bool is_free = work.replicas.size() == 1 || !shared_.settings().rules.grants;
   if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);

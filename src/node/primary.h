@@ -150,6 +150,7 @@ class Primary : private HeldGrants::Owner {
   void Begin(const OperationPtr& first, const Turn& turn);
   bool MayStart(Operation& operation, const Turn& turn);
   void Start(Work& work, const Turn& turn);
+  static void TakeReplicas(Work& work, const Turn& turn);
   void PassOn(Work& work, const Turn& turn);
   void NeedGrant(Work& work, const Turn& turn);
   bool WaitsForGrant(uint64_t work) const override;
