@@ -1,5 +1,7 @@
 #include "merkle/slot_digests.h"
 
+#include <algorithm>
+
 namespace kindred {
 
 SlotDigests::Run& SlotDigests::RunOf(uint16_t slot) {
@@ -15,8 +17,8 @@ SlotDigests::State SlotDigests::StateOf(uint16_t slot) const {
 
 void SlotDigests::OnChange(uint16_t slot, std::string_view key, const Item& before,
                            const Item& after) {
-  if (!counting_.empty() && StateOf(slot) == State::kCounting) {
-    counting_.at(slot).items.insert_or_assign(std::string(key), after);
+  if (counting_ != 0 && StateOf(slot) == State::kCounting) {
+    items_[slot].insert_or_assign(std::string(key), after);
     return;
   }
   gathered_.push_back(
@@ -43,6 +45,21 @@ std::optional<uint64_t> SlotDigests::Of(uint16_t slot) {
   return runs_[slot / kRunSlots]->sums[slot % kRunSlots];
 }
 
+std::optional<std::vector<uint64_t>> SlotDigests::Of(uint16_t first, uint16_t last) {
+  AddGathered();
+  std::vector<uint64_t> sums;
+  sums.reserve(last + 1u - first);
+  for (size_t slot = first; slot <= last; slot = first + sums.size()) {
+    const Run* run = runs_[slot / kRunSlots].get();
+    if (run == nullptr) return std::nullopt;
+    const size_t at = slot % kRunSlots, count = std::min(kRunSlots - at, last + 1u - slot);
+    const auto is_counted = [](State state) { return state == State::kCounted; };
+    if (!std::all_of(&run->states[at], &run->states[at] + count, is_counted)) return std::nullopt;
+    sums.insert(sums.end(), &run->sums[at], &run->sums[at] + count);
+  }
+  return sums;
+}
+
 bool SlotDigests::MayHaveDead(uint16_t slot) {
   return !Of(slot).has_value() || runs_[slot / kRunSlots]->dead[slot % kRunSlots] != 0;
 }
@@ -57,6 +74,7 @@ std::vector<std::pair<uint16_t, uint64_t>> SlotDigests::Counted() {
 }
 
 void SlotDigests::Restore(uint16_t slot, uint64_t digest) {
+  if (counting_ != 0) Forget(slot);
   follows_ = true;
   RunOf(slot).sums[slot % kRunSlots] = digest;
   RunOf(slot).states[slot % kRunSlots] = State::kCounted;
@@ -66,26 +84,28 @@ uint64_t SlotDigests::BeginCount(uint16_t slot) {
   if (StateOf(slot) != State::kUnknown) return 0;
   follows_ = true;
   RunOf(slot).states[slot % kRunSlots] = State::kCounting;
-  counting_[slot].number = ++last_count_;
+  RunOf(slot).counts[slot % kRunSlots] = ++last_count_;
+  ++counting_;
   return last_count_;
 }
 
-// Null: that count is over, or much has changed since.
-SlotDigests::Counting* SlotDigests::CountingOf(uint64_t number, uint16_t slot) {
-  const auto found = counting_.find(slot);
-  return found == counting_.end() || found->second.number != number ? nullptr : &found->second;
+// False: that count is over, or much has changed since.
+bool SlotDigests::IsCounting(uint64_t number, uint16_t slot) const {
+  return StateOf(slot) == State::kCounting &&
+         runs_[slot / kRunSlots]->counts[slot % kRunSlots] == number;
 }
 
 void SlotDigests::Count(uint64_t number, uint16_t slot, std::string_view key, const Item& item) {
-  Counting* counting = CountingOf(number, slot);
   // Not yet in the sum, as the record may still change before the count ends.
-  if (counting != nullptr) counting->items.try_emplace(std::string(key), item);
+  if (IsCounting(number, slot)) items_[slot].try_emplace(std::string(key), item);
 }
 
 std::optional<SlotDigests::Items> SlotDigests::EndCount(uint64_t number, uint16_t slot) {
-  if (CountingOf(number, slot) == nullptr) return std::nullopt;
+  if (!IsCounting(number, slot)) return std::nullopt;
   AddGathered();  // from before the count
-  Items items = std::move(counting_.extract(slot).mapped().items);
+  Items items;
+  if (const auto found = items_.extract(slot)) items = std::move(found.mapped());
+  --counting_;
   Run& run = RunOf(slot);
   const size_t at = slot % kRunSlots;
   run.states[at] = State::kCounted;
@@ -101,12 +121,15 @@ void SlotDigests::Forget() {
   follows_ = false;
   gathered_.clear();
   runs_ = {};
-  counting_.clear();
+  counting_ = 0;
+  items_.clear();
 }
 
 void SlotDigests::Forget(uint16_t slot) {
-  RunOf(slot).states[slot % kRunSlots] = State::kUnknown;
-  counting_.erase(slot);
+  State& state = RunOf(slot).states[slot % kRunSlots];
+  if (std::exchange(state, State::kUnknown) != State::kCounting) return;
+  --counting_;
+  items_.erase(slot);
 }
 
 void SlotDigests::ForgetDead() {

@@ -46,6 +46,8 @@ class SlotDigests {
 
   // Nothing: it has not been counted.
   std::optional<uint64_t> Of(uint16_t slot);
+  // Of all from `first` to `last`. Nothing: not all have been counted.
+  std::optional<std::vector<uint64_t>> Of(uint16_t first, uint16_t last);
   // All that have been and hold nothing dead, which is found by counting; and one that was counted
   // in an earlier life, and has not changed since.
   std::vector<std::pair<uint16_t, uint64_t>> Counted();
@@ -74,10 +76,7 @@ class SlotDigests {
     std::array<uint64_t, kRunSlots> sums{};
     std::array<uint32_t, kRunSlots> dead{};
     std::array<State, kRunSlots> states{};
-  };
-  struct Counting {
-    uint64_t number = 0;
-    Items items;  // as read, or changed since
+    std::array<uint64_t, kRunSlots> counts{};  // kCounting: the number of that
   };
   struct Change {  // of a sum
     uint64_t hash = 0;
@@ -88,12 +87,13 @@ class SlotDigests {
   Run& RunOf(uint16_t slot);
   State StateOf(uint16_t slot) const;
   void AddGathered();
-  Counting* CountingOf(uint64_t number, uint16_t slot);
+  bool IsCounting(uint64_t number, uint16_t slot) const;
 
   bool follows_ = false;
   std::vector<Change> gathered_;  // of slots that are not being counted
   std::array<std::unique_ptr<Run>, kSlots / kRunSlots> runs_;
-  std::map<uint16_t, Counting> counting_;  // by slot
+  size_t counting_ = 0;              // slots
+  std::map<uint16_t, Items> items_;  // of those that have any: as read, or changed since
   uint64_t last_count_ = 0;
 };
 

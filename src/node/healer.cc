@@ -164,19 +164,14 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
   const auto [first, last] = shared_.view()->topology().SlotsOf(vnode);
   Stripe& stripe = shared_.stripe(shared_.StripeOf(vnode)).stripe;
   std::lock_guard lock(stripe.mutex());
-  VnodeDigests digests{first, {}};
+  if (auto sums = stripe.digests().Of(first, last)) return VnodeDigests{first, *std::move(sums)};
   Walk walk{SlotStart(first), SlotStart(last + 1u), 0, {}, 0, {}};
-  bool is_counted = true;
   for (uint32_t slot = first; slot <= last; ++slot) {
-    const auto digest = stripe.digests().Of(static_cast<uint16_t>(slot));
-    is_counted = is_counted && digest.has_value();
-    digests.slots.push_back(digest.value_or(0));
-    if (digest.has_value()) continue;
     const uint64_t count = stripe.digests().BeginCount(static_cast<uint16_t>(slot));
     if (count != 0) walk.counts.emplace_back(static_cast<uint16_t>(slot), count);
   }
   if (!walk.counts.empty()) Start(std::move(walk));
-  return is_counted ? std::optional(std::move(digests)) : std::nullopt;
+  return std::nullopt;
 }
 
 // What an older version has written lacks the times at which keys expire. Where that is so a vnode
@@ -351,8 +346,9 @@ void Healer::Count(const Walk& walk, const Page& page) {
   std::lock_guard lock(stripe.mutex());
   for (size_t i = 0; i < page.size(); ++i) {
     const uint16_t slot = SplitRecordKey(page[i].key)->slot;
-    const auto count = std::ranges::find(walk.counts, slot, &std::pair<uint16_t, uint64_t>::first);
-    if (count == walk.counts.end()) continue;
+    const auto count =
+        std::ranges::lower_bound(walk.counts, slot, {}, &std::pair<uint16_t, uint64_t>::first);
+    if (count == walk.counts.end() || count->first != slot) continue;
     if (items[i].hash == 0) flushed.push_back(&page[i]);
     stripe.digests().Count(count->second, slot, page[i].key, items[i]);
   }

@@ -441,6 +441,7 @@ void Stripe::EndCount(uint64_t number, uint16_t slot) {
   const auto items = digests_.EndCount(number, slot);
   if (!items.has_value()) return;
   if (is_alone_) digests_.Forget(slot);  // nobody compares
+  if (items->empty() && !counts_.MayHave(slot)) return;
   std::array<Counts::Number, kDatabases> by_db{};
   for (const auto& [key, item] : *items) {
     if (!is_alone_ && item.is_dead()) to_settle_.push_back(key);

@@ -90,6 +90,7 @@ uint64_t Counts::Number::MeanExpiryMs() const {
 }
 
 void Counts::Apply(const CountChange& change) {
+  touched_[change.slot % touched_.size()] = true;
   auto where = std::make_pair(change.slot, change.db);
   auto it = numbers_.try_emplace(where).first;
   Number& number = it->second;
@@ -130,7 +131,10 @@ bool Counts::Decode(std::string_view bytes, Counts* counts) {
     uint8_t db = reader.U8();
     Number number;
     ReadNumber(&reader, version, &number);
-    if (reader.ok() && number != Number{}) counts->numbers_[std::make_pair(slot, db)] = number;
+    if (reader.ok() && number != Number{}) {
+      counts->numbers_[std::make_pair(slot, db)] = number;
+      counts->touched_[slot % counts->touched_.size()] = true;
+    }
   }
   return reader.AtEnd();
 }

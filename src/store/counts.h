@@ -5,6 +5,7 @@
 #ifndef KINDRED_STORE_COUNTS_H_
 #define KINDRED_STORE_COUNTS_H_
 
+#include <bitset>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -48,13 +49,16 @@ class Counts {
 
   void Apply(const CountChange& change);
   Number Of(uint16_t slot, uint8_t db) const;
+  // False: all its numbers are zero. Quicker than to look at each.
+  bool MayHave(uint16_t slot) const { return touched_[slot % touched_.size()]; }
   const Numbers& all() const { return numbers_; }
 
   std::string Encode() const;
   static bool Decode(std::string_view bytes, Counts* counts);
 
  private:
-  Numbers numbers_;  // only those that are not zero
+  std::bitset<16384> touched_;  // slots
+  Numbers numbers_;             // only those that are not zero
 };
 
 // What makes `number` of nothing.
