@@ -52,6 +52,8 @@ class ClusterView {
   size_t NodeIndexOf(Peer peer) const;  // REQUIRES: IsMember(peer)
   // A member that has taken another's place and does not count yet.
   bool IsFilling(Peer peer) const { return filling_.Has(peer); }
+  // REQUIRES: IsMember(peer)
+  bool IsLeaving(Peer peer) const { return topology_->nodes()[NodeIndexOf(peer)].is_leaving; }
 
   const ReplicaSet& ReplicasOf(uint32_t vnode) const { return vnodes_[vnode].replicas; }
   uint32_t replicas() const { return vnodes_.front().replicas.n(); }  // of each vnode

@@ -79,7 +79,8 @@ void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
     auto due = shared_.hints().Next(target, *behind);
     if (!due.has_value()) return delivery_.OnEnd(target, turn.now_ms);
     const auto to = AddresseeOf(target, due->key, turn);
-    if (!to.has_value()) {
+    if (to == kSelf) DeliverHere(*due, turn);
+    if (to.value_or(kSelf) == kSelf) {
       delivery_.PassOver(target, std::move(due->key));
       continue;
     }
@@ -96,21 +97,34 @@ void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
   }
 }
 
-// Where another has taken the node's place, any replica will do: the others get it from that one.
+// Nothing: it cannot be delivered now.
 std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std::string& key,
-                                            const Turn& turn) const {
+                                            const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const ReplicaSet& replicas = view.ReplicasOf(node_.VnodeOfRecordKey(key));
-  const auto takes = [&view](Peer peer) {
-    return peer != kSelf && view.alive(peer) && !view.refuses_writes(peer);
-  };
-  const auto index = view.topology().IndexOf(target);
-  if (index.has_value() && replicas.Has(view.PeerOfNode(*index))) {
-    const Peer peer = view.PeerOfNode(*index);
-    return takes(peer) ? std::optional(peer) : std::nullopt;
+  std::vector<std::string> ids;
+  for (uint16_t node : view.topology().NextReplicasOf(node_.VnodeOfRecordKey(key))) {
+    ids.push_back(view.topology().nodes()[node].id);
+    if (ids.back() != target) continue;
+    const Peer peer = view.PeerOfNode(node);
+    return view.alive(peer) && !view.refuses_writes(peer) ? std::optional(peer) : std::nullopt;
   }
-  const Peer* any = std::ranges::find_if(replicas, takes);
-  return any == replicas.end() ? std::nullopt : std::optional(*any);
+  if (!shared_.settings().rules.hints_for_all) ids.resize(1);
+  shared_.hints().Readdress(target, key, ids);
+  return std::nullopt;
+}
+
+// The hint goes from the same log that the record has come into before.
+void HintKeeper::DeliverHere(Hints::Due due, const Turn& turn) {
+  Stripe& stripe = shared_.stripe(shared_.StripeOf(node_.VnodeOfRecordKey(due.key))).stripe;
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = node_.FindOrDefer(
+      stripe, due.key, [&] { return [this, due](const Turn& then) { DeliverHere(due, then); }; });
+  const bool stays = turn.view->ReplicasOf(node_.VnodeOfRecordKey(due.key)).Stays(kSelf);
+  if (entry == nullptr || !stays || !shared_.hints().Has(due.key)) return;
+  const Replicate copy{0, due.key, std::move(due.record), shared_.clock().Peek(turn.now_ms)};
+  if (std::holds_alternative<Ack>(node_.TakeCopy(stripe, *entry, copy).message)) {
+    shared_.hints().Drop(shared_.self_id(), due.key, due.number);
+  }
 }
 
 }  // namespace kindred

@@ -9,6 +9,10 @@
 //                                |<-------------------- Ack --|  has it on its disk
 //                                | drops the hint
 //
+// A hint is one of its write's W copies, and must not end at a node that has another one, or lets
+// the key go. So where its replica has been replaced, or is not to hold the key any more, it is for
+// all that are.
+//
 // Each loop's Node has one, which takes hints; that of loop 0 also delivers them.
 #ifndef KINDRED_NODE_HINT_KEEPER_H_
 #define KINDRED_NODE_HINT_KEEPER_H_
@@ -19,6 +23,7 @@
 
 #include "node/operation.h"
 #include "repair/hint_delivery.h"
+#include "replica/hints.h"
 
 namespace kindred {
 
@@ -39,7 +44,8 @@ class HintKeeper {
  private:
   void Deliver(const std::string& target, const Turn& turn);
   std::optional<Peer> AddresseeOf(const std::string& target, const std::string& key,
-                                  const Turn& turn) const;
+                                  const Turn& turn);
+  void DeliverHere(Hints::Due due, const Turn& turn);
 
   Node& node_;
   Shared& shared_;

@@ -184,12 +184,13 @@ void Members::OnMessage(Peer from, LinkId, Filled message, const Turn&) {
   filled_[from] = std::move(message);
 }
 
-// Whether all have what they are to get.
+// Whether all have what they are to get, and who leaves has delivered his hints, unless he is gone.
 bool Members::AreAllFilled(const ClusterView& view) const {
+  for (Peer peer : view.members()) {
+    if (view.IsLeaving(peer) && !view.gone(peer) && !HasLooked(peer, view)) return false;
+  }
   const auto lacks = [&](uint32_t vnode, Peer peer) {
-    const auto told = filled_.find(peer);
-    return view.ReplicasOf(vnode).HasToFill(peer) &&
-           (told == filled_.end() || told->second.epoch != view.epoch());
+    return view.ReplicasOf(vnode).HasToFill(peer) && !HasLooked(peer, view);
   };
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
     for (Peer peer : view.ReplicasOf(vnode)) {
@@ -204,7 +205,9 @@ void Members::TickMoves(const Turn& turn) {
   const bool is_due = view.topology().is_moving() && turn.now_ms >= look_at_moves_ms_;
   if (node_.loop() != 0 || !is_due || running_.has_value()) return;
   look_at_moves_ms_ = turn.now_ms + kFilledMs;
-  const bool is_filled = shared_.filled_epoch() == view.epoch();
+  const bool leaves = view.IsLeaving(kSelf);
+  const bool has_all = shared_.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
+  const bool is_filled = has_all && (!leaves || shared_.hints().IsEmpty());
   const Peer runner = RunnerOf(view);
   if (is_filled && runner != kSelf) {
     turn.out->sends.push_back({runner, node_.loop(), Filled{view.epoch()}});

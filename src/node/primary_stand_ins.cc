@@ -85,7 +85,12 @@ void Primary::WriteWithStandIns(Work& work, const StandIns& with, const Turn& tu
   BeginRound(work, State::kUnguarded, turn);
   PeerList all = with.replicas;
   for (Peer peer : with.others) all.push_back(peer);
-  work.unguarded = WriteTally(ReplicaSet(work.replicas.epoch(), all));
+  // Who gets the vnode may have been filled already: then their copies go with them.
+  PeerList going;
+  for (Peer peer : with.replicas) {
+    if (!work.replicas.Stays(peer)) going.push_back(peer);
+  }
+  work.unguarded = WriteTally(ReplicaSet(work.replicas.epoch(), all, going));
   work.unguarded.AddOwn();
   shared_.AddReaders(work.replicas, turn, &work.unguarded);
   const uint32_t lane = shared_.LaneOf(index_);

@@ -53,6 +53,7 @@ struct Rules {
   bool hold_displaced = true;     // nobody writes a key while it may get another slot
   bool hints_until_ack = true;    // a hint is kept until its replica has it durably
   bool hints_hold_floors = true;  // nothing is let go of of which somebody keeps a hint
+  bool hints_for_all = true;      // whose replica is none any more (node/hint_keeper.h)
   bool share_time = true;         // keys expire by the cluster's time, not by each node's clock
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.

@@ -23,8 +23,8 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes) {
       writes ? all.away.size() : std::max(kAskedMax, all.replicas.size()) - all.replicas.size();
   const auto add = [&](Peer peer) {
     const bool may_stand_in = peer == kSelf || (view.alive(peer) && view.link_up(peer));
-    const bool is_fit =
-        !replicas.Has(peer) && !view.IsFilling(peer) && !(writes && view.refuses_writes(peer));
+    const bool is_fit = !replicas.Has(peer) && !view.IsFilling(peer) &&
+                        !(writes && (view.refuses_writes(peer) || view.IsLeaving(peer)));
     if (may_stand_in && is_fit && all.others.size() < others_max && !all.others.Has(peer)) {
       all.others.push_back(peer);
     }

@@ -75,6 +75,8 @@ class ReplicaSet {
   uint32_t n() const { return n_; }
   // It holds the vnode whole.
   bool Counts(Peer peer) const { return (BitOf(peer) & holders_) != 0; }
+  // It holds the vnode when data has moved.
+  bool Stays(Peer peer) const { return next_ == 0 ? Has(peer) : (BitOf(peer) & next_) != 0; }
   // Its word, and its copy, help a quorum.
   bool Votes(Peer peer) const { return (BitOf(peer) & voters()) != 0; }
   // It gets what the others hold before it counts; where there will be fewer replicas each of them

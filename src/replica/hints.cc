@@ -79,22 +79,38 @@ std::optional<uint64_t> Hints::Keep(std::span<const std::string> targets, const 
     return std::nullopt;
   }
   Batch batch;
-  for (const std::string& target : targets) {
-    Kept next{record, time_ms, is_only_copy};
-    const auto of = by_target_.find(target);
-    if (of != by_target_.end()) {
-      const auto before = of->second.hints.find(key);
-      if (before != of->second.hints.end()) {
-        next.record = Merge(before->second.record, record);
-        next.since_ms = std::min(time_ms, before->second.since_ms);
-        next.is_only_copy = is_only_copy || before->second.is_only_copy;
-      }
-    }
-    batch.Put(Column::kHints, target + key, Encode(next.record, next.since_ms, next.is_only_copy));
-    Put(target, key, std::move(next));
-  }
+  for (const std::string& target : targets)
+    Add(target, key, {record, time_ms, is_only_copy}, &batch);
   Commit(std::move(batch));
   return sequence();
+}
+
+void Hints::Add(const std::string& target, const std::string& key, Kept next, Batch* batch) {
+  const auto of = by_target_.find(target);
+  if (of != by_target_.end()) {
+    const auto before = of->second.hints.find(key);
+    if (before != of->second.hints.end()) {
+      next.record = Merge(before->second.record, next.record);
+      next.since_ms = std::min(next.since_ms, before->second.since_ms);
+      next.is_only_copy = next.is_only_copy || before->second.is_only_copy;
+    }
+  }
+  batch->Put(Column::kHints, target + key, Encode(next.record, next.since_ms, next.is_only_copy));
+  Put(target, key, std::move(next));
+}
+
+void Hints::Readdress(const std::string& target, const std::string& key,
+                      std::span<const std::string> targets) {
+  std::lock_guard lock(mutex_);
+  const auto of = by_target_.find(target);
+  if (of == by_target_.end()) return;
+  const auto hint = of->second.hints.find(key);
+  if (hint == of->second.hints.end()) return;
+  Batch batch;
+  for (const std::string& other : targets) Add(other, key, hint->second, &batch);
+  Remove(of, hint, &batch);
+  if (of->second.hints.empty()) by_target_.erase(of);
+  Commit(std::move(batch));
 }
 
 Hints::Told Hints::Of(std::string_view key) const {

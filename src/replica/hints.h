@@ -62,6 +62,9 @@ class Hints {
   // is kept; nothing: it is refused, and nothing has changed.
   std::optional<uint64_t> Keep(std::span<const std::string> targets, const std::string& key,
                                const Record& record, bool is_only_copy, uint64_t time_ms);
+  // What is kept of the key for one node is kept for these instead, however much there is.
+  void Readdress(const std::string& target, const std::string& key,
+                 std::span<const std::string> targets);
   // What is kept of the key for anybody.
   Told Of(std::string_view key) const;
   bool Has(std::string_view key) const { return !IsEmpty() && !Of(key).record.empty(); }
@@ -111,6 +114,7 @@ class Hints {
   void Put(const std::string& target, const std::string& key, Kept kept);
   ByKey::iterator Remove(ByTarget::iterator target, ByKey::iterator hint, Batch* batch);
   void Commit(Batch batch);
+  void Add(const std::string& target, const std::string& key, Kept next, Batch* batch);
 
   Store& store_;
   const Limits limits_;

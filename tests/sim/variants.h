@@ -15,7 +15,7 @@ struct RuleName {
   bool Rules::*rule;
 };
 
-inline constexpr std::array<RuleName, 39> kRuleNames = {{
+inline constexpr std::array<RuleName, 40> kRuleNames = {{
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
     {"Grants", &Rules::grants},
@@ -49,6 +49,7 @@ inline constexpr std::array<RuleName, 39> kRuleNames = {{
     {"SettleWithAll", &Rules::settle_with_all},
     {"HintsUntilAck", &Rules::hints_until_ack},
     {"HintsHoldFloors", &Rules::hints_hold_floors},
+    {"HintsForAll", &Rules::hints_for_all},
     {"WidenScripts", &Rules::widen_scripts},
     {"ShareTime", &Rules::share_time},
     {"FillFirst", &Rules::fill_first},
@@ -94,6 +95,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->moves = !rules.fill_moved || !rules.clean_first;
     options->patterns = !rules.hold_displaced;
     options->lost_disks = !rules.fill_first;
+    if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
     options->healing = !rules.mend_differences;
     options->clocks = !rules.share_time && !granters_only;
     return true;
