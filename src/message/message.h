@@ -151,6 +151,7 @@ struct Prepare {
     uint32_t vnode = 0;
     uint64_t from = 0;
     uint64_t until = 0;
+    std::optional<uint64_t> root = {};  // of what the asker holds of it (Stripe::RootOf)
   };
   uint64_t id = 0;
   uint64_t actor = 0;
@@ -162,6 +163,7 @@ struct Prepared {
     uint32_t vnode = 0;
     uint64_t since = 0;          // granted to the actor without a break since then; 0: refused
     uint64_t refused_below = 0;  // if refused: granted to another below this time
+    bool same = false;           // it had just that root when it granted it
   };
   uint64_t id = 0;
   std::vector<Item> items;

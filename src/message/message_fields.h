@@ -112,6 +112,7 @@ void Fields(auto& io, Is<Prepare::Item> auto& item) {
   io.Number("vnode", item.vnode);
   io.Time("from", item.from);
   io.Time("until", item.until);
+  io.Maybe("root", item.root, kAsWord);
 }
 
 void Fields(auto& io, Is<Prepare> auto& prepare) {
@@ -125,6 +126,7 @@ void Fields(auto& io, Is<Prepared::Item> auto& item) {
   io.Number("vnode", item.vnode);
   io.Time("since", item.since);
   io.Time("refused-below", item.refused_below);
+  io.Flag("same", item.same);
 }
 
 void Fields(auto& io, Is<Prepared> auto& prepared) {

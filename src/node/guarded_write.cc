@@ -10,7 +10,7 @@
 
 namespace kindred {
 
-GuardedWrite::GuardedWrite(Stripe& stripe, Shared& shared, const HeldGrants& grants,
+GuardedWrite::GuardedWrite(Stripe& stripe, Shared& shared, HeldGrants& grants,
                            const ReplicaSet& replicas, uint32_t vnode, CachedRecords entries,
                            Guarded message)
     : stripe_(stripe),
@@ -154,6 +154,7 @@ void GuardedWrite::Settle(const Turn& turn) {
     sequence_ = entry.sequence;
   }
   const bool own = tally_.own() && !kept_;  // the vnode may have been another's meanwhile
+  if (!own) grants_.Doubt(vnode_);
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = own ? grants_.SinceOf(vnode_) : 0;
     entries_[i]->settled = own;
@@ -190,6 +191,7 @@ void GuardedWrite::Withdraw() {
 // would cover its dots, and so has to be computed from it.
 uint64_t GuardedWrite::Abandon(bool taken) {
   CHECK(!decided_);
+  grants_.Doubt(vnode_);
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = 0;
     shared_.clock().Settle(message_->items[i].dot.time, false, 0);

@@ -36,7 +36,7 @@ class GuardedWrite {
   };
 
   // `message`: with whole values, and numbered with the round. `entries` are those of its keys.
-  GuardedWrite(Stripe& stripe, Shared& shared, const HeldGrants& grants, const ReplicaSet& replicas,
+  GuardedWrite(Stripe& stripe, Shared& shared, HeldGrants& grants, const ReplicaSet& replicas,
                uint32_t vnode, CachedRecords entries, Guarded message);
 
   // `parts`: what is sent in the place of the message's changes, if there are any.
@@ -74,7 +74,7 @@ class GuardedWrite {
 
   Stripe& stripe_;
   Shared& shared_;
-  const HeldGrants& grants_;
+  HeldGrants& grants_;
   const ReplicaSet replicas_;
   const uint32_t vnode_;
   const CachedRecords entries_;

@@ -36,6 +36,28 @@ uint64_t HeldGrants::UntilOf(uint32_t vnode) const {
   return found == held_.end() ? 0 : found->second.until;
 }
 
+bool HeldGrants::IsFresh(uint32_t vnode) const {
+  const auto found = held_.find(vnode);
+  return found != held_.end() && found->second.fresh_since != 0 &&
+         found->second.fresh_since == found->second.since;
+}
+
+void HeldGrants::Doubt(uint32_t vnode) {
+  const auto found = held_.find(vnode);
+  if (found == held_.end()) return;
+  found->second.fresh_since = 0;
+  found->second.same = {};
+}
+
+std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, const Turn& turn) {
+  held.same = {};
+  if (held.until == 0) held.fresh_since = 0;
+  if (IsFresh(vnode) || shared_.settings().anti_entropy_ms == 0) return {};
+  const auto root = stripe_.RootOf(turn.view->topology().SlotsOf(vnode));
+  if (root.has_value()) held.same.push_back(kSelf);
+  return root;
+}
+
 bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
   Held& held = held_[vnode];
   held.used_ms = turn.now_ms;
@@ -146,10 +168,11 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     stripe_.grants().HeldBy(vnode, kSelf);
     if (answer.taken_over) shared_.NoteChange(vnode);
     held.granted_by.emplace_back(answer.since, kSelf);
+    const auto root = RootToCompare(vnode, held, turn);
     for (Peer peer : held.replicas) {
       if (peer == kSelf) continue;
       if (turn.view->link_up(peer)) {
-        asks[peer].items.push_back({vnode, from, held.asked_until});
+        asks[peer].items.push_back({vnode, from, held.asked_until, root});
       } else {
         held.refused_by.push_back(peer);  // nothing is to be waited for
       }
@@ -173,6 +196,7 @@ void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& tur
     if (granted || held.refused_by.Has(from) || !held.replicas.Has(from)) continue;
     if (item.since != 0) {
       held.granted_by.emplace_back(item.since, from);
+      if (item.same) held.same.push_back(from);
     } else {
       held.refused_by.push_back(from);
       shared_.clock().Hear(item.refused_below, turn.now_ms);
@@ -196,6 +220,7 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
   if (held.replicas.IsMajority(granters)) {
     const bool careless = !shared_.settings().rules.notice_broken_grant && held.since != 0;
     if (since > held.since && !careless) held.since = since;
+    if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
     held.until = held.asked_until;
     due_ms_ = 0;
     return EndAsking(vnode, true, turn);

@@ -3,6 +3,10 @@
 // replica/grants.h; this is the asker's side, which asks for them when a write wants one, and
 // renews those that are in use.
 //
+// With the question goes the root of the vnode's digests, where replicas keep these. If those who
+// grant it have the same, that is what a base of each key would have found (rule 2 in
+// node/primary.h): the whole vnode is *fresh*, also keys that are new or not in memory.
+//
 // Part of a stripe's primary; guarded by the stripe's lock.
 #ifndef KINDRED_NODE_HELD_GRANTS_H_
 #define KINDRED_NODE_HELD_GRANTS_H_
@@ -41,6 +45,9 @@ class HeldGrants {
   bool Has(uint32_t vnode, const Turn& turn) const;
   uint64_t SinceOf(uint32_t vnode) const;
   uint64_t UntilOf(uint32_t vnode) const;
+  bool IsFresh(uint32_t vnode) const;
+  // Others may have more of one of its keys than this node.
+  void Doubt(uint32_t vnode);
 
   // Something is to be written in the vnode. False: it waits, and the owner will hear of it.
   bool Want(uint32_t vnode, uint64_t work, const Turn& turn);
@@ -59,7 +66,8 @@ class HeldGrants {
   struct Held {
     uint64_t until = 0;       // guarded dots below this may be named; 0: none
     uint64_t since = 0;       // a majority has been ours without a break since then
-    uint64_t used_ms = 0;     // when it was last wanted for a write
+    uint64_t fresh_since = 0;  // the `since` under which all of it is fresh; 0: none
+    uint64_t used_ms = 0;      // when it was last wanted for a write
     uint64_t lost_ms = 0;     // when another was seen to have it
     bool takes_over = false;  // wanted, though nothing is written yet
 
@@ -70,7 +78,8 @@ class HeldGrants {
     uint64_t asked_ms = 0;
     uint32_t asked_again = 0;                           // for want of answers
     uint32_t refused = 0;                               // times that another was seen to have it
-    PeerList refused_by;                                // or not to be reached
+    PeerList same;        // who had this root; without this node if that is in doubt
+    PeerList refused_by;  // or not to be reached
     std::vector<std::pair<uint64_t, Peer>> granted_by;  // and without a break since when
     std::vector<uint64_t> waiting;                      // works
   };
@@ -82,6 +91,7 @@ class HeldGrants {
   bool IsAnothers(const Grant& grant, const Turn& turn) const;
   bool MayAsk(uint32_t vnode, const Held& held, const Turn& turn);
   void TakeOver(const Turn& turn);
+  std::optional<uint64_t> RootToCompare(uint32_t vnode, Held& held, const Turn& turn);
   void Ask(const std::vector<uint32_t>& vnodes, const Turn& turn);
   void OnAnswered(uint32_t vnode, const Turn& turn);
   void EndAsking(uint32_t vnode, bool granted, const Turn& turn);

@@ -111,6 +111,10 @@ void Node::AnswerPrepare(Peer from, LinkId link, const Prepare& prepare, const T
     if (answer.taken_over) shared_.NoteChange(item.vnode);
     prepared.items.push_back({item.vnode, answer.granted ? answer.since : 0, answer.refused_below});
     after = std::max(after, place.stripe.grants_sequence());
+    if (!answer.granted || !item.root.has_value()) continue;
+    const auto root = place.stripe.RootOf(turn.view->topology().SlotsOf(item.vnode));
+    prepared.items.back().same = root == item.root || !shared_.settings().rules.equal_roots;
+    if (prepared.items.back().same) after = shared_.last_sequence();
   }
   AnswerLink(link, {std::move(prepared), after}, turn);
 }

@@ -11,7 +11,8 @@
 //      granted, and a grant begins where another's ends: whoever takes over names later dots than
 //      all before (replica/grants.h, held_grants.h).
 //   2. Base. The first write to a key under an unbroken grant reads a majority of those who gave
-//      it. From then on this node's own record is fresh (primary_base.cc).
+//      it. From then on this node's own record is fresh (primary_base.cc). Equal roots show that
+//      for all keys of a vnode at once (held_grants.h).
 //   3. Guard. A replica takes a version only if it has granted the writer its dot, and knows
 //      nothing beyond the context that it was computed from (MayTake in replica/replica.h).
 //   4. Own copy last. It is logged at once, but shows and counts only when it makes a majority with
@@ -175,6 +176,7 @@ class Primary : private HeldGrants::Owner {
 
   // --- what it may compute from (primary_base.cc)
   void NeedBase(Work& work, const Turn& turn);
+  void DoubtBase(const Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);
   void OnBase(Work& work, const Turn& turn);
   bool AwaitsConclusion(Work& work, const Turn& turn);

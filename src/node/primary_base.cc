@@ -21,11 +21,16 @@ void Primary::NeedBase(Work& work, const Turn& turn) {
   bool fresh = since != 0;
   for (Work::Part& part : work.parts) {
     part.merged.reset();
-    fresh = fresh && part.entry->fresh_since == since;
+    fresh = fresh && (part.entry->fresh_since == since || grants_.IsFresh(work.vnode));
   }
   if (AwaitsConclusion(work, turn)) return;
   const bool asks = !alone && !fresh && shared_.settings().rules.quorum_base;
   asks ? AskOthers(work, State::kBase, turn) : Compute(work, alone, turn);
+}
+
+void Primary::DoubtBase(const Work& work) {
+  for (const Work::Part& part : work.parts) part.entry->fresh_since = 0;
+  grants_.Doubt(work.vnode);
 }
 
 // A majority's records are enough; but where a read has found that replicas differ, all who can be
@@ -130,7 +135,7 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
     AddGroups(met, &groups);
   }
   if (groups.size() == known) return false;
-  for (const Work::Part& part : work.parts) part.entry->fresh_since = 0;
+  DoubtBase(work);
   EndRound(work);
   work.state = State::kAwaitsConclusion;
   turn.out->conclusions.push_back({std::move(groups)});
@@ -142,6 +147,7 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
 // Those that go back keep their order among each other, so none waits for another in a circle here
 // either.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
+  grants_.Doubt(operation->commands->vnode);
   const auto shares_key = [&](const Work::Part& part) {
     return std::ranges::find(operation->entries, part.entry) != operation->entries.end();
   };

@@ -170,7 +170,7 @@ void Primary::GiveUpWrite(Work& work, bool taken) {
 void Primary::RunAgain(Work& work, const Turn& turn) {
   GiveUpWrite(work, false);
   EndRound(work);
-  for (const Work::Part& part : work.parts) part.entry->fresh_since = 0;
+  DoubtBase(work);
   ++work.tries < kTriesMax ? NeedGrant(work, turn) : Refuse(work, turn);
 }
 

@@ -17,6 +17,7 @@ struct Rules {
   bool grants = true;               // 1: guarded dots only below a granted time
   bool quorum_base = true;          // 2: the first touch of a key reads a quorum
   bool granters_base = true;        // 2: only those count that have granted to who reads
+  bool equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
   bool notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
   bool guard = true;                // 3: replicas refuse what was computed from less than they know
   bool own_copy_last = true;        // 4

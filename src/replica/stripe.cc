@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <numeric>
 #include <utility>
 
 #include "base/bytes.h"
@@ -435,6 +436,12 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
     entry->logged_sequence = sequence;
     --entry->pins;
   }
+}
+
+std::optional<uint64_t> Stripe::RootOf(std::pair<uint16_t, uint16_t> slots) {
+  const auto sums = undecided_.empty() ? digests_.Of(slots.first, slots.second) : std::nullopt;
+  if (!sums.has_value()) return {};
+  return std::accumulate(sums->begin(), sums->end(), uint64_t{0});
 }
 
 void Stripe::EndCount(uint64_t number, uint16_t slot) {

@@ -142,6 +142,10 @@ class Stripe {
 
   // What the store holds of each slot, as far as it has been counted.
   SlotDigests& digests() { return digests_; }
+  // All that it holds of these slots, as one number. Nothing: they have not been counted, or it
+  // keeps
+  // groups aside.
+  std::optional<uint64_t> RootOf(std::pair<uint16_t, uint16_t> slots);
   // Ends such a count, which also sets the slot's numbers of live keys right.
   void EndCount(uint64_t number, uint16_t slot);
 

@@ -15,12 +15,13 @@ struct RuleName {
   bool Rules::*rule;
 };
 
-inline constexpr std::array<RuleName, 40> kRuleNames = {{
+inline constexpr std::array<RuleName, 41> kRuleNames = {{
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
     {"Grants", &Rules::grants},
     {"QuorumBase", &Rules::quorum_base},
     {"GrantersBase", &Rules::granters_base},
+    {"EqualRoots", &Rules::equal_roots},
     {"NoticeBrokenGrant", &Rules::notice_broken_grant},
     {"Guard", &Rules::guard},
     {"OwnCopyLast", &Rules::own_copy_last},
@@ -96,7 +97,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->patterns = !rules.hold_displaced;
     options->lost_disks = !rules.fill_first;
     if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
-    options->healing = !rules.mend_differences;
+    options->healing = !rules.mend_differences || !rules.equal_roots;
     options->clocks = !rules.share_time && !granters_only;
     return true;
   }
