@@ -38,11 +38,15 @@ void AntiEntropy::EndWalk() {
   steps_.clear();
 }
 
+// In turn: the first ones may be wanted again before the last one has been compared with.
 std::optional<Peer> AntiEntropy::NextPeer() const {
+  std::optional<Peer> first;
   for (const auto& [peer, vnodes] : wanted_) {
-    if (host_.IsReachable(peer)) return peer;
+    if (!host_.IsReachable(peer)) continue;
+    if (peer > last_peer_) return peer;
+    if (!first.has_value()) first = peer;
   }
-  return std::nullopt;
+  return first;
 }
 
 size_t AntiEntropy::vnodes_left() const {
@@ -60,6 +64,7 @@ void AntiEntropy::OnTick(uint64_t now_ms) {
     if (!host_.IsIdle()) return;
     peer_ = NextPeer();
     if (!peer_.has_value()) return;
+    last_peer_ = *peer_;
     wanted_.erase(*peer_);
     vnodes_ = host_.VnodesSharedWith(*peer_);
   }

@@ -105,6 +105,7 @@ class AntiEntropy {
   std::map<Peer, size_t> wanted_;  // with how many vnodes
   std::optional<Peer> peer_;       // of the walk
   std::vector<uint32_t> vnodes_;   // that it has to look at, the next one last
+  Peer last_peer_ = kSelf;
   uint64_t last_id_ = 0;
   Steps steps_;  // by the number of their questions
 };
