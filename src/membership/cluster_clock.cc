@@ -137,7 +137,7 @@ void ClusterClock::Update(uint64_t now_ms) {
     if (passed_ms < 2) now_ms = updated_ms_;
   }
   set_back_ms_ = was_set_back ? static_cast<uint64_t>(time_ms_ - middle_ms_) : 0;
-  has_compared_ = !peers_.empty();
+  has_compared_ = has_compared_ || !peers_.empty();
   updated_ms_ = now_ms;
 }
 

@@ -41,6 +41,9 @@ class ClusterClock {
 
   // How many nodes the cluster has, with this one; not all of their clocks may be known.
   void set_members(size_t members) { members_ = members; }
+  // It is none of them any more. Its machine's clock may go on to count for who has taken its
+  // place.
+  void Forget(Peer peer) { peers_.erase(peer); }
 
   // This node's own: its wall clock, and the latest time that it has named or heard.
   void OnWallClock(uint64_t wall_ms, uint64_t named_ms, uint64_t now_ms);

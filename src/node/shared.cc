@@ -240,6 +240,7 @@ void Shared::OnWallClock(uint64_t wall_ms, uint64_t now_ms) {
 void Shared::OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms) {
   if (!settings_.rules.share_time) return;
   std::lock_guard lock(mutex_);
+  if (!view_->is_alone() && !view_->IsMember(from)) return;
   cluster_clock_.OnAnswer(from, told, MsOfTime(named), now_ms);
   TakeTimeLocked();
 }
@@ -351,6 +352,9 @@ void Shared::TellStripesWhetherAlone() {
 
 // Whoever goes by it finds it in the log: what he does later is not durable without it.
 uint64_t Shared::InstallLocked(Topology topology) {
+  for (size_t peer = 1; peer < peer_ids_.size(); ++peer) {
+    if (!topology.IndexOf(peer_ids_[peer])) cluster_clock_.Forget(static_cast<Peer>(peer));
+  }
   topology_ = std::make_shared<const Topology>(std::move(topology));
   const uint64_t sequence = store_.Commit(TopologyBatch(*topology_));
   RebuildViewLocked();
