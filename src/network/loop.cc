@@ -82,6 +82,7 @@ void Loop::Run() {
 void Loop::BeginDrain() {
   Call([this] {
     draining_ = true;
+    NoteBusy();
     client_acceptors_.clear();
     for (const auto& [id, connection] : connections_) Touch(*connection);
   });
@@ -355,7 +356,8 @@ void Loop::Expect(uint64_t request, Connection& connection) {
 // --- the end
 
 void Loop::NoteDrained() {
-  const bool empty = connections_.empty() && gate_.WaitsFor() == 0 && requests_.empty();
+  const bool empty =
+      connections_.empty() && gate_.WaitsFor() == 0 && requests_.empty() && node_.pending() == 0;
   drained_.store(empty, std::memory_order_release);
 }
 

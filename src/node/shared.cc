@@ -213,7 +213,8 @@ void Shared::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
 void Shared::OnLivenessTick(uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   const bool is_silent = liveness_.OnTick(now_ms - patience_.MoreMs(now_ms));
-  const bool is_new = NoteRefusesWritesLocked(kSelf, disk_failed() || disk_full());
+  const bool is_new = NoteRefusesWritesLocked(
+      kSelf, disk_failed() || disk_full() || stands_down_.load(std::memory_order_relaxed));
   if (is_silent || is_new) RebuildViewLocked();
 }
 

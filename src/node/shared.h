@@ -307,7 +307,10 @@ class Shared {
   // Likewise.
   void set_disk_full(bool full) { disk_full_.store(full, std::memory_order_release); }
   bool disk_full() const { return disk_full_.load(std::memory_order_acquire); }
-  // Either of it at a peer, as that tells.
+  // The process is about to end: others are to be the primaries from now on, while this node still
+  // takes what they write. It is told like a disk that refuses writes.
+  void StandDown() { stands_down_.store(true, std::memory_order_relaxed); }
+  // Any of it at a peer, as that tells.
   void OnRefusesWrites(Peer peer, bool refuses);
 
  private:
@@ -343,6 +346,7 @@ class Shared {
   std::array<uint64_t, Stripe::kDatabases> flush_clocks_{};  // guarded by flush_mutex_
   std::atomic<bool> disk_failed_{false};
   std::atomic<bool> disk_full_{false};
+  std::atomic<bool> stands_down_{false};
   std::atomic<uint64_t> log_slow_until_ms_{0};
   Patience patience_;
   std::atomic<bool> guarded_sent_{false};

@@ -34,6 +34,8 @@ using Clock = std::chrono::steady_clock;
 // What is in flight when the end comes has so long to finish.
 constexpr milliseconds kDrainMax(3000);
 constexpr milliseconds kDrainLookEvery(5);
+// By then the other nodes have heard of the end, and pass no more commands on to this one.
+constexpr milliseconds kStandDown(250);
 constexpr size_t kWorkersMin = 2;
 constexpr size_t kWorkersMax = 8;
 // Work that may wait for the pool; loops keep the rest.
@@ -315,7 +317,9 @@ void ServerProcess::ShareMemory() {
 
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
+  shared_->StandDown();
   for (auto& loop : loops_) loop->BeginDrain();
+  if (!shared_->links().empty()) std::this_thread::sleep_for(kStandDown);
   const auto deadline = Clock::now() + kDrainMax;
   const auto drained = [](const auto& loop) { return loop->drained(); };
   while (!std::all_of(loops_.begin(), loops_.end(), drained) && Clock::now() < deadline) {
