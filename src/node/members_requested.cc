@@ -44,6 +44,19 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
   return words;
 }
 
+// Whether keys that have a majority of their replicas now would have none. Nothing could be agreed
+// on then, not even to take it back.
+bool LosesMajority(const ClusterView& view, const Topology& next) {
+  const auto is_up = [&](uint16_t node) { return view.link_up(view.PeerOfNode(node)); };
+  for (uint32_t vnode = 0; vnode < next.vnode_count(); ++vnode) {
+    const ReplicaSet& now = view.ReplicasOf(vnode);
+    const auto then = next.NextReplicasOf(vnode);
+    const auto up = static_cast<size_t>(std::ranges::count_if(then, is_up));
+    if (now.IsMajority(view.ReachableOf(now)) && 2 * up <= then.size()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool Members::Runs(const CommandRow& row) {
@@ -148,6 +161,12 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   if (!target.ok()) return AnswerJoin(asker, std::string(target.status().message()), turn);
   Topology next = PlanMoves(topology, *target);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
+  if (LosesMajority(*turn.view, next)) {
+    return AnswerJoin(asker,
+                      "some keys would have no majority of their replicas; first start the nodes "
+                      "that are down, or have those leave",
+                      turn);
+  }
   StartChange(asker, std::move(next), turn);
 }
 
