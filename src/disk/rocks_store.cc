@@ -112,6 +112,7 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
       });
   const Found found = FoundOf(status);
   odds_.Note(found != Found::kNotInMemory);
+  if (found == Found::kFound) found_.fetch_add(1, std::memory_order_relaxed);
   if (found == Found::kNotInMemory) loads_.fetch_add(1, std::memory_order_relaxed);
   return found;
 }
@@ -141,6 +142,7 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
     found.push_back(FoundOf(statuses[i]));
     if (found.back() == Found::kFound) (*values)[i] = read[i].ToString();
   }
+  found_.fetch_add(std::ranges::count(found, Found::kFound), std::memory_order_relaxed);
   return found;
 }
 
@@ -247,6 +249,7 @@ RocksStore::MemoryFigures RocksStore::memory() const {
   database_->Read(Column::kRecords, measure).PermitUncheckedError();
   figures.lookups = lookups_.load(std::memory_order_relaxed);
   figures.loads = loads_.load(std::memory_order_relaxed);
+  figures.found = found_.load(std::memory_order_relaxed);
   return figures;
 }
 

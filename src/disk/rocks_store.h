@@ -86,6 +86,7 @@ class RocksStore : public Store {
     uint64_t entries = 0;  // about so many are stored
     uint64_t lookups = 0;
     uint64_t loads = 0;
+    uint64_t found = 0;  // by either
   };
   MemoryFigures memory() const;
   void SetBlockCacheBytes(uint64_t bytes);
@@ -111,6 +112,7 @@ class RocksStore : public Store {
   MemoryOdds odds_;
   std::atomic<uint64_t> lookups_{0};
   std::atomic<uint64_t> loads_{0};
+  std::atomic<uint64_t> found_{0};
 
   // When a read failed last, by the steady clock; 0: none has.
   std::atomic<int64_t> unreadable_ms_{0};

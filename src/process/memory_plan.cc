@@ -10,6 +10,8 @@ constexpr uint64_t kMemtableBytesMax = 64u << 20;
 constexpr uint64_t kMemtables = 2;
 // Of filters (disk/table_filters.h) and indexes.
 constexpr uint64_t kBytesOfEntry = 4;
+constexpr uint64_t kBlockBytes = 4096;
+constexpr uint64_t kBlockCacheBytesMin = 8u << 20;  // if there is so much
 
 }  // namespace
 
@@ -22,7 +24,8 @@ MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need) {
       std::min(need.stored_entries * kBytesOfEntry + rest / 16, rest / 4 * 3);
   const uint64_t for_records = std::max(need.record_bytes + bytes / 8, rest / 2);
   plan.record_bytes = std::min(for_records, rest - for_blocks);
-  plan.block_bytes = rest - plan.record_bytes;
+  const uint64_t in_use = need.stored_entries * kBytesOfEntry + need.read_records * kBlockBytes;
+  plan.block_bytes = std::min(rest - plan.record_bytes, in_use + kBlockCacheBytesMin);
   return plan;
 }
 

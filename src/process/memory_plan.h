@@ -6,7 +6,7 @@
 // The memtables come first, of which there are two most of the time. The rest goes by need. Filters
 // and indexes get what they take, as each look-up on the disk goes through them. Records get all
 // else, as they come: one at hand is answered ten times as fast as one in a block, whose neighbours
-// are any keys. Blocks of data have what records do not use, up to a half.
+// are any keys. Blocks of data have what records do not use, as far as records are read from them.
 
 #include <cstdint>
 
@@ -26,6 +26,7 @@ struct MemoryPlan {
 struct MemoryNeed {
   uint64_t record_bytes = 0;    // that are at hand
   uint64_t stored_entries = 0;  // in the store's files
+  uint64_t read_records = 0;    // from them, lately
 };
 
 // It holds until records have grown by an eighth of all, and is made anew before.

@@ -36,6 +36,7 @@ constexpr milliseconds kDrainMax(3000);
 constexpr milliseconds kDrainLookEvery(5);
 // By then the other nodes have heard of the end, and pass no more commands on to this one.
 constexpr milliseconds kStandDown(250);
+constexpr uint64_t kLooksRemembered = 256;  // at what is read: about a minute
 constexpr size_t kWorkersMin = 2;
 constexpr size_t kWorkersMax = 8;
 // Work that may wait for the pool; loops keep the rest.
@@ -310,7 +311,12 @@ absl::Status ServerProcess::WaitForTheEnd() {
 
 void ServerProcess::ShareMemory() {
   CacheBudget& records = shared_->cache_budget();
-  const MemoryPlan plan = PlanMemory(memory_.all_bytes, {records.used(), store_->memory().entries});
+  const RocksStore::MemoryFigures store = store_->memory();
+  need_.record_bytes = records.used();
+  need_.stored_entries = store.entries;
+  need_.read_records -= need_.read_records / kLooksRemembered;
+  need_.read_records += store.found - std::exchange(found_in_store_, store.found);
+  const MemoryPlan plan = PlanMemory(memory_.all_bytes, need_);
   store_->SetBlockCacheBytes(plan.block_bytes);
   records.set_bytes_max(plan.record_bytes);
 }

@@ -78,6 +78,8 @@ class ServerProcess {
   JoinRequest& joins_;
   const bool is_try_;
   const MemoryPlan memory_;
+  MemoryNeed need_;
+  uint64_t found_in_store_ = 0;  // records, when that was last looked at
   Signals signals_;
   const uint64_t began_us_;
 

@@ -263,7 +263,7 @@ void Loop::Close(Client& client) {
 }
 
 std::unique_ptr<rocksdb::DB> OpenDatabase(const std::string& dir, uint64_t cache_bytes) {
-  const MemoryPlan memory = PlanMemory(cache_bytes);
+  const MemoryPlan memory = PlanMemory(cache_bytes, {.read_records = UINT32_MAX});
   RocksSettings settings;
   settings.memtable_bytes = memory.memtable_bytes;
   settings.block_cache_bytes = memory.block_bytes + memory.record_bytes;

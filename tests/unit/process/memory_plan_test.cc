@@ -24,7 +24,7 @@ TEST(MemoryPlan, RecordsGrowIntoAllThatFiltersDoNotNeed) {
   constexpr uint64_t kAll = 1000u << 20;
   MemoryPlan plan = PlanMemory(kAll);
   for (int look = 0; look < 8; ++look) {
-    plan = PlanMemory(kAll, {plan.record_bytes, 10'000'000});
+    plan = PlanMemory(kAll, {plan.record_bytes, 10'000'000, 1'000'000});
     EXPECT_EQ(plan.record_bytes + plan.block_bytes + 2 * plan.memtable_bytes, kAll);
   }
   EXPECT_GT(plan.record_bytes, kAll / 4 * 3);
@@ -36,6 +36,11 @@ TEST(MemoryPlan, RecordsGiveWayToTheFiltersOfManyKeys) {
   const MemoryPlan plan = PlanMemory(kAll, {kAll, 150'000'000});
   EXPECT_GT(plan.block_bytes, 600'000'000u);
   EXPECT_GT(PlanMemory(kAll, {kAll, 15'000'000'000}).record_bytes, kAll / 5);
+}
+
+TEST(MemoryPlan, BlocksOfDataAreKeptOnlyWhileRecordsAreReadFromThem) {
+  EXPECT_LT(PlanMemory(1000u << 20, {0, 1'000'000, 0}).block_bytes, 16u << 20);
+  EXPECT_GT(PlanMemory(1000u << 20, {0, 1'000'000, 1'000'000}).block_bytes, 400u << 20);
 }
 
 }  // namespace
