@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <stdexcept>
@@ -99,6 +100,7 @@ void LoadConnection::Make(const std::string& key_prefix, int begin) {
     made.bytes += Bulk(key);
     made.digits.push_back(made.bytes.size() - 2 - kKeyDigits);
     if (!get) made.bytes += Bulk(value);
+    if (!get && batch_.random_values) made.values.push_back(made.bytes.size() - 2 - value.size());
     if (batch_.command == LoadCommand::kSetWait)
       made.bytes += "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n0\r\n";
   }
@@ -113,6 +115,10 @@ void LoadConnection::Send(const std::function<uint64_t()>& next_key) {
     for (int i = kKeyDigits - 1; i >= 0; --i, key /= 10) {
       made_[turn_].bytes[at + static_cast<size_t>(i)] = static_cast<char>('0' + key % 10);
     }
+  }
+  for (const size_t at : made_[turn_].values) {
+    std::generate_n(&made_[turn_].bytes[at], batch_.value_bytes,
+                    [this] { return static_cast<char>(random_() >> 8); });
   }
   outstanding_ = batch_.pipeline * (batch_.command == LoadCommand::kSetWait ? 2 : 1);
   written_ = 0;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct LoadBatch {
   LoadCommand command = LoadCommand::kGet;
   int pipeline = 1;
   int value_bytes = 100;
+  bool random_values = false;  // that cannot be compressed
 };
 
 // What was wrong with replies, summed over all connections.
@@ -60,6 +62,7 @@ class LoadConnection {
   struct Made {
     std::string bytes;
     std::vector<size_t> digits;  // where in bytes each key's digits begin
+    std::vector<size_t> values;  // and each value that is random
   };
 
   void Make(const std::string& key_prefix, int begin);
@@ -68,6 +71,7 @@ class LoadConnection {
   const LoadBatch batch_;
   LoadFaults* const faults_;
   int fd_ = -1;
+  std::minstd_rand random_{std::random_device()()};
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   std::vector<Made> made_;  // batches that take turns
   size_t turn_ = 0;

@@ -60,6 +60,7 @@ int main(int argc, char** argv) {
   app.add_option("--rate", plan.rate, "commands a second in all; 0: as fast as it goes")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
+  app.add_flag("--random-values", plan.batch.random_values, "that cannot be compressed");
   app.add_flag("--fill", plan.fill, "each key once instead");
   CLI11_PARSE(app, argc, argv);
 

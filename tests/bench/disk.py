@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+"""What it costs that data is on a disk. `tests/bench/disk.py compaction` prints a table.
+
+  compaction  the p99 at half load, in seconds in which files are compacted and in others
+  space       what the data directory takes while keys are overwritten
+  values      time and memory for large values, and for small changes of them
+  memory      what the process takes while many clients read large values
+
+Values cannot be compressed. All is on the loopback address, and is gone when the script ends.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import statistics
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
+import kindred  # noqa: E402  (the path has to be set first)
+
+LOAD = pathlib.Path(kindred.BINARY).parent / "tests" / "bench" / "kindred_load"
+KEY_BYTES = 16
+MIB = 1 << 20
+
+
+def row(*cells):
+    print("|", " | ".join(map(str, cells)), "|", flush=True)
+
+
+def head(*cells):
+    print()
+    row(*cells)
+    row(*["---"] * len(cells))
+
+
+def load(server, options, command, *more):
+    words = [LOAD, "--command", command, "--keys", options.keys, "--value-bytes",
+             options.value_bytes, "--random-values", *more, server.port]
+    return json.loads(subprocess.check_output([str(word) for word in words]))
+
+
+def filled_server(folder, options):
+    server = kindred.Cluster(folder, 1).start()[0]
+    load(server, options, "set", "--fill", "--pipeline", 16)
+    return server
+
+
+def peak_mib(server):
+    status = pathlib.Path(f"/proc/{server.pid}/status").read_text()
+    return int(status.partition("VmHWM:")[2].split()[0]) // 1024
+
+
+def compacted_ns(server):
+    """The time of the threads that compact."""
+    return sum(int((thread / "schedstat").read_text().split()[0])
+               for thread in pathlib.Path(f"/proc/{server.pid}/task").iterdir()
+               if (thread / "comm").read_text().startswith("rocksdb:low"))
+
+
+def compaction(folder, options):
+    server = filled_server(folder, options)
+    commands = ("get", "set")
+
+    def both(seconds, rates):
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(lambda command, rate: load(
+                server, options, command, "--connections", 25, "--seconds", seconds, "--rate", rate),
+                commands, rates))
+
+    rates = [round(result["rate"] / 2) for result in both(5, (0, 0))]
+    seconds = {False: [], True: []}
+    for _ in range(options.minutes * 60):
+        before = compacted_ns(server)
+        results = both(1, rates)
+        seconds[compacted_ns(server) > before + 10_000_000].append(results)
+    assert all(seconds.values()), "there were no seconds of both kinds: give it more --minutes"
+    head("", "op/s", f"p99 ms without ({len(seconds[False])} s)",
+         f"with compaction ({len(seconds[True])} s)", "ratio")
+    for i, command in enumerate(commands):
+        quiet, busy = (statistics.median(results[i]["p99_ms"] for results in seconds[compacts])
+                       for compacts in (False, True))
+        row(command.upper(), f"{rates[i]:,}", f"{quiet:.1f}", f"{busy:.1f}", f"{busy / quiet:.2f}")
+
+
+def bytes_of(server, *patterns):
+    total = 0
+    for pattern in patterns:
+        for file in pathlib.Path(server.directory).glob(pattern):
+            with contextlib.suppress(FileNotFoundError):
+                total += file.stat().st_blocks * 512
+    return total
+
+
+def space(folder, options):
+    server = filled_server(folder, options)
+    live = options.keys * (KEY_BYTES + options.value_bytes)
+    head("minute", "tables, of keys and values", "logs and reserve, MiB")
+    for minute in range(1, options.minutes + 1):
+        load(server, options, "set", "--pipeline", 16, "--rate", options.rate, "--seconds", 60)
+        tables = bytes_of(server, "*.sst", "*.blob")
+        row(minute, f"{tables / live:.2f}", (bytes_of(server, "*") - tables) // MIB)
+
+
+def timed(client, *command):
+    begun = time.monotonic()
+    reply = client(*command)
+    return time.monotonic() - begun, reply
+
+
+def values(folder, _):
+    cluster = kindred.Cluster(folder).start()
+    with cluster[0].client(timeout=300) as client, cluster[1].client(timeout=300) as reader:
+        head("three nodes, a value of 1 MiB", "median ms")
+        client("set", "k", os.urandom(MIB))
+        for name, command in (("SET of another, small one", lambda i: ("set", "{k}small", i)),
+                              ("APPEND", lambda i: ("append", "k", i)),
+                              ("SETRANGE", lambda i: ("setrange", "k", i * 999, i)),
+                              ("SETBIT", lambda i: ("setbit", "k", 999, i % 2))):
+            median = statistics.median(timed(client, *command(i))[0] for i in range(500))
+            row(name, f"{median * 1000:.2f}")
+        head("three nodes, MiB", "SET, s", "GET, s", "most memory of a node, MiB")
+        for size in (32, 128, 512):
+            value = os.urandom(size * MIB)
+            written, _ = timed(client, "set", f"k{size}", value)
+            read, reply = timed(reader, "get", f"k{size}")
+            assert reply == value, "another value was read"
+            row(size, f"{written:.1f}", f"{read:.1f}", max(map(peak_mib, cluster)))
+
+
+def memory(folder, _):
+    bounds = ("--cache-bytes", "256mb", "--maxmemory-clients", "512mb")
+    server = kindred.Cluster(folder, 1, (*bounds, "--request-timeout-ms", 30_000)).start()[0]
+    keys = 10_000
+    head("256 MiB of cache, 2,500 MiB of values", "most memory, MiB")
+    with server.client() as client:
+        for key in range(keys):
+            client("set", key, os.urandom(MIB // 4))
+    row("written", peak_mib(server))
+
+    def read(number):
+        with server.client(timeout=60) as client:
+            for turn in range(10):
+                first = (number * 10 + turn) * 8
+                assert all(client("mget", *(key % keys for key in range(first, first + 8))))
+
+    for clients in (10, 100):
+        with ThreadPoolExecutor(clients) as pool:
+            list(pool.map(read, range(clients)))
+        row(f"{clients} clients with MGETs of 2 MiB", peak_mib(server))
+
+
+def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
+    trials = {trial.__name__: trial for trial in (compaction, space, values, memory)}
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("trial", choices=trials)
+    parser.add_argument("--keys", type=int, default=5_000_000, help="compaction, space")
+    parser.add_argument("--value-bytes", type=int, default=100, help="likewise")
+    parser.add_argument("--minutes", type=int, default=4, help="likewise")
+    parser.add_argument("--rate", type=int, default=5000, help="space: SETs a second")
+    options = parser.parse_args()
+    with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt):
+        try:
+            trials[options.trial](folder, options)
+        except (AssertionError, OSError, kindred.ReplyError, subprocess.SubprocessError) as error:
+            sys.exit(f"error: {error}")
+
+
+if __name__ == "__main__":
+    main()
