@@ -32,6 +32,7 @@ endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them.
 kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS})
+kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
   --also 28 440 680 27280)
@@ -41,7 +42,8 @@ foreach(options IN ITEMS
     "leases readers" "leases readers duels" "leases readers groups" "groups slots"
     "groups slots duels" "settling" "settling stand-ins" "clocks" "healing" "lost-disks"
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"
-    "patterns leases settling" "duels")
+    "patterns leases settling" "duels" "stand-ins moves lost-disks" "pieces leases readers"
+    "healing duels")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})

@@ -58,7 +58,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"SettleWithAll", false, 500}, Variant{"FillFirst", false, 2000},
                     Variant{"WidenScripts", false, 100}, Variant{"HintsHoldFloors", false, 500},
                     Variant{"FillMoved", false, 1000}, Variant{"HoldDisplaced", false, 1000},
-                    Variant{"StreamsInOrder", false, 100}),
+                    Variant{"StreamsInOrder", false, 100}, Variant{"EqualRoots", true, 2000},
+                    Variant{"HintsForAll", false, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace
