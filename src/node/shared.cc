@@ -426,6 +426,7 @@ std::vector<uint64_t> Shared::flushed() const {
 
 void Shared::OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* out) {
   for (const auto& [level, text] : script.log) scripts_.Log(level, text);
+  scripts_.Count(script.tally);
   for (const ScriptMessage& each : script.messages) {
     Publisher::Send(channels_, loop, {0, each.shard, each.channel, each.message}, out);
   }

@@ -59,7 +59,11 @@ void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) 
     script = *added;
   }
   ScriptRun run(*script, script_call, keys, call);
-  Interpreter::OfThread().Run(run, reply);
+  std::string bytes;
+  ReplyWriter own(&bytes, reply.protocol());
+  Interpreter::OfThread().Run(run, own);
+  run.OnEnd(bytes);
+  reply.Raw(bytes);
   if (script->source == MoveScript()) TellAsMove(call.events);
 }
 

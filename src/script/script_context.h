@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +18,7 @@
 namespace kindred {
 
 class Scripts;
+struct CommandRow;
 
 struct ScriptWants {
   struct Key {
@@ -51,6 +53,17 @@ struct ScriptMessage {
   std::string message;
 };
 
+// What a script has called, for the statistics of the node at which it ran.
+struct ScriptTally {
+  struct Command {
+    const CommandRow* row = nullptr;
+    uint64_t calls = 0, failed = 0, rejected = 0;
+  };
+  std::vector<Command> commands;  // each once
+  // By their first word; but for the one that the script ends with, which is counted as a reply.
+  std::map<std::string, uint64_t> errors;
+};
+
 struct ScriptContext {
   Scripts* scripts = nullptr;
   // Null: it runs on a loop, and gives up after some steps. Else it takes the time that it needs,
@@ -58,6 +71,7 @@ struct ScriptContext {
   const std::atomic<bool>* stop = nullptr;
 
   ScriptWants wants;
+  ScriptTally tally;
   std::vector<ScriptMessage> messages;
   std::vector<std::pair<int, std::string>> log;  // what it has logged, with Redis's levels
 };

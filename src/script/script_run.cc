@@ -61,15 +61,34 @@ std::string ScriptRun::Run(Args args) {
   std::string bytes;
   ReplyWriter reply(&bytes, protocol_);
   const CommandRow* row = Find(args);
-  if (const std::string_view error = WhyNot(row, args); !error.empty()) {
-    reply.Error(error);
-    return bytes;
+  std::string error(WhyNot(row, args));
+  if (error.empty()) {
+    const std::string denied = context().scripts->Denied(script_call_.user, *row, args);
+    if (!denied.empty()) error = fmt::format("ERR ACL failure in script: {}", denied);
   }
-  const std::string denied = context().scripts->Denied(script_call_.user, *row, args);
-  if (!denied.empty()) {
-    reply.Error(fmt::format("ERR ACL failure in script: {}", denied));
-    return bytes;
-  }
+  error.empty() ? RunAllowed(row, args, reply) : reply.Error(error);
+  Count(row, error.empty(), bytes);
+  return bytes;
+}
+
+void ScriptRun::Count(const CommandRow* row, bool has_run, std::string_view reply) {
+  ScriptTally& tally = context().tally;
+  const bool has_failed = reply.starts_with('-');
+  last_error_ = has_failed ? reply.substr(1, reply.find_first_of(" \r") - 1) : "";
+  if (has_failed) ++tally.errors[last_error_];
+  if (row == nullptr) return;
+  auto command = std::ranges::find(tally.commands, row, &ScriptTally::Command::row);
+  if (command == tally.commands.end()) command = tally.commands.insert(command, {row});
+  ++(has_run ? command->calls : command->rejected);
+  if (has_run && has_failed) ++command->failed;
+}
+
+void ScriptRun::OnEnd(std::string_view reply) {
+  if (!last_error_.empty() && reply.starts_with("-" + last_error_))
+    --context().tally.errors[last_error_];
+}
+
+void ScriptRun::RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply) {
   has_written_ = has_written_ || (row->flags & kFlagWrite) != 0;
   if (row->kind == RowKind::kKeyspace && row->channel_use == 0) {
     Ask(*row, args, reply);
@@ -78,7 +97,7 @@ std::string ScriptRun::Run(Args args) {
       reply.Error("ERR This Redis command is not allowed from script");
     }
   } else {
-    if (row->db_of_key != nullptr && !row->check(args, reply)) return bytes;
+    if (row->db_of_key != nullptr && !row->check(args, reply)) return;
     const KeyRange range = KeysOf(*row, args);
     std::vector<Draft*> keys;
     for (size_t i = 0; i < range.count; ++i) {
@@ -91,7 +110,6 @@ std::string ScriptRun::Run(Args args) {
       RunCommand(*row, args, keys, call_, reply);
     }
   }
-  return bytes;
 }
 
 // The few commands without keys that make sense in a script.

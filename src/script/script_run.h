@@ -33,6 +33,8 @@ class ScriptRun {
 
   // redis.call: the command's reply, RESP bytes.
   std::string Run(Args args);
+  // The script has ended with these RESP bytes.
+  void OnEnd(std::string_view reply);
   // redis.setresp: in which protocol that is.
   int protocol() const { return protocol_; }
   void set_protocol(int protocol) { protocol_ = protocol; }
@@ -45,6 +47,8 @@ class ScriptRun {
 
   const CommandRow* Find(Args args) const;
   std::string_view WhyNot(const CommandRow* row, Args args) const;
+  void RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply);
+  void Count(const CommandRow* row, bool has_run, std::string_view reply);
   bool RunHere(const CommandRow& row, Args args, ReplyWriter& reply);
   void Ask(const CommandRow& row, Args args, ReplyWriter& reply);
   Draft* DraftOf(std::string_view key, uint8_t db);
@@ -57,6 +61,7 @@ class ScriptRun {
   Random random_;
   bool has_written_ = false;  // then it goes on, however full the node is
   int protocol_ = 2;
+  std::string last_error_;  // its first word; empty: the last command had none
 };
 
 }  // namespace kindred

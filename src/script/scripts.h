@@ -22,6 +22,7 @@
 #include "command/table.h"
 #include "script/function_libraries.h"
 #include "script/script.h"
+#include "script/script_context.h"
 
 namespace kindred {
 
@@ -64,6 +65,13 @@ class Scripts {
   uint64_t AudienceOf(bool shard, std::string_view channel) const {
     return audience_ == nullptr ? 0 : audience_(shard, channel);
   }
+  // Who counts what scripts have called; null: nobody.
+  void set_counter(std::function<void(const ScriptTally&)> counter) {
+    counter_ = std::move(counter);
+  }
+  void Count(const ScriptTally& tally) const {
+    if (counter_ != nullptr && !(tally.commands.empty() && tally.errors.empty())) counter_(tally);
+  }
   // Where redis.log goes.
   void set_log(std::function<void(int level, std::string_view text)> log) { log_ = std::move(log); }
   void Log(int level, std::string_view text) const {
@@ -79,6 +87,7 @@ class Scripts {
   const CommandTable* commands_ = nullptr;
   Permissions permissions_;
   Audience audience_;
+  std::function<void(const ScriptTally&)> counter_;
   std::function<void(int, std::string_view)> log_;
   mutable std::mutex mutex_;
   // Guarded by mutex_.

@@ -29,6 +29,12 @@ class CommandCounters {
   // `tracked`: its time goes into the histogram, too.
   void AddCall(uint64_t ns, bool failed, bool tracked);
   void AddRejected() { Add(rejected_, 1); }
+  // Of a script, whose own time has theirs in it.
+  void AddUntimed(uint64_t calls, uint64_t failed, uint64_t rejected) {
+    Add(calls_, calls);
+    Add(failed_, failed);
+    Add(rejected_, rejected);
+  }
 
  private:
   friend class CommandStatistics;

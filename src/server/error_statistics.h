@@ -19,14 +19,14 @@ inline constexpr size_t kErrorCodesMax = 128;
 class ErrorStatistics {
  public:
   // `error` without its "-": "ERR no such key".
-  void Add(std::string_view error) {
+  void Add(std::string_view error, uint64_t times = 1) {
     const std::string_view code = error.substr(0, error.find_first_of(" \r\n"));
     std::lock_guard lock(mutex_);
     auto found = counts_.find(code);
     if (found != counts_.end()) {
-      ++found->second;
+      found->second += times;
     } else if (counts_.size() < kErrorCodesMax) {
-      counts_.emplace(code, 1);
+      counts_.emplace(code, times);
     }
   }
 

@@ -190,6 +190,7 @@ Server::Server(const Config& config, Shared& shared, Host& host, ProcessIdentity
   PublishConfigLocked();
   Scripts& scripts = shared.scripts();
   scripts.set_commands(commands_);
+  scripts.set_counter([this](const ScriptTally& tally) { CountScript(tally); });
   scripts.set_permissions([this](std::string_view name, const CommandRow& row, Args args) {
     return acl_.WhyDenied(name, row, args);
   });
@@ -352,6 +353,21 @@ void Server::ResetStatistics() {
   errors_.Reset();
   expired_keys_base_.store(shared_.expired_keys(), std::memory_order_relaxed);
   evicted_keys_base_.store(shared_.eviction().evicted_keys(), std::memory_order_relaxed);
+}
+
+// They end on any loop, and have numbers of their own, as if they were one more.
+void Server::CountScript(const ScriptTally& tally) {
+  std::lock_guard lock(scripts_mutex_);
+  LoopStatistics& all = statistics_.OfLoop(shared_.settings().loops);
+  LoopCommandStatistics& commands = command_statistics_.OfLoop(shared_.settings().loops);
+  for (const ScriptTally::Command& each : tally.commands) {
+    commands.Of(*each.row).AddUntimed(each.calls, each.failed, each.rejected);
+    all.Add(Counter::kCommands, each.calls);
+  }
+  for (const auto& [code, times] : tally.errors) {
+    if (times != 0) errors_.Add(code, times);
+    all.Add(Counter::kErrors, times);
+  }
 }
 
 std::optional<std::string> Server::Admit(bool loopback) {

@@ -147,6 +147,7 @@ class Server {
   std::vector<Counts::Number> CountKeys(Face face);
 
  private:
+  void CountScript(const ScriptTally& tally);
   static uint64_t Load(const std::atomic<uint64_t>& number) {
     return number.load(std::memory_order_relaxed);
   }
@@ -183,6 +184,7 @@ class Server {
   Statistics statistics_;
   CommandStatistics command_statistics_;
   ErrorStatistics errors_;
+  std::mutex scripts_mutex_;  // of who counts for them
   HotKeys hot_keys_;
   SlowLog slow_log_;
   LatencyEvents latency_events_;

@@ -36,7 +36,10 @@ bool IsOfHttp(std::string_view word) { return SameWord(word, "post") || SameWord
 // A command that may make the data grow, when there is to be no more, or when it has to wait until
 // some has gone.
 bool FindsRoom(Server& server, const CommandRow& row, Eviction::Room room) {
-  return (row.flags & kFlagDenyOom) != 0 && server.shared().eviction().room() == room;
+  // Whether a script does shows only when it runs: it waits, and is not refused.
+  const bool may_add = row.kind == RowKind::kScript && (row.flags & kFlagReadonly) == 0 &&
+                       room == Eviction::Room::kScarce;
+  return (may_add || (row.flags & kFlagDenyOom) != 0) && server.shared().eviction().room() == room;
 }
 
 // Whether a key is to be in another database than that of the cluster face (COPY ... DB). What else

@@ -5,7 +5,7 @@ import random
 import threading
 import time
 
-from kindred import Client, Cluster, ReplyError, run, wait_until
+from kindred import Client, Cluster, ReplyError, info, run, wait_until
 
 ACCOUNTS = 8
 MONEY = 100
@@ -141,6 +141,27 @@ def test_an_endless_script_is_in_nobodys_way(directory):
         thread.join(10)
         assert "killed" in errors[0], errors
         assert client("GET", "k") == b"199"
+
+
+def test_what_a_script_calls_is_counted_once(directory):
+    server = Cluster(directory, 1).start()[0]
+    with server.client() as client:
+        # It runs twice, as it does not declare its key.
+        client.pipeline([("eval", "redis.call('set', 'k', 'v') redis.pcall('incr', 'k') "
+                                  "redis.pcall('get') redis.call('incr', 'k')", 0)])
+    figures = info(server, "all")
+    for name, calls, rejected, failed in ("set", 1, 0, 0), ("incr", 2, 0, 2), ("get", 0, 1, 0):
+        line = figures[f"cmdstat_{name}"]
+        assert line.startswith(f"calls={calls},"), line
+        assert line.endswith(f"rejected_calls={rejected},failed_calls={failed}"), line
+    assert figures["errorstat_ERR"] == "count=3" and figures["total_error_replies"] == "3"
+
+
+def test_a_new_maxmemory_holds_for_the_next_script(directory):
+    with Cluster(directory, 1).start()[0].client() as client:
+        _, reply = client.pipeline([("config", "set", "maxmemory", 1),
+                                    ("eval", "return redis.call('set', KEYS[1], 1)", 1, "k")])
+    assert str(reply).startswith("OOM "), reply
 
 
 if __name__ == "__main__":
