@@ -129,4 +129,15 @@ def test_who_is_gone_for_good_leaves_and_keys_get_other_numbers_of_replicas(dire
     assert "it needs an empty directory" in cluster[3].log_text()
 
 
+def test_nobody_leaves_whom_a_majority_needs(directory):
+    cluster = Cluster(directory).start()
+    cluster[2].kill()
+    cluster.wait_ready(alive=2)
+    code, _, error = run_binary("leave", f"127.0.0.1:{cluster[0].port}",
+                                info(cluster[1], "kindred")["node_id"])
+    assert code != 0 and "no majority" in error, error
+    with cluster[0].client() as client:
+        assert client("incr", "k") == 1
+
+
 run(globals())

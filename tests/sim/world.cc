@@ -260,6 +260,12 @@ void World::RunUntil(uint64_t time_us) {
   now_us_ = time_us;
 }
 
+void World::PassSecond() {
+  for (size_t i = 0; i < nodes_.size(); ++i) {
+    if (can_serve(i)) nodes_[i]->node().OnSecond(NowMs(i));
+  }
+}
+
 void World::Trace(std::string_view what) {
   trace_hash_ = Hash64(what, trace_hash_ ^ now_us_);
   if (options_.trace) {

@@ -122,6 +122,8 @@ class World {
   // Runs `what` so much later. Whoever schedules it is still there then.
   void After(uint64_t delay_us, std::function<void()> what);
   void RunUntil(uint64_t time_us);
+  // The nodes do what they do once a second.
+  void PassSecond();
 
   // A client's command at a node, RESP2. `done` gets the reply; nobody, if the node dies before.
   void Command(size_t index, std::vector<std::string> args, const Consistency& consistency,

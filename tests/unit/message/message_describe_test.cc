@@ -22,7 +22,7 @@ Version String(Dot dot, std::string_view payload) {
   version.dot = dot;
   version.kind = Kind::kString;
   version.guarded = true;
-  version.payload = payload;
+  version.payload.Assign(payload);
   return version;
 }
 

@@ -70,7 +70,7 @@ TEST(ReadTally, Table) {
     EXPECT_EQ(tally.Enough(), row.enough) << row.what;
     EXPECT_EQ(tally.Agree(), row.agree) << row.what;
     const Version* newest = Newest(tally.merged());
-    EXPECT_EQ(newest == nullptr ? std::string() : newest->payload, row.newest) << row.what;
+    EXPECT_EQ(newest == nullptr ? std::string() : newest->payload.str(), row.newest) << row.what;
     EXPECT_EQ(tally.Behind(), row.behind) << row.what;
   }
 }

@@ -211,5 +211,16 @@ TEST_F(AntiEntropyTest, EndsWithTheLinkAndBeginsAnewWithTheNext) {
   EXPECT_EQ(walk_.vnodes_left(), 2u) << "that was an answer to the walk before";
 }
 
+TEST_F(AntiEntropyTest, WhoIsWantedAgainComesBehindTheOthers) {
+  walk_.CompareWith(kPeer);
+  walk_.CompareWith(kOther);
+  Pass(0);
+  walk_.CompareWith(kPeer);
+  TellDigests({});
+  Pass(5);
+  TellDigests({}, kOther);
+  EXPECT_EQ(done_, (std::vector<Peer>{kPeer, kOther}));
+}
+
 }  // namespace
 }  // namespace kindred

@@ -1,0 +1,62 @@
+#include <gtest/gtest.h>
+
+#include "node/internal_commands.h"
+#include "tests/sim/world.h"
+#include "topology/planner.h"
+
+namespace kindred {
+namespace {
+
+const Topology& TopologyAt(World& world, size_t node) {
+  return world.node(node).node().view().topology();
+}
+
+void HealAndWait(World& world) {
+  world.Heal();
+  for (uint64_t second = 0; second < 6; ++second) {
+    world.RunUntil(world.now_us() + 1'000'000);
+    world.PassSecond();
+  }
+}
+
+TEST(Swap, WhatWasAgreedOnIsInstalledThoughNobodyRunsItAnyMore) {
+  WorldOptions calm;
+  calm.calm = true;
+  World world(1, calm);
+  const Topology next = PlanSwap(TopologyAt(world, 0), 0, 1);
+  world.Command(
+      0, {std::string(SucceedRow().name), "topology", next.Encode()}, {}, 300,
+      [](const std::string&) {}, kOwnDatabase);
+  HealAndWait(world);
+  for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
+}
+
+TEST(Swap, AllNodesHaveItWhenItIsAnsweredAndAgreeInTheEndWhateverFails) {
+  int answered = 0;
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    SCOPED_TRACE(seed);
+    World world(seed, {});
+    bool is_done = false;
+    const auto expect_all = [&](uint8_t stored) {
+      for (size_t node = 0; node < world.size(); ++node) {
+        if (!world.node(node).up()) continue;
+        EXPECT_EQ(TopologyAt(world, node).databases().Stored(0), stored) << node;
+      }
+    };
+    const uint64_t life = world.node(0).life();
+    const auto number = world.node(0).shared().requested_change().Request({"swapdb", "0", "1"});
+    while (!is_done && world.now_us() < 1'000'000 && world.node(0).up() &&
+           world.node(0).life() == life) {
+      is_done = world.node(0).shared().requested_change().TakeOutcome(*number) == "";
+      if (is_done) expect_all(1);
+      world.RunUntil(world.now_us() + 1000);
+    }
+    answered += is_done ? 1 : 0;
+    HealAndWait(world);
+    expect_all(is_done ? 1 : TopologyAt(world, 0).databases().Stored(0));
+  }
+  EXPECT_GT(answered, 50);
+}
+
+}  // namespace
+}  // namespace kindred
