@@ -2,7 +2,6 @@
 #include <string>
 #include <vector>
 
-#include "base/edits.h"
 #include "command/bitfield.h"
 #include "command/bits.h"
 #include "command/edit_string.h"
@@ -65,9 +64,7 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
       Run(operation, &next.payload, reply);
     }
   }
-  auto edits = EditsBetween(old.payload, next.payload, next.payload.size() / 2);
-  if (!edits.has_value()) return Change::Put(std::move(next));
-  return edits->empty() ? Change::None() : EditString(value, *std::move(edits));
+  return EditString(old, std::move(next));
 }
 
 void BitfieldRo(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {

@@ -1,6 +1,7 @@
 #include "command/edit_string.h"
 
-#include "base/check.h"
+#include <algorithm>
+
 #include "base/edits.h"
 
 namespace kindred {
@@ -11,19 +12,25 @@ constexpr size_t kInPartsBytesMin = 256;
 
 }  // namespace
 
-Change EditString(const ValueView* value, std::string edits) {
+Change EditString(const ValueView* value, size_t offset, std::string_view bytes) {
   const ValueView old = value != nullptr ? *value : ValueView{};
-  if (old.payload.size() >= kInPartsBytesMin) return Change::Elements(old, std::move(edits));
-  Value next = {Kind::kString, old.expires_ms, std::string(old.payload)};
-  const bool fits = ApplyEdits(edits, &next.payload);
-  CHECK(fits);
-  return Change::Put(std::move(next));
+  if (old.payload.size() >= kInPartsBytesMin) {
+    std::string edits;
+    AddEdit(offset, bytes, &edits);
+    return Change::Elements(old, std::move(edits));
+  }
+  std::string next(std::max(old.payload.size(), offset + bytes.size()), '\0');
+  std::ranges::copy(old.payload, next.data());
+  std::ranges::copy(bytes, next.data() + offset);
+  return Change::Put({Kind::kString, old.expires_ms, std::move(next)});
 }
 
-Change EditString(const ValueView* value, size_t offset, std::string_view bytes) {
-  std::string edits;
-  AddEdit(offset, bytes, &edits);
-  return EditString(value, std::move(edits));
+Change EditString(const ValueView& old, Value next) {
+  if (next.payload == old.payload) return Change::None();
+  if (old.payload.size() < kInPartsBytesMin) return Change::Put(std::move(next));
+  auto edits = EditsBetween(old.payload, next.payload, next.payload.size() / 2);
+  return edits.has_value() ? Change::Elements(old, *std::move(edits))
+                           : Change::Put(std::move(next));
 }
 
 }  // namespace kindred

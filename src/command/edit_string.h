@@ -10,9 +10,10 @@
 
 namespace kindred {
 
-// `edits`: base/edits.h. A key that does not exist has the empty string.
-Change EditString(const ValueView* value, std::string edits);
+// Writes `bytes` there. A key that does not exist has the empty string.
 Change EditString(const ValueView* value, size_t offset, std::string_view bytes);
+// The string becomes `next`, which may be the same.
+Change EditString(const ValueView& old, Value next);
 
 }  // namespace kindred
 

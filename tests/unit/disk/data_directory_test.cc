@@ -115,14 +115,14 @@ std::string ExchangeFormat(const std::string& dir, const std::string& format) {
 
 TEST(DataDirectory, ANewerFormatIsRefused) {
   TemporaryDirectory directory;
-  EXPECT_EQ(ExchangeFormat(directory.path(), "\x03"), "\x02");
-  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 3"));
+  EXPECT_EQ(ExchangeFormat(directory.path(), "\x04"), "\x03");
+  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 4"));
 }
 
 TEST(DataDirectory, AnOlderFormatIsTakenOn) {
   TemporaryDirectory directory;
   ExchangeFormat(directory.path(), "\x01");
-  EXPECT_EQ(ExchangeFormat(directory.path(), ""), "\x02");
+  EXPECT_EQ(ExchangeFormat(directory.path(), ""), "\x03");
 }
 
 TEST(DataDirectory, DamagedFilesAreRefused) {
