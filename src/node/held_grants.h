@@ -64,22 +64,22 @@ class HeldGrants {
 
  private:
   struct Held {
-    uint64_t until = 0;       // guarded dots below this may be named; 0: none
-    uint64_t since = 0;       // a majority has been ours without a break since then
+    uint64_t until = 0;        // guarded dots below this may be named; 0: none
+    uint64_t since = 0;        // a majority has been ours without a break since then
     uint64_t fresh_since = 0;  // the `since` under which all of it is fresh; 0: none
     uint64_t used_ms = 0;      // when it was last wanted for a write
-    uint64_t lost_ms = 0;     // when another was seen to have it
-    bool takes_over = false;  // wanted, though nothing is written yet
+    uint64_t lost_ms = 0;      // when another was seen to have it
+    bool takes_over = false;   // wanted, though nothing is written yet
 
     // While asking.
     uint64_t round = 0;   // 0: not asking
     ReplicaSet replicas;  // who are asked, or have granted it
     uint64_t asked_until = 0;
     uint64_t asked_ms = 0;
-    uint32_t asked_again = 0;                           // for want of answers
-    uint32_t refused = 0;                               // times that another was seen to have it
-    PeerList same;        // who had this root; without this node if that is in doubt
-    PeerList refused_by;  // or not to be reached
+    uint32_t asked_again = 0;  // for want of answers
+    uint32_t refused = 0;      // times that another was seen to have it
+    PeerList same;             // who had this root; without this node if that is in doubt
+    PeerList refused_by;       // or not to be reached
     std::vector<std::pair<uint64_t, Peer>> granted_by;  // and without a break since when
     std::vector<uint64_t> waiting;                      // works
   };

@@ -22,12 +22,12 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kAgreeMs = 5000;   // so long they may take to agree,
-constexpr uint64_t kAskAgainMs = 50;  // and so soon it is tried again
-constexpr uint64_t kAtRestMs = 100;   // so long it is waited for writes that have begun,
-constexpr uint64_t kInstallMs = 500;  // and for members that do not answer
-constexpr uint64_t kPausedMs = 300;   // who hears no more goes on by himself
-constexpr uint64_t kFilledMs = 100;   // so often it is told
+constexpr uint64_t kAgreeMs = 5000;         // so long they may take to agree,
+constexpr uint64_t kAskAgainMs = 50;        // and so soon it is tried again
+constexpr uint64_t kAtRestMs = 100;         // so long it is waited for writes that have begun,
+constexpr uint64_t kInstallMs = 500;        // and for members that do not answer
+constexpr uint64_t kPausedMs = 300;         // who hears no more goes on by himself
+constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
 constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
 

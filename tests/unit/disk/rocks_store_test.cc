@@ -8,10 +8,10 @@
 #include <thread>
 #include <vector>
 
-#include "store/keys.h"
-#include "tests/unit/disk/store_fixture.h"
 #include "base/edits.h"
+#include "store/keys.h"
 #include "store/patch.h"
+#include "tests/unit/disk/store_fixture.h"
 
 namespace kindred {
 namespace {
@@ -260,36 +260,36 @@ TEST_F(RocksStoreTest, PropertiesAreRocksDbs) {
 
 // Of a value that begins with `from`: it begins with `to`, which is also written at `offset`.
 void AddPatch(Batch* batch, std::string_view from, std::string_view to, size_t offset) {
-std::string edits;
-AddEdit(offset, to, &edits);
-batch->Patch("k", MakePatch(from, to, edits));
+  std::string edits;
+  AddEdit(offset, to, &edits);
+  batch->Patch("k", MakePatch(from, to, edits));
 }
 
 TEST_F(RocksStoreTest, PatchesOfOneGroupCountInTheirOrder) {
-Batch batch;
-AddPatch(&batch, "0", "9", 2);
-batch.Put(Column::kRecords, "k", "0...");
-AddPatch(&batch, "0", "1", 0);
-AddPatch(&batch, "1", "2", 1);
-CommitNow(*store_, std::move(batch));
-EXPECT_EQ(ValueOf(*store_, "k"), "212.");
+  Batch batch;
+  AddPatch(&batch, "0", "9", 2);
+  batch.Put(Column::kRecords, "k", "0...");
+  AddPatch(&batch, "0", "1", 0);
+  AddPatch(&batch, "1", "2", 1);
+  CommitNow(*store_, std::move(batch));
+  EXPECT_EQ(ValueOf(*store_, "k"), "212.");
 }
 
 TEST_F(RocksStoreTest, ABlobWithPatchesIsLoadedWhole) {
-const std::string rest(100'000, '.');
-CommitNow(*store_, PutBatch("k", "0." + rest));
-Reopen();
-Batch batch;
-AddPatch(&batch, "0", "1", 0);
-CommitNow(*store_, std::move(batch));
-for (int life = 0; life < 2; ++life) {
-std::string value;
-EXPECT_EQ(ValueOf(*store_, "k"), "11" + rest);
-store_->SetBlockCacheBytes(50'000);  // all but the blob
-EXPECT_EQ(store_->Get(Column::kRecords, "k", &value), Found::kNotInMemory);
-EXPECT_EQ(store_->Scan({}).at(0).value, "11" + rest);
-Reopen();
-}
+  const std::string rest(100'000, '.');
+  CommitNow(*store_, PutBatch("k", "0." + rest));
+  Reopen();
+  Batch batch;
+  AddPatch(&batch, "0", "1", 0);
+  CommitNow(*store_, std::move(batch));
+  for (int life = 0; life < 2; ++life) {
+    std::string value;
+    EXPECT_EQ(ValueOf(*store_, "k"), "11" + rest);
+    store_->SetBlockCacheBytes(50'000);  // all but the blob
+    EXPECT_EQ(store_->Get(Column::kRecords, "k", &value), Found::kNotInMemory);
+    EXPECT_EQ(store_->Scan({}).at(0).value, "11" + rest);
+    Reopen();
+  }
 }
 
 }  // namespace

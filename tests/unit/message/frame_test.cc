@@ -5,6 +5,7 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +13,6 @@
 #include "base/bytes.h"
 #include "message/message_codec.h"
 #include "tests/unit/message/random_message.h"
-#include <map>
 
 namespace kindred {
 namespace {
@@ -184,60 +184,60 @@ TEST(Frame, TheRoomOfALargeFrameIsGivenBack) {
 }
 
 TEST(Frame, SmallMessagesPassALargeOneButForThoseOfItsStream) {
-std::string bytes;
-FrameWriter writer;
-writer.Begin(&bytes);
-writer.Add(ReplyOf(3 * kPieceBytes), 7);
-writer.Finish();
-writer.TakePiece(&bytes);
-writer.Begin(&bytes);
-writer.Add(Ack{1}, 7);
-writer.Add(Ack{2}, 8);
-writer.Add(Ack{3}, kAnyOrder);
-writer.Finish();
-FrameReader reader;
-reader.Feed(std::exchange(bytes, {}));
-EXPECT_EQ(ReadAll(&reader), (Lines{Describe(Ack{2}), Describe(Ack{3}), "?"}));
-EXPECT_GT(reader.AwaitedBytes(), 3 * kPieceBytes);
-while (writer.waiting_bytes() > 0) writer.TakePiece(&bytes);
-reader.Feed(bytes);
-EXPECT_EQ(ReadAll(&reader), (Lines{Describe(ReplyOf(3 * kPieceBytes)), Describe(Ack{1}), "?"}));
-EXPECT_EQ(reader.AwaitedBytes(), 0u);
+  std::string bytes;
+  FrameWriter writer;
+  writer.Begin(&bytes);
+  writer.Add(ReplyOf(3 * kPieceBytes), 7);
+  writer.Finish();
+  writer.TakePiece(&bytes);
+  writer.Begin(&bytes);
+  writer.Add(Ack{1}, 7);
+  writer.Add(Ack{2}, 8);
+  writer.Add(Ack{3}, kAnyOrder);
+  writer.Finish();
+  FrameReader reader;
+  reader.Feed(std::exchange(bytes, {}));
+  EXPECT_EQ(ReadAll(&reader), (Lines{Describe(Ack{2}), Describe(Ack{3}), "?"}));
+  EXPECT_GT(reader.AwaitedBytes(), 3 * kPieceBytes);
+  while (writer.waiting_bytes() > 0) writer.TakePiece(&bytes);
+  reader.Feed(bytes);
+  EXPECT_EQ(ReadAll(&reader), (Lines{Describe(ReplyOf(3 * kPieceBytes)), Describe(Ack{1}), "?"}));
+  EXPECT_EQ(reader.AwaitedBytes(), 0u);
 }
 
 RC_GTEST_PROP(Frame, EachStreamKeepsItsOrder, (const Lines& texts)) {
-std::string bytes;
-FrameWriter writer(kFrameBytesMax, kMessageBytesMax, /*piece_bytes=*/20);
-std::map<uint64_t, Lines> sent, got;
-for (const std::string& text : texts) {
-const Stream stream = *rc::gen::element<Stream>(0, 1, 2, kNeverPassed);
-sent[stream].push_back(text);
-writer.Begin(&bytes);
-writer.Add(Forwarded{stream, Outcome::kDone, text}, stream);
-writer.Finish();
-while (writer.waiting_bytes() > 0 && *rc::gen::arbitrary<bool>()) writer.TakePiece(&bytes);
-}
-while (writer.waiting_bytes() > 0) writer.TakePiece(&bytes);
-FrameReader reader;
-for (const char& byte : bytes) {
-reader.Feed({&byte, 1});
-for (Message message; reader.Next(&message) == Result::kMessage;) {
-got[std::get<Forwarded>(message).id].push_back(std::get<Forwarded>(message).reply);
-}
-}
-RC_ASSERT(got == sent);
+  std::string bytes;
+  FrameWriter writer(kFrameBytesMax, kMessageBytesMax, /*piece_bytes=*/20);
+  std::map<uint64_t, Lines> sent, got;
+  for (const std::string& text : texts) {
+    const Stream stream = *rc::gen::element<Stream>(0, 1, 2, kNeverPassed);
+    sent[stream].push_back(text);
+    writer.Begin(&bytes);
+    writer.Add(Forwarded{stream, Outcome::kDone, text}, stream);
+    writer.Finish();
+    while (writer.waiting_bytes() > 0 && *rc::gen::arbitrary<bool>()) writer.TakePiece(&bytes);
+  }
+  while (writer.waiting_bytes() > 0) writer.TakePiece(&bytes);
+  FrameReader reader;
+  for (const char& byte : bytes) {
+    reader.Feed({&byte, 1});
+    for (Message message; reader.Next(&message) == Result::kMessage;) {
+      got[std::get<Forwarded>(message).id].push_back(std::get<Forwarded>(message).reply);
+    }
+  }
+  RC_ASSERT(got == sent);
 }
 
 TEST(Frame, AMissingPieceIsAnError) {
-std::string bytes, lost;
-FrameWriter writer;
-writer.Begin(&bytes);
-writer.Add(ReplyOf(3 * kPieceBytes), kAnyOrder);
-writer.Finish();
-for (std::string* to : {&bytes, &lost, &bytes}) writer.TakePiece(to);
-FrameReader reader;
-reader.Feed(bytes);
-EXPECT_EQ(ReadAll(&reader), Lines{"!"});
+  std::string bytes, lost;
+  FrameWriter writer;
+  writer.Begin(&bytes);
+  writer.Add(ReplyOf(3 * kPieceBytes), kAnyOrder);
+  writer.Finish();
+  for (std::string* to : {&bytes, &lost, &bytes}) writer.TakePiece(to);
+  FrameReader reader;
+  reader.Feed(bytes);
+  EXPECT_EQ(ReadAll(&reader), Lines{"!"});
 }
 
 }  // namespace

@@ -1,42 +1,43 @@
 #include "network/link_demand.h"
+
 #include <gtest/gtest.h>
 
 namespace kindred {
 namespace {
 
 TEST(LinkDemand, HeartbeatsNeitherWakeALinkNorKeepIt) {
-LinkDemand demand;
-EXPECT_TRUE(demand.Lets(Ask{}, 100));
-EXPECT_TRUE(demand.Lets(Heartbeat{}, 140));
-EXPECT_FALSE(demand.IsUnusedFor(50, 150));
-EXPECT_TRUE(demand.IsUnusedFor(50, 151));
-demand.Rest();
-EXPECT_FALSE(demand.Lets(Heartbeat{}, 200));
-EXPECT_TRUE(demand.rests());
+  LinkDemand demand;
+  EXPECT_TRUE(demand.Lets(Ask{}, 100));
+  EXPECT_TRUE(demand.Lets(Heartbeat{}, 140));
+  EXPECT_FALSE(demand.IsUnusedFor(50, 150));
+  EXPECT_TRUE(demand.IsUnusedFor(50, 151));
+  demand.Rest();
+  EXPECT_FALSE(demand.Lets(Heartbeat{}, 200));
+  EXPECT_TRUE(demand.rests());
 }
 
 TEST(LinkDemand, MessagesWaitInTheirOrderWhileItIsDialed) {
-LinkDemand demand;
-demand.Rest();
-EXPECT_FALSE(demand.Lets(Prepare{}, 100));
-EXPECT_FALSE(demand.Lets(Guarded{}, 100));
-EXPECT_TRUE(demand.wakes());
-const std::vector<Message> waiting = demand.OnDialed();
-ASSERT_EQ(waiting.size(), 2u);
-EXPECT_TRUE(std::holds_alternative<Prepare>(waiting[0]));
-EXPECT_TRUE(demand.Lets(waiting[0], 101));
+  LinkDemand demand;
+  demand.Rest();
+  EXPECT_FALSE(demand.Lets(Prepare{}, 100));
+  EXPECT_FALSE(demand.Lets(Guarded{}, 100));
+  EXPECT_TRUE(demand.wakes());
+  const std::vector<Message> waiting = demand.OnDialed();
+  ASSERT_EQ(waiting.size(), 2u);
+  EXPECT_TRUE(std::holds_alternative<Prepare>(waiting[0]));
+  EXPECT_TRUE(demand.Lets(waiting[0], 101));
 }
 
 TEST(LinkDemand, ThatNobodySubscribesIsNewsToWhoHasHeardOtherwise) {
-LinkDemand demand;
-demand.Rest();
-demand.Lets(Audience{.anew = true}, 100);
-EXPECT_TRUE(demand.rests());
-demand.Lets(Audience{.items = {{ChannelKind::kChannel, "news", 1}}}, 100);
-demand.OnDialed();
-demand.Rest();
-demand.Lets(Audience{.anew = true}, 200);
-EXPECT_TRUE(demand.wakes());
+  LinkDemand demand;
+  demand.Rest();
+  demand.Lets(Audience{.anew = true}, 100);
+  EXPECT_TRUE(demand.rests());
+  demand.Lets(Audience{.items = {{ChannelKind::kChannel, "news", 1}}}, 100);
+  demand.OnDialed();
+  demand.Rest();
+  demand.Lets(Audience{.anew = true}, 200);
+  EXPECT_TRUE(demand.wakes());
 }
 
 }  // namespace

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/unit/replica/stripe_fixture.h"
 #include "replica/record_patch.h"
+#include "tests/unit/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {
@@ -466,32 +466,32 @@ TEST_F(StripeGroupsTest, AFlushEndsWhatIsKept) {
 }
 
 TEST_F(StripeTest, SmallChangesOfALargeValueArePatchesButNowAndThen) {
-const std::string key = Key("k");
-std::string value(16'000, '.');  // its length comes to take another byte
-stripe_.Write(Entry(key), RecordOf(StringAt({kMe, 1}, value)));
-int patches = 0;
-for (uint64_t time = 2; time < 502; ++time) {
-value[time * 29] = 'x';
-value += 'y';
-const Record next = RecordOf(StringAt({kMe, time}, value, time % 3 == 0 ? kNever : time));
-const auto patch = PatchBetween(Entry(key).record, next);
-patches += patch.has_value() && patch->size() < 150 ? 1 : 0;
-stripe_.Write(Entry(key), next);
-ASSERT_EQ(OnDisk(key), next);
-}
-EXPECT_GT(patches, 450);
-EXPECT_LT(patches, 500);
+  const std::string key = Key("k");
+  std::string value(16'000, '.');  // its length comes to take another byte
+  stripe_.Write(Entry(key), RecordOf(StringAt({kMe, 1}, value)));
+  int patches = 0;
+  for (uint64_t time = 2; time < 502; ++time) {
+    value[time * 29] = 'x';
+    value += 'y';
+    const Record next = RecordOf(StringAt({kMe, time}, value, time % 3 == 0 ? kNever : time));
+    const auto patch = PatchBetween(Entry(key).record, next);
+    patches += patch.has_value() && patch->size() < 150 ? 1 : 0;
+    stripe_.Write(Entry(key), next);
+    ASSERT_EQ(OnDisk(key), next);
+  }
+  EXPECT_GT(patches, 450);
+  EXPECT_LT(patches, 500);
 }
 
 TEST_F(StripeTest, WhatAFlushHasChangedInMemoryOnlyIsWrittenWhole) {
-const std::string key = Key("k"), value(1'000'000, '.');
-Record record = RecordOf(StringAt({kMe, 9}, value));
-record.context.Add({kMe + 1, 2});
-stripe_.Write(Entry(key), record);
-stripe_.Flush(0, 5);
-const Record next = RecordOf(StringAt({kMe, 10}, value + "x"));
-stripe_.Write(Entry(key), next);
-EXPECT_EQ(OnDisk(key), next);
+  const std::string key = Key("k"), value(1'000'000, '.');
+  Record record = RecordOf(StringAt({kMe, 9}, value));
+  record.context.Add({kMe + 1, 2});
+  stripe_.Write(Entry(key), record);
+  stripe_.Flush(0, 5);
+  const Record next = RecordOf(StringAt({kMe, 10}, value + "x"));
+  stripe_.Write(Entry(key), next);
+  EXPECT_EQ(OnDisk(key), next);
 }
 
 }  // namespace

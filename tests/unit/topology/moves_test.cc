@@ -125,18 +125,20 @@ TEST(Moves, AreAskedForInWords) {
 }
 
 TEST(Moves, SwappedDatabasesStaySoWhateverElseChanges) {
-const Topology swapped = PlanSwap(PlanSwap(Cluster(3), 0, 1), 1, 2);
-const Topology moving = PlanMoves(swapped, *PlanJoin(swapped, Node(3)));
-NodeInfo elsewhere = Node(0);
-elsewhere.port = elsewhere.address_ms = 9;
-for (const Topology& next : {swapped, moving, PlanMoved(moving), *PlanReplicas(swapped, 2), PlanAddress(swapped, elsewhere), PlanColocation(swapped, *Colocation::Parse("a"))}) {
-EXPECT_EQ(next.databases().Stored(1), 2);
-EXPECT_EQ(next.databases().Named(1), 0);
-EXPECT_EQ(*Topology::Decode(next.Encode()), next);
-}
-std::string twice = swapped.Encode();
-twice[1] = twice[2];
-EXPECT_FALSE(Topology::Decode(twice).ok());
+  const Topology swapped = PlanSwap(PlanSwap(Cluster(3), 0, 1), 1, 2);
+  const Topology moving = PlanMoves(swapped, *PlanJoin(swapped, Node(3)));
+  NodeInfo elsewhere = Node(0);
+  elsewhere.port = elsewhere.address_ms = 9;
+  for (const Topology& next :
+       {swapped, moving, PlanMoved(moving), *PlanReplicas(swapped, 2),
+        PlanAddress(swapped, elsewhere), PlanColocation(swapped, *Colocation::Parse("a"))}) {
+    EXPECT_EQ(next.databases().Stored(1), 2);
+    EXPECT_EQ(next.databases().Named(1), 0);
+    EXPECT_EQ(*Topology::Decode(next.Encode()), next);
+  }
+  std::string twice = swapped.Encode();
+  twice[1] = twice[2];
+  EXPECT_FALSE(Topology::Decode(twice).ok());
 }
 
 }  // namespace
