@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <sys/mman.h>
 
+#include <cstdlib>
 #include <fstream>
 #include <string_view>
 
@@ -19,16 +20,17 @@ size_t __sanitizer_get_current_allocated_bytes() __attribute__((weak));
 size_t __sanitizer_get_heap_size() __attribute__((weak));
 }
 
-// jemalloc reads it when the process starts; MALLOC_CONF in the environment comes on top. By itself
-// it returns what is as large as 8 MB to the system as soon as it is freed, and each step on the
-// way of such a value waits for new pages: with 64 MB it keeps them for the next one, for some
-// seconds. Its own notes lie in huge pages, too.
-const char* malloc_conf = "oversize_threshold:67108864,thp:always,metadata_thp:always";
+// jemalloc reads it when the process starts; MALLOC_CONF in the environment comes on top. From the
+// threshold on things are in the arena for large ones. Its own notes lie in huge pages, too.
+const char* malloc_conf = "oversize_threshold:131072,thp:always,metadata_thp:always";
 
 namespace kindred {
 namespace {
 
 constexpr uintptr_t kHugePageBytes = 2u << 20;
+// Free memory of this size in one piece goes back to the system at once. jemalloc's own rule is the
+// threshold above, by which each step on the way of a large value would wait for new pages.
+constexpr size_t kReturnedAtOnceBytes = 64u << 20;
 
 bool HasJemalloc() { return mallctl != nullptr; }
 
@@ -90,6 +92,19 @@ extent_hooks_t HooksForHugePages() {
   return hooks;
 }
 
+// What is freed there is kept for some seconds, as in the other arenas.
+void SetUpArenaOfLarge() {
+  void* large = std::malloc(Number("opt.oversize_threshold"));  // which makes it
+  unsigned index = 0;
+  size_t size = sizeof(index);
+  const bool is_known = mallctl("arenas.lookup", &index, &size, &large, sizeof(large)) == 0;
+  std::free(large);
+  ssize_t decay_ms = 0;
+  if (!is_known || !Get("opt.dirty_decay_ms", &decay_ms)) return;
+  Set(fmt::format("arena.{}.dirty_decay_ms", index).c_str(), decay_ms);
+  Set(fmt::format("arena.{}.oversize_threshold", index).c_str(), kReturnedAtOnceBytes);
+}
+
 }  // namespace
 
 AddressRange PartToReturn(AddressRange free) {
@@ -105,16 +120,18 @@ AddressRange PartToReturn(AddressRange free) {
 }
 
 void ReleaseMemoryInBackground() {
+  if (!HasJemalloc()) return;
   // jemalloc by itself looks at what is to be released only when its arena is used again: what a
   // burst has taken would stay while the threads that freed it are idle.
-  if (HasJemalloc()) Set("background_thread", true);
+  Set("background_thread", true);
+  SetUpArenaOfLarge();
 }
 
 // Threads share arenas, of which there may be four for each core. One begins with a huge page of
 // its own when its first thread comes, so those that nobody uses are left alone.
 void KeepHugePagesWhole() {
-  static const bool wanted = HasJemalloc() && HasHugePages();
-  if (!wanted) return;
+  if (!HasJemalloc()) return;
+  static const bool has_huge_pages = HasHugePages();
   static extent_hooks_t hooks = HooksForHugePages();
   unsigned arenas = 0;
   Get("opt.narenas", &arenas);
@@ -123,7 +140,8 @@ void KeepHugePagesWhole() {
     bool used = false;
     extent_hooks_t* now = nullptr;
     if (!Get((arena + "initialized").c_str(), &used) || !used) continue;
-    if (Get((arena + "extent_hooks").c_str(), &now) && now != &hooks) {
+    Set((arena + "oversize_threshold").c_str(), kReturnedAtOnceBytes);
+    if (has_huge_pages && Get((arena + "extent_hooks").c_str(), &now) && now != &hooks) {
       Set((arena + "extent_hooks").c_str(), &hooks);
     }
   }
