@@ -2,9 +2,9 @@
 // keeps its *part* aside, as an undecided group, at a majority of its replicas, and the keys wait.
 // One *decision* says what becomes of all parts: a key of the own database, written once.
 //
-//   1. The coordinator has read the keys and run the commands (node/coordinator_optimistic.cc). It
+//   1. The coordinator has read the keys and run the commands (node/optimistic_run.h). It
 //      asks for all parts at once. One is kept only if its keys are as they were read. Who has lost
-//      to others three times has the keys held before he reads them (node/coordinator_parts.cc).
+//      to others three times has the keys held before he reads them (node/transaction_parts.h).
 //      No transaction waits for an earlier one while it has keys, or they could wait for each other
 //      in a circle: it lets go of them, and begins anew when that one is over.
 //   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.

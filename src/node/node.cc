@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "node/cleaner.h"
 #include "node/evictor.h"
 #include "node/gossiper.h"
 #include "node/hint_keeper.h"
+#include "node/locate.h"
 #include "node/seeker.h"
 #include "store/keys.h"
 
@@ -45,7 +45,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
     : shared_(shared),
       loop_(loop),
       leases_(shared, loop),
-      coordinator_(*this, shared, loop),
+      coordinator_(*this),
       keyspace_(*this, shared, seed),
       script_library_(*this, shared),
       members_(*this, shared),
@@ -214,7 +214,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](Tell& m) {
                    for (const Tell::Item& item : m.items) LearnFlush(item.db, item.flushed, turn);
                    if ((m.id & Primary::kRoundBit) == 0) {
-                     return coordinator_.OnTell(from, std::move(m), turn);
+                     return coordinator_.reader().OnTell(from, std::move(m), turn);
                    }
                    WithPrimary(m.id,
                                [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
@@ -233,7 +233,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                    WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
                  },
                  [&](Forward& m) { coordinator_.OnForward(from, link, m, turn); },
-                 [&](Forwarded& m) { coordinator_.OnForwarded(std::move(m), turn); },
+                 [&](Forwarded& m) { coordinator_.router().OnForwarded(std::move(m), turn); },
                  [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
                  [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
                  [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
@@ -293,7 +293,7 @@ void Node::SettleHandovers(const Turn& turn) {
     for (size_t i = 0; i < outbox_.handovers.size(); ++i) {
       if (outbox_.handovers[i].loop != loop_) continue;
       Outbox::Handover handover = std::move(outbox_.handovers[i]);
-      coordinator_.OnHandover(std::move(handover), turn);
+      coordinator_.router().OnHandover(std::move(handover), turn);
     }
     std::erase_if(outbox_.handovers, [this](const Outbox::Handover& h) { return h.loop == loop_; });
     for (const Outbox::Conclusion& each : std::exchange(outbox_.conclusions, {})) {
@@ -312,7 +312,7 @@ bool Node::HasOwnHandover() const {
 
 void Node::OnHandover(Outbox::Handover handover, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  coordinator_.OnHandover(std::move(handover), turn);
+  coordinator_.router().OnHandover(std::move(handover), turn);
   SettleHandovers(turn);
 }
 
@@ -353,7 +353,7 @@ void Node::OnSeedUp(Peer peer, uint64_t now_ms) { seeker_->OnSeedUp(peer, TurnAt
 void Node::OnSynced(uint64_t round, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   if ((round & Primary::kRoundBit) == 0) {
-    coordinator_.OnSynced(round, turn);
+    coordinator_.waits().OnEnded(round, turn);
   } else {
     WithPrimary(round, [&](Primary& primary) { primary.OnSynced(round, turn); });
   }
@@ -362,7 +362,7 @@ void Node::OnSynced(uint64_t round, uint64_t now_ms) {
 
 void Node::OnComputed(uint64_t request, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  coordinator_.OnComputed(request, turn);
+  coordinator_.waits().OnEnded(request, turn);
   SettleHandovers(turn);
 }
 
@@ -452,10 +452,7 @@ void Node::LearnFlush(uint8_t db, uint64_t time, const Turn& turn) {
 }
 
 void Node::Locate(std::string_view key, uint8_t db, std::string* record_key, uint32_t* vnode) {
-  const bool is_own = db == kOwnDatabase;  // its keys stay where they are, whatever clients want
-  const uint16_t slot = is_own ? KeySlot(key) : view_->topology().SlotOf(key);
-  MakeRecordKey({slot, Hash32(key), db, key}, record_key);
-  *vnode = view_->topology().VnodeOf(slot);
+  *vnode = LocateKey(topology(), key, db, record_key);
 }
 
 uint32_t Node::VnodeOfRecordKey(std::string_view record_key) {

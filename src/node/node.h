@@ -158,11 +158,11 @@ class Node {
   void AskKeyspace(const Request& request, Keyspace::Then then, const Turn& turn) {
     keyspace_.Submit(request, turn, std::move(then));
   }
-  // See Coordinator.
+  // See KeyReader.
   void Mend(const std::string& record_key, const Turn& turn) {
-    coordinator_.Mend(record_key, turn);
+    coordinator_.reader().Mend(record_key, turn);
   }
-  size_t mending() const { return coordinator_.mending(); }
+  size_t mending() { return coordinator_.reader().mending(); }
   void OnMended(const std::string& key, bool is_filled, const Turn& turn) {
     healer_.OnMended(key, is_filled, turn);
   }

@@ -126,7 +126,7 @@ void Node::TickGroups(const Turn& turn) {
     if (turn.view->PrimaryOf(VnodeOfRecordKey(key)) == kSelf) {
       outbox_.conclusions.push_back({{*group}});
     } else {
-      for (const Guarded::Item& item : group->items) coordinator_.Confirm(item.key, turn);
+      for (const Guarded::Item& item : group->items) coordinator_.reader().Confirm(item.key, turn);
     }
   }
   groups_left_ = std::move(left);

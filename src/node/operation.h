@@ -54,6 +54,8 @@ struct Operation {
   bool is_guarded = true;
 };
 using OperationPtr = std::shared_ptr<Operation>;
+// That run together, one after the other; several only on one key.
+using Operations = absl::InlinedVector<OperationPtr, 1>;
 
 // How long a question waits for answers before it is asked again, which makes late answers to it
 // worthless: longer each time, or peers that are slower than that would never be heard.

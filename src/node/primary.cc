@@ -7,7 +7,6 @@
 #include "command/run_command.h"
 #include "node/primary_work.h"
 #include "node/shared.h"
-#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -28,7 +27,8 @@ Primary::Primary(Stripe& stripe, Shared& shared, uint32_t index)
       shared_(shared),
       index_(index),
       grants_(stripe, shared, index, *this),
-      queues_(shared.settings().waiting_ops_max) {
+      queues_(shared.settings().waiting_ops_max),
+      replier_(shared, index) {
   CHECK(index < kRoundBit);
 }
 
@@ -43,9 +43,10 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   if (is_part && EndHeld(commands.decision, commands.vnode)) {
     queues_.AddFirst(operation);
   } else if (is_part && GivesWay(*operation)) {
-    AnswerNil(*operation, turn);
+    replier_.AnswerNil(*operation, turn);
   } else if (!queues_.Add(operation)) {
-    Refuse(*operation, "TRYAGAIN too many commands wait for this key; nothing was done", turn);
+    replier_.Refuse(*operation, "TRYAGAIN too many commands wait for this key; nothing was done",
+                    turn);
   }
   Drain(turn);
 }
@@ -82,13 +83,12 @@ void Primary::Drain(const Turn& turn) {
 // Guarded operations on one key run together, as many as wait one behind the other.
 void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   auto& slot = works_[++last_work_];
-  slot = std::make_unique<Work>();
+  slot = std::make_unique<Work>(stripe_, first->entries);
   Work& work = *slot;
   work.number = last_work_;
   work.vnode = first->commands->vnode;
   work.replicas = turn.view->ReplicasOf(work.vnode);
-  for (CachedRecord* entry : first->entries) work.parts.emplace_back().entry = entry;
-  if (MayStart(*first, turn)) work.batch.push_back(first);
+  if (replier_.MayStart(*first, turn)) work.batch.push_back(first);
   const auto joins = [&](const Operation* next) {
     return next != nullptr && next->entries.size() == 1 && next->commands->MayFollow() &&
            next->is_guarded;
@@ -97,7 +97,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   if (joins(first.get()) && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
     while (work.batch.size() < shared_.settings().batch_ops_max && joins(queues_.FirstOf(key))) {
       OperationPtr next = queues_.TakeFirstOf(key);
-      if (MayStart(*next, turn)) work.batch.push_back(std::move(next));
+      if (replier_.MayStart(*next, turn)) work.batch.push_back(std::move(next));
     }
   }
   if (work.batch.empty()) return End(work);
@@ -128,7 +128,7 @@ void Primary::Start(Work& work, const Turn& turn) {
 void Primary::PassOn(Work& work, const Turn& turn) {
   const std::string epoch = std::to_string(work.replicas.epoch());
   for (const OperationPtr& operation : work.batch) {
-    if (!operation->answered) Answer(*operation, Outcome::kNotHere, epoch, 0, turn);
+    if (!operation->answered) replier_.Answer(*operation, Outcome::kNotHere, epoch, 0, turn);
   }
   End(work);
 }
@@ -150,7 +150,7 @@ void Primary::OnGrantEnded(uint64_t number, bool granted, const Turn& turn) {
   Work& work = *works_.at(number);
   const bool has_moved = !work.replicas.IsSameAs(turn.view->ReplicasOf(work.vnode));
   if (!granted && has_moved) return NeedGrant(work, turn);
-  granted ? NeedBase(work, turn) : Refuse(work, turn);
+  granted ? NeedBase(work, turn) : EndWithoutQuorum(work, Outcome::kRefused, turn);
 }
 
 void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
@@ -160,47 +160,19 @@ void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) 
 
 void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   if (work.confirming) {
-    const bool unknown = unknown_.contains(work.parts.front().entry->key());
-    const bool decided = !unknown && (validated || !work.differs());
+    const bool unknown = unknown_.contains(work.key());
+    const bool decided = !unknown && (validated || !work.base.AnyDiffers());
     return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
   }
-  if (!work.batch.front()->concludes.empty()) return ComputeConclusion(work, turn);
-  const bool is_located = work.batch.front()->commands->IsLocatedBy(turn.view->topology());
-  if (!is_located) return Refuse(work, turn);
-  Drafts drafts;
-  for (const Work::Part& part : work.parts) drafts.emplace_back(part.base(), turn.time_ms);
-  Call call;
-  call.now_ms = turn.time_ms;
-  call.epoch_ms = shared_.set_back_ms();
-  call.value_bytes_max = shared_.settings().value_bytes_max;
-  call.topology = &turn.view->topology();
-  call.is_full = shared_.eviction().room() == Eviction::Room::kNone;
-  bool leaves_trace = false;
-  for (const OperationPtr& operation : work.batch) {
-    if (!operation->answered && !MayRun(work, operation->once)) {
-      Answer(*operation, Outcome::kNotHere, {}, 0, turn);
-    }
-    if (operation->answered) continue;
-    operation->reply.clear();
-    operation->lookups = {};
-    call.lookups = &operation->lookups;
-    operation->events.clear();
-    call.events = shared_.ListenTo(&operation->events);
-    if (operation->commands->HasScripts()) {
-      operation->script = std::make_unique<ScriptContext>();
-      operation->script->scripts = &shared_.scripts();
-    }
-    call.script = operation->script.get();
-    const bool lacks = !RunCommands(*operation->commands, drafts, call, false, &operation->reply);
-    if (lacks && shared_.settings().rules.widen_scripts) {
-      // A script, which runs by itself.
-      Answer(*operation, Outcome::kWants, operation->script->wants.Encode(), 0, turn);
-      break;
-    }
-    // What two nodes have is written also if it changes nothing, so that the other one finds out
-    // that it has been run.
-    leaves_trace = leaves_trace || operation->once.second;
+  if (const std::vector<Guarded>& groups = work.batch.front()->concludes; !groups.empty()) {
+    work.base.Conclude(groups);
+    return Write(work, {}, turn);
   }
+  const bool is_located = work.batch.front()->commands->IsLocatedBy(turn.view->topology());
+  if (!is_located) return EndWithoutQuorum(work, Outcome::kRefused, turn);
+  Drafts drafts;
+  for (size_t i = 0; i < work.base.size(); ++i) drafts.emplace_back(work.base[i], turn.time_ms);
+  const bool leaves_trace = RunBatch(work, drafts, turn);
   if (work.answered()) return End(work);
   const bool changed =
       std::any_of(drafts.begin(), drafts.end(), [](const Draft& draft) { return draft.changed(); });
@@ -216,41 +188,52 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
   if (validated && !leaves_trace) {
     uint64_t after = 0;
-    for (const Work::Part& part : work.parts) after = std::max(after, part.entry->sequence);
+    for (const CachedRecord* entry : work.base.entries()) after = std::max(after, entry->sequence);
     for (const OperationPtr& operation : work.batch) {
-      if (operation->answered) continue;
-      Answer(*operation, Outcome::kDone, std::move(operation->reply), after, turn);
+      if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
     }
-    if (!holds || IsOver(first.commands->decision)) return End(work);
+    if (!holds || shared_.decisions().Find(first.commands->decision).has_value()) return End(work);
     EndRound(work);
     work.state = State::kHeld;
     return;
   }
   // What the commands saw has to be what a quorum has.
-  if (!work.differs() && !leaves_trace) return AskOthers(work, State::kCheck, turn);
+  if (!work.base.AnyDiffers() && !leaves_trace) return AskOthers(work, State::kCheck, turn);
   Write(work, {}, turn);
 }
 
-// Whether no other node can have run the command, or will. Whoever runs it has heard `sent` and
-// names a later dot; and of two guarded writes of one key the later one was computed from a record
-// that has the earlier one's dot. A flush takes away what would show that.
-bool Primary::MayRun(const Work& work, const Once& once) const {
-  if (once.sent == 0 || !shared_.settings().rules.run_once) return true;
-  return std::all_of(work.parts.begin(), work.parts.end(), [&](const Work::Part& part) {
-    const Context& seen = part.base().context;
-    return stripe_.flushed(DbOf(part.entry->key())) <= once.sent &&
-           std::all_of(seen.begin(), seen.end(), [&](const Dot& dot) {
-             return dot.actor == shared_.actor() || dot.time <= once.sent;
-           });
-  });
+// True: another node has one of them, too. That is written also if it changes nothing, so that the
+// other one finds out that it has been run.
+bool Primary::RunBatch(Work& work, Drafts& drafts, const Turn& turn) {
+  const Rules& rules = shared_.settings().rules;
+  bool is_second = false;
+  for (const OperationPtr& operation : work.batch) {
+    if (operation->answered) continue;
+    const Once& once = operation->once;
+    if (once.sent != 0 && rules.run_once && !work.base.MayRun(once.sent, shared_.actor())) {
+      replier_.Answer(*operation, Outcome::kNotHere, {}, 0, turn);
+    } else if (!replier_.Prepare(*operation, drafts, false, turn) && rules.widen_scripts) {
+      // A script, which runs by itself.
+      replier_.Answer(*operation, Outcome::kWants, operation->script->wants.Encode(), 0, turn);
+    } else {
+      is_second = is_second || once.second;
+    }
+  }
+  return is_second;
 }
 
 void Primary::End(Work& work) {
   EndRound(work);
-  CachedRecords entries;
-  for (const Work::Part& part : work.parts) entries.push_back(part.entry);
-  queues_.Release(entries);
+  queues_.Release(work.base.entries());
   works_.erase(work.number);
+}
+
+// Those that have not been answered hear that too few replicas have taken it.
+void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
+  for (const OperationPtr& operation : work.batch) {
+    if (!operation->answered) replier_.AnswerNoQuorum(*operation, outcome, work.got(), turn);
+  }
+  End(work);
 }
 
 // Whether it would wait for an earlier transaction (node/decisions.h).
@@ -259,14 +242,11 @@ bool Primary::GivesWay(const Operation& part) const {
     return other.commands != nullptr && !other.commands->decision.empty() &&
            IsEarlier(other.commands->decision, part.commands->decision);
   };
-  const auto is_its = [&](const Work::Part& other) {
-    return std::ranges::find(part.entries, other.entry) != part.entries.end();
-  };
   return std::ranges::any_of(works_,
                              [&](const auto& each) {
                                const Work& work = *each.second;
                                return is_earlier(*work.batch.front()) &&
-                                      std::ranges::any_of(work.parts, is_its);
+                                      work.base.SharesKeyWith(part.entries);
                              }) ||
          std::ranges::any_of(part.entries, [&](const CachedRecord* entry) {
            return queues_.AnyWaits(entry, is_earlier);
@@ -295,7 +275,7 @@ void Primary::OnTick(const Turn& turn) {
   }
   const uint64_t over_ms = turn.now_ms - shared_.patience().MoreMs(turn.now_ms);
   for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
-    AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
+    replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
   }
   Drain(turn);
 }
@@ -313,7 +293,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
     if (operation->answered) continue;
     LookAt(operation->deadline_ms);
     if (operation->deadline_ms > over_ms) continue;
-    AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(), turn);
+    replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(),
+                            turn);
   }
   if (is_kept) return;
   const uint64_t until_ms = work.batch.front()->deadline_ms;
@@ -349,7 +330,7 @@ bool Primary::IsAtRest() const {
 std::vector<std::string> Primary::KeysInWork() const {
   std::vector<std::string> keys;
   for (const auto& [number, work] : works_) {
-    for (const Work::Part& part : work->parts) keys.emplace_back(part.entry->key());
+    for (const CachedRecord* entry : work->base.entries()) keys.emplace_back(entry->key());
   }
   return keys;
 }

@@ -11,7 +11,7 @@
 //      granted, and a grant begins where another's ends: whoever takes over names later dots than
 //      all before (replica/grants.h, held_grants.h).
 //   2. Base. The first write to a key under an unbroken grant reads a majority of those who gave
-//      it. From then on this node's own record is fresh (primary_base.cc). Equal roots show that
+//      it. From then on this node's own record is fresh (base_records.h). Equal roots show that
 //      for all keys of a vnode at once (held_grants.h).
 //   3. Guard. A replica takes a version only if it has granted the writer its dot, and knows
 //      nothing beyond the context that it was computed from (MayTake in replica/replica.h).
@@ -22,7 +22,7 @@
 //   5. Links. They deliver in order and at most once, and all about a stripe's writes takes the
 //      same ones (Shared::LaneOf, node/streams.h, network/accepted_link.h).
 //   6. Decided. Only what a majority has durably is copied by others. A read that meets anything
-//      else has the primary confirm the key (node/dot_clock.h, coordinator_read.cc).
+//      else has the primary confirm the key (node/dot_clock.h, key_reader.h).
 //
 // An unguarded write is put beside what its context has not seen, and travels as the whole record,
 // to be merged. After a guarded write of unknown outcome the key is first written anew, as the next
@@ -35,6 +35,9 @@
 //
 //   keys (key_queues.h) -> grant? -> base? -> compute -> write                        -> answer
 //                                                     \-> check (a quorum has the same) -> answer
+//
+// The primary only leads works along it. Each step is an object's, which has its state: KeyQueues,
+// HeldGrants, BaseRecords, GuardedWrite or UnguardedWrite, Replier.
 //
 // Who meets a write of several keys whose outcome is unknown waits until it is concluded
 // (AwaitsConclusion).
@@ -59,13 +62,14 @@
 #include "node/held_grants.h"
 #include "node/key_queues.h"
 #include "node/operation.h"
+#include "node/replier.h"
 #include "replica/changes.h"
 #include "replica/stripe.h"
 
 namespace kindred {
 
 class Shared;
-struct StandIns;
+class UnguardedWrite;
 
 class Primary : private HeldGrants::Owner {
  public:
@@ -83,9 +87,6 @@ class Primary : private HeldGrants::Owner {
                 const Turn& turn, ReplyWriter& reply, uint64_t* after);
   // What a change makes of a key of which this node is the only replica.
   static Record NextAlone(Shared& shared, const Record& record, Change change, const Turn& turn);
-  // Why the commands may not write now; empty: they may. REQUIRES: the locks of their keys' stripes
-  static std::string_view WhyNotNow(const Shared& shared, const Commands& commands,
-                                    const Turn& turn);
 
   // Answers to its rounds, which their numbers name.
   void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
@@ -149,7 +150,6 @@ class Primary : private HeldGrants::Owner {
   // --- a work's way (primary.cc)
   void Drain(const Turn& turn);  // begins what can
   void Begin(const OperationPtr& first, const Turn& turn);
-  bool MayStart(Operation& operation, const Turn& turn);
   void Start(Work& work, const Turn& turn);
   static void TakeReplicas(Work& work, const Turn& turn);
   void PassOn(Work& work, const Turn& turn);
@@ -158,8 +158,9 @@ class Primary : private HeldGrants::Owner {
   void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) override;
   // `validated`: a majority had the same records after the work had begun.
   void Compute(Work& work, bool validated, const Turn& turn);
-  bool MayRun(const Work& work, const Once& once) const;
+  bool RunBatch(Work& work, Drafts& drafts, const Turn& turn);
   void End(Work& work);
+  void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
   bool EndHeld(const std::string& decision, uint32_t vnode);  // true: its keys were held
   bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
@@ -176,37 +177,16 @@ class Primary : private HeldGrants::Owner {
 
   // --- what it may compute from (primary_base.cc)
   void NeedBase(Work& work, const Turn& turn);
-  void DoubtBase(const Work& work);
+  void DoubtBase(Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);
-  void OnBase(Work& work, const Turn& turn);
   bool AwaitsConclusion(Work& work, const Turn& turn);
-  void ComputeConclusion(Work& work, const Turn& turn);
 
   // --- unguarded writes (primary_unguarded.cc)
   void StartUnguarded(Work& work, const Turn& turn);
-  bool LeavesUndecided(const Record& record, const Context& seen) const;
+  void LetStandIn(Work& work, const Turn& turn);
+  UnguardedWrite& BeginUnguarded(Work& work, const Turn& turn);
   void WriteUnguarded(Work& work, bool spread, const Turn& turn);
   void EvaluateUnguarded(Work& work, const Turn& turn);
-  std::optional<Record> NextUnguarded(Work& work, const Record& base, bool buries, uint64_t after,
-                                      const Turn& turn);
-
-  // --- the same with stand-ins (primary_stand_ins.cc)
-  bool MayStandIn(const Work& work, const StandIns& with) const;
-  void LetStandIn(Work& work, const Turn& turn);
-  void WriteWithStandIns(Work& work, const StandIns& with, const Turn& turn);
-
-  // --- its ends (primary_answer.cc)
-  void AnswerReady(Work& work, const WriteTally& tally, uint64_t sequence, const Turn& turn);
-  bool IsOver(const std::string& decision) const;
-  void AnswerNil(Operation& operation, const Turn& turn);
-  void AnswerAll(Work& work, Outcome outcome, const Turn& turn);
-  void Refuse(Work& work, const Turn& turn);  // and ends it
-  void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
-              const Turn& turn);
-  void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
-  void Refuse(Operation& operation, std::string_view error, const Turn& turn);
-  void AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got, const Turn& turn);
-  bool MayComeBack(uint64_t undone) const { return undone > stripe_.store().durable(); }
 
   // --- rounds
   Work* WorkOf(uint64_t round, State state);
@@ -218,6 +198,7 @@ class Primary : private HeldGrants::Owner {
   const uint32_t index_;
   HeldGrants grants_;
   KeyQueues queues_;
+  Replier replier_;
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;
   uint64_t last_work_ = 0, last_round_ = 0;

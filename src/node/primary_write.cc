@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "base/check.h"
+#include "node/named_changes.h"
 #include "node/primary_work.h"
 #include "node/shared.h"
 #include "store/keys.h"
@@ -13,69 +13,17 @@ namespace {
 
 constexpr uint32_t kTriesMax = 8;  // of what nobody takes; then it is refused
 
-// The newest version again, under a new name, but as old as it was; the siblings that clients made
-// stay. Of the other guarded versions only the newest may: the rest are writes that nobody has
-// acknowledged, and that it has overtaken.
-void TakeAsItIs(const Record& base, Guarded::Item* item) {
-  item->change = Change::Delete();
-  const Version* newest = Newest(base);
-  if (newest == nullptr) return;
-  item->change = ChangeOf(*newest);
-  item->renamed = newest->IsClients();
-  item->written = newest->WrittenAt();
-  bool is_overtaken = false;
-  for (const Version& version : base.versions) {
-    const bool stays = version.IsClients() || !std::exchange(is_overtaken, true);
-    if (stays && &version != newest) item->kept.push_back(version);
-  }
-}
-
 }  // namespace
 
-// `changes`: by key; none: all are written as they are. Where there are others, keys that stay as
-// they are get a version, too: an earlier group that only a few replicas have, and of which a
-// majority knows nothing, is then overtaken in all keys that the two share, and can not come to
-// light in one of them while it has lost in another.
 void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   const bool alone = work.replicas.size() == 1;
   const uint64_t until =
       alone || !shared_.settings().rules.grants ? UINT64_MAX : grants_.UntilOf(work.vnode);
-  DotClock& clock = shared_.clock();
-  Guarded message;
-  CachedRecords entries;
-  // Who lacks something is sent the whole.
-  const auto travels_in_part = [&](size_t i) {
-    return changes[i].what == Change::What::kPart && !work.parts[i].merged.has_value();
-  };
-  bool in_parts = false, named = true;
-  for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
-  std::vector<Change> parts;
-  for (size_t i = 0; i < work.parts.size(); ++i) {
-    const Work::Part& part = work.parts[i];
-    const bool changed = !changes.empty() && changes[i].what != Change::What::kNone;
-    if (alone && !changed && !changes.empty()) continue;
-    Guarded::Item item;
-    if (!changed) TakeAsItIs(part.base(), &item);
-    item.guarded = !alone;
-    if (in_parts) parts.push_back(changed ? changes[i] : item.change);
-    if (changed) item.change = std::move(changes[i]);
-    const bool fits = item.change.Complete(Newest(part.base()));
-    CHECK(fits);
-    if (in_parts && part.merged.has_value()) parts.back() = item.change;
-    item.key = part.entry->key();
-    item.base = part.base().context;
-    item.flushed = stripe_.flushed(DbOf(item.key));
-    const bool heard = clock.HearRecord(part.base(), turn.now_ms);
-    item.dot = {shared_.actor(), heard ? clock.NameGuarded(until, turn.now_ms) : 0};
-    named = item.dot.time != 0;
-    if (!named) break;
-    message.items.push_back(std::move(item));
-    entries.push_back(part.entry);
+  NamedChanges named;
+  if (!NameChanges(shared_, work.base, std::move(changes), alone, until, turn.now_ms, &named)) {
+    return RunAgain(work, turn);  // the grant has run out meanwhile
   }
-  if (!named) {  // the grant has run out meanwhile
-    for (const Guarded::Item& item : message.items) clock.Settle(item.dot.time, false, 0);
-    return RunAgain(work, turn);
-  }
+  auto& [message, entries, parts] = named;
   for (const Guarded& each : work.batch.front()->concludes) {
     message.concluded.push_back(each.items.front().dot);
   }
@@ -99,26 +47,28 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
       if (work.write->tally().OwnWouldDo()) LookAt(turn.now_ms);
       return;
     case GuardedWrite::Outcome::kKept:
-      AnswerReady(work, work.write->tally(), work.write->sequence(), turn);
+      replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
       return AwaitDecision(work, turn);
     case GuardedWrite::Outcome::kNobodyTook:
       return RunAgain(work, turn);
     case GuardedWrite::Outcome::kUnknown:
-      AnswerAll(work, work.confirming ? Outcome::kRefused : Outcome::kUnknown, turn);
+      // What only confirms has written nothing of the operation's.
+      if (work.confirming && !work.answered()) {
+        replier_.AnswerNoQuorum(*work.batch.front(), Outcome::kRefused, work.got(), turn);
+      }
       GiveUpWrite(work, true);
-      return End(work);
+      return EndWithoutQuorum(work, Outcome::kUnknown, turn);
     case GuardedWrite::Outcome::kDecided:
       break;
   }
   if (!unknown_.empty()) {
-    for (const Work::Part& part : work.parts) unknown_.erase(std::string(part.entry->key()));
+    for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
   }
   if (work.confirming) return WriteUnguarded(work, true, turn);
-  AnswerReady(work, work.write->tally(), work.write->sequence(), turn);
+  replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
   // More replicas may have been asked for than there are to be had.
   if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(turn.now_ms);
-  AnswerAll(work, Outcome::kUnknown, turn);
-  End(work);
+  EndWithoutQuorum(work, Outcome::kUnknown, turn);
 }
 
 // The keys are its own until then.
@@ -147,13 +97,12 @@ void Primary::OnVerdict(const Verdict& verdict, const Turn& turn) {
   for (uint64_t number : waiting) {
     Work& work = *works_.at(number);
     work.write->Conclude(verdict.done, turn);
-    for (const Work::Part& part : work.parts) {
-      std::string key(part.entry->key());
+    for (const CachedRecord* entry : work.base.entries()) {
+      std::string key(entry->key());
       verdict.done ? static_cast<void>(unknown_.erase(key))
                    : static_cast<void>(unknown_.insert(std::move(key)));
     }
-    AnswerAll(work, Outcome::kUnknown, turn);
-    End(work);
+    EndWithoutQuorum(work, Outcome::kUnknown, turn);
   }
   Drain(turn);
 }
@@ -163,7 +112,7 @@ void Primary::GiveUpWrite(Work& work, bool taken) {
   const uint64_t undone = work.write->Abandon(taken);
   for (const OperationPtr& operation : work.batch) operation->undone = undone;
   if (!taken) return;
-  for (const Work::Part& part : work.parts) unknown_.emplace(part.entry->key());
+  for (const CachedRecord* entry : work.base.entries()) unknown_.emplace(entry->key());
 }
 
 // Nobody has taken it.
@@ -171,7 +120,8 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
   GiveUpWrite(work, false);
   EndRound(work);
   DoubtBase(work);
-  ++work.tries < kTriesMax ? NeedGrant(work, turn) : Refuse(work, turn);
+  ++work.tries < kTriesMax ? NeedGrant(work, turn)
+                           : EndWithoutQuorum(work, Outcome::kRefused, turn);
 }
 
 void Primary::OnAck(Peer from, const Ack& ack, const Turn& turn) {
@@ -181,7 +131,7 @@ void Primary::OnAck(Peer from, const Ack& ack, const Turn& turn) {
     ack.heard ? work->write->OnHeard(from) : work->write->OnAck(from);
     Evaluate(*work, turn);
   } else if (work = WorkOf(ack.id, State::kUnguarded); work != nullptr) {
-    work->unguarded.AddAck(from);
+    work->unguarded->OnAck(from);
     EvaluateUnguarded(*work, turn);
   }
   if (ack.standing.has_value()) {
@@ -218,7 +168,7 @@ void Primary::OnNack(Peer from, const Nack& nack, const Turn& turn) {
     work->write->OnNack(from);
     Evaluate(*work, turn);
   } else if (work = WorkOf(nack.id, State::kUnguarded); work != nullptr) {
-    work->unguarded.AddNack(from);
+    work->unguarded->OnNack(from);
     EvaluateUnguarded(*work, turn);
   }
   Drain(turn);

@@ -1,17 +1,16 @@
-// How a primary's operations end: when a reply may go out, and what it says if no quorum was
-// reached.
+#include "node/replier.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "channels/change_feed.h"
+#include "node/call_of.h"
 #include "node/error_reply.h"
-#include "node/primary_work.h"
 #include "node/shared.h"
 #include "resp/errors.h"
 
 namespace kindred {
-
 namespace {
 
 // Whether they write anything but deletions.
@@ -26,33 +25,41 @@ bool TakesRoom(const Commands& commands) {
 
 }  // namespace
 
-// False: it has been refused. A conclusion may start whenever a write may.
-bool Primary::MayStart(Operation& operation, const Turn& turn) {
+bool Replier::MayStart(Operation& operation, const Turn& turn) {
   if (operation.deadline_ms + shared_.patience().MoreMs(turn.now_ms) <= turn.now_ms) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
-  } else if (const std::string_view error = WhyNotNow(shared_, *operation.commands, turn);
+  } else if (const std::string_view error = ErrorOfWriting(shared_, *operation.commands, turn);
              !error.empty()) {
     Refuse(operation, error, turn);
-  } else if (IsOver(operation.commands->decision)) {
+  } else if (const std::string& decision = operation.commands->decision;
+             !decision.empty() && shared_.decisions().Find(decision).has_value()) {
+    // The part comes too late: others of its transaction have failed.
     AnswerNil(operation, turn);
   }
   return !operation.answered;
 }
 
-// Whether a part comes too late: others of its transaction have failed.
-bool Primary::IsOver(const std::string& decision) const {
-  return !decision.empty() && shared_.decisions().Find(decision).has_value();
+bool Replier::Prepare(Operation& operation, Drafts& drafts, bool buries, const Turn& turn) {
+  operation.reply.clear();
+  operation.lookups = {};
+  operation.events.clear();
+  Call call = CallOf(shared_, 0, &operation.lookups, turn);
+  call.events = shared_.ListenTo(&operation.events);
+  if (operation.commands->HasScripts()) {
+    operation.script = std::make_unique<ScriptContext>();
+    operation.script->scripts = &shared_.scripts();
+  }
+  call.script = operation.script.get();
+  return RunCommands(*operation.commands, drafts, call, buries, &operation.reply);
 }
 
-// As if a watched key had changed.
-void Primary::AnswerNil(Operation& operation, const Turn& turn) {
+void Replier::AnswerNil(Operation& operation, const Turn& turn) {
   std::string reply;
   ReplyWriter(&reply, operation.commands->protocol).NilArray();
   Answer(operation, Outcome::kDone, std::move(reply), 0, turn);
 }
 
-std::string_view Primary::WhyNotNow(const Shared& shared, const Commands& commands,
-                                    const Turn& turn) {
+std::string_view ErrorOfWriting(const Shared& shared, const Commands& commands, const Turn& turn) {
   const auto is_displaced = [&](const std::string& key) { return shared.IsDisplaced(key); };
   const bool is_located = commands.IsLocatedBy(turn.view->topology());
   if (!is_located || std::ranges::any_of(commands.keys, is_displaced)) return kClusterChanges;
@@ -63,32 +70,24 @@ std::string_view Primary::WhyNotNow(const Shared& shared, const Commands& comman
   return {};
 }
 
-// Those operations of which enough replicas have what they wrote. Where the own log is slow,
-// another replica's ack may come sooner than its sync.
-void Primary::AnswerReady(Work& work, const WriteTally& tally, uint64_t sequence,
+// Where the own log is slow, another replica's ack may come sooner than its sync.
+void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
                           const Turn& turn) {
-  for (const OperationPtr& operation : work.batch) {
+  for (const OperationPtr& operation : batch) {
     if (operation->answered || !tally.Suffices(operation->need)) continue;
     const uint64_t after = tally.OthersSuffice(operation->need) ? 0 : sequence;
-    const bool may_come_sooner = after > stripe_.store().durable() &&
+    const bool may_come_sooner = after > shared_.store().durable() &&
                                  shared_.log_is_slow(turn.now_ms) && !tally.AllAnswered();
     if (may_come_sooner) continue;
-    Answer(*operation, Outcome::kDone, std::move(operation->reply), after, turn);
+    AnswerDone(*operation, after, turn);
   }
 }
 
-void Primary::AnswerAll(Work& work, Outcome outcome, const Turn& turn) {
-  for (const OperationPtr& operation : work.batch) {
-    if (!operation->answered) AnswerNoQuorum(*operation, outcome, work.got(), turn);
-  }
+void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn) {
+  Answer(operation, Outcome::kDone, std::move(operation.reply), after, turn);
 }
 
-void Primary::Refuse(Work& work, const Turn& turn) {
-  AnswerAll(work, Outcome::kRefused, turn);
-  End(work);
-}
-
-void Primary::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
                      const Turn& turn) {
   operation.answered = true;
   if (!operation.concludes.empty()) return;
@@ -101,8 +100,8 @@ void Primary::Answer(Operation& operation, Outcome outcome, std::string bytes, u
 }
 
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.
-void Primary::TellEvents(const Operation& operation, Outcome outcome, const Turn& turn) {
-  const uint32_t lane = shared_.LaneOf(index_);
+void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn& turn) {
+  const uint32_t lane = shared_.LaneOf(stripe_);
   if (outcome == Outcome::kDone) {
     shared_.TellEvents(operation.events, operation.writer, lane, turn.out);
   } else if (outcome == Outcome::kUnknown) {
@@ -112,12 +111,14 @@ void Primary::TellEvents(const Operation& operation, Outcome outcome, const Turn
 
 // What nobody has taken is undone in the own log, too; but that may lose the end of it in a crash,
 // and keep what was to be undone. It would be adopted like any other that is not decided.
-void Primary::Refuse(Operation& operation, std::string_view error, const Turn& turn) {
+bool Replier::MayComeBack(uint64_t undone) const { return undone > shared_.store().durable(); }
+
+void Replier::Refuse(Operation& operation, std::string_view error, const Turn& turn) {
   if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
   Answer(operation, Outcome::kRefused, ErrorReply(error, operation.commands->protocol), 0, turn);
 }
 
-void Primary::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got,
+void Replier::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got,
                              const Turn& turn) {
   CHECK(outcome != Outcome::kDone);
   if (outcome == Outcome::kRefused && MayComeBack(operation.undone)) outcome = Outcome::kUnknown;

@@ -1,0 +1,63 @@
+#include "node/computation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/call_of.h"
+
+namespace kindred {
+
+Computation::Computation(Shared& shared, std::shared_ptr<const Commands> commands, const Turn& turn)
+    : shared_(shared),
+      commands_(std::move(commands)),
+      view_(shared.view()),
+      call_(CallOf(shared, 0, &lookups_, turn)) {
+  script_.scripts = &shared.scripts();
+  call_.topology = &view_->topology();
+  call_.script = &script_;
+  call_.events = shared.ListenTo(&events_);
+}
+
+void Computation::Run(const CachedRecords& entries) {
+  Drafts drafts;
+  for (const CachedRecord* entry : entries) drafts.emplace_back(entry->record, call_.now_ms);
+  RunOn(drafts);
+}
+
+void Computation::Run(const std::vector<Record>& records) {
+  Drafts drafts;
+  for (const Record& record : records) drafts.emplace_back(record, call_.now_ms);
+  RunOn(drafts);
+}
+
+void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
+                            const Turn& turn) {
+  stop_ = shared_.slow_scripts().Begin(turn.now_ms);
+  script_.stop = stop_.get();
+  auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
+  auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {
+    self->script_.stop = nullptr;
+    self->stop_.reset();
+    then(later);
+  };
+  waits.UntilComputed(std::move(run), std::move(end), turn);
+}
+
+void Computation::RunOn(Drafts& drafts) {
+  if (!RunCommands(*commands_, drafts, call_, false, &reply_)) return;
+  was_killed_ = stop_ != nullptr && stop_->load(std::memory_order_relaxed);
+  if (was_killed_) return;
+  for (Draft& draft : drafts) changes_.push_back(draft.TakeChange());
+}
+
+bool Computation::writes() const {
+  return std::ranges::any_of(
+      changes_, [](const Change& change) { return change.what != Change::What::kNone; });
+}
+
+JobResult Computation::End(uint64_t after, uint32_t loop, const Turn& turn) {
+  shared_.OnScriptEnded(script_, loop, turn.out);
+  return {Outcome::kDone, after, std::move(reply_), lookups_};
+}
+
+}  // namespace kindred

@@ -1,0 +1,66 @@
+// Answers what needs no other node and no disk, from this node's copy in memory: a read that a
+// lease covers or that asks for one replica, and a write where there is no other replica.
+//
+// Owned by its loop's Coordinator.
+#ifndef KINDRED_NODE_OWN_COPY_H_
+#define KINDRED_NODE_OWN_COPY_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/job.h"
+#include "node/request.h"
+#include "node/shared.h"
+
+namespace kindred {
+
+class Node;
+
+class OwnCopy {
+ public:
+  explicit OwnCopy(Node& node);
+
+  // False: it has to go a longer way, and what was added to `reply` is void.
+  bool Answer(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
+              const Turn& turn);
+
+  // The same for a part of a command on several keys, which has only its own.
+  std::optional<JobResult> AnswerPart(const Request& part, const Turn& turn);
+
+  // A read of a majority: who asks for more, or for less, is answered by so many.
+  bool MayBeLeased(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
+  // Whether a lease covers it. REQUIRES: the stripe's lock.
+  bool IsCovered(CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
+  // Whether a read does without this node's copy: its log is slow and has not come to it yet, and
+  // there are enough others.
+  bool LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
+                      const Turn& turn) const;
+
+  // Runs a read on a record that others have told, in place of this node's.
+  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after,
+                       const Turn& turn);
+
+ private:
+  // What an answer rests on.
+  enum class Covered : uint8_t { kNot, kByOneCopy, kByLease };
+
+  Covered CoveredBy(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
+  bool AnswerKey(const Request& request, Args args, std::string_view key, Covered covered,
+                 ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
+  bool ReadTogether(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
+                    const Turn& turn);
+  // `misses`: keys that are not there; they are told when the command has been answered, as it may
+  // have to begin anew for another key of it.
+  void RunRead(const CommandRow& row, const Record& record, Args args, Call call,
+               ReplyWriter& writer, KeyEvents* misses) const;
+
+  Node& node_;
+  Shared& shared_;
+  std::string record_key_;  // of the key at hand; it keeps its memory
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_NODE_OWN_COPY_H_

@@ -1,0 +1,52 @@
+// Commands that have come back: the node that was sent them is not their keys' primary any more,
+// and nobody has done them. They are sent once more.
+//
+// Commands of one connection on one key go to its primary without waiting for each other, and have
+// to take effect in their order. So a command that has come back waits until those behind it have
+// come back as well; then all go, one after the other. What is new waits behind them. If one behind
+// it has been done instead, it comes too late, and is refused.
+//
+// A plain value; jobs are in the order of their ids.
+#ifndef KINDRED_NODE_RETURNED_JOBS_H_
+#define KINDRED_NODE_RETURNED_JOBS_H_
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "node/commands.h"
+
+namespace kindred {
+
+class ReturnedJobs {
+ public:
+  explicit ReturnedJobs(bool keeps_order) : keeps_order_(keeps_order) {}
+
+  // It is not sent as long as this node goes by `outdated_epoch`.
+  void Add(uint64_t id, std::shared_ptr<const Commands> commands, uint64_t outdated_epoch = 0) {
+    jobs_[id] = {std::move(commands), outdated_epoch};
+  }
+  bool Remove(uint64_t id) { return jobs_.erase(id) != 0; }
+  bool empty() const { return jobs_.empty(); }
+
+  // Those that have to take effect before this job.
+  std::vector<uint64_t> Before(uint64_t id, const Commands& commands) const;
+  // Those that may be sent now, in their order.
+  std::vector<uint64_t> Ready(std::span<const Commands* const> on_their_way, uint64_t epoch) const;
+
+ private:
+  struct Returned {
+    std::shared_ptr<const Commands> commands;
+    uint64_t outdated_epoch = 0;
+  };
+
+  const bool keeps_order_;
+  absl::btree_map<uint64_t, Returned> jobs_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_NODE_RETURNED_JOBS_H_

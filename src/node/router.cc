@@ -1,0 +1,334 @@
+#include "node/router.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/number.h"
+#include "node/forward.h"
+#include "node/node.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+enum class Place : uint8_t {
+  kLoading,    // its records come from the disk
+  kHere,       // this node's primary runs it, and keeps its deadline
+  kForwarded,  // another node runs it
+  kReturned,   // it has come back, or is behind such, and is sent again
+  kSyncing,    // it is done; what came of it waits for the disk
+};
+
+bool MayBeDone(Outcome outcome) {
+  return outcome == Outcome::kDone || outcome == Outcome::kUnknown;
+}
+
+// The live replica that comes first, but for the one that has the command; that one if there is no
+// other.
+Peer NextPrimary(const ClusterView& view, uint32_t vnode, Peer has_it) {
+  for (Peer peer : view.AliveOf(view.ReplicasOf(vnode))) {
+    const bool may_run = view.link_up(peer) && !view.IsFilling(peer) && !view.refuses_writes(peer);
+    if (may_run && peer != has_it) return peer;
+  }
+  return has_it;
+}
+
+}  // namespace
+
+struct Router::Routed {
+  Routed(uint64_t its_id, Job&& its_job, How its_how)
+      : id(its_id), job(std::move(its_job)), how(its_how) {}
+
+  const uint64_t id;
+  const Job job;
+  const How how;
+  bool is_for_peer = false;
+
+  Place place = Place::kLoading;
+  uint8_t attempt = 0;
+  Peer target = kSelf;  // kForwarded
+  uint64_t sent_ms = 0;
+  Once once;  // also for kHere, as the second that has it
+  bool has_returned = false;
+
+  // The first of two nodes that have it.
+  Peer first = kSelf;
+  uint8_t first_attempt = 0;
+  bool lost = false;  // the link to it is down
+  std::unique_ptr<JobResult> first_answer;
+};
+
+Router::Router(Node& node, JobIds& ids, Waits& waits)
+    : node_(node),
+      shared_(node.shared()),
+      ids_(ids),
+      waits_(waits),
+      returned_(shared_.settings().rules.keep_order) {}
+Router::~Router() = default;
+
+void Router::Send(Job&& job, How how, const Turn& turn) { Route(Add(std::move(job), how), turn); }
+
+void Router::RunForPeer(Job&& job, const Forward& forward, const Turn& turn) {
+  Routed& routed = Add(std::move(job), {.writes = !forward.confirm, .confirm = forward.confirm});
+  routed.is_for_peer = true;
+  routed.once = forward.once;
+  RunHere(routed, turn);
+}
+
+Router::Routed& Router::Add(Job&& job, How how) {
+  const uint64_t id = ids_.Next();
+  auto routed = std::make_unique<Routed>(id, std::move(job), how);
+  return *routed_.try_emplace(routed_.end(), id, std::move(routed))->second;
+}
+
+Router::Routed* Router::Find(uint64_t id) {
+  const auto found = routed_.find(id);
+  return found == routed_.end() ? nullptr : found->second.get();
+}
+
+void Router::Route(Routed& routed, const Turn& turn) {
+  const Job& job = routed.job;
+  if (!returned_.empty() && !returned_.Before(routed.id, *job.commands).empty()) {
+    routed.place = Place::kReturned;
+    return returned_.Add(routed.id, job.commands);
+  }
+  const uint32_t vnode = job.commands->vnode;
+  const bool anyone = !shared_.settings().rules.first_alive_is_primary;
+  const Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : turn.view->PrimaryOf(vnode);
+  // An unguarded write goes to one node only: nothing would keep two from running it.
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  const Consistency& consistency = job.consistency;
+  const bool others_may_stand_in = shared_.settings().hint_bytes_max != 0 && !consistency.strict &&
+                                   !replicas.IsMajority(turn.view->ReachableOf(replicas));
+  const bool guarded = routed.how.writes && !consistency.context.has_value() &&
+                       !others_may_stand_in &&
+                       consistency.write.Of(replicas.n()) >= replicas.Majority();
+  routed.once = {};
+  if (guarded && (primary != kSelf || routed.has_returned)) {
+    routed.once.sent = shared_.clock().Name(turn.now_ms);
+  }
+  if (primary == kSelf) return RunHere(routed, turn);
+  if (turn.view->link_up(primary)) return SendTo(primary, routed, turn);
+  const int need = static_cast<int>(consistency.write.Of(replicas.n()));
+  const std::string error = routed.how.confirm ? NoQuorumRead(0, need) : NoQuorumRefused(0, need);
+  End(routed, job.Error(Outcome::kRefused, error), turn);
+}
+
+void Router::RunHere(Routed& routed, const Turn& turn) {
+  const Job& job = routed.job;
+  // Keys that shared a slot when it began, and do not any more.
+  if (job.commands->keys.size() > 1 && !node_.CommonVnode(job.commands->keys)) {
+    return End(routed, job.Error(Outcome::kRefused, kClusterChanges), turn);
+  }
+  routed.place = Place::kLoading;
+  Shared::StripeAndPrimary& here = shared_.stripe(shared_.StripeOf(job.commands->vnode));
+  std::lock_guard lock(here.stripe.mutex());
+  const auto held = node_.FindAllOrDefer(here.stripe, job.commands->keys, [&] {
+    return [this, id = routed.id](const Turn& then) {
+      if (Routed* loaded = Find(id)) RunHere(*loaded, then);
+    };
+  });
+  if (!held.has_value()) return;
+  routed.place = Place::kHere;
+  auto operation = std::make_shared<Operation>();
+  operation->loop = node_.loop();
+  operation->request = routed.id;
+  operation->commands = job.commands;
+  operation->need = routed.how.confirm ? 1 : job.consistency.write.Of(turn.view->replicas());
+  operation->confirm = routed.how.confirm;
+  operation->strict = job.consistency.strict;
+  if (!routed.how.confirm) operation->context = job.consistency.context;
+  operation->deadline_ms = job.deadline_ms;
+  operation->once = routed.once;
+  operation->writer = job.writer;
+  operation->entries = held->entries();
+  here.primary.Run(std::move(operation), turn);
+}
+
+void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
+  routed.place = Place::kForwarded;
+  routed.target = peer;
+  routed.sent_ms = turn.now_ms;
+  Forward forward = ForwardOf(routed.job, turn.now_ms);
+  forward.id = JobIds::Question(routed.id, ++routed.attempt);
+  forward.once = routed.once;
+  forward.confirm = routed.how.confirm;
+  turn.out->sends.push_back({peer, node_.loop(), std::move(forward)});
+}
+
+// Whether the node that was sent a command has been silent for so long that the next one should get
+// it. It is asked in between: a node that is only slow, for its disk or for all it has to do,
+// answers.
+bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
+  if (routed.lost || !turn.view->alive(routed.target)) return true;
+  // It may be sent, or store, something large.
+  if (shared_.patience().MoreMs(turn.now_ms) > 0) return false;
+  const Settings& settings = shared_.settings();
+  const uint64_t heard_ms = std::max(routed.sent_ms, node_.heard_ms(routed.target));
+  if (turn.now_ms >= heard_ms + settings.hedge_ms_max) node_.Probe(routed.target, turn);
+  return turn.now_ms >=
+         heard_ms + std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
+}
+
+// The next one gets the command as well, unless there is none yet.
+void Router::SendToNext(Routed& routed, const Turn& turn) {
+  const Peer next = NextPrimary(*turn.view, routed.job.commands->vnode, routed.target);
+  const bool back = routed.lost && turn.view->alive(routed.target);
+  if (routed.how.writes && (routed.once.sent == 0 || back)) {
+    if (routed.lost) GiveUp(routed, turn);
+    return;
+  }
+  if (next == routed.target) return;
+  if (routed.how.writes) {
+    routed.once.second = true;
+    routed.first = routed.target;
+    routed.first_attempt = routed.attempt;
+  }
+  if (next != kSelf) return SendTo(next, routed, turn);
+  ++routed.attempt;
+  RunHere(routed, turn);
+}
+
+void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
+  Routed* routed = Find(JobIds::OfQuestion(forwarded.id));
+  if (routed == nullptr) return;
+  const bool is_back = forwarded.outcome == Outcome::kNotHere;
+  if (is_back && !shared_.clock().Hear(forwarded.clock, turn.now_ms)) return;
+  const auto answers = [&](uint8_t attempt) {
+    return forwarded.id == JobIds::Question(routed->id, attempt);
+  };
+  JobResult result{forwarded.outcome, 0, std::move(forwarded.reply), forwarded.lookups};
+  if (routed->place == Place::kForwarded && answers(routed->attempt)) {
+    OnRan(*routed, std::move(result), turn);
+  } else if (routed->once.second && answers(routed->first_attempt)) {
+    routed->first_answer = std::make_unique<JobResult>(std::move(result));
+  }
+}
+
+void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
+  Routed* routed = Find(handover.request);
+  if (routed == nullptr) return;
+  const bool is_to_be_judged = routed->once.sent != 0 || handover.outcome == Outcome::kNotHere;
+  JobResult result{handover.outcome, handover.after, std::move(handover.bytes), handover.lookups};
+  if (is_to_be_judged && !routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
+  End(*routed, std::move(result), turn);
+}
+
+// What the node says that has the command now. If it has been sent to a second one, that one's word
+// counts, as the first may have found nothing to change, and the second something. Only when the
+// second has done nothing, and will not, the first's does.
+void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
+  if (!MayBeDone(result.outcome) && routed.once.second && routed.attempt != routed.first_attempt) {
+    if (routed.first_answer == nullptr) {
+      if (routed.lost) return GiveUp(routed, turn);
+      routed.place = Place::kForwarded;
+      routed.target = routed.first;
+      routed.attempt = routed.first_attempt;
+      return;
+    }
+    result = std::move(*routed.first_answer);
+  }
+  if (MayBeDone(result.outcome)) RefuseReturnedBefore(routed, turn);
+  if (result.outcome != Outcome::kNotHere) return End(routed, std::move(result), turn);
+  if (routed.once.second || routed.has_returned || routed.job.deadline_ms <= turn.now_ms) {
+    return Refuse(routed, turn);
+  }
+  // Who was asked may go by a later epoch, of which this node hears in a moment.
+  const uint64_t epoch = turn.view->dealt_epoch();
+  const bool is_behind =
+      ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) || shared_.is_replaced();
+  routed.place = Place::kReturned;
+  routed.has_returned = true;
+  returned_.Add(routed.id, routed.job.commands, is_behind ? epoch : 0);
+  SendReturned(turn);
+}
+
+void Router::SendReturned(const Turn& turn) {
+  if (returned_.empty()) return;
+  std::vector<const Commands*> on_their_way;
+  for (const auto& [id, routed] : routed_) {
+    const bool may_return = routed->once.sent != 0 && routed->place != Place::kReturned;
+    if (may_return) on_their_way.push_back(routed->job.commands.get());
+  }
+  for (uint64_t id : returned_.Ready(on_their_way, turn.view->dealt_epoch())) {
+    if (returned_.Remove(id)) Route(*routed_.at(id), turn);
+  }
+}
+
+// It has been done, or may have been: what comes back before it on its keys is too late.
+void Router::RefuseReturnedBefore(const Routed& done, const Turn& turn) {
+  for (uint64_t id : returned_.Before(done.id, *done.job.commands)) {
+    if (Routed* late = Find(id)) Refuse(*late, turn);
+  }
+}
+
+void Router::Refuse(Routed& routed, const Turn& turn) {
+  const Job& job = routed.job;
+  const std::string error = routed.how.writes ? NoQuorumRefused(0, job.WriteNeed(*turn.view))
+                                              : NoQuorumRead(0, job.ReadNeed(*turn.view));
+  End(routed, job.Error(Outcome::kRefused, error), turn);
+}
+
+void Router::GiveUp(Routed& routed, const Turn& turn) {
+  const bool is_out = routed.place == Place::kForwarded || routed.place == Place::kSyncing ||
+                      (routed.once.second && !routed.is_for_peer);
+  if (!routed.how.writes || !is_out) return Refuse(routed, turn);
+  RefuseReturnedBefore(routed, turn);
+  const Job& job = routed.job;
+  End(routed, job.Error(Outcome::kUnknown, NoQuorumUnknown(0, job.WriteNeed(*turn.view))), turn);
+}
+
+void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
+  if (routed.how.when_durable && result.after > shared_.store().durable()) {
+    routed.place = Place::kSyncing;
+    const uint64_t after = std::exchange(result.after, 0);
+    const auto end = [this, id = routed.id, result](const Turn& then) {
+      if (Routed* synced = Find(id)) End(*synced, JobResult(result), then);
+    };
+    return waits_.UntilDurable(after, end, turn);
+  }
+  if (routed.place == Place::kReturned) returned_.Remove(routed.id);
+  routed_.extract(routed.id).mapped()->job.then(std::move(result), turn);
+}
+
+// A write that was on its way to the peer may have been done: only who is the primary now can tell.
+void Router::OnLinkDown(Peer peer, const Turn& turn) {
+  std::vector<uint64_t> with_peer;
+  for (auto& [id, routed] : routed_) {
+    const bool has_it = routed->place == Place::kForwarded && routed->target == peer;
+    if (has_it) with_peer.push_back(id);
+    if (has_it || (routed->once.second && routed->first == peer)) routed->lost = true;
+  }
+  for (uint64_t id : with_peer) {
+    Routed* routed = Find(id);
+    if (routed == nullptr) continue;
+    if (routed->how.writes) {
+      routed->once.second ? GiveUp(*routed, turn) : SendToNext(*routed, turn);
+    } else {
+      End(*routed, {Outcome::kNotHere}, turn);
+    }
+  }
+}
+
+void Router::OnTick(const Turn& turn) {
+  std::vector<uint64_t> late, silent;
+  const uint64_t over_ms = turn.now_ms - shared_.patience().MoreMs(turn.now_ms);
+  for (const auto& [id, routed] : routed_) {
+    const bool is_at_first = routed->place == Place::kForwarded && !routed->once.second;
+    if (routed->place != Place::kHere && routed->job.deadline_ms <= over_ms) {
+      late.push_back(id);
+    } else if (is_at_first && HasFallenSilent(*routed, turn)) {
+      silent.push_back(id);
+    }
+  }
+  for (uint64_t id : silent) {
+    if (Routed* routed = Find(id)) SendToNext(*routed, turn);
+  }
+  for (uint64_t id : late) {
+    if (Routed* routed = Find(id)) GiveUp(*routed, turn);
+  }
+  SendReturned(turn);
+}
+
+}  // namespace kindred
