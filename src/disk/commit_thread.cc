@@ -259,6 +259,7 @@ void CommitThread::SetHealth(const rocksdb::Status& status) {
     error_ = error;
   }
   called_bad_ = is_bad;
+  is_damaged_.store(status.IsCorruption(), std::memory_order_release);
   healthy_.store(status.ok(), std::memory_order_release);
   if (is_news && listeners_.on_error) listeners_.on_error(error);
 }

@@ -71,6 +71,8 @@ class CommitThread {
   bool WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout);
 
   bool healthy() const { return healthy_.load(std::memory_order_acquire); }
+  // It is not, and will not be: RocksDB has met a damaged file.
+  bool is_damaged() const { return is_damaged_.load(std::memory_order_acquire); }
   // What the disk says while it fails; empty while it does not.
   std::string error() const;
 
@@ -96,6 +98,7 @@ class CommitThread {
   CommitQueue queue_;
   std::atomic<uint64_t> durable_{0};
   std::atomic<bool> healthy_{true};
+  std::atomic<bool> is_damaged_{false};
 
   mutable std::mutex mutex_;
   std::condition_variable announced_;

@@ -46,17 +46,11 @@ absl::Status Explain(const std::string& dir, const rocksdb::Status& status) {
   if (Contains(text, "Permission denied") || Contains(text, "Read-only file system")) {
     return Refuse(fmt::format("the data directory {} cannot be written to: {}", dir, text));
   }
-  return Refuse(fmt::format(
+  const std::string sentence = fmt::format(
       "the data directory {} cannot be read: {}; restore it, or start with an empty one", dir,
-      text));
-}
-
-// A new directory's name is an entry of its parent, which has to reach the disk as well.
-void SyncDirectory(const fs::path& path) {
-  int fd = open(path.empty() ? "." : path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return;
-  fsync(fd);
-  close(fd);
+      text);
+  const bool is_damaged = status.IsCorruption() && !Contains(text, "Too many open files");
+  return is_damaged ? absl::DataLossError(sentence) : Refuse(sentence);
 }
 
 absl::Status CreateDirectory(const fs::path& dir) {
@@ -72,6 +66,7 @@ absl::Status CreateDirectory(const fs::path& dir) {
     return Refuse(fmt::format("the data directory {} cannot be created: {}", dir.string(),
                               error ? error.message() : "it is not a directory"));
   }
+  // A new directory's name is an entry of its parent, which has to reach the disk as well.
   for (const fs::path& path : created) SyncDirectory(path.parent_path());
   return absl::OkStatus();
 }
@@ -153,7 +148,7 @@ absl::Status CheckLogs(const std::string& dir, const RocksSettings& settings) {
   const auto damage = FindDamage(dir, settings);
   if (!damage.ok()) return damage.status();
   if (damage->empty()) return absl::OkStatus();
-  return Refuse(
+  return absl::DataLossError(
       fmt::format("the log {} is damaged at byte {}, and a start would drop all that was written "
                   "later; `kindred salvage {}` keeps all that is whole",
                   damage->front().path, damage->front().offset, dir));
@@ -302,6 +297,37 @@ absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
   if (damage.ok()) return damage;
   return Refuse(fmt::format("the data directory {} cannot be read: {}", dir,
                             std::string(damage.status().message())));
+}
+
+absl::StatusOr<std::vector<Entry>> PeekAtMeta(const std::string& dir) {
+  if (absl::Status status = CheckNotInUse(dir); !status.ok()) return status;
+  rocksdb::DBOptions options = MakeDbOptions({});
+  options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
+  const auto columns = MakeColumnFamilies({}, nullptr);
+  rocksdb::DB* opened = nullptr;
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  rocksdb::Status status = rocksdb::DB::OpenForReadOnly(
+      options, dir, {columns[static_cast<size_t>(Column::kMeta)], columns.back()}, &handles,
+      &opened);
+  if (!status.ok()) return Explain(dir, status);
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::vector<Entry> entries;
+  std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(rocksdb::ReadOptions(), handles.front()));
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    entries.push_back({it->key().ToString(), it->value().ToString()});
+  }
+  status = it->status();
+  it.reset();
+  GiveBack(db.get(), handles);
+  if (!status.ok()) return Explain(dir, status);
+  return entries;
+}
+
+void SyncDirectory(const std::string& dir) {
+  int fd = open(dir.empty() ? "." : dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return;
+  fsync(fd);
+  close(fd);
 }
 
 void CloseDatabase(OpenDatabase* database) {

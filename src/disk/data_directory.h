@@ -42,7 +42,8 @@ struct OpenDatabase {
 // what is to stay free in any case.
 uint64_t BytesToOpen(const std::string& dir, const RocksSettings& settings);
 
-// `on_failure` is called when RocksDB meets its first error, on any thread.
+// `on_failure` is called when RocksDB meets its first error, on any thread. DataLoss: files are
+// damaged.
 absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
                                                const RocksSettings& settings,
                                                std::function<void()> on_failure = {});
@@ -50,6 +51,13 @@ absl::StatusOr<OpenDatabase> OpenDataDirectory(const std::string& dir,
 // What the logs have lost, oldest first. An error, too, if another process has the directory.
 absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
                                                   const RocksSettings& settings);
+
+// What can be read of the column `meta`, whatever else is damaged. Nothing is changed. An error,
+// too, if another process has the directory.
+absl::StatusOr<std::vector<Entry>> PeekAtMeta(const std::string& dir);
+
+// Makes the names in it durable.
+void SyncDirectory(const std::string& dir);
 
 // Gives all of it back. Nothing if it is closed.
 void CloseDatabase(OpenDatabase* database);

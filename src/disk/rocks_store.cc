@@ -209,10 +209,11 @@ void RocksStore::NoteUnreadable(const rocksdb::Status& error) {
   const int64_t now_ms = SteadyMs();
   unreadable_ms_.store(now_ms, std::memory_order_release);
   std::lock_guard lock(mutex_);
-  read_error_ = error.ToString();
+  read_error_ = error;
   if (told_ms_ != 0 && now_ms < told_ms_ + kTellEveryMs) return;
   told_ms_ = now_ms;
-  Log(LogLevel::kWarning, "the disk is bad, a part of the data cannot be read: {}", read_error_);
+  Log(LogLevel::kWarning, "the disk is bad, a part of the data cannot be read: {}",
+      error.ToString());
 }
 
 bool RocksStore::cannot_be_read() const {
@@ -233,7 +234,12 @@ std::string RocksStore::error() const {
   std::string error = commit_thread_->error();
   if (!error.empty() || !cannot_be_read()) return error;
   std::lock_guard lock(mutex_);
-  return read_error_;
+  return read_error_.ToString();
+}
+
+bool RocksStore::is_damaged() const {
+  std::lock_guard lock(mutex_);
+  return commit_thread_->is_damaged() || (cannot_be_read() && read_error_.IsCorruption());
 }
 
 // All columns share the one cache of blocks.

@@ -63,6 +63,7 @@ class RocksStore : public Store {
   // As they were when the store was opened.
   Counts LoadCounts() override { return counts_at_open_; }
 
+  const std::string& dir() const { return database_->dir(); }
   uint64_t last_sequence() const { return commit_thread_->last_sequence(); }
   // Blocks, for the start and for tests.
   bool WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout) {
@@ -72,6 +73,8 @@ class RocksStore : public Store {
   // Whether the disk took what was last written to it, and gives what is read. While it does not,
   // Commit blocks as soon as the queue is full: who can refuse a write should ask first.
   bool healthy() const { return commit_thread_->healthy() && !cannot_be_read(); }
+  // It is not, as a file holds other bytes than were written.
+  bool is_damaged() const;
   // So much may be written before the disk is full: then there is no more room than deletions need,
   // and what is in the logs, which has to become tables. Blocks on the disk, and makes its reserve
   // if there is room again.
@@ -117,7 +120,7 @@ class RocksStore : public Store {
   // When a read failed last, by the steady clock; 0: none has.
   std::atomic<int64_t> unreadable_ms_{0};
   mutable std::mutex mutex_;
-  std::string read_error_;  // guarded by mutex_, as is:
+  rocksdb::Status read_error_;  // guarded by mutex_, as is:
   int64_t told_ms_ = 0;     // when the log was told last
 };
 

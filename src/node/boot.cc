@@ -171,6 +171,12 @@ void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view k
 
 }  // namespace
 
+Identity StoredIdentity(std::span<const Entry> meta) {
+  Booted booted;
+  for (const Entry& entry : meta) ReadEntry(entry, &booted);
+  return std::move(booted.identity);
+}
+
 bool ForgetOwnCluster(Store& store, const Identity& identity) {
   const Topology& alone = identity.topology;
   const Counts counts = store.LoadCounts();

@@ -21,6 +21,7 @@
 #define KINDRED_NODE_BOOT_H_
 
 #include <cstdint>
+#include <span>
 
 #include "absl/status/statusor.h"
 #include "base/random.h"
@@ -47,6 +48,9 @@ struct Booted {
 // for the user.
 absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t now_ms,
                             Random& random);
+
+// Who a node is by the entries of its column `meta`, as far as they tell.
+Identity StoredIdentity(std::span<const Entry> meta);
 
 // A node that was alone, and is to join others, brings nothing along: by what it remembers of its
 // own cluster a flush that it has seen would end their keys, and an epoch larger than theirs their

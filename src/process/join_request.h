@@ -3,7 +3,7 @@
 
 // That a client wants this node, which runs alone and is empty, to join a cluster (KINDRED JOIN).
 // What a node has been alone would be in the way, so it ends as one and begins anew as another that
-// was started with `join`, in the same process (process/run_server.h); if nothing comes of it, it
+// was started with `join`, in the same process (process/lives.h); if nothing comes of it, it
 // is alone again, and tells why.
 //
 // Any thread, but for TakeWish.
@@ -21,7 +21,7 @@ namespace kindred {
 class JoinRequest {
  public:
   struct Wish {
-    std::string member;  // HOST:PEERPORT
+    std::string member;  // HOST:PEERPORT, or a list of them
     std::string gone;    // whose place is taken there; empty: it is a further node
   };
 

@@ -1,8 +1,10 @@
 #include "process/node_watch.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <utility>
 
+#include "process/succession.h"
 #include "system/log.h"
 #include "system/wall_clock.h"
 
@@ -19,6 +21,8 @@ constexpr uint64_t kNearlyFullBytes = 256u << 20;
 constexpr std::chrono::seconds kTellEvery(10);
 // How often what was deleted is looked after while the disk is full.
 constexpr std::chrono::seconds kTidyUpEvery(5);
+// By then a node that has met damage in the same moment has said so.
+constexpr std::chrono::seconds kSucceedAfter(2);
 
 }  // namespace
 
@@ -33,6 +37,7 @@ void NodeWatch::Look() {
   LookAtFilling();
   LookAtHints();
   LookAtDisk();
+  LookAtDamage();
   LookAtSpace();
   LookAtClock();
 }
@@ -76,6 +81,15 @@ void NodeWatch::LookAtDisk() {
   if (failed == shared_.disk_failed()) return;
   shared_.set_disk_failed(failed);
   if (!failed) Log(LogLevel::kWarning, "the disk is well again");
+}
+
+void NodeWatch::LookAtDamage() {
+  const bool is_damaged = store_.is_damaged();
+  const absl::Status may =
+      is_damaged ? CheckMayBeSucceeded(shared_, store_.dir()) : absl::OkStatus();
+  succeed_at_ = is_damaged && may.ok() ? std::min(succeed_at_, Clock::now() + kSucceedAfter)
+                                       : Clock::time_point::max();
+  if (may.code() != std::exchange(no_successor_, may).code() && !may.ok()) LogNoSuccessor(may);
 }
 
 // Deletions give no room back before they have left memory.

@@ -25,12 +25,16 @@ class NodeWatch {
   // Until the next Look.
   std::chrono::milliseconds pause() const;
 
+  // Files have been damaged for a while, and all that time the others could have done without it.
+  bool is_to_be_succeeded() const { return Clock::now() >= succeed_at_; }
+
  private:
   using Clock = std::chrono::steady_clock;
 
   void LookAtFilling();
   void LookAtHints();
   void LookAtDisk();
+  void LookAtDamage();
   void LookAtSpace();
   void LookAtClock();
   // Nothing is written before the disk knows of this life, as its actor has to be a new one.
@@ -46,6 +50,9 @@ class NodeWatch {
   uint64_t hints_refused_ = 0, hints_given_up_ = 0;
   Clock::time_point tell_hints_at_;
   ClusterClock::State clock_state_ = ClusterClock::State::kRight;
+
+  absl::Status no_successor_;  // why not
+  Clock::time_point succeed_at_ = Clock::time_point::max();
 
   bool is_nearly_full_ = false;
   uint64_t tidied_up_to_ = 0;     // on a full disk: the last sequence then,

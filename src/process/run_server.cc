@@ -4,16 +4,14 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <optional>
 
 #include "fmt/format.h"
 #include "process/allocator.h"
 #include "process/background.h"
 #include "process/directories.h"
-#include "process/join_request.h"
+#include "process/lives.h"
 #include "process/open_files.h"
 #include "process/process_facts.h"
-#include "process/server_process.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -29,28 +27,6 @@ ProcessIdentity IdentityOf(const std::string& config_file, const std::string& ve
   }
   identity.os = SystemName();
   return identity;
-}
-
-// One after the other: a node that was alone and is to join others begins anew.
-absl::Status RunLives(Config config, const ProcessIdentity& identity, int store_files,
-                      Background& background) {
-  JoinRequest joins;
-  std::optional<JoinRequest::Wish> wish;
-  while (true) {
-    ServerProcess life(wish.has_value() ? ConfigToJoin(config, *wish) : config, identity,
-                       store_files, background, joins, wish.has_value());
-    absl::Status status = life.Run();
-    if (life.wish().has_value()) {
-      config = life.config();
-      wish = life.wish();
-    } else if (!life.has_failed_to_join()) {
-      return status;
-    } else if (!life.may_be_member()) {
-      joins.Fail(std::string(status.message()));
-      Log(LogLevel::kWarning, "this node is alone again: {}", joins.trouble());
-      wish.reset();
-    }
-  }
 }
 
 }  // namespace
@@ -89,7 +65,7 @@ absl::Status RunServer(const Config& config, const std::string& config_file,
         "more",
         allowed, wanted, files.clients);
   }
-  return RunLives(fitting, IdentityOf(config_file, version), files.store, background);
+  return Lives(fitting, IdentityOf(config_file, version), files.store, background).Run();
 }
 
 }  // namespace kindred

@@ -8,6 +8,7 @@
 #include "causal/record.h"
 #include "disk/rocks_store.h"
 #include "disk/salvage.h"
+#include "disk/successor.h"
 #include "fmt/format.h"
 #include "node/boot.h"
 #include "store/keys.h"
@@ -103,6 +104,7 @@ absl::Status RunSalvage(const std::string& dir) {
     return absl::OkStatus();
   }
   if (absl::Status status = OpenOnce(dir, settings); !status.ok()) return status;
+  std::filesystem::remove_all(SuccessorDir(dir), error);  // which the cluster has not taken
   for (const SalvagedLog& log : *logs) {
     fmt::print(
         "{}: kept {} groups of writes that are whole; missing: {}. The damaged file is now {}\n",

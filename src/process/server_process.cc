@@ -13,6 +13,7 @@
 #include "acl/secrets.h"
 #include "base/hex.h"
 #include "base/random.h"
+#include "disk/successor.h"
 #include "fmt/format.h"
 #include "network/acceptor.h"
 #include "network/hmac.h"
@@ -22,6 +23,7 @@
 #include "process/directories.h"
 #include "process/process_facts.h"
 #include "process/service_manager.h"
+#include "process/succession.h"
 #include "system/log.h"
 #include "system/wall_clock.h"
 
@@ -89,13 +91,13 @@ uint32_t LoopCount(const Config& config) {
 }  // namespace
 
 ServerProcess::ServerProcess(const Config& config, const ProcessIdentity& identity, int store_files,
-                             Background& background, JoinRequest& joins, bool is_try)
+                             Background& background, JoinRequest& joins, Role role)
     : config_(config),
       process_(identity),
       store_files_(store_files),
       background_(background),
       joins_(joins),
-      is_try_(is_try),
+      role_(role),
       memory_(PlanMemory(config.cache_bytes(MeasureProcess().memory_limit_bytes))),
       signals_([this] {
         FollowLogFile();
@@ -119,7 +121,7 @@ absl::Status ServerProcess::Run() {
   LetLeasesEnd();
   StartLoops();
   absl::Status status = EnterCluster();
-  if (status.ok() && !signals_.told_to_end()) {
+  if (status.ok() && !signals_.told_to_end() && role_ != Role::kSuccessor) {
     ServeClients();
     status = WaitForTheEnd();
   }
@@ -143,7 +145,9 @@ absl::Status ServerProcess::OpenStore() {
   const bool log_waits = LogWaitsForData(config_);
   RocksSettings settings = StoreSettings(config_, memory_);
   settings.open_files_max = store_files_;
-  auto store = RocksStore::Open(config_.data_dir(), settings);
+  const std::string dir = config_.data_dir();
+  auto store = RocksStore::Open(role_ == Role::kSuccessor ? SuccessorDir(dir) : dir, settings);
+  wants_successor_ = role_ == Role::kNode && absl::IsDataLoss(store.status()) && HasReplicas(dir);
   if (!store.ok()) return store.status();
   store_ = *std::move(store);
   if (log_waits) return StartLog(config_.GetText("loglevel"), config_.GetText("logfile"));
@@ -234,7 +238,7 @@ void ServerProcess::StartLoops() {
 // member that comes back asks for nothing.
 absl::Status ServerProcess::EnterCluster() {
   Loop& first = *loops_[0];
-  ClusterSearch search(config_, is_try_, first, *shared_, signals_);
+  ClusterSearch search(config_, is_try(), first, *shared_, signals_);
   if (search.is_needed()) {
     first.Call([&first] { first.SetLoading(true); });
     listeners_.AcceptClients(first);
@@ -295,6 +299,8 @@ absl::Status ServerProcess::WaitForTheEnd() {
     wish_ = TakeWish(joins_, *server_);
     if (wish_.has_value()) return absl::OkStatus();
     watch_->Look();
+    wants_successor_ = role_ != Role::kDamaged && watch_->is_to_be_succeeded();
+    if (wants_successor_) return absl::DataLossError(store_->error());
     ShareMemory();
     if (Clock::now() < next_second) continue;
     next_second = Clock::now() + milliseconds(1000);

@@ -37,10 +37,16 @@ namespace kindred {
 
 class ServerProcess {
  public:
+  enum class Role : uint8_t {
+    kNode,
+    kJoiner,     // it is to join others, and goes back to being alone if that fails
+    kSuccessor,  // of a damaged node (process/succession.h); it ends as soon as it is a member
+    kDamaged,    // a node whose successor was not taken, and that goes on as it can
+  };
+
   // `identity`: but for what is drawn at each start. `store_files`: RocksSettings::open_files_max.
-  // `is_try`: the node is to join others, and goes back to being alone if that fails.
   ServerProcess(const Config& config, const ProcessIdentity& identity, int store_files,
-                Background& background, JoinRequest& joins, bool is_try);
+                Background& background, JoinRequest& joins, Role role);
   ~ServerProcess();
 
   // Returns when the node has ended; an error is one sentence for the user. Once.
@@ -50,12 +56,16 @@ class ServerProcess {
   // join others; or it was to, which has failed. Then it may be a member all the same, and has to
   // try until it knows.
   const std::optional<JoinRequest::Wish>& wish() const { return wish_; }
-  bool has_failed_to_join() const { return is_try_ && !has_cluster_ && !signals_.told_to_end(); }
+  bool has_failed_to_join() const { return is_try() && !has_cluster_ && !signals_.told_to_end(); }
   bool may_be_member() const { return may_be_member_; }
-  // With what was changed while it ran. REQUIRES: Run has served clients
-  Config config() const { return server_->config(); }
+  // Or its files are damaged.
+  bool wants_successor() const { return wants_successor_; }
+  bool told_to_end() const { return signals_.told_to_end(); }
+  // With what was changed while it ran.
+  Config config() const { return server_ == nullptr ? config_ : server_->config(); }
 
  private:
+  bool is_try() const { return role_ == Role::kJoiner || role_ == Role::kSuccessor; }
   absl::Status ReadClusterSecret();
   absl::Status ConfigureTls();
   absl::Status OpenStore();
@@ -76,7 +86,7 @@ class ServerProcess {
   const int store_files_;
   Background& background_;
   JoinRequest& joins_;
-  const bool is_try_;
+  const Role role_;
   const MemoryPlan memory_;
   MemoryNeed need_;
   uint64_t found_in_store_ = 0;  // records, when that was last looked at
@@ -86,6 +96,7 @@ class ServerProcess {
   std::optional<JoinRequest::Wish> wish_;
   bool has_cluster_ = false;  // or is one by itself
   bool may_be_member_ = false;
+  bool wants_successor_ = false;
 
   HandshakeSettings handshake_;
   TlsContext tls_;

@@ -316,6 +316,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   }
   lines("moving", facts.is_moving ? 1 : 0);
   lines("filling", facts.is_filling ? 1 : 0)("filled_keys", facts.filled_keys);
+  lines("damaged_stores", facts.identity.damaged_stores);
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
   lines("join_trouble", facts.join_trouble);

@@ -37,6 +37,7 @@ struct ProcessIdentity {
   std::string executable;
   std::string config_file;
   std::string os;  // "Linux 6.1.0 x86_64"
+  uint64_t damaged_stores = 0;  // that it has set aside, to fetch their data anew
 };
 
 struct InfoFacts {

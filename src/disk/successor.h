@@ -1,0 +1,32 @@
+// The folders by which a damaged store is exchanged for a new one (process/succession.h).
+//
+//   DIR/successor     the new store, as long as the cluster may not take it
+//   DIR/damaged.tmp   it has been taken, and the files of the old one are being moved here
+//   DIR/damaged       they all are; then those of the new one go to DIR
+//
+// So each step can be seen, and what a crash has interrupted goes on. No data is ever deleted.
+//
+// Blocks on the disk. One thread, while neither store is open. An error is a sentence for the user.
+#ifndef KINDRED_DISK_SUCCESSOR_H_
+#define KINDRED_DISK_SUCCESSOR_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+
+namespace kindred {
+
+inline std::string SuccessorDir(const std::string& dir) { return dir + "/successor"; }
+inline std::string DamagedDir(const std::string& dir) { return dir + "/damaged"; }
+
+bool HasSuccessor(const std::string& dir);
+// A disk that has damaged one store is not given a third, and needs room for the second. Any time.
+absl::Status CheckRoomForSuccessor(const std::string& dir);
+
+absl::Status PromoteSuccessor(const std::string& dir);
+// Nothing if none has begun.
+absl::Status ResumePromotion(const std::string& dir);
+
+}  // namespace kindred
+
+#endif  // KINDRED_DISK_SUCCESSOR_H_

@@ -1,0 +1,68 @@
+#include "process/lives.h"
+
+#include <string>
+
+#include "disk/successor.h"
+#include "process/succession.h"
+#include "system/log.h"
+
+namespace kindred {
+
+absl::Status Lives::Run() {
+  if (absl::Status status = ResumePromotion(config_.data_dir()); !status.ok()) return status;
+  if (HasSuccessor(config_.data_dir())) role_ = Role::kSuccessor;  // it may be a member already
+  while (true) {
+    const auto end = role_ == Role::kSuccessor ? RunSuccessor() : RunNode();
+    if (end.has_value()) return *end;
+  }
+}
+
+std::optional<absl::Status> Lives::RunNode() {
+  ServerProcess life(role_ == Role::kJoiner ? ConfigToJoin(config_, wish_) : config_, identity_,
+                     store_files_, background_, joins_, role_);
+  absl::Status status = life.Run();
+  if (life.wants_successor()) {
+    Log(LogLevel::kWarning, "data is damaged: {}", std::string(status.message()));
+    config_ = life.config();
+    role_ = Role::kSuccessor;
+  } else if (life.wish().has_value()) {
+    config_ = life.config();
+    wish_ = *life.wish();
+    role_ = Role::kJoiner;
+  } else if (!life.has_failed_to_join()) {
+    return status;
+  } else if (!life.may_be_member()) {
+    joins_.Fail(std::string(status.message()));
+    Log(LogLevel::kWarning, "this node is alone again: {}", joins_.trouble());
+    role_ = Role::kNode;
+  }
+  return {};
+}
+
+std::optional<absl::Status> Lives::RunSuccessor() {
+  const std::string dir = config_.data_dir();
+  const auto wish = WishOfSuccessor(dir);
+  absl::Status status = wish.status();
+  if (wish.ok()) {
+    ServerProcess life(ConfigToJoin(config_, *wish), identity_, store_files_, background_, joins_,
+                       role_);
+    status = life.Run();
+    if (life.told_to_end()) return status;
+    if (life.has_failed_to_join() && life.may_be_member()) return {};
+  }
+  if (!status.ok()) {
+    LogNoSuccessor(status);
+    role_ = Role::kDamaged;
+    return {};
+  }
+  if (status = PromoteSuccessor(dir); !status.ok()) return status;
+  Log(LogLevel::kWarning,
+      "all data is fetched anew from the other nodes; the old files are in {}, which can be "
+      "deleted when this node is filled",
+      DamagedDir(dir));
+  ++identity_.damaged_stores;
+  role_ = Role::kNode;
+  return {};
+}
+
+}  // namespace kindred

@@ -1,0 +1,174 @@
+"""A member whose files are damaged gets its data anew from the others, by itself, and only when they
+can do without it."""
+
+import glob
+import os
+import random
+import threading
+import time
+
+from disk_damage_test import damage, log_of
+from kindred import Cluster, info, run, run_binary, wait_until
+
+KEYS = 3000
+
+
+def value(number):
+    """Which no compression hides."""
+    return random.Random(number).randbytes(5000 if number % 100 == 1 else 1000)
+
+
+def filled(directory, *options):
+    """Every tenth key has been deleted again."""
+    cluster = Cluster(directory, options=options).start()
+    with cluster[0].client() as client:
+        client("consistency", "w", "all")
+        for begin in range(0, KEYS, 100):
+            sets = [("set", f"key:{n}", value(n)) for n in range(begin, begin + 100)]
+            assert set(client.pipeline(sets)) == {"OK"}
+        assert client("del", *(f"key:{n}" for n in range(0, KEYS, 10))) == KEYS // 10
+    return cluster
+
+
+def stop_with_tables(server):
+    """A start makes tables of the log."""
+    assert server.stop() == 0
+    assert server.start().wait_ready().stop() == 0
+
+
+def largest(server, kind):
+    return max(glob.glob(os.path.join(server.directory, kind)), key=os.path.getsize)
+
+
+def damage_file(server, kind):
+    stop_with_tables(server)
+    path = largest(server, kind)
+    with open(path, "r+b") as file:
+        file.seek(os.path.getsize(path) // 2)
+        file.write(b"damage")
+    return path
+
+
+def damage_log(server):
+    with open(log_of(server), "rb") as file:
+        log = file.read()
+    damage(log_of(server), next(value(n) for n in range(KEYS) if log.count(value(n)) == 1))
+
+
+def meet_damage(server):
+    """It reads all that it has."""
+    with server.client() as client:
+        client.send_raw(b"".join(client.encode("strlen", f"key:{n}") for n in range(KEYS)))
+        wait_until(lambda: "cannot be read" in server.log_text(), 30.0, "the damage is met")
+
+
+def has_all_by_itself(server):
+    with server.client() as client:
+        client("consistency", "r", "local")
+        found = client.pipeline([("get", f"key:{n}") for n in range(KEYS)])
+    return found == [value(n) if n % 10 else None for n in range(KEYS)]
+
+
+def wait_healed(cluster, server, path):
+    wait_until(lambda: "all data is fetched anew" in server.log_text(), 30.0, "it has a successor")
+    server.wait_ready()
+    wait_until(lambda: info(server, "kindred")["filling"] == "0", 60.0, "it is filled")
+    cluster.wait_ready()
+    assert has_all_by_itself(server)
+    assert info(server, "kindred")["damaged_stores"] == "1"
+    assert os.path.exists(os.path.join(server.directory, "damaged", os.path.basename(path)))
+
+
+def test_a_damaged_log_is_healed_at_the_start_but_not_a_second_one(directory):
+    cluster = filled(directory)
+    server = cluster[0]  # which has no `join`
+    server.kill()
+    log = log_of(server)
+    damage_log(server)
+    server.start()
+    wait_healed(cluster, server, log)
+
+    with server.client() as client:
+        client("consistency", "w", "all")
+        for text in ("the first of two", "the second"):
+            assert client("set", "more", text) == "OK"
+    server.kill()
+    damage(log_of(server), b"the first of two")
+    code, output, error = run_binary(*server.command()[1:])
+    assert code == 1 and "this disk has damaged data before" in output + error, output + error
+
+
+def test_a_damaged_table_is_healed_while_clients_write(directory):
+    cluster = filled(directory)
+    path = damage_file(cluster[1], "*.sst")
+    cluster[1].start().wait_ready()
+    replies, done = [], threading.Event()
+
+    def write():
+        with cluster[0].client() as client:
+            while not done.wait(0.005):
+                replies.extend(client.pipeline([("set", f"new:{len(replies)}", "v")]))
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        meet_damage(cluster[1])
+        wait_healed(cluster, cluster[1], path)
+    finally:
+        done.set()
+        writer.join()
+    written = [f"new:{n}" for n, reply in enumerate(replies) if reply == "OK"]
+    print(f"    {len(written)} of {len(replies)} writes were answered with OK meanwhile")
+    cluster[0].kill()
+    cluster.wait_ready(alive=2)
+    with cluster[1].client() as client:
+        assert set(client.pipeline([("get", key) for key in written])) == {b"v"}
+
+
+def test_a_table_that_is_cut_off_is_healed(directory):
+    cluster = filled(directory)
+    stop_with_tables(cluster[2])
+    path = largest(cluster[2], "*.sst")
+    os.truncate(path, 1000)
+    cluster[2].start()
+    wait_healed(cluster, cluster[2], path)
+
+
+def test_it_keeps_what_it_has_while_another_node_is_away(directory):
+    cluster = filled(directory)
+    server = cluster[1]
+    path = damage_file(server, "*.blob")
+    cluster[2].kill()
+    meet_damage(server.start().wait_ready())
+    wait_until(lambda: "another node is away" in server.log_text())
+    time.sleep(3)  # longer than it waits otherwise
+    assert "data is damaged" not in server.log_text()
+    cluster[2].start()
+    wait_healed(cluster, server, path)
+
+
+def test_nothing_is_set_aside_before_the_cluster_has_taken_the_successor(directory):
+    cluster = filled(directory)
+    for each in cluster:
+        each.kill()
+    server, log = cluster[0], log_of(cluster[0])
+    damage_log(server)
+    server.start()
+    wait_until(lambda: "looking for a cluster" in server.log_text())
+    server.kill()
+    assert os.path.exists(log)
+    for each in cluster:
+        each.start()
+    wait_healed(cluster, server, log)
+
+
+def test_the_only_copy_is_never_given_up(directory):
+    server = filled(directory, "--replicas", 1, "--write-quorum", 1, "--read-quorum", 1)[0]
+    server.kill()
+    damage_log(server)
+    code, _, error = run_binary(*server.command()[1:])
+    assert code == 1 and "kindred salvage" in error, error
+
+
+if __name__ == "__main__":
+    run(globals())
