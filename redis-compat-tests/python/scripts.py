@@ -220,4 +220,22 @@ def killed():
                "(error) NOTBUSY No scripts in execution right now.")
 
 
+@case("an endless function is seen, and killed")
+def function_killed():
+    def running():
+        return raw(r, "FUNCTION", "STATS")[1]
+
+    raw(r, "FUNCTION", "LOAD", "REPLACE",
+        "#!lua name=endless\nredis.register_function('spin', function() while true do end end)")
+    r.config_set("busy-reply-threshold", 50)
+    thread = threading.Thread(target=raw, args=(connect(), "fcall", "spin", 0, "fast"))
+    thread.start()
+    eventually(lambda: (running() or [])[:5],
+               [b"name", b"spin", b"command", [b"fcall", b"spin", b"0", b"fast"], b"duration_ms"])
+    equal(raw(r, "FUNCTION", "KILL"), b"OK")
+    thread.join(20)
+    equal(running(), None)
+    raw(r, "FUNCTION", "DELETE", "endless")
+
+
 main()

@@ -68,8 +68,9 @@ struct Commands {
   bool IsLocatedBy(const Topology& topology) const;
   // Others on the same key may run right before them, so that both come of one version.
   bool MayFollow() const {
-    return single() != nullptr && watches.empty() && keys.size() == 1 &&
-           (single()->row->kind == RowKind::kRead || single()->row->kind == RowKind::kWrite);
+    if (single() == nullptr || !watches.empty() || keys.size() != 1) return false;
+    const RowKind kind = single()->row->kind;
+    return kind == RowKind::kRead || kind == RowKind::kWrite || kind == RowKind::kScript;
   }
   // Whatever the keys hold, the same comes of it.
   bool IsBlind() const;

@@ -4,8 +4,27 @@
 #include <utility>
 
 #include "node/call_of.h"
+#include "script/script_call.h"
 
 namespace kindred {
+namespace {
+
+// The first call of a function among them, as its client has said it; empty: there is none.
+std::vector<std::string> FcallOf(const Commands& commands) {
+  for (const Commands::Command& command : commands.list) {
+    ScriptCall call;
+    const bool is_call = command.row == &ScriptRow() && ReadScriptCall(command.args.args(), &call);
+    if (!is_call || !call.is_function) continue;
+    std::vector<std::string> words = {call.read_only ? "fcall_ro" : "fcall", std::string(call.sha),
+                                      std::to_string(call.declared)};
+    for (size_t i = 0; i < call.declared; ++i) words.emplace_back(call.keys[i].name);
+    words.insert(words.end(), call.arguments.begin(), call.arguments.end());
+    return words;
+  }
+  return {};
+}
+
+}  // namespace
 
 Computation::Computation(Shared& shared, std::shared_ptr<const Commands> commands, const Turn& turn)
     : shared_(shared),
@@ -32,12 +51,12 @@ void Computation::Run(const std::vector<Record>& records) {
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
                             const Turn& turn) {
-  stop_ = shared_.slow_scripts().Begin(turn.now_ms);
-  script_.stop = stop_.get();
+  running_ = shared_.slow_scripts().Begin(turn.now_ms, FcallOf(*commands_));
+  script_.stop = &running_->stop;
   auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
   auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {
     self->script_.stop = nullptr;
-    self->stop_.reset();
+    self->running_.reset();
     then(later);
   };
   waits.UntilComputed(std::move(run), std::move(end), turn);
@@ -45,7 +64,7 @@ void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Th
 
 void Computation::RunOn(Drafts& drafts) {
   if (!RunCommands(*commands_, drafts, call_, false, &reply_)) return;
-  was_killed_ = stop_ != nullptr && stop_->load(std::memory_order_relaxed);
+  was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
   if (was_killed_) return;
   for (Draft& draft : drafts) changes_.push_back(draft.TakeChange());
 }

@@ -53,8 +53,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   ScriptContext script_;
   Lookups lookups_;
   KeyEvents events_;
-  Call call_;                                // sees the four above
-  std::shared_ptr<SlowScripts::Stop> stop_;  // while it runs beside the loop
+  Call call_;                                      // sees the four above
+  std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
   bool was_killed_ = false;
   std::string reply_;
   std::vector<Change> changes_;

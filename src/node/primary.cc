@@ -11,6 +11,9 @@
 namespace kindred {
 namespace {
 
+// Each may hold up the loop for a millisecond.
+constexpr size_t kScriptsInBatchMax = 64;
+
 // Replicas that have to take what an operation writes. What reads before it writes needs a
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
@@ -90,12 +93,14 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   work.replicas = turn.view->ReplicasOf(work.vnode);
   if (replier_.MayStart(*first, turn)) work.batch.push_back(first);
   const auto joins = [&](const Operation* next) {
-    return next != nullptr && next->entries.size() == 1 && next->commands->MayFollow() &&
-           next->is_guarded;
+    if (next == nullptr || next->entries.size() != 1 || !next->is_guarded) return false;
+    const size_t most =
+        next->commands->HasScripts() ? kScriptsInBatchMax : shared_.settings().batch_ops_max;
+    return next->commands->MayFollow() && work.batch.size() < most;
   };
   const CachedRecord* key = first->entries.front();
   if (joins(first.get()) && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
-    while (work.batch.size() < shared_.settings().batch_ops_max && joins(queues_.FirstOf(key))) {
+    while (joins(queues_.FirstOf(key))) {
       OperationPtr next = queues_.TakeFirstOf(key);
       if (replier_.MayStart(*next, turn)) work.batch.push_back(std::move(next));
     }
@@ -210,10 +215,13 @@ bool Primary::RunBatch(Work& work, Drafts& drafts, const Turn& turn) {
   for (const OperationPtr& operation : work.batch) {
     if (operation->answered) continue;
     const Once& once = operation->once;
+    // Nothing counts of a script that wants more than it was given.
+    const bool may_be_undone = work.batch.size() > 1 && operation->commands->HasScripts();
+    Drafts before = may_be_undone ? drafts : Drafts();
     if (once.sent != 0 && rules.run_once && !work.base.MayRun(once.sent, shared_.actor())) {
       replier_.Answer(*operation, Outcome::kNotHere, {}, 0, turn);
     } else if (!replier_.Prepare(*operation, drafts, false, turn) && rules.widen_scripts) {
-      // A script, which runs by itself.
+      drafts = std::move(before);
       replier_.Answer(*operation, Outcome::kWants, operation->script->wants.Encode(), 0, turn);
     } else {
       is_second = is_second || once.second;

@@ -51,6 +51,7 @@ OwnedCall CallOfScript(Shared& shared, const GroupRequest::Command& command, std
   call.sha = *owned.sha;
   if (shared.scripts().Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
+  call.is_full = shared.eviction().room() == Eviction::Room::kNone;
   call.db = command.db;
   const KeyRange keys = KeysOf(*command.row, args);
   call.declared = static_cast<uint32_t>(keys.count);

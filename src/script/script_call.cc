@@ -14,6 +14,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kKeysAt = 5;
+constexpr uint8_t kReadOnly = 1, kIsFunction = 2, kIsFull = 4;  // of the options
 
 // The numbers of databases as bytes that stay.
 std::string_view DbWord(uint8_t db) {
@@ -83,7 +84,8 @@ const CommandRow& ScriptRow() { return kRow; }
 // options := flags:u8 db:u8 declared:u32 seed:u64 time_us:u64 answers:u32 user
 ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.keys.size())) {
   ByteWriter out(&options_);
-  out.U8(static_cast<uint8_t>((call.read_only ? 1 : 0) | (call.is_function ? 2 : 0)));
+  out.U8(static_cast<uint8_t>((call.read_only ? kReadOnly : 0) |
+                              (call.is_function ? kIsFunction : 0) | (call.is_full ? kIsFull : 0)));
   out.U8(call.db);
   out.U32(call.declared);
   out.U64(call.seed);
@@ -109,8 +111,9 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   call->source = args[2];
   ByteReader in(args[3]);
   const uint8_t flags = in.U8();
-  call->read_only = (flags & 1) != 0;
-  call->is_function = (flags & 2) != 0;
+  call->read_only = (flags & kReadOnly) != 0;
+  call->is_function = (flags & kIsFunction) != 0;
+  call->is_full = (flags & kIsFull) != 0;
   call->db = in.U8();
   call->declared = in.U32();
   call->seed = in.U64();

@@ -32,6 +32,7 @@ struct ScriptCall {
   std::string_view source;     // empty: whoever runs it may know it, and says so if it does not
   bool is_function = false;    // FCALL: `sha` is the function's name
   bool read_only = false;      // EVAL_RO
+  bool is_full = false;        // the client's node has no room for more data
   uint8_t db = 0;              // that of the client
   uint32_t declared = 0;       // so many of the keys, the first, are the script's KEYS
   uint64_t seed = 0;           // of its random numbers

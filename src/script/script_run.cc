@@ -39,7 +39,7 @@ const CommandRow* ScriptRun::Find(Args args) const {
 }
 
 // Empty: it may run.
-std::string_view ScriptRun::WhyNot(const CommandRow* row, Args args) const {
+std::string_view ScriptRun::ErrorOfCalling(const CommandRow* row, Args args) const {
   if (row == nullptr) return "ERR Unknown Redis command called from script";
   if (!row->ArityFits(args.size())) {
     return "ERR Wrong number of args calling Redis command from script";
@@ -52,7 +52,8 @@ std::string_view ScriptRun::WhyNot(const CommandRow* row, Args args) const {
     return "ERR Write commands are not allowed from read-only scripts.";
   }
   // Once it has written it is not stopped in the middle.
-  const bool may_add = !call_.is_full || script_.allow_oom || has_written_;
+  const bool is_full = call_.is_full || script_call_.is_full;
+  const bool may_add = !is_full || script_.allow_oom || has_written_;
   if (!may_add && (row->flags & kFlagDenyOom) != 0) return kOutOfMemory;
   return {};
 }
@@ -61,7 +62,7 @@ std::string ScriptRun::Run(Args args) {
   std::string bytes;
   ReplyWriter reply(&bytes, protocol_);
   const CommandRow* row = Find(args);
-  std::string error(WhyNot(row, args));
+  std::string error(ErrorOfCalling(row, args));
   if (error.empty()) {
     const std::string denied = context().scripts->Denied(script_call_.user, *row, args);
     if (!denied.empty()) error = fmt::format("ERR ACL failure in script: {}", denied);

@@ -46,7 +46,7 @@ class ScriptRun {
   using KeyView = std::pair<std::string_view, uint8_t>;
 
   const CommandRow* Find(Args args) const;
-  std::string_view WhyNot(const CommandRow* row, Args args) const;
+  std::string_view ErrorOfCalling(const CommandRow* row, Args args) const;
   void RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply);
   void Count(const CommandRow* row, bool has_run, std::string_view reply);
   bool RunHere(const CommandRow& row, Args args, ReplyWriter& reply);

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -17,15 +18,29 @@ namespace kindred {
 
 class SlowScripts {
  public:
-  using Stop = std::atomic<bool>;
+  struct Running {
+    uint64_t began_ms = 0;
+    std::vector<std::string> fcall = {};  // the client's command, if it is a function
+    std::atomic<bool> stop{false};        // it ends soon after this has become true
+  };
 
-  // A script begins; it runs as long as this is held, and ends soon after it has become true.
-  std::shared_ptr<Stop> Begin(uint64_t now_ms) {
-    auto stop = std::make_shared<Stop>(false);
+  // A script begins; it runs as long as this is held.
+  std::shared_ptr<Running> Begin(uint64_t now_ms, std::vector<std::string> fcall) {
+    auto running = std::make_shared<Running>();
+    running->began_ms = now_ms;
+    running->fcall = std::move(fcall);
     std::lock_guard lock(mutex_);
-    std::erase_if(running_, [](const auto& each) { return each.second.expired(); });
-    running_.emplace_back(now_ms, stop);
-    return stop;
+    std::erase_if(running_, [](const auto& each) { return each.expired(); });
+    running_.push_back(running);
+    return running;
+  }
+
+  // The function that has run for longest; null: none runs.
+  std::shared_ptr<const Running> OldestFunction() const {
+    for (const auto& each : All()) {
+      if (!each->fcall.empty()) return each;
+    }
+    return nullptr;
   }
 
   // A script that has run for longer is the one that is to be killed.
@@ -33,20 +48,14 @@ class SlowScripts {
 
   // Ends those that are to be killed, or all if there is none. False: there are none at all.
   bool Kill(uint64_t now_ms) {
-    std::lock_guard lock(mutex_);
     const uint64_t busy_after_ms = busy_after_ms_.load(std::memory_order_relaxed);
-    const auto is_busy = [&](const auto& each) {
-      return !each.second.expired() && each.first + busy_after_ms <= now_ms;
-    };
-    const bool any_busy = std::any_of(running_.begin(), running_.end(), is_busy);
-    bool any = false;
-    for (const auto& each : running_) {
-      const std::shared_ptr<Stop> stop = each.second.lock();
-      if (stop == nullptr || (any_busy && !is_busy(each))) continue;
-      *stop = true;
-      any = true;
+    const auto is_busy = [&](const auto& each) { return each->began_ms + busy_after_ms <= now_ms; };
+    const auto all = All();
+    const bool any_busy = std::ranges::any_of(all, is_busy);
+    for (const auto& each : all) {
+      if (!any_busy || is_busy(each)) each->stop = true;
     }
-    return any;
+    return !all.empty();
   }
 
   // Ends all, also those that have yet to start: the process ends.
@@ -56,9 +65,18 @@ class SlowScripts {
   }
 
  private:
+  std::vector<std::shared_ptr<Running>> All() const {
+    std::vector<std::shared_ptr<Running>> all;
+    std::lock_guard lock(mutex_);
+    for (const auto& each : running_) {
+      if (auto running = each.lock()) all.push_back(std::move(running));
+    }
+    return all;
+  }
+
   std::atomic<uint64_t> busy_after_ms_{5000};
   mutable std::mutex mutex_;
-  std::vector<std::pair<uint64_t, std::weak_ptr<Stop>>> running_;  // since when; guarded by mutex_
+  std::vector<std::weak_ptr<Running>> running_;  // the oldest first; guarded by mutex_
 };
 
 }  // namespace kindred

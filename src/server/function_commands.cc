@@ -1,5 +1,7 @@
 // FUNCTION: the libraries of functions that the cluster knows. What changes them is the node's work
 // (node/script_library.h).
+#include <algorithm>
+
 #include "base/glob.h"
 #include "command/dump_payload.h"
 #include "command/handler_tools.h"
@@ -67,11 +69,24 @@ void Dump(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Bulk(EncodeFunctions(codes));
 }
 
-void Stats(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  const auto libraries = session.server().shared().scripts().libraries();
+void WriteRunning(const SlowScripts::Running& function, uint64_t now_ms, ReplyWriter& reply) {
+  reply.Map(3);
+  reply.Bulk("name");
+  reply.Bulk(function.fcall[1]);
+  reply.Bulk("command");
+  reply.Array(function.fcall.size());
+  for (const std::string& word : function.fcall) reply.Bulk(word);
+  reply.Bulk("duration_ms");
+  reply.Integer(static_cast<int64_t>(now_ms - std::min(now_ms, function.began_ms)));
+}
+
+void Stats(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  Shared& shared = session.server().shared();
+  const auto libraries = shared.scripts().libraries();
+  const auto running = shared.slow_scripts().OldestFunction();
   reply.Map(2);
   reply.Bulk("running_script");
-  reply.Nil();
+  running == nullptr ? reply.Nil() : WriteRunning(*running, now_ms, reply);
   reply.Bulk("engines");
   reply.Map(1);
   reply.Bulk("LUA");

@@ -157,11 +157,11 @@ def test_what_a_script_calls_is_counted_once(directory):
     assert figures["errorstat_ERR"] == "count=3" and figures["total_error_replies"] == "3"
 
 
-def test_a_new_maxmemory_holds_for_the_next_script(directory):
-    with Cluster(directory, 1).start()[0].client() as client:
-        _, reply = client.pipeline([("config", "set", "maxmemory", 1),
-                                    ("eval", "return redis.call('set', KEYS[1], 1)", 1, "k")])
-    assert str(reply).startswith("OOM "), reply
+def test_a_new_maxmemory_holds_for_the_next_script_wherever_that_runs(directory):
+    writes = [("eval", "return redis.call('set', KEYS[1], 1)", 1, key) for key in range(20)]
+    with Cluster(directory).start()[0].client() as client:
+        replies = client.pipeline([("config", "set", "maxmemory", 1), *writes])[1:]
+    assert all(str(reply).startswith("OOM ") for reply in replies), replies
 
 
 if __name__ == "__main__":
