@@ -18,5 +18,6 @@ add_dependencies(checked kindred compat_hiredis_blocking compat_hiredis_async)
 foreach(node 2 3)
   kindred_test(redis_compat_node_${node} compat 600 ${run} --against kindred --node ${node})
 endforeach()
+kindred_test(redis_compat_killed "compat;process" 300 ${CMAKE_CURRENT_SOURCE_DIR}/killed_test.py)
 kindred_test(redis_compat_running compat 120
   ${CMAKE_CURRENT_SOURCE_DIR}/running_test.py $<TARGET_FILE:kindred>)
