@@ -58,7 +58,7 @@ class AcceptedLink : private TcpStream::Owner {
  public:
   class Host {
    public:
-    virtual void OnRequest(AcceptedLink& link, Message&& message) = 0;
+    virtual void OnRequests(AcceptedLink& link, std::span<Message> messages) = 0;
     // After the messages of one read, when the link is broken, or has room for more.
     virtual void OnAcceptedInput(AcceptedLink& link) = 0;
     // So many bytes are sent or received in one go, and have just begun to move, or go on.

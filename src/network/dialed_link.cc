@@ -136,8 +136,9 @@ void DialedLink::OnHandshakeBytes(std::string_view bytes) {
 }
 
 void DialedLink::OnFrameBytes(std::string_view bytes) {
-  const bool sane = frames_->OnBytes(
-      bytes, [this](Message&& message) { host_.OnMessage(*this, std::move(message)); });
+  const bool sane = frames_->OnBytes(bytes, [this](std::span<Message> messages) {
+    for (Message& message : messages) host_.OnMessage(*this, std::move(message));
+  });
   if (!sane) Fail("what came was no message");
   if (up_) host_.OnBusy(frames_->TakeBusyBytes());
   if (up_ && frames_->awaited_bytes() > 0) host_.OnPart(*this, frames_->awaited_bytes());

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
+
 namespace kindred {
 
 bool LinkFrames::Add(const Message& message, Stream stream) {
@@ -34,19 +36,19 @@ void LinkFrames::SendPieces(TcpStream& stream) {
   }
 }
 
-bool LinkFrames::OnBytes(std::string_view bytes, const std::function<void(Message&&)>& on_message) {
+bool LinkFrames::OnBytes(std::string_view bytes,
+                         const std::function<void(std::span<Message>)>& on_messages) {
+  constexpr size_t kAtOnceMax = 16;
   reader_.Feed(bytes);
-  Message message;
+  absl::InlinedVector<Message, kAtOnceMax> messages;
   while (true) {
-    switch (reader_.Next(&message)) {
-      case FrameReader::Result::kMessage:
-        on_message(std::move(message));
-        break;
-      case FrameReader::Result::kNeedMore:
-        return true;
-      case FrameReader::Result::kError:
-        return false;
-    }
+    const FrameReader::Result result = reader_.Next(&messages.emplace_back());
+    const bool has_more = result == FrameReader::Result::kMessage;
+    if (has_more && messages.size() < kAtOnceMax) continue;
+    if (!has_more) messages.pop_back();
+    on_messages(messages);
+    if (!has_more) return result == FrameReader::Result::kNeedMore;
+    messages.clear();
   }
 }
 

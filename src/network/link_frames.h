@@ -6,6 +6,7 @@
 // Owned by a link, and used by its loop alone.
 
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -25,8 +26,7 @@ class LinkFrames {
   // That the stream has not been given yet.
   size_t waiting_bytes() const { return turn_.size() + writer_.waiting_bytes(); }
   // Sends the turn's frame, and some pieces if the stream has room: while bytes are waiting it is
-  // to
-  // be called again. False if the link has to be closed: it is broken, or the peer too slow.
+  // to be called again. False if the link has to be closed: it is broken, or the peer too slow.
   bool Flush(TcpStream& stream);
 
   // What the peer has said to be busy with, since the last call; 0: nothing.
@@ -34,8 +34,9 @@ class LinkFrames {
   // How long the message is that arrives in parts; 0: none does.
   size_t awaited_bytes() const { return reader_.AwaitedBytes(); }
 
-  // False if these are no messages: the link has to be closed.
-  bool OnBytes(std::string_view bytes, const std::function<void(Message&&)>& on_message);
+  // Gives the messages some at a time, in their order; they may be moved from. False if these are
+  // no messages: the link has to be closed.
+  bool OnBytes(std::string_view bytes, const std::function<void(std::span<Message>)>& on_messages);
 
  private:
   void SendPieces(TcpStream& stream);

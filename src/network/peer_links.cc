@@ -234,9 +234,12 @@ void PeerLinks::EndOlder(Peer peer, uint32_t lane) {
   });
 }
 
-void PeerLinks::OnRequest(AcceptedLink& link, Message&& message) {
-  const bool routine = IsRoutine(message);
-  loop_.OnMessage(link.peer(), link.id(), std::move(message), routine);
+void PeerLinks::OnRequests(AcceptedLink& link, std::span<Message> messages) {
+  if (messages.size() > 1) loop_.node().LookAhead(messages);
+  for (Message& message : messages) {
+    const bool routine = IsRoutine(message);
+    loop_.OnMessage(link.peer(), link.id(), std::move(message), routine);
+  }
 }
 
 void PeerLinks::OnAcceptedInput(AcceptedLink& link) {

@@ -71,7 +71,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   void OnBusy(size_t bytes) override;
   void OnPart(DialedLink& link, size_t bytes) override;
   void OnInput() override;
-  void OnRequest(AcceptedLink& link, Message&& message) override;
+  void OnRequests(AcceptedLink& link, std::span<Message> messages) override;
   void OnAcceptedInput(AcceptedLink& link) override;
 
   std::unique_ptr<DialedLink> NewLink(DialedLink::Target target);

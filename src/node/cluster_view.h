@@ -3,6 +3,7 @@
 #ifndef KINDRED_NODE_CLUSTER_VIEW_H_
 #define KINDRED_NODE_CLUSTER_VIEW_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -80,6 +81,11 @@ class ClusterView {
   // The first live node of the preference list; whose disk refuses writes is passed over, as long
   // as a majority of the replicas can take them.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
+
+  // Where all that is said of a vnode lies, for who wants to have it at hand.
+  std::span<const std::byte> MemoryOf(uint32_t vnode) const {
+    return std::as_bytes(std::span(&vnodes_[vnode], 1));
+  }
 
   bool paused() const { return paused_; }  // writes wait for a moment, as the next epoch comes
 

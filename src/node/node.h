@@ -55,6 +55,8 @@ class Node {
   // Commands on these keys are about to come: has their memory at hand. A hint.
   static constexpr size_t kKeysAheadMax = 16;
   void LookAhead(std::span<const std::string_view> keys, uint8_t db);
+  // The same for these requests of a peer.
+  void LookAhead(std::span<const Message> messages);
 
   // Several commands as one. REQUIRES: they have keys, and all keys are in one slot if the node is
   // not alone.

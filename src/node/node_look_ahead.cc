@@ -1,12 +1,14 @@
-// Has the memory of keys' records at hand before their commands run. A look-up waits for memory at
-// three places, one after the other: the cache's table, the entry, and the payload if that is open.
-// Commands that run one by one wait one by one; here all keys wait together.
+// Has the memory of keys' records at hand before their commands, or the messages about them, run. A
+// look-up waits for memory at three places, one after the other: the cache's table, the entry, and
+// the payload if that is open. Commands that run one by one wait one by one; here all keys wait
+// together.
 #include <algorithm>
 #include <array>
 #include <mutex>
 
 #include "absl/container/inlined_vector.h"
 #include "node/node.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -21,35 +23,79 @@ void Fetch(const void* begin, size_t bytes) {
 // Of a long value the processor fetches the rest by itself.
 constexpr size_t kPayloadBytesMax = 128;
 
+class KeysAhead {
+ public:
+  KeysAhead(Shared& shared, const ClusterView& view) : shared_(shared), view_(view) {}
+
+  // Beyond the most it is passed over.
+  void Add(uint32_t vnode, std::string_view record_key) {
+    if (count_ == Node::kKeysAheadMax) return;
+    const auto known = view_.MemoryOf(vnode);
+    Fetch(known.data(), known.size());
+    to_lock_.push_back(shared_.StripeOf(vnode));
+    caches_[count_] = &shared_.stripe(to_lock_.back()).stripe.cache();
+    glances_[count_++] = RecordCache::GlanceOf(record_key);
+  }
+
+  void FetchRecords() {
+    // In one order everywhere, as a flush takes them. Between the steps nothing may be taken or let
+    // go: that would wait for all memory that was asked for.
+    std::ranges::sort(to_lock_);
+    to_lock_.erase(std::unique(to_lock_.begin(), to_lock_.end()), to_lock_.end());
+    absl::InlinedVector<std::unique_lock<std::mutex>, Node::kKeysAheadMax> locks;
+    for (uint32_t index : to_lock_) locks.emplace_back(shared_.stripe(index).stripe.mutex());
+    std::array<const CachedRecord*, Node::kKeysAheadMax> entries;
+    for (size_t i = 0; i < count_; ++i) caches_[i]->FetchTable(glances_[i]);
+    for (size_t i = 0; i < count_; ++i) entries[i] = caches_[i]->FetchEntry(glances_[i]);
+    for (size_t i = 0; i < count_; ++i) {
+      if (entries[i] == nullptr || entries[i]->record.versions.empty()) continue;
+      const std::string& payload = entries[i]->record.versions.front().payload;
+      Fetch(payload.data(), std::min(payload.size(), kPayloadBytesMax));
+    }
+  }
+
+ private:
+  Shared& shared_;
+  const ClusterView& view_;
+  size_t count_ = 0;
+  std::array<const RecordCache*, Node::kKeysAheadMax> caches_{};
+  std::array<RecordCache::Glance, Node::kKeysAheadMax> glances_;
+  absl::InlinedVector<uint32_t, Node::kKeysAheadMax> to_lock_;
+};
+
 }  // namespace
 
 void Node::LookAhead(std::span<const std::string_view> keys, uint8_t db) {
-  db = view().topology().databases().Stored(db);
-  const size_t count = std::min(keys.size(), kKeysAheadMax);
-  std::array<Stripe*, kKeysAheadMax> stripes;
-  std::array<RecordCache::Glance, kKeysAheadMax> glances;
-  absl::InlinedVector<uint32_t, kKeysAheadMax> to_lock;
-  for (size_t i = 0; i < count; ++i) {
+  KeysAhead ahead(shared_, view());
+  db = topology().databases().Stored(db);
+  for (std::string_view key : keys.first(std::min(keys.size(), kKeysAheadMax))) {
     uint32_t vnode = 0;
-    Locate(keys[i], db, &key_ahead_, &vnode);
-    glances[i] = RecordCache::GlanceOf(key_ahead_);
-    to_lock.push_back(shared_.StripeOf(vnode));
-    stripes[i] = &shared_.stripe(to_lock.back()).stripe;
+    Locate(key, db, &key_ahead_, &vnode);
+    ahead.Add(vnode, key_ahead_);
   }
-  // In one order everywhere, as a flush takes them. Between the steps nothing may be taken or let
-  // go: that would wait for all memory that was asked for.
-  std::ranges::sort(to_lock);
-  to_lock.erase(std::unique(to_lock.begin(), to_lock.end()), to_lock.end());
-  absl::InlinedVector<std::unique_lock<std::mutex>, kKeysAheadMax> locks;
-  for (uint32_t index : to_lock) locks.emplace_back(shared_.stripe(index).stripe.mutex());
-  std::array<const CachedRecord*, kKeysAheadMax> entries;
-  for (size_t i = 0; i < count; ++i) stripes[i]->cache().FetchTable(glances[i]);
-  for (size_t i = 0; i < count; ++i) entries[i] = stripes[i]->cache().FetchEntry(glances[i]);
-  for (size_t i = 0; i < count; ++i) {
-    if (entries[i] == nullptr || entries[i]->record.versions.empty()) continue;
-    const std::string& payload = entries[i]->record.versions.front().payload;
-    Fetch(payload.data(), std::min(payload.size(), kPayloadBytesMax));
+  ahead.FetchRecords();
+}
+
+// Nobody has looked at them yet: they may say anything.
+void Node::LookAhead(std::span<const Message> messages) {
+  KeysAhead ahead(shared_, view());
+  const auto add_first = [&](const auto* about) {
+    if (about == nullptr || about->items.empty()) return;
+    const std::string& key = about->items.front().key;
+    if (SplitRecordKey(key).has_value()) ahead.Add(VnodeOfRecordKey(key), key);
+  };
+  for (const Message& message : messages) {
+    add_first(std::get_if<Guarded>(&message));
+    add_first(std::get_if<Ask>(&message));
+    const auto* forward = std::get_if<Forward>(&message);
+    if (forward == nullptr || forward->commands.empty()) continue;
+    const Forward::Command& command = forward->commands.front();
+    if (command.args.size() < 2) continue;
+    uint32_t vnode = 0;
+    Locate(command.args[1], command.db, &key_ahead_, &vnode);
+    ahead.Add(vnode, key_ahead_);
   }
+  ahead.FetchRecords();
 }
 
 }  // namespace kindred

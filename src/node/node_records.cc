@@ -9,8 +9,8 @@
 namespace kindred {
 namespace {
 
-std::vector<std::string> KeysOf(const auto& message) {
-  std::vector<std::string> keys;
+OfKeys<std::string> KeysOf(const auto& message) {
+  OfKeys<std::string> keys;
   for (const auto& item : message.items) keys.push_back(item.key);
   return keys;
 }
@@ -33,7 +33,7 @@ void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
 }
 
 void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn) {
-  const std::vector<std::string> keys = KeysOf(ask);
+  const auto keys = KeysOf(ask);
   const auto vnode = CommonVnode(keys);
   if (!vnode.has_value()) return;
   auto& [stripe, primary] = shared_.stripe(shared_.StripeOf(*vnode));
@@ -96,7 +96,7 @@ Answered Node::TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& re
 }
 
 void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Turn& turn) {
-  const std::vector<std::string> keys = KeysOf(guarded);
+  const auto keys = KeysOf(guarded);
   const auto vnode = CommonVnode(keys);
   if (!vnode.has_value()) return;
   for (const Guarded::Item& item : guarded.items) {

@@ -267,6 +267,7 @@ void Stripe::DropConcluded(const std::vector<Dot>& concluded) {
 }
 
 std::vector<UndecidedGroup> Stripe::UndecidedOf(const CachedRecord& entry) const {
+  if (undecided_.empty()) return {};
   std::vector<UndecidedGroup> groups = undecided_.Of(entry.key());
   std::erase_if(groups, [&](const UndecidedGroup& group) {
     const Dot& dot = ItemOf(*group, entry.key())->dot;

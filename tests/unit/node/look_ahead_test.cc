@@ -31,6 +31,19 @@ TEST_F(LookingAhead, ChangesNothingWhateverTheKeysAre) {
   EXPECT_EQ(Run({"EXISTS", "gone", "missing"}).integer, 0);
 }
 
+TEST_F(LookingAhead, TakesAnyMessages) {
+  Start(3);
+  Forward forward;
+  std::vector<Message> messages = {Ack{}, Guarded{}, Ask{0, {{"x"}}}, forward};
+  messages.emplace_back(Ask{0, {{std::string(20, '\xff')}}});
+  for (const Words& args : {Words{"set"}, Words{"get", "k"}}) {
+    forward.commands = {{200, args}};
+    messages.insert(messages.end(), 2 * Node::kKeysAheadMax, forward);
+  }
+  node_->LookAhead(messages);
+  EXPECT_TRUE(node_->outbox().empty());
+}
+
 // It lets go of all locks, and takes those of several stripes in the order in which a flush does.
 TEST_F(LookingAhead, LeavesAllStripesFree) {
   Start(1);
