@@ -1,6 +1,6 @@
 // How many keys a node takes over at a time while data moves: as many as the others answer quickly.
 // What clients want waits there behind all of them. So one key is watched, and while such a one
-// takes long there are fewer, as with the window of TCP Vegas.
+// takes longer than the quickest has there are fewer, as with the window of TCP Vegas.
 //
 // A plain value. Times are microseconds of a steady clock.
 #ifndef KINDRED_REPAIR_MOVE_PACE_H_
@@ -16,7 +16,9 @@ namespace kindred {
 class MovePace {
  public:
   static constexpr size_t kMin = 8, kMax = 256;
-  static constexpr uint64_t kQuickUs = 4000;
+  // Beyond the quickest. Six nodes on two cores: with 1200 twice as many keys move, and the p99 of
+  // clients is up to 2.7 times what it was (2026-12-25).
+  static constexpr uint64_t kWaitUsMax = 700;
 
   size_t at_once() const { return at_once_; }
   void OnBegun(std::string_view key, uint64_t now_us);
@@ -26,6 +28,7 @@ class MovePace {
   size_t at_once_ = kMin;
   std::string watched_;  // empty: none is
   uint64_t begun_us_ = 0;
+  uint64_t quickest_us_ = UINT64_MAX;
 };
 
 }  // namespace kindred

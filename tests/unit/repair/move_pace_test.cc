@@ -13,20 +13,28 @@ void Take(MovePace* pace, int keys, uint64_t us) {
   }
 }
 
-TEST(MovePace, GrowsWhileAnswersAreQuick) {
+TEST(MovePace, GrowsWhileNothingWaitsHoweverFarTheOthersAre) {
   MovePace pace;
   EXPECT_EQ(pace.at_once(), MovePace::kMin);
-  Take(&pace, 100, MovePace::kQuickUs);
+  Take(&pace, 1, 20'000);
+  Take(&pace, 100, 20'000 + MovePace::kWaitUsMax);
   EXPECT_EQ(pace.at_once(), MovePace::kMax);
 }
 
 TEST(MovePace, FallsAtOnceWhenTheyAreSlow) {
   MovePace pace;
   Take(&pace, 100, 100);
-  Take(&pace, 1, MovePace::kQuickUs + 1);
+  Take(&pace, 1, 100 + MovePace::kWaitUsMax + 1);
   EXPECT_EQ(pace.at_once(), MovePace::kMax / 2);
-  Take(&pace, 100, 1'000'000);
+  Take(&pace, 4, 1'000'000);
   EXPECT_EQ(pace.at_once(), MovePace::kMin);
+}
+
+TEST(MovePace, GrowsAgainIfTheyAreAsSlowWithFewest) {
+  MovePace pace;
+  Take(&pace, 100, 100);
+  Take(&pace, 100, 20'000);
+  EXPECT_EQ(pace.at_once(), MovePace::kMax);
 }
 
 TEST(MovePace, WatchesOneKeyAtATime) {
