@@ -49,7 +49,8 @@ void Healer::OnLinkUp(Peer peer) {
 }
 
 // Who has not counted for a while has missed what was written then, though its links were up. Who
-// has lost its disk sees to itself until it is filled.
+// has lost its disk sees to itself until it is filled. With each view keys may have another
+// primary, which has not kept in mind what of them is dead.
 void Healer::NoteReturns(const ClusterView& view) {
   if (view.version() == view_version_) return;
   view_version_ = view.version();
@@ -62,6 +63,7 @@ void Healer::NoteReturns(const ClusterView& view) {
       anti_entropy_.CompareWith(peer);
     }
   }
+  if (passed_over_.empty()) ForgetSlotsWithDead(shared_);
 }
 
 void Healer::OnTick(const Turn& turn) {

@@ -73,6 +73,15 @@ std::string KeptHints(World& world) {
   return {};
 }
 
+// Floors advance: what has died while a replica was away is found by the comparison after that.
+std::string KeptTombstone(World& world, const std::map<std::string, std::string>& stored) {
+  if (!world.settling() || !world.healing()) return {};
+  for (const auto& [key, bytes] : stored) {
+    if (!bytes.empty() && LiveValues(bytes).empty()) return "the tombstone of " + key + " stays";
+  }
+  return {};
+}
+
 // Reads everything at all replicas until they are equal, or waits until they have mended
 // themselves; and until nothing is under way any more.
 std::string Converge(World& world, Workload& workload, std::map<std::string, std::string>* stored) {
@@ -87,7 +96,8 @@ std::string Converge(World& world, Workload& workload, std::map<std::string, std
       const std::string wrong = Differs(world, key, &(*stored)[key]);
       if (!wrong.empty()) differs = wrong;
     }
-    const bool is_over = !world.is_moving() && KeptHints(world).empty();
+    const bool is_over =
+        !world.is_moving() && KeptHints(world).empty() && KeptTombstone(world, *stored).empty();
     if (differs.empty() && is_over && round >= 2) return {};
   }
   return differs;
@@ -157,6 +167,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         WhatGoesOn(world, differs), workload.hinted_writes().Wrong([&](const std::string& key) {
           return ValueOf(stored[key]);
         }),
+        world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
         workload.groups().Wrong(), workload.pipelines().Wrong(), workload.locks().Wrong(),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;

@@ -96,6 +96,7 @@ class World {
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
   bool healing() const { return options_.healing; }
+  bool settling() const { return options_.settling; }
   bool clocks() const { return options_.clocks; }
   bool lost_disks() const { return options_.lost_disks; }
   bool stand_ins() const { return options_.stand_ins; }
