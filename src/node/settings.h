@@ -44,6 +44,7 @@ struct Rules {
   bool lease_from_asking = true;   // counted from when it was asked for
   bool leases_hold_writes = true;  // a write waits for who may read what was before it
   bool leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
+  bool leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
   bool mend_differences = true;    // what anti-entropy finds is mended
   bool settle_with_all = true;     // only of what all replicas hold is let go (node/settler.h)
   bool widen_scripts = true;       // a run of a script that lacked a key counts for nothing

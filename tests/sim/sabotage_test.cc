@@ -54,12 +54,13 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"HeedChanges", false, 1000}, Variant{"HeedClosed", false, 4000},
                     Variant{"LeasesEnd", false, 1000}, Variant{"LeaseFromAsking", false, 4000},
                     Variant{"LeasesHoldWrites", false, 2000},
-                    Variant{"LeasesHoldGrants", true, 8000}, Variant{"MendDifferences", false, 100},
-                    Variant{"SettleWithAll", false, 500}, Variant{"FillFirst", false, 2000},
-                    Variant{"WidenScripts", false, 100}, Variant{"HintsHoldFloors", false, 500},
-                    Variant{"FillMoved", false, 1000}, Variant{"HoldDisplaced", false, 1000},
-                    Variant{"StreamsInOrder", false, 100}, Variant{"EqualRoots", true, 2000},
-                    Variant{"HintsForAll", false, 2000}),
+                    Variant{"LeasesHoldGrants", true, 8000},
+                    Variant{"LeasesHoldStarts", false, 8000},
+                    Variant{"MendDifferences", false, 100}, Variant{"SettleWithAll", false, 500},
+                    Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
+                    Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
+                    Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
+                    Variant{"EqualRoots", true, 2000}, Variant{"HintsForAll", false, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -29,6 +29,7 @@ constexpr WorldFeature kFeatures[] = {
     {"shapes", &WorldOptions::shapes, "up to nine nodes, with other N, W and R", 0.2},
     {"failing-disks", &WorldOptions::failing_disks, "syncs fail now and then, for a while", 0.3},
     {"few-hints", &WorldOptions::few_hints, "stand-ins have room for a few hints only", 0.3},
+    {"restarts", &WorldOptions::restarts, "nodes start again as soon as they have died", 0.15},
 };
 
 }  // namespace

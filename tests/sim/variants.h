@@ -15,7 +15,7 @@ struct RuleName {
   bool Rules::*rule;
 };
 
-inline constexpr std::array<RuleName, 41> kRuleNames = {{
+inline constexpr std::array<RuleName, 42> kRuleNames = {{
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
     {"Grants", &Rules::grants},
@@ -46,6 +46,7 @@ inline constexpr std::array<RuleName, 41> kRuleNames = {{
     {"LeaseFromAsking", &Rules::lease_from_asking},
     {"LeasesHoldWrites", &Rules::leases_hold_writes},
     {"LeasesHoldGrants", &Rules::leases_hold_grants},
+    {"LeasesHoldStarts", &Rules::leases_hold_starts},
     {"MendDifferences", &Rules::mend_differences},
     {"SettleWithAll", &Rules::settle_with_all},
     {"HintsUntilAck", &Rules::hints_until_ack},
@@ -88,8 +89,9 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     const Rules& rules = options->rules;
     options->leases = !rules.step_under_grant || !rules.heed_changes || !rules.heed_closed ||
                       !rules.leases_end || !rules.lease_from_asking || !rules.leases_hold_writes ||
-                      !rules.leases_hold_grants;
+                      !rules.leases_hold_grants || !rules.leases_hold_starts;
     options->readers = options->leases || granters_only;
+    options->restarts = !rules.leases_hold_starts;
     options->links_repeat = !options->rules.links_once;
     options->stand_ins = !rules.hints_until_ack || !rules.hints_hold_floors;
     options->settling = !rules.settle_with_all || !rules.hints_hold_floors || !rules.clean_first;

@@ -22,6 +22,7 @@ constexpr uint64_t kClockSetUs = 600'000;  // so often at least some wall clock 
 constexpr uint64_t kNoticedWithinUs = 20'000;
 constexpr uint64_t kMoveUs = 300'000;      // on average, from one change of the cluster to the next
 constexpr uint64_t kPatternsUs = 150'000;  // likewise, of which keys share a slot
+constexpr uint64_t kRestartCutUs = 100'000;
 constexpr uint64_t kLookForLeftUs = 20'000;
 constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does the time between two
 constexpr uint64_t kSlowDisk = 50;  // so many times as long, but at most
@@ -47,6 +48,7 @@ World::World(uint64_t seed, const WorldOptions& options)
       pieces_(Hash64("pieces", seed)),
       shapes_(Hash64("shapes", seed)),
       failing_disks_(Hash64("failing disks", seed)),
+      restarts_(Hash64("restarts", seed)),
       options_(options) {
   const size_t drawn = options.duels ? 3 : OneOf<size_t>(random_, {3, 3, 3, 3, 4, 5, 7});
   size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
@@ -207,6 +209,7 @@ void World::BootCluster() {
     After(failing_disks_.Below(kOutageUs), [this] { DrawFailingDisk(); });
   }
   if (options_.patterns) After(patterns_.Below(kPatternsUs), [this] { DrawPatterns(); });
+  if (options_.restarts) After(met_us + kRestartCutUs, [this] { DrawRestart(); });
   if (!options_.clocks) return;
   After(kMetUs + clocks_.Below(kClockSetUs), [this] { SetWallClock(); });
 }
@@ -414,7 +417,7 @@ void World::CrashNode(size_t index) {
 void World::StartNode(size_t index) {
   if (nodes_[index]->up()) return;
   const uint64_t leases_end_us = crashed_us_[index] + lease_ms_ * 1000;
-  if (now_us_ < leases_end_us) {
+  if (now_us_ < leases_end_us && options_.rules.leases_hold_starts) {
     return After(leases_end_us - now_us_, [this, index] { StartNode(index); });
   }
   Trace("start " + std::to_string(index));
@@ -575,6 +578,26 @@ void World::DrawFailingDisk() {
   After(failing_disks_.Below(2 * kOutageUs), [this] { DrawFailingDisk(); });
 }
 
+// The other one misses its last writes, and goes on counting on the lease of its last life.
+void World::DrawRestart() {
+  if (healed_) return;
+  const size_t node = restarts_.Below(nodes_.size());
+  const size_t other = (node + 1 + restarts_.Below(nodes_.size() - 1)) % nodes_.size();
+  Cut(node, other, kRestartCutUs);
+  Cut(other, node, kRestartCutUs);
+  After(restarts_.Below(kRestartCutUs / 3), [this, node] {
+    if (!healed_) CrashNode(node);
+    StartNode(node);
+  });
+  After(kRestartCutUs + restarts_.Below(kRestartCutUs), [this] { DrawRestart(); });
+}
+
+void World::Cut(size_t from, size_t to, uint64_t for_us) {
+  const size_t way = from * nodes_.size() + to;
+  cut_[way] = true;
+  After(for_us, [this, way] { cut_[way] = false; });
+}
+
 void World::DrawFault() {
   if (healed_) return;
   if (options_.lost_disks && losses_.Chance(0.2)) {
@@ -592,11 +615,8 @@ void World::DrawFault() {
   } else if ((draw -= cut_weight_) < 0) {
     const bool both_ways = random_.Chance(0.6);
     Trace("cut " + std::to_string(node) + " " + std::to_string(other));
-    for (const auto& [a, b] : {std::pair{node, other}, std::pair{other, node}}) {
-      if (a == other && !both_ways) continue;
-      cut_[a * nodes_.size() + b] = true;
-      After(random_.Below(500'000), [this, a = a, b = b] { cut_[a * nodes_.size() + b] = false; });
-    }
+    Cut(node, other, random_.Below(500'000));
+    if (both_ways) Cut(other, node, random_.Below(500'000));
   } else if ((draw -= pause_weight_) < 0) {
     Trace("pause " + std::to_string(node));
     paused_until_us_[node] = std::max(paused_until_us_[node], now_us_ + random_.Below(400'000));

@@ -76,6 +76,9 @@ struct WorldOptions {
   bool failing_disks = false;
   // Stand-ins have room for a few hints only. Off, likewise.
   bool few_hints = false;
+  // Nodes die while they are cut off from one other, and are started again at once.
+  // Off, likewise.
+  bool restarts = false;
   size_t nodes = 0;  // 0: as the seed draws it
 };
 
@@ -185,6 +188,8 @@ class World {
   void DrawFullDisk();
   void DrawFailingDisk();
   void DrawPatterns();
+  void DrawRestart();
+  void Cut(size_t from, size_t to, uint64_t for_us);
   void EndLeft();
   void CrashNode(size_t index);
   void StartNode(size_t index);
@@ -203,6 +208,7 @@ class World {
   Random pieces_;
   Random shapes_;
   Random failing_disks_;
+  Random restarts_;
   const WorldOptions options_;
   uint64_t now_us_ = 0;
   uint64_t order_ = 0;
