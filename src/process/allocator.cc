@@ -102,7 +102,6 @@ void SetUpArenaOfLarge() {
   ssize_t decay_ms = 0;
   if (!is_known || !Get("opt.dirty_decay_ms", &decay_ms)) return;
   Set(fmt::format("arena.{}.dirty_decay_ms", index).c_str(), decay_ms);
-  Set(fmt::format("arena.{}.oversize_threshold", index).c_str(), kReturnedAtOnceBytes);
 }
 
 }  // namespace
@@ -135,7 +134,7 @@ void KeepHugePagesWhole() {
   static extent_hooks_t hooks = HooksForHugePages();
   unsigned arenas = 0;
   Get("opt.narenas", &arenas);
-  for (unsigned i = 0; i < arenas; ++i) {
+  for (unsigned i = 0; i <= arenas; ++i) {  // that for large things is behind the others
     const std::string arena = fmt::format("arena.{}.", i);
     bool used = false;
     extent_hooks_t* now = nullptr;

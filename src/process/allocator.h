@@ -10,8 +10,8 @@
 // But by itself jemalloc breaks huge ones, as it returns to the system whatever was not used for
 // 10 s, be it 4 KiB. Here what is less than half a page stays, for whoever needs memory next.
 //
-// Things of 128 KiB and more have an arena of their own, which returns all. Among the others, a few
-// small things that live on would keep the pages of a burst of replies: the kernel makes a huge
+// Things of 128 KiB and more have an arena of their own, with the same rule. Among the others, a
+// few small things that live on would keep the pages of a burst of replies: the kernel makes a huge
 // page whole again as long as anything is left in it.
 //
 // Three nodes at 32,000 SET/s, after a full load: a p99 of 7 ms, and 16 by jemalloc's own rule. To
