@@ -3,6 +3,7 @@
 
   compaction  the p99 at half load, in seconds in which files are compacted and in others
   space       what the data directory takes while keys are overwritten
+  expiry      the rate, the data directory and a whole SCAN while keys come that live for 5 s
   values      time and memory for large values, and for small changes of them
   memory      what the process takes while many clients read large values
 
@@ -46,7 +47,7 @@ def load(server, options, command, *more):
 
 
 def filled_server(folder, options):
-    server = kindred.Cluster(folder, 1).start()[0]
+    server = kindred.Cluster(folder, 1, ("--cache-bytes", options.cache_bytes)).start()[0]
     load(server, options, "set", "--fill", "--pipeline", 16)
     return server
 
@@ -107,6 +108,30 @@ def space(folder, options):
         row(minute, f"{tables / live:.2f}", (bytes_of(server, "*") - tables) // MIB)
 
 
+def scan_seconds(server):
+    begun, cursor = time.monotonic(), 0
+    with server.client(timeout=60) as client:
+        while (cursor := client("scan", cursor, "count", 1000)[0]) != b"0":
+            pass
+    return time.monotonic() - begun
+
+
+def expiry(folder, options):
+    rate, portion, span_s = 20_000, 200, 30
+    server = kindred.Cluster(folder, options.nodes).start()[0]
+    head("seconds", "SET/s", "DBSIZE", "data directory, MiB", "whole SCAN, s")
+    with server.client(timeout=60) as client, ThreadPoolExecutor(1) as beside:
+        for span in range(options.minutes * 60 // span_s):
+            begun, scan = time.monotonic(), beside.submit(scan_seconds, server)
+            for done in range(0, rate * span_s, portion):
+                time.sleep(max(0.0, begun + done / rate - time.monotonic()))
+                replies = client.pipeline([("set", f"session:{span}:{n}", os.urandom(
+                    options.value_bytes), "ex", 5) for n in range(done, done + portion)])
+                assert set(replies) == {"OK"}, set(replies)
+            row((span + 1) * span_s, f"{rate * span_s / (time.monotonic() - begun):,.0f}",
+                f"{client('dbsize'):,}", bytes_of(server, "*") // MIB, f"{scan.result():.2f}")
+
+
 def timed(client, *command):
     begun = time.monotonic()
     reply = client(*command)
@@ -157,14 +182,16 @@ def memory(folder, _):
 
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
-    trials = {trial.__name__: trial for trial in (compaction, space, values, memory)}
+    trials = {trial.__name__: trial for trial in (compaction, space, expiry, values, memory)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("trial", choices=trials)
     parser.add_argument("--keys", type=int, default=5_000_000, help="compaction, space")
-    parser.add_argument("--value-bytes", type=int, default=100, help="likewise")
+    parser.add_argument("--cache-bytes", default="33%", help="likewise")
+    parser.add_argument("--value-bytes", type=int, default=100, help="likewise, and expiry")
     parser.add_argument("--minutes", type=int, default=4, help="likewise")
     parser.add_argument("--rate", type=int, default=5000, help="space: SETs a second")
+    parser.add_argument("--nodes", type=int, default=1, help="expiry")
     options = parser.parse_args()
     with kindred.temporary_directory() as folder, contextlib.suppress(KeyboardInterrupt):
         try:
