@@ -261,6 +261,7 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   std::vector<NodeInfo> nodes = topology.nodes();
   node.zone = nodes[*index].zone;
   node.weight = nodes[*index].weight;
+  node.is_leaving = nodes[*index].is_leaving;  // what moves is dealt without it
   node.is_filling = true;
   nodes.erase(nodes.begin() + static_cast<ptrdiff_t>(*index));
   const size_t place = PlaceOf(nodes, node.id);

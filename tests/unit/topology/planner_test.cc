@@ -14,6 +14,7 @@
 #include "base/hash.h"
 #include "tests/unit/topology/balance.h"
 #include "tests/unit/topology/least_moves.h"
+#include "topology/moves.h"
 
 namespace kindred {
 namespace {
@@ -297,6 +298,14 @@ TEST(PlanReplace, OneNodeAtATime) {
   EXPECT_TRUE(PlanReplace(filling, Node(100).id, Node(101)).ok()) << "its disk may be lost, too";
   const Topology filled = PlanFilled(filling, Node(100).id);
   EXPECT_TRUE(PlanReplace(filled, Node(1).id, Node(101)).ok());
+}
+
+TEST(PlanReplace, WhoTakesThePlaceOfOneThatIsLeavingLeaves) {
+  const Topology three = EqualNodes(3, 3, 8);
+  const Topology moving = PlanMoves(three, *PlanLeave(three, Node(0).id));
+  const Topology replaced = *PlanReplace(moving, Node(0).id, Node(100));
+  EXPECT_EQ(IdsOf(PlanMoved(replaced)), IdsOf(PlanMoved(moving)));
+  EXPECT_FALSE(PlanMoved(replaced).IndexOf(Node(100).id).has_value());
 }
 
 TEST(PlanReplace, ThatItIsFilledIsLearnedLikeAnAddress) {
