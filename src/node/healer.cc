@@ -63,6 +63,7 @@ void Healer::NoteReturns(const ClusterView& view) {
       anti_entropy_.CompareWith(peer);
     }
   }
+  std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
   if (passed_over_.empty()) ForgetSlotsWithDead(shared_);
 }
 

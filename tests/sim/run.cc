@@ -139,7 +139,12 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   world.Heal();
   world.RunUntil(kFaultsUs + kSettleUs);
   std::map<std::string, std::string> stored;
-  const std::string differs = Converge(world, workload, &stored);
+  std::string differs = Converge(world, workload, &stored);
+  // What has times that are far ahead is copied only when they have come.
+  if (!differs.empty() && !world.lost_disks() && world.has_nodes_aside()) {
+    world.RunUntil(world.now_us() + World::kClockAheadMaxMs * 1000);
+    differs = Converge(world, workload, &stored);
+  }
   result.trace_hash = world.trace_hash();
   result.answered = workload.answered();
   result.writes = workload.done_writes();

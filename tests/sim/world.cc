@@ -199,7 +199,7 @@ void World::BootCluster() {
   }
   const uint64_t met_us = options_.clocks ? kMetUs : 0;
   if (fault_every_us_ != 0) After(met_us + random_.Below(fault_every_us_), [this] { DrawFault(); });
-  if (options_.stand_ins) After(outages_.Below(kOutageUs), [this] { DrawOutage(); });
+  if (options_.stand_ins) After(met_us + outages_.Below(kOutageUs), [this] { DrawOutage(); });
   if (options_.moves) {
     After(moves_.Below(kMoveUs), [this] { DrawMove(); });
     After(kLookForLeftUs, [this] { EndLeft(); });
@@ -215,7 +215,7 @@ void World::BootCluster() {
 }
 
 int64_t World::DrawWallClock() {
-  return OneOf<int64_t>(clocks_, {0, 0, 40'000, -40'000, 150'000, -150'000});
+  return OneOf<int64_t>(clocks_, {0, 0, 40'000, -40'000, kClockAheadMaxMs, -kClockAheadMaxMs});
 }
 
 // Fewer than half of the members, of which there may be just three.

@@ -87,6 +87,7 @@ class World {
   // With wrong clocks: by then the nodes have compared them with each other. Until then nobody can
   // say which is wrong, and there are no faults.
   static constexpr uint64_t kMetUs = 150'000;
+  static constexpr int64_t kClockAheadMaxMs = 150'000;
 
   World(uint64_t seed, const WorldOptions& options);
 
