@@ -61,6 +61,7 @@ void ClusterClock::OnAnswer(Peer from, const Clocks& told, uint64_t named_ms, ui
   if (fresh.has_compared) fresh.time_ms = Distance(told.time_ms, now_ms - half_ms);
   fresh.error_ms = static_cast<int64_t>(half_ms);
   fresh.at_ms = now_ms;
+  if (peers_.empty()) met_ms_ = now_ms;
   Reading& known = peers_.try_emplace(from, fresh).first->second;
   if (IsBetter(fresh, known)) known = fresh;
   // How far it takes the time to be from its wall clock is exact, however long the answer took.
@@ -125,9 +126,9 @@ void ClusterClock::Update(uint64_t now_ms) {
   middle_ms_ = MiddleNear(walls, members_, until_now_ms);
   const bool was_set_back = until_now_ms > middle_ms_ + kStepMs;
   const int64_t next_ms = was_set_back ? until_now_ms : middle_ms_;
+  const bool has_met = !times.empty() || walls.size() >= members_ || now_ms >= met_ms_ + kMeetMs;
   // What this node alone has taken for the time was wrong from the start.
-  const bool may_go_back =
-      updated_ms_ == 0 || (!has_compared_ && !peers_.empty()) || AreBehind(times, time_ms_);
+  const bool may_go_back = updated_ms_ == 0 || is_meeting() || AreBehind(times, time_ms_);
   if (next_ms >= time_ms_ || may_go_back) {
     time_ms_ = next_ms;
   } else {
@@ -137,7 +138,7 @@ void ClusterClock::Update(uint64_t now_ms) {
     if (passed_ms < 2) now_ms = updated_ms_;
   }
   set_back_ms_ = was_set_back ? static_cast<uint64_t>(time_ms_ - middle_ms_) : 0;
-  has_compared_ = has_compared_ || !peers_.empty();
+  if (is_meeting()) has_compared_ = has_met;
   updated_ms_ = now_ms;
 }
 

@@ -7,7 +7,8 @@
 // ahead of them from then on, and runs on as before. Of an even number of clocks the middle two may
 // be far apart: then what the nodes have taken the time for until now decides between them, and if
 // they have just met, the earlier one. So it is with clocks that a node does not know yet, as it
-// has just started: they may be anywhere.
+// has just started: they may be anywhere. Where those whom it meets first have just started, too,
+// it waits a moment for the others, one of whom may know the time.
 //
 // A member's clock that is too far from the middle one is *off*. A member may also remember times
 // that are so far ahead that others would refuse what it names after them: it *waits* until they
@@ -32,6 +33,8 @@ namespace kindred {
 class ClusterClock {
  public:
   enum class State : uint8_t { kRight, kOff, kWaits };
+
+  static constexpr uint64_t kMeetMs = 250;  // so long the others are waited for
 
   // A clock is off if it is further than `drift_max_ms` from the middle one; others refuse what is
   // named more than `named_max_ms` ahead of the time.
@@ -58,6 +61,8 @@ class ClusterClock {
   uint64_t set_back_ms() const { return set_back_ms_; }
   // Whether this node has compared its clock with another's since it has started.
   bool has_compared() const { return has_compared_; }
+  // Not yet, but in a moment.
+  bool is_meeting() const { return !has_compared_ && !peers_.empty(); }
 
   // How far a wall clock is from the middle one; of kSelf or of a peer. 0 if it is not known.
   int64_t OffMs(Peer peer) const;
@@ -88,6 +93,7 @@ class ClusterClock {
   int64_t time_ms_ = 0;
   uint64_t set_back_ms_ = 0;
   bool has_compared_ = false;
+  uint64_t met_ms_ = 0;      // when it heard of the first other clock
   uint64_t updated_ms_ = 0;  // 0: not yet
 };
 

@@ -87,7 +87,8 @@ class ClusterView {
     return std::as_bytes(std::span(&vnodes_[vnode], 1));
   }
 
-  bool paused() const { return paused_; }  // writes wait for a moment, as the next epoch comes
+  // Writes wait for a moment: for the next epoch, or until this node knows the cluster's time.
+  bool paused() const { return paused_; }
 
  private:
   struct Vnode {

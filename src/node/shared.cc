@@ -178,8 +178,8 @@ void Shared::RebuildViewLocked() {
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
-  view_ =
-      std::make_shared<const ClusterView>(topology_, peer_of, std::move(states), version, paused_);
+  view_ = std::make_shared<const ClusterView>(topology_, peer_of, std::move(states), version,
+                                              IsPausedLocked());
   steps_.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
@@ -250,6 +250,7 @@ void Shared::TakeTimeLocked() {
   const bool is_member = topology_->nodes().size() > 1;
   if (!is_member || cluster_clock_.has_compared()) clock_.SetTime(cluster_clock_.ahead_ms());
   set_back_ms_.store(cluster_clock_.set_back_ms(), std::memory_order_relaxed);
+  if (view_->paused() != IsPausedLocked()) return RebuildViewLocked();
   for (Peer peer = 0; peer < aside_.size(); ++peer) {
     if (IsAsideLocked(peer) != aside_[peer]) return RebuildViewLocked();
   }

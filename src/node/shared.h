@@ -321,6 +321,7 @@ class Shared {
   bool IsAsideLocked(Peer peer) const {
     return cluster_clock_.StateOf(peer) != ClusterClock::State::kRight;
   }
+  bool IsPausedLocked() const { return paused_ || cluster_clock_.is_meeting(); }
   uint64_t StoreRosterLocked(Roster roster);
   Topology WithOwnAddress(const Topology& topology) const;
   uint64_t InstallLocked(Topology topology);

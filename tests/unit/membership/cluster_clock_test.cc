@@ -302,5 +302,31 @@ TEST_F(ClusterClockTest, NonsenseIsNotHeard) {
   EXPECT_FALSE(ClockOf(0).has_compared());
 }
 
+TEST_F(ClusterClockTest, WhoStartTogetherWaitForOneWhoKnows) {
+  members_ = 5;
+  for (const int64_t ahead_ms : {40'000, 40'000, 0, 0, 0}) Add(ahead_ms);
+  Run(1000);
+  Restart(0);
+  Restart(1);
+  Ask(0, 1);
+  EXPECT_TRUE(ClockOf(0).is_meeting());
+  Ask(0, 2);
+  EXPECT_TRUE(ClockOf(0).has_compared());
+  EXPECT_EQ(TimeOf(0), 0);
+}
+
+TEST_F(ClusterClockTest, WhoIsDownIsWaitedForAMomentOnly) {
+  members_ = 3;
+  Add(0);
+  Add(0);
+  Ask(0, 1);
+  true_ms_ += ClusterClock::kMeetMs - 1;
+  Look(0);
+  EXPECT_FALSE(ClockOf(0).has_compared());
+  ++true_ms_;
+  Look(0);
+  EXPECT_TRUE(ClockOf(0).has_compared());
+}
+
 }  // namespace
 }  // namespace kindred
