@@ -83,10 +83,9 @@ void Healer::OnTick(const Turn& turn) {
     compare_at_ms_ = turn.now_ms + every_ms;
   }
   const bool fills = turn.view->has_to_fill();
-  if (fills) {
-    filler_.TakeDue(turn.now_ms, &to_mend_);
-    filler_.OnTick(anti_entropy_, IsIdle(), turn);
-  }
+  // Also when all has moved meanwhile: no comparison begins while a key is left.
+  filler_.TakeDue(turn.now_ms, &to_mend_);
+  if (fills) filler_.OnTick(anti_entropy_, IsIdle(), turn);
   anti_entropy_.OnTick(turn.now_ms);
   shared_.set_vnodes_to_compare(anti_entropy_.vnodes_left());
   const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
