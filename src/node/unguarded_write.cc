@@ -24,10 +24,11 @@ std::vector<Hint> AddressHints(const StandIns& with, const ClusterView& view) {
 ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
   PeerList all = with.replicas;
   for (Peer peer : with.others) all.push_back(peer);
-  // Who gets the vnode may have been filled already: then their copies go with them.
+  // The copies of who gives the vnode up go with him, and who gets it may have been filled already.
+  // Who is only to get it may not, if the next change wants it elsewhere.
   PeerList going;
   for (Peer peer : with.replicas) {
-    if (!replicas.Stays(peer)) going.push_back(peer);
+    if (!replicas.Stays(peer) || !replicas.Counts(peer)) going.push_back(peer);
   }
   return {replicas.epoch(), all, going};
 }
