@@ -152,25 +152,37 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
 // now on; those that were dropped must not come back.
 void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   if (!shared_.clock().Hear(ask.clock, turn.now_ms)) return;
-  SettleTell tell{ask.id, {}, shared_.clock().Name(turn.now_ms)};
-  shared_.hints().RefuseBefore(tell.clock);
-  for (size_t i = 0; i < ask.items.size(); ++i) {
-    const SettleAsk::Item& item = ask.items[i];
-    if (!SplitRecordKey(item.key).has_value()) return;
-    const bool is_replica = turn.view->ReplicasOf(node_.VnodeOfRecordKey(item.key)).Has(kSelf);
-    if (shared_.hints().Has(item.key) || (is_replica && !Holds(item))) {
-      tell.others.push_back(static_cast<uint32_t>(i));
-    }
-  }
-  tell.clock = shared_.clock().Name(turn.now_ms);
-  turn.out->answers.push_back({link, shared_.hints().sequence(), std::move(tell)});
+  const auto is_record_key = [](const auto& item) { return SplitRecordKey(item.key).has_value(); };
+  if (!std::ranges::all_of(ask.items, is_record_key)) return;
+  shared_.hints().RefuseBefore(shared_.clock().Name(turn.now_ms));
+  const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
+  for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
+  SendIfWhole(*answer, turn);
 }
 
-bool Settler::Holds(const SettleAsk::Item& item) {
-  Stripe& stripe = StripeOf(item.key);
-  std::lock_guard lock(stripe.mutex());
-  const CachedRecord* entry = Find(stripe, item.key);
-  return entry != nullptr && stripe.DigestToSettle(*entry) == item.digest;
+// A record that has to be loaded is waited for: by the next try it may have left the memory again.
+void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
+                     const std::shared_ptr<Answer>& answer, const Turn& turn) {
+  bool may_go = !shared_.hints().Has(item.key);
+  if (may_go && turn.view->ReplicasOf(node_.VnodeOfRecordKey(item.key)).Has(kSelf)) {
+    Stripe& stripe = StripeOf(item.key);
+    std::lock_guard lock(stripe.mutex());
+    const CachedRecord* entry = node_.FindOrDefer(stripe, item.key, [&] {
+      return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {
+        if (then.view->dealt_epoch() == epoch) LookAt(item, index, answer, then);
+      };
+    });
+    if (entry == nullptr) return;
+    may_go = stripe.DigestToSettle(*entry) == item.digest;
+  }
+  if (!may_go) answer->tell.others.push_back(index);
+  SendIfWhole(*answer, turn);
+}
+
+void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
+  if (--answer.open > 0) return;
+  answer.tell.clock = shared_.clock().Name(turn.now_ms);
+  turn.out->answers.push_back({answer.link, shared_.hints().sequence(), std::move(answer.tell)});
 }
 
 bool Settler::HasAll(const Round& round) const {

@@ -4,15 +4,14 @@
 // runs:
 //
 //   1. The key's primary asks *all* replicas whether they hold just its record, durably.
-//   2. If so each lets go of it, some time later, if it has not changed since (Settled,
-//   Stripe::Settle).
+//   2. If so each lets go of it, some time later, if it has not changed since (Stripe::Settle).
 //   3. With it each keeps a *fence*: a time above the clocks of those who said so. What was told of
 //      the key before then may come from somebody who still had what was buried. So nothing that
 //      was named or gathered before the fence is taken.
 //   4. A copy is as old as the oldest word in it.
 //   5. Who reads leaves out what was told before the fence of another who has told.
 //   6. All other nodes are asked, too, whether they keep a hint of the key (replica/hints.h): it
-//   could bring back what was buried, or be refused though nobody else has what it holds.
+//      could bring back what was buried, or be refused though nobody else has what it holds.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|
@@ -31,6 +30,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -69,6 +69,12 @@ class Settler {
     uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
     uint32_t tries = 0;
   };
+  // To another's round.
+  struct Answer {
+    LinkId link = 0;
+    SettleTell tell;
+    size_t open = 0;  // items, and the message itself
+  };
 
   void Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn);
   void Begin(const Waiting& waiting, const Turn& turn);
@@ -77,7 +83,9 @@ class Settler {
   std::vector<Peer> OthersThan(const ReplicaSet& replicas, const ClusterView& view) const;
   uint64_t NoticedMs(uint32_t tries, const Turn& turn) const;
   void OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn);
-  bool Holds(const SettleAsk::Item& item);  // just this, durably
+  void LookAt(const SettleAsk::Item& item, uint32_t index, const std::shared_ptr<Answer>& answer,
+              const Turn& turn);
+  void SendIfWhole(Answer& answer, const Turn& turn);  // one less is open
   void Postpone(const std::string& key);
   // Null: it is not in memory, but is on its way there.
   CachedRecord* Find(Stripe& stripe, const std::string& key);

@@ -115,6 +115,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.grant_ms = 1000;
     settings.grant_first_ms = settings.grant_tenure_ms = 100;
   }
+  grant_ms_ = settings.grant_ms;
   // Drawn apart, so that a seed's world is what it is without, but for them.
   Random leases(Hash64("leases", seed));
   if (options.leases) settings.lease_ms = lease_ms_ = OneOf<uint64_t>(leases, {10, 40, 100});
@@ -632,8 +633,12 @@ void World::DrawFault() {
   After(1 + random_.Below(2 * fault_every_us_), [this] { DrawFault(); });
 }
 
+// A first write takes two round trips and a sync within one grant. Where a grant is shorter than
+// that, as no server's is, nothing may be wrong, but nothing need come to its end either.
 void World::Heal() {
   healed_ = true;
+  delay_max_us_ = std::min(delay_max_us_, grant_ms_ * 1000 / 5);
+  sync_max_us_ = std::min(sync_max_us_, grant_ms_ * 1000 / 5);
   Trace("heal");
   if (options_.clocks) std::fill(wall_ahead_ms_.begin(), wall_ahead_ms_.end(), 0);
   std::fill(cut_.begin(), cut_.end(), false);  // pauses end by themselves

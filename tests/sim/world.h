@@ -231,6 +231,7 @@ class World {
   std::vector<uint64_t> paused_until_us_;
   std::vector<uint64_t> crashed_us_;
   uint64_t lease_ms_ = 0;
+  uint64_t grant_ms_ = 0;
   size_t members_min_ = 3;  // where nodes join and leave
   std::string line_;        // of the trace; kept for its memory
   std::vector<Link> links_;
