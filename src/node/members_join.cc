@@ -139,6 +139,8 @@ void Members::OnMessage(Peer, LinkId link, Freeze message, const Turn& turn) {
 }
 
 void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
+  // Where their word stands for the agreement, that of who has a successor already does not.
+  if (running_.has_value() && running_->takes_all && message.epoch > turn.view->epoch()) return;
   if (!TakeAnswer(from, message.id)) return;
   running_->reaches = running_->reaches || message.reaches;
   GoOn(turn);
@@ -199,7 +201,8 @@ void Members::EndJoin(std::string error, const Turn& turn) {
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
   const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
   if (moves) {
-    if (!running_->is_for_all) running_->open.erase(peer);
+    const bool is_asked_for = running_->takes_all && running_->step == Running::Step::kPauses;
+    if (!running_->is_for_all && !is_asked_for) running_->open.erase(peer);
   } else if (running_.has_value() && running_->open.contains(peer)) {
     EndJoin(
         "a member could not be reached, and all others have to be up when a node is replaced; try "
