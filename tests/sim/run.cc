@@ -16,6 +16,7 @@ namespace {
 constexpr uint64_t kFaultsUs = 1'500'000;
 constexpr uint64_t kSettleUs = 1'000'000;
 constexpr int kReadRoundsMax = 12;
+constexpr int kSweepsMax = 10;
 constexpr uint64_t kSearchStepsMax = 3'000'000;
 constexpr uint64_t kGroupSearchStepsMax = 50'000;  // whose contents are many
 
@@ -144,6 +145,11 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   if (!differs.empty() && !world.lost_disks() && world.has_nodes_aside()) {
     world.RunUntil(world.now_us() + World::kClockAheadMaxMs * 1000);
     differs = Converge(world, workload, &stored);
+  }
+  // A tombstone waits for groups that write its key, and these go when all their keys are in
+  // memory.
+  for (int i = 0; i < kSweepsMax && !KeptTombstone(world, stored).empty(); ++i) {
+    if (!world.has_nodes_aside()) differs = Converge(world, workload, &stored);
   }
   result.trace_hash = world.trace_hash();
   result.answered = workload.answered();
