@@ -35,9 +35,9 @@ TEST_P(Sabotage, IsCaught) {
 // GrantersBase is none of them: the guard hides from all but one seed in ten thousand that it is
 // left out. Unit tests see it: OnlyWhoHasGrantedTheVnodeCounts... in group_test.cc, and who tells
 // it in undecided_groups_test.cc. AskDecided is none, as a decision goes too late to be missed: see
-// GroupsThatNameADecision there. HintsUntilAck is none either, as several stand-ins keep each
-// write: see stand_ins_test.cc. Nor is
-// CleanFirst, as vnodes come back to a node too rarely: see moving_test.cc.
+// GroupsThatNameADecision there. HintsUntilAck and HintsForAll are none either, as several
+// stand-ins keep each write: see stand_ins_test.cc. Nor is CleanFirst, as vnodes come back to a
+// node too rarely: see moving_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(Variant{"AckAfterSync", false, 2000},
@@ -60,7 +60,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
                     Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
                     Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
-                    Variant{"EqualRoots", true, 2000}, Variant{"HintsForAll", false, 2000}),
+                    Variant{"EqualRoots", true, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -152,6 +153,21 @@ TEST_F(StandInsTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
     if (const auto* tell = std::get_if<SettleTell>(&answer.message)) others = tell->others;
   }
   EXPECT_EQ(others, std::vector<uint32_t>{0});
+}
+
+// Any one of them may have the write's only other copy.
+TEST_F(StandInsTest, AHintWhoseReplicaIsNoneAnyMoreIsForAllThatAre) {
+  TakeKey(false);
+  Version version;
+  version.dot = {9, TimeOfMs(now_ms_)};
+  Receive(1, Hint{7, {std::string(40, 'f')}, record_key_, Put({}, {}, version)});
+  std::set<Peer> sent_to;
+  for (int i = 0; i < 100; ++i) {
+    for (Peer peer : away_) Answer(peer, DecidedNews{});
+    Pass(10);
+    for (const auto& [peer, copy] : Sent<Replicate>()) sent_to.insert(peer);
+  }
+  EXPECT_EQ(sent_to, std::set<Peer>(away_.begin(), away_.end()));
 }
 
 }  // namespace
