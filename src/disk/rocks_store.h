@@ -121,7 +121,7 @@ class RocksStore : public Store {
   std::atomic<int64_t> unreadable_ms_{0};
   mutable std::mutex mutex_;
   rocksdb::Status read_error_;  // guarded by mutex_, as is:
-  int64_t told_ms_ = 0;     // when the log was told last
+  int64_t told_ms_ = 0;         // when the log was told last
 };
 
 }  // namespace kindred
