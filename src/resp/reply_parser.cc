@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "base/check.h"
 #include "base/number.h"
 
 namespace kindred {
@@ -11,13 +12,22 @@ using Type = ReplyNode::Type;
 
 enum class Outcome { kDone, kNeedMore, kMalformed };
 
-// Reads replies from left to right. Every `node` may be null: then the reply is only passed over.
+// Reads replies from left to right. A `node` is null where replies are only passed over.
 class Reader {
  public:
   explicit Reader(std::string_view input) : input_(input) {}
 
   size_t at() const { return at_; }
   const char* problem() const { return problem_; }
+
+  // Their elements are counted, not descended into: they may be nested as deeply as they like.
+  Outcome PassOver(int64_t replies) {
+    for (to_pass_ = replies; to_pass_ > 0; --to_pass_) {
+      const Outcome outcome = Read(nullptr, 0);
+      if (outcome != Outcome::kDone) return outcome;
+    }
+    return Outcome::kDone;
+  }
 
   Outcome Read(ReplyNode* node, int depth) {
     if (depth > kReplyDepthMax) return Malformed("reply nested too deeply");
@@ -143,8 +153,12 @@ class Reader {
       return Malformed("invalid element count");
     }
     const int64_t replies = mark == '%' || mark == '|' ? 2 * *count : *count;
+    if (node == nullptr) {
+      to_pass_ += type ? replies : replies + 1;
+      return Outcome::kDone;
+    }
     if (!type) return SkipAttributes(node, replies, depth);
-    if (node != nullptr) node->type = *type;
+    node->type = *type;
     return Elements(node, replies, depth);
   }
 
@@ -166,8 +180,7 @@ class Reader {
   // The number announced is not believed: memory is taken element by element.
   Outcome Elements(ReplyNode* node, int64_t count, int depth) {
     for (int64_t i = 0; i < count; ++i) {
-      ReplyNode* const item = node == nullptr ? nullptr : &node->items.emplace_back();
-      const Outcome outcome = Read(item, depth + 1);
+      const Outcome outcome = Read(&node->items.emplace_back(), depth + 1);
       if (outcome != Outcome::kDone) return outcome;
     }
     return Outcome::kDone;
@@ -176,18 +189,19 @@ class Reader {
   // The reply that they belong to comes right behind; it counts as one level deeper, so that a
   // chain of attributes ends, too.
   Outcome SkipAttributes(ReplyNode* node, int64_t replies, int depth) {
-    const Outcome outcome = Elements(nullptr, replies, depth);
+    const Outcome outcome = PassOver(replies);
     return outcome == Outcome::kDone ? Read(node, depth + 1) : outcome;
   }
 
   const std::string_view input_;
   size_t at_ = 0;
+  int64_t to_pass_ = 0;
   const char* problem_ = "";
 };
 
 absl::StatusOr<std::optional<size_t>> ReadOne(std::string_view input, ReplyNode* reply) {
   Reader reader(input);
-  switch (reader.Read(reply, 0)) {
+  switch (reply == nullptr ? reader.PassOver(1) : reader.Read(reply, 0)) {
     case Outcome::kDone:
       return std::optional<size_t>(reader.at());
     case Outcome::kNeedMore:
@@ -207,6 +221,18 @@ absl::StatusOr<std::optional<size_t>> ParseReply(std::string_view input, ReplyNo
 
 absl::StatusOr<std::optional<size_t>> ReplyLength(std::string_view input) {
   return ReadOne(input, nullptr);
+}
+
+std::vector<std::string_view> ReplyElements(std::string_view array) {
+  std::vector<std::string_view> elements;
+  array.remove_prefix(array.find('\n') + 1);
+  while (!array.empty()) {
+    const auto length = ReplyLength(array);
+    CHECK(length.ok() && length->has_value());
+    elements.push_back(array.substr(0, **length));
+    array.remove_prefix(**length);
+  }
+  return elements;
 }
 
 }  // namespace kindred

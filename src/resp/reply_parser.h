@@ -42,7 +42,7 @@ struct ReplyNode {
   std::vector<ReplyNode> items;
 };
 
-// Replies nested deeper than this are malformed.
+// Replies nested deeper than this are not built.
 inline constexpr int kReplyDepthMax = 32;
 
 // Neither is a string longer than this taken, nor an aggregate of more elements.
@@ -54,8 +54,11 @@ inline constexpr int64_t kReplyElementsMax = int64_t{1} << 28;
 // before a reply are skipped, and counted with it.
 absl::StatusOr<std::optional<size_t>> ParseReply(std::string_view input, ReplyNode* reply);
 
-// The same without building the reply.
+// The same without building the reply, which may be of any depth, as that of a script.
 absl::StatusOr<std::optional<size_t>> ReplyLength(std::string_view input);
+
+// The replies in an array's bytes. REQUIRES: a ReplyWriter has written them.
+std::vector<std::string_view> ReplyElements(std::string_view array);
 
 }  // namespace kindred
 

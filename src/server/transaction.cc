@@ -31,19 +31,6 @@ class OneSlot {
 
 bool IsNil(std::string_view reply) { return reply.starts_with("*-1") || reply.starts_with("_"); }
 
-// The replies in an array's bytes.
-std::vector<std::string> Elements(std::string_view array) {
-  std::vector<std::string> elements;
-  array.remove_prefix(array.find('\n') + 1);
-  while (!array.empty()) {
-    const auto length = ReplyLength(array);
-    CHECK(length.ok() && length->has_value());
-    elements.emplace_back(array.substr(0, **length));
-    array.remove_prefix(**length);
-  }
-  return elements;
-}
-
 }  // namespace
 
 bool Transaction::IsOfOneSlot(const Topology& topology) const {
@@ -165,7 +152,7 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
     for (Queued* queued : CommandsOf(step)) queued->reply = reply;
     return;
   }
-  std::vector<std::string> elements = Elements(reply);
+  const std::vector<std::string_view> elements = ReplyElements(reply);
   if (step.what == Step::What::kRecords) {
     CHECK(elements.size() == step.watched.size());
     for (size_t i = 0; i < elements.size(); ++i) {
@@ -178,7 +165,7 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
     return;
   }
   size_t next = 0;
-  for (Queued* queued : CommandsOf(step)) queued->reply = std::move(elements.at(next++));
+  for (Queued* queued : CommandsOf(step)) queued->reply = elements.at(next++);
 }
 
 std::string Transaction::Reply(int protocol) const {

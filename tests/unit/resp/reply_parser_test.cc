@@ -78,33 +78,29 @@ TEST(ReplyParser, TellsHowManyBytesItUsed) {
 }
 
 TEST(ReplyParser, RefusesWhatNoServerSends) {
-  std::string deep;
-  for (int i = 0; i < 100; ++i) deep += "*1\r\n";
-  std::string attributes;
-  for (int i = 0; i < 100; ++i) attributes += "|0\r\n";
-  for (const std::string& bytes : {std::string("\r\n"),
-                                   std::string("x\r\n"),
-                                   std::string(":1x\r\n"),
-                                   std::string("$-2\r\n"),
-                                   std::string("$01\r\nx\r\n"),
-                                   std::string("$1\r\nxyz"),
-                                   std::string("*-2\r\n"),
-                                   std::string("%-1\r\n"),
-                                   std::string("#x\r\n"),
-                                   std::string(",\r\n"),
-                                   std::string(",1,5\r\n"),
-                                   std::string("_x\r\n"),
-                                   std::string("=3\r\nabc\r\n"),
-                                   std::string("+a\rb\r\n"),
-                                   std::string("+a\n"),
-                                   std::string("$9999999999\r\n"),
-                                   std::string("*99999999999\r\n"),
-                                   std::string("!-1\r\n"),
-                                   deep,
-                                   attributes}) {
+  for (const std::string& bytes :
+       {std::string("\r\n"), std::string("x\r\n"), std::string(":1x\r\n"), std::string("$-2\r\n"),
+        std::string("$01\r\nx\r\n"), std::string("$1\r\nxyz"), std::string("*-2\r\n"),
+        std::string("%-1\r\n"), std::string("#x\r\n"), std::string(",\r\n"),
+        std::string(",1,5\r\n"), std::string("_x\r\n"), std::string("=3\r\nabc\r\n"),
+        std::string("+a\rb\r\n"), std::string("+a\n"), std::string("$9999999999\r\n"),
+        std::string("*99999999999\r\n"), std::string("!-1\r\n")}) {
     ReplyNode node;
     EXPECT_FALSE(ParseReply(bytes, &node).ok()) << bytes;
     EXPECT_FALSE(ReplyLength(bytes).ok()) << bytes;
+  }
+}
+
+TEST(ReplyParser, WhatIsTooDeepToBeBuiltStillHasALength) {
+  for (const char* level : {"*1\r\n", "|0\r\n"}) {
+    std::string deep;
+    for (int i = 0; i < 1'000'000; ++i) deep += level;
+    ReplyNode node;
+    EXPECT_FALSE(ParseReply(deep, &node).ok());
+    EXPECT_EQ(ReplyLength(deep).value(), std::nullopt);
+    deep += ":1\r\n";
+    EXPECT_EQ(ReplyElements("*2\r\n" + deep + "+next\r\n").size(), 2u);
+    EXPECT_EQ(ReplyLength(deep + "+next\r\n").value(), deep.size());
   }
 }
 
