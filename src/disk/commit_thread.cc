@@ -48,6 +48,8 @@ bool ChangesMeta(const CommitGroup& group) {
 std::vector<const Batch::Change*> LastingChanges(const CommitGroup& group) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
   std::vector<const Batch::Change*> lasting;
+  replaced[static_cast<size_t>(Column::kRecords)].reserve(group.batches.size());
+  lasting.reserve(group.batches.size());
   for (auto batch = group.batches.rbegin(); batch != group.batches.rend(); ++batch) {
     for (auto change = batch->changes.rbegin(); change != batch->changes.rend(); ++change) {
       auto& keys = replaced[static_cast<size_t>(change->column)];

@@ -22,7 +22,6 @@ GuardedWrite::GuardedWrite(Stripe& stripe, Shared& shared, HeldGrants& grants,
       message_(std::make_shared<const Guarded>(std::move(message))),
       tally_(replicas) {
   CHECK(!entries_.empty() && entries_.size() == message_->items.size());
-  if (!message_->IsKeptAside()) record_ = RecordOf(message_->items.front());
 }
 
 void GuardedWrite::Send(std::vector<Change> parts, const Turn& turn) {
@@ -70,12 +69,15 @@ void GuardedWrite::SendTo(Peer peer, const std::vector<Change>& parts, const Tur
   }
 }
 
+Record GuardedWrite::Next() const {
+  return Merge(entries_.front()->record, RecordOf(message_->items.front()));
+}
+
 void GuardedWrite::LogOwn(const Turn& turn) {
   const bool last = shared_.settings().rules.own_copy_last;
   if (!message_->IsKeptAside()) {
     CachedRecord& entry = *entries_.front();
-    Record next = Merge(entry.record, record_);
-    last ? stripe_.Log(entry, next) : stripe_.Write(entry, std::move(next));
+    last ? stripe_.Log(entry, Next()) : stripe_.Write(entry, Next());
   } else if (!last) {
     stripe_.ShowGroup(entries_, *message_);
   } else if (replicas_.size() > 1) {
@@ -150,7 +152,7 @@ void GuardedWrite::Settle(const Turn& turn) {
     if (sequence_ == 0) sequence_ = stripe_.groups_sequence();
   } else {
     CachedRecord& entry = *entries_.front();
-    stripe_.Show(entry, Merge(entry.record, record_));
+    if (!stripe_.ShowLogged(entry)) stripe_.Write(entry, Next());
     sequence_ = entry.sequence;
   }
   const bool own = tally_.own() && !kept_;  // the vnode may have been another's meanwhile

@@ -67,6 +67,7 @@ class GuardedWrite {
 
  private:
   void SendTo(Peer peer, const std::vector<Change>& parts, const Turn& turn);
+  Record Next() const;  // what it makes of the own record. REQUIRES: it is not kept aside.
   void LogOwn(const Turn& turn);
   bool OwnMayTake() const;
   bool IsOverByFlush(const Turn& turn) const;
@@ -80,7 +81,6 @@ class GuardedWrite {
   const CachedRecords entries_;
   const UndecidedGroup message_;
   std::vector<Change> parts_;
-  Record record_;  // that it makes, if it is not kept aside
   WriteTally tally_;
   // What the own records were in step with. While the write is on its way others may all have it
   // that this node has not heard of.

@@ -1,6 +1,7 @@
 #include "node/held_grants.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -19,34 +20,50 @@ constexpr uint64_t kApartMs = 61;
 
 }  // namespace
 
+HeldGrants::Held* HeldGrants::Find(uint32_t vnode) const {
+  const size_t place = vnode / shared_.stripes();
+  Held* const held = place < held_.size() ? held_[place].get() : nullptr;
+  return held != nullptr && held->vnode == vnode ? held : nullptr;
+}
+
+HeldGrants::Held& HeldGrants::Of(uint32_t vnode) {
+  CHECK(shared_.StripeOf(vnode) == index_);
+  const size_t place = vnode / shared_.stripes();
+  if (place >= held_.size()) held_.resize(place + 1);
+  if (held_[place] == nullptr) {
+    held_[place] = std::make_unique<Held>();
+    held_[place]->vnode = vnode;
+  }
+  return *held_[place];
+}
+
 bool HeldGrants::Has(uint32_t vnode, const Turn& turn) const {
-  const auto found = held_.find(vnode);
-  return found != held_.end() && found->second.until > shared_.clock().Peek(turn.now_ms) + 2 &&
-         found->second.replicas.IsSameAs(turn.view->ReplicasOf(vnode));
+  Held* const held = Find(vnode);
+  return held != nullptr && held->until > shared_.clock().Peek(turn.now_ms) + 2 &&
+         held->replicas.IsSameAs(turn.view->ReplicasOf(vnode));
 }
 
 uint64_t HeldGrants::SinceOf(uint32_t vnode) const {
   if (!shared_.settings().rules.grants) return 1;
-  const auto found = held_.find(vnode);
-  return found == held_.end() ? 0 : found->second.since;
+  Held* const held = Find(vnode);
+  return held == nullptr ? 0 : held->since;
 }
 
 uint64_t HeldGrants::UntilOf(uint32_t vnode) const {
-  const auto found = held_.find(vnode);
-  return found == held_.end() ? 0 : found->second.until;
+  Held* const held = Find(vnode);
+  return held == nullptr ? 0 : held->until;
 }
 
 bool HeldGrants::IsFresh(uint32_t vnode) const {
-  const auto found = held_.find(vnode);
-  return found != held_.end() && found->second.fresh_since != 0 &&
-         found->second.fresh_since == found->second.since;
+  Held* const held = Find(vnode);
+  return held != nullptr && held->fresh_since != 0 && held->fresh_since == held->since;
 }
 
 void HeldGrants::Doubt(uint32_t vnode) {
-  const auto found = held_.find(vnode);
-  if (found == held_.end()) return;
-  found->second.fresh_since = 0;
-  found->second.same = {};
+  Held* const held = Find(vnode);
+  if (held == nullptr) return;
+  held->fresh_since = 0;
+  held->same = {};
 }
 
 std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, const Turn& turn) {
@@ -59,7 +76,7 @@ std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, co
 }
 
 bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
-  Held& held = held_[vnode];
+  Held& held = Of(vnode);
   held.used_ms = turn.now_ms;
   if (Has(vnode, turn)) {
     due_ms_ = std::min(due_ms_, RenewalMs(held, turn));
@@ -76,7 +93,7 @@ bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
 
 void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
   if (!shared_.settings().rules.grants || !IsPrimary(vnode, turn)) return;
-  Held& held = held_[vnode];
+  Held& held = Of(vnode);
   const bool lately = turn.now_ms < held.asked_ms + shared_.settings().grant_tenure_ms;
   if (held.round == 0 && !lately && MayAsk(vnode, held, turn)) Ask({vnode}, turn);
 }
@@ -99,10 +116,10 @@ uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
 
 // Once: whoever has it now may renew it as often as it likes.
 void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
-  const auto found = held_.find(vnode);
-  if (found == held_.end() || found->second.until == 0) return;
-  found->second.until = 0;
-  found->second.lost_ms = turn.now_ms;
+  Held* const held = Find(vnode);
+  if (held == nullptr || held->until == 0) return;
+  held->until = 0;
+  held->lost_ms = turn.now_ms;
 }
 
 // Who has lost a vnode leaves it to the other for a moment: taking it back at once would only go
@@ -149,7 +166,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
   due_ms_ = 0;
   std::map<Peer, Prepare> asks;
   for (uint32_t vnode : vnodes) {
-    Held& held = held_[vnode];
+    Held& held = Of(vnode);
     const Grant& own = stripe_.grants().Of(vnode);
     uint64_t from = clock.Peek(turn.now_ms);
     if (own.holder != shared_.actor()) from = std::max(from, own.until + 1);
@@ -188,9 +205,9 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
 
 void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
   for (const Prepared::Item& item : prepared.items) {
-    const auto found = held_.find(item.vnode);
-    if (found == held_.end() || found->second.round != prepared.id) continue;
-    Held& held = found->second;
+    Held* const asked = Find(item.vnode);
+    if (asked == nullptr || asked->round != prepared.id) continue;
+    Held& held = *asked;
     const bool granted = std::ranges::any_of(
         held.granted_by, [from](const auto& each) { return each.second == from; });
     if (granted || held.refused_by.Has(from) || !held.replicas.Has(from)) continue;
@@ -206,7 +223,7 @@ void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& tur
 }
 
 void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
-  Held& held = held_[vnode];
+  Held& held = Of(vnode);
   // In the order in which they granted it: the one that makes a majority says since when one is
   // ours.
   std::ranges::sort(held.granted_by);
@@ -238,7 +255,7 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
 }
 
 void HeldGrants::EndAsking(uint32_t vnode, bool granted, const Turn& turn) {
-  Held& held = held_[vnode];
+  Held& held = Of(vnode);
   held.round = 0;
   held.takes_over = false;
   held.refused = 0;
@@ -250,9 +267,10 @@ void HeldGrants::EndAsking(uint32_t vnode, bool granted, const Turn& turn) {
 
 void HeldGrants::OnLinkUp() {
   due_ms_ = 0;
-  for (auto& [vnode, held] : held_) {
-    held.asked_ms = 0;
-    held.asked_again = 0;
+  for (const auto& held : held_) {
+    if (held == nullptr) continue;
+    held->asked_ms = 0;
+    held->asked_again = 0;
   }
 }
 
@@ -269,7 +287,7 @@ void HeldGrants::TakeOver(const Turn& turn) {
     const Grant& grant = stripe_.grants().Of(vnode);
     const bool is_anothers = grant.holder != 0 && grant.holder != shared_.actor();
     if (is_anothers && grant.until > now && IsPrimary(vnode, turn) && turn.view->IsReplica(vnode)) {
-      held_[vnode].takes_over = true;
+      Of(vnode).takes_over = true;
       due_ms_ = 0;
     }
   }
@@ -281,7 +299,10 @@ void HeldGrants::OnTick(const Turn& turn) {
   if (turn.now_ms < due_ms_) return;
   due_ms_ = UINT64_MAX;
   std::vector<uint32_t> renewals, failed;
-  for (auto& [vnode, held] : held_) {
+  for (const auto& each : held_) {
+    if (each == nullptr) continue;
+    Held& held = *each;
+    const uint32_t vnode = held.vnode;
     if (held.round != 0) {
       const uint64_t apart_ms = shared_.actor() % kApartMs;
       const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again) + apart_ms;

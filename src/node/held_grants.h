@@ -12,7 +12,7 @@
 #define KINDRED_NODE_HELD_GRANTS_H_
 
 #include <cstdint>
-#include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -64,6 +64,7 @@ class HeldGrants {
 
  private:
   struct Held {
+    uint32_t vnode = 0;
     uint64_t until = 0;        // guarded dots below this may be named; 0: none
     uint64_t since = 0;        // a majority has been ours without a break since then
     uint64_t fresh_since = 0;  // the `since` under which all of it is fresh; 0: none
@@ -84,6 +85,8 @@ class HeldGrants {
     std::vector<uint64_t> waiting;                      // works
   };
 
+  Held* Find(uint32_t vnode) const;  // null: it has never been wanted
+  Held& Of(uint32_t vnode);
   uint64_t LengthMs(const Held& held, uint64_t now) const;
   uint64_t RenewalMs(const Held& held, const Turn& turn) const;
   bool IsPrimary(uint32_t vnode, const Turn& turn) const;
@@ -101,7 +104,8 @@ class HeldGrants {
   const uint32_t index_;
   Owner& owner_;
   uint64_t last_round_ = 0;
-  std::map<uint32_t, Held> held_;  // what is renewed in one message can be seen from outside
+  // By the vnode's place among those of the stripe: each write looks several times.
+  std::vector<std::unique_ptr<Held>> held_;
   uint64_t due_ms_ = 0;            // none of them has to be looked at before
   uint64_t dealt_epoch_ = 0;       // whose vnodes it has taken over
 };

@@ -175,16 +175,17 @@ void Stripe::Shown(CachedRecord& entry, Record next, uint64_t sequence) {
   cache_.Resized(entry);
 }
 
-void Stripe::Log(CachedRecord& entry, const Record& next) {
+void Stripe::Log(CachedRecord& entry, Record next) {
   Batch batch;
   AddTo(&batch, entry, next);
   entry.logged_sequence = store_.Commit(std::move(batch));
-  entry.logged = std::make_unique<Record>(next);
+  entry.logged = std::make_unique<Record>(std::move(next));
 }
 
-void Stripe::Show(CachedRecord& entry, Record next) {
-  if (entry.logged == nullptr || *entry.logged != next) return Write(entry, std::move(next));
-  Shown(entry, std::move(next), entry.logged_sequence);
+bool Stripe::ShowLogged(CachedRecord& entry) {
+  if (entry.logged == nullptr) return false;
+  Shown(entry, std::move(*entry.logged), entry.logged_sequence);
+  return true;
 }
 
 void Stripe::Revert(CachedRecord& entry) {

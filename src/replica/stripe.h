@@ -64,9 +64,9 @@ class Stripe {
   // have one store; each key is there once; there are some.
   static uint64_t WriteAll(std::vector<Writing> all);
   // Logs `next` without showing it: a primary's own copy.
-  void Log(CachedRecord& entry, const Record& next);
-  // Shows `next`, which is most often what was logged.
-  void Show(CachedRecord& entry, Record next);
+  void Log(CachedRecord& entry, Record next);
+  // False: something else has been written since, or it was reverted.
+  bool ShowLogged(CachedRecord& entry);
   // What was logged is not to be: the store gets what is shown.
   void Revert(CachedRecord& entry);
 

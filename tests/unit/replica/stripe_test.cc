@@ -69,17 +69,18 @@ TEST_F(StripeTest, ShowOfWhatWasLoggedWritesNothing) {
   const Record next = RecordOf(StringAt({kMe, 1}, "v"));
   stripe_.Log(Entry(key), next);
   const uint64_t logged = store_.last_sequence();
-  stripe_.Show(Entry(key), next);
+  EXPECT_TRUE(stripe_.ShowLogged(Entry(key)));
   EXPECT_EQ(Entry(key).record, next);
   EXPECT_EQ(store_.last_sequence(), logged);
   EXPECT_EQ(Entry(key).sequence, logged) << "who reads it waits for the log";
 }
 
-TEST_F(StripeTest, ShowOfSomethingElseWritesIt) {
+TEST_F(StripeTest, WhatIsWrittenTakesThePlaceOfWhatWasLogged) {
   const std::string key = Key("k");
   stripe_.Log(Entry(key), RecordOf(StringAt({kMe, 1}, "logged")));
   const Record merged = RecordOf(StringAt({kMe, 2}, "merged"));
-  stripe_.Show(Entry(key), merged);
+  stripe_.Write(Entry(key), merged);
+  EXPECT_FALSE(stripe_.ShowLogged(Entry(key)));
   EXPECT_EQ(OnDisk(key), merged);
   EXPECT_EQ(CountOf(), (Counts::Number{1, 0})) << "the key was counted once";
 }
@@ -246,7 +247,7 @@ TEST_F(StripeTest, AFlushReachesWhatIsLoggedAndNotYetShown) {
   stripe_.Log(entry, first);
   stripe_.Flush(0, 10);
   EXPECT_EQ(CountOf(), (Counts::Number{0, 0}));
-  stripe_.Show(entry, first);
+  EXPECT_TRUE(stripe_.ShowLogged(entry));
   EXPECT_TRUE(entry.record.empty());
   EXPECT_EQ(CountOf(), (Counts::Number{0, 0}));
 }
