@@ -213,6 +213,8 @@ def killed():
     thread = threading.Thread(target=run)
     thread.start()
     time.sleep(0.3)
+    eventually(lambda: raw(r, "PING"), "(error) BUSY Redis is busy running a script. "
+                                       "You can only call SCRIPT KILL or SHUTDOWN NOSAVE.")
     eventually(lambda: raw(connect(1), "SCRIPT", "KILL"), b"OK")
     thread.join(20)
     equal("Script killed by user with SCRIPT KILL" in answers[0], True)

@@ -42,6 +42,7 @@ struct Consistency {
   Level write;
   bool strict = false;
   std::optional<Context> context;  // the client's token: the write replaces just what it has seen
+  bool operator==(const Consistency&) const = default;
 };
 
 }  // namespace kindred

@@ -35,6 +35,10 @@ class OwnedArgs {
   absl::InlinedVector<std::string_view, 6> views_;
 };
 
+// That come of one version without being a transaction: each may hold up the loop for a
+// millisecond.
+inline constexpr size_t kScriptsTogetherMax = 64;
+
 struct Commands {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript

@@ -34,7 +34,8 @@ Coordinator::Coordinator(Node& node)
       waits_(ids_),
       own_copy_(node),
       router_(node, ids_, waits_),
-      reader_(node, ids_, own_copy_, router_) {}
+      reader_(node, ids_, own_copy_, router_),
+      pipelined_(node, waits_, router_) {}
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   const KeyRange keys = KeysOf(*request.row, request.args);
@@ -87,6 +88,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.deadline_ms = request.deadline_ms;
   group.user = request.user;
   group.writer = request.writer;
+  group.follows = request.follows;
   return SubmitGroup(group, turn);
 }
 
@@ -94,15 +96,21 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
   const uint64_t id = ids_.Next();
   Job job{LocateGroup(shared_, request, id, turn), *request.consistency, request.deadline_ms,
           request.writer, ReplyToClient(id)};
-  std::make_shared<GroupRun>(node_, waits_, router_, std::move(job))->Run(turn);
+  if (clients_.contains(request.follows) && shared_.settings().rules.scripts_wait) {
+    pipelined_.Add(request.follows, id, std::move(job), turn);
+  } else {
+    std::make_shared<GroupRun>(node_, waits_, router_, std::move(job))->Run(turn);
+  }
   return {.id = id};
 }
 
 Job::Then Coordinator::ReplyToClient(uint64_t id) {
   clients_.insert(id);
   return [this, id](JobResult&& result, const Turn& turn) {
-    if (clients_.erase(id) == 0) return;
-    turn.out->replies.push_back({id, result.after, std::move(result.reply), result.lookups});
+    if (clients_.erase(id) != 0) {
+      turn.out->replies.push_back({id, result.after, std::move(result.reply), result.lookups});
+    }
+    pipelined_.OnEnded(id, turn);
   };
 }
 

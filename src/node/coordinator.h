@@ -6,6 +6,7 @@
 //   a write of one key, or of one slot      Router, to the primary
 //   several keys, each for itself           SplitRun, with the three above
 //   MULTI, scripts, several slots as one    GroupRun
+//   a script behind another on its key      PipelinedScripts
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_NODE_COORDINATOR_H_
@@ -20,6 +21,7 @@
 #include "node/job.h"
 #include "node/key_reader.h"
 #include "node/own_copy.h"
+#include "node/pipelined_scripts.h"
 #include "node/request.h"
 #include "node/router.h"
 #include "node/waits.h"
@@ -74,6 +76,7 @@ class Coordinator {
   OwnCopy own_copy_;
   Router router_;
   KeyReader reader_;
+  PipelinedScripts pipelined_;
   absl::flat_hash_set<uint64_t> clients_;      // requests whose replies are waited for
   absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
 };

@@ -11,9 +11,6 @@
 namespace kindred {
 namespace {
 
-// Each may hold up the loop for a millisecond.
-constexpr size_t kScriptsInBatchMax = 64;
-
 // Replicas that have to take what an operation writes. What reads before it writes needs a
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
@@ -95,7 +92,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   const auto joins = [&](const Operation* next) {
     if (next == nullptr || next->entries.size() != 1 || !next->is_guarded) return false;
     const size_t most =
-        next->commands->HasScripts() ? kScriptsInBatchMax : shared_.settings().batch_ops_max;
+        next->commands->HasScripts() ? kScriptsTogetherMax : shared_.settings().batch_ops_max;
     return next->commands->MayFollow() && work.batch.size() < most;
   };
   const CachedRecord* key = first->entries.front();

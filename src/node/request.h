@@ -24,6 +24,9 @@ struct Request {
   uint64_t deadline_ms = 0;  // absolute, on the core's clock
   std::string_view user = {};  // whose permissions a script has; empty: all
   uint64_t writer = 0;         // see Forward
+  // A script on one key: the last such request of its connection on that key, if that is in flight
+  // (node/pipelined_scripts.h).
+  uint64_t follows = 0;
 };
 
 // Commands of a client that are to run as one (node/group.h).
@@ -48,6 +51,7 @@ struct GroupRequest {
   uint64_t deadline_ms = 0;
   std::string_view user = {};  // as above
   uint64_t writer = 0;
+  uint64_t follows = 0;
 };
 
 // What Submit says: the reply was written at once and may leave when `after` is durable, or it

@@ -22,13 +22,19 @@ std::string_view TextOf(const CommandRow& row, Args args) {
   return IsEval(row) ? args[1] : ScriptOf(row);
 }
 
-std::string ErrorOfFlags(const Request& request, const Script& script, Eviction::Room room) {
-  const bool may_add = script.has_flags && !script.no_writes && !script.allow_oom;
-  if (may_add && room == Eviction::Room::kNone) return std::string(kOutOfMemory);
+std::string ErrorOfFlags(Shared& shared, const Request& request, const Script& script,
+                         const Turn& turn) {
+  const bool may_write = script.has_flags && !script.no_writes;
+  if (may_write && !script.allow_oom && shared.eviction().room() == Eviction::Room::kNone) {
+    return std::string(kOutOfMemory);
+  }
+  if (may_write && shared.min_replicas().AreLacking(*turn.view, *request.row, request.args)) {
+    return std::string(kNoReplicas);
+  }
   if (script.no_cluster && request.cluster_face) {
     return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
   }
-  if (IsReadOnly(*request.row) && script.has_flags && !script.no_writes) {
+  if (IsReadOnly(*request.row) && may_write) {
     return "ERR Can not execute a script with write flag using *_ro command.";
   }
   return {};
@@ -39,8 +45,8 @@ struct OwnedCall {
   std::unique_ptr<ScriptWords> words;
 };
 
-OwnedCall CallOfScript(Shared& shared, const GroupRequest::Command& command, std::string_view user,
-                       uint64_t id, const Turn& turn) {
+OwnedCall CallOfScript(Shared& shared, const GroupRequest::Command& command,
+                       const GroupRequest& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
   ScriptCall call;
@@ -49,15 +55,17 @@ OwnedCall CallOfScript(Shared& shared, const GroupRequest::Command& command, std
   const bool is_named = text.empty() && !IsEval(*command.row);
   owned.sha = std::make_unique<const std::string>(is_named ? std::string(args[1]) : Sha1Hex(text));
   call.sha = *owned.sha;
-  if (shared.scripts().Find(call.sha) == nullptr) call.source = text;
+  // While it waits for another its text may be forgotten.
+  if (request.follows != 0 || shared.scripts().Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
   call.is_full = shared.eviction().room() == Eviction::Room::kNone;
+  call.lacks_replicas = shared.min_replicas().AreLacking(*turn.view, *command.row, args);
   call.db = command.db;
   const KeyRange keys = KeysOf(*command.row, args);
   call.declared = static_cast<uint32_t>(keys.count);
   call.seed = Hash64(std::to_string(id), shared.actor() ^ turn.time_ms);
   call.time_us = (turn.time_ms - shared.set_back_ms()) * 1000;
-  call.user = user;
+  call.user = request.user;
   for (size_t i = 0; i < keys.count; ++i) call.keys.push_back({args[keys.At(i)], command.db});
   const bool is_own = !ScriptOf(*command.row).empty();
   call.arguments = args.subspan((is_own ? 1 : 3) + keys.count);
@@ -87,7 +95,7 @@ std::string ErrorOfScript(Shared& shared, const Request& request, const Turn& tu
   } else {
     error = std::string(added.status().message());
   }
-  return script == nullptr ? error : ErrorOfFlags(request, *script, shared.eviction().room());
+  return script == nullptr ? error : ErrorOfFlags(shared, request, *script, turn);
 }
 
 std::shared_ptr<const Commands> LocateGroup(Shared& shared, const GroupRequest& request,
@@ -96,7 +104,7 @@ std::shared_ptr<const Commands> LocateGroup(Shared& shared, const GroupRequest& 
   std::deque<OwnedCall> calls;
   for (GroupRequest::Command& command : commands) {
     if (command.row->kind != RowKind::kScript) continue;
-    calls.push_back(CallOfScript(shared, command, request.user, id, turn));
+    calls.push_back(CallOfScript(shared, command, request, id, turn));
     command.row = &ScriptRow();
     command.args = calls.back().words->args();
   }

@@ -36,6 +36,7 @@ struct Rules {
   bool look_twice = true;         // what is only read is read again, until nothing has changed
   bool run_once = true;           // of two nodes that were sent a command one runs it
   bool keep_order = true;         // a command that was not run does not take its turn too late
+  bool scripts_wait = true;       // for those before them (node/pipelined_scripts.h)
   // Leases (node/steps.h, replica/leases.h).
   bool step_under_grant = true;    // records join a step only where all have granted to the primary
   bool heed_changes = true;        // a change at who has given the lease ends the step

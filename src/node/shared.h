@@ -31,6 +31,7 @@
 #include "node/floors.h"
 #include "node/internal_commands.h"
 #include "node/known_nodes.h"
+#include "node/min_replicas.h"
 #include "node/patience.h"
 #include "node/primary.h"
 #include "node/requested_change.h"
@@ -269,6 +270,7 @@ class Shared {
 
   // How much data there may be, and whether there is room for more.
   Eviction& eviction() { return eviction_; }
+  MinReplicas& min_replicas() { return min_replicas_; }
 
   // A script has ended: who has subscribed gets what it has published, and the log what it has
   // said.
@@ -350,6 +352,7 @@ class Shared {
   std::atomic<bool> stands_down_{false};
   std::atomic<uint64_t> log_slow_until_ms_{0};
   Patience patience_;
+  MinReplicas min_replicas_;
   std::atomic<bool> guarded_sent_{false};
   std::atomic<bool> roster_changed_{false};
   std::atomic<bool> active_expiry_;

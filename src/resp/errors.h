@@ -80,6 +80,9 @@ inline constexpr std::string_view kDumpFormat = "ERR Bad data format";
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 
+// Fewer are alive than min-replicas-to-write says.
+inline constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
+
 // EXPIRE and its like.
 inline constexpr std::string_view kGtLtNx =
     "ERR GT and LT options at the same time are not compatible";

@@ -14,7 +14,8 @@ namespace kindred {
 namespace {
 
 constexpr size_t kKeysAt = 5;
-constexpr uint8_t kReadOnly = 1, kIsFunction = 2, kIsFull = 4;  // of the options
+constexpr uint8_t kReadOnly = 1, kIsFunction = 2, kIsFull = 4,
+                  kLacksReplicas = 8;  // of the options
 
 // The numbers of databases as bytes that stay.
 std::string_view DbWord(uint8_t db) {
@@ -85,7 +86,8 @@ const CommandRow& ScriptRow() { return kRow; }
 ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.keys.size())) {
   ByteWriter out(&options_);
   out.U8(static_cast<uint8_t>((call.read_only ? kReadOnly : 0) |
-                              (call.is_function ? kIsFunction : 0) | (call.is_full ? kIsFull : 0)));
+                              (call.is_function ? kIsFunction : 0) | (call.is_full ? kIsFull : 0) |
+                              (call.lacks_replicas ? kLacksReplicas : 0)));
   out.U8(call.db);
   out.U32(call.declared);
   out.U64(call.seed);
@@ -114,6 +116,7 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   call->read_only = (flags & kReadOnly) != 0;
   call->is_function = (flags & kIsFunction) != 0;
   call->is_full = (flags & kIsFull) != 0;
+  call->lacks_replicas = (flags & kLacksReplicas) != 0;
   call->db = in.U8();
   call->declared = in.U32();
   call->seed = in.U64();

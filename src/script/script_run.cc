@@ -51,6 +51,7 @@ std::string_view ScriptRun::ErrorOfCalling(const CommandRow* row, Args args) con
   if (read_only() && (row->flags & (kFlagWrite | kFlagMayReplicate)) != 0) {
     return "ERR Write commands are not allowed from read-only scripts.";
   }
+  if (script_call_.lacks_replicas && (row->flags & kFlagWrite) != 0) return kNoReplicas;
   // Once it has written it is not stopped in the middle.
   const bool is_full = call_.is_full || script_call_.is_full;
   const bool may_add = !is_full || script_.allow_oom || has_written_;

@@ -97,7 +97,6 @@ constexpr std::array kRows = {
     Text("replica-announce-ip", "slave-announce-ip", "", kReplicas),
     Number("replica-announce-port", "slave-announce-port", "0", kReplicas, {0, 65535}),
     Number("replica-priority", "slave-priority", "100", kReplicas),
-    Number("min-replicas-to-write", "min-slaves-to-write", "0", kReplicas),
     Number("min-replicas-max-lag", "min-slaves-max-lag", "10", kReplicas),
     Number("repl-ping-replica-period", "repl-ping-slave-period", "10", kReplicas, {1, kIntMax}),
     Number("repl-timeout", "", "60", kReplicas, {1, kIntMax}),

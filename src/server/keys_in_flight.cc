@@ -17,19 +17,27 @@ uint64_t KeysInFlight::BlockerOf(const Touch& touch) const {
     if (touch.after_writes && entry.write) return entry.request;
     for (const Key& key : touch.keys) {
       if (entry.hash != key.hash || (!entry.write && !touch.write)) continue;
-      bool in_order_anyway = entry.in_order && touch.write && entry.route == key.route;
+      const bool are_writes_on_one_route = entry.write && touch.write && entry.route == key.route;
+      const bool in_order_anyway = entry.is_script ? touch.is_script : are_writes_on_one_route;
       if (!in_order_anyway) return entry.request;
     }
   }
   return 0;
 }
 
+uint64_t KeysInFlight::ScriptBefore(const Touch& touch) const {
+  if (!touch.is_script) return 0;
+  const auto last = std::find_if(entries_.rbegin(), entries_.rend(), [&](const Entry& entry) {
+    return entry.is_script && entry.hash == touch.keys.front().hash;
+  });
+  return last == entries_.rend() ? 0 : last->request;
+}
+
 void KeysInFlight::Add(uint64_t request, const Touch& touch) {
   requests_.push_back(request);
   if (touch.everything) everything_ = request;
   for (const Key& key : touch.keys) {
-    entries_.push_back(
-        {key.hash, request, key.route, touch.write, touch.write && !touch.may_run_again});
+    entries_.push_back({key.hash, request, key.route, touch.write, touch.is_script});
   }
 }
 

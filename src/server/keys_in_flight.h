@@ -4,7 +4,8 @@
 // Keeps the commands of one connection in their order where it matters: which keys its requests in
 // flight touch, and whether the next command has to wait for one of them. It has to if they share a
 // key and either of them writes it, except that writes on the same route follow each other at once,
-// because they stay in order on the way. A command over the whole keyspace (or over very many keys)
+// because they stay in order on the way; and a script follows another, as the node holds it back
+// (node/pipelined_scripts.h). A command over the whole keyspace (or over very many keys)
 // waits for all before it, and those behind wait for it. PUBLISH waits for what writes: whoever
 // gets the message may look at what it is about.
 //
@@ -35,7 +36,7 @@ class KeysInFlight {
   struct Touch {
     bool everything = false;
     bool write = false;
-    bool may_run_again = false;        // A script: nothing may follow it at once.
+    bool is_script = false;            // It may run again: only scripts follow it at once.
     bool after_writes = false;         // Waits for whatever writes.
     absl::InlinedVector<Key, 1> keys;  // Empty if everything.
   };
@@ -44,6 +45,8 @@ class KeysInFlight {
   // The request in flight that a command has to wait for; 0 if it can run. When that request has
   // been answered the question is to be asked again.
   uint64_t BlockerOf(const Touch& touch) const;
+  // The last script in flight on the key of this one; 0: none, or this is no script on one key.
+  uint64_t ScriptBefore(const Touch& touch) const;
 
   void Add(uint64_t request, const Touch& touch);
   void Remove(uint64_t request);
@@ -57,7 +60,7 @@ class KeysInFlight {
     uint64_t request = 0;
     Peer route = kSelf;
     bool write = false;
-    bool in_order = false;  // A write that others on its route may follow at once.
+    bool is_script = false;
   };
 
   std::vector<Entry> entries_;

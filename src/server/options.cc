@@ -199,6 +199,10 @@ constexpr std::array kRows = {
     QuorumLevel("write-quorum", "2",
           "W: how many replicas must hold a write durably before it is answered: 1 to N, ONE, "
           "QUORUM or ALL; holds for new connections."),
+    OptionRow{"min-replicas-to-write", "min-slaves-to-write", OptionType::kInteger, "0", 0,
+              std::numeric_limits<int32_t>::max(), "", kCluster, kRunTime,
+              "So many replicas of a key must be alive besides its primary, or writes of it are "
+              "answered -NOREPLICAS."},
     QuorumLevel("read-quorum", "2",
           "R: how many replicas a read asks: 1 to N, ONE, QUORUM or ALL; holds for new "
           "connections."),
@@ -222,7 +226,7 @@ constexpr std::array kRows = {
     OptionRow{"busy-reply-threshold", "lua-time-limit", OptionType::kInteger, "5000", 0,
               1'000'000'000, "", kCluster, kRunTime,
               "Milliseconds after which a script counts as stuck: SCRIPT KILL ends such scripts "
-              "before all others."},
+              "before all others. Below 5000 one that has no keys makes its node answer -BUSY."},
     OptionRow{"strict-transactions", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
               "Means nothing any more: transactions are atomic, whatever the slots of their keys."},
     Integer("heartbeat-ms", "250", {10, 60000}, kCluster, kAtStart,

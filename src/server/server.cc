@@ -290,8 +290,9 @@ void Server::PublishConfigLocked() {
   publish("tcp-keepalive", &tcp_keepalive_s_);
   publish("maxclients", &maxclients_);
   publish("protected-mode", &protected_mode_);
-  shared_.slow_scripts().set_busy_after_ms(
+  shared_.slow_scripts().SetThreshold(
       static_cast<uint64_t>(config_.GetNumber("busy-reply-threshold")));
+  shared_.min_replicas().Set(static_cast<uint32_t>(config_.GetNumber("min-replicas-to-write")));
   shared_.eviction().Set(config_.eviction());
   normal_limit_.Set(config_.buffer_limits().normal());
   pubsub_limit_.Set(config_.buffer_limits().pubsub());

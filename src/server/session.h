@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -169,6 +170,9 @@ class Session {
   void NoteOutput();
   Ran Execute(Args args, const Consistency& consistency, bool within_with, uint64_t now_ms);
   Ran ExecuteHere(const CommandRow& row, Args args, uint64_t now_ms);
+  // What becomes of a command that the node takes from nobody just now; nothing if it does.
+  std::optional<Ran> HoldBack(const CommandRow& row, Args args, uint64_t now_ms);
+  std::string_view ErrorOfWriting(const CommandRow& row, Args args);  // empty: there is none
   const CommandRow* RowAtNode(const SessionCommand& command, Args args);
   bool IsDisabled(const SessionCommand& command) const;
   Ran ExecuteWith(Args args, uint64_t now_ms);

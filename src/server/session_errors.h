@@ -15,6 +15,10 @@
 namespace kindred {
 
 inline constexpr std::string_view kMaxClients = "ERR max number of clients reached";
+inline constexpr std::string_view kBusyScript =
+    "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+inline constexpr std::string_view kBusyFunction =
+    "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
 // Clients try again after this code.
 inline constexpr std::string_view kHasNoCluster =
     "LOADING this node looks for the other nodes of its cluster; its log says more";

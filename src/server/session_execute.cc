@@ -82,7 +82,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   }
   if (!row->ArityFits(args.size())) return Reject(*row, args, WrongArity(row->name));
   if (IsDenied(*row, args, now_ms) || IsOutOfContext(*row, args)) return Ran::kYes;
-  if (FindsRoom(server_, *row, Eviction::Room::kNone)) return Reject(*row, args, kOutOfMemory);
+  if (const auto ran = HoldBack(*row, args, now_ms)) return *ran;
   if (client_.face == Face::kCluster && LeavesDatabaseZero(*row, args, node_)) {
     return Reject(*row, args, kCopyDbInCluster);
   }
@@ -111,9 +111,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
     return Reject(command->row, args, WrongArity(command->row.name));
   }
   if (IsDenied(command->row, args, now_ms) || IsOutOfContext(command->row, args)) return Ran::kYes;
-  if (FindsRoom(server_, command->row, Eviction::Room::kNone)) {
-    return Reject(command->row, args, kOutOfMemory);
-  }
+  if (const auto ran = HoldBack(command->row, args, now_ms)) return *ran;
   if (&command->row == server_.with_row()) return ExecuteWith(args, now_ms);
   if (transaction_->open && (command->row.flags & kFlagNoMulti) != 0) {
     return Reject(command->row, args, kNotInTransaction);
@@ -148,6 +146,30 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   }
   Answered(std::string_view(*out).substr(before), reply_after_);
   return Ran::kYes;
+}
+
+std::optional<Session::Ran> Session::HoldBack(const CommandRow& row, Args args, uint64_t now_ms) {
+  const SlowScripts::Busy busy = server_.shared().slow_scripts().BusyAt(now_ms);
+  if (busy != SlowScripts::Busy::kNot) {
+    const bool is_function = busy == SlowScripts::Busy::kFunction;
+    const bool kills_another = row.name == (is_function ? "script|kill" : "function|kill");
+    if ((row.flags & kFlagAllowBusy) == 0 || kills_another) {
+      // The script may be this client's own.
+      if (HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+      return Reject(row, args, is_function ? kBusyFunction : kBusyScript);
+    }
+  }
+  const std::string_view error = ErrorOfWriting(row, args);
+  if (error.empty()) return {};
+  return Reject(row, args, error);
+}
+
+// Whether a script writes shows only when it runs.
+std::string_view Session::ErrorOfWriting(const CommandRow& row, Args args) {
+  if (FindsRoom(server_, row, Eviction::Room::kNone)) return kOutOfMemory;
+  const bool writes = (row.flags & kFlagWrite) != 0;
+  const bool lacks = writes && server_.shared().min_replicas().AreLacking(node_.view(), row, args);
+  return lacks ? kNoReplicas : std::string_view();
 }
 
 // The reply is what `out` has from `before` on. It comes also to a client that wants no replies: as
@@ -208,6 +230,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   request.consistency = &consistency;
   request.cluster_face = face() == Face::kCluster;
   request.user = ScriptUser();
+  request.follows = flight_.ScriptBefore(touch);
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms =
       now_ms + server_.request_timeout_ms() + parser_.consumed() / kBytesPerMillisecond;
@@ -240,7 +263,7 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   }
   KeysInFlight::Touch touch;
   touch.write = row.kind == RowKind::kWrite || is_script;
-  touch.may_run_again = is_script;
+  touch.is_script = is_script;
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
     Peer route = touch.write ? node_.RouteOf(key) : kSelf;

@@ -71,11 +71,10 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
     for (const Transaction::Queued& queued : transaction.queue) {
       if (IsPaused(*queued.called, now_ms)) return Ran::kWaits;
     }
-    const bool is_full = server_.shared().eviction().room() == Eviction::Room::kNone;
-    const bool adds = std::ranges::any_of(transaction.queue, [](const auto& queued) {
-      return (queued.called->flags & kFlagDenyOom) != 0;
-    });
-    if (is_full && adds) return Reject(row, args, kOutOfMemory);
+    for (const Transaction::Queued& queued : transaction.queue) {
+      const std::string_view error = ErrorOfWriting(*queued.called, queued.args.args());
+      if (!error.empty()) return Reject(row, args, error);
+    }
     const bool is_cross_slot =
         face() == Face::kCluster && !transaction.IsOfOneSlot(node_.view().topology());
     if (transaction.failed || is_cross_slot) {

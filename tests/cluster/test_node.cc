@@ -75,11 +75,12 @@ void TestNode::Join(size_t seed, uint64_t now_ms) {
   OnLinkUp(seed, now_ms);
 }
 
-void TestNode::Submit(const Request& request, uint64_t now_ms, Done done) {
+uint64_t TestNode::Submit(const Request& request, uint64_t now_ms, Done done) {
   Arrive();
   std::string reply;
   const Submitted submitted = node_->Submit(request, &reply, now_ms);
   OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
+  return submitted.id;
 }
 
 void TestNode::SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done) {

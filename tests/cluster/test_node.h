@@ -58,8 +58,9 @@ class TestNode {
   // How the cluster knows the others; ids in the order of indexes.
   void SetIds(const std::vector<std::string>& ids) { ids_ = ids; }
 
-  // `done` gets the reply when it may leave; never, if the node crashes before.
-  void Submit(const Request& request, uint64_t now_ms, Done done);
+  // `done` gets the reply when it may leave; never, if the node crashes before. Returns the
+  // request's id, if it is in flight.
+  uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
   void SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done);
   // A client does, whose session would keep what comes for it.
   void Subscribe(std::string_view channel, uint64_t now_ms, Done done);

@@ -143,6 +143,39 @@ def test_an_endless_script_is_in_nobodys_way(directory):
         assert client("GET", "k") == b"199"
 
 
+def test_a_pipeline_of_scripts_on_one_key_keeps_its_order(directory):
+    # Some read a key that they have not declared, and one takes long: these run twice.
+    script = ("if ARGV[1] % 500 == 7 then redis.call('get', 'other') end "
+              "if ARGV[1] == '100' then for i = 1, 1e7 do end end "
+              "return redis.call('incr', KEYS[1])")
+    for key, server in enumerate(Cluster(directory).start()):
+        with server.client(timeout=60.0) as client:
+            replies = client.pipeline([("eval", f"{script} -- {n // 10}", 1, key, n)
+                                       for n in range(2000)])
+        assert replies == list(range(1, 2001)), replies
+
+
+def test_a_reply_of_any_depth_passes_through_a_transaction(directory):
+    script = "local t = 7 for i = 1, 100 do t = {t} end return t"
+    with Cluster(directory, 1).start()[0].client() as client:
+        [reply] = client.pipeline([("multi",), ("eval", script, 0), ("exec",)])[-1]
+        assert reply == client("eval", script, 0)
+
+
+def test_min_replicas_to_write_counts_those_that_are_alive(directory):
+    cluster = Cluster(directory).start()
+    writes = [("set", "k", "v"), ("eval", "return redis.call('set', KEYS[1], 'v')", 1, "k")]
+    with cluster[0].client() as client:
+        client("config", "set", "min-replicas-to-write", 2)
+        assert client.pipeline(writes) == ["OK", "OK"]
+        cluster[2].kill()
+        wait_until(lambda: all(str(each).startswith("NOREPLICAS ") for each in client.pipeline(writes)),
+                   what="writes are refused")
+        assert client("get", "k") == b"v"
+        client("config", "set", "min-replicas-to-write", 1)
+        assert client.pipeline(writes) == ["OK", "OK"]
+
+
 def test_what_a_script_calls_is_counted_once(directory):
     server = Cluster(directory, 1).start()[0]
     with server.client() as client:

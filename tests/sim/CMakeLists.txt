@@ -44,7 +44,7 @@ foreach(options IN ITEMS
     "groups slots duels" "settling" "settling stand-ins" "clocks" "healing" "lost-disks"
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"
     "patterns leases settling" "duels" "stand-ins moves lost-disks" "pieces leases readers"
-    "healing duels" "leases readers restarts")
+    "healing duels" "leases readers restarts" "pipelines scripts")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})

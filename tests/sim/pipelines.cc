@@ -10,6 +10,12 @@ constexpr uint64_t kGapMaxUs = 2000;
 
 std::string KeyOf(uint32_t client) { return "p" + std::to_string(client); }
 
+std::vector<std::string> IncrByScript(const std::string& key, bool runs_twice) {
+  constexpr const char* kScript =
+      "if ARGV[1] ~= '' then redis.call('get', ARGV[1]) end return redis.call('incr', KEYS[1])";
+  return {"eval", kScript, "1", key, runs_twice ? "{" + key + "}other" : ""};
+}
+
 }  // namespace
 
 std::vector<std::string> Pipelines::Keys(uint32_t clients) {
@@ -38,6 +44,7 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
   const std::string key = KeyOf(client);
   KeysInFlight::Touch touch;
   touch.write = true;
+  touch.is_script = world_.scripts() && world_.random().Chance(0.9);
   touch.keys = {{1, world_.node(connection.node).node().RouteOf(key)}};
   const bool blocked = connection.in_flight.BlockerOf(touch) != 0;
   if (blocked || !world_.can_serve_clients(connection.node)) {
@@ -53,9 +60,15 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
   op.outcome = OpOutcome::kUnknown;
   history_.push_back(op);
   const uint64_t incr = history_.size();
+  const bool follows = connection.in_flight.ScriptBefore(touch) != 0;
   connection.in_flight.Add(incr, touch);
-  world_.Command(connection.node, {"incr", key}, Consistency(), timeout_ms_,
-                 [this, client, incr](const std::string& r) { OnReply(client, incr, r); });
+  connection.last_script = world_.Command(
+      connection.node,
+      touch.is_script ? IncrByScript(key, world_.random().Chance(0.1))
+                      : std::vector<std::string>{"incr", key},
+      Consistency(), timeout_ms_,
+      [this, client, incr](const std::string& r) { OnReply(client, incr, r); }, 0,
+      follows ? connection.last_script : 0);
   Later(client, number);
 }
 

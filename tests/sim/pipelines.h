@@ -3,7 +3,8 @@
 //
 // Each client has a counter of its own and sends a few INCRs of it one behind the other to one
 // node, held back as a session holds them (server/keys_in_flight.h). So the numbers that it is
-// answered only grow. An INCR of unknown outcome may take effect at any time.
+// answered only grow. An INCR of unknown outcome may take effect at any time. In worlds with
+// scripts most are done by one, and some of these read a key that they have not declared.
 #ifndef KINDRED_TESTS_SIM_PIPELINES_H_
 #define KINDRED_TESTS_SIM_PIPELINES_H_
 
@@ -40,6 +41,7 @@ class Pipelines {
     size_t node = 0;
     uint64_t unsent = 0;
     KeysInFlight in_flight;
+    uint64_t last_script = 0;  // its request at the node
   };
   void Send(uint32_t client, uint64_t number);
   void Later(uint32_t client, uint64_t number);

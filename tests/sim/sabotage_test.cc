@@ -60,7 +60,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
                     Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
                     Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
-                    Variant{"EqualRoots", true, 2000}),
+                    Variant{"EqualRoots", true, 2000}, Variant{"ScriptsWait", false, 100}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

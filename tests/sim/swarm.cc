@@ -30,6 +30,7 @@ constexpr WorldFeature kFeatures[] = {
     {"failing-disks", &WorldOptions::failing_disks, "syncs fail now and then, for a while", 0.3},
     {"few-hints", &WorldOptions::few_hints, "stand-ins have room for a few hints only", 0.3},
     {"restarts", &WorldOptions::restarts, "nodes start again as soon as they have died", 0.15},
+    {"scripts", &WorldOptions::scripts, "pipelines have scripts, some of which run twice", 0.5},
 };
 
 }  // namespace

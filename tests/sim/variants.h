@@ -15,7 +15,7 @@ struct RuleName {
   bool Rules::*rule;
 };
 
-inline constexpr std::array<RuleName, 42> kRuleNames = {{
+inline constexpr std::array<RuleName, 43> kRuleNames = {{
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
     {"Grants", &Rules::grants},
@@ -39,6 +39,7 @@ inline constexpr std::array<RuleName, 42> kRuleNames = {{
     {"LookTwice", &Rules::look_twice},
     {"RunOnce", &Rules::run_once},
     {"KeepOrder", &Rules::keep_order},
+    {"ScriptsWait", &Rules::scripts_wait},
     {"StepUnderGrant", &Rules::step_under_grant},
     {"HeedChanges", &Rules::heed_changes},
     {"HeedClosed", &Rules::heed_closed},
@@ -86,6 +87,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     // It takes clocks that differ, which the nodes see to.
     if (granters_only) options->rules.share_time = false;
     if (!options->rules.keep_order) options->pipelines = true;
+    if (!options->rules.scripts_wait) options->pipelines = options->scripts = true;
     const Rules& rules = options->rules;
     options->leases = !rules.step_under_grant || !rules.heed_changes || !rules.heed_closed ||
                       !rules.leases_end || !rules.lease_from_asking || !rules.leases_hold_writes ||

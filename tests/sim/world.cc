@@ -652,9 +652,9 @@ size_t World::DrawNode(uint32_t client) {
   return random_.Chance(0.5) ? client % size() : random_.Below(size());
 }
 
-void World::Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
-                    uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-                    uint8_t db) {
+uint64_t World::Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
+                        uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
+                        uint8_t db, uint64_t follows) {
   for (std::string& arg : args) arg = NameOf(std::move(arg));
   const std::vector<std::string_view> views(args.begin(), args.end());
   Request request;
@@ -662,6 +662,7 @@ void World::Command(size_t index, std::vector<std::string> args, const Consisten
   CHECK(request.row != nullptr);
   request.args = views;
   request.db = db;
+  request.follows = follows;
   // Keys that have to be linearizable take no stand-ins.
   const char kind = args.size() > 1 ? args[1].front() : '-';
   Consistency own = consistency;
@@ -677,7 +678,7 @@ void World::Command(size_t index, std::vector<std::string> args, const Consisten
       done(reply);
     };
   }
-  nodes_[index]->Submit(request, NowMs(index), std::move(done));
+  return nodes_[index]->Submit(request, NowMs(index), std::move(done));
 }
 
 std::string World::NameOf(std::string key) const {

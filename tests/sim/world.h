@@ -39,6 +39,7 @@ struct WorldOptions {
   bool slots = false;
   // Clients mostly send INCRs without waiting for answers (pipelines.h). Off, likewise.
   bool pipelines = false;
+  bool scripts = false;  // most of these by scripts
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -97,6 +98,7 @@ class World {
   size_t size() const { return nodes_.size(); }
   bool duels() const { return options_.duels; }
   bool groups() const { return options_.groups; }
+  bool scripts() const { return options_.scripts; }
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
   bool healing() const { return options_.healing; }
@@ -131,9 +133,10 @@ class World {
   void PassSecond();
 
   // A client's command at a node, RESP2. `done` gets the reply; nobody, if the node dies before.
-  void Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
-               uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-               uint8_t db = 0);
+  // Returns what a later script `follows` (see Request).
+  uint64_t Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
+                   uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
+                   uint8_t db = 0, uint64_t follows = 0);
 
   // A key without the tag that holds it in one slot with others, if they are to be of several.
   std::string NameOf(std::string key) const;

@@ -42,6 +42,18 @@ TEST(KeysInFlight, WritesOnOneRouteFollowEachOther) {
   EXPECT_TRUE(flight.empty());
 }
 
+TEST(KeysInFlight, OnlyScriptsFollowAScript) {
+  Touch script = Write("a", 2), other = Write("b", 2);
+  script.is_script = other.is_script = true;
+  KeysInFlight flight;
+  flight.Add(1, script);
+  flight.Add(2, script);
+  flight.Add(3, other);
+  EXPECT_EQ(flight.BlockerOf(Write("a", 2)), 1u);
+  EXPECT_EQ(flight.BlockerOf(script), 0u);
+  EXPECT_EQ(flight.ScriptBefore(script), 2u);
+}
+
 TEST(KeysInFlight, EverythingWaitsForAllAndAllForIt) {
   KeysInFlight flight;
   flight.Add(1, Read("a"));
