@@ -29,16 +29,16 @@ struct ScriptCall {
   };
 
   std::string_view sha;
-  std::string_view source;     // empty: whoever runs it may know it, and says so if it does not
-  bool is_function = false;    // FCALL: `sha` is the function's name
-  bool read_only = false;      // EVAL_RO
-  bool is_full = false;        // the client's node has no room for more data
+  std::string_view source;      // empty: whoever runs it may know it, and says so if it does not
+  bool is_function = false;     // FCALL: `sha` is the function's name
+  bool read_only = false;       // EVAL_RO
+  bool is_full = false;         // the client's node has no room for more data
   bool lacks_replicas = false;  // it sees too few of them for a write
-  uint8_t db = 0;              // that of the client
-  uint32_t declared = 0;       // so many of the keys, the first, are the script's KEYS
-  uint64_t seed = 0;           // of its random numbers
-  uint64_t time_us = 0;        // what TIME tells
-  std::string_view user = {};  // whose permissions it has; empty: all
+  uint8_t db = 0;               // that of the client
+  uint32_t declared = 0;        // so many of the keys, the first, are the script's KEYS
+  uint64_t seed = 0;            // of its random numbers
+  uint64_t time_us = 0;         // what TIME tells
+  std::string_view user = {};   // whose permissions it has; empty: all
   std::vector<Key> keys;
   std::vector<Answer> answers;
   Args arguments = {};  // ARGV
