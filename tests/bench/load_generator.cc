@@ -10,6 +10,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <random>
 #include <stdexcept>
 #include <thread>
 
@@ -44,7 +45,8 @@ struct Client {
 
 class LoadRun {
  public:
-  explicit LoadRun(const LoadPlan& plan) : plan_(plan), random_(1) {
+  // Other keys with each run, or short ones would find theirs in the caches.
+  explicit LoadRun(const LoadPlan& plan) : plan_(plan), random_(std::random_device{}()) {
     epoll_fd_ = epoll_create1(EPOLL_CLOEXEC);
     clients_.resize(static_cast<size_t>(plan.connections));
     for (size_t i = 0; i < clients_.size(); ++i) Open(i);
