@@ -131,6 +131,12 @@ def least(before, after):
                for node in after)
 
 
+def stolen_seconds():
+    """For which a virtual machine's host has kept its cores from it, on average."""
+    ticks = int(pathlib.Path("/proc/stat").read_text().split()[8])
+    return ticks / os.sysconf("SC_CLK_TCK") / os.cpu_count()
+
+
 class Trial:
     """A cluster, its clients, and a row of the table for each change."""
 
@@ -140,14 +146,19 @@ class Trial:
         self.filled = {}  # keys that a node has got from others, by its port
         self.moved = self.least = 0.0
         self.failed_between = 0
+        self.stolen = 0.0  # when the row began
         fill(self.nodes[0], options.keys)
         self.clients = Clients(list(self.nodes), options.keys, options.rate)
 
     def _options(self):
         return "--threads", max(1, (os.cpu_count() or 1) // 3)
 
-    def quiet(self, name):
+    def _begin_row(self):
         self.clients.take()
+        self.stolen = stolen_seconds()
+
+    def quiet(self, name):
+        self._begin_row()
         time.sleep(self.options.seconds)
         self._print(name, self.options.seconds, "", "")
 
@@ -156,7 +167,7 @@ class Trial:
         that two nodes lack is counted once when it is filled."""
         before = list(self.nodes)
         self._count_filled()
-        self.clients.take()
+        self._begin_row()
         begun = time.monotonic()
         if leaving is not None:
             self.nodes.remove(leaving)
@@ -187,6 +198,7 @@ class Trial:
             raise AssertionError(f"kindred leave: {text}{error}")
 
     def _is_settled(self, node):
+        time.sleep(0.2)  # asking all the time would hold up the clients, in this process
         if not node.answers():
             return False
         facts = kindred.info(node, "kindred")
@@ -207,6 +219,7 @@ class Trial:
 
     def _print(self, name, seconds, moved, wanted):
         latencies, errors = self.clients.take()
+        stolen = (stolen_seconds() - self.stolen) / seconds
         known = latencies or [float("nan")]
         p50, p99 = (known[int(len(known) * part)] for part in (0.5, 0.99))
         keys = [(key(n), value(n)) for n in range(self.options.keys)]
@@ -214,7 +227,7 @@ class Trial:
         # Looking for them slows the clients: that is no part of any row, but for what has failed.
         self.failed_between += len(self.clients.take()[1])
         print(f"| {name} | {seconds:.1f} | {len(latencies)} | {len(errors)} | {missing} | "
-              f"{p50:.1f} | {p99:.1f} | {moved} | {wanted} |", flush=True)
+              f"{p50:.1f} | {p99:.1f} | {stolen:.0%} | {moved} | {wanted} |", flush=True)
         for error in sorted(set(errors))[:3]:
             print(f"  {error}", file=sys.stderr)
 
@@ -231,8 +244,8 @@ def run(options):
     with kindred.temporary_directory() as folder:
         trial = Trial(folder, options)
         first = list(trial.nodes)
-        print("| | s | requests | failed | lost keys | p50 ms | p99 ms | MB moved | at least |\n"
-              "| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
+        print("| | s | requests | failed | lost keys | p50 ms | p99 ms | stolen | MB moved | "
+              "at least |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
         trial.quiet("3 nodes")
         trial.change("a fourth joins")
         trial.change("a fifth joins")
