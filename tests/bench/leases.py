@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
-"""What read leases bring, and what they cost when a node dies. `tests/bench/leases.py` prints two
-tables.
+"""What read leases bring. `tests/bench/leases.py` prints a table.
 
-Three nodes with leases take turns with three without (`read-lease-ms 0`). Then one of those with
-leases is killed, while clients of the two others go on.
+Three nodes with leases take turns with three without (`read-lease-ms 0`).
 
 All is on the loopback address, and is gone when the script ends.
 """
@@ -16,7 +14,6 @@ import signal
 import statistics
 import subprocess
 import sys
-import threading
 
 from disk import LOAD, head, kindred, row
 
@@ -53,21 +50,6 @@ def earned(clusters, turns):
             row(name, pipeline, f"{leased:,.0f}", f"{asked:,.0f}", f"{leased / asked:.2f}")
 
 
-def killed(servers):
-    def measure(seconds):
-        return load(servers[:2], "mixed", 1, KEYS, "--seconds", seconds)
-
-    head("90 % GET, pipeline 1", "op/s", "p99 ms", "errors")
-    before = measure(3)
-    killer = threading.Timer(0.5, servers[2].kill)
-    killer.start()
-    meanwhile = measure(1.5)
-    killer.join()
-    for name, result in (("before", before), ("until a second after the kill", meanwhile),
-                         *((f"second {n}", measure(1)) for n in (2, 3, 4))):
-        row(name, f"{result['rate']:,.0f}", f"{result['p99_ms']:.1f}", result["errors"])
-
-
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
     parser = argparse.ArgumentParser(description=__doc__,
@@ -78,7 +60,6 @@ def main():
         try:
             leased = filled_cluster(f"{folder}/leases")
             earned((leased, filled_cluster(f"{folder}/none", "--read-lease-ms", 0)), options.turns)
-            killed(leased)
         except (AssertionError, OSError, kindred.ReplyError, subprocess.SubprocessError) as error:
             sys.exit(f"error: {error}")
 
