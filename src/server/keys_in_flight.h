@@ -61,6 +61,8 @@ class KeysInFlight {
     Peer route = kSelf;
     bool write = false;
     bool is_script = false;
+    // It was taken on before the script ahead of it could show that it touches other keys.
+    bool follows_script = false;
   };
 
   std::vector<Entry> entries_;

@@ -155,6 +155,14 @@ def test_a_pipeline_of_scripts_on_one_key_keeps_its_order(directory):
         assert replies == list(range(1, 2001)), replies
 
 
+def test_nothing_overtakes_a_pipeline_of_scripts_at_an_undeclared_key(directory):
+    for number, server in enumerate(Cluster(directory).start()):
+        script = ("eval", f"return redis.call('incr', 'undeclared {number}')", 1, "k")
+        with server.client() as client:
+            replies = client.pipeline([script] * 3 + [("get", f"undeclared {number}")])
+        assert replies == [1, 2, 3, b"3"], replies
+
+
 def test_a_reply_of_any_depth_passes_through_a_transaction(directory):
     script = "local t = 7 for i = 1, 100 do t = {t} end return t"
     with Cluster(directory, 1).start()[0].client() as client:

@@ -50,6 +50,7 @@ TEST(KeysInFlight, OnlyScriptsFollowAScript) {
   flight.Add(2, script);
   flight.Add(3, other);
   EXPECT_EQ(flight.BlockerOf(Write("a", 2)), 1u);
+  EXPECT_EQ(flight.BlockerOf(Read("c")), 2u) << "it may not have declared this";
   EXPECT_EQ(flight.BlockerOf(script), 0u);
   EXPECT_EQ(flight.ScriptBefore(script), 2u);
 }
