@@ -12,8 +12,9 @@
 
 #include "disk/disk_probe.h"
 #include "disk/leftovers.h"
-#include "disk/log_numbers.h"
+#include "disk/meta_peek.h"
 #include "disk/reserve.h"
+#include "disk/tables_alone.h"
 
 namespace kindred {
 
@@ -292,7 +293,7 @@ absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
   if (damage.ok() && !damage->empty()) {
     const auto columns = PresentColumns(dir, settings);
     if (!columns.ok()) return columns.status();
-    damage = FindLogDamage(dir, FirstLogNeeded(dir, MakeDbOptions(settings), *columns));
+    damage = FindLogDamage(dir, TablesAlone(dir, MakeDbOptions(settings), *columns).FirstLog());
   }
   if (damage.ok()) return damage;
   return Refuse(fmt::format("the data directory {} cannot be read: {}", dir,
@@ -301,24 +302,8 @@ absl::StatusOr<std::vector<LogDamage>> FindDamage(const std::string& dir,
 
 absl::StatusOr<std::vector<Entry>> PeekAtMeta(const std::string& dir) {
   if (absl::Status status = CheckNotInUse(dir); !status.ok()) return status;
-  rocksdb::DBOptions options = MakeDbOptions({});
-  options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
-  const auto columns = MakeColumnFamilies({}, nullptr);
-  rocksdb::DB* opened = nullptr;
-  std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::Status status = rocksdb::DB::OpenForReadOnly(
-      options, dir, {columns[static_cast<size_t>(Column::kMeta)], columns.back()}, &handles,
-      &opened);
-  if (!status.ok()) return Explain(dir, status);
-  const std::unique_ptr<rocksdb::DB> db(opened);
   std::vector<Entry> entries;
-  std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(rocksdb::ReadOptions(), handles.front()));
-  for (it->SeekToFirst(); it->Valid(); it->Next()) {
-    entries.push_back({it->key().ToString(), it->value().ToString()});
-  }
-  status = it->status();
-  it.reset();
-  GiveBack(db.get(), handles);
+  const rocksdb::Status status = ReadWholeOfMeta(dir, &entries);
   if (!status.ok()) return Explain(dir, status);
   return entries;
 }

@@ -1,0 +1,82 @@
+#include "disk/meta_peek.h"
+
+#include <rocksdb/write_batch.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "disk/log_check.h"
+#include "disk/log_reader.h"
+#include "disk/rocks_options.h"
+#include "disk/tables_alone.h"
+
+namespace kindred {
+
+namespace {
+
+using rocksdb::Slice;
+
+// The entries of one column, as the changes that it is shown leave them.
+class ColumnCopy : public rocksdb::WriteBatch::Handler {
+ public:
+  explicit ColumnCopy(uint32_t column) : column_(column) {}
+
+  rocksdb::Status PutCF(uint32_t column, const Slice& key, const Slice& value) override {
+    if (column == column_) entries_[key.ToString()] = value.ToString();
+    return {};
+  }
+  rocksdb::Status DeleteCF(uint32_t column, const Slice& key) override {
+    if (column == column_) entries_.erase(key.ToString());
+    return {};
+  }
+  // Only records are patched.
+  rocksdb::Status MergeCF(uint32_t, const Slice&, const Slice&) override { return {}; }
+
+  rocksdb::Status AddTables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    const std::unique_ptr<rocksdb::Iterator> it(db.NewIterator(rocksdb::ReadOptions(), handle));
+    for (it->SeekToFirst(); it->Valid(); it->Next()) {
+      entries_[it->key().ToString()] = it->value().ToString();
+    }
+    return it->status();
+  }
+
+  rocksdb::Status AddLog(const std::string& path) {
+    LogReader reader(path);
+    LogGroup group;
+    while (reader.Next(&group)) {
+      rocksdb::Status status = rocksdb::WriteBatch(std::move(group.bytes)).Iterate(this);
+      if (!status.ok()) return status;
+    }
+    if (reader.status().ok()) return {};
+    return rocksdb::Status::IOError(std::string(reader.status().message()));
+  }
+
+  void AppendTo(std::vector<Entry>* entries) const {
+    for (const auto& [key, value] : entries_) entries->push_back({key, value});
+  }
+
+ private:
+  const uint32_t column_;
+  std::map<std::string, std::string> entries_;
+};
+
+}  // namespace
+
+rocksdb::Status ReadWholeOfMeta(const std::string& dir, std::vector<Entry>* entries) {
+  const auto columns = MakeColumnFamilies({}, nullptr);
+  const TablesAlone tables(dir, MakeDbOptions({}),
+                           {columns[static_cast<size_t>(Column::kMeta)], columns.back()});
+  if (!tables.status().ok()) return tables.status();
+  rocksdb::ColumnFamilyHandle* const handle = tables.handles().front();
+  ColumnCopy meta(handle->GetID());
+  rocksdb::Status status = meta.AddTables(tables.db(), handle);
+  for (const LogFile& log : LogsIn(dir)) {
+    if (status.ok() && log.number >= tables.FirstLogOf(*handle)) status = meta.AddLog(log.path);
+  }
+  meta.AppendTo(entries);
+  return status;
+}
+
+}  // namespace kindred
