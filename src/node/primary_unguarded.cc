@@ -16,7 +16,7 @@ void Primary::StartUnguarded(Work& work, const Turn& turn) {
     return End(work);
   }
   const PeerList reachable = turn.view->ReachableOf(work.replicas);
-  if (!work.replicas.Suffice(reachable, operation.need)) return LetStandIn(work, turn);
+  if (!work.replicas.SufficeToKeep(reachable, operation.need)) return LetStandIn(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
   const bool unknown = unknown_.contains(work.key());
   if (!unknown && !UnguardedWrite::LeavesUndecided(shared_, own, seen))

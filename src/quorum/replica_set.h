@@ -3,7 +3,7 @@
 // what a quorum is.
 //
 // A replica whose disk was lost does not *count* until it is filled (node/filler.h): it is sent
-// what is written, but neither its word nor its copy helps a quorum. With it two of three could
+// what is written, but neither its word nor its copy helps a majority. With it two of three could
 // agree of whom one has forgotten what it had acknowledged.
 //
 // While data moves a vnode has two sets: those that hold it, and those that will
@@ -101,6 +101,11 @@ class ReplicaSet {
   bool Suffice(std::span<const Peer> who, uint32_t need) const {
     return need < Majority() ? CountIn(holders_, who) >= need
                              : Count(who) >= need && IsMajority(who);
+  }
+  // The same for who have taken a write. Beyond a majority the copy of one who is being filled is
+  // as good as any: it is there when he is first asked.
+  bool SufficeToKeep(std::span<const Peer> who, uint32_t need) const {
+    return who.size() >= need && Suffice(who, std::min(need, Majority()));
   }
   // How many replicas are a majority, at least.
   uint32_t Majority() const { return n_ / 2 + 1; }

@@ -25,14 +25,14 @@ class WriteTally {
   uint32_t total() const { return static_cast<uint32_t>(took_.size()); }
   bool own() const { return HasAck(kSelf); }
   bool HasAck(Peer peer) const { return took_.Has(peer); }
-  bool Suffices(uint32_t need) const { return replicas_.Suffice(took_, need); }
+  bool Suffices(uint32_t need) const { return replicas_.SufficeToKeep(took_, need); }
   // Whether it would without the writer's own copy.
   bool OthersSuffice(uint32_t need) const {
     PeerList others;
     for (Peer peer : took_) {
       if (peer != kSelf) others.push_back(peer);
     }
-    return replicas_.Suffice(others, need);
+    return replicas_.SufficeToKeep(others, need);
   }
   // A majority has taken it: whoever asks one meets it.
   bool Decided() const { return replicas_.IsMajority(took_); }

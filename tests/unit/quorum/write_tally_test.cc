@@ -90,6 +90,16 @@ TEST(WriteTally, WhoIsNoReplicaDoesNotCount) {
   EXPECT_EQ(tally.total(), 0u);
 }
 
+TEST(WriteTally, WhoIsBeingFilledIsOneOfAllButNotOfAMajority) {
+  const Peer all[] = {kSelf, 1, 2}, filling[] = {2};
+  WriteTally tally(ReplicaSet(1, PeerList(all), PeerList(filling)));
+  tally.AddOwn();
+  tally.AddAck(2);
+  EXPECT_FALSE(tally.Suffices(2));
+  tally.AddAck(1);
+  EXPECT_TRUE(tally.Suffices(3));
+}
+
 TEST(WriteTally, TellsWhetherItTakesTheOwnCopy) {
   WriteTally tally(ReplicasOf(3));
   tally.AddOwn();
