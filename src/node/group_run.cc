@@ -106,7 +106,6 @@ void GroupRun::RunWider(const Turn& turn) {
     return job_.then(job_.Error(Outcome::kRefused, error), turn);
   }
   if (wants_.source) call.source = script->source;
-  if (!wants_.keys.empty() && script != nullptr) script->touches_others = true;
   const ScriptWords words(call);
   commands[wants_.command].args = words.args();
   std::vector<GroupRequest::Watch> watches;

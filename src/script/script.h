@@ -3,6 +3,7 @@
 #define KINDRED_SCRIPT_SCRIPT_H_
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -25,9 +26,9 @@ struct Script {
   bool no_cluster = false;
   bool allow_oom = false;
 
-  // Set when a run has touched a key that the call did not declare: then nobody can tell beforehand
-  // which commands have to wait for it.
-  mutable std::atomic<bool> touches_others = false;
+  // Which keys it may touch, once somebody has asked (script/declared_keys.h).
+  enum class Reach : uint8_t { kNotKnownYet, kDeclaredKeys, kAnyKey };
+  mutable std::atomic<Reach> reach = Reach::kNotKnownYet;
 };
 
 }  // namespace kindred

@@ -161,10 +161,7 @@ Draft* ScriptRun::DraftOf(std::string_view key, uint8_t db) {
   static const Record kNoRecord;
   const auto [guess, is_new] =
       guesses_.try_emplace(ScriptWants::Key{std::string(key), db}, kNoRecord, call_.now_ms);
-  if (is_new) {
-    context().wants.keys.push_back(guess->first);
-    script_.touches_others.store(true, std::memory_order_relaxed);
-  }
+  if (is_new) context().wants.keys.push_back(guess->first);
   return &guess->second;
 }
 

@@ -15,8 +15,8 @@ uint64_t KeysInFlight::BlockerOf(const Touch& touch) const {
   if (entries_.size() + touch.keys.size() > kKeysInFlightMax) return entries_.front().request;
   for (const Entry& entry : entries_) {
     if (touch.after_writes && entry.write) return entry.request;
-    const bool joins = touch.is_script && touch.keys.front().hash == entry.hash;
-    if (entry.follows_script && !joins) return entry.request;
+    const bool joins = touch.is_script && entry.is_script && touch.keys.front().hash == entry.hash;
+    if ((entry.any_key || touch.any_key) && !joins) return entry.request;
     for (const Key& key : touch.keys) {
       if (entry.hash != key.hash || (!entry.write && !touch.write)) continue;
       const bool are_writes_on_one_route = entry.write && touch.write && entry.route == key.route;
@@ -36,11 +36,10 @@ uint64_t KeysInFlight::ScriptBefore(const Touch& touch) const {
 }
 
 void KeysInFlight::Add(uint64_t request, const Touch& touch) {
-  const bool follows = ScriptBefore(touch) != 0;
   requests_.push_back(request);
   if (touch.everything) everything_ = request;
   for (const Key& key : touch.keys) {
-    entries_.push_back({key.hash, request, key.route, touch.write, touch.is_script, follows});
+    entries_.push_back({key.hash, request, key.route, touch.write, touch.is_script, touch.any_key});
   }
 }
 

@@ -5,8 +5,9 @@
 // flight touch, and whether the next command has to wait for one of them. It has to if they share a
 // key and either of them writes it, except that writes on the same route follow each other at once,
 // because they stay in order on the way; and a script follows another, as the node holds it back
-// (node/pipelined_scripts.h). A command over the whole keyspace (or over very many keys)
-// waits for all before it, and those behind wait for it. PUBLISH waits for what writes: whoever
+// (node/pipelined_scripts.h). A command over the whole keyspace (or over very many keys) waits for
+// all before it, and those behind wait for it; so does a script that may touch keys which it does
+// not declare, but for scripts on its own key. PUBLISH waits for what writes: whoever
 // gets the message may look at what it is about.
 //
 // Owned by a session. Keys are known by a hash: two that share one just wait for each other.
@@ -37,6 +38,7 @@ class KeysInFlight {
     bool everything = false;
     bool write = false;
     bool is_script = false;            // It may run again: only scripts follow it at once.
+    bool any_key = false;              // A script that may touch others than its own.
     bool after_writes = false;         // Waits for whatever writes.
     absl::InlinedVector<Key, 1> keys;  // Empty if everything.
   };
@@ -61,8 +63,7 @@ class KeysInFlight {
     Peer route = kSelf;
     bool write = false;
     bool is_script = false;
-    // It was taken on before the script ahead of it could show that it touches other keys.
-    bool follows_script = false;
+    bool any_key = false;
   };
 
   std::vector<Entry> entries_;

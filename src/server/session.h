@@ -198,7 +198,7 @@ class Session {
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
 
   KeysInFlight::Touch TouchOf(const CommandRow& row, Args args);
-  bool TouchesOthers(const CommandRow& row, Args args);
+  bool MayTouchAnyKey(const CommandRow& row, Args args);
   // Whose permissions a script has; empty: all.
   std::string_view ScriptUser() {
     return user_.MayDoAnything() ? std::string_view() : user_.user().name;

@@ -6,6 +6,7 @@
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
+#include "script/declared_keys.h"
 #include "script/eval_commands.h"
 #include "server/server.h"
 #include "server/session.h"
@@ -254,7 +255,7 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   if (row.channel_use != 0) return TouchOfPublish(args, db_);
   KeyRange keys = KeysOf(row, args);
   const bool is_script = row.kind == RowKind::kScript;
-  if (is_script && (keys.count != 1 || TouchesOthers(row, args))) keys.count = SIZE_MAX;
+  if (is_script && (keys.count != 1 || !ScriptOf(row).empty())) keys.count = SIZE_MAX;
   // What runs on several keys as one could overtake, or be overtaken, where a record is loaded.
   const bool writes_as_one = row.kind == RowKind::kWrite && keys.count > 1 && node_.is_alone();
   if (row.kind == RowKind::kKeyspace || row.kind == RowKind::kManyKeys || writes_as_one ||
@@ -264,6 +265,7 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   KeysInFlight::Touch touch;
   touch.write = row.kind == RowKind::kWrite || is_script;
   touch.is_script = is_script;
+  touch.any_key = is_script && MayTouchAnyKey(row, args);
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
     Peer route = touch.write ? node_.RouteOf(key) : kSelf;
@@ -272,14 +274,13 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   return touch;
 }
 
-// Whether a script is known to use keys that its calls do not declare.
-bool Session::TouchesOthers(const CommandRow& row, Args args) {
-  if (!ScriptOf(row).empty()) return true;
+// Of a script. So may one whose text has not been seen yet.
+bool Session::MayTouchAnyKey(const CommandRow& row, Args args) {
   const Scripts& scripts = server_.shared().scripts();
   const auto script = row.name.starts_with("fcall")     ? scripts.libraries()->Find(args[1])
                       : row.name.starts_with("evalsha") ? scripts.Find(args[1])
                                                         : scripts.Find(Sha1Hex(args[1]));
-  return script != nullptr && script->touches_others.load(std::memory_order_relaxed);
+  return script == nullptr || !KeepsToDeclaredKeys(*script, server_.commands());
 }
 
 bool Session::HasToWait(const KeysInFlight::Touch& touch) {

@@ -155,12 +155,16 @@ def test_a_pipeline_of_scripts_on_one_key_keeps_its_order(directory):
         assert replies == list(range(1, 2001)), replies
 
 
-def test_nothing_overtakes_a_pipeline_of_scripts_at_an_undeclared_key(directory):
+def test_a_pipeline_keeps_its_order_at_keys_that_a_script_does_not_declare(directory):
     for number, server in enumerate(Cluster(directory).start()):
-        script = ("eval", f"return redis.call('incr', 'undeclared {number}')", 1, "k")
-        with server.client() as client:
-            replies = client.pipeline([script] * 3 + [("get", f"undeclared {number}")])
-        assert replies == [1, 2, 3, b"3"], replies
+        for calls in (1, 3):
+            key = f"undeclared {number} {calls}"
+            script = f"if ARGV[1] then return redis.call('incr', '{key}') end"
+            with server.client() as client:
+                assert client("eval", script, 1, "k") is None  # which tells nothing of the next
+                replies = client.pipeline([("set", key, 10), *[("eval", script, 1, "k", 1)] * calls,
+                                           ("get", key)])
+            assert replies == ["OK", *range(11, 11 + calls), b"%d" % (10 + calls)], replies
 
 
 def test_a_reply_of_any_depth_passes_through_a_transaction(directory):

@@ -50,9 +50,22 @@ TEST(KeysInFlight, OnlyScriptsFollowAScript) {
   flight.Add(2, script);
   flight.Add(3, other);
   EXPECT_EQ(flight.BlockerOf(Write("a", 2)), 1u);
-  EXPECT_EQ(flight.BlockerOf(Read("c")), 2u) << "it may not have declared this";
+  EXPECT_EQ(flight.BlockerOf(Read("c")), 0u);
   EXPECT_EQ(flight.BlockerOf(script), 0u);
   EXPECT_EQ(flight.ScriptBefore(script), 2u);
+}
+
+TEST(KeysInFlight, AScriptThatMayTouchAnyKeyGoesOnlyWithScriptsOnItsOwn) {
+  Touch script = Write("a", 2), other = Write("b", 2);
+  script.is_script = script.any_key = other.is_script = true;
+  KeysInFlight flight;
+  flight.Add(1, Read("c"));
+  EXPECT_EQ(flight.BlockerOf(script), 1u);
+  flight.Remove(1);
+  flight.Add(2, script);
+  EXPECT_EQ(flight.BlockerOf(Read("c")), 2u);
+  EXPECT_EQ(flight.BlockerOf(other), 2u);
+  EXPECT_EQ(flight.BlockerOf(script), 0u);
 }
 
 TEST(KeysInFlight, EverythingWaitsForAllAndAllForIt) {
