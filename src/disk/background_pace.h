@@ -37,8 +37,8 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   // look-up goes through all of them, and at 20 RocksDB slows writes down.
   static constexpr uint64_t kPendingMemtablesMax = 8;
 
-  explicit BackgroundPace(uint64_t memtable_bytes)
-      : pending_bytes_max_(kPendingMemtablesMax * memtable_bytes) {}
+  explicit BackgroundPace(uint64_t memtable_bytes) { set_memtable_bytes(memtable_bytes); }
+  void set_memtable_bytes(uint64_t bytes) { pending_bytes_max_ = kPendingMemtablesMax * bytes; }
 
   // Whose background work rests from now on: it tells whether that has fallen behind. Nobody's for
   // nullptr, so that what is left is soon done.
@@ -60,7 +60,7 @@ class BackgroundPace : public rocksdb::CompactionFilterFactory {
   bool IsBehind() const;
   void Rest();
 
-  const uint64_t pending_bytes_max_;
+  std::atomic<uint64_t> pending_bytes_max_;
   std::atomic<rocksdb::DB*> db_{nullptr};
   std::atomic<uint64_t> rests_{0};
 };

@@ -7,6 +7,12 @@
 
 namespace kindred {
 
+namespace {
+
+constexpr uint64_t kFitEveryBytes = 4u << 20;
+
+}  // namespace
+
 absl::StatusOr<std::unique_ptr<Database>> Database::Open(const std::string& dir,
                                                          const RocksSettings& settings) {
   std::unique_ptr<Database> database(new Database(dir, settings));
@@ -22,7 +28,21 @@ absl::Status Database::OpenNow() {
   });
   if (!opened.ok()) return opened.status();
   open_ = *std::move(opened);
+  shape_ = LevelShape::For(0, settings_.memtable_bytes);
   return absl::OkStatus();
+}
+
+// Where that fails the levels stay as they are, until the next time.
+void Database::FitLevels() {
+  unfitted_bytes_ = 0;
+  rocksdb::ColumnFamilyHandle* const records = HandleOf(Column::kRecords);
+  uint64_t bytes = 0;
+  if (!open_.db->GetIntProperty(records, rocksdb::DB::Properties::kLiveSstFilesSize, &bytes))
+    return;
+  const LevelShape shape = LevelShape::For(bytes, settings_.memtable_bytes);
+  if (shape == shape_ || !open_.db->SetOptions(records, shape.AsOptions()).ok()) return;
+  shape_ = shape;
+  open_.pace->set_memtable_bytes(shape.memtable_bytes);
 }
 
 rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch) {
@@ -30,6 +50,8 @@ rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::W
   if (!status.ok()) return status;
   status = open_.db->Write(options, batch);
   open_.errors->Note(status);
+  unfitted_bytes_ += batch->GetDataSize();
+  if (status.ok() && unfitted_bytes_ >= kFitEveryBytes) FitLevels();
   return status;
 }
 

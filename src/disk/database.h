@@ -26,6 +26,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "disk/data_directory.h"
+#include "disk/level_shape.h"
 #include "disk/rocks_options.h"
 
 namespace kindred {
@@ -73,6 +74,7 @@ class Database {
       : dir_(dir), settings_(settings) {}
 
   absl::Status OpenNow();
+  void FitLevels();
 
   const std::string dir_;
   const RocksSettings settings_;
@@ -81,6 +83,9 @@ class Database {
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
   mutable std::shared_mutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the one who writes
+  // Of the one who writes.
+  LevelShape shape_;             // of the records
+  uint64_t unfitted_bytes_ = 0;  // written since that was looked at
 };
 
 }  // namespace kindred

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "disk/level_shape.h"
 #include "disk/log_file_system.h"
 #include "disk/patch_merger.h"
 #include "disk/ring_memtable.h"
@@ -20,7 +21,6 @@ namespace {
 
 constexpr size_t kDeletionWindow = 16384;          // entries
 constexpr size_t kSmallMemtableBytes = 16u << 20;  // of the columns other than the records
-constexpr size_t kFileBytes = 64u << 20;           // of levels below the first, more or less
 
 bool Supports(rocksdb::CompressionType type) {
   std::vector<rocksdb::CompressionType> known = rocksdb::GetSupportedCompressions();
@@ -117,11 +117,12 @@ void SetUpLog(const RocksSettings& settings, rocksdb::DBOptions* options) {
 }  // namespace
 
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options) {
-  options->write_buffer_size = bytes;
-  options->max_bytes_for_level_base =
-      static_cast<uint64_t>(options->level0_file_num_compaction_trigger) * bytes;
-  options->target_file_size_base = std::min(bytes, kFileBytes);
-  options->target_file_size_multiplier = bytes < kFileBytes ? 2 : 1;
+  const LevelShape shape = LevelShape::For(0, bytes);
+  options->write_buffer_size = shape.memtable_bytes;
+  options->max_bytes_for_level_base = shape.first_level_bytes;
+  options->max_bytes_for_level_multiplier = shape.level_factor;
+  options->target_file_size_base = shape.file_bytes;
+  options->target_file_size_multiplier = shape.file_factor;
 }
 
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings) {

@@ -62,9 +62,7 @@ inline constexpr std::array<const char*, kColumns> kColumnNames = {"records", "e
 
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings);
 
-// And of the levels, which have to fit. The first one is as large as the flushed memtables that it
-// is written anew with: if it were much larger, small memtables would cost more work than there is
-// time for, and RocksDB would all but stop the writes.
+// And of the levels, which have to fit: as for a column without data (disk/level_shape.h).
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options);
 
 // One per column, then RocksDB's own "default", which has to be opened and stays empty. Their
