@@ -27,6 +27,17 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 
+# The sources of a target are compiled in batches, each as one translation unit, so that headers
+# are parsed and templates instantiated once a batch. File-local names must therefore differ within
+# a folder.
+set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the sources of a target in batches")
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16 CACHE STRING "Sources in a batch; 0: all of a target")
+
+find_program(LLD ld.lld)
+if(LLD)
+  add_link_options(-fuse-ld=lld)
+endif()
+
 # hiredis wants it, and precompiled headers want it to be the same everywhere.
 add_compile_definitions(_FILE_OFFSET_BITS=64)
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Werror -fno-omit-frame-pointer)

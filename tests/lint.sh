@@ -63,7 +63,8 @@ git diff --diff-filter=d --name-only "$clean" -- 'src/*.h' 'src/*.cc' 'tests/*.h
 
 # clang cannot read g++'s precompiled headers, so it gets a build folder without them, in which
 # nothing is built.
-cmake --preset release -B "$build" -DKINDRED_PRECOMPILE=OFF -DKINDRED_TESTS=ON > "$work/cmake" ||
+cmake --preset release -B "$build" -DKINDRED_PRECOMPILE=OFF -DCMAKE_UNITY_BUILD=OFF \
+  -DKINDRED_TESTS=ON > "$work/cmake" ||
   { cat "$work/cmake"; exit 1; }
 headers=$(new_files '*.h' | sed 's/\./\\./g' | paste -sd '|')
 check clang-tidy xargs -a "$work/files" -P "$jobs" -n 1 \

@@ -8,7 +8,7 @@ void AddWord(std::string_view word, std::string* text) {
   *text += word;
 }
 
-std::string_view PermissionWord(uint8_t permissions) {
+std::string_view PermissionPrefix(uint8_t permissions) {
   return permissions == kMayRead ? "%R~" : permissions == kMayWrite ? "%W~" : "~";
 }
 
@@ -42,7 +42,7 @@ std::string DescribeKeys(const AclSelector& selector) {
   if (selector.all_keys) return "~*";
   std::string text;
   for (const AclKeyPattern& key : selector.keys) {
-    AddWord(std::string(PermissionWord(key.permissions)) + key.pattern, &text);
+    AddWord(std::string(PermissionPrefix(key.permissions)) + key.pattern, &text);
   }
   return text;
 }

@@ -8,7 +8,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kRecordFormat = 1;
 // The shortest version: index, age and flags, a byte each.
 constexpr size_t kVersionBytesMin = 3;
 constexpr uint64_t kDigestSeed = 0x6b696e64726564;
@@ -51,7 +51,7 @@ class HashedWords {
 }  // namespace
 
 void Record::Encode(ByteWriter& out) const {
-  out.U8(kFormat);
+  out.U8(kRecordFormat);
   context.Encode(out);
   out.Varint(versions.size());
   for (const Version& version : versions) {
@@ -64,7 +64,7 @@ void Record::Encode(ByteWriter& out) const {
 }
 
 bool Record::Decode(ByteReader& in, Record* out) {
-  if (in.U8() != kFormat || !Context::Decode(in, &out->context)) return false;
+  if (in.U8() != kRecordFormat || !Context::Decode(in, &out->context)) return false;
   const uint64_t count = in.Varint();
   if (!in.ok() || count > in.remaining() / kVersionBytesMin) return false;
   out->versions.clear();

@@ -11,7 +11,7 @@ namespace kindred {
 namespace {
 
 // token := base64url(format:u8 context checksum:u32)      checksum: of all bytes before it
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kTokenFormat = 1;
 constexpr size_t kChecksumBytes = 4;
 
 }  // namespace
@@ -20,7 +20,7 @@ std::string EncodeToken(const Context& context) {
   if (context.empty()) return "";
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kTokenFormat);
   context.Encode(out);
   out.U32(Hash32(bytes));
   return Base64UrlEncode(bytes);
@@ -33,7 +33,7 @@ absl::StatusOr<Context> DecodeToken(std::string_view token) {
   const std::optional<std::string> bytes = Base64UrlDecode(token);
   if (!bytes || bytes->size() <= kChecksumBytes) return invalid;
   ByteReader in(*bytes);
-  if (in.U8() != kFormat || !Context::Decode(in, &context) || context.empty()) return invalid;
+  if (in.U8() != kTokenFormat || !Context::Decode(in, &context) || context.empty()) return invalid;
   if (in.remaining() != kChecksumBytes) return invalid;
   const std::string_view checked =
       std::string_view(*bytes).substr(0, bytes->size() - kChecksumBytes);

@@ -154,7 +154,7 @@ class Parser {
   std::string_view rest_;
 };
 
-void WriteText(std::string_view field, std::string_view text, ReplyWriter& reply) {
+void WriteArgumentText(std::string_view field, std::string_view text, ReplyWriter& reply) {
   reply.Bulk(field);
   reply.Bulk(text);
 }
@@ -184,14 +184,14 @@ class Writer {
     const bool has_flags = argument.optional || argument.multiple;
     const bool has_parts = !argument.parts.empty();
     reply_.Map(2 + !has_parts + is_key + has_token + has_flags + has_parts);
-    WriteText("name", argument.name, reply_);
-    WriteText("type", argument.type, reply_);
-    if (!has_parts) WriteText("display_text", argument.name, reply_);
+    WriteArgumentText("name", argument.name, reply_);
+    WriteArgumentText("type", argument.type, reply_);
+    if (!has_parts) WriteArgumentText("display_text", argument.name, reply_);
     if (is_key) {
       reply_.Bulk("key_spec_index");
       reply_.Integer(std::min(keys_++, std::max(key_specs_ - 1, 0)));
     }
-    if (has_token) WriteText("token", argument.token, reply_);
+    if (has_token) WriteArgumentText("token", argument.token, reply_);
     if (has_flags) WriteFlags(argument, reply_);
     if (has_parts) {
       reply_.Bulk("arguments");

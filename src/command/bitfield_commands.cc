@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-using What = FieldOperation::What;
+using Subcommand = FieldOperation::What;
 
 // A set answers what was there, an increment what is there now.
 void Run(const FieldOperation& operation, std::string* payload, ReplyWriter& reply) {
@@ -20,10 +20,10 @@ void Run(const FieldOperation& operation, std::string* payload, ReplyWriter& rep
   const auto next_bits = NextBits(operation, old_bits);
   if (!next_bits) return reply.Nil();
   WriteField(payload, operation.offset, type.width, *next_bits);
-  reply.Integer(NumberOf(type, operation.what == What::kSet ? old_bits : *next_bits));
+  reply.Integer(NumberOf(type, operation.what == Subcommand::kSet ? old_bits : *next_bits));
 }
 
-void Get(const FieldOperation& operation, std::string_view payload, ReplyWriter& reply) {
+void GetField(const FieldOperation& operation, std::string_view payload, ReplyWriter& reply) {
   const uint64_t bits = ReadField(payload, operation.offset, operation.type.width);
   reply.Integer(NumberOf(operation.type, bits));
 }
@@ -34,7 +34,7 @@ void ReplyGets(const ValueView* value, const std::vector<FieldOperation>& operat
   if (!ExpectString(value, reply)) return;
   reply.Array(operations.size());
   for (const FieldOperation& operation : operations) {
-    Get(operation, value != nullptr ? value->payload : std::string_view(), reply);
+    GetField(operation, value != nullptr ? value->payload : std::string_view(), reply);
   }
 }
 
@@ -43,7 +43,8 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
   if (!ParseFieldOperations(args.subspan(2), call, &operations, reply)) return Change::None();
   size_t bytes = 0;  // that have to be there for the writes
   for (const FieldOperation& operation : operations) {
-    if (operation.what != What::kGet) bytes = std::max<size_t>(bytes, operation.LastBit() / 8 + 1);
+    if (operation.what != Subcommand::kGet)
+      bytes = std::max<size_t>(bytes, operation.LastBit() / 8 + 1);
   }
   if (bytes == 0) {
     ReplyGets(value, operations, call, reply);
@@ -58,8 +59,8 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
   if (next.payload.size() < bytes) next.payload.resize(bytes);
   reply.Array(operations.size());
   for (const FieldOperation& operation : operations) {
-    if (operation.what == What::kGet) {
-      Get(operation, next.payload, reply);
+    if (operation.what == Subcommand::kGet) {
+      GetField(operation, next.payload, reply);
     } else {
       Run(operation, &next.payload, reply);
     }
@@ -70,7 +71,9 @@ Change Bitfield(const ValueView* value, Args args, const Call& call, ReplyWriter
 void BitfieldRo(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
   std::vector<FieldOperation> operations;
   if (!ParseFieldOperations(args.subspan(2), call, &operations, reply)) return;
-  const auto writes = [](const FieldOperation& operation) { return operation.what != What::kGet; };
+  const auto writes = [](const FieldOperation& operation) {
+    return operation.what != Subcommand::kGet;
+  };
   if (std::any_of(operations.begin(), operations.end(), writes)) {
     return reply.Error(kBitfieldReadonly);
   }
@@ -82,7 +85,7 @@ uint32_t BitfieldUse(Args args) {
                                    : kKeyReadWrite | kKeyAccess | kKeyUpdate;
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kBitfieldRows[] = {
     {.name = "bitfield",
      .arity = -2,
      .flags = kFlagWrite | kFlagDenyOom,
@@ -119,6 +122,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> BitfieldCommands() { return kRows; }
+std::span<const CommandRow> BitfieldCommands() { return kBitfieldRows; }
 
 }  // namespace kindred

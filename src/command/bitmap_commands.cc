@@ -108,7 +108,7 @@ void Bitpos(const ValueView* value, Args args, const Call& call, ReplyWriter& re
   reply.Integer(goes_on ? static_cast<int64_t>(range->last + 1) : -1);
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kBitmapRows[] = {
     {.name = "setbit",
      .arity = 4,
      .flags = kFlagWrite | kFlagDenyOom,
@@ -167,6 +167,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> BitmapCommands() { return kRows; }
+std::span<const CommandRow> BitmapCommands() { return kBitmapRows; }
 
 }  // namespace kindred

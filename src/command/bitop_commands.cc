@@ -77,7 +77,7 @@ void Bitop(std::span<const ValueView* const> values, Args args, const Call& call
       bytes == 0 ? Change::Delete() : Change::Put({Kind::kString, kNever, std::move(result)});
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kBitopRows[] = {
     {.name = "bitop",
      .arity = -4,
      .flags = kFlagWrite | kFlagDenyOom,
@@ -98,6 +98,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> BitopCommands() { return kRows; }
+std::span<const CommandRow> BitopCommands() { return kBitopRows; }
 
 }  // namespace kindred

@@ -8,7 +8,7 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kInt64Min = std::numeric_limits<int64_t>::min();
+constexpr int64_t kCounterMin = std::numeric_limits<int64_t>::min();
 
 // Counting leaves the expiry as it was.
 Change PutNumber(const ValueView* old, std::string text) {
@@ -45,7 +45,7 @@ Change Incrby(const ValueView* value, Args args, const Call&, ReplyWriter& reply
 Change Decrby(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
   int64_t decrement = 0;
   if (!ExpectInteger(args[2], &decrement, reply)) return Change::None();
-  if (decrement == kInt64Min) {
+  if (decrement == kCounterMin) {
     reply.Error(kDecrementOverflow);
     return Change::None();
   }
@@ -78,7 +78,7 @@ Change Incrbyfloat(const ValueView* value, Args args, const Call&, ReplyWriter& 
   return PutNumber(value, std::move(text));
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kCounterRows[] = {
     {.name = "incr",
      .arity = 2,
      .flags = kFlagWrite | kFlagDenyOom | kFlagFast,
@@ -156,6 +156,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> CounterCommands() { return kRows; }
+std::span<const CommandRow> CounterCommands() { return kCounterRows; }
 
 }  // namespace kindred

@@ -103,7 +103,7 @@ bool RestoreIsBlind(Args args) {
   return false;
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kDumpRows[] = {
     {.name = "dump",
      .arity = 2,
      .flags = kFlagReadonly,
@@ -145,6 +145,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> DumpCommands() { return kRows; }
+std::span<const CommandRow> DumpCommands() { return kDumpRows; }
 
 }  // namespace kindred

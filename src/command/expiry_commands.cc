@@ -183,7 +183,7 @@ constexpr CommandRow TimeRow(std::string_view name, ReadHandler handler, std::st
           .tips = tips};
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kExpiryRows[] = {
     ExpireRow("expire", Expire, "Sets the expiration time of a key in seconds.", "1.0.0",
               "key seconds [condition=NX|XX|GT|LT]"),
     ExpireRow("pexpire", Pexpire, "Sets the expiration time of a key in milliseconds.", "2.6.0",
@@ -218,6 +218,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> ExpiryCommands() { return kRows; }
+std::span<const CommandRow> ExpiryCommands() { return kExpiryRows; }
 
 }  // namespace kindred

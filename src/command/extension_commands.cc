@@ -65,7 +65,7 @@ void Siblings(const Record& record, Args args, const Call& call, ReplyWriter& re
   }
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kExtensionRows[] = {
     {.name = "siblings",
      .arity = -2,
      .flags = kFlagReadonly | kFlagFast,
@@ -84,6 +84,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> ExtensionCommands() { return kRows; }
+std::span<const CommandRow> ExtensionCommands() { return kExtensionRows; }
 
 }  // namespace kindred

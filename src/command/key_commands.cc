@@ -12,7 +12,7 @@ Change Del(const ValueView* value, Args, const Call&, ReplyWriter& reply) {
   return Change::Delete();
 }
 
-bool AlwaysBlind(Args) { return true; }
+bool DeletesBlindly(Args) { return true; }
 
 // One part of EXISTS and TOUCH: a key that is named twice counts twice. To be looked for is a use
 // of it, but for kFlagNoTouch.
@@ -29,7 +29,7 @@ void Type(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
 
 constexpr std::string_view kSumTips = "request_policy:multi_shard response_policy:agg_sum";
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kKeyRows[] = {
     {.name = "del",
      .arity = -2,
      .flags = kFlagWrite,
@@ -39,7 +39,7 @@ constexpr CommandRow kRows[] = {
      .kind = RowKind::kWrite,
      .join = Join::kSum,
      .write = Del,
-     .blind = AlwaysBlind,
+     .blind = DeletesBlindly,
      .summary = "Deletes one or more keys.",
      .since = "1.0.0",
      .group = "generic",
@@ -58,7 +58,7 @@ constexpr CommandRow kRows[] = {
      .kind = RowKind::kWrite,
      .join = Join::kSum,
      .write = Del,
-     .blind = AlwaysBlind,
+     .blind = DeletesBlindly,
      .summary = "Asynchronously deletes one or more keys.",
      .since = "4.0.0",
      .group = "generic",
@@ -115,6 +115,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> KeyCommands() { return kRows; }
+std::span<const CommandRow> KeyCommands() { return kKeyRows; }
 
 }  // namespace kindred

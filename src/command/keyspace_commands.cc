@@ -19,7 +19,7 @@ bool CheckFlush(Args args, ReplyWriter& reply) {
   return false;
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kKeyspaceRows[] = {
     {.name = "scan",
      .arity = -2,
      .flags = kFlagReadonly,
@@ -94,6 +94,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> KeyspaceCommands() { return kRows; }
+std::span<const CommandRow> KeyspaceCommands() { return kKeyspaceRows; }
 
 }  // namespace kindred

@@ -75,7 +75,7 @@ void LcsCommand(std::span<const ValueView* const> values, Args args, const Call&
   reply.Bulk(lcs.text);
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kLcsRows[] = {
     {.name = "lcs",
      .arity = -3,
      .flags = kFlagReadonly,
@@ -94,6 +94,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> LcsCommands() { return kRows; }
+std::span<const CommandRow> LcsCommands() { return kLcsRows; }
 
 }  // namespace kindred

@@ -98,7 +98,7 @@ void DebugObject(const ValueView* value, Args args, const Call& call, ReplyWrite
 
 constexpr KeyPositions kSecondArgument = {2, 2, 1};
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kObjectRows[] = {
     {.name = "object",
      .arity = -2,
      .kind = RowKind::kContainer,
@@ -198,7 +198,7 @@ constexpr CommandRow kUnlistedRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> ObjectCommands() { return kRows; }
+std::span<const CommandRow> ObjectCommands() { return kObjectRows; }
 std::span<const CommandRow> UnlistedCommands() { return kUnlistedRows; }
 const CommandRow& DebugObjectRow() { return kUnlistedRows[1]; }
 

@@ -79,7 +79,7 @@ void Copy(Values values, Args args, const Call& call, ReplyWriter& reply,
 
 constexpr KeyPositions kTwoKeys = {1, 2, 1};
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kRenameRows[] = {
     {.name = "rename",
      .arity = 3,
      .flags = kFlagWrite,
@@ -132,6 +132,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> RenameCommands() { return kRows; }
+std::span<const CommandRow> RenameCommands() { return kRenameRows; }
 
 }  // namespace kindred

@@ -8,7 +8,7 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kInt64Max = std::numeric_limits<int64_t>::max();
+constexpr int64_t kExpiryMax = std::numeric_limits<int64_t>::max();
 
 ExpiryForm FormOf(std::string_view word) {
   if (SameWord(word, "ex")) return ExpiryForm::kSeconds;
@@ -90,7 +90,7 @@ bool ExpectExpiry(const Expiry& expiry, std::string_view command, const Call& ca
       expiry.form == ExpiryForm::kSeconds || expiry.form == ExpiryForm::kMilliseconds;
   const int64_t unit = seconds ? 1000 : 1;
   const auto base = static_cast<int64_t>(relative ? call.now_ms : call.epoch_ms);
-  if (time <= 0 || time > kInt64Max / unit || time * unit > kInt64Max - base) {
+  if (time <= 0 || time > kExpiryMax / unit || time * unit > kExpiryMax - base) {
     reply.Error(InvalidExpire(command));
     return false;
   }

@@ -74,7 +74,7 @@ Change Append(const ValueView* value, Args args, const Call& call, ReplyWriter& 
   return EditString(value, old.payload.size(), args[2]);
 }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kStringRows[] = {
     {.name = "get",
      .arity = 2,
      .flags = kFlagReadonly | kFlagFast,
@@ -180,6 +180,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> StringCommands() { return kRows; }
+std::span<const CommandRow> StringCommands() { return kStringRows; }
 
 }  // namespace kindred

@@ -49,7 +49,7 @@ constexpr std::string_view kSubstringComplexity =
     "the returned length, but because creating a substring from an existing string is very cheap, "
     "it can be considered O(1) for small strings.";
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kStringRangeRows[] = {
     {.name = "setrange",
      .arity = 4,
      .flags = kFlagWrite | kFlagDenyOom,
@@ -98,6 +98,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> StringRangeCommands() { return kRows; }
+std::span<const CommandRow> StringRangeCommands() { return kStringRangeRows; }
 
 }  // namespace kindred

@@ -113,7 +113,7 @@ bool ExpectPairs(std::string_view command, Args args, ReplyWriter& reply) {
 bool CheckMset(Args args, ReplyWriter& reply) { return ExpectPairs("mset", args, reply); }
 bool CheckMsetnx(Args args, ReplyWriter& reply) { return ExpectPairs("msetnx", args, reply); }
 
-constexpr CommandRow kRows[] = {
+constexpr CommandRow kStringSetRows[] = {
     {.name = "set",
      .arity = -3,
      .flags = kFlagWrite | kFlagDenyOom,
@@ -224,6 +224,6 @@ constexpr CommandRow kRows[] = {
 
 }  // namespace
 
-std::span<const CommandRow> StringSetCommands() { return kRows; }
+std::span<const CommandRow> StringSetCommands() { return kStringSetRows; }
 
 }  // namespace kindred

@@ -29,7 +29,7 @@ constexpr size_t kBatchBytesKept = 16u << 20;
 // So much may be announced and not synced; a sync comes early then.
 constexpr size_t kUnsyncedBytesMax = 64u << 20;
 
-rocksdb::Slice SliceOf(const std::string& bytes) { return {bytes.data(), bytes.size()}; }
+rocksdb::Slice BytesSlice(const std::string& bytes) { return {bytes.data(), bytes.size()}; }
 
 // Groups of writes pass through there, and are as durable as other writes.
 bool ChangesMeta(const CommitGroup& group) {
@@ -64,7 +64,7 @@ std::vector<const Batch::Change*> LastingChanges(const CommitGroup& group) {
 
 rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* column,
                       const Batch::Change& change) {
-  const rocksdb::Slice key = SliceOf(change.key), value = SliceOf(change.value);
+  const rocksdb::Slice key = BytesSlice(change.key), value = BytesSlice(change.value);
   if (change.what == Batch::What::kDelete) return batch->Delete(column, key);
   return change.what == Batch::What::kPatch ? batch->Merge(column, key, value)
                                             : batch->Put(column, key, value);

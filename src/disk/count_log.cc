@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kSnapshotKey = "counts";
 constexpr std::string_view kLogPrefix = "counts-log/";
 constexpr std::string_view kLogEnd = "counts-log0";  // '0' follows '/'
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kCountLogFormat = 1;
 
 // A snapshot may hold every slot, so it is written when the log is worth several of them. A start
 // reads the log once.
@@ -29,7 +29,7 @@ std::string LogKey(uint64_t position) {
 std::string Wrap(uint64_t generation, std::string_view content) {
   std::string value;
   ByteWriter writer(&value);
-  writer.U8(kFormat);
+  writer.U8(kCountLogFormat);
   writer.U64(generation);
   writer.Raw(content);
   return value;
@@ -37,7 +37,7 @@ std::string Wrap(uint64_t generation, std::string_view content) {
 
 bool Unwrap(std::string_view value, uint64_t* generation, std::string_view* content) {
   ByteReader reader(value);
-  bool known = reader.U8() == kFormat;
+  bool known = reader.U8() == kCountLogFormat;
   *generation = reader.U64();
   *content = reader.Raw(reader.remaining());
   return known && reader.ok();

@@ -13,7 +13,7 @@ namespace {
 constexpr uint32_t kSlotsAtOnce = 64;  // an iterator costs little beside what lies there
 constexpr std::chrono::milliseconds kLongEnough{20};
 
-rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+rocksdb::Slice KeySlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
 // Where some slots behind that of `from` begin.
 std::string SomeSlotsBehind(const std::string& from) {
@@ -49,10 +49,10 @@ rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string
   options.total_order_seek = true;
   options.fill_cache = false;
   options.max_skippable_internal_keys = skipped_max;
-  const rocksdb::Slice end = SliceOf(until);
+  const rocksdb::Slice end = KeySlice(until);
   if (!until.empty()) options.iterate_upper_bound = &end;
   const std::unique_ptr<rocksdb::Iterator> it(db_.NewIterator(options, column_));
-  for (it->Seek(SliceOf(from)); it->Valid(); it->Next()) {
+  for (it->Seek(KeySlice(from)); it->Valid(); it->Next()) {
     if (page->size() >= request_.entries_max || bytes_ > request_.bytes_max) {
       page->next = it->key().ToString();
       break;

@@ -64,7 +64,7 @@ class RocksStore : public Store {
   Counts LoadCounts() override { return counts_at_open_; }
 
   const std::string& dir() const { return database_->dir(); }
-  uint64_t last_sequence() const { return commit_thread_->last_sequence(); }
+  uint64_t last_sequence() const override { return commit_thread_->last_sequence(); }
   // Blocks, for the start and for tests.
   bool WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout) {
     return commit_thread_->WaitDurable(sequence, timeout);

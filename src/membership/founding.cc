@@ -10,7 +10,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kFoundingFormat = 1;
 
 // Its lower half names the node: the first eight digits of its id, as those of its actors.
 uint64_t BallotAfter(uint64_t highest, const std::string& node_id) {
@@ -24,7 +24,7 @@ uint64_t BallotAfter(uint64_t highest, const std::string& node_id) {
 std::string Founding::Vote::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kFoundingFormat);
   out.U64(promised);
   out.U64(accepted);
   out.Bytes(topology);
@@ -33,7 +33,7 @@ std::string Founding::Vote::Encode() const {
 
 bool Founding::Vote::Decode(std::string_view bytes, Vote* vote) {
   ByteReader in(bytes);
-  const bool known = in.U8() == kFormat;
+  const bool known = in.U8() == kFoundingFormat;
   vote->promised = in.U64();
   vote->accepted = in.U64();
   vote->topology = std::string(in.Bytes());

@@ -7,7 +7,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kRosterFormat = 1;
 
 }  // namespace
 
@@ -19,7 +19,7 @@ Roster::Roster(uint64_t time, std::string text)
 std::string Roster::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kRosterFormat);
   out.U64(version_.time);
   out.Raw(text_);
   return bytes;
@@ -27,7 +27,7 @@ std::string Roster::Encode() const {
 
 bool Roster::Decode(std::string_view bytes, Roster* roster) {
   ByteReader in(bytes);
-  const bool known = in.U8() == kFormat;
+  const bool known = in.U8() == kRosterFormat;
   const uint64_t time = in.U64();
   const std::string_view text = in.Raw(in.remaining());
   if (!known || !in.ok() || (time == 0 && !text.empty())) return false;

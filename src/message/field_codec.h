@@ -135,7 +135,7 @@ class FieldReader {
   template <typename T, typename Element>
   void Maybe(std::string_view, std::optional<T>& value, Element element) {
     value.reset();
-    if (Boolean()) element(*this, value.emplace());
+    if (Boolean()) element(*this, value.emplace(T{}));
   }
   void Items(auto& list, auto element) { List("", list, element); }
   void List(std::string_view, auto& list, auto element) {

@@ -27,7 +27,7 @@ inline constexpr uint64_t kIncomingDeadlineMs = 2000;
 // Connections in their handshake; more are closed at once.
 inline constexpr size_t kIncomingLinksMax = 256;
 
-class IncomingLink : private TcpStream::Owner {
+class IncomingLink final : private TcpStream::Owner {
  public:
   IncomingLink(uv_loop_t* loop, ReadBuffer& buffer, const HandshakeSettings& settings,
                std::function<void(PeerEvent)> on_ready);
@@ -54,7 +54,7 @@ class IncomingLink : private TcpStream::Owner {
   bool over_ = false;
 };
 
-class AcceptedLink : private TcpStream::Owner {
+class AcceptedLink final : private TcpStream::Owner {
  public:
   class Host {
    public:

@@ -38,7 +38,7 @@ inline constexpr size_t kClientTurnBytesMax = size_t{256} << 10;
 // For the handshake of TLS, whatever the client is or is not.
 inline constexpr uint64_t kClientHandshakeMsMax = 10000;
 
-class Connection : private TcpStream::Owner {
+class Connection final : private TcpStream::Owner {
  public:
   // REQUIRES: Server::Admit has let it in
   Connection(Loop& loop, uint64_t id, Face face);

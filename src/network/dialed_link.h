@@ -32,7 +32,7 @@ inline constexpr uint64_t kDialPauseMsMax = 2000;
 inline constexpr uint64_t kDialDeadlineMs = 2000;
 inline constexpr uint64_t kLinkSilenceMsMax = 5000;
 
-class DialedLink : private TcpStream::Owner {
+class DialedLink final : private TcpStream::Owner {
  public:
   class Host {
    public:

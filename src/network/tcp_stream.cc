@@ -39,7 +39,7 @@ void SetKeepaliveOf(uv_tcp_t* handle, unsigned seconds) {
   setsockopt(socket, IPPROTO_TCP, TCP_KEEPCNT, &questions, sizeof(questions));
 }
 
-void Prepare(uv_tcp_t* handle) {
+void PrepareHandle(uv_tcp_t* handle) {
   uv_tcp_nodelay(handle, 1);
   SetKeepaliveOf(handle, kKeepaliveSeconds);
 }
@@ -97,7 +97,7 @@ struct TcpStream::State {
   static void OnConnect(uv_connect_t* request, int error) {
     State* state = Of(request->handle);
     if (state->owner == nullptr) return;
-    if (error == 0) Prepare(&state->handle);
+    if (error == 0) PrepareHandle(&state->handle);
     if (error != 0 || state->tls == nullptr) return state->owner->OnConnected(error);
     state->tls->Start();
     state->SendOutgoing();
@@ -175,7 +175,7 @@ int TcpStream::Open(int socket, std::unique_ptr<TlsSession> tls) {
     return error;
   }
   state_->tls = std::move(tls);
-  Prepare(&state_->handle);
+  PrepareHandle(&state_->handle);
   return 0;
 }
 

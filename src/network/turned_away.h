@@ -19,7 +19,7 @@ inline constexpr uint64_t kTurnedAwayMsMax = 2000;
 // At a time; more are closed without a word.
 inline constexpr size_t kTurnedAwayMax = 64;
 
-class TurnedAway : private TcpStream::Owner {
+class TurnedAway final : private TcpStream::Owner {
  public:
   TurnedAway(uv_loop_t* loop, ReadBuffer& buffer)
       : stream_(loop, buffer, *this), deadline_ms_(uv_now(loop) + kTurnedAwayMsMax) {}

@@ -14,7 +14,7 @@
 namespace kindred {
 namespace {
 
-absl::Status Refused(std::string sentence) { return absl::InvalidArgumentError(sentence); }
+absl::Status SocketRefused(std::string sentence) { return absl::InvalidArgumentError(sentence); }
 
 int NewSocket() { return socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); }
 
@@ -34,10 +34,10 @@ absl::Status RemoveOld(const std::string& path, const sockaddr_un& address) {
   struct stat old {};
   if (lstat(path.c_str(), &old) != 0) return absl::OkStatus();
   if (!S_ISSOCK(old.st_mode)) {
-    return Refused(fmt::format("the unixsocket {} exists and is no socket", path));
+    return SocketRefused(fmt::format("the unixsocket {} exists and is no socket", path));
   }
   if (IsListenedOn(address)) {
-    return Refused(fmt::format("the unixsocket {} is taken by another process", path));
+    return SocketRefused(fmt::format("the unixsocket {} is taken by another process", path));
   }
   unlink(path.c_str());
   return absl::OkStatus();
@@ -56,8 +56,8 @@ absl::StatusOr<int> ListenOnUnixSocket(const std::string& path, const std::strin
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof(address.sun_path)) {
-    return Refused(fmt::format("the unixsocket {} is too long: {} bytes are allowed", path,
-                               sizeof(address.sun_path) - 1));
+    return SocketRefused(fmt::format("the unixsocket {} is too long: {} bytes are allowed", path,
+                                     sizeof(address.sun_path) - 1));
   }
   std::memcpy(address.sun_path, path.data(), path.size());
   if (absl::Status status = RemoveOld(path, address); !status.ok()) return status;
@@ -66,7 +66,8 @@ absl::StatusOr<int> ListenOnUnixSocket(const std::string& path, const std::strin
   if (listener >= 0 && Open(listener, address, mode, backlog)) return listener;
   const int error = errno;
   if (listener >= 0) close(listener);
-  return Refused(fmt::format("cannot listen on the unixsocket {}: {}", path, std::strerror(error)));
+  return SocketRefused(
+      fmt::format("cannot listen on the unixsocket {}: {}", path, std::strerror(error)));
 }
 
 }  // namespace kindred

@@ -10,10 +10,10 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kRestMs = 200;  // then no loop goes by an older view any more
-constexpr uint64_t kAgainMs = 50;  // before what was left is looked at again
-constexpr uint32_t kPageEntries = 1000;
-constexpr size_t kEntriesPerMs = 50;  // a part of the loop's time
+constexpr uint64_t kCleanerRestMs = 200;  // then no loop goes by an older view any more
+constexpr uint64_t kCleanerAgainMs = 50;  // before what was left is looked at again
+constexpr uint32_t kCleanerPageEntries = 1000;
+constexpr size_t kCleanerEntriesPerMs = 50;  // a part of the loop's time
 
 }  // namespace
 
@@ -27,7 +27,7 @@ void Cleaner::OnEpoch(const Turn& turn) {
     holds_.push_back(view.ReplicasOf(vnode).Has(kSelf));
     gives_up = gives_up || (held[vnode] && !holds_[vnode]);
   }
-  Begin(epoch_ == 0 ? 0 : turn.now_ms + kRestMs);
+  Begin(epoch_ == 0 ? 0 : turn.now_ms + kCleanerRestMs);
   epoch_ = view.epoch();
   if (was_clean && !gives_up) shared_.set_clean_epoch(epoch_);
 }
@@ -47,7 +47,7 @@ void Cleaner::OnTick(const Turn& turn) {
   const uint32_t vnodes = view.topology().vnode_count();
   while (vnode_ < vnodes && holds_[vnode_]) ++vnode_;
   if (vnode_ == vnodes) {
-    if (leaves_some_) return Begin(turn.now_ms + kAgainMs);
+    if (leaves_some_) return Begin(turn.now_ms + kCleanerAgainMs);
     DropGroups();
     return shared_.set_clean_epoch(epoch_);
   }
@@ -58,14 +58,14 @@ void Cleaner::OnTick(const Turn& turn) {
   as_of_ = shared_.last_sequence();
   turn.out->scans.push_back({kTicket, as_of_, false, from_,
                              SlotStart(view.topology().SlotsOf(end - 1).second + 1u),
-                             kPageEntries});
+                             kCleanerPageEntries});
 }
 
 void Cleaner::OnScanned(const Page& page, const Turn& turn) {
   is_reading_ = false;
   if (turn.view->epoch() != epoch_) return;
   Free(page);
-  next_ms_ = turn.now_ms + page.size() / kEntriesPerMs;
+  next_ms_ = turn.now_ms + page.size() / kCleanerEntriesPerMs;
   from_ = page.next;
   // The range has come to its end.
   while (from_.empty() && vnode_ < holds_.size() && !holds_[vnode_]) ++vnode_;

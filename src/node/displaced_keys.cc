@@ -15,9 +15,9 @@ namespace {
 
 // Writes that have begun have so long to end, if their clients wait for as long.
 constexpr uint64_t kWritesEndMsMax = 3000;
-constexpr uint32_t kPageEntries = 2000;
-constexpr size_t kBytesPerMs = 64u << 10;  // that are read of the disk
-constexpr size_t kEntriesPerMs = 1000;     // a part of the loop's time
+constexpr uint32_t kDisplacedPageEntries = 2000;
+constexpr size_t kDisplacedBytesPerMs = 64u << 10;  // that are read of the disk
+constexpr size_t kDisplacedEntriesPerMs = 1000;     // a part of the loop's time
 
 bool HasLiveVersion(const Record& record, uint64_t now_ms) {
   return std::ranges::any_of(record.versions,
@@ -44,7 +44,7 @@ void DisplacedKeys::OnTick(const Turn& turn) {
   if (step_ != Step::kWalks || read_by_ != 0 || turn.now_ms < next_ms_) return;
   if (shared_.disk_failed()) return;
   read_by_ = epoch_;
-  turn.out->scans.push_back({kTicket, after_, false, from_, {}, kPageEntries});
+  turn.out->scans.push_back({kTicket, after_, false, from_, {}, kDisplacedPageEntries});
 }
 
 void DisplacedKeys::Begin(const Turn& turn) {
@@ -106,7 +106,8 @@ void DisplacedKeys::OnScanned(const Page& page, const Turn& turn) {
     if (step_ != Step::kWalks) return;
   }
   from_ = page.next;
-  next_ms_ = turn.now_ms + std::max(bytes / kBytesPerMs, page.size() / kEntriesPerMs);
+  next_ms_ =
+      turn.now_ms + std::max(bytes / kDisplacedBytesPerMs, page.size() / kDisplacedEntriesPerMs);
   if (from_.empty()) End({});
   OnTick(turn);
 }

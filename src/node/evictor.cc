@@ -18,7 +18,7 @@ constexpr size_t kPerTickMin = 500;
 constexpr size_t kPerTickMax = 2000;
 constexpr size_t kGoingMax = 1000;  // on their way
 constexpr size_t kAskedMore = 20;   // keys than are to go
-constexpr uint64_t kAnswerMs = 100;
+constexpr uint64_t kUseAnswerMs = 100;
 constexpr uint64_t kUsesMs = 100;       // the clock of uses is as fine as that
 constexpr uint64_t kAskedMs = 600'000;  // so long others' interest lasts
 constexpr uint64_t kFirstLookMs = 100;  // a limit is new, and the data not counted yet
@@ -157,7 +157,7 @@ bool Evictor::Ask(const Turn& turn) {
   }
   spared_above_ = 0;
   for (const Victims::Key& key : chosen_) spared_above_ = std::max(spared_above_, key.worth);
-  ask_until_ms_ = turn.now_ms + kAnswerMs;
+  ask_until_ms_ = turn.now_ms + kUseAnswerMs;
   ++last_ask_;
   for (const auto& [peer, indexes] : asked_) {
     UseAsk ask{last_ask_, settings_.by == By::kFrequency, {}};

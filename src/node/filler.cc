@@ -8,13 +8,13 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kAgainMs = 50;
+constexpr uint64_t kFillerAgainMs = 50;
 
 }  // namespace
 
 void Filler::OnMended(const std::string& key, bool is_filled, uint64_t now_ms) {
   if (is_filled) return shared_.NoteFilled();
-  again_.emplace_back(now_ms + kAgainMs, key);
+  again_.emplace_back(now_ms + kFillerAgainMs, key);
 }
 
 void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {

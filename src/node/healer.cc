@@ -12,10 +12,10 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kPageEntries = 1000;
+constexpr uint32_t kHealerPageEntries = 1000;
 // Who is asked about a page, and holds some more, is to answer with one.
 constexpr uint32_t kAnswerEntries = 1500;
-constexpr size_t kBytesPerMs = 64u << 10;  // that are read of the disk, and records
+constexpr size_t kHealerBytesPerMs = 64u << 10;  // that are read of the disk, and records
 constexpr size_t kEntriesPerMs = 100;      // that are looked at: a tenth of the loop's time
 constexpr size_t kMendedMax = 64;          // keys at a time
 constexpr size_t kCountedAhead = 64;       // vnodes, beside what is asked for
@@ -305,7 +305,7 @@ void Healer::ReadPage(const Turn& turn) {
   if (is_reading_ || walks_.empty() || turn.now_ms < read_at_ms_) return;
   is_reading_ = true;
   const Walk& walk = walks_.front();
-  const uint32_t entries = walk.ask.has_value() ? kAnswerEntries : kPageEntries;
+  const uint32_t entries = walk.ask.has_value() ? kAnswerEntries : kHealerPageEntries;
   node_.outbox().scans.push_back({kTicket, walk.after, false, walk.from, walk.until, entries});
 }
 
@@ -313,7 +313,7 @@ void Healer::OnScanned(const Page& page, const Turn& turn) {
   is_reading_ = false;
   size_t bytes = 0;
   for (const Entry& entry : page) bytes += entry.key.size() + entry.value.size();
-  read_at_ms_ = turn.now_ms + std::max(bytes / kBytesPerMs, page.size() / kEntriesPerMs);
+  read_at_ms_ = turn.now_ms + std::max(bytes / kHealerBytesPerMs, page.size() / kEntriesPerMs);
   if (walks_.front().counts.empty()) {
     const Walk walk = std::move(walks_.front());
     walks_.pop_front();

@@ -13,9 +13,9 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kPageEntries = 1000;
-constexpr size_t kBytesPerMs = 256u << 10;  // that are read of the disk, and records
-constexpr size_t kEntriesPerMs = 300;       // that are looked at: a fifth of the loop's time
+constexpr uint32_t kCountPageEntries = 1000;
+constexpr size_t kCountBytesPerMs = 256u << 10;  // that are read of the disk, and records
+constexpr size_t kCountEntriesPerMs = 300;       // that are looked at: a fifth of the loop's time
 
 size_t BytesOf(const Entry& entry, const Shared& shared) {
   Record record;
@@ -45,7 +45,8 @@ void KeptCounter::OnTick(bool wanted, const Turn& turn) {
 
 void KeptCounter::ReadPage(const Turn& turn) {
   is_reading_ = true;
-  turn.out->scans.push_back({kTicket, shared_.last_sequence(), false, next_key_, {}, kPageEntries});
+  turn.out->scans.push_back(
+      {kTicket, shared_.last_sequence(), false, next_key_, {}, kCountPageEntries});
 }
 
 void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
@@ -67,7 +68,7 @@ void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
   }
   is_counted_ = page.next.empty();
   next_key_ = page.next;
-  read_at_ms_ = turn.now_ms + std::max(bytes / kBytesPerMs, page.size() / kEntriesPerMs);
+  read_at_ms_ = turn.now_ms + std::max(bytes / kCountBytesPerMs, page.size() / kCountEntriesPerMs);
 }
 
 uint64_t KeptCounter::total() {

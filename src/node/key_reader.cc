@@ -14,7 +14,6 @@
 #include "resp/errors.h"
 
 namespace kindred {
-namespace {
 
 enum class Awaits : uint8_t {
   kDisk,
@@ -23,8 +22,6 @@ enum class Awaits : uint8_t {
   kReplicas,  // too few can be reached: they may be back in a moment, or others stand in
   kHints,
 };
-
-}  // namespace
 
 struct KeyReader::Reading {
   Reading(uint64_t its_id, Job&& its_job, For its_for)

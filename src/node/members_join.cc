@@ -17,14 +17,14 @@ constexpr uint64_t kReplaceMs = 1000;  // what takes longer is given up
 constexpr uint64_t kAgreeAgainMs = 50;
 // After so long no lease is left that was given before, though clocks may differ in how fast they
 // run; and so long nobody gives any.
-constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
-constexpr uint64_t kSuspendedMs = kReplaceMs + kLeasesEndMs;
+constexpr uint64_t kJoinLeasesEndMs = Leases::kMsMax / 2 * 3;
+constexpr uint64_t kSuspendedMs = kReplaceMs + kJoinLeasesEndMs;
 
 bool HasAddressOf(const NodeInfo& node, const NodeInfo& member) {
   return node.host == member.host && node.peer_port == member.peer_port;
 }
 
-absl::Status Refusal(const NodeInfo& node, std::string_view why) {
+absl::Status JoinRefusal(const NodeInfo& node, std::string_view why) {
   return absl::FailedPreconditionError(
       fmt::format("node {} at {}:{} {}", node.id, node.host, node.peer_port, why));
 }
@@ -48,9 +48,9 @@ absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const Clu
   const auto index = static_cast<size_t>(found - nodes.begin());
   const Peer peer = view.PeerOfNode(index);
   if (!ask.replaces.empty() && view.alive(peer)) {
-    return Refusal(*found, "is alive, and only a node that is gone can be replaced");
+    return JoinRefusal(*found, "is alive, and only a node that is gone can be replaced");
   }
-  if (view.link_up(peer)) return Refusal(*found, "may not be gone yet; try again");
+  if (view.link_up(peer)) return JoinRefusal(*found, "may not be gone yet; try again");
   return index;
 }
 
@@ -169,7 +169,7 @@ void Members::GoOn(const Turn& turn) {
   if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
     return EndJoin(std::move(why), turn);
   }
-  if (running_->install_at_ms == 0) running_->install_at_ms = turn.now_ms + kLeasesEndMs;
+  if (running_->install_at_ms == 0) running_->install_at_ms = turn.now_ms + kJoinLeasesEndMs;
   if (turn.now_ms < running_->install_at_ms) return;
   if (!running_->is_agreed) {
     // Two replicas are no majority without the one that is gone: nobody else can agree on anything.

@@ -29,7 +29,7 @@ bool TakesRoom(const Record& record) {
 }  // namespace
 
 void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
-  turn.out->answers.emplace_back(link, answered.after, std::move(answered.message));
+  turn.out->answers.push_back({link, answered.after, std::move(answered.message)});
 }
 
 void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn) {
@@ -131,7 +131,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
     if (shows) shared_.JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
   }
   // At once, while the ack waits for the disk.
-  if (answered.taken && to_reader) turn.out->answers.emplace_back(link, 0, Ack{id, {}, true});
+  if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});
   AnswerLink(link, std::move(answered), turn);
 }
 

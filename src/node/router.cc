@@ -10,7 +10,6 @@
 #include "resp/errors.h"
 
 namespace kindred {
-namespace {
 
 enum class Place : uint8_t {
   kLoading,    // its records come from the disk
@@ -19,6 +18,8 @@ enum class Place : uint8_t {
   kReturned,   // it has come back, or is behind such, and is sent again
   kSyncing,    // it is done; what came of it waits for the disk
 };
+
+namespace {
 
 bool MayBeDone(Outcome outcome) {
   return outcome == Outcome::kDone || outcome == Outcome::kUnknown;

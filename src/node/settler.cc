@@ -10,9 +10,9 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kTriesMax = 5;
+constexpr uint32_t kSettleTriesMax = 5;
 constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
-constexpr uint64_t kAnswerMs = 1000;
+constexpr uint64_t kSettleAnswerMs = 1000;
 
 }  // namespace
 
@@ -47,7 +47,7 @@ uint64_t Settler::NoticedMs(uint32_t tries, const Turn& turn) const {
 // The keys are tried once more, unless this was the last time.
 void Settler::OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn) {
   for (const std::string& key : keys) {
-    if (tries + 1 < kTriesMax) break;
+    if (tries + 1 < kSettleTriesMax) break;
     shared_.floors().Hold(node_.VnodeOfRecordKey(key), NoticedMs(tries, turn), by);
   }
   Wait(std::move(keys), tries + 1, turn);
@@ -107,7 +107,7 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
       continue;
     }
     if (view.PrimaryOf(vnode) != kSelf) continue;
-    if (waiting.tries == kTriesMax) {
+    if (waiting.tries == kSettleTriesMax) {
       Postpone(key);
       continue;
     }
@@ -137,7 +137,7 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
   Wait(std::move(again), waiting.tries + 1, turn);
   for (Round& round : rounds) {
     round.fence = shared_.clock().Name(turn.now_ms) + 1;
-    round.until_ms = turn.now_ms + kAnswerMs;
+    round.until_ms = turn.now_ms + kSettleAnswerMs;
     const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
     for (Peer peer : round.replicas) {
       if (peer != kSelf) turn.out->sends.push_back({peer, node_.loop(), ask});

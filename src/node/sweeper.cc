@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kIdleMs = 100;      // between two passes
 constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client waits long for it
 constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
-constexpr uint64_t kFromStartMs = 60'000;
+constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kDecisionsMs = 1000;
 }  // namespace
 
@@ -36,7 +36,7 @@ void Sweeper::BeginDecisions(const Turn& turn) {
 void Sweeper::BeginExpired(const Turn& turn) {
   next_ms_ = turn.now_ms + kIdleMs;
   if (turn.now_ms >= from_start_ms_) {
-    from_start_ms_ = turn.now_ms + kFromStartMs;
+    from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
   } else {
     from_ = ExpiryKey(std::max(std::min(pass_ms_, turn.time_ms), kLateMs) - kLateMs, {});

@@ -13,7 +13,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kLookEvery(200);
+constexpr milliseconds kWatchEvery(200);
 // Where writes may fill the disk before the next look.
 constexpr milliseconds kLookOftenEvery(20);
 constexpr uint64_t kNearlyFullBytes = 256u << 20;
@@ -42,7 +42,7 @@ void NodeWatch::Look() {
   LookAtClock();
 }
 
-milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery : kLookEvery; }
+milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery : kWatchEvery; }
 
 void NodeWatch::LookAtFilling() {
   const auto view = shared_.view();

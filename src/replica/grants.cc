@@ -6,7 +6,7 @@
 
 namespace kindred {
 namespace {
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kGrantFormat = 1;
 const Grant kNobody;
 
 // At most half as far ahead as the vnode has been held. `from` may lie before `since`: messages of
@@ -20,7 +20,7 @@ uint64_t LogUntil(uint64_t since, uint64_t from, uint64_t until) {
 std::string Grant::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kGrantFormat);
   out.U64(holder);
   out.U64(since);
   out.U64(until);
@@ -29,7 +29,7 @@ std::string Grant::Encode() const {
 
 bool Grant::Decode(std::string_view bytes, Grant* grant) {
   ByteReader in(bytes);
-  if (in.U8() != kFormat) return false;
+  if (in.U8() != kGrantFormat) return false;
   grant->holder = in.U64();
   grant->since = in.U64();
   grant->until = in.U64();

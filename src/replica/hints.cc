@@ -10,7 +10,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kTargetBytes = 40;
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kHintFormat = 1;
 constexpr uint8_t kOnlyCopy = 1;
 
 size_t BytesOf(std::string_view key, const Record& record) {
@@ -21,7 +21,7 @@ size_t BytesOf(std::string_view key, const Record& record) {
 std::string Encode(const Record& record, uint64_t since_ms, bool is_only_copy) {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kHintFormat);
   out.U8(is_only_copy ? kOnlyCopy : 0);
   out.U64(since_ms);
   record.Encode(out);
@@ -39,7 +39,7 @@ void Hints::Load() {
     const Page page = store_.Scan(request);
     for (const Entry& entry : page) {
       ByteReader in(entry.value);
-      if (entry.key.size() <= kTargetBytes || in.U8() != kFormat) continue;
+      if (entry.key.size() <= kTargetBytes || in.U8() != kHintFormat) continue;
       Kept kept;
       kept.is_only_copy = (in.U8() & kOnlyCopy) != 0;
       kept.since_ms = in.U64();

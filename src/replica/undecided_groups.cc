@@ -11,7 +11,7 @@ namespace kindred {
 namespace {
 
 // 1: without a decision.
-constexpr uint8_t kFormat = 2;
+constexpr uint8_t kGroupFormat = 2;
 
 void EncodeItem(const Guarded::Item& item, ByteWriter& out) {
   out.Bytes(item.key);
@@ -101,7 +101,7 @@ std::string UndecidedGroups::MetaKey(const Guarded& group) {
 std::string UndecidedGroups::Encode(const Guarded& group) {
   std::string bytes;
   ByteWriter out(&bytes);
-  out.U8(kFormat);
+  out.U8(kGroupFormat);
   out.Varint(group.items.size());
   for (const Guarded::Item& item : group.items) EncodeItem(item, out);
   out.Bytes(group.decision);
@@ -111,7 +111,7 @@ std::string UndecidedGroups::Encode(const Guarded& group) {
 bool UndecidedGroups::Decode(std::string_view bytes, Guarded* group) {
   ByteReader in(bytes);
   const uint8_t format = in.U8();
-  if (format == 0 || format > kFormat) return false;
+  if (format == 0 || format > kGroupFormat) return false;
   const uint64_t items = in.Varint();
   for (uint64_t i = 0; i < items && in.ok(); ++i) {
     if (!DecodeItem(in, &group->items.emplace_back())) return false;

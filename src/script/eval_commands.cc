@@ -19,14 +19,14 @@ bool CheckFcall(Args args, ReplyWriter& reply) {
   return false;
 }
 
-constexpr uint32_t kFlags =
+constexpr uint32_t kEvalFlags =
     kFlagNoScript | kFlagStale | kFlagSkipMonitor | kFlagNoMandatoryKeys | kFlagMovableKeys;
 
 constexpr CommandRow RowOf(std::string_view name, uint32_t more_flags, uint32_t key_use) {
   CommandRow row;
   row.name = name;
   row.arity = -3;
-  row.flags = kFlags | more_flags;
+  row.flags = kEvalFlags | more_flags;
   row.acl = kAclScripting;
   row.keys = kCountedKeys;
   row.key_use = key_use;
@@ -92,7 +92,7 @@ constexpr CommandRow Fcall() {
 constexpr CommandRow FcallRo() {
   CommandRow row = Fcall();
   row.name = "fcall_ro";
-  row.flags = kFlags | kFlagReadonly;
+  row.flags = kEvalFlags | kFlagReadonly;
   row.key_use = kReads;
   row.summary = "Invokes a read-only function.";
   row.key_notes = kReadNotes;

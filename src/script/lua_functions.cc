@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-int Raise(lua_State* lua, std::string_view error) {
+int RaiseLibraryError(lua_State* lua, std::string_view error) {
   PushError(lua, "ERR " + std::string(error));
   return lua_error(lua);
 }
@@ -23,8 +23,8 @@ std::string TextAt(lua_State* lua, int index) {
   return {text, length};
 }
 
-constexpr std::string_view kFlags[] = {"no-writes", "allow-oom", "allow-stale", "no-cluster",
-                                       "allow-cross-slot-keys"};
+constexpr std::string_view kFunctionFlags[] = {"no-writes", "allow-oom", "allow-stale",
+                                               "no-cluster", "allow-cross-slot-keys"};
 
 // Those of the table on the top, which it takes off.
 void ReadFlags(lua_State* lua, LibraryFunction* function) {
@@ -32,7 +32,8 @@ void ReadFlags(lua_State* lua, LibraryFunction* function) {
     lua_rawgeti(lua, -1, i);
     if (lua_isnil(lua, -1)) break;
     const std::string flag = lua_type(lua, -1) == LUA_TSTRING ? TextAt(lua, -1) : "";
-    if (std::ranges::find(kFlags, flag) == std::end(kFlags)) Raise(lua, "unknown flag given");
+    if (std::ranges::find(kFunctionFlags, flag) == std::end(kFunctionFlags))
+      RaiseLibraryError(lua, "unknown flag given");
     function->flags.push_back(flag);
     lua_pop(lua, 1);
   }
@@ -49,8 +50,8 @@ void ReadNamed(lua_State* lua, LibraryFunction* function) {
     const int type = lua_type(lua, -1);
     const auto expect = [&](int expected, std::string_view what) {
       if (type == expected) return;
-      Raise(lua, fmt::format("{} argument {}to redis.register_function must be a {}", field,
-                             expected == LUA_TTABLE ? "" : "given ", what));
+      RaiseLibraryError(lua, fmt::format("{} argument {}to redis.register_function must be a {}",
+                                         field, expected == LUA_TTABLE ? "" : "given ", what));
     };
     if (field == "function_name") {
       expect(LUA_TSTRING, "string");
@@ -69,43 +70,47 @@ void ReadNamed(lua_State* lua, LibraryFunction* function) {
       lua_pushvalue(lua, -1);
       ReadFlags(lua, function);
     } else {
-      Raise(lua, "unknown argument given to redis.register_function");
+      RaiseLibraryError(lua, "unknown argument given to redis.register_function");
     }
   }
-  if (!has_name) Raise(lua, "redis.register_function must get a function name argument");
-  if (!has_callback) Raise(lua, "redis.register_function must get a callback argument");
+  if (!has_name)
+    RaiseLibraryError(lua, "redis.register_function must get a function name argument");
+  if (!has_callback) RaiseLibraryError(lua, "redis.register_function must get a callback argument");
 }
 
 int RegisterFunction(lua_State* lua) {
   Interpreter& interpreter = Interpreter::OfThread();
   if (!interpreter.is_loading()) {
-    return Raise(lua, "redis.register_function can only be called on FUNCTION LOAD command");
+    return RaiseLibraryError(lua,
+                             "redis.register_function can only be called on FUNCTION LOAD command");
   }
   const int count = lua_gettop(lua);
   if (count < 1 || count > 2) {
-    return Raise(lua, "wrong number of arguments to redis.register_function");
+    return RaiseLibraryError(lua, "wrong number of arguments to redis.register_function");
   }
   LibraryFunction function;
   if (count == 1) {
     if (!lua_istable(lua, 1)) {
-      return Raise(lua,
-                   "calling redis.register_function with a single argument is only applicable to "
-                   "Lua table (representing named arguments).");
+      return RaiseLibraryError(
+          lua,
+          "calling redis.register_function with a single argument is only applicable to "
+          "Lua table (representing named arguments).");
     }
     ReadNamed(lua, &function);
   } else {
     if (lua_type(lua, 1) != LUA_TSTRING) {
-      return Raise(lua, "first argument to redis.register_function must be a string");
+      return RaiseLibraryError(lua, "first argument to redis.register_function must be a string");
     }
     if (!lua_isfunction(lua, 2)) {
-      return Raise(lua, "second argument to redis.register_function must be a function");
+      return RaiseLibraryError(lua,
+                               "second argument to redis.register_function must be a function");
     }
     function.name = TextAt(lua, 1);
   }
-  if (!IsFunctionName(function.name)) return Raise(lua, kBadFunctionName);
+  if (!IsFunctionName(function.name)) return RaiseLibraryError(lua, kBadFunctionName);
   lua_settop(lua, 2);
   if (!interpreter.Register(std::move(function))) {
-    return Raise(lua, "Function already exists in the library");
+    return RaiseLibraryError(lua, "Function already exists in the library");
   }
   return 0;
 }

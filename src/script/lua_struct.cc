@@ -132,8 +132,8 @@ uint64_t IntegerOf(std::string_view bytes, bool little_endian) {
   return bits;
 }
 
-void PackNumber(lua_State* lua, int argument, const Format::Item& item, bool little_endian,
-                std::string* out) {
+void PackStructNumber(lua_State* lua, int argument, const Format::Item& item, bool little_endian,
+                      std::string* out) {
   const lua_Number number = luaL_checknumber(lua, argument);
   if (item.type == 'f') {
     const auto bits = std::bit_cast<uint32_t>(static_cast<float>(number));
@@ -149,7 +149,7 @@ void PackNumber(lua_State* lua, int argument, const Format::Item& item, bool lit
   AppendInteger(bits, number < 0, item.size, little_endian, out);
 }
 
-int Pack(lua_State* lua) {
+int StructPack(lua_State* lua) {
   Format format(lua, luaL_checkstring(lua, 1));
   std::string out;
   int argument = 2;
@@ -166,7 +166,7 @@ int Pack(lua_State* lua) {
       if (item.type == 's') out += '\0';
       ++argument;
     } else {
-      PackNumber(lua, argument++, item, format.little_endian(), &out);
+      PackStructNumber(lua, argument++, item, format.little_endian(), &out);
     }
   }
   PushText(lua, out);
@@ -186,7 +186,7 @@ void PushNumber(lua_State* lua, const Format::Item& item, std::string_view bytes
   lua_pushnumber(lua, static_cast<lua_Number>(static_cast<int64_t>(bits << unused) >> unused));
 }
 
-int Unpack(lua_State* lua) {
+int StructUnpack(lua_State* lua) {
   Format format(lua, luaL_checkstring(lua, 1));
   size_t length = 0;
   const char* text = luaL_checklstring(lua, 2, &length);
@@ -244,9 +244,10 @@ int Size(lua_State* lua) {
 }  // namespace
 
 int OpenStruct(lua_State* lua) {
-  constexpr luaL_Reg kFunctions[] = {{"pack", Pack}, {"unpack", Unpack}, {"size", Size}};
+  constexpr luaL_Reg kStructFunctions[] = {
+      {"pack", StructPack}, {"unpack", StructUnpack}, {"size", Size}};
   lua_newtable(lua);
-  for (const luaL_Reg& each : kFunctions) {
+  for (const luaL_Reg& each : kStructFunctions) {
     lua_pushcfunction(lua, each.func);
     lua_setfield(lua, -2, each.name);
   }

@@ -27,13 +27,13 @@ Acl& AclOf(Session& session) { return session.server().acl(); }
 // --- users
 
 // Whoever has deleted himself still hears that it is done.
-void Note(Session& session, const Acl::Changed& changed) {
+void NoteUsers(Session& session, const Acl::Changed& changed) {
   session.HoldReplyUntil(changed.after);
   if (!session.user().Refresh()) session.CloseWhenAnswered();
 }
 
 void ReplyChanged(Session& session, const Acl::Changed& changed, ReplyWriter& reply) {
-  Note(session, changed);
+  NoteUsers(session, changed);
   if (changed.error) {
     reply.Error(*changed.error);
   } else {
@@ -69,7 +69,7 @@ void DelUser(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
     for (std::string_view name : names) deleted += users->Remove(name) ? 1 : 0;
     return std::nullopt;
   };
-  Note(session, AclOf(session).Change(edit, session.client().id, now_ms));
+  NoteUsers(session, AclOf(session).Change(edit, session.client().id, now_ms));
   reply.Integer(deleted);
 }
 
@@ -105,7 +105,7 @@ void GetUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-void List(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void AclList(Session& session, Args, ReplyWriter& reply, uint64_t) {
   const Acl::Snapshot now = AclOf(session).Now();
   reply.Array(now.users->all().size());
   for (const auto& [name, user] : now.users->all()) {
@@ -165,7 +165,7 @@ void GenPass(Session&, Args args, ReplyWriter& reply, uint64_t) {
 
 // --- the file
 
-void Save(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void AclSave(Session& session, Args, ReplyWriter& reply, uint64_t) {
   const absl::Status saved = session.server().acl_sources().Save();
   if (saved.ok()) {
     reply.Simple("OK");
@@ -174,7 +174,7 @@ void Save(Session& session, Args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-void Load(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+void AclLoad(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   ReplyChanged(session, session.server().acl_sources().Load(session.client().id, now_ms), reply);
 }
 
@@ -211,7 +211,7 @@ void DryRun(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kAclHelp[] = {
     "CAT [<category>]",
     "    List all commands that belong to <category>, or all command categories",
     "    when no category is specified.",
@@ -240,12 +240,14 @@ constexpr std::string_view kHelp[] = {
     "    Return the current connection username.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void AclHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kAclHelp, reply);
+}
 
-constexpr uint32_t kAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
-constexpr uint32_t kAdmin = kFlagAdmin | kAnyTime;
+constexpr uint32_t kAclAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
+constexpr uint32_t kAdmin = kFlagAdmin | kAclAnyTime;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kAclCommands[] = {
     {.row = {.name = "acl",
              .arity = -2,
              .summary = "A container for Access List Control commands.",
@@ -255,7 +257,7 @@ constexpr SessionCommand kCommands[] = {
      .has_subcommands = true},
     {.row = {.name = "acl|cat",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kAclAnyTime,
              .summary = "Lists the ACL categories, or the commands inside a category.",
              .since = "6.0.0",
              .group = "server",
@@ -284,7 +286,7 @@ constexpr SessionCommand kCommands[] = {
      .run = DryRun},
     {.row = {.name = "acl|genpass",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kAclAnyTime,
              .summary = "Generates a pseudorandom, secure password that can be used to identify "
                         "ACL users.",
              .since = "6.0.0",
@@ -302,7 +304,7 @@ constexpr SessionCommand kCommands[] = {
                            "that the user has.",
              .arguments = "username"},
      .run = GetUser},
-    {.row = HelpRow("acl|help", "6.0.0", "server"), .run = Help},
+    {.row = HelpRow("acl|help", "6.0.0", "server"), .run = AclHelp},
     {.row = {.name = "acl|list",
              .arity = 2,
              .flags = kAdmin,
@@ -310,7 +312,7 @@ constexpr SessionCommand kCommands[] = {
              .since = "6.0.0",
              .group = "server",
              .complexity = "O(N). Where N is the number of configured users."},
-     .run = List},
+     .run = AclList},
     {.row = {.name = "acl|load",
              .arity = 2,
              .flags = kAdmin,
@@ -318,7 +320,7 @@ constexpr SessionCommand kCommands[] = {
              .since = "6.0.0",
              .group = "server",
              .complexity = "O(N). Where N is the number of configured users."},
-     .run = Load},
+     .run = AclLoad},
     {.row = {.name = "acl|save",
              .arity = 2,
              .flags = kAdmin,
@@ -327,7 +329,7 @@ constexpr SessionCommand kCommands[] = {
              .group = "server",
              .complexity = "O(N). Where N is the number of configured users.",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
-     .run = Save},
+     .run = AclSave},
     {.row = {.name = "acl|setuser",
              .arity = -3,
              .flags = kAdmin,
@@ -348,7 +350,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Users},
     {.row = {.name = "acl|whoami",
              .arity = 2,
-             .flags = kAnyTime,
+             .flags = kAclAnyTime,
              .summary = "Returns the authenticated username of the current connection.",
              .since = "6.0.0",
              .group = "server",
@@ -358,6 +360,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> AclCommands() { return kCommands; }
+std::span<const SessionCommand> AclCommands() { return kAclCommands; }
 
 }  // namespace kindred

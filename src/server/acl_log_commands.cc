@@ -70,7 +70,7 @@ void Log(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   for (const AclLogEntry& entry : entries) WriteLogEntry(entry, reply, now_ms);
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kAclLogCommands[] = {
     {.row = {.name = "acl|log",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale,
@@ -84,6 +84,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> AclLogCommands() { return kCommands; }
+std::span<const SessionCommand> AclLogCommands() { return kAclLogCommands; }
 
 }  // namespace kindred

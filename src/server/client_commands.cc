@@ -27,11 +27,11 @@ void Id(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Integer(static_cast<int64_t>(session.client().id));
 }
 
-void Info(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+void ClientInfo(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   reply.Verbatim(session.server().clients().Line(session.client(), now_ms));
 }
 
-void List(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+void ClientList(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   if (args.size() == 2) {
     reply.Verbatim(session.server().clients().All({}, now_ms));
   } else if (args.size() == 4 && SameWord(args[2], "type")) {
@@ -109,7 +109,7 @@ void NoTouch(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 
 constexpr uint32_t kAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kClientCommands[] = {
     {.row = {.name = "client",
              .arity = -2,
              .summary = "A container for client connection commands.",
@@ -135,7 +135,7 @@ constexpr SessionCommand kCommands[] = {
              .group = "connection",
              .complexity = "O(1)",
              .tips = "nondeterministic_output"},
-     .run = Info},
+     .run = ClientInfo},
     {.row = {.name = "client|list",
              .arity = -2,
              .flags = kFlagAdmin | kAnyTime,
@@ -147,7 +147,7 @@ constexpr SessionCommand kCommands[] = {
              .arguments =
                  "[client-type=TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id:integer]...",
              .tips = "nondeterministic_output"},
-     .run = List},
+     .run = ClientList},
     {.row = {.name = "client|getname",
              .arity = 2,
              .flags = kAnyTime,
@@ -204,6 +204,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ClientCommands() { return kCommands; }
+std::span<const SessionCommand> ClientCommands() { return kClientCommands; }
 
 }  // namespace kindred

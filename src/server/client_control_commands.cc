@@ -133,7 +133,7 @@ void Unblock(Session&, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kClientControlHelp[] = {
     "CACHING (YES|NO)",
     "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
     "GETREDIR",
@@ -187,14 +187,16 @@ constexpr std::string_view kHelp[] = {
     "    Will not touch LRU/LFU stats when this mode is on.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ClientControlHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kClientControlHelp, reply);
+}
 
-constexpr uint32_t kAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
+constexpr uint32_t kControlAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kClientControlCommands[] = {
     {.row = {.name = "client|kill",
              .arity = -3,
-             .flags = kFlagAdmin | kAnyTime,
+             .flags = kFlagAdmin | kControlAnyTime,
              .acl = kAclConnection,
              .summary = "Terminates open connections.",
              .since = "2.4.0",
@@ -207,7 +209,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Kill},
     {.row = {.name = "client|pause",
              .arity = -3,
-             .flags = kFlagAdmin | kAnyTime,
+             .flags = kFlagAdmin | kControlAnyTime,
              .acl = kAclConnection,
              .summary = "Suspends commands processing.",
              .since = "3.0.0",
@@ -217,7 +219,7 @@ constexpr SessionCommand kCommands[] = {
      .run = PauseClients},
     {.row = {.name = "client|unpause",
              .arity = 2,
-             .flags = kFlagAdmin | kAnyTime,
+             .flags = kFlagAdmin | kControlAnyTime,
              .acl = kAclConnection,
              .summary = "Resumes processing commands from paused clients.",
              .since = "6.2.0",
@@ -226,7 +228,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Unpause},
     {.row = {.name = "client|reply",
              .arity = 3,
-             .flags = kAnyTime,
+             .flags = kControlAnyTime,
              .acl = kAclConnection,
              .summary = "Instructs the server whether to reply to commands.",
              .since = "3.2.0",
@@ -236,7 +238,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Reply},
     {.row = {.name = "client|unblock",
              .arity = -3,
-             .flags = kFlagAdmin | kAnyTime,
+             .flags = kFlagAdmin | kControlAnyTime,
              .acl = kAclConnection,
              .summary = "Unblocks a client blocked by a blocking command from a different "
                         "connection.",
@@ -245,11 +247,12 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(log N) where N is the number of client connections",
              .arguments = "client-id:integer [unblock-type=TIMEOUT|ERROR]"},
      .run = Unblock},
-    {.row = HelpRow("client|help", "5.0.0", "connection", kAclConnection), .run = Help},
+    {.row = HelpRow("client|help", "5.0.0", "connection", kAclConnection),
+     .run = ClientControlHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> ClientControlCommands() { return kCommands; }
+std::span<const SessionCommand> ClientControlCommands() { return kClientControlCommands; }
 
 }  // namespace kindred

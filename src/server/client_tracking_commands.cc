@@ -137,12 +137,12 @@ void TrackingInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {
   for (const std::string& prefix : tracking.prefixes) reply.Bulk(prefix);
 }
 
-constexpr uint32_t kAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
+constexpr uint32_t kTrackingAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kClientTrackingCommands[] = {
     {.row = {.name = "client|tracking",
              .arity = -3,
-             .flags = kAnyTime,
+             .flags = kTrackingAnyTime,
              .acl = kAclConnection,
              .summary = "Controls server-assisted client-side caching for the connection.",
              .since = "6.0.0",
@@ -153,7 +153,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Track},
     {.row = {.name = "client|caching",
              .arity = 3,
-             .flags = kAnyTime,
+             .flags = kTrackingAnyTime,
              .acl = kAclConnection,
              .summary = "Instructs the server whether to track the keys in the next request.",
              .since = "6.0.0",
@@ -163,7 +163,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Caching},
     {.row = {.name = "client|getredir",
              .arity = 2,
-             .flags = kAnyTime,
+             .flags = kTrackingAnyTime,
              .acl = kAclConnection,
              .summary = "Returns the client ID to which the connection's tracking notifications "
                         "are redirected.",
@@ -173,7 +173,7 @@ constexpr SessionCommand kCommands[] = {
      .run = GetRedir},
     {.row = {.name = "client|trackinginfo",
              .arity = 2,
-             .flags = kAnyTime,
+             .flags = kTrackingAnyTime,
              .acl = kAclConnection,
              .summary = "Returns information about server-assisted client-side caching for the "
                         "connection.",
@@ -185,6 +185,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ClientTrackingCommands() { return kCommands; }
+std::span<const SessionCommand> ClientTrackingCommands() { return kClientTrackingCommands; }
 
 }  // namespace kindred

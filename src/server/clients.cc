@@ -46,7 +46,7 @@ uint64_t MemoryBytes(const Client& client) {
 
 // Arguments are views into the input, so they have no memory of their own (argv-mem); replies are
 // kept in one string (obl, rbs), those that wait behind others in a list (oll).
-std::string LineOf(const Client& client, const ClientWords& words, uint64_t now_ms) {
+std::string ClientLine(const Client& client, const ClientWords& words, uint64_t now_ms) {
   auto seconds_since = [now_ms](uint64_t ms) { return now_ms > ms ? (now_ms - ms) / 1000 : 0; };
   const CommandRow* command = Load(client.command);
   const uint64_t unsent = Load(client.unsent_bytes);
@@ -127,7 +127,7 @@ void Clients::ChangeWords(Client& client, const std::function<void(ClientWords&)
 
 std::string Clients::Line(const Client& client, uint64_t now_ms) const {
   std::lock_guard lock(mutex_);
-  return LineOf(client, client.words_, now_ms);
+  return ClientLine(client, client.words_, now_ms);
 }
 
 std::string Clients::All(std::optional<ClientType> type, uint64_t now_ms) const {
@@ -136,7 +136,7 @@ std::string Clients::All(std::optional<ClientType> type, uint64_t now_ms) const 
   std::lock_guard lock(mutex_);
   std::string lines;
   for (const auto& [id, client] : clients_) {
-    if (Fits(filter, *client, client->words_)) lines += LineOf(*client, client->words_, now_ms);
+    if (Fits(filter, *client, client->words_)) lines += ClientLine(*client, client->words_, now_ms);
   }
   return lines;
 }
@@ -147,7 +147,7 @@ std::string Clients::Those(const std::vector<uint64_t>& ids, uint64_t now_ms) co
   for (uint64_t id : ids) {
     auto found = clients_.find(id);
     if (found == clients_.end()) continue;
-    lines += LineOf(*found->second, found->second->words_, now_ms);
+    lines += ClientLine(*found->second, found->second->words_, now_ms);
   }
   return lines;
 }

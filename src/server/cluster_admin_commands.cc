@@ -32,7 +32,7 @@ constexpr SessionCommand Admin(std::string_view name, int arity, std::string_vie
   return command;
 }
 
-constexpr SessionCommand Reset() {
+constexpr SessionCommand ClusterAdminReset() {
   SessionCommand command =
       Admin("cluster|reset", -2, "3.0.0", "Resets a node.",
             "O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a "
@@ -46,7 +46,7 @@ constexpr std::string_view kBySlot = "O(N) where N is the total number of hash s
 constexpr std::string_view kByRange =
     "O(N) where N is the total number of the slots between the start slot and end slot arguments.";
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kClusterAdminCommands[] = {
     Admin("cluster|addslots", -3, "3.0.0", "Assigns new hash slots to a node.", kBySlot,
           "slot:integer..."),
     Admin("cluster|addslotsrange", -4, "7.0.0", "Assigns new hash slot ranges to a node.", kByRange,
@@ -64,7 +64,7 @@ constexpr SessionCommand kCommands[] = {
     Admin("cluster|forget", 3, "3.0.0", "Removes a node from the nodes table.", "O(1)", "node-id"),
     Admin("cluster|replicate", 3, "3.0.0", "Configure a node as replica of a master node.", "O(1)",
           "node-id"),
-    Reset(),
+    ClusterAdminReset(),
     Admin("cluster|saveconfig", 2, "3.0.0",
           "Forces a node to save the cluster configuration to disk.", "O(1)"),
     Admin("cluster|set-config-epoch", 3, "3.0.0", "Sets the configuration epoch for a new node.",
@@ -75,6 +75,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ClusterAdminCommands() { return kCommands; }
+std::span<const SessionCommand> ClusterAdminCommands() { return kClusterAdminCommands; }
 
 }  // namespace kindred

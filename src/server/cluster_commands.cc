@@ -24,7 +24,7 @@ void Nodes(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   reply.Verbatim(ClusterNodesText(session.node().view(), session.client().tls, now_ms));
 }
 
-void Info(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Verbatim(ClusterInfoText(session.node().view()));
 }
 
@@ -85,7 +85,7 @@ void CountFailureReports(Session& session, Args args, ReplyWriter& reply, uint64
   }
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kClusterHelp[] = {
     "COUNT-FAILURE-REPORTS <node-id>",
     "    Return number of failure reports for <node-id>.",
     "COUNTKEYSINSLOT <slot>",
@@ -116,14 +116,16 @@ constexpr std::string_view kHelp[] = {
     "link",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ClusterHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kClusterHelp, reply);
+}
 
 // Every node answers for every slot, so there is nothing to be switched.
 void Ok(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Simple("OK"); }
 
 constexpr uint32_t kFastAnyTime = kFlagLoading | kFlagStale | kFlagFast;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kClusterCommands[] = {
     {.row = {.name = "cluster",
              .arity = -2,
              .summary = "A container for Redis Cluster commands.",
@@ -171,7 +173,7 @@ constexpr SessionCommand kCommands[] = {
              .group = "cluster",
              .complexity = "O(1)",
              .tips = "nondeterministic_output"},
-     .run = Info,
+     .run = ClusterInfo,
      .cluster_only = true},
     {.row = {.name = "cluster|myid",
              .arity = 2,
@@ -270,7 +272,7 @@ constexpr SessionCommand kCommands[] = {
              .tips = "nondeterministic_output"},
      .run = CountFailureReports,
      .cluster_only = true},
-    {.row = HelpRow("cluster|help", "5.0.0", "cluster"), .run = Help, .cluster_only = true},
+    {.row = HelpRow("cluster|help", "5.0.0", "cluster"), .run = ClusterHelp, .cluster_only = true},
     {.row = {.name = "readonly",
              .arity = 1,
              .flags = kFastAnyTime,
@@ -307,6 +309,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ClusterCommands() { return kCommands; }
+std::span<const SessionCommand> ClusterCommands() { return kClusterCommands; }
 
 }  // namespace kindred

@@ -25,7 +25,7 @@ void Count(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Integer(static_cast<int64_t>(session.server().commands().commands().size()));
 }
 
-void Info(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+void CommandInfo(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   if (args.size() == 2) {
     InfoOfAll(session, reply);
     return;
@@ -59,7 +59,7 @@ void WriteNames(const std::vector<const CommandRow*>& rows, ReplyWriter& reply) 
   for (const CommandRow* row : rows) reply.Bulk(row->name);
 }
 
-void List(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+void CommandList(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   const CommandTable& table = session.server().commands();
   std::vector<const CommandRow*> rows;
   if (args.size() == 2) {
@@ -108,7 +108,7 @@ void Getkeysandflags(Session& session, Args args, ReplyWriter& reply, uint64_t) 
   WriteKeysOf(session, args.subspan(2), /*with_use=*/true, reply);
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kCommandHelp[] = {
     "(no subcommand)",
     "    Return details about all Redis commands.",
     "COUNT",
@@ -129,14 +129,16 @@ constexpr std::string_view kHelp[] = {
     "    Return the keys and the access flags from a full Redis command.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void CommandHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kCommandHelp, reply);
+}
 
-constexpr uint32_t kAnyTime = kFlagLoading | kFlagStale;
+constexpr uint32_t kCommandAnyTime = kFlagLoading | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kCommandCommands[] = {
     {.row = {.name = "command",
              .arity = -1,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Returns detailed information about all commands.",
              .since = "2.8.13",
@@ -147,7 +149,7 @@ constexpr SessionCommand kCommands[] = {
      .has_subcommands = true},
     {.row = {.name = "command|count",
              .arity = 2,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Returns a count of commands.",
              .since = "2.8.13",
@@ -156,7 +158,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Count},
     {.row = {.name = "command|info",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Returns information about one, multiple or all commands.",
              .since = "2.8.13",
@@ -164,10 +166,10 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(N) where N is the number of commands to look up",
              .arguments = "[command-name]...",
              .tips = "nondeterministic_output_order"},
-     .run = Info},
+     .run = CommandInfo},
     {.row = {.name = "command|docs",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Returns documentary information about one, multiple or all commands.",
              .since = "7.0.0",
@@ -178,7 +180,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Docs},
     {.row = {.name = "command|list",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Returns a list of command names.",
              .since = "7.0.0",
@@ -187,10 +189,10 @@ constexpr SessionCommand kCommands[] = {
              .arguments =
                  "[filterby=FILTERBY <MODULE module-name|ACLCAT category|PATTERN pattern>]",
              .tips = "nondeterministic_output_order"},
-     .run = List},
+     .run = CommandList},
     {.row = {.name = "command|getkeys",
              .arity = -3,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Extracts the key names from an arbitrary command.",
              .since = "2.8.13",
@@ -200,7 +202,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Getkeys},
     {.row = {.name = "command|getkeysandflags",
              .arity = -3,
-             .flags = kAnyTime,
+             .flags = kCommandAnyTime,
              .acl = kAclConnection,
              .summary = "Extracts the key names and access flags for an arbitrary command.",
              .since = "7.0.0",
@@ -208,11 +210,11 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(N) where N is the number of arguments to the command",
              .arguments = "command [arg]..."},
      .run = Getkeysandflags},
-    {.row = HelpRow("command|help", "5.0.0", "server", kAclConnection), .run = Help},
+    {.row = HelpRow("command|help", "5.0.0", "server", kAclConnection), .run = CommandHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> CommandCommands() { return kCommands; }
+std::span<const SessionCommand> CommandCommands() { return kCommandCommands; }
 
 }  // namespace kindred

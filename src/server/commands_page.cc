@@ -113,8 +113,8 @@ and replicas themselves, databases keep their numbers, and there are no modules.
 
 )";
 
-constexpr std::string_view kRefused[] = {"failover",      "module|load", "module|loadex",
-                                         "module|unload", "replicaof",   "slaveof"};
+constexpr std::string_view kRefusedCommands[] = {"failover",      "module|load", "module|loadex",
+                                                 "module|unload", "replicaof",   "slaveof"};
 
 using Rows = std::vector<const CommandRow*>;
 
@@ -196,7 +196,8 @@ std::span<const CommandDifference> CommandDifferences() { return kDifferences; }
 
 bool IsRefused(const CommandRow& row) {
   const std::span<const SessionCommand> admin = ClusterAdminCommands();
-  return std::find(std::begin(kRefused), std::end(kRefused), row.name) != std::end(kRefused) ||
+  return std::find(std::begin(kRefusedCommands), std::end(kRefusedCommands), row.name) !=
+             std::end(kRefusedCommands) ||
          std::any_of(admin.begin(), admin.end(),
                      [&row](const SessionCommand& one) { return one.row.name == row.name; });
 }

@@ -78,7 +78,7 @@ const CommandRow* AtNode(Session&, Args args) {
   return nullptr;
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kConfigHelp[] = {
     "GET <pattern>",
     "    Return parameters matching the glob-like <pattern> and their values.",
     "SET <directive> <value>",
@@ -89,11 +89,13 @@ constexpr std::string_view kHelp[] = {
     "    Rewrite the configuration file.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ConfigHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kConfigHelp, reply);
+}
 
 constexpr uint32_t kAdminAnyTime = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config",
              .arity = -2,
              .summary = "A container for server configuration commands.",
@@ -139,11 +141,11 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(1)",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      .run = ConfigRewrite},
-    {.row = HelpRow("config|help", "5.0.0", "server"), .run = Help},
+    {.row = HelpRow("config|help", "5.0.0", "server"), .run = ConfigHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> ConfigCommands() { return kCommands; }
+std::span<const SessionCommand> ConfigCommands() { return kConfigCommands; }
 
 }  // namespace kindred

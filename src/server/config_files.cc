@@ -26,9 +26,11 @@ constexpr std::string_view kPaths[] = {
     "tls-cert-file", "tls-key-file", "tls-ca-cert-file", "tls-ca-cert-dir",
 };
 
-absl::Status Invalid(const std::string& sentence) { return absl::InvalidArgumentError(sentence); }
+absl::Status InvalidFile(const std::string& sentence) {
+  return absl::InvalidArgumentError(sentence);
+}
 
-absl::string_view Abseil(std::string_view text) { return {text.data(), text.size()}; }
+absl::string_view AbseilView(std::string_view text) { return {text.data(), text.size()}; }
 
 std::string TomlValue(const OptionRow& row, const std::string& text) {
   switch (row.type) {
@@ -53,7 +55,7 @@ std::string TomlValue(const OptionRow& row, const std::string& text) {
 void AppendComment(std::string_view sentence, std::string* out) {
   constexpr size_t kColumns = 100;
   std::string line = "#";
-  for (absl::string_view word : absl::StrSplit(Abseil(sentence), ' ')) {
+  for (absl::string_view word : absl::StrSplit(AbseilView(sentence), ' ')) {
     if (line.size() + 1 + word.size() > kColumns) {
       *out += line + "\n";
       line = "#";
@@ -96,7 +98,7 @@ absl::Status Config::LoadFile(const std::string& path) {
 }
 
 absl::Status Config::LoadText(std::string_view text, const std::string& file_name) {
-  if (auto why = WhyNoConfig(text)) return Invalid(fmt::format("{}: {}", file_name, *why));
+  if (auto why = WhyNoConfig(text)) return InvalidFile(fmt::format("{}: {}", file_name, *why));
   if (IsRedisConfig(text, file_name)) return LoadRedisText(text, file_name, this);
   return LoadOwnText(text, file_name);
 }
@@ -115,34 +117,34 @@ absl::Status Config::LoadOwnText(std::string_view text, std::string_view file_na
       absl::Status set = Set(line.name, line.value);
       trouble = std::string(set.message());
     }
-    if (!trouble.empty()) return Invalid(fmt::format("{}:{}: {}", file_name, number, trouble));
+    if (!trouble.empty()) return InvalidFile(fmt::format("{}:{}: {}", file_name, number, trouble));
   }
   return absl::OkStatus();
 }
 
 absl::Status Config::SetWords(std::string_view name, const std::vector<std::string>& words) {
-  const std::string lower = absl::AsciiStrToLower(Abseil(name));
+  const std::string lower = absl::AsciiStrToLower(AbseilView(name));
   if (const std::string_view why = WhyNever(lower, words); !why.empty()) {
-    return Invalid(fmt::format("{} is refused: {}", lower, why));
+    return InvalidFile(fmt::format("{} is refused: {}", lower, why));
   }
   if (lower == "replicaof" || lower == "slaveof") return absl::OkStatus();
   if (lower == "user") {
-    if (words.empty()) return Invalid("user needs a name");
+    if (words.empty()) return InvalidFile("user needs a name");
     user_lines_ += fmt::format("user {}\n", absl::StrJoin(words, " "));
     return absl::OkStatus();
   }
   if (lower == "rename-command") {
-    if (words.size() != 2) return Invalid("rename-command takes a command and its new name");
+    if (words.size() != 2) return InvalidFile("rename-command takes a command and its new name");
     renamed_.push_back({words[0], words[1]});
     return absl::OkStatus();
   }
   const auto is_comment = [](const std::string& word) { return word.starts_with('#'); };
   if (words.size() > 1 && std::any_of(words.begin() + 1, words.end(), is_comment)) {
-    return Invalid("a comment needs a line of its own");
+    return InvalidFile("a comment needs a line of its own");
   }
   const OptionRow* row = FindOption(name);
   if (row != nullptr && !TakesWords(*row) && words.size() != 1) {
-    return Invalid(fmt::format("{} takes one value, not {}", row->name, words.size()));
+    return InvalidFile(fmt::format("{} takes one value, not {}", row->name, words.size()));
   }
   std::string value = absl::StrJoin(words, " ");
   // Each line has more of them, and an empty one takes all away.

@@ -83,7 +83,7 @@ void Select(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   reply.Simple("OK");
 }
 
-void Reset(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void ConnectionReset(Session& session, Args, ReplyWriter& reply, uint64_t) {
   session.ResetState();
   reply.Simple("RESET");
 }
@@ -93,13 +93,13 @@ void Quit(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Simple("OK");
 }
 
-constexpr uint32_t kAnyTime =
+constexpr uint32_t kConnectionAnyTime =
     kFlagNoScript | kFlagLoading | kFlagStale | kFlagFast | kFlagNoAuth | kFlagAllowBusy;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kConnectionCommands[] = {
     {.row = {.name = "hello",
              .arity = -1,
-             .flags = kAnyTime,
+             .flags = kConnectionAnyTime,
              .acl = kAclConnection,
              .summary = "Handshakes with the Redis server.",
              .since = "6.0.0",
@@ -112,7 +112,7 @@ constexpr SessionCommand kCommands[] = {
      .after_all = true},
     {.row = {.name = "auth",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kConnectionAnyTime,
              .acl = kAclConnection,
              .summary = "Authenticates the connection.",
              .since = "1.0.0",
@@ -153,17 +153,17 @@ constexpr SessionCommand kCommands[] = {
      .run = Select},
     {.row = {.name = "reset",
              .arity = 1,
-             .flags = kAnyTime,
+             .flags = kConnectionAnyTime,
              .acl = kAclConnection,
              .summary = "Resets the connection.",
              .since = "6.2.0",
              .group = "connection",
              .complexity = "O(1)"},
-     .run = Reset,
+     .run = ConnectionReset,
      .not_queued = true},
     {.row = {.name = "quit",
              .arity = -1,
-             .flags = kAnyTime,
+             .flags = kConnectionAnyTime,
              .acl = kAclConnection,
              .summary = "Closes the connection.",
              .since = "1.0.0",
@@ -177,6 +177,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ConnectionCommands() { return kCommands; }
+std::span<const SessionCommand> ConnectionCommands() { return kConnectionCommands; }
 
 }  // namespace kindred

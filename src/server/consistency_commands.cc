@@ -35,7 +35,7 @@ void Owners(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   WriteOwners(session.node().view(), args[1], at, reply);
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kConsistencyCommands[] = {
     // Its inner command runs as if it stood alone: the session sees to that.
     {.row = {.name = "with",
              .arity = -2,
@@ -73,6 +73,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ConsistencyCommands() { return kCommands; }
+std::span<const SessionCommand> ConsistencyCommands() { return kConsistencyCommands; }
 
 }  // namespace kindred

@@ -43,7 +43,7 @@ void SetActiveExpire(Session& session, std::string_view text, ReplyWriter& reply
   reply.Simple("OK");
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kDebugHelp[] = {
     "OBJECT <key>",
     "    Show low level info about `key` and associated value.",
     "SET-ACTIVE-EXPIRE <0|1>",
@@ -58,7 +58,7 @@ void Debug(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   if (!IsAllowed(session)) {
     reply.Error(CommandNotAllowed("DEBUG", "enable-debug-command"));
   } else if (SameWord(args[1], "help") && args.size() == 2) {
-    WriteHelp(args[0], kHelp, reply);
+    WriteHelp(args[0], kDebugHelp, reply);
   } else if (SameWord(args[1], "sleep") && args.size() == 3) {
     Sleep(session, args[2], reply, now_ms);
   } else if (SameWord(args[1], "set-active-expire") && args.size() == 3) {
@@ -68,12 +68,12 @@ void Debug(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   }
 }
 
-const CommandRow* AtNode(Session& session, Args args) {
+const CommandRow* DebugAtNode(Session& session, Args args) {
   const bool is_object = args.size() == 3 && SameWord(args[1], "object");
   return is_object && IsAllowed(session) ? &DebugObjectRow() : nullptr;
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kDebugCommands[] = {
     {.row = {.name = "debug",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale,
@@ -84,11 +84,11 @@ constexpr SessionCommand kCommands[] = {
              .is_internal = true},
      .run = Debug,
      .after_all = true,
-     .at_node = AtNode},
+     .at_node = DebugAtNode},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> DebugCommands() { return kCommands; }
+std::span<const SessionCommand> DebugCommands() { return kDebugCommands; }
 
 }  // namespace kindred

@@ -108,7 +108,7 @@ void Shutdown(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 constexpr uint32_t kAdminFlags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript;
 constexpr std::string_view kWaitTips = "request_policy:all_shards response_policy:agg_min";
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kDurabilityCommands[] = {
     {.row = {.name = "save",
              .arity = 1,
              .flags = kAdminFlags | kFlagNoMulti,
@@ -187,6 +187,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> DurabilityCommands() { return kCommands; }
+std::span<const SessionCommand> DurabilityCommands() { return kDurabilityCommands; }
 
 }  // namespace kindred

@@ -38,7 +38,7 @@ void WriteLibrary(const Library& library, bool with_code, ReplyWriter& reply) {
   reply.Bulk(library.code);
 }
 
-void List(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+void FunctionList(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   std::string_view pattern;
   bool with_code = false;
   for (size_t i = 2; i < args.size(); ++i) {
@@ -80,7 +80,7 @@ void WriteRunning(const SlowScripts::Running& function, uint64_t now_ms, ReplyWr
   reply.Integer(static_cast<int64_t>(now_ms - std::min(now_ms, function.began_ms)));
 }
 
-void Stats(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+void FunctionStats(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   Shared& shared = session.server().shared();
   const auto libraries = shared.scripts().libraries();
   const auto running = shared.slow_scripts().OldestFunction();
@@ -103,7 +103,7 @@ bool CheckLoad(Args args, ReplyWriter& reply) {
   return false;
 }
 
-bool CheckFlush(Args args, ReplyWriter& reply) {
+bool CheckFunctionFlush(Args args, ReplyWriter& reply) {
   if (args.size() > 3) {
     reply.Error(SubcommandSyntax(args[1], "FUNCTION"));
     return false;
@@ -133,7 +133,7 @@ constexpr std::string_view kConflictHelp =
     "      libraries with the new libraries (notice that even on this option there is a "
     "chance of failure";
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kFunctionHelp[] = {
     "LOAD [REPLACE] <FUNCTION CODE>",
     "    Create a new library with the given library name and code.",
     "DELETE <LIBRARY NAME>",
@@ -173,10 +173,12 @@ constexpr std::string_view kHelp[] = {
     "      in case of functions name collision with another library).",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void FunctionHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kFunctionHelp, reply);
+}
 
-constexpr CommandRow RowOf(std::string_view name, int arity, uint32_t flags,
-                           std::string_view summary, std::string_view complexity) {
+constexpr CommandRow FunctionRow(std::string_view name, int arity, uint32_t flags,
+                                 std::string_view summary, std::string_view complexity) {
   CommandRow row;
   row.name = name;
   row.arity = arity;
@@ -200,7 +202,7 @@ constexpr CommandRow Changes(CommandRow row, std::string_view arguments, std::st
 
 constexpr std::string_view kAtAll = "request_policy:all_shards response_policy:all_succeeded";
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kFunctionCommands[] = {
     {.row = {.name = "function",
              .arity = -2,
              .summary = "A container for function commands.",
@@ -208,51 +210,55 @@ constexpr SessionCommand kCommands[] = {
              .group = "scripting",
              .complexity = "Depends on subcommand."},
      .has_subcommands = true},
-    {.row = Changes(
-         RowOf("function|delete", 3, kFlagWrite, "Deletes a library and its functions.", "O(1)"),
-         "library-name:string", kAtAll)},
-    {.row = RowOf("function|dump", 2, 0, "Dumps all libraries into a serialized binary payload.",
-                  "O(N) where N is the number of functions"),
+    {.row = Changes(FunctionRow("function|delete", 3, kFlagWrite,
+                                "Deletes a library and its functions.", "O(1)"),
+                    "library-name:string", kAtAll)},
+    {.row =
+         FunctionRow("function|dump", 2, 0, "Dumps all libraries into a serialized binary payload.",
+                     "O(N) where N is the number of functions"),
      .run = Dump,
      .after_all = true},
-    {.row = Changes(RowOf("function|flush", -2, kFlagWrite, "Deletes all libraries and functions.",
-                          "O(N) where N is the number of functions deleted"),
-                    "[flush-type=ASYNC|SYNC]", kAtAll, CheckFlush)},
-    {.row = Changes(RowOf("function|kill", 2, kFlagAllowBusy,
-                          "Terminates a function during execution.", "O(1)"),
+    {.row = Changes(
+         FunctionRow("function|flush", -2, kFlagWrite, "Deletes all libraries and functions.",
+                     "O(N) where N is the number of functions deleted"),
+         "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
+    {.row = Changes(FunctionRow("function|kill", 2, kFlagAllowBusy,
+                                "Terminates a function during execution.", "O(1)"),
                     "", "request_policy:all_shards response_policy:one_succeeded")},
     {.row =
          [] {
            CommandRow row =
-               RowOf("function|list", -2, 0, "Returns information about all libraries.",
-                     "O(N) where N is the number of functions");
+               FunctionRow("function|list", -2, 0, "Returns information about all libraries.",
+                           "O(N) where N is the number of functions");
            row.arguments = "[LIBRARYNAME library-name-pattern:string] [WITHCODE]";
            row.tips = "nondeterministic_output_order";
            return row;
          }(),
-     .run = List,
+     .run = FunctionList,
      .after_all = true},
-    {.row = Changes(RowOf("function|load", -3, kFlagWrite | kFlagDenyOom, "Creates a library.",
-                          "O(1) (considering compilation time is redundant)"),
-                    "[REPLACE] function-code:string", kAtAll, CheckLoad)},
-    {.row = Changes(RowOf("function|restore", -3, kFlagWrite | kFlagDenyOom,
-                          "Restores all libraries from a payload.",
-                          "O(N) where N is the number of functions on the payload"),
+    {.row =
+         Changes(FunctionRow("function|load", -3, kFlagWrite | kFlagDenyOom, "Creates a library.",
+                             "O(1) (considering compilation time is redundant)"),
+                 "[REPLACE] function-code:string", kAtAll, CheckLoad)},
+    {.row = Changes(FunctionRow("function|restore", -3, kFlagWrite | kFlagDenyOom,
+                                "Restores all libraries from a payload.",
+                                "O(N) where N is the number of functions on the payload"),
                     "serialized-value:string [policy=FLUSH|APPEND|REPLACE]", kAtAll, CheckRestore)},
     {.row =
          [] {
-           CommandRow row = RowOf("function|stats", 2, kFlagAllowBusy,
-                                  "Returns information about a function during execution.", "O(1)");
+           CommandRow row =
+               FunctionRow("function|stats", 2, kFlagAllowBusy,
+                           "Returns information about a function during execution.", "O(1)");
            row.tips = "nondeterministic_output request_policy:all_shards response_policy:special";
            return row;
          }(),
-     .run = Stats,
+     .run = FunctionStats,
      .after_all = true},
-    {.row = HelpRow("function|help", "7.0.0", "scripting", kAclScripting), .run = Help},
+    {.row = HelpRow("function|help", "7.0.0", "scripting", kAclScripting), .run = FunctionHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> FunctionCommands() { return kCommands; }
+std::span<const SessionCommand> FunctionCommands() { return kFunctionCommands; }
 
 }  // namespace kindred

@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kDefaultCount = 10;
+constexpr int64_t kDefaultHotKeys = 10;
 
 double Rounded(double number, double parts) { return std::round(number * parts) / parts; }
 
@@ -25,7 +25,7 @@ std::string PrimaryOf(uint16_t slot, const ClusterView& view) {
 }
 
 void Hot(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  int64_t count = kDefaultCount;
+  int64_t count = kDefaultHotKeys;
   if (args.size() > 3) return reply.Error(SubcommandSyntax(args[1], "KINDRED"));
   if (args.size() == 3 && !ExpectInteger(args[2], &count, reply)) return;
   if (count <= 0) return reply.Error(kNotPositive);
@@ -49,7 +49,7 @@ void Hot(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kHotKeyCommands[] = {
     {.row = {.name = "kindred|hot",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,
@@ -65,6 +65,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> HotKeyCommands() { return kCommands; }
+std::span<const SessionCommand> HotKeyCommands() { return kHotKeyCommands; }
 
 }  // namespace kindred

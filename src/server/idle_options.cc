@@ -8,7 +8,7 @@ namespace {
 
 constexpr int64_t kIntMax = std::numeric_limits<int32_t>::max();
 constexpr int64_t kIntMin = std::numeric_limits<int32_t>::min();
-constexpr int64_t kNoMax = std::numeric_limits<int64_t>::max();
+constexpr int64_t kUnbounded = std::numeric_limits<int64_t>::max();
 
 constexpr std::string_view kSnapshots = "every write is logged, and there are no snapshots";
 constexpr std::string_view kLogFiles = "the log of writes sees to itself";
@@ -22,7 +22,7 @@ constexpr std::string_view kEncodings = "values are kept in one form, whatever t
 constexpr std::string_view kMachine =
     "memory and threads are managed by other means; see threads "
     "and cache-bytes";
-constexpr std::string_view kProcess = "the process does without";
+constexpr std::string_view kOfProcess = "the process does without";
 constexpr std::string_view kTlsDetails =
     "peers are shown the same certificate as clients, and OpenSSL sees to the rest";
 constexpr std::string_view kNotYet = "what it is about does not exist here yet";
@@ -43,39 +43,39 @@ constexpr OptionRow Number(std::string_view name, std::string_view alias, std::s
                            std::string_view why, Range range = {}, bool run_time = true) {
   return Row(name, alias, OptionType::kInteger, value, range, "", why, run_time);
 }
-constexpr OptionRow Bytes(std::string_view name, std::string_view alias, std::string_view value,
-                          std::string_view why) {
-  return Row(name, alias, OptionType::kBytes, value, {0, kNoMax}, "", why, true);
+constexpr OptionRow IdleBytes(std::string_view name, std::string_view alias, std::string_view value,
+                              std::string_view why) {
+  return Row(name, alias, OptionType::kBytes, value, {0, kUnbounded}, "", why, true);
 }
 constexpr OptionRow Bool(std::string_view name, std::string_view alias, std::string_view value,
                          std::string_view why, bool run_time = true) {
   return Row(name, alias, OptionType::kBool, value, {}, "", why, run_time);
 }
-constexpr OptionRow Enum(std::string_view name, std::string_view value, std::string_view values,
-                         std::string_view why, bool run_time = true) {
+constexpr OptionRow IdleEnum(std::string_view name, std::string_view value, std::string_view values,
+                             std::string_view why, bool run_time = true) {
   return Row(name, "", OptionType::kEnum, value, {}, values, why, run_time);
 }
-constexpr OptionRow Text(std::string_view name, std::string_view alias, std::string_view value,
-                         std::string_view why, bool run_time = true) {
+constexpr OptionRow IdleText(std::string_view name, std::string_view alias, std::string_view value,
+                             std::string_view why, bool run_time = true) {
   return Row(name, alias, OptionType::kText, value, {}, "", why, run_time);
 }
 
 // Names, defaults and bounds: src/config.c of Redis 7.0 and 7.2.
 // clang-format off
-constexpr std::array kRows = {
-    Text("save", "", "", kSnapshots),
-    Text("dbfilename", "", "dump.rdb", kSnapshots, kFixed),
+constexpr std::array kIdleRows = {
+    IdleText("save", "", "", kSnapshots),
+    IdleText("dbfilename", "", "dump.rdb", kSnapshots, kFixed),
     Bool("rdbcompression", "", "yes", kSnapshots),
     Bool("rdbchecksum", "", "yes", kSnapshots, kFixed),
     Bool("rdb-del-sync-files", "", "no", kSnapshots),
     Bool("rdb-save-incremental-fsync", "", "yes", kSnapshots),
     Bool("stop-writes-on-bgsave-error", "", "yes", kSnapshots),
 
-    Text("appendfilename", "", "appendonly.aof", kLogFiles, kFixed),
-    Text("appenddirname", "", "appendonlydir", kLogFiles, kFixed),
+    IdleText("appendfilename", "", "appendonly.aof", kLogFiles, kFixed),
+    IdleText("appenddirname", "", "appendonlydir", kLogFiles, kFixed),
     Bool("no-appendfsync-on-rewrite", "", "no", kLogFiles),
     Number("auto-aof-rewrite-percentage", "", "100", kLogFiles),
-    Bytes("auto-aof-rewrite-min-size", "", "64mb", kLogFiles),
+    IdleBytes("auto-aof-rewrite-min-size", "", "64mb", kLogFiles),
     Bool("aof-load-truncated", "", "yes", kLogFiles),
     Bool("aof-use-rdb-preamble", "", "yes", kLogFiles),
     Bool("aof-timestamp-enabled", "", "no", kLogFiles),
@@ -86,31 +86,31 @@ constexpr std::array kRows = {
     Bool("lazyfree-lazy-eviction", "", "no", kEviction),
 
     Row("replicaof", "slaveof", OptionType::kEnum, "", {}, "", kReplicas, kFixed),
-    Text("masterauth", "", "", kReplicas),
-    Text("masteruser", "", "", kReplicas),
+    IdleText("masterauth", "", "", kReplicas),
+    IdleText("masteruser", "", "", kReplicas),
     Bool("replica-read-only", "slave-read-only", "yes", kReplicas),
     Bool("replica-serve-stale-data", "slave-serve-stale-data", "yes", kReplicas),
     Bool("replica-lazy-flush", "slave-lazy-flush", "no", kReplicas),
     Bool("replica-ignore-maxmemory", "slave-ignore-maxmemory", "yes", kReplicas),
     Bool("replica-ignore-disk-write-errors", "", "no", kReplicas),
     Bool("replica-announced", "", "yes", kReplicas),
-    Text("replica-announce-ip", "slave-announce-ip", "", kReplicas),
+    IdleText("replica-announce-ip", "slave-announce-ip", "", kReplicas),
     Number("replica-announce-port", "slave-announce-port", "0", kReplicas, {0, 65535}),
     Number("replica-priority", "slave-priority", "100", kReplicas),
     Number("min-replicas-max-lag", "min-slaves-max-lag", "10", kReplicas),
     Number("repl-ping-replica-period", "repl-ping-slave-period", "10", kReplicas, {1, kIntMax}),
     Number("repl-timeout", "", "60", kReplicas, {1, kIntMax}),
-    Bytes("repl-backlog-size", "", "1mb", kReplicas),
-    Number("repl-backlog-ttl", "", "3600", kReplicas, {0, kNoMax}),
+    IdleBytes("repl-backlog-size", "", "1mb", kReplicas),
+    Number("repl-backlog-ttl", "", "3600", kReplicas, {0, kUnbounded}),
     Bool("repl-disable-tcp-nodelay", "", "no", kReplicas),
     Bool("repl-diskless-sync", "", "yes", kReplicas),
     Number("repl-diskless-sync-delay", "", "5", kReplicas),
     Number("repl-diskless-sync-max-replicas", "", "0", kReplicas),
-    Enum("repl-diskless-load", "disabled", "disabled|on-empty-db|swapdb", kReplicas),
-    Enum("propagation-error-behavior", "ignore", "ignore|panic|panic-on-replicas", kReplicas),
+    IdleEnum("repl-diskless-load", "disabled", "disabled|on-empty-db|swapdb", kReplicas),
+    IdleEnum("propagation-error-behavior", "ignore", "ignore|panic|panic-on-replicas", kReplicas),
 
-    Text("cluster-config-file", "", "nodes.conf", kClusters, kFixed),
-    Number("cluster-node-timeout", "", "15000", kClusters, {0, kNoMax}),
+    IdleText("cluster-config-file", "", "nodes.conf", kClusters, kFixed),
+    Number("cluster-node-timeout", "", "15000", kClusters, {0, kUnbounded}),
     Number("cluster-replica-validity-factor", "cluster-slave-validity-factor", "10", kClusters),
     Number("cluster-migration-barrier", "", "1", kClusters),
     Bool("cluster-allow-replica-migration", "", "yes", kClusters),
@@ -118,84 +118,84 @@ constexpr std::array kRows = {
     Bool("cluster-replica-no-failover", "cluster-slave-no-failover", "no", kClusters),
     Bool("cluster-allow-reads-when-down", "", "no", kClusters),
     Bool("cluster-allow-pubsubshard-when-down", "", "yes", kClusters),
-    Bytes("cluster-link-sendbuf-limit", "", "0", kClusters),
-    Text("cluster-announce-hostname", "", "", kClusters),
-    Text("cluster-announce-human-nodename", "", "", kClusters),
+    IdleBytes("cluster-link-sendbuf-limit", "", "0", kClusters),
+    IdleText("cluster-announce-hostname", "", "", kClusters),
+    IdleText("cluster-announce-human-nodename", "", "", kClusters),
     Number("cluster-announce-port", "", "0", kClusters, {0, 65535}),
     Number("cluster-announce-tls-port", "", "0", kClusters, {0, 65535}),
     Number("cluster-announce-bus-port", "", "0", kClusters, {0, 65535}),
-    Enum("cluster-preferred-endpoint-type", "ip", "ip|hostname|unknown-endpoint", kClusters),
+    IdleEnum("cluster-preferred-endpoint-type", "ip", "ip|hostname|unknown-endpoint", kClusters),
 
-    Number("hash-max-listpack-entries", "hash-max-ziplist-entries", "512", kEncodings, {0, kNoMax}),
-    Bytes("hash-max-listpack-value", "hash-max-ziplist-value", "64", kEncodings),
+    Number("hash-max-listpack-entries", "hash-max-ziplist-entries", "512", kEncodings, {0, kUnbounded}),
+    IdleBytes("hash-max-listpack-value", "hash-max-ziplist-value", "64", kEncodings),
     Number("list-max-listpack-size", "list-max-ziplist-size", "-2", kEncodings, {kIntMin, kIntMax}),
     Number("list-compress-depth", "", "0", kEncodings),
-    Number("set-max-intset-entries", "", "512", kEncodings, {0, kNoMax}),
-    Number("set-max-listpack-entries", "", "128", kEncodings, {0, kNoMax}),
-    Bytes("set-max-listpack-value", "", "64", kEncodings),
-    Number("zset-max-listpack-entries", "zset-max-ziplist-entries", "128", kEncodings, {0, kNoMax}),
-    Bytes("zset-max-listpack-value", "zset-max-ziplist-value", "64", kEncodings),
-    Bytes("hll-sparse-max-bytes", "", "3000", kEncodings),
-    Bytes("stream-node-max-bytes", "", "4096", kEncodings),
-    Number("stream-node-max-entries", "", "100", kEncodings, {0, kNoMax}),
-    Number("list-max-ziplist-entries", "", "512", kEncodings, {0, kNoMax}),
-    Bytes("list-max-ziplist-value", "", "64", kEncodings),
+    Number("set-max-intset-entries", "", "512", kEncodings, {0, kUnbounded}),
+    Number("set-max-listpack-entries", "", "128", kEncodings, {0, kUnbounded}),
+    IdleBytes("set-max-listpack-value", "", "64", kEncodings),
+    Number("zset-max-listpack-entries", "zset-max-ziplist-entries", "128", kEncodings, {0, kUnbounded}),
+    IdleBytes("zset-max-listpack-value", "zset-max-ziplist-value", "64", kEncodings),
+    IdleBytes("hll-sparse-max-bytes", "", "3000", kEncodings),
+    IdleBytes("stream-node-max-bytes", "", "4096", kEncodings),
+    Number("stream-node-max-entries", "", "100", kEncodings, {0, kUnbounded}),
+    Number("list-max-ziplist-entries", "", "512", kEncodings, {0, kUnbounded}),
+    IdleBytes("list-max-ziplist-value", "", "64", kEncodings),
 
     Number("io-threads", "", "1", kMachine, {1, 128}, kFixed),
     Bool("io-threads-do-reads", "", "no", kMachine, kFixed),
-    Text("server_cpulist", "", "", kMachine, kFixed),
-    Text("bio_cpulist", "", "", kMachine, kFixed),
-    Text("aof_rewrite_cpulist", "", "", kMachine, kFixed),
-    Text("bgsave_cpulist", "", "", kMachine, kFixed),
+    IdleText("server_cpulist", "", "", kMachine, kFixed),
+    IdleText("bio_cpulist", "", "", kMachine, kFixed),
+    IdleText("aof_rewrite_cpulist", "", "", kMachine, kFixed),
+    IdleText("bgsave_cpulist", "", "", kMachine, kFixed),
     Number("hz", "", "10", kMachine),
     Bool("dynamic-hz", "", "yes", kMachine),
     Number("active-expire-effort", "", "1", kMachine, {1, 10}),
     Bool("activerehashing", "", "yes", kMachine),
     Bool("activedefrag", "", "no", kMachine),
-    Bytes("active-defrag-ignore-bytes", "", "100mb", kMachine),
+    IdleBytes("active-defrag-ignore-bytes", "", "100mb", kMachine),
     Number("active-defrag-threshold-lower", "", "10", kMachine, {0, 1000}),
     Number("active-defrag-threshold-upper", "", "100", kMachine, {0, 1000}),
     Number("active-defrag-cycle-min", "", "1", kMachine, {1, 99}),
     Number("active-defrag-cycle-max", "", "25", kMachine, {1, 99}),
-    Number("active-defrag-max-scan-fields", "", "1000", kMachine, {1, kNoMax}),
+    Number("active-defrag-max-scan-fields", "", "1000", kMachine, {1, kUnbounded}),
     Bool("lazyfree-lazy-expire", "", "no", kMachine),
     Bool("lazyfree-lazy-server-del", "", "no", kMachine),
     Bool("lazyfree-lazy-user-del", "", "no", kMachine),
     Bool("lazyfree-lazy-user-flush", "", "no", kMachine),
     Bool("jemalloc-bg-thread", "", "yes", kMachine),
     Bool("disable-thp", "", "yes", kMachine, kFixed),
-    Enum("oom-score-adj", "no", "no|yes|relative|absolute", kMachine),
-    Text("oom-score-adj-values", "", "0 200 800", kMachine),
+    IdleEnum("oom-score-adj", "no", "no|yes|relative|absolute", kMachine),
+    IdleText("oom-score-adj-values", "", "0 200 800", kMachine),
     Number("max-new-connections-per-cycle", "", "10", kMachine, {1, 1000}),
     Number("max-new-tls-connections-per-cycle", "", "1", kMachine, {1, 1000}),
 
-    Bool("always-show-logo", "", "no", kProcess, kFixed),
-    Bool("set-proc-title", "", "yes", kProcess, kFixed),
-    Text("proc-title-template", "", "{title} {listen-addr} {server-mode}", kProcess),
-    Bool("crash-log-enabled", "", "yes", kProcess),
-    Bool("crash-memcheck-enabled", "", "yes", kProcess),
-    Text("ignore-warnings", "", "", kProcess),
-    Number("shutdown-timeout", "", "10", kProcess),
-    Text("shutdown-on-sigint", "", "default", kProcess),
-    Text("shutdown-on-sigterm", "", "default", kProcess),
-    Text("locale-collate", "", "", kProcess),
-    Number("socket-mark-id", "", "0", kProcess, {0, kNoMax}),
-    Text("bind-source-addr", "", "", kProcess),
-    Enum("sanitize-dump-payload", "no", "no|yes|clients", kProcess),
+    Bool("always-show-logo", "", "no", kOfProcess, kFixed),
+    Bool("set-proc-title", "", "yes", kOfProcess, kFixed),
+    IdleText("proc-title-template", "", "{title} {listen-addr} {server-mode}", kOfProcess),
+    Bool("crash-log-enabled", "", "yes", kOfProcess),
+    Bool("crash-memcheck-enabled", "", "yes", kOfProcess),
+    IdleText("ignore-warnings", "", "", kOfProcess),
+    Number("shutdown-timeout", "", "10", kOfProcess),
+    IdleText("shutdown-on-sigint", "", "default", kOfProcess),
+    IdleText("shutdown-on-sigterm", "", "default", kOfProcess),
+    IdleText("locale-collate", "", "", kOfProcess),
+    Number("socket-mark-id", "", "0", kOfProcess, {0, kUnbounded}),
+    IdleText("bind-source-addr", "", "", kOfProcess),
+    IdleEnum("sanitize-dump-payload", "no", "no|yes|clients", kOfProcess),
 
-    Text("tls-client-cert-file", "", "", kTlsDetails),
-    Text("tls-client-key-file", "", "", kTlsDetails),
-    Text("tls-client-key-file-pass", "", "", kTlsDetails),
-    Text("tls-dh-params-file", "", "", kTlsDetails),
+    IdleText("tls-client-cert-file", "", "", kTlsDetails),
+    IdleText("tls-client-key-file", "", "", kTlsDetails),
+    IdleText("tls-client-key-file-pass", "", "", kTlsDetails),
+    IdleText("tls-dh-params-file", "", "", kTlsDetails),
     Bool("tls-session-caching", "", "yes", kTlsDetails),
     Number("tls-session-cache-size", "", "20480", kTlsDetails),
     Number("tls-session-cache-timeout", "", "300", kTlsDetails),
     Bool("tls-replication", "", "no", kTlsDetails),
 
-    Enum("acl-pubsub-default", "resetchannels", "allchannels|resetchannels", kNotYet),
+    IdleEnum("acl-pubsub-default", "resetchannels", "allchannels|resetchannels", kNotYet),
     Bool("lua-replicate-commands", "", "yes", kNotYet),
-    Enum("enable-module-command", "no", "no|yes|local", kNotYet, kFixed),
-    Enum("enable-protected-configs", "no", "no|yes|local", kNotYet, kFixed),
+    IdleEnum("enable-module-command", "no", "no|yes|local", kNotYet, kFixed),
+    IdleEnum("enable-protected-configs", "no", "no|yes|local", kNotYet, kFixed),
 };
 
 constexpr std::array kRefused = {
@@ -209,7 +209,7 @@ constexpr std::array kRefused = {
 
 }  // namespace
 
-std::span<const OptionRow> IdleOptionRows() { return kRows; }
+std::span<const OptionRow> IdleOptionRows() { return kIdleRows; }
 
 std::span<const RefusedSetting> RefusedSettings() { return kRefused; }
 

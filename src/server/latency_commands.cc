@@ -39,13 +39,13 @@ void History(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-void Reset(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+void LatencyReset(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   const Args names = args.subspan(2);
   const size_t forgotten = session.server().latency_events().Reset({names.begin(), names.end()});
   reply.Integer(static_cast<int64_t>(forgotten));
 }
 
-void Doctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void LatencyDoctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
   Server& server = session.server();
   const Config config = server.config();
   reply.Verbatim(LatencyReport(server.latency_events().all(),
@@ -77,7 +77,7 @@ void WriteTimes(const CommandTotals& command, ReplyWriter& reply) {
 }
 
 // A container means its subcommands.
-bool IsNamed(const CommandTable& table, const CommandRow& row, Args names) {
+bool IsCommandNamed(const CommandTable& table, const CommandRow& row, Args names) {
   return std::any_of(names.begin(), names.end(), [&](std::string_view name) {
     const CommandRow* named = table.FindFullName(name);
     return named != nullptr &&
@@ -90,13 +90,13 @@ void Histogram(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   std::vector<CommandTotals> commands = session.server().command_statistics().totals();
   std::erase_if(commands, [&](const CommandTotals& command) {
     return command.times.total() == 0 ||
-           (args.size() > 2 && !IsNamed(table, *command.row, args.subspan(2)));
+           (args.size() > 2 && !IsCommandNamed(table, *command.row, args.subspan(2)));
   });
   reply.Map(commands.size());
   for (const CommandTotals& command : commands) WriteTimes(command, reply);
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kLatencyHelp[] = {
     "DOCTOR",
     "    Return a human readable latency analysis report.",
     "GRAPH <event>",
@@ -114,13 +114,15 @@ constexpr std::string_view kHelp[] = {
     "    If no commands are specified then all histograms are replied.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void LatencyHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kLatencyHelp, reply);
+}
 
-constexpr uint32_t kAdminAnyTime = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale;
-constexpr std::string_view kTips =
+constexpr uint32_t kLatencyFlags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale;
+constexpr std::string_view kLatencyTips =
     "nondeterministic_output request_policy:all_nodes response_policy:special";
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kLatencyCommands[] = {
     {.row = {.name = "latency",
              .arity = -2,
              .summary = "A container for latency diagnostics commands.",
@@ -130,26 +132,26 @@ constexpr SessionCommand kCommands[] = {
      .has_subcommands = true},
     {.row = {.name = "latency|doctor",
              .arity = 2,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Returns a human-readable latency analysis report.",
              .since = "2.8.13",
              .group = "server",
              .complexity = "O(1)",
-             .tips = kTips},
-     .run = Doctor},
+             .tips = kLatencyTips},
+     .run = LatencyDoctor},
     {.row = {.name = "latency|graph",
              .arity = 3,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Returns a latency graph for an event.",
              .since = "2.8.13",
              .group = "server",
              .complexity = "O(1)",
              .arguments = "event",
-             .tips = kTips},
+             .tips = kLatencyTips},
      .run = Graph},
     {.row = {.name = "latency|histogram",
              .arity = -2,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Returns the cumulative distribution of latencies of a subset or all "
                         "commands.",
              .since = "7.0.0",
@@ -157,42 +159,42 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(N) where N is the number of commands with latency information being "
                            "retrieved.",
              .arguments = "[command]...",
-             .tips = kTips},
+             .tips = kLatencyTips},
      .run = Histogram},
     {.row = {.name = "latency|history",
              .arity = 3,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Returns timestamp-latency samples for an event.",
              .since = "2.8.13",
              .group = "server",
              .complexity = "O(1)",
              .arguments = "event",
-             .tips = kTips},
+             .tips = kLatencyTips},
      .run = History},
     {.row = {.name = "latency|latest",
              .arity = 2,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Returns the latest latency samples for all events.",
              .since = "2.8.13",
              .group = "server",
              .complexity = "O(1)",
-             .tips = kTips},
+             .tips = kLatencyTips},
      .run = Latest},
     {.row = {.name = "latency|reset",
              .arity = -2,
-             .flags = kAdminAnyTime,
+             .flags = kLatencyFlags,
              .summary = "Resets the latency data for one or more events.",
              .since = "2.8.13",
              .group = "server",
              .complexity = "O(1)",
              .arguments = "[event]...",
              .tips = "request_policy:all_nodes response_policy:agg_sum"},
-     .run = Reset},
-    {.row = HelpRow("latency|help", "2.8.13", "server"), .run = Help},
+     .run = LatencyReset},
+    {.row = HelpRow("latency|help", "2.8.13", "server"), .run = LatencyHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> LatencyCommands() { return kCommands; }
+std::span<const SessionCommand> LatencyCommands() { return kLatencyCommands; }
 
 }  // namespace kindred

@@ -105,7 +105,7 @@ constexpr SessionCommand Joins(std::string_view name, int arity, SessionHandler 
   return command;
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kMemberCommands[] = {
     {.row = {.name = "cluster|meet",
              .arity = -4,
              .flags = kFlagNoAsyncLoading | kFlagAdmin | kFlagStale,
@@ -145,6 +145,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> MemberCommands() { return kCommands; }
+std::span<const SessionCommand> MemberCommands() { return kMemberCommands; }
 
 }  // namespace kindred

@@ -11,11 +11,11 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kMiB = 1 << 20;
+constexpr uint64_t kMebibyte = 1 << 20;
 // Below it, figures say little.
-constexpr uint64_t kLittleBytes = 5 * kMiB;
+constexpr uint64_t kLittleBytes = 5 * kMebibyte;
 
-struct Figures {
+struct MemoryFigures {
   ProcessFacts process;
   uint64_t peak = 0;
   uint64_t startup = 0;
@@ -27,9 +27,9 @@ struct Figures {
   uint64_t dataset() const { return used() - overhead(); }
 };
 
-Figures FiguresOf(Session& session) {
+MemoryFigures MemoryFiguresOf(Session& session) {
   Server& server = session.server();
-  Figures figures;
+  MemoryFigures figures;
   figures.process = server.Measure();
   figures.peak = server.used_memory_peak_bytes();
   figures.startup = server.startup_memory_bytes();
@@ -40,23 +40,23 @@ Figures FiguresOf(Session& session) {
   return figures;
 }
 
-double Ratio(uint64_t a, uint64_t b) {
+double MemoryRatio(uint64_t a, uint64_t b) {
   return b == 0 ? 1.0 : static_cast<double>(a) / static_cast<double>(b);
 }
 
 // Names and values of MEMORY STATS, counted as they are written.
-class Stats {
+class MemoryStats {
  public:
-  Stats& Number(std::string_view name, uint64_t value) {
+  MemoryStats& Number(std::string_view name, uint64_t value) {
     Name(name).Integer(static_cast<int64_t>(value));
     return *this;
   }
-  Stats& Part(std::string_view name, double value) {
+  MemoryStats& Part(std::string_view name, double value) {
     Name(name).Double(value);
     return *this;
   }
   // The keyspace of one database, which has no tables in memory.
-  Stats& Database(size_t db) {
+  MemoryStats& Database(size_t db) {
     ReplyWriter reply = Name(fmt::format("db.{}", db));
     reply.Map(3);
     for (std::string_view table : {"main", "expires", "slot-to-keys"}) {
@@ -65,7 +65,7 @@ class Stats {
     }
     return *this;
   }
-  explicit Stats(int protocol) : protocol_(protocol) {}
+  explicit MemoryStats(int protocol) : protocol_(protocol) {}
 
   void Write(ReplyWriter& reply) const {
     reply.Map(pairs_);
@@ -86,9 +86,9 @@ class Stats {
 };
 
 void WriteStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  const Figures f = FiguresOf(session);
+  const MemoryFigures f = MemoryFiguresOf(session);
   const ProcessFacts& p = f.process;
-  Stats stats(reply.protocol());
+  MemoryStats stats(reply.protocol());
   stats.Number("peak.allocated", f.peak).Number("total.allocated", f.used());
   stats.Number("startup.allocated", f.startup).Number("replication.backlog", 0);
   stats.Number("clients.slaves", 0).Number("clients.normal", f.clients);
@@ -102,23 +102,23 @@ void WriteStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
   stats.Number("keys.bytes-per-key", f.keys == 0 ? 0 : f.dataset() / f.keys);
   stats.Number("dataset.bytes", f.dataset());
   const uint64_t after_startup = f.used() - std::min(f.used(), f.startup);
-  stats.Part("dataset.percentage", 100 * Ratio(f.dataset(), after_startup));
-  stats.Part("peak.percentage", 100 * Ratio(f.used(), f.peak));
+  stats.Part("dataset.percentage", 100 * MemoryRatio(f.dataset(), after_startup));
+  stats.Part("peak.percentage", 100 * MemoryRatio(f.used(), f.peak));
   stats.Number("allocator.allocated", f.used()).Number("allocator.active", p.active_bytes);
   stats.Number("allocator.resident", p.resident_bytes);
-  stats.Part("allocator-fragmentation.ratio", Ratio(p.active_bytes, f.used()));
+  stats.Part("allocator-fragmentation.ratio", MemoryRatio(p.active_bytes, f.used()));
   stats.Number("allocator-fragmentation.bytes", p.active_bytes - f.used());
-  stats.Part("allocator-rss.ratio", Ratio(p.resident_bytes, p.active_bytes));
+  stats.Part("allocator-rss.ratio", MemoryRatio(p.resident_bytes, p.active_bytes));
   stats.Number("allocator-rss.bytes", p.resident_bytes - p.active_bytes);
-  stats.Part("rss-overhead.ratio", Ratio(p.rss_bytes, p.resident_bytes));
+  stats.Part("rss-overhead.ratio", MemoryRatio(p.rss_bytes, p.resident_bytes));
   stats.Number("rss-overhead.bytes", p.rss_bytes - p.resident_bytes);
-  stats.Part("fragmentation", Ratio(p.rss_bytes, f.used()));
+  stats.Part("fragmentation", MemoryRatio(p.rss_bytes, f.used()));
   stats.Number("fragmentation.bytes", p.rss_bytes - f.used());
   stats.Write(reply);
 }
 
-void Doctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  const Figures f = FiguresOf(session);
+void MemoryDoctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  const MemoryFigures f = MemoryFiguresOf(session);
   if (f.used() < kLittleBytes) {
     return reply.Verbatim(
         "Hi Sam, this instance is empty or is using very little memory, my issues detector can't "
@@ -127,13 +127,14 @@ void Doctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
         "rebooting.\n");
   }
   std::string report;
-  if (Ratio(f.peak, f.used()) > 1.5) {
+  if (MemoryRatio(f.peak, f.used()) > 1.5) {
     report += fmt::format(
         " * Peak memory: at most {} were in use, now it is {}. MEMORY PURGE gives what is left "
         "over back to the system.\n",
         HumanBytes(f.peak), HumanBytes(f.used()));
   }
-  if (Ratio(f.process.rss_bytes, f.used()) > 1.4 && f.process.rss_bytes > f.used() + 10 * kMiB) {
+  if (MemoryRatio(f.process.rss_bytes, f.used()) > 1.4 &&
+      f.process.rss_bytes > f.used() + 10 * kMebibyte) {
     report += fmt::format(
         " * Fragmentation: the process has {} of memory for {} that are in use. MEMORY PURGE may "
         "give some of it back.\n",
@@ -162,7 +163,7 @@ void MallocStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Verbatim(session.server().host().AllocatorReport());
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kMemoryHelp[] = {
     "DOCTOR",
     "    Return memory problems reports.",
     "MALLOC-STATS",
@@ -176,27 +177,29 @@ constexpr std::string_view kHelp[] = {
     "    sampled up to <count> times (default: 5, 0 means sample all).",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void MemoryHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kMemoryHelp, reply);
+}
 
-constexpr std::string_view kTips =
+constexpr std::string_view kMemoryTips =
     "nondeterministic_output request_policy:all_shards response_policy:special";
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kMemoryCommands[] = {
     {.row = {.name = "memory|doctor",
              .arity = 2,
              .summary = "Outputs a memory problems report.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
-             .tips = kTips},
-     .run = Doctor},
+             .tips = kMemoryTips},
+     .run = MemoryDoctor},
     {.row = {.name = "memory|malloc-stats",
              .arity = 2,
              .summary = "Returns the allocator statistics.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "Depends on how much memory is allocated, could be slow",
-             .tips = kTips},
+             .tips = kMemoryTips},
      .run = MallocStats},
     {.row = {.name = "memory|purge",
              .arity = 2,
@@ -212,13 +215,13 @@ constexpr SessionCommand kCommands[] = {
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
-             .tips = kTips},
+             .tips = kMemoryTips},
      .run = WriteStats},
-    {.row = HelpRow("memory|help", "4.0.0", "server"), .run = Help},
+    {.row = HelpRow("memory|help", "4.0.0", "server"), .run = MemoryHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> MemoryCommands() { return kCommands; }
+std::span<const SessionCommand> MemoryCommands() { return kMemoryCommands; }
 
 }  // namespace kindred

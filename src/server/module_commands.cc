@@ -6,22 +6,24 @@
 namespace kindred {
 namespace {
 
-void List(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Array(0); }
+void ModuleList(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Array(0); }
 
 void NotAllowed(Session&, Args, ReplyWriter& reply, uint64_t) {
   reply.Error(CommandNotAllowed("MODULE", "enable-module-command"));
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kModuleHelp[] = {
     "LIST",
     "    Return a list of loaded modules.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ModuleHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kModuleHelp, reply);
+}
 
 constexpr uint32_t kLoadFlags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module",
              .arity = -2,
              .summary = "A container for module commands.",
@@ -37,7 +39,7 @@ constexpr SessionCommand kCommands[] = {
              .group = "server",
              .complexity = "O(N) where N is the number of loaded modules.",
              .tips = "nondeterministic_output_order"},
-     .run = List},
+     .run = ModuleList},
     {.row = {.name = "module|load",
              .arity = -3,
              .flags = kLoadFlags,
@@ -65,11 +67,11 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(1)",
              .arguments = "name"},
      .run = NotAllowed},
-    {.row = HelpRow("module|help", "5.0.0", "server"), .run = Help},
+    {.row = HelpRow("module|help", "5.0.0", "server"), .run = ModuleHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> ModuleCommands() { return kCommands; }
+std::span<const SessionCommand> ModuleCommands() { return kModuleCommands; }
 
 }  // namespace kindred

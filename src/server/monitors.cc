@@ -9,8 +9,8 @@
 namespace kindred {
 namespace {
 
-std::string LineOf(const CommandRow& row, Args args, const Client& from, uint8_t db,
-                   uint64_t wall_us) {
+std::string MonitorLine(const CommandRow& row, Args args, const Client& from, uint8_t db,
+                        uint64_t wall_us) {
   std::string line =
       fmt::format("+{}.{:06} [{} {}]", wall_us / 1'000'000, wall_us % 1'000'000, db, from.address);
   std::vector<size_t> secrets;
@@ -40,7 +40,7 @@ void Monitors::Remove(Client* client) {
 void Monitors::Feed(const CommandRow& row, Args args, const Client& from, uint8_t db,
                     uint64_t wall_us) {
   if ((row.flags & (kFlagAdmin | kFlagSkipMonitor)) != 0) return;
-  const std::string line = LineOf(row, args, from, db, wall_us);
+  const std::string line = MonitorLine(row, args, from, db, wall_us);
   std::lock_guard lock(mutex_);
   for (auto& [key, listener] : lines_) {
     auto& [client, lines] = listener;

@@ -5,7 +5,7 @@
 namespace kindred {
 namespace {
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kObjectHelp[] = {
     "ENCODING <key>",
     "    Return the kind of internal representation used in order to store the value",
     "    associated with a <key>.",
@@ -20,14 +20,16 @@ constexpr std::string_view kHelp[] = {
     "    <key>.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ObjectHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kObjectHelp, reply);
+}
 
-constexpr SessionCommand kCommands[] = {
-    {.row = HelpRow("object|help", "6.2.0", "generic", kAclKeyspace), .run = Help},
+constexpr SessionCommand kObjectCommands[] = {
+    {.row = HelpRow("object|help", "6.2.0", "generic", kAclKeyspace), .run = ObjectHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> ObjectSessionCommands() { return kCommands; }
+std::span<const SessionCommand> ObjectSessionCommands() { return kObjectCommands; }
 
 }  // namespace kindred

@@ -152,7 +152,7 @@ void Numpat(Session& session, Args, ReplyWriter& reply, uint64_t) {
       ChannelKind::kPattern, session.server().SubscribersToldOn(session.face()))));
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kPubsubHelp[] = {
     "CHANNELS [<pattern>]",
     "    Return the currently active channels matching a <pattern> (default: '*').",
     "NUMPAT",
@@ -166,14 +166,16 @@ constexpr std::string_view kHelp[] = {
     "    Return the number of subscribers for the specified shard level channel(s)",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void PubsubHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kPubsubHelp, reply);
+}
 
 // --- rows
 
-constexpr uint32_t kAnyTime = kFlagPubsub | kFlagLoading | kFlagStale;
-constexpr uint32_t kSubscribing = kAnyTime | kFlagNoScript;
+constexpr uint32_t kPubsubAnyTime = kFlagPubsub | kFlagLoading | kFlagStale;
+constexpr uint32_t kSubscribing = kPubsubAnyTime | kFlagNoScript;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kPubsubCommands[] = {
     {.row = {.name = "subscribe",
              .arity = -2,
              .flags = kSubscribing,
@@ -240,7 +242,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Sunsubscribe},
     {.row = {.name = "publish",
              .arity = 3,
-             .flags = kAnyTime | kFlagFast | kFlagMayReplicate,
+             .flags = kPubsubAnyTime | kFlagFast | kFlagMayReplicate,
              .channels = kFirstKey,
              .channel_use = kChannelAsked,
              .kind = RowKind::kKeyspace,
@@ -253,7 +255,7 @@ constexpr SessionCommand kCommands[] = {
              .arguments = "channel message"}},
     {.row = {.name = "spublish",
              .arity = 3,
-             .flags = kAnyTime | kFlagFast | kFlagMayReplicate,
+             .flags = kPubsubAnyTime | kFlagFast | kFlagMayReplicate,
              .channels = kFirstKey,
              .channel_use = kChannelAsked | kChannelShard,
              .kind = RowKind::kKeyspace,
@@ -272,7 +274,7 @@ constexpr SessionCommand kCommands[] = {
      .has_subcommands = true},
     {.row = {.name = "pubsub|channels",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kPubsubAnyTime,
              .summary = "Returns the active channels.",
              .since = "2.8.0",
              .group = "pubsub",
@@ -282,7 +284,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Channels},
     {.row = {.name = "pubsub|numpat",
              .arity = 2,
-             .flags = kAnyTime,
+             .flags = kPubsubAnyTime,
              .summary = "Returns a count of unique pattern subscriptions.",
              .since = "2.8.0",
              .group = "pubsub",
@@ -290,7 +292,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Numpat},
     {.row = {.name = "pubsub|numsub",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kPubsubAnyTime,
              .summary = "Returns a count of subscribers to channels.",
              .since = "2.8.0",
              .group = "pubsub",
@@ -300,7 +302,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Numsub},
     {.row = {.name = "pubsub|shardchannels",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kPubsubAnyTime,
              .summary = "Returns the active shard channels.",
              .since = "7.0.0",
              .group = "pubsub",
@@ -310,7 +312,7 @@ constexpr SessionCommand kCommands[] = {
      .run = ShardChannels},
     {.row = {.name = "pubsub|shardnumsub",
              .arity = -2,
-             .flags = kAnyTime,
+             .flags = kPubsubAnyTime,
              .summary = "Returns the count of subscribers of shard channels.",
              .since = "7.0.0",
              .group = "pubsub",
@@ -318,11 +320,11 @@ constexpr SessionCommand kCommands[] = {
                            "requested shard channels",
              .arguments = "[shardchannel]..."},
      .run = ShardNumsub},
-    {.row = HelpRow("pubsub|help", "6.2.0", "pubsub"), .run = Help},
+    {.row = HelpRow("pubsub|help", "6.2.0", "pubsub"), .run = PubsubHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> PubsubCommands() { return kCommands; }
+std::span<const SessionCommand> PubsubCommands() { return kPubsubCommands; }
 
 }  // namespace kindred

@@ -7,7 +7,7 @@
 namespace kindred {
 namespace {
 
-std::string AsLower(std::string_view text) {
+std::string LowerName(std::string_view text) {
   return absl::AsciiStrToLower(absl::string_view(text.data(), text.size()));
 }
 
@@ -35,16 +35,16 @@ std::optional<std::string> RenamedCommands::Add(const RenamedCommand& renamed) {
   const auto own_name = OwnNameOf(renamed.name);
   const CommandRow* row = own_name ? commands_->Find(*own_name) : nullptr;
   if (row == nullptr) return "No such command in rename-command";
-  names_[AsLower(renamed.name)] = "";
+  names_[LowerName(renamed.name)] = "";
   if (renamed.renamed.empty()) return std::nullopt;
   const auto taken = OwnNameOf(renamed.renamed);
   if (taken && commands_->Find(*taken) != nullptr) return "Target command name already exists";
-  names_[AsLower(renamed.renamed)] = row->name;
+  names_[LowerName(renamed.renamed)] = row->name;
   return std::nullopt;
 }
 
 std::optional<std::string_view> RenamedCommands::OwnNameOf(std::string_view typed) const {
-  const auto found = names_.find(AsLower(typed));
+  const auto found = names_.find(LowerName(typed));
   if (found == names_.end()) return typed;
   if (found->second.empty()) return std::nullopt;
   return found->second;

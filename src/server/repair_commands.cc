@@ -40,7 +40,7 @@ void Repair(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kRepairHelp[] = {
     "REPAIR [STATUS]",
     "    Compare all that this node holds with the other replicas, and heal what differs.",
     "    Returns at once; with STATUS it only tells how far the last one is.",
@@ -59,9 +59,11 @@ constexpr std::string_view kHelp[] = {
     "    Tell what one of these would move, and change nothing.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void RepairHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kRepairHelp, reply);
+}
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kRepairCommands[] = {
     {.row = {.name = "kindred",
              .arity = -2,
              .summary = "A container for what administrators can have a node do.",
@@ -81,11 +83,11 @@ constexpr SessionCommand kCommands[] = {
                            "records.",
              .arguments = "[STATUS]"},
      .run = Repair},
-    {.row = HelpRow("kindred|help", "0.1.0", "server"), .run = Help},
+    {.row = HelpRow("kindred|help", "0.1.0", "server"), .run = RepairHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> RepairCommands() { return kCommands; }
+std::span<const SessionCommand> RepairCommands() { return kRepairCommands; }
 
 }  // namespace kindred

@@ -55,9 +55,10 @@ void Failover(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   reply.Error(options.abort ? kNoFailover : kFailoverNeedsReplicas);
 }
 
-constexpr uint32_t kAdminFlags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript | kFlagStale;
+constexpr uint32_t kReplicationFlags =
+    kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript | kFlagStale;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kReplicationCommands[] = {
     {.row = {.name = "role",
              .arity = 1,
              .flags = kFlagNoScript | kFlagLoading | kFlagStale | kFlagFast,
@@ -69,7 +70,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Role},
     {.row = {.name = "replicaof",
              .arity = 3,
-             .flags = kAdminFlags,
+             .flags = kReplicationFlags,
              .summary = "Configures a server as replica of another, or promotes it to a master.",
              .since = "5.0.0",
              .group = "server",
@@ -78,7 +79,7 @@ constexpr SessionCommand kCommands[] = {
      .run = ReplicaOf},
     {.row = {.name = "slaveof",
              .arity = 3,
-             .flags = kAdminFlags,
+             .flags = kReplicationFlags,
              .summary = "Sets a Redis server as a replica of another, or promotes it to being a "
                         "master.",
              .since = "1.0.0",
@@ -102,6 +103,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ReplicationCommands() { return kCommands; }
+std::span<const SessionCommand> ReplicationCommands() { return kReplicationCommands; }
 
 }  // namespace kindred

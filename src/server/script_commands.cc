@@ -15,7 +15,7 @@ void Exists(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   for (std::string_view sha : args.subspan(2)) reply.Integer(scripts.Find(sha) != nullptr ? 1 : 0);
 }
 
-void Debug(Session&, Args args, ReplyWriter& reply, uint64_t) {
+void ScriptDebug(Session&, Args args, ReplyWriter& reply, uint64_t) {
   if (SameWord(args[2], "no")) return reply.Simple("OK");
   reply.Error("ERR there is no debugger of scripts");
 }
@@ -28,7 +28,7 @@ bool CheckFlush(Args args, ReplyWriter& reply) {
   return is_known;
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kScriptHelp[] = {
     "DEBUG (YES|SYNC|NO)",
     "    Set the debug mode for subsequent scripts executed.",
     "EXISTS <sha1> [<sha1> ...]",
@@ -41,9 +41,11 @@ constexpr std::string_view kHelp[] = {
     "    Load a script into the scripts cache without executing it.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void ScriptHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kScriptHelp, reply);
+}
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kScriptCommands[] = {
     {.row = {.name = "script",
              .arity = -2,
              .summary = "A container for Lua scripts management commands.",
@@ -60,7 +62,7 @@ constexpr SessionCommand kCommands[] = {
              .group = "scripting",
              .complexity = "O(1)",
              .arguments = "mode=YES|SYNC|NO"},
-     .run = Debug},
+     .run = ScriptDebug},
     {.row = {.name = "script|exists",
              .arity = -3,
              .flags = kFlagNoScript,
@@ -107,11 +109,11 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(N) with N being the length in bytes of the script body.",
              .arguments = "script:string",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"}},
-    {.row = HelpRow("script|help", "5.0.0", "scripting", kAclScripting), .run = Help},
+    {.row = HelpRow("script|help", "5.0.0", "scripting", kAclScripting), .run = ScriptHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> ScriptCommands() { return kCommands; }
+std::span<const SessionCommand> ScriptCommands() { return kScriptCommands; }
 
 }  // namespace kindred

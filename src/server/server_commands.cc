@@ -21,7 +21,7 @@ bool MaySeeHotKeys(Session& session) {
   return CheckAcl(session.user().user(), *row, kHot).denied == AclDenied::kNothing;
 }
 
-void Info(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+void ServerInfo(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
   reply.Verbatim(
       session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms));
 }
@@ -71,7 +71,7 @@ void SwapNothing(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   error.empty() ? reply.Simple("OK") : reply.Error(error);
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kServerCommands[] = {
     {.row = {.name = "info",
              .arity = -1,
              .flags = kFlagLoading | kFlagStale,
@@ -82,7 +82,7 @@ constexpr SessionCommand kCommands[] = {
              .complexity = "O(1)",
              .arguments = "[section]...",
              .tips = "nondeterministic_output request_policy:all_shards response_policy:special"},
-     .run = Info,
+     .run = ServerInfo,
      .after_all = true},
     {.row = {.name = "time",
              .arity = 1,
@@ -124,6 +124,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> ServerCommands() { return kCommands; }
+std::span<const SessionCommand> ServerCommands() { return kServerCommands; }
 
 }  // namespace kindred

@@ -10,13 +10,15 @@ namespace {
 
 constexpr const char* kStandardInput = "/dev/stdin";
 
-absl::Status Invalid(const std::string& sentence) { return absl::InvalidArgumentError(sentence); }
+absl::Status InvalidFlag(const std::string& sentence) {
+  return absl::InvalidArgumentError(sentence);
+}
 
 bool IsFlag(const std::string& word) { return word.size() > 2 && word.starts_with("--"); }
 
 absl::Status BelongsToNone(const std::string& word) {
-  return Invalid(fmt::format("'{}' belongs to no option; `kindred server --help` lists all",
-                             word.substr(0, 128)));
+  return InvalidFlag(fmt::format("'{}' belongs to no option; `kindred server --help` lists all",
+                                 word.substr(0, 128)));
 }
 
 // What a file would say of it as well, in the words of the command line.
@@ -24,7 +26,8 @@ absl::Status CheckCount(const std::vector<std::string>& setting) {
   const OptionRow* row = FindOption(setting[0]);
   if (row == nullptr || TakesWords(*row) || setting.size() == 2) return absl::OkStatus();
   if (setting.size() > 2) return BelongsToNone(setting[2]);
-  return Invalid(fmt::format("--{} needs a value; `kindred server --help` says more", setting[0]));
+  return InvalidFlag(
+      fmt::format("--{} needs a value; `kindred server --help` says more", setting[0]));
 }
 
 }  // namespace
@@ -46,7 +49,7 @@ absl::StatusOr<ServerFlags> ParseServerFlags(std::span<const std::string> words)
       if (absl::Status status = CheckCount(setting); !status.ok()) return status;
       flags.settings.push_back(std::move(setting));
     } else if (setting.size() != 2) {
-      return setting.size() < 2 ? Invalid("--config needs a file") : BelongsToNone(setting[2]);
+      return setting.size() < 2 ? InvalidFlag("--config needs a file") : BelongsToNone(setting[2]);
     } else {
       flags.config_file = setting[1];
     }

@@ -48,12 +48,12 @@ void Len(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Integer(static_cast<int64_t>(session.server().slow_log().size()));
 }
 
-void Reset(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void SlowlogReset(Session& session, Args, ReplyWriter& reply, uint64_t) {
   session.server().slow_log().Reset();
   reply.Simple("OK");
 }
 
-constexpr std::string_view kHelp[] = {
+constexpr std::string_view kSlowlogHelp[] = {
     "GET [<count>]",
     "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
     "    Entries are made of:",
@@ -65,9 +65,11 @@ constexpr std::string_view kHelp[] = {
     "    Reset the slowlog.",
 };
 
-void Help(Session&, Args args, ReplyWriter& reply, uint64_t) { WriteHelp(args[0], kHelp, reply); }
+void SlowlogHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kSlowlogHelp, reply);
+}
 
-constexpr uint32_t kAdminAnyTime = kFlagAdmin | kFlagLoading | kFlagStale;
+constexpr uint32_t kSlowlogFlags = kFlagAdmin | kFlagLoading | kFlagStale;
 
 constexpr CommandRow SlowLogHelpRow() {
   CommandRow row = HelpRow("slowlog|help", "6.2.0", "server");
@@ -75,7 +77,7 @@ constexpr CommandRow SlowLogHelpRow() {
   return row;
 }
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kSlowlogCommands[] = {
     {.row = {.name = "slowlog",
              .arity = -2,
              .summary = "A container for slow log commands.",
@@ -85,7 +87,7 @@ constexpr SessionCommand kCommands[] = {
      .has_subcommands = true},
     {.row = {.name = "slowlog|get",
              .arity = -2,
-             .flags = kAdminAnyTime,
+             .flags = kSlowlogFlags,
              .summary = "Returns the slow log's entries.",
              .since = "2.2.12",
              .group = "server",
@@ -95,7 +97,7 @@ constexpr SessionCommand kCommands[] = {
      .run = Get},
     {.row = {.name = "slowlog|len",
              .arity = 2,
-             .flags = kAdminAnyTime,
+             .flags = kSlowlogFlags,
              .summary = "Returns the number of entries in the slow log.",
              .since = "2.2.12",
              .group = "server",
@@ -104,18 +106,18 @@ constexpr SessionCommand kCommands[] = {
      .run = Len},
     {.row = {.name = "slowlog|reset",
              .arity = 2,
-             .flags = kAdminAnyTime,
+             .flags = kSlowlogFlags,
              .summary = "Clears all entries from the slow log.",
              .since = "2.2.12",
              .group = "server",
              .complexity = "O(N) where N is the number of entries in the slowlog",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
-     .run = Reset},
-    {.row = SlowLogHelpRow(), .run = Help},
+     .run = SlowlogReset},
+    {.row = SlowLogHelpRow(), .run = SlowlogHelp},
 };
 
 }  // namespace
 
-std::span<const SessionCommand> SlowLogCommands() { return kCommands; }
+std::span<const SessionCommand> SlowLogCommands() { return kSlowlogCommands; }
 
 }  // namespace kindred

@@ -30,7 +30,7 @@ void Unwatch(Session& session, Args, ReplyWriter& reply, uint64_t) {
 constexpr uint32_t kAlways = kFlagNoScript | kFlagLoading | kFlagStale;
 constexpr uint32_t kQuick = kAlways | kFlagFast | kFlagAllowBusy;
 
-constexpr SessionCommand kCommands[] = {
+constexpr SessionCommand kTransactionCommands[] = {
     {.row = {.name = "multi",
              .arity = 1,
              .flags = kQuick,
@@ -87,6 +87,6 @@ constexpr SessionCommand kCommands[] = {
 
 }  // namespace
 
-std::span<const SessionCommand> TransactionCommands() { return kCommands; }
+std::span<const SessionCommand> TransactionCommands() { return kTransactionCommands; }
 
 }  // namespace kindred

@@ -12,11 +12,11 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 15'000;  // the nodes have to agree on it
-constexpr std::chrono::milliseconds kAskEvery(200);
+constexpr int kChangeTimeoutMs = 15'000;  // the nodes have to agree on it
+constexpr std::chrono::milliseconds kChangeAskEvery(200);
 constexpr int kTriesMax = 50;
 
-int Fail(std::string_view why) {
+int FailChange(std::string_view why) {
   fmt::print(stderr, "kindred: {}\n", why);
   return 1;
 }
@@ -68,13 +68,13 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
               const TlsOptions& tls) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return Fail(std::string(where.status().message()));
+  if (!where.ok()) return FailChange(std::string(where.status().message()));
   const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = RedisClient::Connect(*where, kTimeoutMs, tls);
-  if (!client.ok()) return Fail(std::string(client.status().message()));
+  auto client = RedisClient::Connect(*where, kChangeTimeoutMs, tls);
+  if (!client.ok()) return FailChange(std::string(client.status().message()));
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return Fail(std::string(greeting.status().message()));
+    return FailChange(std::string(greeting.status().message()));
   }
   std::vector<std::string> command = {"KINDRED"};
   if (only_plans) command.emplace_back("PLAN");
@@ -82,11 +82,11 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   // Another change may be under way.
   auto reply = client->Ask(command);
   for (int tries = 0; tries < kTriesMax && IsToBeTriedAgain(reply); ++tries) {
-    std::this_thread::sleep_for(kAskEvery);
+    std::this_thread::sleep_for(kChangeAskEvery);
     reply = client->Ask(command);
   }
-  if (!reply.ok()) return Fail(std::string(reply.status().message()));
-  if ((*reply)->type == REDIS_REPLY_ERROR) return Fail(ErrorOf(name, **reply));
+  if (!reply.ok()) return FailChange(std::string(reply.status().message()));
+  if ((*reply)->type == REDIS_REPLY_ERROR) return FailChange(ErrorOf(name, **reply));
   if (only_plans) {
     TellPlan(**reply);
     return 0;

@@ -13,7 +13,7 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 5000;
+constexpr int kHotTimeoutMs = 5000;
 
 // All that a node has: a key may be hot only when what several nodes say of it is added up.
 constexpr const char* kAll = "1000000";
@@ -40,7 +40,7 @@ ToldKey KeyOf(const redisReply& fields) {
 }
 
 absl::Status AskNode(const HostAndPort& face, const TlsOptions& tls, std::vector<ToldKey>* told) {
-  auto client = RedisClient::Connect(face, kTimeoutMs, tls);
+  auto client = RedisClient::Connect(face, kHotTimeoutMs, tls);
   if (!client.ok()) return client.status();
   const auto reply = client->Ask({"KINDRED", "HOT", kAll});
   if (!reply.ok()) return reply.status();
@@ -53,7 +53,7 @@ absl::Status AskNode(const HostAndPort& face, const TlsOptions& tls, std::vector
   return absl::OkStatus();
 }
 
-int Fail(const absl::Status& status) {
+int FailHot(const absl::Status& status) {
   fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
   return 1;
 }
@@ -63,18 +63,18 @@ int Fail(const absl::Status& status) {
 int RunHot(const std::string& address, size_t count, const TlsOptions& tls) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return Fail(where.status());
-  auto face = ConnectToClusterFace(*where, kTimeoutMs, tls);
-  if (!face.ok()) return Fail(face.status());
+  if (!where.ok()) return FailHot(where.status());
+  auto face = ConnectToClusterFace(*where, kHotTimeoutMs, tls);
+  if (!face.ok()) return FailHot(face.status());
   const auto members = AskForMembers(*face);
-  if (!members.ok()) return Fail(members.status());
+  if (!members.ok()) return FailHot(members.status());
   std::vector<ToldKey> told;
   size_t answered = 0;
   int code = 0;
   for (const Member& member : *members) {
     if (!member.alive) continue;  // it has no clients, or none that get far
     const absl::Status status = AskNode(member.cluster_face, tls, &told);
-    status.ok() ? ++answered : code = Fail(status);
+    status.ok() ? ++answered : code = FailHot(status);
   }
   if (answered > 0) fmt::print("{}", HotKeysText(told, count));
   return code;

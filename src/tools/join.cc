@@ -14,9 +14,9 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 5000;
+constexpr int kJoinTimeoutMs = 5000;
 constexpr int kPeerPortMs = 1000;  // a port for nodes may say nothing to a client
-constexpr std::chrono::milliseconds kAskEvery(100);
+constexpr std::chrono::milliseconds kJoinAskEvery(100);
 // Longer than the node itself tries it (process/cluster_search.cc).
 constexpr std::chrono::seconds kJoinMax(120);
 
@@ -44,7 +44,7 @@ absl::StatusOr<HostAndPort> PeerAddressOf(const HostAndPort& member, const TlsOp
   const auto info = AskInfo(member, kPeerPortMs, tls);
   if (absl::IsFailedPrecondition(info.status())) return info.status();
   if (!info.ok()) return member;
-  auto face = ConnectToClusterFace(member, kTimeoutMs, tls);
+  auto face = ConnectToClusterFace(member, kJoinTimeoutMs, tls);
   if (!face.ok()) return face.status();
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
@@ -59,8 +59,8 @@ absl::Status AwaitMembership(const HostAndPort& address, const std::string& run_
                              const TlsOptions& tls) {
   const auto until = std::chrono::steady_clock::now() + kJoinMax;
   while (!IsInterrupted() && std::chrono::steady_clock::now() < until) {
-    std::this_thread::sleep_for(kAskEvery);
-    const auto info = AskInfo(address, kTimeoutMs, tls);
+    std::this_thread::sleep_for(kJoinAskEvery);
+    const auto info = AskInfo(address, kJoinTimeoutMs, tls);
     if (!info.ok()) {
       const std::string why(info.status().message());
       // It has the cluster's users now.
@@ -87,11 +87,11 @@ int RunJoin(const JoinOptions& options, const TlsOptions& tls) {
   const auto where = ParseHostAndPort(options.address), at = ParseHostAndPort(options.member);
   if (!where.ok() || !at.ok()) return Fail(where.ok() ? at.status() : where.status());
   const std::string name = NameOf(*where);
-  const auto info = AskInfo(*where, kTimeoutMs, tls);
+  const auto info = AskInfo(*where, kJoinTimeoutMs, tls);
   if (!info.ok()) return Fail(info.status());
   const auto member = PeerAddressOf(*at, tls);
   if (!member.ok()) return Fail(member.status());
-  auto client = RedisClient::Connect(*where, kTimeoutMs, tls);
+  auto client = RedisClient::Connect(*where, kJoinTimeoutMs, tls);
   if (!client.ok()) return Fail(client.status());
   const auto asked = options.gone.empty()
                          ? client->AskText({"KINDRED", "JOIN", NameOf(*member)})

@@ -12,9 +12,9 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 15'000;  // of the node that is asked; an epoch may just come
+constexpr int kMovesTimeoutMs = 15'000;  // of the node that is asked; an epoch may just come
 constexpr int kMemberTimeoutMs = 1000;
-constexpr std::chrono::milliseconds kAskEvery(200);
+constexpr std::chrono::milliseconds kMovesAskEvery(200);
 constexpr int kAskMembersEvery = 5;  // of these
 
 // Who does not answer has been told of before.
@@ -65,7 +65,7 @@ Progress Moves::Sum() const {
 }
 
 int AwaitMoves(const HostAndPort& address, const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, kTimeoutMs, tls);
+  auto client = RedisClient::Connect(address, kMovesTimeoutMs, tls);
   Moves moves;
   ProgressLine line;
   for (int asked = 0; !IsInterrupted(); ++asked) {
@@ -88,7 +88,7 @@ int AwaitMoves(const HostAndPort& address, const TlsOptions& tls) {
     }
     if (asked % kAskMembersEvery == 1) AskMembers(address, tls, &moves);
     line.Show(moves.Sum());
-    std::this_thread::sleep_for(kAskEvery);
+    std::this_thread::sleep_for(kMovesAskEvery);
   }
   line.Clear();
   fmt::print("it goes on by itself\n");

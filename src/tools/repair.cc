@@ -15,8 +15,8 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 5000;
-constexpr std::chrono::milliseconds kAskEvery(100);
+constexpr int kRepairTimeoutMs = 5000;
+constexpr std::chrono::milliseconds kRepairAskEvery(100);
 
 // What KINDRED REPAIR answers.
 struct Report {
@@ -90,17 +90,17 @@ int Tell(const std::string& name, const Report& report) {
   return all_healed && report.nodes_away == 0 ? 0 : 1;
 }
 
-int Fail(const absl::Status& status) {
+int FailRepair(const absl::Status& status) {
   fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
   return 1;
 }
 
-int Watch(RedisClient& client, const std::string& name, Report report) {
+int WatchRepair(RedisClient& client, const std::string& name, Report report) {
   const auto begun = std::chrono::steady_clock::now();
   ProgressLine line;
   while (report.running != 0) {
     line.Show(ProgressOf(report, begun));
-    std::this_thread::sleep_for(kAskEvery);
+    std::this_thread::sleep_for(kRepairAskEvery);
     const auto next = IsInterrupted() ? absl::StatusOr<Report>(report)
                                       : Ask(client, name, {"KINDRED", "REPAIR", "STATUS"});
     if (IsInterrupted()) {
@@ -110,7 +110,7 @@ int Watch(RedisClient& client, const std::string& name, Report report) {
     }
     if (!next.ok()) {
       line.Clear();
-      return Fail(absl::UnavailableError(
+      return FailRepair(absl::UnavailableError(
           fmt::format("{}; it had not compared everything yet, and what was healed stays healed",
                       std::string(next.status().message()))));
     }
@@ -125,16 +125,16 @@ int Watch(RedisClient& client, const std::string& name, Report report) {
 int RunRepair(const std::string& address, const TlsOptions& tls) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) return Fail(where.status());
+  if (!where.ok()) return FailRepair(where.status());
   const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = RedisClient::Connect(*where, kTimeoutMs, tls);
-  if (!client.ok()) return Fail(client.status());
+  auto client = RedisClient::Connect(*where, kRepairTimeoutMs, tls);
+  if (!client.ok()) return FailRepair(client.status());
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
-    return Fail(greeting.status());
+    return FailRepair(greeting.status());
   }
   const auto report = Ask(*client, name, {"KINDRED", "REPAIR"});
-  return report.ok() ? Watch(*client, name, *report) : Fail(report.status());
+  return report.ok() ? WatchRepair(*client, name, *report) : FailRepair(report.status());
 }
 
 }  // namespace kindred

@@ -16,7 +16,7 @@
 namespace kindred {
 namespace {
 
-constexpr int kTimeoutMs = 2000;
+constexpr int kStatusTimeoutMs = 2000;
 constexpr int64_t kSlots = 16384;
 constexpr int64_t kDeadMinS = 10;  // who is back sooner was not missed
 
@@ -80,7 +80,7 @@ int64_t KeysIn(const std::string& keyspace) {
 
 // What only the node itself knows.
 void AskNode(const TlsOptions& tls, NodeRow* node) {
-  auto client = RedisClient::Connect(node->cluster_face, kTimeoutMs, tls);
+  auto client = RedisClient::Connect(node->cluster_face, kStatusTimeoutMs, tls);
   if (!client.ok()) return;
   const auto info = client->AskText({"INFO", "kindred", "keyspace", "persistence"});
   if (!info.ok()) return;
@@ -115,7 +115,7 @@ void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
 }
 
 absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOptions& tls) {
-  auto face = ConnectToClusterFace(address, kTimeoutMs, tls);
+  auto face = ConnectToClusterFace(address, kStatusTimeoutMs, tls);
   if (!face.ok()) return face.status();
   const auto info = face->AskText({"INFO", "kindred", "nodes"});
   if (!info.ok()) return info.status();

@@ -102,7 +102,7 @@ Fraction Times(Fraction worth, uint64_t weight) {
   return {worth.numerator * weight, worth.denominator};
 }
 
-std::vector<uint32_t> ReplicaCounts(const SharesInput& input) {
+std::vector<uint32_t> CountsOfReplicas(const SharesInput& input) {
   size_t domain_count = *std::ranges::max_element(input.domains) + size_t{1};
   std::vector<uint64_t> weights(domain_count);
   std::vector<uint64_t> now(domain_count);
@@ -138,7 +138,7 @@ std::vector<uint32_t> ReplicaCounts(const SharesInput& input) {
 
 Shares ComputeShares(const SharesInput& input) {
   Shares shares;
-  shares.replicas = ReplicaCounts(input);
+  shares.replicas = CountsOfReplicas(input);
 
   uint64_t all = std::accumulate(input.weights.begin(), input.weights.end(), uint64_t{0});
   std::vector<Claim> claims;

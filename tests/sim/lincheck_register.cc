@@ -53,7 +53,7 @@ std::string Answer(const Op& op) {
   return "OK";
 }
 
-std::string Request(const Op& op) {
+std::string RequestText(const Op& op) {
   switch (op.kind) {
     case OpKind::kRead:
       return "read";
@@ -113,11 +113,11 @@ std::string ToString(const Op& op) {
   const std::string start = "[" + std::to_string(op.start) + ", ";
   switch (op.outcome) {
     case OpOutcome::kDone:
-      return Request(op) + " -> " + Answer(op) + " " + start + std::to_string(op.end) + "]";
+      return RequestText(op) + " -> " + Answer(op) + " " + start + std::to_string(op.end) + "]";
     case OpOutcome::kRefused:
-      return Request(op) + " -> refused " + start + std::to_string(op.end) + "]";
+      return RequestText(op) + " -> refused " + start + std::to_string(op.end) + "]";
     case OpOutcome::kUnknown:
-      return Request(op) + " -> unknown " + start + "...]";
+      return RequestText(op) + " -> unknown " + start + "...]";
   }
   return "?";
 }

@@ -9,7 +9,7 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kOpsMax = 150;
+constexpr size_t kTransactionOpsMax = 150;
 
 // As the checker's operations have it (lincheck.h): keys are numbers there.
 std::string NameOf(const std::vector<std::vector<std::string>>& commands) {
@@ -28,7 +28,7 @@ std::string AnswerOf(const ReplyNode& node) {
 }  // namespace
 
 void Transactions::Run(size_t node) {
-  if (history_.size() >= kOpsMax) return;
+  if (history_.size() >= kTransactionOpsMax) return;
   Random& random = world_.random();
   std::vector<std::string> keys = Keys();
   for (size_t i = keys.size() - 1; i > 0; --i) std::swap(keys[i], keys[random.Below(i + 1)]);

@@ -37,7 +37,7 @@ struct CheckCase {
   std::string_view verdict;
 };
 
-constexpr CheckCase kCases[] = {
+constexpr CheckCase kCheckCases[] = {
     // Commands.
     {"", "get k", "command"},
     {"+@all ~*", "get k", "ok"},
@@ -131,7 +131,7 @@ constexpr CheckCase kCases[] = {
 };
 
 TEST(AclCheck, SaysWhatRedisSays) {
-  for (const CheckCase& each : kCases) {
+  for (const CheckCase& each : kCheckCases) {
     EXPECT_EQ(Check(UserWith(each.rules), each.command), each.verdict)
         << each.rules << ": " << each.command;
   }

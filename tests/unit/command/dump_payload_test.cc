@@ -9,11 +9,11 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kMax = 100000;
+constexpr size_t kLargest = 100000;
 
 std::string Decoded(std::string_view payload) {
   std::string value;
-  switch (DecodeDump(payload, kMax, &value)) {
+  switch (DecodeDump(payload, kLargest, &value)) {
     case DumpDecoded::kOk:
       return value;
     case DumpDecoded::kChecksum:
@@ -108,8 +108,8 @@ TEST(DumpPayload, RefusesWhatIsNoStringBehindARightChecksum) {
 }
 
 TEST(DumpPayload, RefusesALongStringBeforeItTakesMemory) {
-  EXPECT_EQ(Decoded(EncodeDump(std::string(kMax, 'x'))).size(), kMax);
-  EXPECT_EQ(Decoded(EncodeDump(std::string(kMax + 1, 'x'))), "(too long)");
+  EXPECT_EQ(Decoded(EncodeDump(std::string(kLargest, 'x'))).size(), kLargest);
+  EXPECT_EQ(Decoded(EncodeDump(std::string(kLargest + 1, 'x'))), "(too long)");
   EXPECT_EQ(Decoded(Payload("00c30281ffffffffffffffff0061")), "(too long)");
 }
 

@@ -8,8 +8,8 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kMin = std::numeric_limits<int64_t>::min();
-constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
+constexpr int64_t kIndexMin = std::numeric_limits<int64_t>::min();
+constexpr int64_t kIndexMax = std::numeric_limits<int64_t>::max();
 
 // "first-last", or "none".
 std::string Resolved(int64_t start, int64_t end, uint64_t length) {
@@ -30,8 +30,8 @@ TEST(IndexRange, NegativeEndsCountFromBehind) {
 
 TEST(IndexRange, WhatLiesOutsideIsBroughtToTheNearestEnd) {
   EXPECT_EQ(Resolved(-100, 100, 5), "0-4");
-  EXPECT_EQ(Resolved(kMin, kMax, 5), "0-4");
-  EXPECT_EQ(Resolved(0, kMin, 5), "0-0");
+  EXPECT_EQ(Resolved(kIndexMin, kIndexMax, 5), "0-4");
+  EXPECT_EQ(Resolved(0, kIndexMin, 5), "0-0");
   EXPECT_EQ(Resolved(-100, -50, 5), "0-0");
 }
 
@@ -39,7 +39,7 @@ TEST(IndexRange, IsEmptyWhereNothingIsInIt) {
   EXPECT_EQ(Resolved(3, 1, 5), "none");
   EXPECT_EQ(Resolved(5, 9, 5), "none");
   EXPECT_EQ(Resolved(0, -1, 0), "none");
-  EXPECT_EQ(Resolved(kMax, kMax, 5), "none");
+  EXPECT_EQ(Resolved(kIndexMax, kIndexMax, 5), "none");
 }
 
 TEST(IndexRange, BackwardIsOnlyWhatCountsFromBehind) {

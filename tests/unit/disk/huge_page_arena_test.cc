@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kMiB = 1u << 20;
+constexpr size_t kMebibyte = 1u << 20;
 
 // What the kernel was told about the mapping around `address`: the line VmFlags of smaps, proc(5).
 std::string AdviceAt(const char* address) {
@@ -37,19 +37,19 @@ TEST(HugePageArenaTest, PiecesAreApartAlignedAndCounted) {
   HugePageArena arena;
   char* one = arena.Allocate(3);
   char* two = arena.Allocate(HugePageArena::kAlignment);
-  char* larger_than_a_block = arena.Allocate(20 * kMiB + 1);
+  char* larger_than_a_block = arena.Allocate(20 * kMebibyte + 1);
   char* three = arena.Allocate(100);
-  std::memset(larger_than_a_block, 'x', 20 * kMiB + 1);
+  std::memset(larger_than_a_block, 'x', 20 * kMebibyte + 1);
   std::memset(one, 'a', 3);
   std::memset(two, 'b', HugePageArena::kAlignment);
   std::memset(three, 'c', 100);
   EXPECT_EQ(one[2], 'a');
   EXPECT_EQ(two[0], 'b');
-  EXPECT_EQ(larger_than_a_block[20 * kMiB], 'x');
+  EXPECT_EQ(larger_than_a_block[20 * kMebibyte], 'x');
   for (char* piece : {one, two, three, larger_than_a_block}) {
     EXPECT_EQ(reinterpret_cast<uintptr_t>(piece) % HugePageArena::kAlignment, 0u);
   }
-  EXPECT_EQ(arena.bytes(), 8 + 8 + (20 * kMiB + 8) + 104);
+  EXPECT_EQ(arena.bytes(), 8 + 8 + (20 * kMebibyte + 8) + 104);
 }
 
 TEST(HugePageArenaTest, TheSystemIsAskedForHugePages) {

@@ -15,7 +15,7 @@
 namespace kindred {
 namespace {
 
-std::string BytesOf(const std::string& path) {
+std::string BytesOfFile(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -140,7 +140,7 @@ TEST_F(LogCheck, WhatRocksDbWritesIsReadAndWrittenAlike) {
     copy += writer.Append(group.bytes);
   }
   EXPECT_TRUE(reader.status().ok());
-  EXPECT_TRUE(copy == BytesOf(log));
+  EXPECT_TRUE(copy == BytesOfFile(log));
   EXPECT_GT(copy.size(), 1'000'000u);
 }
 
@@ -153,7 +153,7 @@ TEST_F(LogCheck, WhatRocksDbWritesBehindATornTailGoesOnWhereThatWasCutOff) {
   store = nullptr;
   const std::string log = LogsIn(data)[0].path;
   std::filesystem::resize_file(log, std::filesystem::file_size(log) - 50'000);
-  const std::string torn = BytesOf(log);
+  const std::string torn = BytesOfFile(log);
   store = OpenAndStart(data);
   CommitNow(*store, PutBatch("next", "v"));
   std::ofstream(log, std::ios::binary) << torn;

@@ -12,12 +12,12 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kNowMs = 1'700'000'000'000;
+constexpr uint64_t kBootMs = 1'700'000'000'000;
 
 class BootTest : public testing::Test {
  protected:
   absl::StatusOr<Booted> Start() {
-    auto booted = Boot(store_, options_, kNowMs, random_);
+    auto booted = Boot(store_, options_, kBootMs, random_);
     store_.Sync();
     return booted;
   }
@@ -77,7 +77,7 @@ TEST_F(BootTest, AnActorsUpperHalfNamesItsNode) {
 
 TEST_F(BootTest, ACleanRestartKeepsActorAndClock) {
   const Identity first = Started().identity;
-  const uint64_t clock = TimeOfMs(kNowMs + 5000);  // ahead of a wall clock that was set back
+  const uint64_t clock = TimeOfMs(kBootMs + 5000);  // ahead of a wall clock that was set back
   StopCleanly(clock);
   const Booted booted = Started();
   EXPECT_TRUE(booted.was_clean);
@@ -96,17 +96,17 @@ TEST_F(BootTest, TheWallClockHasNoPartInWhatIsNamed) {
 
 TEST_F(BootTest, EachLifeIsLargerThanTheOneBeforeAlsoIfTheClockWasSetBack) {
   const uint64_t first = Started().identity.life;
-  EXPECT_EQ(first, TimeOfMs(kNowMs));
-  const auto booted = Boot(store_, options_, kNowMs - 3'600'000, random_);
+  EXPECT_EQ(first, TimeOfMs(kBootMs));
+  const auto booted = Boot(store_, options_, kBootMs - 3'600'000, random_);
   ASSERT_TRUE(booted.ok());
   EXPECT_GT(booted->identity.life, first);
 }
 
 TEST_F(BootTest, TheTimeOfClocksThatWereSetBackIsRemembered) {
   Started();
-  store_.Commit(TimeBatch(TimeOfMs(kNowMs + 3'600'000)));
+  store_.Commit(TimeBatch(TimeOfMs(kBootMs + 3'600'000)));
   store_.Sync();
-  EXPECT_EQ(Started().identity.clock, TimeOfMs(kNowMs + 3'600'000));
+  EXPECT_EQ(Started().identity.clock, TimeOfMs(kBootMs + 3'600'000));
 }
 
 TEST_F(BootTest, ACrashBringsANewActorEachTime) {
@@ -151,26 +151,27 @@ TEST_F(BootTest, GrantsAndFlushesAreRemembered) {
   Started();
   CacheBudget budget(1 << 20, 1);
   Stripe stripe(store_, budget);
-  stripe.OnPrepare(5, 77, TimeOfMs(kNowMs + 100), TimeOfMs(kNowMs + 200));
-  store_.Commit(FlushedBatch(3, TimeOfMs(kNowMs + 300)));
+  stripe.OnPrepare(5, 77, TimeOfMs(kBootMs + 100), TimeOfMs(kBootMs + 200));
+  store_.Commit(FlushedBatch(3, TimeOfMs(kBootMs + 300)));
   store_.Sync();
   const Identity identity = Started().identity;
   ASSERT_EQ(identity.grants.size(), 1u);
   EXPECT_EQ(identity.grants[0].first, 5u);
-  EXPECT_EQ(identity.grants[0].second, (Grant{77, TimeOfMs(kNowMs + 100), TimeOfMs(kNowMs + 200)}));
-  EXPECT_EQ(identity.flushed[3], TimeOfMs(kNowMs + 300));
+  EXPECT_EQ(identity.grants[0].second,
+            (Grant{77, TimeOfMs(kBootMs + 100), TimeOfMs(kBootMs + 200)}));
+  EXPECT_EQ(identity.flushed[3], TimeOfMs(kBootMs + 300));
   EXPECT_EQ(identity.flushed[0], 0u);
-  EXPECT_EQ(identity.clock, TimeOfMs(kNowMs + 300)) << "nothing below a flush is named";
+  EXPECT_EQ(identity.clock, TimeOfMs(kBootMs + 300)) << "nothing below a flush is named";
 }
 
 TEST_F(BootTest, TheRosterIsRememberedAndNoEarlierTimeIsNamed) {
   EXPECT_EQ(Started().identity.roster, Roster());
-  const Roster roster(TimeOfMs(kNowMs + 100), "user alice on");
+  const Roster roster(TimeOfMs(kBootMs + 100), "user alice on");
   store_.Commit(RosterBatch(roster));
   store_.Sync();
   const Identity identity = Started().identity;
   EXPECT_EQ(identity.roster, roster);
-  EXPECT_EQ(identity.clock, TimeOfMs(kNowMs + 100));
+  EXPECT_EQ(identity.clock, TimeOfMs(kBootMs + 100));
 }
 
 TEST_F(BootTest, ANodeMayComeBackElsewhere) {
@@ -184,7 +185,7 @@ TEST_F(BootTest, ANodeMayComeBackElsewhere) {
   EXPECT_EQ(topology.nodes()[*topology.IndexOf(identity.self.id)], identity.self);
   EXPECT_EQ(identity.self.port, 8001);
   EXPECT_EQ(identity.self.tls_port, 8401);
-  EXPECT_EQ(identity.self.address_ms, kNowMs);
+  EXPECT_EQ(identity.self.address_ms, kBootMs);
   EXPECT_EQ(Started().identity.topology, topology) << "that is stored";
 }
 

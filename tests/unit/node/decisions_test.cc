@@ -11,11 +11,11 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kUntilMs = 1'700'000'000'000;
+constexpr uint64_t kDecideUntilMs = 1'700'000'000'000;
 
 // What stands in the decision when somebody has written `what` at `now_ms`.
 std::string Decided(std::string_view what, uint64_t now_ms, const ValueView* value = nullptr) {
-  const std::string name = NameOfDecision(kUntilMs, {7, 5}, 9);
+  const std::string name = NameOfDecision(kDecideUntilMs, {7, 5}, 9);
   const std::array<std::string_view, 3> args = {"_decide", name, what};
   Call call;
   call.now_ms = now_ms;
@@ -27,8 +27,8 @@ std::string Decided(std::string_view what, uint64_t now_ms, const ValueView* val
 }
 
 TEST(Decisions, AreNamedByWhenTheyEnd) {
-  EXPECT_EQ(DecideUntilMs(NameOfDecision(kUntilMs, {7, 5}, 9)), kUntilMs);
-  EXPECT_NE(NameOfDecision(kUntilMs, {7, 5}, 9), NameOfDecision(kUntilMs, {7, 5}, 10));
+  EXPECT_EQ(DecideUntilMs(NameOfDecision(kDecideUntilMs, {7, 5}, 9)), kDecideUntilMs);
+  EXPECT_NE(NameOfDecision(kDecideUntilMs, {7, 5}, 9), NameOfDecision(kDecideUntilMs, {7, 5}, 10));
   for (const char* other :
        {"", "12", "k", "1.2.3", "1.2.3.4.", "-5.1.1.1", "fffffffffffffffff.1.1.1"}) {
     EXPECT_EQ(DecideUntilMs(other), 0U) << other;
@@ -37,7 +37,7 @@ TEST(Decisions, AreNamedByWhenTheyEnd) {
 
 TEST(Decisions, TellWhoseTransactionBeganFirst) {
   const auto of = [](Dot since, uint64_t time) {
-    return RecordKeyOf({1, 1, kOwnDatabase, NameOfDecision(kUntilMs, since, time)});
+    return RecordKeyOf({1, 1, kOwnDatabase, NameOfDecision(kDecideUntilMs, since, time)});
   };
   EXPECT_TRUE(IsEarlier(of({7, 5}, 20), of({3, 6}, 10)));
   EXPECT_FALSE(IsEarlier(of({3, 6}, 10), of({7, 5}, 20)));
@@ -47,14 +47,14 @@ TEST(Decisions, TellWhoseTransactionBeganFirst) {
 }
 
 TEST(Decisions, AreWrittenOnceAndDoneOnlyInTime) {
-  EXPECT_EQ(Decided("done", kUntilMs - 1), "$4\r\ndone\r\n");
-  EXPECT_EQ(Decided("done", kUntilMs), "$7\r\ndropped\r\n");
-  EXPECT_EQ(Decided("dropped", kUntilMs - 1), "$7\r\ndropped\r\n");
+  EXPECT_EQ(Decided("done", kDecideUntilMs - 1), "$4\r\ndone\r\n");
+  EXPECT_EQ(Decided("done", kDecideUntilMs), "$7\r\ndropped\r\n");
+  EXPECT_EQ(Decided("dropped", kDecideUntilMs - 1), "$7\r\ndropped\r\n");
   ValueView stands;
   stands.payload = "dropped";
-  EXPECT_EQ(Decided("done", kUntilMs - 1, &stands), "$7\r\ndropped\r\n");
+  EXPECT_EQ(Decided("done", kDecideUntilMs - 1, &stands), "$7\r\ndropped\r\n");
   stands.payload = "done";
-  EXPECT_EQ(Decided("dropped", kUntilMs + 1, &stands), "$4\r\ndone\r\n");
+  EXPECT_EQ(Decided("dropped", kDecideUntilMs + 1, &stands), "$4\r\ndone\r\n");
 }
 
 TEST(Decisions, AreNeededUntilAllNodesHaveSaidTheyKeepNoPart) {

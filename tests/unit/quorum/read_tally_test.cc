@@ -32,7 +32,7 @@ struct Answer {
   bool same = false;
 };
 
-struct Row {
+struct ReadRow {
   const char* what;
   uint32_t need;
   std::vector<Answer> answers;
@@ -46,7 +46,7 @@ TEST(ReadTally, Table) {
   const Record old = RecordWith({kActor, 1}, "old");
   const Record next = RecordWith({kActor, 2}, "new");  // it has seen the old one
   const Record aside = RecordWith({kOther, 3}, "aside");
-  const std::vector<Row> rows = {
+  const std::vector<ReadRow> rows = {
       {"nobody has answered", 2, {}, false, true, "", {}},
       {"one of two", 2, {{0, old}}, false, true, "old", {}},
       {"our own is enough", 1, {{0, old}}, true, true, "old", {}},
@@ -61,7 +61,7 @@ TEST(ReadTally, Table) {
       {"an answer that comes twice", 3, {{0, old}, {1, old}, {1, next}}, false, true, "old", {}},
       {"more than enough", 2, {{0, old}, {1, {}, true}, {2, next}}, true, false, "new", {0, 1}},
   };
-  for (const Row& row : rows) {
+  for (const ReadRow& row : rows) {
     ReadTally tally(kThree, row.need);
     for (const Answer& answer : row.answers) {
       answer.same ? tally.AddSame(answer.peer) : tally.Add(answer.peer, answer.record);

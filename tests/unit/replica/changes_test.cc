@@ -11,7 +11,7 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kLife = 100;
-constexpr Peer kNear = 1, kFar = 2;
+constexpr Peer kNearPeer = 1, kFarPeer = 2;
 constexpr uint32_t kLane = 3, kVnode = 5;
 constexpr uint64_t kRound = 50;
 
@@ -21,19 +21,19 @@ using Numbers = std::vector<uint32_t>;
 
 TEST(Changes, AStandingCountsThem) {
   Changes changes(kLife);
-  EXPECT_EQ(changes.StandingFor(kNear), (Standing{kLife, 0, 0}));
+  EXPECT_EQ(changes.StandingFor(kNearPeer), (Standing{kLife, 0, 0}));
   changes.Note(7);
   changes.Note(7);
-  EXPECT_EQ(changes.StandingFor(kNear), (Standing{kLife, 2, 0}));
-  EXPECT_EQ(changes.StandingFor(kFar), (Standing{kLife, 2, 0})) << "whoever asks";
+  EXPECT_EQ(changes.StandingFor(kNearPeer), (Standing{kLife, 2, 0}));
+  EXPECT_EQ(changes.StandingFor(kFarPeer), (Standing{kLife, 2, 0})) << "whoever asks";
 }
 
 TEST(Changes, ALeaseNamesTheVnodesOfThoseThatTheAskerHasNotHeardOf) {
   Changes changes(kLife);
   changes.Note(1);
-  const Standing heard = changes.StandingFor(kNear);
+  const Standing heard = changes.StandingFor(kNearPeer);
   for (uint32_t vnode : {9, 4, 9, 6}) changes.Note(vnode);
-  const Lease lease = changes.LeaseFor(kNear, heard);
+  const Lease lease = changes.LeaseFor(kNearPeer, heard);
   EXPECT_FALSE(lease.all);
   EXPECT_EQ(lease.changed, (Numbers{4, 6, 9})) << "sorted, each once";
   EXPECT_EQ(lease.standing, (Standing{kLife, 5, 0}));
@@ -42,7 +42,7 @@ TEST(Changes, ALeaseNamesTheVnodesOfThoseThatTheAskerHasNotHeardOf) {
 TEST(Changes, WhoHasHeardOfAllIsToldOfNone) {
   Changes changes(kLife);
   changes.Note(1);
-  const Lease lease = changes.LeaseFor(kNear, changes.StandingFor(kNear));
+  const Lease lease = changes.LeaseFor(kNearPeer, changes.StandingFor(kNearPeer));
   EXPECT_FALSE(lease.all);
   EXPECT_TRUE(lease.changed.empty());
   EXPECT_TRUE(lease.closed.empty());
@@ -52,7 +52,7 @@ TEST(Changes, WhatWasHeardOfAnotherLifeIsWorthNothing) {
   Changes changes(kLife);
   changes.Note(1);
   for (uint64_t life : {uint64_t{0}, kLife - 1, kLife + 1}) {
-    const Lease lease = changes.LeaseFor(kNear, {life, 1, 0});
+    const Lease lease = changes.LeaseFor(kNearPeer, {life, 1, 0});
     EXPECT_TRUE(lease.all) << life;
     EXPECT_TRUE(lease.changed.empty()) << life;
   }
@@ -62,8 +62,8 @@ TEST(Changes, OnlyTheLastAreKnownOneByOne) {
   constexpr uint64_t kRemembered = 256;
   Changes changes(kLife);
   for (uint32_t vnode = 0; vnode <= kRemembered; ++vnode) changes.Note(vnode);
-  EXPECT_TRUE(changes.LeaseFor(kNear, {kLife, 0, 0}).all) << "the first has been forgotten";
-  const Lease lease = changes.LeaseFor(kNear, {kLife, 1, 0});
+  EXPECT_TRUE(changes.LeaseFor(kNearPeer, {kLife, 0, 0}).all) << "the first has been forgotten";
+  const Lease lease = changes.LeaseFor(kNearPeer, {kLife, 1, 0});
   EXPECT_FALSE(lease.all);
   ASSERT_EQ(lease.changed.size(), kRemembered);
   EXPECT_EQ(lease.changed.front(), 1u);
@@ -73,7 +73,7 @@ TEST(Changes, OnlyTheLastAreKnownOneByOne) {
 TEST(Changes, WhoSeemsToHaveHeardOfMoreThanThereAreIsToldAll) {
   Changes changes(kLife);
   changes.Note(1);
-  EXPECT_TRUE(changes.LeaseFor(kNear, {kLife, 2, 0}).all);
+  EXPECT_TRUE(changes.LeaseFor(kNearPeer, {kLife, 2, 0}).all);
 }
 
 // --- writes
@@ -86,7 +86,7 @@ class ChangesOfAWrite : public testing::Test {
     write.vnode = kVnode;
     write.lane = kLane;
     write.keys = {{KeyNumber(key), key, {10, 1000}}};
-    write.unanswered = {kNear, kFar};
+    write.unanswered = {kNearPeer, kFarPeer};
     return write;
   }
   void Begin(uint64_t round = kRound) { changes_.BeginWrite(round, WriteOf("key")); }
@@ -103,127 +103,127 @@ class ChangesOfAWrite : public testing::Test {
 
 TEST_F(ChangesOfAWrite, WhoHasNotAnsweredItIsBehind) {
   Begin();
-  EXPECT_TRUE(IsBehind(kNear));
-  EXPECT_TRUE(IsBehind(kFar));
-  changes_.OnAck(kNear, kRound);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_TRUE(IsBehind(kFar)) << "the other one still is";
+  EXPECT_TRUE(IsBehind(kNearPeer));
+  EXPECT_TRUE(IsBehind(kFarPeer));
+  changes_.OnAck(kNearPeer, kRound);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_TRUE(IsBehind(kFarPeer)) << "the other one still is";
 }
 
 TEST_F(ChangesOfAWrite, ItIsNoChangeOfAVnode) {
   Begin();
-  changes_.OnAck(kNear, kRound);
+  changes_.OnAck(kNearPeer, kRound);
   changes_.EndWrite(kRound, true);
-  EXPECT_EQ(changes_.StandingFor(kNear), (Standing{kLife, 0, 0}));
+  EXPECT_EQ(changes_.StandingFor(kNearPeer), (Standing{kLife, 0, 0}));
 }
 
 TEST_F(ChangesOfAWrite, WhoHasNotAnsweredADecidedOneIsBehindUntilItDoes) {
   Begin();
-  changes_.OnAck(kFar, kRound);
+  changes_.OnAck(kFarPeer, kRound);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(IsBehind(kNear));
-  changes_.OnAck(kNear, kRound);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 0u);
+  EXPECT_TRUE(IsBehind(kNearPeer));
+  changes_.OnAck(kNearPeer, kRound);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, ARefusedOneIsMissedOnceItIsDecided) {
   Begin();
-  changes_.OnNack(kNear, kRound);
-  EXPECT_TRUE(IsBehind(kNear)) << "it may yet be decided";
-  EXPECT_EQ(Missed(kNear), 0u);
-  changes_.OnAck(kFar, kRound);
+  changes_.OnNack(kNearPeer, kRound);
+  EXPECT_TRUE(IsBehind(kNearPeer)) << "it may yet be decided";
+  EXPECT_EQ(Missed(kNearPeer), 0u);
+  changes_.OnAck(kFarPeer, kRound);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 1u);
-  EXPECT_EQ(Missed(kFar), 0u);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 1u);
+  EXPECT_EQ(Missed(kFarPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, ADecidedOneThatIsRefusedLaterIsMissedAtOnce) {
   Begin();
-  changes_.OnAck(kFar, kRound);
+  changes_.OnAck(kFarPeer, kRound);
   changes_.EndWrite(kRound, true);
-  changes_.OnNack(kNear, kRound);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 1u);
+  changes_.OnNack(kNearPeer, kRound);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
 TEST_F(ChangesOfAWrite, OneThatWasNotSentIsMissedOnceItIsDecided) {
   Changes::Write write = WriteOf("key");
-  write.unanswered = {kFar};
-  write.lacking = {kNear};
+  write.unanswered = {kFarPeer};
+  write.lacking = {kNearPeer};
   changes_.BeginWrite(kRound, std::move(write));
-  EXPECT_TRUE(IsBehind(kNear));
+  EXPECT_TRUE(IsBehind(kNearPeer));
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 1u);
-  EXPECT_TRUE(IsBehind(kFar)) << "who was sent it may still answer";
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 1u);
+  EXPECT_TRUE(IsBehind(kFarPeer)) << "who was sent it may still answer";
 }
 
 TEST_F(ChangesOfAWrite, OneThatWasCutOffIsMissedOnceItIsDecided) {
   Begin();
-  changes_.OnLinkDown(kNear, kLane);
-  EXPECT_TRUE(IsBehind(kNear));
-  EXPECT_EQ(Missed(kNear), 0u);
+  changes_.OnLinkDown(kNearPeer, kLane);
+  EXPECT_TRUE(IsBehind(kNearPeer));
+  EXPECT_EQ(Missed(kNearPeer), 0u);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 1u);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
 TEST_F(ChangesOfAWrite, ADecidedOneThatIsCutOffIsMissedAtOnce) {
   Begin();
   changes_.EndWrite(kRound, true);
-  changes_.OnLinkDown(kNear, kLane);
-  EXPECT_EQ(Missed(kNear), 1u);
-  EXPECT_TRUE(IsBehind(kFar));
+  changes_.OnLinkDown(kNearPeer, kLane);
+  EXPECT_EQ(Missed(kNearPeer), 1u);
+  EXPECT_TRUE(IsBehind(kFarPeer));
 }
 
 TEST_F(ChangesOfAWrite, ALinkOfAnotherLaneCutsNothingOff) {
   Begin();
-  changes_.OnLinkDown(kNear, kLane + 1);
+  changes_.OnLinkDown(kNearPeer, kLane + 1);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(IsBehind(kNear)) << "its answer may still come";
-  EXPECT_EQ(Missed(kNear), 0u);
+  EXPECT_TRUE(IsBehind(kNearPeer)) << "its answer may still come";
+  EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, WhoHasTakenItMissesNothingWhenItsLinkBreaks) {
   Begin();
-  changes_.OnAck(kNear, kRound);
-  changes_.OnLinkDown(kNear, kLane);
+  changes_.OnAck(kNearPeer, kRound);
+  changes_.OnLinkDown(kNearPeer, kLane);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 0u);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, WhoLacksAnAbandonedOneIsBehindUntilNobodyCanTakeIt) {
   Begin();
-  changes_.OnNack(kNear, kRound);
+  changes_.OnNack(kNearPeer, kRound);
   changes_.EndWrite(kRound, false);
-  EXPECT_TRUE(IsBehind(kNear));
-  EXPECT_EQ(Missed(kNear), 0u);
-  changes_.OnAck(kFar, kRound);
-  EXPECT_TRUE(Behind(kNear).empty());
-  EXPECT_EQ(Missed(kNear), 1u);
-  EXPECT_EQ(Missed(kFar), 0u);
+  EXPECT_TRUE(IsBehind(kNearPeer));
+  EXPECT_EQ(Missed(kNearPeer), 0u);
+  changes_.OnAck(kFarPeer, kRound);
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 1u);
+  EXPECT_EQ(Missed(kFarPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, AnAbandonedOneThatAllHaveAnsweredIsMissedAtOnce) {
   Begin();
-  changes_.OnAck(kNear, kRound);
-  changes_.OnNack(kFar, kRound);
+  changes_.OnAck(kNearPeer, kRound);
+  changes_.OnNack(kFarPeer, kRound);
   changes_.EndWrite(kRound, false);
-  EXPECT_TRUE(Behind(kFar).empty());
-  EXPECT_EQ(Missed(kNear), 0u);
-  EXPECT_EQ(Missed(kFar), 1u);
+  EXPECT_TRUE(Behind(kFarPeer).empty());
+  EXPECT_EQ(Missed(kNearPeer), 0u);
+  EXPECT_EQ(Missed(kFarPeer), 1u);
 }
 
 TEST_F(ChangesOfAWrite, WhoHasMissedOneIsToldAllUntilItHasHeardThat) {
   Begin();
-  const Standing before = changes_.StandingFor(kNear);
-  changes_.OnNack(kNear, kRound);
+  const Standing before = changes_.StandingFor(kNearPeer);
+  changes_.OnNack(kNearPeer, kRound);
   changes_.EndWrite(kRound, true);
-  EXPECT_TRUE(changes_.LeaseFor(kNear, before).all);
-  EXPECT_FALSE(changes_.LeaseFor(kNear, changes_.StandingFor(kNear)).all);
+  EXPECT_TRUE(changes_.LeaseFor(kNearPeer, before).all);
+  EXPECT_FALSE(changes_.LeaseFor(kNearPeer, changes_.StandingFor(kNearPeer)).all);
 }
 
 TEST_F(ChangesOfAWrite, VnodesOfSeveralAreToldOnceAndInOrder) {
@@ -233,36 +233,36 @@ TEST_F(ChangesOfAWrite, VnodesOfSeveralAreToldOnceAndInOrder) {
     write.vnode = vnode;
     changes_.BeginWrite(++round, std::move(write));
   }
-  EXPECT_EQ(Behind(kNear), (Numbers{2, 7}));
+  EXPECT_EQ(Behind(kNearPeer), (Numbers{2, 7}));
 }
 
 TEST_F(ChangesOfAWrite, KeysThatTheWriterDoesNotWantDoNotComeWithAnswers) {
   Changes::Write group = WriteOf("key");
   group.keys.push_back({KeyNumber("other"), "", {10, 1001}});
   changes_.BeginWrite(kRound, std::move(group));
-  EXPECT_TRUE(IsBehind(kNear)) << "all the same";
-  const auto keys = changes_.OnAck(kNear, kRound);
+  EXPECT_TRUE(IsBehind(kNearPeer)) << "all the same";
+  const auto keys = changes_.OnAck(kNearPeer, kRound);
   ASSERT_EQ(keys.size(), 1u);
   EXPECT_EQ(keys[0].key, "key");
 }
 
 TEST_F(ChangesOfAWrite, ItsKeysComeWithTheFirstAnswerOnly) {
   Begin();
-  const auto keys = changes_.OnAck(kNear, kRound);
+  const auto keys = changes_.OnAck(kNearPeer, kRound);
   ASSERT_EQ(keys.size(), 1u);
   EXPECT_EQ(keys[0].key, "key");
   EXPECT_EQ(keys[0].dot, (Dot{10, 1000}));
-  EXPECT_TRUE(changes_.OnAck(kNear, kRound).empty());
-  EXPECT_EQ(changes_.OnAck(kFar, kRound).size(), 1u);
-  EXPECT_TRUE(changes_.OnAck(kNear, kRound + 1).empty()) << "nobody knows of such a write";
+  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound).empty());
+  EXPECT_EQ(changes_.OnAck(kFarPeer, kRound).size(), 1u);
+  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound + 1).empty()) << "nobody knows of such a write";
 }
 
 TEST_F(ChangesOfAWrite, AnAnswerAfterTheLinkBrokeDoesNotCount) {
   Begin();
-  changes_.OnLinkDown(kNear, kLane);
-  EXPECT_TRUE(changes_.OnAck(kNear, kRound).empty());
+  changes_.OnLinkDown(kNearPeer, kLane);
+  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound).empty());
   changes_.EndWrite(kRound, true);
-  EXPECT_EQ(Missed(kNear), 1u);
+  EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
 // --- what is undecided
@@ -272,8 +272,8 @@ TEST_F(ChangesOfAWrite, ItsKeyIsUndecidedWhileItIsOpen) {
   Begin();
   EXPECT_TRUE(changes_.HasUndecided("key"));
   EXPECT_FALSE(changes_.HasUndecided("other"));
-  changes_.OnAck(kNear, kRound);
-  changes_.OnAck(kFar, kRound);
+  changes_.OnAck(kNearPeer, kRound);
+  changes_.OnAck(kFarPeer, kRound);
   EXPECT_TRUE(changes_.HasUndecided("key"));
   changes_.EndWrite(kRound, true);
   EXPECT_FALSE(changes_.HasUndecided("key"));
@@ -283,8 +283,8 @@ TEST_F(ChangesOfAWrite, ADecidedOneThatNotAllHaveAnsweredIsDecidedAllTheSame) {
   Begin();
   changes_.EndWrite(kRound, true);
   EXPECT_FALSE(changes_.HasUndecided("key"));
-  changes_.OnAck(kNear, kRound);
-  changes_.OnNack(kFar, kRound);
+  changes_.OnAck(kNearPeer, kRound);
+  changes_.OnNack(kFarPeer, kRound);
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
@@ -292,9 +292,9 @@ TEST_F(ChangesOfAWrite, AnAbandonedOneIsUndecidedUntilAllHaveAnswered) {
   Begin();
   changes_.EndWrite(kRound, false);
   EXPECT_TRUE(changes_.HasUndecided("key"));
-  changes_.OnNack(kNear, kRound);
+  changes_.OnNack(kNearPeer, kRound);
   EXPECT_TRUE(changes_.HasUndecided("key"));
-  changes_.OnLinkDown(kFar, kLane);
+  changes_.OnLinkDown(kFarPeer, kLane);
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
@@ -304,8 +304,8 @@ TEST_F(ChangesOfAWrite, AKeyIsUndecidedAsLongAsOneOfItsWritesIs) {
   Begin(kRound + 1);
   changes_.EndWrite(kRound + 1, true);
   EXPECT_TRUE(changes_.HasUndecided("key")) << "somebody may yet take the first";
-  changes_.OnNack(kNear, kRound);
-  changes_.OnNack(kFar, kRound);
+  changes_.OnNack(kNearPeer, kRound);
+  changes_.OnNack(kFarPeer, kRound);
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 

@@ -12,84 +12,86 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kA = 10, kB = 11;
-constexpr uint32_t kVnode = 7;
+constexpr uint32_t kGrantedVnode = 7;
 
 TEST(Grants, NobodyMayNameAnythingAtFirst) {
   Grants grants;
-  EXPECT_FALSE(grants.Of(kVnode).Allows(kA, 1));
-  EXPECT_FALSE(grants.Of(kVnode).Allows(0, 0)) << "nobody is no holder";
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 1));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(0, 0)) << "nobody is no holder";
 }
 
 TEST(Grants, TheHolderMayNameWhatIsBelowItsTime) {
   Grants grants;
-  const auto answer = grants.OnPrepare(kVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 100, 200);
   EXPECT_TRUE(answer.granted);
   EXPECT_EQ(answer.log, (Grant{kA, 100, 200}));
   EXPECT_EQ(answer.since, 100u);
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kA, 199));
-  EXPECT_FALSE(grants.Of(kVnode).Allows(kA, 200));
-  EXPECT_FALSE(grants.Of(kVnode).Allows(kB, 150));
-  EXPECT_FALSE(grants.Of(kVnode + 1).Allows(kA, 150));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 199));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 200));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kB, 150));
+  EXPECT_FALSE(grants.Of(kGrantedVnode + 1).Allows(kA, 150));
 }
 
 TEST(Grants, ARenewalKeepsWhenItBegan) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kVnode, kA, 150, 250);
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 150, 250);
   EXPECT_TRUE(answer.granted);
   EXPECT_EQ(answer.since, 100u);
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kA, 249));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 249));
 }
 
 TEST(Grants, ARenewalAfterItRanOutIsUnbrokenIfNobodyElseAsked) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  EXPECT_EQ(grants.OnPrepare(kVnode, kA, 900, 1000).since, 100u);
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kA, 900, 1000).since, 100u);
 }
 
 TEST(Grants, AShorterRenewalTakesNothingBack) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kVnode, kA, 110, 150);
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 110, 150);
   EXPECT_TRUE(answer.granted);
   EXPECT_FALSE(answer.log.has_value()) << "nothing has to be stored";
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kA, 199));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 199));
 }
 
 TEST(Grants, AnotherIsRefusedBelowTheHoldersTime) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kVnode, kB, 199, 300);
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kB, 199, 300);
   EXPECT_FALSE(answer.granted);
   EXPECT_FALSE(answer.log.has_value());
   EXPECT_EQ(answer.refused_below, 200u);
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kA, 150)) << "the holder keeps what it has";
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 150)) << "the holder keeps what it has";
 }
 
 TEST(Grants, WhoTakesOverNamesLaterTimesOnly) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kVnode, kB, 200, 300);
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kB, 200, 300);
   EXPECT_TRUE(answer.granted);
   EXPECT_EQ(answer.since, 200u);
-  EXPECT_FALSE(grants.Of(kVnode).Allows(kA, 150)) << "even below the old time it is too late";
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kB, 250));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 150))
+      << "even below the old time it is too late";
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kB, 250));
 }
 
 TEST(Grants, WhoComesBackBeginsAnew) {
   Grants grants;
-  grants.OnPrepare(kVnode, kA, 100, 200);
-  grants.OnPrepare(kVnode, kB, 200, 300);
-  EXPECT_EQ(grants.OnPrepare(kVnode, kA, 300, 400).since, 300u) << "the break can be seen";
+  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  grants.OnPrepare(kGrantedVnode, kB, 200, 300);
+  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kA, 300, 400).since, 300u) << "the break can be seen";
 }
 
 TEST(Grants, WhatIsHeldForLongIsLoggedForLonger) {
   Grants grants;
   std::vector<uint64_t> logged;
   for (uint64_t from = 1000; from < 3000; from += 50) {
-    const auto answer = grants.OnPrepare(kVnode, kA, from, from + 100);
+    const auto answer = grants.OnPrepare(kGrantedVnode, kA, from, from + 100);
     if (answer.log.has_value()) logged.push_back(answer.log->until);
-    EXPECT_EQ(grants.Of(kVnode).until, from + 100) << "another may have it as soon as before";
+    EXPECT_EQ(grants.Of(kGrantedVnode).until, from + 100)
+        << "another may have it as soon as before";
     EXPECT_GE(logged.back(), from + 100);
     EXPECT_LE(logged.back(), from + std::max<uint64_t>(100, (from - 1000) / 2));
     EXPECT_LE(logged.back(), from + Grants::kLoggedMax * 100);
@@ -108,19 +110,19 @@ RC_GTEST_PROP(Grants, HoldersFollowEachOtherInTime, ()) {
     const auto actor = *rc::gen::inRange<uint64_t>(1, 4);
     const auto from = *rc::gen::inRange<uint64_t>(1, 100);
     const auto until = from + *rc::gen::inRange<uint64_t>(1, 30);
-    const auto answer = grants.OnPrepare(kVnode, actor, from, until);
+    const auto answer = grants.OnPrepare(kGrantedVnode, actor, from, until);
     if (answer.log.has_value()) logged = *answer.log;
-    RC_ASSERT(logged.until >= grants.Of(kVnode).until);
+    RC_ASSERT(logged.until >= grants.Of(kGrantedVnode).until);
     if (!answer.granted) {
       RC_ASSERT(holder != actor && from < answer.refused_below);
     } else {
       if (actor != holder) RC_ASSERT(from > named_max && answer.since == from);
       holder = actor;
-      named_max = grants.Of(kVnode).until - 1;
+      named_max = grants.Of(kGrantedVnode).until - 1;
     }
     if (*rc::gen::inRange(0, 8) == 0) {
       grants = Grants();
-      grants.Restore(kVnode, logged);
+      grants.Restore(kGrantedVnode, logged);
     }
   }
 }
@@ -157,9 +159,9 @@ TEST(Grants, AMetaKeyNamesItsVnode) {
 
 TEST(Grants, WhatWasStoredHoldsAgain) {
   Grants grants;
-  grants.Restore(kVnode, {kA, 100, 200});
-  EXPECT_TRUE(grants.Of(kVnode).Allows(kA, 150));
-  EXPECT_FALSE(grants.OnPrepare(kVnode, kB, 150, 300).granted);
+  grants.Restore(kGrantedVnode, {kA, 100, 200});
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 150));
+  EXPECT_FALSE(grants.OnPrepare(kGrantedVnode, kB, 150, 300).granted);
 }
 
 }  // namespace

@@ -17,10 +17,10 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kAllDurable = uint64_t{1} << 50;
+constexpr uint64_t kDurable = uint64_t{1} << 50;
 constexpr size_t kAllOpen = size_t{1} << 40;
 
-std::string KeyOf(uint64_t number) { return "key" + std::to_string(number); }
+std::string PackedKey(uint64_t number) { return "key" + std::to_string(number); }
 
 // Records of all forms: with one version or several, dead, expiring, and with a past.
 Record AnyRecord(Random& random, uint64_t time) {
@@ -52,7 +52,7 @@ class Twins {
   explicit Twins(uint64_t seed) : random_(seed) {}
 
   void Step() {
-    const std::string key = KeyOf(random_.Below(60));
+    const std::string key = PackedKey(random_.Below(60));
     const uint64_t what = random_.Below(20);
     if (what == 0) return Flush();
     if (what < 8) return Write(key);
@@ -84,7 +84,7 @@ class Twins {
       entry->in_step = step;
       entry->fresh_since = grant;
       cache->Resized(*entry);
-      cache->Trim(kAllDurable, entry);
+      cache->Trim(kDurable, entry);
     }
   }
 
@@ -126,12 +126,12 @@ TEST(PackedRecord, ACacheAnswersAsIfItPackedNothing) {
 TEST(PackedRecord, WhatIsBorrowedOpensNothing) {
   CacheBudget budget(1 << 20, 1, 0);
   RecordCache cache(budget);
-  for (uint64_t i = 0; i < 100; ++i) cache.Insert(KeyOf(i), RecordOf(StringAt({kMe, 1}, "v")));
-  for (int i = 0; i < 100; ++i) cache.Trim(kAllDurable, nullptr);
+  for (uint64_t i = 0; i < 100; ++i) cache.Insert(PackedKey(i), RecordOf(StringAt({kMe, 1}, "v")));
+  for (int i = 0; i < 100; ++i) cache.Trim(kDurable, nullptr);
   const size_t open = cache.open(), bytes = cache.bytes();
   ASSERT_LT(open, 10u);
   for (uint64_t i = 0; i < 100; ++i)
-    EXPECT_EQ(Values(cache.Borrow(KeyOf(i))->record), Strings{"v"});
+    EXPECT_EQ(Values(cache.Borrow(PackedKey(i))->record), Strings{"v"});
   EXPECT_EQ(cache.open(), open);
   EXPECT_EQ(cache.bytes(), bytes);
 }
@@ -143,7 +143,7 @@ TEST(PackedRecord, WhatSomebodyHoldsStaysWhereItIs) {
   held->pins = 1;
   cache.Insert("late", Record())->sequence = 7;
   for (uint64_t i = 0; i < 100; ++i) {
-    cache.Insert(KeyOf(i), Record());
+    cache.Insert(PackedKey(i), Record());
     cache.Trim(6, nullptr);
   }
   EXPECT_EQ(cache.Find("held"), held);
@@ -165,7 +165,7 @@ TEST(PackedRecord, TakesAtMost200BytesAllCounted) {
     std::copy_n(reinterpret_cast<const char*>(&i), sizeof(i), key.end() - sizeof(i));
     CachedRecord* entry =
         cache.Insert(key, RecordOf(StringAt({kMe, i + 1}, std::string(100, 'v'))));
-    cache.Trim(kAllDurable, entry);
+    cache.Trim(kDurable, entry);
   }
   EXPECT_LE(cache.bytes() / kRecords, 200u);
   if (before == 0) GTEST_SKIP() << "this allocator does not tell";

@@ -8,21 +8,21 @@ namespace kindred {
 namespace {
 
 using InterpreterTest = ScriptFixture;
-using Type = ReplyNode::Type;
+using ReplyType = ReplyNode::Type;
 
 TEST_F(InterpreterTest, ValuesOfLuaBecomeReplies) {
   EXPECT_EQ(Eval("return 7.9").integer, 7);
   EXPECT_EQ(Eval("return -7.9").integer, -7);
   EXPECT_EQ(Eval("return 'a\\0b'").text, std::string("a\0b", 3));
   EXPECT_EQ(Eval("return true").integer, 1);
-  EXPECT_EQ(Eval("return false").type, Type::kNil);
-  EXPECT_EQ(Eval("").type, Type::kNil);
-  EXPECT_EQ(Eval("return {ok = 'fine'}").type, Type::kSimple);
+  EXPECT_EQ(Eval("return false").type, ReplyType::kNil);
+  EXPECT_EQ(Eval("").type, ReplyType::kNil);
+  EXPECT_EQ(Eval("return {ok = 'fine'}").type, ReplyType::kSimple);
   EXPECT_EQ(Eval("return {err = 'MY error'}").text, "MY error");
   const ReplyNode list = Eval("return {1, {'two', false}, nil, 4}");
   ASSERT_EQ(list.items.size(), 2u) << "it ends at the first nil";
   EXPECT_EQ(list.items[1].items.at(0).text, "two");
-  EXPECT_EQ(list.items[1].items.at(1).type, Type::kNil);
+  EXPECT_EQ(list.items[1].items.at(1).type, ReplyType::kNil);
 }
 
 TEST_F(InterpreterTest, KeysAndArgumentsAreGlobals) {
@@ -63,13 +63,13 @@ TEST_F(InterpreterTest, NothingThatOneScriptDoesIsLeftToTheNext) {
 TEST_F(InterpreterTest, ThereIsNoWayOut) {
   for (const char* name :
        {"dofile", "loadfile", "print", "require", "module", "package", "io", "os", "debug"}) {
-    EXPECT_EQ(Eval(std::string("return ") + name).type, Type::kError) << name;
+    EXPECT_EQ(Eval(std::string("return ") + name).type, ReplyType::kError) << name;
   }
-  EXPECT_EQ(Eval("return loadstring(string.dump(function() return 1 end))").type, Type::kNil);
+  EXPECT_EQ(Eval("return loadstring(string.dump(function() return 1 end))").type, ReplyType::kNil);
   EXPECT_EQ(Eval("local t = {string.dump(function() return 1 end)} "
                  "return load(function() return table.remove(t) end)")
                 .type,
-            Type::kNil);
+            ReplyType::kNil);
   EXPECT_EQ(Eval("return loadstring('return 5')()").integer, 5);
 }
 

@@ -6,15 +6,15 @@ namespace kindred {
 namespace {
 
 constexpr CommandRow kGet = {.name = "get", .flags = kFlagReadonly};
-constexpr CommandRow kSet = {.name = "set", .flags = kFlagWrite};
+constexpr CommandRow kPausedSet = {.name = "set", .flags = kFlagWrite};
 
 TEST(Pause, HoldsWritesOrAllUntilItsTime) {
   Pause pause;
-  EXPECT_FALSE(pause.Holds(kSet, 10));
+  EXPECT_FALSE(pause.Holds(kPausedSet, 10));
   pause.Begin(Pause::What::kWrites, 100, 10);
-  EXPECT_TRUE(pause.Holds(kSet, 99));
+  EXPECT_TRUE(pause.Holds(kPausedSet, 99));
   EXPECT_FALSE(pause.Holds(kGet, 99));
-  EXPECT_FALSE(pause.Holds(kSet, 100));
+  EXPECT_FALSE(pause.Holds(kPausedSet, 100));
   pause.Begin(Pause::What::kAll, 200, 150);
   EXPECT_TRUE(pause.Holds(kGet, 199));
   pause.End();
@@ -30,7 +30,7 @@ TEST(Pause, OneMoreOnlyMakesItLongerAndStricter) {
   EXPECT_TRUE(pause.Holds(kGet, 199));
   pause.Begin(Pause::What::kWrites, 300, 200);  // the other one is over
   EXPECT_FALSE(pause.Holds(kGet, 201));
-  EXPECT_TRUE(pause.Holds(kSet, 299));
+  EXPECT_TRUE(pause.Holds(kPausedSet, 299));
 }
 
 }  // namespace

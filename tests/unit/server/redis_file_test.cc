@@ -16,17 +16,17 @@
 namespace kindred {
 namespace {
 
-std::string ErrorOf(const absl::Status& status) { return std::string(status.message()); }
+std::string FileErrorOf(const absl::Status& status) { return std::string(status.message()); }
 
-Config Loaded(std::string_view text) {
+Config LoadedFile(std::string_view text) {
   Config config;
   const absl::Status status = config.LoadText(text, "redis.conf");
   EXPECT_TRUE(status.ok()) << status;
   return config;
 }
 
-std::string Refusal(std::string_view text) {
-  return ErrorOf(Config().LoadText(text, "redis.conf"));
+std::string FileRefusal(std::string_view text) {
+  return FileErrorOf(Config().LoadText(text, "redis.conf"));
 }
 
 class RedisFileTest : public testing::Test {
@@ -45,7 +45,7 @@ class RedisFileTest : public testing::Test {
 };
 
 TEST_F(RedisFileTest, LinesAreReadAsRedisReadsThem) {
-  const Config config = Loaded(
+  const Config config = LoadedFile(
       "# a comment\n  PORT\t7001  \nbind 127.0.0.1 -::1\nrequirepass \"a \\x41 \\\"b\\\"\"\n"
       "client-output-buffer-limit normal 1kb 2k 3\nclient-output-buffer-limit pubsub 4 5 6\n"
       "save 900 1\nsave 300 10\nlogfile ''\ntls-protocols \"TLSv1.2 TLSv1.3\"");
@@ -55,47 +55,48 @@ TEST_F(RedisFileTest, LinesAreReadAsRedisReadsThem) {
   EXPECT_EQ(config.GetText("client-output-buffer-limit"),
             "normal 1024 2000 3 slave 268435456 67108864 60 pubsub 4 5 6");
   EXPECT_EQ(config.GetText("save"), "900 1 300 10");
-  EXPECT_EQ(Loaded("save 900 1\nsave \"\"\n").GetText("save"), "");
+  EXPECT_EQ(LoadedFile("save 900 1\nsave \"\"\n").GetText("save"), "");
 }
 
 TEST_F(RedisFileTest, ItsSavingDoesNotMatter) {
   for (const char* text :
        {"port 7001\r\nmaxclients 5\r\n", "port 7001\rmaxclients 5",
         "\xEF\xBB\xBFport 7001\nmaxclients 5", "\"port\" '7001'\nMaxClients\t5"}) {
-    const Config config = Loaded(text);
+    const Config config = LoadedFile(text);
     EXPECT_EQ(config.GetNumber("port"), 7001) << text;
     EXPECT_EQ(config.GetNumber("maxclients"), 5) << text;
   }
 }
 
 TEST_F(RedisFileTest, AMistakeIsToldWithItsPlace) {
-  EXPECT_EQ(Refusal("port 1\nmaxclient 5\n"),
+  EXPECT_EQ(FileRefusal("port 1\nmaxclient 5\n"),
             "redis.conf:2: unknown option 'maxclient' (did you mean 'maxclients'?)");
-  EXPECT_EQ(Refusal("port 1\nappendfilname x\n"),
+  EXPECT_EQ(FileRefusal("port 1\nappendfilname x\n"),
             "redis.conf:2: unknown option 'appendfilname' (did you mean 'appendfilename'?)");
-  EXPECT_EQ(Refusal("port 1 2\n"), "redis.conf:1: port takes one value, not 2");
-  EXPECT_EQ(Refusal("port\n"), "redis.conf:1: port takes one value, not 0");
-  EXPECT_EQ(Refusal("port 1 # plain\n"), "redis.conf:1: a comment needs a line of its own");
-  EXPECT_EQ(Refusal("dir \"x\n"), "redis.conf:1: the quotes are not balanced");
-  EXPECT_EQ(Refusal("databases 32\n"),
+  EXPECT_EQ(FileRefusal("port 1 2\n"), "redis.conf:1: port takes one value, not 2");
+  EXPECT_EQ(FileRefusal("port\n"), "redis.conf:1: port takes one value, not 0");
+  EXPECT_EQ(FileRefusal("port 1 # plain\n"), "redis.conf:1: a comment needs a line of its own");
+  EXPECT_EQ(FileRefusal("dir \"x\n"), "redis.conf:1: the quotes are not balanced");
+  EXPECT_EQ(FileRefusal("databases 32\n"),
             "redis.conf:1: databases cannot be '32': argument must be between 1 and 16 inclusive");
 }
 
 TEST_F(RedisFileTest, WhatWouldBetrayItsUserIsRefused) {
-  EXPECT_TRUE(Refusal("replicaof 127.0.0.1 1\n").starts_with("redis.conf:1: replicaof is refused"));
-  EXPECT_TRUE(Refusal("slaveof 127.0.0.1 1\n").starts_with("redis.conf:1: slaveof is refused"));
-  EXPECT_TRUE(Refusal("loadmodule x.so\n").starts_with("redis.conf:1: loadmodule is refused"));
-  EXPECT_EQ(Refusal("replicaof no one\n"), "");
+  EXPECT_TRUE(
+      FileRefusal("replicaof 127.0.0.1 1\n").starts_with("redis.conf:1: replicaof is refused"));
+  EXPECT_TRUE(FileRefusal("slaveof 127.0.0.1 1\n").starts_with("redis.conf:1: slaveof is refused"));
+  EXPECT_TRUE(FileRefusal("loadmodule x.so\n").starts_with("redis.conf:1: loadmodule is refused"));
+  EXPECT_EQ(FileRefusal("replicaof no one\n"), "");
 }
 
 TEST_F(RedisFileTest, WithoutALineForThemAllAddressesAndTheWorkingDirectoryAreMeant) {
-  Config config = Loaded("port 7001\nlogfile redis.log\n");
+  Config config = LoadedFile("port 7001\nlogfile redis.log\n");
   config.AnchorPaths();
   EXPECT_EQ(config.GetText("bind"), "* -::*");
   EXPECT_EQ(config.GetText("dir"), std::filesystem::current_path().string());
   EXPECT_EQ(config.GetText("logfile"), config.GetText("dir") + "/redis.log");
   EXPECT_EQ(config.data_dir(), config.GetText("dir") + "/kindred");
-  config = Loaded("dir /var/lib/redis/\naclfile /etc/users.acl\n");
+  config = LoadedFile("dir /var/lib/redis/\naclfile /etc/users.acl\n");
   config.AnchorPaths();
   EXPECT_EQ(config.data_dir(), "/var/lib/redis/kindred");
   EXPECT_EQ(config.acl_file(), "/etc/users.acl");
@@ -103,22 +104,23 @@ TEST_F(RedisFileTest, WithoutALineForThemAllAddressesAndTheWorkingDirectoryAreMe
 }
 
 TEST_F(RedisFileTest, AppendonlyNoMeansThatNothingIsSynced) {
-  EXPECT_EQ(Loaded("appendonly no\nappendfsync everysec\n").fsync(), "no");
-  EXPECT_EQ(Loaded("appendonly yes\nappendfsync everysec\n").fsync(), "everysec");
-  EXPECT_EQ(Loaded("port 1\n").fsync(), "always");
+  EXPECT_EQ(LoadedFile("appendonly no\nappendfsync everysec\n").fsync(), "no");
+  EXPECT_EQ(LoadedFile("appendonly yes\nappendfsync everysec\n").fsync(), "everysec");
+  EXPECT_EQ(LoadedFile("port 1\n").fsync(), "always");
 }
 
 TEST_F(RedisFileTest, WithClusterEnabledThePortHasTheClusterFace) {
-  const Ports ports = Loaded("port 7001\ncluster-enabled yes\ncluster-port 17001\n").ports();
+  const Ports ports = LoadedFile("port 7001\ncluster-enabled yes\ncluster-port 17001\n").ports();
   EXPECT_EQ(ports.cluster, 7001);
   EXPECT_EQ(ports.plain, 7101);
   EXPECT_EQ(ports.peer, 17001);
 }
 
 TEST_F(RedisFileTest, TheLogIsToldOnceWhatHasNoEffect) {
-  EXPECT_TRUE(Loaded("port 7001\n").Notes().empty());
+  EXPECT_TRUE(LoadedFile("port 7001\n").Notes().empty());
   const std::vector<std::string> notes =
-      Loaded("save 900 1\nrdbcompression yes\nhz 10\nmaxmemory 100mb\nmaxmemory-policy allkeys-lru")
+      LoadedFile(
+          "save 900 1\nrdbcompression yes\nhz 10\nmaxmemory 100mb\nmaxmemory-policy allkeys-lru")
           .Notes();
   ASSERT_EQ(notes.size(), 2u);
   EXPECT_EQ(notes[0],
@@ -129,10 +131,10 @@ TEST_F(RedisFileTest, TheLogIsToldOnceWhatHasNoEffect) {
 TEST_F(RedisFileTest, IncludesFilesAndPatterns) {
   const std::string one = Write("1.conf", "port 7001\ntimeout 1\n");
   Write("2.conf", "timeout 2");
-  EXPECT_EQ(Loaded("include " + one + "\nmaxclients 5\n").GetNumber("port"), 7001);
-  EXPECT_EQ(Loaded("include " + dir_ + "/*.conf\n").GetNumber("timeout"), 2);
-  EXPECT_EQ(Refusal("include " + dir_ + "/*.none\n"), "");
-  EXPECT_EQ(Refusal("port 1\ninclude " + dir_ + "/none\n"),
+  EXPECT_EQ(LoadedFile("include " + one + "\nmaxclients 5\n").GetNumber("port"), 7001);
+  EXPECT_EQ(LoadedFile("include " + dir_ + "/*.conf\n").GetNumber("timeout"), 2);
+  EXPECT_EQ(FileRefusal("include " + dir_ + "/*.none\n"), "");
+  EXPECT_EQ(FileRefusal("port 1\ninclude " + dir_ + "/none\n"),
             "redis.conf:2: cannot read the configuration file " + dir_ +
                 "/none: No such file or directory");
 }
@@ -141,12 +143,12 @@ TEST_F(RedisFileTest, FilesThatIncludeEachOtherAreRefused) {
   const std::string one = dir_ + "/1.conf";
   const std::string two = Write("2.conf", "include " + one + "\n");
   Write("1.conf", "port 1\ninclude " + two + "\n");
-  EXPECT_EQ(ErrorOf(Config().LoadFile(one)),
+  EXPECT_EQ(FileErrorOf(Config().LoadFile(one)),
             one + ":2: " + two + ":1: " + one + " includes itself");
 }
 
 TEST_F(RedisFileTest, UsersAreTheLinesOfAnAclFile) {
-  Config config = Loaded("user alice on >secret ~* +@all\nuser bob off\n");
+  Config config = LoadedFile("user alice on >secret ~* +@all\nuser bob off\n");
   EXPECT_EQ(config.user_lines(), "user alice on >secret ~* +@all\nuser bob off\n");
   EXPECT_TRUE(config.Check().ok());
   ASSERT_TRUE(config.Set("aclfile", "users.acl").ok());
@@ -158,7 +160,7 @@ std::string Rewritten(const std::string& text, const Config& config) {
 }
 
 Config Changed(const std::string& text, std::string_view name, std::string_view value) {
-  Config config = Loaded(text);
+  Config config = LoadedFile(text);
   config.AnchorPaths();
   EXPECT_TRUE(config.Set(name, value).ok());
   return config;
@@ -180,7 +182,7 @@ TEST_F(RedisFileTest, RewritingChangesOnlyTheLinesOfWhatHasChanged) {
 TEST_F(RedisFileTest, RewritingHasTheLastWordAfterAFileThatIsIncluded) {
   const std::string text = "timeout 1\ninclude " + Write("1.conf", "timeout 2") + "\n";
   const std::string rewritten = Rewritten(text, Changed(text, "timeout", "3"));
-  EXPECT_EQ(Loaded(rewritten).GetNumber("timeout"), 3);
+  EXPECT_EQ(LoadedFile(rewritten).GetNumber("timeout"), 3);
 }
 
 // What is written is read back as the same, whatever it is.

@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-NodeInfo Node(int number) {
+NodeInfo MovingNode(int number) {
   NodeInfo node;
   node.id = std::string(39, 'a') + std::to_string(number);
   std::ranges::reverse(node.id);
@@ -20,9 +20,9 @@ NodeInfo Node(int number) {
   return node;
 }
 
-Topology Cluster(int nodes, uint32_t replicas = 3) {
-  Topology topology = PlanFirst(Node(0), replicas, 256);
-  for (int i = 1; i < nodes; ++i) topology = *PlanJoin(topology, Node(i));
+Topology MovingCluster(int nodes, uint32_t replicas = 3) {
+  Topology topology = PlanFirst(MovingNode(0), replicas, 256);
+  for (int i = 1; i < nodes; ++i) topology = *PlanJoin(topology, MovingNode(i));
   return topology;
 }
 
@@ -35,18 +35,18 @@ std::vector<std::string> ReplicaIds(const Topology& topology, uint32_t vnode, bo
 }
 
 TEST(Moves, AFourthNodeGetsAQuarterOfTheData) {
-  const Topology before = Cluster(3), target = *PlanJoin(before, Node(3));
+  const Topology before = MovingCluster(3), target = *PlanJoin(before, MovingNode(3));
   uint32_t moved = 0, all = 0;
   for (const NodeMoves& node : MovesBetween(before, target)) {
     moved += node.gets;
     all += node.after;
-    EXPECT_EQ(node.gets, node.id == Node(3).id ? node.after : 0);
+    EXPECT_EQ(node.gets, node.id == MovingNode(3).id ? node.after : 0);
   }
   EXPECT_EQ(moved, all / 4);
 }
 
 TEST(Moves, BothSetsStandSideBySideUntilAllHasMoved) {
-  const Topology before = Cluster(3), target = *PlanJoin(before, Node(3));
+  const Topology before = MovingCluster(3), target = *PlanJoin(before, MovingNode(3));
   const Topology moving = PlanMoves(before, target), after = PlanMoved(moving);
   EXPECT_TRUE(moving.is_moving());
   EXPECT_EQ(moving.epoch(), before.epoch() + 1);
@@ -60,20 +60,21 @@ TEST(Moves, BothSetsStandSideBySideUntilAllHasMoved) {
 }
 
 TEST(Moves, WhoLeavesIsAMemberUntilThen) {
-  const Topology before = Cluster(4), moving = PlanMoves(before, *PlanLeave(before, Node(1).id));
-  ASSERT_TRUE(moving.IndexOf(Node(1).id).has_value());
-  EXPECT_TRUE(moving.nodes()[*moving.IndexOf(Node(1).id)].is_leaving);
+  const Topology before = MovingCluster(4),
+                 moving = PlanMoves(before, *PlanLeave(before, MovingNode(1).id));
+  ASSERT_TRUE(moving.IndexOf(MovingNode(1).id).has_value());
+  EXPECT_TRUE(moving.nodes()[*moving.IndexOf(MovingNode(1).id)].is_leaving);
   const Topology after = PlanMoved(moving);
-  EXPECT_FALSE(after.IndexOf(Node(1).id).has_value());
+  EXPECT_FALSE(after.IndexOf(MovingNode(1).id).has_value());
   EXPECT_EQ(after.nodes().size(), 3u);
   // To say it twice changes nothing.
-  EXPECT_TRUE(IsSameButEpoch(moving, PlanMoves(moving, *PlanLeave(moving, Node(1).id))));
+  EXPECT_TRUE(IsSameButEpoch(moving, PlanMoves(moving, *PlanLeave(moving, MovingNode(1).id))));
 }
 
 TEST(Moves, WhatIsWantedMayChangeMeanwhile) {
-  const Topology before = Cluster(3);
-  const Topology moving = PlanMoves(before, *PlanJoin(before, Node(3)));
-  const Topology other = PlanMoves(moving, *PlanJoin(moving, Node(4)));
+  const Topology before = MovingCluster(3);
+  const Topology moving = PlanMoves(before, *PlanJoin(before, MovingNode(3)));
+  const Topology other = PlanMoves(moving, *PlanJoin(moving, MovingNode(4)));
   for (uint32_t vnode = 0; vnode < before.vnode_count(); ++vnode) {
     EXPECT_EQ(ReplicaIds(other, vnode, false), ReplicaIds(before, vnode, false));
   }
@@ -81,7 +82,7 @@ TEST(Moves, WhatIsWantedMayChangeMeanwhile) {
 }
 
 TEST(Moves, KeysGetAnotherNumberOfReplicas) {
-  const Topology before = Cluster(5);
+  const Topology before = MovingCluster(5);
   const Topology more = PlanMoved(PlanMoves(before, *PlanReplicas(before, 5)));
   EXPECT_EQ(more.replicas_per_vnode(), 5u);
   const Topology fewer = PlanMoved(PlanMoves(more, *PlanReplicas(more, 1)));
@@ -91,8 +92,8 @@ TEST(Moves, KeysGetAnotherNumberOfReplicas) {
 }
 
 TEST(Moves, AreStored) {
-  const Topology before = Cluster(3, 2);
-  const Topology moving = PlanMoves(before, *PlanLeave(before, Node(2).id));
+  const Topology before = MovingCluster(3, 2);
+  const Topology moving = PlanMoves(before, *PlanLeave(before, MovingNode(2).id));
   const auto read = Topology::Decode(moving.Encode());
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(*read, moving);
@@ -103,11 +104,11 @@ TEST(Moves, AreStored) {
 }
 
 TEST(Moves, AreAskedForInWords) {
-  const Topology topology = Cluster(3);
+  const Topology topology = MovingCluster(3);
   const auto wanted = [&](std::vector<std::string> words) { return PlanWanted(topology, words); };
-  EXPECT_EQ(wanted({"leave", Node(1).id})->nodes().size(), 2u);
-  EXPECT_EQ(wanted({"leave", Node(1).id.substr(0, 1)})->nodes().size(), 2u);
-  EXPECT_EQ(wanted({"weight", Node(1).id, "3"})->nodes()[1].weight, 3u);
+  EXPECT_EQ(wanted({"leave", MovingNode(1).id})->nodes().size(), 2u);
+  EXPECT_EQ(wanted({"leave", MovingNode(1).id.substr(0, 1)})->nodes().size(), 2u);
+  EXPECT_EQ(wanted({"weight", MovingNode(1).id, "3"})->nodes()[1].weight, 3u);
   EXPECT_EQ(wanted({"replicas", "2"})->replicas_per_vnode(), 2u);
   EXPECT_TRUE(wanted({"rebalance"}).ok());
   for (const std::vector<std::string>& words :
@@ -115,8 +116,8 @@ TEST(Moves, AreAskedForInWords) {
                                              {"leave"},
                                              {"leave", "x"},
                                              {"leave", ""},
-                                             {"weight", Node(1).id, "many"},
-                                             {"weight", Node(1).id, "0"},
+                                             {"weight", MovingNode(1).id, "many"},
+                                             {"weight", MovingNode(1).id, "0"},
                                              {"replicas", "-1"},
                                              {"rebalance", "now"},
                                              {"explode"}}) {
@@ -125,9 +126,9 @@ TEST(Moves, AreAskedForInWords) {
 }
 
 TEST(Moves, SwappedDatabasesStaySoWhateverElseChanges) {
-  const Topology swapped = PlanSwap(PlanSwap(Cluster(3), 0, 1), 1, 2);
-  const Topology moving = PlanMoves(swapped, *PlanJoin(swapped, Node(3)));
-  NodeInfo elsewhere = Node(0);
+  const Topology swapped = PlanSwap(PlanSwap(MovingCluster(3), 0, 1), 1, 2);
+  const Topology moving = PlanMoves(swapped, *PlanJoin(swapped, MovingNode(3)));
+  NodeInfo elsewhere = MovingNode(0);
   elsewhere.port = elsewhere.address_ms = 9;
   for (const Topology& next :
        {swapped, moving, PlanMoved(moving), *PlanReplicas(swapped, 2),

@@ -20,7 +20,7 @@ namespace kindred {
 namespace {
 
 // Ids are scattered, so that joining nodes come before, between and after the members.
-NodeInfo Node(uint32_t number, std::string zone = "", uint32_t weight = 1) {
+NodeInfo PlannedNode(uint32_t number, std::string zone = "", uint32_t weight = 1) {
   NodeInfo node;
   node.id = std::to_string(Hash64(std::to_string(number)));
   node.host = "10.0.0." + std::to_string(number);
@@ -37,7 +37,7 @@ Topology Cluster(const std::vector<NodeInfo>& nodes, uint32_t replicas, uint32_t
 
 Topology EqualNodes(uint32_t nodes, uint32_t replicas, uint32_t vnodes) {
   std::vector<NodeInfo> list;
-  for (uint32_t i = 0; i < nodes; ++i) list.push_back(Node(i));
+  for (uint32_t i = 0; i < nodes; ++i) list.push_back(PlannedNode(i));
   return Cluster(list, replicas, vnodes);
 }
 
@@ -79,7 +79,7 @@ std::string BrokenPromise(const Topology& topology) {
 }
 
 TEST(Planner, FirstNodeHoldsEverything) {
-  Topology topology = PlanFirst(Node(1), 3, 1024);
+  Topology topology = PlanFirst(PlannedNode(1), 3, 1024);
   EXPECT_EQ(topology.epoch(), 1u);
   EXPECT_EQ(topology.replicas_wanted(), 3u);
   EXPECT_EQ(topology.replicas_per_vnode(), 1u);
@@ -104,8 +104,9 @@ TEST(Planner, EqualNodesDifferByOneAtMost) {
 TEST(Planner, AJoinMovesOnlyWhatTheJoinerGets) {
   Topology topology = EqualNodes(1, 3, 1024);
   for (uint32_t i = 1; i < 12; ++i) {
-    Topology next = *PlanJoin(topology, Node(i));
-    EXPECT_EQ(Moves(topology, next), CountsOf(next).replicas[*next.IndexOf(Node(i).id)]) << i;
+    Topology next = *PlanJoin(topology, PlannedNode(i));
+    EXPECT_EQ(Moves(topology, next), CountsOf(next).replicas[*next.IndexOf(PlannedNode(i).id)])
+        << i;
     topology = next;
   }
 }
@@ -122,26 +123,29 @@ TEST(Planner, AFailedNodesFirstsFallToAllTheOthers) {
 }
 
 TEST(Planner, ZonesWinOverBalance) {
-  Topology topology = Cluster({Node(0, "a"), Node(1, "b"), Node(2, "b"), Node(3, "b")}, 2, 120);
+  Topology topology = Cluster(
+      {PlannedNode(0, "a"), PlannedNode(1, "b"), PlannedNode(2, "b"), PlannedNode(3, "b")}, 2, 120);
   EXPECT_EQ(BrokenPromise(topology), "");
-  EXPECT_EQ(CountsOf(topology).replicas[*topology.IndexOf(Node(0).id)], 120u);
+  EXPECT_EQ(CountsOf(topology).replicas[*topology.IndexOf(PlannedNode(0).id)], 120u);
 }
 
 TEST(Planner, ZonesSpreadAsSoonAsThereAreEnough) {
-  Topology before = Cluster({Node(0, "a"), Node(1, "a"), Node(2, "b"), Node(3, "b")}, 3, 256);
-  Topology after = *PlanJoin(before, Node(4, "c"));
+  Topology before = Cluster(
+      {PlannedNode(0, "a"), PlannedNode(1, "a"), PlannedNode(2, "b"), PlannedNode(3, "b")}, 3, 256);
+  Topology after = *PlanJoin(before, PlannedNode(4, "c"));
   EXPECT_EQ(BrokenPromise(after), "");
 }
 
 TEST(Planner, RefusesWhoCannotJoin) {
-  Topology topology = PlanFirst(Node(1), 3, 16);
-  EXPECT_EQ(PlanJoin(topology, Node(1)).status().code(), absl::StatusCode::kAlreadyExists);
-  EXPECT_EQ(PlanJoin(topology, Node(2, "", 0)).status().code(), absl::StatusCode::kInvalidArgument);
+  Topology topology = PlanFirst(PlannedNode(1), 3, 16);
+  EXPECT_EQ(PlanJoin(topology, PlannedNode(1)).status().code(), absl::StatusCode::kAlreadyExists);
+  EXPECT_EQ(PlanJoin(topology, PlannedNode(2, "", 0)).status().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 TEST(Planner, AnAddressChangesNothingElse) {
-  const Topology topology = Cluster({Node(1, "a", 2), Node(2, "b", 3)}, 2, 16);
-  NodeInfo moved = Node(2, "elsewhere", 9);
+  const Topology topology = Cluster({PlannedNode(1, "a", 2), PlannedNode(2, "b", 3)}, 2, 16);
+  NodeInfo moved = PlannedNode(2, "elsewhere", 9);
   moved.host = "10.1.1.1";
   moved.peer_port = 77;
   moved.tls_port = 70;
@@ -152,13 +156,13 @@ TEST(Planner, AnAddressChangesNothingElse) {
   EXPECT_EQ(next.epoch(), topology.epoch());
   EXPECT_EQ(next.nodes()[*next.IndexOf(moved.id)], moved);
   EXPECT_EQ(Moves(topology, next), 0u);
-  EXPECT_EQ(PlanAddress(topology, Node(3)), topology);
+  EXPECT_EQ(PlanAddress(topology, PlannedNode(3)), topology);
 }
 
 TEST(Planner, OfTwoAddressesTheLaterOneHolds) {
-  const Topology topology = Cluster({Node(1), Node(2), Node(3)}, 2, 16);
+  const Topology topology = Cluster({PlannedNode(1), PlannedNode(2), PlannedNode(3)}, 2, 16);
   const auto moved = [](uint32_t number, const char* host, uint64_t address_ms) {
-    NodeInfo node = Node(number);
+    NodeInfo node = PlannedNode(number);
     node.host = host;
     node.address_ms = address_ms;
     return node;
@@ -168,11 +172,11 @@ TEST(Planner, OfTwoAddressesTheLaterOneHolds) {
   const Topology both = PlanLaterAddresses(one, other);
   EXPECT_EQ(both, PlanLaterAddresses(other, one));
   const auto host_of = [&both](uint32_t number) {
-    return both.nodes()[*both.IndexOf(Node(number).id)].host;
+    return both.nodes()[*both.IndexOf(PlannedNode(number).id)].host;
   };
   EXPECT_EQ(host_of(1), "new");
   EXPECT_EQ(host_of(2), "new");
-  EXPECT_EQ(host_of(3), Node(3).host);
+  EXPECT_EQ(host_of(3), PlannedNode(3).host);
   EXPECT_NE(one.AddressDigest(), other.AddressDigest());
   EXPECT_EQ(PlanAddress(one, moved(1, "old", 8)), one);
 }
@@ -193,7 +197,7 @@ RC_GTEST_PROP(Planner, EveryPlanKeepsItsPromises, ()) {
   for (uint32_t i = 0; i < node_count; ++i) {
     auto zone = *rc::gen::inRange<uint32_t>(0, zone_count);
     auto weight = *rc::gen::inRange<uint32_t>(1, weight_max + 1);
-    NodeInfo node = Node(i, std::to_string(zone), weight);
+    NodeInfo node = PlannedNode(i, std::to_string(zone), weight);
     topology = i == 0 ? PlanFirst(node, replicas, vnodes) : *PlanJoin(topology, node);
     std::string broken = BrokenPromise(topology);
     if (!broken.empty()) RC_FAIL(broken);
@@ -210,8 +214,8 @@ RC_GTEST_PROP(Planner, AnyChangeMovesLittleMoreThanItHasTo, ()) {
   const auto zone_count = *rc::gen::inRange<uint32_t>(1, 7);
   const auto weight_max = *rc::gen::element<uint32_t>(1, 3, 100);
   const auto joiner = [&](uint32_t number) {
-    return Node(number, std::to_string(*rc::gen::inRange<uint32_t>(0, zone_count)),
-                *rc::gen::inRange<uint32_t>(1, weight_max + 1));
+    return PlannedNode(number, std::to_string(*rc::gen::inRange<uint32_t>(0, zone_count)),
+                       *rc::gen::inRange<uint32_t>(1, weight_max + 1));
   };
   Topology before, topology = PlanFirst(joiner(0), replicas, vnodes);
   const auto steps = *rc::gen::inRange<uint32_t>(2, 16);
@@ -235,9 +239,10 @@ TEST(Planner, ANodeThatChangesItsZoneMovesLittle) {
     std::vector<NodeInfo> nodes;
     while (nodes.size() < 12) {
       const auto number = static_cast<uint32_t>(nodes.size());
-      nodes.push_back(Node(number, std::to_string(number % zones)));
+      nodes.push_back(PlannedNode(number, std::to_string(number % zones)));
     }
-    const Topology before = Cluster(nodes, 3, 90), after = *PlanZone(before, Node(0).id, "1");
+    const Topology before = Cluster(nodes, 3, 90),
+                   after = *PlanZone(before, PlannedNode(0).id, "1");
     EXPECT_EQ(BrokenPromise(after), "");
     EXPECT_LE(Moves(before, after), 1.1 * LeastMoves(before, after)) << zones;
   }
@@ -253,7 +258,7 @@ TEST(Planner, ReplicasThatGoAreThoseOfFullNodes) {
 // one vnode more is little.
 TEST(Planner, AHeavyNodeTakesWhatIsLeftOver) {
   std::vector<NodeInfo> nodes;
-  for (uint32_t i = 0; i < 100; ++i) nodes.push_back(Node(i, "", i % 2 == 0 ? 1 : 9));
+  for (uint32_t i = 0; i < 100; ++i) nodes.push_back(PlannedNode(i, "", i % 2 == 0 ? 1 : 9));
   const Topology topology = Cluster(nodes, 3, 260);
   const std::vector<uint32_t> replicas = CountsOf(topology).replicas;
   const std::vector<double> fair = FairReplicas(topology);
@@ -274,15 +279,15 @@ std::vector<std::vector<std::string>> IdsOf(const Topology& topology) {
 RC_GTEST_PROP(PlanReplace, ExchangesOneIdAndNothingElse, ()) {
   const auto count = *rc::gen::inRange<uint32_t>(1, 8);
   const Topology before = EqualNodes(count, 3, 64);
-  const std::string gone = Node(*rc::gen::inRange<uint32_t>(0, count)).id;
-  const auto after = PlanReplace(before, gone, Node(100, "elsewhere", 9));
+  const std::string gone = PlannedNode(*rc::gen::inRange<uint32_t>(0, count)).id;
+  const auto after = PlanReplace(before, gone, PlannedNode(100, "elsewhere", 9));
   RC_ASSERT(after.ok());
   std::vector<std::vector<std::string>> wanted = IdsOf(before);
-  for (auto& replicas : wanted) std::ranges::replace(replicas, gone, Node(100).id);
+  for (auto& replicas : wanted) std::ranges::replace(replicas, gone, PlannedNode(100).id);
   RC_ASSERT(IdsOf(*after) == wanted);
   RC_ASSERT(after->epoch() == before.epoch() + 1);
   RC_ASSERT(after->dealt_epoch() == before.epoch());
-  const NodeInfo& node = after->nodes()[*after->IndexOf(Node(100).id)];
+  const NodeInfo& node = after->nodes()[*after->IndexOf(PlannedNode(100).id)];
   RC_ASSERT(node.is_filling);
   RC_ASSERT(node.weight == 1u);
   RC_ASSERT(node.zone.empty());
@@ -291,31 +296,33 @@ RC_GTEST_PROP(PlanReplace, ExchangesOneIdAndNothingElse, ()) {
 
 TEST(PlanReplace, OneNodeAtATime) {
   const Topology before = EqualNodes(3, 3, 8);
-  EXPECT_FALSE(PlanReplace(before, "nobody", Node(100)).ok());
-  EXPECT_FALSE(PlanReplace(before, Node(0).id, Node(1)).ok()) << "a member";
-  const Topology filling = *PlanReplace(before, Node(0).id, Node(100));
-  EXPECT_FALSE(PlanReplace(filling, Node(1).id, Node(101)).ok());
-  EXPECT_TRUE(PlanReplace(filling, Node(100).id, Node(101)).ok()) << "its disk may be lost, too";
-  const Topology filled = PlanFilled(filling, Node(100).id);
-  EXPECT_TRUE(PlanReplace(filled, Node(1).id, Node(101)).ok());
+  EXPECT_FALSE(PlanReplace(before, "nobody", PlannedNode(100)).ok());
+  EXPECT_FALSE(PlanReplace(before, PlannedNode(0).id, PlannedNode(1)).ok()) << "a member";
+  const Topology filling = *PlanReplace(before, PlannedNode(0).id, PlannedNode(100));
+  EXPECT_FALSE(PlanReplace(filling, PlannedNode(1).id, PlannedNode(101)).ok());
+  EXPECT_TRUE(PlanReplace(filling, PlannedNode(100).id, PlannedNode(101)).ok())
+      << "its disk may be lost, too";
+  const Topology filled = PlanFilled(filling, PlannedNode(100).id);
+  EXPECT_TRUE(PlanReplace(filled, PlannedNode(1).id, PlannedNode(101)).ok());
 }
 
 TEST(PlanReplace, WhoTakesThePlaceOfOneThatIsLeavingLeaves) {
   const Topology three = EqualNodes(3, 3, 8);
-  const Topology moving = PlanMoves(three, *PlanLeave(three, Node(0).id));
-  const Topology replaced = *PlanReplace(moving, Node(0).id, Node(100));
+  const Topology moving = PlanMoves(three, *PlanLeave(three, PlannedNode(0).id));
+  const Topology replaced = *PlanReplace(moving, PlannedNode(0).id, PlannedNode(100));
   EXPECT_EQ(IdsOf(PlanMoved(replaced)), IdsOf(PlanMoved(moving)));
-  EXPECT_FALSE(PlanMoved(replaced).IndexOf(Node(100).id).has_value());
+  EXPECT_FALSE(PlanMoved(replaced).IndexOf(PlannedNode(100).id).has_value());
 }
 
 TEST(PlanReplace, ThatItIsFilledIsLearnedLikeAnAddress) {
-  const Topology filling = *PlanReplace(EqualNodes(3, 3, 8), Node(0).id, Node(100));
-  const Topology filled = PlanFilled(filling, Node(100).id);
+  const Topology filling = *PlanReplace(EqualNodes(3, 3, 8), PlannedNode(0).id, PlannedNode(100));
+  const Topology filled = PlanFilled(filling, PlannedNode(100).id);
   EXPECT_NE(filling.AddressDigest(), filled.AddressDigest());
   EXPECT_EQ(PlanLaterAddresses(filling, filled), filled);
   EXPECT_EQ(PlanLaterAddresses(filled, filling), filled) << "it does not begin again";
-  EXPECT_EQ(PlanLaterAddresses(filling, PlanFirst(Node(100), 3, 8)), filling) << "it was alone";
-  NodeInfo moved = Node(100);
+  EXPECT_EQ(PlanLaterAddresses(filling, PlanFirst(PlannedNode(100), 3, 8)), filling)
+      << "it was alone";
+  NodeInfo moved = PlannedNode(100);
   moved.address_ms = 5;
   EXPECT_TRUE(PlanAddress(filling, moved).nodes()[*filling.IndexOf(moved.id)].is_filling);
 }
