@@ -53,8 +53,8 @@ bool IsSane(const LinkHello& hello) {
 }  // namespace
 
 Handshake::Handshake(HandshakeSettings settings, std::string nonce)
-    : settings_(std::move(settings)), nonce_(std::move(nonce)) {
-  CHECK(nonce_.size() == kNonceBytes);
+    : settings_(std::move(settings)),
+      nonce_(NonceWithVersion(std::move(nonce), settings_.message_version)) {
   CHECK(settings_.secret.empty() || settings_.hmac != nullptr);
 }
 
@@ -101,6 +101,16 @@ void Handshake::Refuse(std::string sentence, std::string* out) {
   Say(LinkSaying::kRefusal, BodyOf(LinkRefusal{sentence}), out);
   state_ = HandshakeState::kRefused;
   refusal_ = std::move(sentence);
+}
+
+bool Handshake::TakeVersion(std::string_view nonce, std::string* out) {
+  peer_version_ = MessageVersionOfNonce(nonce);
+  if (peer_version_ >= settings_.oldest_message_version) return true;
+  Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: upgrade one "
+                     "release at a time",
+                     settings_.message_version, settings_.oldest_message_version, peer_version_),
+         out);
+  return false;
 }
 
 void Handshake::Remember(std::string_view body) { ByteWriter(&transcript_).Bytes(body); }
@@ -155,6 +165,7 @@ void DialerHandshake::OnWelcome(std::string_view body, std::string* out) {
   if (!ReadBody(body, &welcome) || welcome.nonce.size() != kNonceBytes) {
     return Refuse("the accepter's welcome is malformed", out);
   }
+  if (!TakeVersion(welcome.nonce, out)) return;
   if (!link_.node_id.empty() && welcome.node_id != link_.node_id) {
     return Refuse(fmt::format("the dialer expected node {} at this address, and found {}",
                               link_.node_id, Tame(welcome.node_id)),
@@ -189,6 +200,7 @@ void AccepterHandshake::OnHello(std::string_view body, std::string* out) {
   if (!ReadBody(body, &hello_) || !IsSane(hello_)) {
     return Refuse("the dialer's hello is malformed", out);
   }
+  if (!TakeVersion(hello_.nonce, out)) return;
   if (hello_.node.id == settings_.self.id) {
     return Refuse(fmt::format("both nodes have the id {}: {}, or its directory was copied",
                               settings_.self.id, kDialedItself),

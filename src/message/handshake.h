@@ -12,7 +12,7 @@
 //   ready
 //
 // Either side may say `refusal` instead, with a sentence for the log, and close. The link is
-// refused if the versions of the messages differ, or the clusters, or if only one side has a
+// refused if one side is too old for the other, if the clusters differ, or if only one side has a
 // secret, or another one; and if a node has dialed itself or not the one that it expected. If the
 // cluster has a secret each proves to know it without sending it: a proof is the HMAC, keyed by the
 // secret, of the role and of all that was said before, both nonces included. So a proof serves
@@ -42,7 +42,9 @@ struct HandshakeSettings {
   uint64_t actor = 0;  // this life of the node
   std::string secret;  // empty: the cluster has none
   Hmac hmac;           // used only where there is a secret
-  uint16_t version = kMessageVersion;
+  uint16_t version = kHandshakeVersion;
+  uint8_t message_version = kMessageVersion;
+  uint8_t oldest_message_version = kOldestMessageVersion;  // of the other side
 };
 
 // In the refusal of a node that has dialed itself.
@@ -62,6 +64,9 @@ class Handshake {
   // Why the link was refused, by us or by the other side: a sentence without a full stop.
   const std::string& refusal() const { return refusal_; }
 
+  // The message version of the other side. REQUIRES: state() is kReady
+  uint8_t peer_version() const { return peer_version_; }
+
   // Bytes that came behind the other side's last word: the beginning of its frames.
   // REQUIRES: state() is kReady
   std::string TakeRest();
@@ -75,6 +80,9 @@ class Handshake {
   std::optional<std::string> Hear(LinkSaying expected, std::string* out);
   void Say(LinkSaying type, std::string_view body, std::string* out) const;
   void Refuse(std::string sentence, std::string* out);
+
+  // False, and refused, if the other side is too old.
+  bool TakeVersion(std::string_view nonce, std::string* out);
 
   // Adds to what the proofs cover.
   void Remember(std::string_view body);
@@ -91,6 +99,7 @@ class Handshake {
  private:
   std::string transcript_;  // what the proofs cover
   std::string refusal_;
+  uint8_t peer_version_ = 0;
 };
 
 class DialerHandshake : public Handshake {

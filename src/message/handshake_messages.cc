@@ -12,8 +12,25 @@ namespace {
 
 constexpr std::string_view kMagic = "KNDR";
 constexpr size_t kHeaderBytes = 9;
+constexpr std::string_view kVersionMark = "KNDRv";
+constexpr size_t kVersionMarkAt = kNonceBytes - 1 - kVersionMark.size();
+constexpr uint8_t kUnmarkedVersion = 22;
 
 }  // namespace
+
+std::string NonceWithVersion(std::string random, uint8_t message_version) {
+  CHECK(random.size() == kNonceBytes);
+  if (message_version == kUnmarkedVersion) return random;
+  random.replace(kVersionMarkAt, kVersionMark.size(), kVersionMark);
+  random.back() = static_cast<char>(message_version);
+  return random;
+}
+
+uint8_t MessageVersionOfNonce(std::string_view nonce) {
+  const bool is_marked =
+      nonce.size() == kNonceBytes && nonce.substr(kVersionMarkAt).starts_with(kVersionMark);
+  return is_marked ? static_cast<uint8_t>(nonce.back()) : kUnmarkedVersion;
+}
 
 void SayOnLink(LinkSaying type, uint16_t version, std::string_view body, std::string* out) {
   CHECK(body.size() <= std::numeric_limits<uint16_t>::max());

@@ -9,6 +9,11 @@
 //   proof   := proof:bytes
 //   confirm :=
 //   refusal := sentence:bytes
+//   nonce   := random:10 "KNDRv" message_version:u8
+//
+// Nodes of message version 22 refuse any other `version` and any further field, and their nonces
+// are all random. So later nodes keep `version` at 22 and tell their message version at the end of
+// the nonce, where the proofs cover it, as TLS 1.3 marks its server random.
 //
 // `said` and `refusal` stay as they are in every version, so that nodes of different versions can
 // tell each other why they do not work together. Plain values and pure functions; handshake.h has
@@ -34,7 +39,13 @@ enum class LinkSaying : uint8_t {
   kRefusal = 5
 };
 
+// Of the handshake itself.
+inline constexpr uint16_t kHandshakeVersion = 22;
 inline constexpr size_t kNonceBytes = 16;
+
+// REQUIRES: random.size() == kNonceBytes
+std::string NonceWithVersion(std::string random, uint8_t message_version);
+uint8_t MessageVersionOfNonce(std::string_view nonce);
 
 struct LinkHello {
   std::string cluster_id;  // 32 hex digits; empty: not known yet

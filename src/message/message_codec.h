@@ -7,8 +7,7 @@
 //
 //   [length of the rest u32][message]...
 //
-// and is made and cut by message/frame.h; the version of all this is agreed in the link's
-// handshake.
+// and is made and cut by message/frame.h; message/message_version.h says how all this may change.
 #ifndef KINDRED_MESSAGE_MESSAGE_CODEC_H_
 #define KINDRED_MESSAGE_MESSAGE_CODEC_H_
 
@@ -17,10 +16,9 @@
 
 #include "base/bytes.h"
 #include "message/message.h"
+#include "message/message_version.h"
 
 namespace kindred {
-
-inline constexpr uint8_t kMessageVersion = 22;
 
 void EncodeMessage(const Message& message, std::string* out);
 

@@ -125,6 +125,7 @@ void DialedLink::OnHandshakeBytes(std::string_view bytes) {
   if (state == HandshakeState::kOpening) return;
   if (state == HandshakeState::kRefused) return Fail(handshake_->refusal(), /*refused=*/true);
   peer_id_ = handshake_->peer_id();
+  peer_version_ = handshake_->peer_version();
   const std::string rest = handshake_->TakeRest();
   handshake_.reset();
   frames_ = std::make_unique<LinkFrames>();

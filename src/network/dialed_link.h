@@ -73,6 +73,7 @@ class DialedLink final : private TcpStream::Owner {
   bool up() const { return up_; }
   // Who is there. REQUIRES: up()
   const std::string& peer_id() const { return peer_id_; }
+  uint8_t peer_version() const { return peer_version_; }
 
   // `steady_ms` is a clock that cannot be set: uv_now. The peer may be silent for so much longer
   // than usual.
@@ -116,6 +117,7 @@ class DialedLink final : private TcpStream::Owner {
   bool dialing_ = false;
   bool up_ = false;
   std::string peer_id_;
+  uint8_t peer_version_ = 0;
   uint64_t deadline_ms_ = 0;  // of the attempt
   uint64_t heard_ms_ = 0;
 

@@ -122,6 +122,7 @@ void PeerLinks::DropOthersTo(Peer peer, const DialedLink& link) {
 
 void PeerLinks::OnLinkUp(DialedLink& link) {
   const Peer peer = loop_.shared().PeerOf(link.peer_id());
+  loop_.shared().OnPeerVersion(link.peer_id(), link.peer_version());
   DropOthersTo(peer, link);
   for (Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link) continue;
@@ -214,6 +215,7 @@ void PeerLinks::OnPeerEvent(PeerEvent event) {
   const uint32_t lane = event.peer.lane;
   if (IsElsewhere(peer, event.peer.node)) return Refuse(std::move(event), peer);
   loop_.shared().OnAddress(event.peer.node);
+  loop_.shared().OnPeerVersion(event.peer.node.id, MessageVersionOfNonce(event.peer.nonce));
   EndOlder(peer, lane);
   auto link = std::make_unique<AcceptedLink>(static_cast<AcceptedLink::Host&>(*this), loop_.uv(),
                                              loop_.read_buffer(), ++last_link_, peer, lane);

@@ -21,6 +21,7 @@ constexpr char kLifeKey[] = "life";
 constexpr char kTimeKey[] = "time";
 constexpr char kFlushedPrefix[] = "flushed/";
 constexpr char kRosterKey[] = "roster";
+constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsKey[] = "digests";
 
 Batch MetaBatch(std::string key, std::string value) {
@@ -77,6 +78,10 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
   }
   if (key == kDigestsKey) {
     identity.digests = SavedDigests::Decode(value);
+    return true;
+  }
+  if (key == kPeerVersionsKey) {
+    identity.peer_versions = PeerVersions::Decode(value);
     return true;
   }
   if (key == kLifeKey) return ReadTime(value, &identity.life);
@@ -201,6 +206,10 @@ Batch FlushedBatch(uint8_t db, uint64_t time) {
 }
 
 Batch RosterBatch(const Roster& roster) { return MetaBatch(kRosterKey, roster.Encode()); }
+
+Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology) {
+  return MetaBatch(kPeerVersionsKey, versions.Encode(topology));
+}
 
 Batch TimeBatch(uint64_t time) { return MetaBatch(kTimeKey, TimeEntry(time)); }
 

@@ -12,6 +12,7 @@
 //         fence/[vnode] -> [time u64]  (node/settler.h)
 //         group/[dot]   -> Guarded (replica/undecided_groups.h)
 //         roster        -> Roster::Encode
+//         peer-versions -> PeerVersions::Encode
 //         digests       -> SavedDigests: beside the mark of a clean shutdown
 //
 // A node that starts without the clean-shutdown mark draws a new actor, because it may have told
@@ -67,6 +68,7 @@ Batch TopologyBatch(const Topology& topology);
 Batch TimeBatch(uint64_t time);
 Batch FlushedBatch(uint8_t db, uint64_t time);
 Batch RosterBatch(const Roster& roster);
+Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology);
 
 }  // namespace kindred
 

@@ -11,11 +11,13 @@ namespace kindred {
 
 ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
                          const std::function<Peer(const NodeInfo&)>& peer_of,
-                         std::vector<PeerState> states, uint64_t version, bool paused)
+                         std::vector<PeerState> states, uint64_t version, bool paused,
+                         uint8_t peer_version)
     : topology_(std::move(topology)),
       addresses_(topology_->AddressDigest()),
       states_(std::move(states)),
       version_(version),
+      peer_version_(peer_version),
       paused_(paused) {
   for (const NodeInfo& node : topology_->nodes()) {
     members_.push_back(peer_of(node));

@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "message/message_version.h"
 #include "quorum/replica_set.h"
 #include "topology/topology.h"
 
@@ -27,9 +28,11 @@ class ClusterView {
   // `peer_of` numbers a node; `states` are by Peer; `version` grows from view to view.
   ClusterView(std::shared_ptr<const Topology> topology,
               const std::function<Peer(const NodeInfo&)>& peer_of, std::vector<PeerState> states,
-              uint64_t version = 0, bool paused = false);
+              uint64_t version = 0, bool paused = false, uint8_t peer_version = kMessageVersion);
 
   uint64_t version() const { return version_; }
+  // The version of the peer protocol that all members have (message/message_version.h).
+  uint8_t peer_version() const { return peer_version_; }
 
   const Topology& topology() const { return *topology_; }
   uint64_t epoch() const { return topology_->epoch(); }
@@ -108,6 +111,7 @@ class ClusterView {
   PeerList filling_;  // most often nobody
   std::vector<Vnode> vnodes_;
   const uint64_t version_;
+  const uint8_t peer_version_;
   bool paused_ = false;
   bool has_single_copies_ = true;
   bool has_to_fill_ = false;

@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "message/message_version.h"
+
 namespace kindred {
 
 // The rules that keep a key in one piece; the numbers are those of node/primary.h. All hold in
@@ -57,6 +59,8 @@ struct Rules {
   bool hints_until_ack = true;    // a hint is kept until its replica has it durably
   bool hints_hold_floors = true;  // nothing is let go of of which somebody keeps a hint
   bool hints_for_all = true;      // whose replica is none any more (node/hint_keeper.h)
+  bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
+  bool roster_told_first = true;   // and answered when the nodes that can be reached have them
   bool share_time = true;         // keys expire by the cluster's time, not by each node's clock
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
@@ -95,6 +99,8 @@ struct Settings {
   uint32_t batch_ops_max = 512;      // operations on one key that travel as one version
   uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
   bool active_expiry = true;         // the sweeper runs
+  // What a member is taken to speak until a link has told. Nodes in one process need not tell.
+  uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;
 };
 

@@ -65,6 +65,7 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       decisions_(settings.loops),
       topology_(std::make_shared<const Topology>(identity.topology)),
       peer_ids_({identity.self.id}),
+      peer_versions_(identity.peer_versions),
       liveness_(settings.loops, settings.suspect_after_ms),
       cluster_clock_(settings.max_clock_drift_ms, NamedAheadMaxMs(settings)),
       roster_(std::make_shared<const Roster>(identity.roster)) {
@@ -178,8 +179,9 @@ void Shared::RebuildViewLocked() {
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
-  view_ = std::make_shared<const ClusterView>(topology_, peer_of, std::move(states), version,
-                                              IsPausedLocked());
+  view_ = std::make_shared<const ClusterView>(
+      topology_, peer_of, std::move(states), version, IsPausedLocked(),
+      peer_versions_.Lowest(*topology_, self_.id, settings_.unknown_peer_version));
   steps_.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
@@ -187,6 +189,14 @@ void Shared::RebuildViewLocked() {
 void Shared::OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   if (liveness_.OnUp(peer, lane, now_ms)) RebuildViewLocked();
+}
+
+void Shared::OnPeerVersion(std::string_view node_id, uint8_t version) {
+  std::lock_guard lock(mutex_);
+  // That of a node that joins is stored with the topology that has it.
+  if (!peer_versions_.Set(node_id, version) || !topology_->IndexOf(node_id).has_value()) return;
+  store_.Commit(PeerVersionsBatch(peer_versions_, *topology_));
+  RebuildViewLocked();
 }
 
 void Shared::OnLinkDown(Peer peer, uint32_t lane) {
@@ -358,7 +368,9 @@ uint64_t Shared::InstallLocked(Topology topology) {
     if (!topology.IndexOf(peer_ids_[peer])) cluster_clock_.Forget(static_cast<Peer>(peer));
   }
   topology_ = std::make_shared<const Topology>(std::move(topology));
-  const uint64_t sequence = store_.Commit(TopologyBatch(*topology_));
+  Batch batch = PeerVersionsBatch(peer_versions_, *topology_);
+  std::ranges::move(TopologyBatch(*topology_).changes, std::back_inserter(batch.changes));
+  const uint64_t sequence = store_.Commit(std::move(batch));
   RebuildViewLocked();
   return sequence;
 }

@@ -22,6 +22,7 @@
 #include "channels/channel_directory.h"
 #include "membership/cluster_clock.h"
 #include "membership/liveness.h"
+#include "membership/peer_versions.h"
 #include "membership/roster.h"
 #include "merkle/saved_digests.h"
 #include "node/cluster_view.h"
@@ -62,6 +63,7 @@ struct Identity {
   std::vector<std::pair<uint32_t, uint64_t>> fences;  // likewise
   std::vector<UndecidedGroup> groups;
   Roster roster;
+  PeerVersions peer_versions;
   SavedDigests digests;  // that still hold
 };
 
@@ -156,6 +158,8 @@ class Shared {
   void OnLinkDown(Peer peer, uint32_t lane);
   void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
   void OnLivenessTick(uint64_t now_ms);
+  // A node has told, on a link, which version of the peer protocol it speaks.
+  void OnPeerVersion(std::string_view node_id, uint8_t version);
 
   // The members' clocks. Whose is off, or waits, counts as little as who is suspect.
   void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
@@ -380,6 +384,7 @@ class Shared {
   std::shared_ptr<const Topology> topology_;  // guarded by mutex_, as all below
   std::shared_ptr<const ClusterView> view_;
   std::vector<std::string> peer_ids_;  // by Peer
+  PeerVersions peer_versions_;
   Liveness liveness_;
   ClusterClock cluster_clock_;
   std::vector<bool> aside_;       // by Peer: for its clock, when the view was made

@@ -318,6 +318,7 @@ Settings Config::settings(uint32_t loops) const {
   auto number = [this](std::string_view name) { return static_cast<uint64_t>(GetNumber(name)); };
   Settings settings;
   settings.loops = loops;
+  settings.unknown_peer_version = kOldestMessageVersion;
   settings.value_bytes_max = number("proto-max-bulk-len");
   settings.request_timeout_ms = number("request-timeout-ms");
   settings.heartbeat_ms = number("heartbeat-ms");

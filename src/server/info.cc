@@ -297,6 +297,8 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("kindred_version", facts.identity.version)("node_id", facts.node_id)("epoch", facts.epoch);
   lines("nodes", facts.nodes)("nodes_alive", facts.nodes_alive)("vnodes", facts.vnodes)(
       "vnodes_held", facts.vnodes_held)("vnodes_primary", facts.vnodes_primary);
+  lines("peer_protocol", uint64_t{kMessageVersion})("cluster_peer_protocol",
+                                                    facts.cluster_peer_version);
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
       "settled_keys", facts.settled_keys);
   lines("oldest_floor_age_sec", (facts.floor_age_ms + 999) / 1000);

@@ -77,6 +77,7 @@ struct InfoFacts {
   uint64_t epoch = 0;
   uint64_t nodes = 0;
   uint64_t nodes_alive = 0;
+  uint64_t cluster_peer_version = 0;
   uint64_t vnodes = 0;
   uint64_t vnodes_held = 0;
   uint64_t vnodes_primary = 0;

@@ -455,6 +455,7 @@ void Server::FillCluster(InfoFacts* facts) {
   std::shared_ptr<const ClusterView> view = shared_.view();
   facts->node_id = shared_.self_id();
   facts->epoch = view->epoch();
+  facts->cluster_peer_version = view->peer_version();
   facts->nodes = view->members().size();
   for (Peer peer : view->members()) facts->nodes_alive += view->alive(peer) ? 1 : 0;
   facts->vnodes = view->topology().vnode_count();

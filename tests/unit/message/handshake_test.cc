@@ -153,18 +153,18 @@ TEST(Handshake, ADialerThatKeepsQuietAboutTheSecretIsRefused) {
   Opening opening(SettingsOf('1'), SettingsOf('2', "secret"));
   opening.AccepterHears();
   std::string empty_proof;
-  SayOnLink(LinkSaying::kProof, kMessageVersion, BodyOf(LinkProof{}), &empty_proof);
+  SayOnLink(LinkSaying::kProof, kHandshakeVersion, BodyOf(LinkProof{}), &empty_proof);
   EXPECT_EQ(opening.accepter.OnBytes(empty_proof, &opening.to_dialer), State::kRefused);
 }
 
 TEST(Handshake, DifferentVersionsAreRefusedAndBothSidesSayWhy) {
   HandshakeSettings newer = SettingsOf('1');
-  newer.version = kMessageVersion + 1;
+  newer.version = kHandshakeVersion + 1;
   Opening opening(newer, SettingsOf('2'));
   opening.Run();
   ExpectRefused(opening,
                 fmt::format("the nodes speak different versions of the peer protocol, {} and {}",
-                            kMessageVersion, kMessageVersion + 1));
+                            kHandshakeVersion, kHandshakeVersion + 1));
 }
 
 TEST(Handshake, DifferentClustersAreRefused) {
@@ -237,7 +237,7 @@ TEST(Handshake, TheAcceptersProofDoesNotServeAsTheDialers) {
   LinkWelcome welcome;
   ASSERT_TRUE(ReadBody(said.body, &welcome));
   std::string reflected, out;
-  SayOnLink(LinkSaying::kProof, kMessageVersion, BodyOf(LinkProof{welcome.proof}), &reflected);
+  SayOnLink(LinkSaying::kProof, kHandshakeVersion, BodyOf(LinkProof{welcome.proof}), &reflected);
   EXPECT_EQ(opening.accepter.OnBytes(reflected, &out), State::kRefused);
 }
 
@@ -264,7 +264,7 @@ RC_GTEST_PROP(Handshake, ForeignBytesDoNoHarm, ()) {
   const std::string noise = *rc::gen::arbitrary<std::string>();
   for (uint8_t type = 0; type < 7; ++type) {
     std::string said, out;
-    SayOnLink(static_cast<LinkSaying>(type), kMessageVersion, noise, &said);
+    SayOnLink(static_cast<LinkSaying>(type), kHandshakeVersion, noise, &said);
     AccepterHandshake accepter(SettingsOf('2'), Nonce('a'));
     DialerHandshake dialer(SettingsOf('1'), {}, Nonce('d'));
     dialer.Start(&out);

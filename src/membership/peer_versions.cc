@@ -1,0 +1,54 @@
+#include "membership/peer_versions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "message/message_version.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint8_t kPeerVersionsFormat = 1;
+
+}  // namespace
+
+bool PeerVersions::Set(std::string_view node_id, uint8_t version) {
+  return std::exchange(by_node_[std::string(node_id)], version) != version;
+}
+
+uint8_t PeerVersions::Lowest(const Topology& topology, std::string_view self_id,
+                             uint8_t unknown) const {
+  uint8_t lowest = kMessageVersion;
+  for (const NodeInfo& node : topology.nodes()) {
+    if (node.id == self_id) continue;
+    const auto found = by_node_.find(node.id);
+    lowest = std::min(lowest, found == by_node_.end() ? unknown : found->second);
+  }
+  return lowest;
+}
+
+std::string PeerVersions::Encode(const Topology& topology) const {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.U8(kPeerVersionsFormat);
+  for (const auto& [id, version] : by_node_) {
+    if (!topology.IndexOf(id).has_value()) continue;
+    out.Bytes(id);
+    out.U8(version);
+  }
+  return bytes;
+}
+
+PeerVersions PeerVersions::Decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  if (in.U8() != kPeerVersionsFormat) return {};
+  PeerVersions versions;
+  while (in.ok() && in.remaining() > 0) {
+    const std::string_view id = in.Bytes();
+    versions.Set(id, in.U8());
+  }
+  return in.ok() ? versions : PeerVersions();
+}
+
+}  // namespace kindred

@@ -1,0 +1,43 @@
+// The version of the peer protocol that each member spoke when it was last linked to.
+//
+// It is stored, so that a node that restarts while a member is down does not fall back to the
+// oldest version. A member that is downgraded, or an older node that joins, lowers the cluster's
+// version again.
+//
+//   stored := 1:u8 (node_id:bytes version:u8)*
+//
+// A plain value.
+#ifndef KINDRED_MEMBERSHIP_PEER_VERSIONS_H_
+#define KINDRED_MEMBERSHIP_PEER_VERSIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "topology/topology.h"
+
+namespace kindred {
+
+class PeerVersions {
+ public:
+  // Whether that is new.
+  bool Set(std::string_view node_id, uint8_t version);
+
+  // The lowest version of the members, and at most this node's own. A member that was never linked
+  // to counts as `unknown`.
+  uint8_t Lowest(const Topology& topology, std::string_view self_id, uint8_t unknown) const;
+
+  // The members' versions only.
+  std::string Encode(const Topology& topology) const;
+  // Of bytes that do not decode nothing is known: links tell it again.
+  static PeerVersions Decode(std::string_view bytes);
+
+ private:
+  std::map<std::string, uint8_t, std::less<>> by_node_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MEMBERSHIP_PEER_VERSIONS_H_

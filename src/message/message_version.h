@@ -1,0 +1,23 @@
+// The versions of the peer protocol that this release speaks.
+//
+// Every release links with the release before it, so that a cluster is upgraded node by node. A
+// new version therefore only adds: messages at the end of AnyMessage, and internal commands. The
+// bytes of what exists never change. A node sends what is new only when all members have that
+// version (ClusterView::peer_version).
+//
+//   22  the oldest that is still spoken
+//   23  nodes tell their version when a link is opened
+#ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
+#define KINDRED_MESSAGE_MESSAGE_VERSION_H_
+
+#include <cstdint>
+
+namespace kindred {
+
+inline constexpr uint8_t kMessageVersion = 23;
+// At most that of the last release.
+inline constexpr uint8_t kOldestMessageVersion = 22;
+
+}  // namespace kindred
+
+#endif  // KINDRED_MESSAGE_MESSAGE_VERSION_H_
