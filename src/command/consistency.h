@@ -19,11 +19,14 @@ class Level {
   constexpr Level() = default;
   static constexpr Level Number(uint8_t n) { return Level(Name::kNumber, n); }
   static constexpr Level Quorum() { return Level(Name::kQuorum, 0); }
+  // The default: a majority like QUORUM, but shown to clients as the number that it stands for.
+  static constexpr Level Auto() { return Level(Name::kQuorum, 1); }
   static constexpr Level All() { return Level(Name::kAll, 0); }
   static constexpr Level Local() { return Level(Name::kLocal, 0); }
 
   // How many of `replicas` that is; a number larger than that is clipped. LOCAL counts as one.
   uint32_t Of(uint32_t replicas) const;
+  bool IsAuto() const { return *this == Auto(); }
   bool IsLocal() const { return name_ == Name::kLocal; }
   Name name() const { return name_; }
   uint8_t number() const { return number_; }

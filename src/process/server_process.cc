@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "acl/secrets.h"
 #include "base/hex.h"
+#include "base/quorum_warning.h"
 #include "base/random.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
@@ -282,6 +283,7 @@ void ServerProcess::ServeClients() {
 absl::Status ServerProcess::WaitForTheEnd() {
   auto next_second = Clock::now();
   std::string level = config_.GetText("loglevel");
+  std::string below_majority;
   while (!signals_.Wait(watch_->pause())) {
     if (shared_->has_left()) {
       Log(LogLevel::kNotice,
@@ -305,6 +307,10 @@ absl::Status ServerProcess::WaitForTheEnd() {
     if (Clock::now() < next_second) continue;
     next_second = Clock::now() + milliseconds(1000);
     server_->OnSecond(SteadyTimeMs());
+    if (std::string now = server_->QuorumsBelowMajority(); now != below_majority) {
+      below_majority = std::move(now);
+      if (!below_majority.empty()) Log(LogLevel::kWarning, "{}", QuorumWarning(below_majority));
+    }
     FollowLogFile();  // logrotate sends no signal where it was set up for a Redis
     KeepHugePagesWhole();
     if (std::string now = server_->config().GetText("loglevel"); now != level) {

@@ -29,6 +29,9 @@ std::string Normalized(const OptionRow& row, const std::string& old, std::string
     case OptionType::kEnum:
     case OptionType::kBool:
       return absl::AsciiStrToLower(Abseil(text));
+    case OptionType::kLevel:
+      if (absl::AsciiStrToLower(Abseil(text)) == kAutoLevel) return std::string(kAutoLevel);
+      break;
     case OptionType::kPercentiles: {
       std::vector<double> percentiles;
       ParsePercentiles(text, &percentiles);
@@ -45,7 +48,6 @@ std::string Normalized(const OptionRow& row, const std::string& old, std::string
     case OptionType::kInteger:
     case OptionType::kBytes:
     case OptionType::kShare:
-    case OptionType::kLevel:
     case OptionType::kText:
       break;
   }
@@ -66,6 +68,10 @@ std::optional<PeerAddress> ParsePeerAddress(std::string_view text, int default_p
   }
   if (text.empty() || !port || *port < 1 || *port > 65535) return std::nullopt;
   return PeerAddress{std::string(text), static_cast<uint16_t>(*port)};
+}
+
+Level LevelOfOption(std::string_view text) {
+  return text == kAutoLevel ? Level::Auto() : Level::Parse(text, false).value();
 }
 
 const OptionRow& RowOf(std::string_view name) {
@@ -119,6 +125,9 @@ const std::string& Config::TextOf(const OptionRow& row) const { return texts_[In
 
 std::string Config::ShownValueOf(const OptionRow& row) const {
   const std::string& text = TextOf(row);
+  if (row.type == OptionType::kLevel && text == kAutoLevel) {
+    return std::to_string(Level::Auto().Of(static_cast<uint32_t>(GetNumber("replicas"))));
+  }
   if (row.type != OptionType::kBytes && row.type != OptionType::kShare) return text;
   const int64_t bytes = OptionNumber(row, text);
   return bytes < 0 ? text : std::to_string(bytes);
@@ -309,8 +318,8 @@ EvictionSettings Config::eviction() const {
 
 Consistency Config::consistency() const {
   Consistency consistency;
-  consistency.read = Level::Parse(GetText("read-quorum"), false).value();
-  consistency.write = Level::Parse(GetText("write-quorum"), false).value();
+  consistency.read = LevelOfOption(GetText("read-quorum"));
+  consistency.write = LevelOfOption(GetText("write-quorum"));
   return consistency;
 }
 

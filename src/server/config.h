@@ -77,7 +77,7 @@ class Config {
   // The same for a row of AllOptions().
   const std::string& TextOf(const OptionRow& row) const;
 
-  // As CONFIG GET shows it: sizes in bytes, but for parts of the memory.
+  // As CONFIG GET shows it: sizes in bytes, but for parts of the memory; auto as a number.
   std::string ShownValueOf(const OptionRow& row) const;
 
   // Reads a file in one of the two formats: Redis's (server/redis_file.h), or lines `name = value`

@@ -7,17 +7,21 @@
 namespace kindred {
 namespace {
 
-void TellConsistency(const Consistency& consistency, ReplyWriter& reply) {
+void TellConsistency(const Consistency& consistency, uint32_t replicas, ReplyWriter& reply) {
+  const auto text_of = [replicas](const Level& level) {
+    return level.IsAuto() ? std::to_string(level.Of(replicas)) : level.ToString();
+  };
   reply.Map(2);
   reply.Bulk("R");
-  reply.Bulk(consistency.read.ToString());
+  reply.Bulk(text_of(consistency.read));
   reply.Bulk("W");
-  reply.Bulk(consistency.write.ToString());
+  reply.Bulk(text_of(consistency.write));
 }
 
 void ChangeConsistency(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   if (args.size() == 1) {
-    TellConsistency(session.consistency(), reply);
+    TellConsistency(session.consistency(), session.node().view().topology().replicas_wanted(),
+                    reply);
     return;
   }
   Consistency changed = session.consistency();

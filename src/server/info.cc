@@ -322,6 +322,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
   lines("join_trouble", facts.join_trouble);
+  if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);
   lines("plain_port", facts.ports.plain)("cluster_port", facts.ports.cluster)(
       "peer_port", facts.ports.peer)("http_port", facts.ports.http);

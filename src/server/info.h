@@ -88,6 +88,7 @@ struct InfoFacts {
   uint64_t filling_keys = 0;        // so many keys it has of what it gets,
   uint64_t filling_keys_total = 0;  // of about so many; 0: that is not known yet
   std::string join_trouble;         // see Host
+  std::string below_majority;       // see Server::QuorumsBelowMajority
   uint64_t evicted_keys = 0;
   uint64_t kept_bytes = 0;  // of data; known only where it is bounded by
   uint64_t maxmemory = 0;   // this

@@ -196,16 +196,16 @@ constexpr std::array kRows = {
               "option, and port + 100 the plain one."},
     Integer("replicas", "3", {1, 7}, kCluster, kAtStart,
             "N: how many nodes keep each key, as far as there are as many."),
-    QuorumLevel("write-quorum", "2",
+    QuorumLevel("write-quorum", kAutoLevel,
           "W: how many replicas must hold a write durably before it is answered: 1 to N, ONE, "
-          "QUORUM or ALL; holds for new connections."),
+          "QUORUM, ALL, or auto, which is a majority of N; holds for new connections."),
     OptionRow{"min-replicas-to-write", "min-slaves-to-write", OptionType::kInteger, "0", 0,
               std::numeric_limits<int32_t>::max(), "", kCluster, kRunTime,
               "So many replicas of a key must be alive besides its primary, or writes of it are "
               "answered -NOREPLICAS."},
-    QuorumLevel("read-quorum", "2",
-          "R: how many replicas a read asks: 1 to N, ONE, QUORUM or ALL; holds for new "
-          "connections."),
+    QuorumLevel("read-quorum", kAutoLevel,
+          "R: how many replicas a read asks: 1 to N, ONE, QUORUM, ALL, or auto, which is a "
+          "majority of N; holds for new connections."),
     Integer("vnodes", "1024", {1, 16384}, kCluster, kAtStart,
             "Runs of slots that are placed as one, a power of two; fixed when the cluster is "
             "made."),
@@ -455,6 +455,7 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
       return fmt::format("argument(s) must be one of the following: {}", fmt::join(values, ", "));
     }
     case OptionType::kLevel:
+      if (AsLower(text) == kAutoLevel) return std::nullopt;
       if (Level::Parse(text, /*local_allowed=*/false)) return std::nullopt;
       return "argument must be a number of replicas from 1, or one of ONE, QUORUM, ALL";
     case OptionType::kText:

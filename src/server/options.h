@@ -23,12 +23,15 @@ enum class OptionType : uint8_t {
   kShare,  // A size, or a part of the memory that there is: 25%.
   kBool,   // yes or no; true and false in the file.
   kEnum,   // One of `values`.
-  kLevel,  // 1..N, ONE, QUORUM, ALL.
+  kLevel,  // 1..N, ONE, QUORUM, ALL, auto.
   kText,
   kPercentiles,   // server/percentiles.h
   kEvents,        // server/event_classes.h
   kBufferLimits,  // server/buffer_limits.h; a change names only the classes that it changes.
 };
+
+// A majority of the replicas, however many they become.
+inline constexpr std::string_view kAutoLevel = "auto";
 
 enum class OptionSection : uint8_t {
   kNetwork,

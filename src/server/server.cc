@@ -203,7 +203,10 @@ const SessionCommand* Server::SessionCommandOf(const CommandRow* row) const {
 
 std::vector<std::pair<std::string, std::string>> Server::ConfigGet(
     std::span<const std::string_view> patterns) const {
-  const Config now = config();
+  Config now = config();
+  if (const uint32_t replicas = shared_.view()->topology().replicas_wanted(); replicas != 0) {
+    now.Set("replicas", std::to_string(replicas)).IgnoreError();
+  }
   std::vector<std::pair<std::string, std::string>> found;
   for (const OptionRow* row : AllOptions()) {
     for (std::string_view name : {row->name, row->alias}) {
@@ -228,6 +231,12 @@ std::optional<std::string> Server::ConfigSet(std::span<const std::string_view> n
     // The store was opened for one of the two. That it is what it is may be said at any time.
     if (row.name == "appendonly" && changed.TextOf(row) != config_.TextOf(row)) {
       return ConfigSetFailed(row.name, "it takes a restart here");
+    }
+    // The cluster may have more replicas than it was founded with. CONFIG REWRITE then writes both
+    // numbers, so that the file is accepted at the next start.
+    const int64_t replicas = shared_.view()->topology().replicas_wanted();
+    if (row.type == OptionType::kLevel && replicas > changed.GetNumber("replicas")) {
+      changed.Set("replicas", std::to_string(replicas)).IgnoreError();
     }
     if (absl::Status status = changed.Check(); !status.ok()) {
       return ConfigSetFailed(row.name, std::string(status.message()));
@@ -270,6 +279,22 @@ std::optional<std::string> Server::ConfigRewrite() {
 Consistency Server::DefaultConsistency() const {
   std::lock_guard lock(mutex_);
   return config_.consistency();
+}
+
+std::string Server::QuorumsBelowMajority() const {
+  const auto view = shared_.view();
+  // Fewer nodes than wanted hold fewer replicas, and a majority of those is enough.
+  const auto replicas = static_cast<uint32_t>(
+      std::min<size_t>(view->topology().replicas_wanted(), view->members().size()));
+  const Consistency levels = DefaultConsistency();
+  std::string text;
+  const auto check = [&](std::string_view name, const Level& level) {
+    if (replicas == 0 || level.Of(replicas) >= Level::Quorum().Of(replicas)) return;
+    text += fmt::format("{}={},", name, level.Of(replicas));
+  };
+  check("write-quorum", levels.write);
+  check("read-quorum", levels.read);
+  return text.empty() ? text : fmt::format("{}replicas={}", text, replicas);
 }
 
 // What is the cluster's is as that has it.
@@ -463,6 +488,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->is_filling = IsFilling(shared_);
   facts->filled_keys = shared_.filled_keys();
   if (facts->is_filling) FillFilling(*view, facts);
+  facts->below_majority = QuorumsBelowMajority();
   facts->join_trouble = host_.JoinTrouble();
   facts->vnodes_to_compare = shared_.vnodes_to_compare();
   facts->healed_keys = shared_.healed_keys();

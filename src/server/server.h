@@ -95,6 +95,9 @@ class Server {
   std::optional<std::string> ConfigRewrite();
   // What new sessions begin with.
   Consistency DefaultConsistency() const;
+  // The settings that are below a majority of the cluster's replicas, as
+  // "write-quorum=2,read-quorum=2,replicas=5"; empty if there are none.
+  std::string QuorumsBelowMajority() const;
   Config config() const;  // A copy.
 
   // Of the configuration, without its lock.

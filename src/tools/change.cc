@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "tools/interrupt.h"
 #include "tools/moves.h"
+#include "tools/status.h"
 
 namespace kindred {
 namespace {
@@ -93,7 +94,9 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   }
   fmt::print("agreed; data moves, and `kindred status {}` shows how far it is\n", name);
   std::fflush(stdout);
-  return AwaitMoves(*where, tls);
+  const int code = AwaitMoves(*where, tls);
+  if (words.front() == "replicas") WarnOfQuorums(*where, tls);
+  return code;
 }
 
 }  // namespace kindred

@@ -7,6 +7,7 @@
 #include <map>
 #include <vector>
 
+#include "base/quorum_warning.h"
 #include "fmt/format.h"
 #include "tools/kept_keys.h"
 #include "tools/members.h"
@@ -33,6 +34,7 @@ struct NodeRow : Member {
   int64_t floor_age_s = 0;       // so long it keeps what is dead,
   std::string floor_held_by;     // as this node lacks that
   std::vector<std::string> hints_for;  // nodes that are away, as INFO tells them
+  std::string below_majority;          // as INFO tells it
   int64_t dead_s = 0;                  // so long no node has heard of it
 };
 
@@ -97,6 +99,7 @@ void AskNode(const TlsOptions& tls, NodeRow* node) {
     node->hints_for.push_back(std::move(hints));
   }
   node->plain_port = FieldOf(*info, tls.tls ? "tls_port" : "plain_port");
+  node->below_majority = FieldOf(*info, "below_majority");
   node->keys = std::to_string(KeysIn(*info));
 }
 
@@ -167,6 +170,18 @@ void PrintFilling(const NodeRow& node) {
   if (node.moves.all > 0) fmt::print("{}\n", ProgressBar(node.moves));
 }
 
+void PrintQuorumWarnings(const std::vector<NodeRow>& nodes) {
+  std::map<std::string, std::string> ids_by_settings;
+  for (const NodeRow& node : nodes) {
+    if (node.below_majority.empty()) continue;
+    std::string& ids = ids_by_settings[node.below_majority];
+    ids += (ids.empty() ? "" : ", ") + node.id.substr(0, 8);
+  }
+  for (const auto& [settings, ids] : ids_by_settings) {
+    fmt::print("\nWarning: at {} {}.\n", ids, QuorumWarning(settings));
+  }
+}
+
 void Print(const ClusterStatus& status) {
   fmt::print("epoch {}, {} nodes, {} vnodes\n\n", status.epoch, status.nodes.size(), status.vnodes);
   constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}\n";
@@ -200,6 +215,7 @@ void Print(const ClusterStatus& status) {
   }
   if (!hints.empty()) fmt::print("\n{}", KeptHintsText(hints));
   PrintKeptKeys(status.nodes);
+  PrintQuorumWarnings(status.nodes);
   if (status.slots_without_majority > 0) {
     fmt::print("\n{} vnodes have no majority of their replicas alive.\n",
                std::max<int64_t>(1, vnodes(status.slots_without_majority)));
@@ -207,6 +223,11 @@ void Print(const ClusterStatus& status) {
 }
 
 }  // namespace
+
+void WarnOfQuorums(const HostAndPort& address, const TlsOptions& tls) {
+  const auto status = AskCluster(address, tls);
+  if (status.ok()) PrintQuorumWarnings(status->nodes);
+}
 
 int RunStatus(const std::string& address, const TlsOptions& tls) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told

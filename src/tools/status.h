@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "tools/redis_client.h"
 #include "tools/tls_stream.h"
 
 namespace kindred {
@@ -12,6 +13,9 @@ namespace kindred {
 // Returns the exit code: 0 if the node answers and a majority of the replicas of every vnode is
 // alive, as it sees them. By TLS all of it is asked at the nodes' TLS ports.
 int RunStatus(const std::string& address, const TlsOptions& tls);
+
+// Prints only its warnings about quorums below a majority, if there are any.
+void WarnOfQuorums(const HostAndPort& address, const TlsOptions& tls);
 
 }  // namespace kindred
 
