@@ -21,3 +21,7 @@ endforeach()
 kindred_test(redis_compat_killed "compat;process" 300 ${CMAKE_CURRENT_SOURCE_DIR}/killed_test.py)
 kindred_test(redis_compat_running compat 120
   ${CMAKE_CURRENT_SOURCE_DIR}/running_test.py $<TARGET_FILE:kindred>)
+foreach(test map_changes totals)
+  kindred_test(redis_compat_cluster_${test} "compat;process" 300
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${test}_test.py)
+endforeach()

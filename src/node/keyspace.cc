@@ -35,6 +35,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   job.protocol = request.protocol;
   job.begun_ms = turn.now_ms;
   job.cluster_face = request.cluster_face;
+  job.extra_vnodes = request.extra_vnodes;
   job.step_ms = request.deadline_ms - std::min(request.deadline_ms, turn.now_ms);
   const std::string_view name = request.row->name;
   if (name == "dbsize") {
@@ -132,7 +133,9 @@ void Keyspace::Count(Job& job, const Turn& turn) {
   if (!vnodes.has_value()) return Fail(job, turn);
   job.total = 0;
   for (auto& [peer, list] : *vnodes) {
-    if (peer == kSelf || job.cluster_face) continue;
+    if (peer == kSelf) continue;
+    if (job.cluster_face) std::erase_if(list, [&](uint32_t vnode) { return !job.IsExtra(vnode); });
+    if (list.empty()) continue;
     job.open.insert(peer);
     turn.out->sends.push_back({peer, node_.loop(), CountAsk{job.step, std::move(list)}});
   }

@@ -100,6 +100,11 @@ class Keyspace {
     // By then, on the steady clock, no lease is left that was given before somebody answered.
     uint64_t leases_end_us = 0;
 
+    std::vector<bool> extra_vnodes;  // see Request
+    bool IsExtra(uint32_t vnode) const {
+      return vnode < extra_vnodes.size() && extra_vnodes[vnode];
+    }
+
     ReplyWriter Reply() { return {&reply, protocol}; }
   };
   static constexpr LinkId kOwnJob = 0;  // who asks, in the place of a peer's link

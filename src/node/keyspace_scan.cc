@@ -96,7 +96,7 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     return PositionOf(CursorAt(view.topology().SlotsOf(vnode).second + 1u));
   };
   const auto ours = [&](uint32_t vnode) {
-    return !job.cluster_face || view.PrimaryOf(vnode) == kSelf;
+    return !job.cluster_face || view.PrimaryOf(vnode) == kSelf || job.IsExtra(vnode);
   };
   uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);

@@ -266,6 +266,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  },
                  [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
                  [&](Publish& m) {
+                   m.from = from;
                    const Published published = publisher_.OnPublish(std::move(m), turn.out);
                    turn.out->answers.push_back({link, 0, published});
                  },

@@ -27,6 +27,8 @@ struct Request {
   // A script on one key: the last such request of its connection on that key, if that is in flight
   // (node/pipelined_scripts.h).
   uint64_t follows = 0;
+  // With cluster_face, by vnode: those that such a command covers as well. May be empty.
+  std::vector<bool> extra_vnodes = {};
 };
 
 // Commands of a client that are to run as one (node/group.h).

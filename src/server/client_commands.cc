@@ -5,6 +5,7 @@
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/client_words.h"
+#include "server/cluster_client.h"
 #include "server/server.h"
 #include "server/session.h"
 #include "server/session_command.h"
@@ -84,6 +85,9 @@ void SetInfo(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     session.server().clients().ChangeWords(session.client(), [&](ClientWords& words) {
       (is_name ? words.library_name : words.library_version) = args[3];
     });
+    if (is_name && session.cluster_client() != nullptr) {
+      session.cluster_client()->OnLibraryName(args[3]);
+    }
     reply.Simple("OK");
   }
 }

@@ -2,6 +2,7 @@
 // cluster support says.
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/cluster_client.h"
 #include "server/cluster_replies.h"
 #include "server/help.h"
 #include "server/server.h"
@@ -12,7 +13,8 @@
 namespace kindred {
 namespace {
 
-void Slots(Session& session, Args, ReplyWriter& reply, uint64_t) {
+void Slots(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  session.cluster_client()->OnClusterSlots(session.node().view(), now_ms);
   WriteClusterSlots(session.node().view(), session.client().tls, reply);
 }
 
@@ -25,6 +27,7 @@ void Nodes(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
 }
 
 void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  session.cluster_client()->OnClusterInfo();
   reply.Verbatim(ClusterInfoText(session.node().view()));
 }
 
@@ -120,7 +123,13 @@ void ClusterHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
   WriteHelp(args[0], kClusterHelp, reply);
 }
 
-// Every node answers for every slot, so there is nothing to be switched.
+template <bool kReadonly>
+void SetReadonly(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  session.cluster_client()->set_readonly(kReadonly);
+  reply.Simple("OK");
+}
+
+// No command is answered with ASK, so there is nothing to be switched.
 void Ok(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Simple("OK"); }
 
 constexpr uint32_t kFastAnyTime = kFlagLoading | kFlagStale | kFlagFast;
@@ -282,7 +291,7 @@ constexpr SessionCommand kClusterCommands[] = {
              .since = "3.0.0",
              .group = "cluster",
              .complexity = "O(1)"},
-     .run = Ok,
+     .run = SetReadonly<true>,
      .cluster_only = true},
     {.row = {.name = "readwrite",
              .arity = 1,
@@ -293,7 +302,7 @@ constexpr SessionCommand kClusterCommands[] = {
              .since = "3.0.0",
              .group = "cluster",
              .complexity = "O(1)"},
-     .run = Ok,
+     .run = SetReadonly<false>,
      .cluster_only = true},
     {.row = {.name = "asking",
              .arity = 1,

@@ -26,9 +26,7 @@ std::vector<uint16_t> RolesOf(const ClusterView& view, uint32_t vnode) {
 
 // redis-py and node-redis take a node for good to be what they first meet it as, a primary or a
 // replica, and ask only primaries for DBSIZE and SCAN. So the first slot of each primary comes
-// first, and names as replicas only nodes that were primaries before it. It is a range of its own
-// because redis-py, when it reads from replicas in turn, counts on all of a primary's slots having
-// equally many.
+// first, as a range of its own, and names as replicas only nodes that were primaries before it.
 std::vector<SlotRange> PrimariesFirst(std::vector<SlotRange> ranges) {
   std::vector<SlotRange> first, rest;
   std::set<uint16_t> met;
@@ -49,6 +47,37 @@ std::vector<SlotRange> PrimariesFirst(std::vector<SlotRange> ranges) {
   }
   std::move(rest.begin(), rest.end(), std::back_inserter(first));
   return first;
+}
+
+// redis-py reads from a slot's nodes in turn, with one counter for all slots of a primary, and
+// fails with an IndexError at a slot that has fewer nodes than another. There the primary is
+// repeated.
+void PadWithPrimaries(std::vector<SlotRange>* ranges) {
+  std::map<uint16_t, size_t> longest;
+  for (const SlotRange& range : *ranges) {
+    longest[range.nodes[0]] = std::max(longest[range.nodes[0]], range.nodes.size());
+  }
+  for (SlotRange& range : *ranges) {
+    const uint16_t primary = range.nodes[0];
+    range.nodes.resize(longest[primary], primary);
+  }
+}
+
+using NodesOfVnode = std::vector<uint16_t> (*)(const ClusterView& view, uint32_t vnode);
+
+std::vector<SlotRange> RangesWith(NodesOfVnode nodes_of, const ClusterView& view) {
+  std::vector<SlotRange> ranges;
+  if (view.topology().nodes().empty()) return ranges;
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    auto [first, last] = view.topology().SlotsOf(vnode);
+    std::vector<uint16_t> nodes = nodes_of(view, vnode);
+    if (!ranges.empty() && ranges.back().nodes == nodes) {
+      ranges.back().last = last;
+    } else {
+      ranges.push_back({first, last, std::move(nodes)});
+    }
+  }
+  return ranges;
 }
 
 uint16_t PortFor(ClientPort at, const NodeInfo& node) {
@@ -106,23 +135,20 @@ std::vector<std::string> SlotsOfMasters(const ClusterView& view) {
 
 }  // namespace
 
-std::vector<SlotRange> SlotRangesOf(const ClusterView& view) {
-  std::vector<SlotRange> ranges;
-  if (view.topology().nodes().empty()) return ranges;
-  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
-    auto [first, last] = view.topology().SlotsOf(vnode);
-    std::vector<uint16_t> nodes = RolesOf(view, vnode);
-    if (!ranges.empty() && ranges.back().nodes == nodes) {
-      ranges.back().last = last;
-    } else {
-      ranges.push_back({first, last, std::move(nodes)});
-    }
-  }
-  return ranges;
+std::vector<SlotRange> SlotRangesOf(const ClusterView& view) { return RangesWith(RolesOf, view); }
+
+// As in Redis. A client would try to read from a replica that is down, and redis-py would take the
+// node for a replica even after it is back as a primary.
+std::vector<uint16_t> ListedNodesOf(const ClusterView& view, uint32_t vnode) {
+  std::vector<uint16_t> nodes = RolesOf(view, vnode);
+  const auto is_down = [&view](uint16_t node) { return !Alive(view, node); };
+  nodes.erase(std::remove_if(nodes.begin() + 1, nodes.end(), is_down), nodes.end());
+  return nodes;
 }
 
 void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply) {
-  std::vector<SlotRange> ranges = PrimariesFirst(SlotRangesOf(view));
+  std::vector<SlotRange> ranges = PrimariesFirst(RangesWith(ListedNodesOf, view));
+  PadWithPrimaries(&ranges);
   reply.Array(ranges.size());
   for (const SlotRange& range : ranges) {
     reply.Array(2 + range.nodes.size());

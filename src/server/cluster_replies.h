@@ -5,8 +5,8 @@
 // master of its slots and the other replicas as its replicas, so that such clients send each
 // command to where it runs. All of it follows from the cluster view alone: nodes that see the same
 // view answer the same, but for the word "myself", and for the ports: a client that speaks TLS is
-// sent to ports that do. A node without such a port is told with a port of 0, as in Redis. Where a
-// client goes wrong it costs a hop, never a MOVED.
+// sent to ports that do. A node without such a port is told with a port of 0, as in Redis. How a
+// client learns that its map is out of date: server/cluster_client.h.
 //
 // Pure functions; any thread.
 
@@ -29,6 +29,10 @@ struct SlotRange {
   std::vector<uint16_t> nodes;
 };
 std::vector<SlotRange> SlotRangesOf(const ClusterView& view);
+
+// The nodes that CLUSTER SLOTS lists for a vnode: as in a SlotRange, without replicas that are
+// down.
+std::vector<uint16_t> ListedNodesOf(const ClusterView& view, uint32_t vnode);
 
 // A view without nodes, of a node that is not a member of anything, gives empty replies. `tls`: for
 // a client that speaks TLS; shards have both ports.

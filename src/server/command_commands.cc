@@ -5,6 +5,7 @@
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
+#include "server/cluster_client.h"
 #include "server/help.h"
 #include "server/server.h"
 #include "server/session.h"
@@ -19,7 +20,10 @@ void InfoOfAll(Session& session, ReplyWriter& reply) {
   for (const CommandRow* row : table.commands()) WriteCommandInfo(table, *row, reply);
 }
 
-void Command(Session& session, Args, ReplyWriter& reply, uint64_t) { InfoOfAll(session, reply); }
+void Command(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  if (ClusterClient* client = session.cluster_client()) client->OnCommandTable(now_ms);
+  InfoOfAll(session, reply);
+}
 
 void Count(Session& session, Args, ReplyWriter& reply, uint64_t) {
   reply.Integer(static_cast<int64_t>(session.server().commands().commands().size()));

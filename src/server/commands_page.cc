@@ -27,7 +27,7 @@ line says so after **Here:**. [Several keys at once](comparison.md#several-keys)
 | face | what commands see |
 | --- | --- |
 | plain (`port`) | all keys of the cluster, from any node, in 16 databases |
-| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served, never redirected. Only here do the commands below "Cluster" work. |
+| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served; only a client with an [old slot map](operating.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
 
 What stands in `[]` may be left out, of what stands in `<>` one is needed, and `...` is more of the
 same. `HELP` behind a name that has subcommands explains them: `CLIENT HELP`, `DEBUG HELP`.
@@ -36,6 +36,8 @@ same. `HELP` behind a name that has subcommands explains them: `CLIENT HELP`, `D
 constexpr std::string_view kOfThisNode = "Of the node that is asked, not of the cluster.";
 constexpr std::string_view kNothingToSwitch =
     "Changes nothing, as every node answers for every slot.";
+constexpr std::string_view kReadsAnywhere =
+    "Reads are as consistent at a replica as at the master, with or without `READONLY`.";
 constexpr std::string_view kForAllNodes = "Holds for the whole cluster.";
 constexpr std::string_view kTimes =
     "A command's time ends when its answer may leave, so other nodes and the disk are part of it.";
@@ -83,8 +85,8 @@ constexpr CommandDifference kDifferences[] = {
     {"object|freq", "As the node knows it that answers."},
     {"object|idletime",
      "As the node knows it that answers; 0 where there is neither a `maxmemory` nor a policy."},
-    {"readonly", kNothingToSwitch, true},
-    {"readwrite", kNothingToSwitch, true},
+    {"readonly", kReadsAnywhere, true},
+    {"readwrite", kReadsAnywhere, true},
     {"publish", "On the cluster face it returns how many of the node's own clients got it."},
     {"restore", "Takes the payloads of Redis 7."},
     {"swapdb", "All nodes have to be up, and no data may be moving. Not in scripts."},

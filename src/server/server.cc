@@ -10,6 +10,7 @@
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "script/eval_commands.h"
+#include "server/cluster_events.h"
 #include "server/config_rewrite.h"
 #include "server/event_classes.h"
 #include "server/session_errors.h"
@@ -341,8 +342,16 @@ void Server::AtomicLimit::Set(const BufferLimit& limit) {
 }
 
 void Server::Deliver(std::vector<Publish>* publishes) {
+  std::shared_ptr<const ClusterView> view;
   for (Publish& publish : *publishes) {
-    subscribers_.Deliver(std::move(publish), Load(pubsub_limit_.hard_bytes));
+    Subscribers::Accepts on_cluster_port;
+    if (publish.from != kSelf && IsKeyspaceEvent(publish)) {
+      if (view == nullptr) view = shared_.view();
+      on_cluster_port = [&, from = publish.from](ChannelKind kind, std::string_view name) {
+        return RelaysEvents(shared_.channels(), *view, from, kind, name);
+      };
+    }
+    subscribers_.Deliver(std::move(publish), Load(pubsub_limit_.hard_bytes), on_cluster_port);
   }
   publishes->clear();
 }
@@ -411,6 +420,7 @@ absl::StatusOr<std::string> Server::SettleUsers(bool joined, uint64_t now_ms) {
 
 void Server::OnSecond(uint64_t now_ms) {
   statistics_.OnSecond(now_ms);
+  slot_maps_.Update(*shared_.view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);
   if (is_filling != was_filling) filling_since_ms_ = is_filling ? now_ms : 0;
   acl_.Now();  // Connections of users that were deleted elsewhere are to end, also silent ones.

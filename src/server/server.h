@@ -34,6 +34,7 @@
 #include "server/pause.h"
 #include "server/renamed_commands.h"
 #include "server/session_command.h"
+#include "server/slot_maps.h"
 #include "server/slow_log.h"
 #include "server/statistics.h"
 #include "server/subscribers.h"
@@ -61,6 +62,7 @@ class Server {
   const CommandRow* with_row() const { return with_row_; }
   Clients& clients() { return clients_; }
   Subscribers& subscribers() { return subscribers_; }
+  SlotMaps& slot_maps() { return slot_maps_; }
   Tracking& tracking() { return tracking_; }
   // What was published for this node's clients, by them or elsewhere; leaves nothing of it.
   void Deliver(std::vector<Publish>* publishes);
@@ -179,6 +181,7 @@ class Server {
   const RenamedCommands renamed_commands_;
 
   Clients clients_;  // Has its own lock, as those that follow.
+  SlotMaps slot_maps_;
   Subscribers subscribers_;
   Tracking tracking_;
   Acl acl_;

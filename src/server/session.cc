@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "resp/errors.h"
 #include "resp/look_ahead.h"
+#include "server/cluster_client.h"
 #include "server/server.h"
 #include "server/session_errors.h"
 #include "server/transaction.h"
@@ -45,6 +46,10 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
   client_.wake = std::move(names.wake);
   client_.connected_ms = now_ms;
   client_.active_ms = now_ms;
+  if (face == Face::kCluster) {
+    cluster_client_ = std::make_unique<ClusterClient>(server.slot_maps(), *server.shared().view(),
+                                                      client_.address);
+  }
   server_.clients().Add(&client_);
   statistics_.Add(Counter::kConnections);
 }
@@ -222,6 +227,7 @@ void Session::ResetState() {
   if (tracking_.on) SetTracking({});
   consistency_ = server_.DefaultConsistency();
   EndTransaction();
+  if (cluster_client_ != nullptr) cluster_client_->set_readonly(false);
   user_.Reset();
   server_.clients().ChangeWords(client_, [](ClientWords& words) {
     words.user = kDefaultUser;
@@ -306,6 +312,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
       LookAhead(rest);
     }
     Args args = parser_.args();
+    input_follows_ = parser_.consumed() < rest.size();
     if (!args.empty() && Execute(args, consistency_, false, now_ms) == Ran::kWaits) break;
     // What it has published for itself comes right behind the reply.
     if (!node_.outbox().publishes.empty()) {

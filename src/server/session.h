@@ -35,6 +35,7 @@
 
 namespace kindred {
 
+class ClusterClient;
 class Server;  // server/server.h: configuration, clients, statistics of the process
 class Transaction;
 struct AclVerdict;
@@ -115,6 +116,7 @@ class Session {
   Node& node() { return node_; }
   Face face() const { return client_.face; }
   Client& client() { return client_; }
+  ClusterClient* cluster_client() { return cluster_client_.get(); }  // Null on the plain face.
   int protocol() const { return protocol_; }
   void set_protocol(int protocol);
   uint8_t db() const { return db_; }
@@ -180,6 +182,10 @@ class Session {
   // same.
   Ran Submit(const CommandRow& called, const CommandRow& row, Args args,
              const Consistency& consistency, uint64_t now_ms);
+
+  // For clients with an old slot map (session_cluster.cc). True: it was answered with MOVED.
+  bool IsRedirected(const CommandRow& row, Args args, bool within_with, uint64_t now_ms);
+  std::vector<bool> ExtraVnodes(const CommandRow& row, Args args, uint64_t now_ms);
 
   // Transactions and what runs in several steps (session_transaction.cc).
   Ran Queue(const CommandRow& called, const CommandRow& row, const SessionCommand* command,
@@ -266,6 +272,7 @@ class Session {
   size_t commands_left_ = kCommandsPerTurn;  // In this turn.
   bool closing_ = false;                     // No further command is run.
   bool heard_http_ = false;
+  bool input_follows_ = false;  // Behind the command that runs.
   Replies replies_ = Replies::kOn;
   uint64_t sleeps_until_ms_ = 0;   // 0: it does not sleep.
   uint64_t reply_after_ = 0;       // Of the handler that runs.
@@ -278,6 +285,7 @@ class Session {
   uint8_t db_ = 0;
   Consistency consistency_;
   std::unique_ptr<Transaction> transaction_;
+  std::unique_ptr<ClusterClient> cluster_client_;
 };
 
 }  // namespace kindred

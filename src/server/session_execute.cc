@@ -91,6 +91,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   const bool has_context = within_with && consistency.context.has_value();
   const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript;
   if (has_context && as_one) return Refuse(kContextOfOneKey);
+  if (cluster_client_ != nullptr && IsRedirected(*row, args, within_with, now_ms)) return Ran::kYes;
   if (transaction_->open) {
     if (within_with) return Refuse(kWithInsideMulti);
     if (IsCrossSlot(*row, args)) return Reject(*row, args, kCrossSlot);
@@ -230,6 +231,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   request.protocol = protocol_;
   request.consistency = &consistency;
   request.cluster_face = face() == Face::kCluster;
+  if (request.cluster_face) request.extra_vnodes = ExtraVnodes(row, args, now_ms);
   request.user = ScriptUser();
   request.follows = flight_.ScriptBefore(touch);
   if (tracking_.no_loop) request.writer = writer();

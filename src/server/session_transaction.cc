@@ -192,6 +192,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
     request.protocol = protocol_;
     request.consistency = &consistency_;
     request.cluster_face = face() == Face::kCluster;
+    request.extra_vnodes = ExtraVnodes(*queued.row, request.args, now_ms);
     request.user = ScriptUser();
     if (tracking_.no_loop) request.writer = writer();
     request.deadline_ms = deadline_ms;

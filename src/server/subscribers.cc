@@ -1,5 +1,7 @@
 #include "server/subscribers.h"
 
+#include <optional>
+
 #include "base/glob.h"
 #include "resp/reply_writer.h"
 
@@ -112,18 +114,28 @@ std::array<Subscribers::Names, kChannelKinds> Subscribers::Leave(Client* client)
   return left;
 }
 
-void Subscribers::Deliver(Publish published, uint64_t bytes_max) {
+void Subscribers::Deliver(Publish published, uint64_t bytes_max, const Accepts& on_cluster_port) {
   const auto shared = std::make_shared<const Publish>(std::move(published));
   std::lock_guard lock(mutex_);
-  const auto& channels =
-      topics_[IndexOf(shared->shard ? ChannelKind::kShard : ChannelKind::kChannel)];
+  const auto post = [&](ChannelKind by, const Topic& topic) {
+    const Message message{shared, by == ChannelKind::kPattern ? topic.name : nullptr};
+    std::optional<bool> accepted;
+    for (Client* client : topic.clients) {
+      if (client->face == Face::kCluster && on_cluster_port != nullptr) {
+        if (!accepted.has_value()) accepted = on_cluster_port(by, *topic.name);
+        if (!*accepted) continue;
+      }
+      PostLocked(client, message, bytes_max);
+    }
+  };
+  const ChannelKind kind = shared->shard ? ChannelKind::kShard : ChannelKind::kChannel;
+  const auto& channels = topics_[IndexOf(kind)];
   if (const auto topic = channels.find(shared->channel); topic != channels.end()) {
-    for (Client* client : topic->second.clients) PostLocked(client, {shared, nullptr}, bytes_max);
+    post(kind, topic->second);
   }
   if (shared->shard) return;
   for (const auto& [pattern, topic] : topics_[IndexOf(ChannelKind::kPattern)]) {
-    if (!GlobMatch(pattern, shared->channel)) continue;
-    for (Client* client : topic.clients) PostLocked(client, {shared, topic.name}, bytes_max);
+    if (GlobMatch(pattern, shared->channel)) post(ChannelKind::kPattern, topic);
   }
 }
 

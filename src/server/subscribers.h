@@ -49,7 +49,10 @@ class Subscribers {
 
   // For all who have subscribed to its channel, or to a pattern that fits. A client for whom more
   // than `bytes_max` would lie here is disconnected; 0: there is no limit.
-  void Deliver(Publish published, uint64_t bytes_max);
+  // Clients of the cluster port get it only by subscriptions that `on_cluster_port` accepts, if
+  // that is given.
+  using Accepts = std::function<bool(ChannelKind kind, std::string_view name)>;
+  void Deliver(Publish published, uint64_t bytes_max, const Accepts& on_cluster_port = nullptr);
   // It need not have subscribed to anything.
   void Post(Client* client, std::shared_ptr<const CopiesNotice> notice);
   // Appends what lies here for the client.

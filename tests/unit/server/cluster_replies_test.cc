@@ -96,14 +96,26 @@ TEST_F(ClusterRepliesTest, SlotsNameNoPrimaryAsReplicaBeforeItsFirstSlot) {
       of_range.push_back(range.items[i].items[1].integer);
     }
   }
-  EXPECT_EQ(ports,
-            (std::vector<std::vector<int64_t>>{
-                {7101}, {7102, 7101}, {7101, 7102, 7103}, {7102, 7103, 7101}, {7101, 7102, 7103}}));
+  EXPECT_EQ(ports, (std::vector<std::vector<int64_t>>{{7101, 7101, 7101},
+                                                      {7102, 7101, 7102},
+                                                      {7101, 7102, 7103},
+                                                      {7102, 7103, 7101},
+                                                      {7101, 7102, 7103}}));
 }
 
 TEST_F(ClusterRepliesTest, ALivingReplicaTakesTheDeadMastersPlace) {
   std::vector<SlotRange> ranges = SlotRangesOf(View(1, {0}));
   EXPECT_EQ(ranges[0].nodes, (std::vector<uint16_t>{1, 0, 2}));
+}
+
+TEST_F(ClusterRepliesTest, SlotsListNoReplicaThatIsDown) {
+  EXPECT_EQ(ListedNodesOf(View(1, {0}), 0), (std::vector<uint16_t>{1, 2}));
+  ReplyNode reply =
+      Reply([&](ReplyWriter& writer) { WriteClusterSlots(View(1, {0}), /*tls=*/false, writer); });
+  for (const ReplyNode& range : reply.items) {
+    ASSERT_EQ(range.items.size(), 4u);
+    EXPECT_NE(range.items[3].items[1].integer, 7101);
+  }
 }
 
 TEST_F(ClusterRepliesTest, EveryNodeAnswersTheSame) {
