@@ -83,8 +83,9 @@ def sandbox():
         refused("Attempt to modify a readonly table", r.eval, script, 0)
     refused("Script attempted to access nonexistent global variable 'nothing'", r.eval,
             "return nothing", 0)
-    for name in ["print", "dofile", "os", "io", "require"]:
+    for name in ["print", "dofile", "io", "require"]:
         refused("nonexistent global variable", r.eval, f"return {name}.x", 0)
+    refused("user_script:1: ", r.eval, "return os.getenv('HOME')", 0)  # since 7.4 there is os.clock
 
 
 @case("EVALSHA, and the scripts that are known")

@@ -16,6 +16,7 @@
 #include "base/random.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
+#include "lua/meter.h"
 #include "network/acceptor.h"
 #include "network/hmac.h"
 #include "process/allocator.h"
@@ -197,6 +198,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   Settings settings = config_.settings(loops);
   settings.cache_bytes = memory_.record_bytes;
   shared_ = std::make_unique<Shared>(settings, *store_, identity_);
+  LuaMeter::SetClock(SteadyClockUs);
   shared_->scripts().set_log(
       [](int level, std::string_view text) { Log(static_cast<LogLevel>(level), "{}", text); });
   shared_->leases().BeginAt(began_us_);

@@ -46,11 +46,14 @@ absl::StatusOr<std::string> NameIn(std::string_view code) {
   return *name;
 }
 
-std::shared_ptr<const Script> ScriptOf(const Library& library, const LibraryFunction& function) {
+std::shared_ptr<const Script> ScriptOf(const LibraryFunction& function,
+                                       const std::shared_ptr<const std::string>& code,
+                                       const std::string& digest) {
   auto script = std::make_shared<Script>();
   script->name = function.name;
-  script->source = library.code;
-  script->library = Sha1Hex(library.code);
+  script->text = code;
+  script->source = *code;
+  script->library = digest;
   script->has_flags = true;
   for (const std::string& flag : function.flags) {
     if (flag == "no-writes") script->no_writes = true;
@@ -63,6 +66,11 @@ std::shared_ptr<const Script> ScriptOf(const Library& library, const LibraryFunc
 }  // namespace
 
 absl::StatusOr<std::string> FunctionLibraries::Add(std::string_view code, bool replaces) {
+  return Load(code, replaces, /*was_accepted=*/false);
+}
+
+absl::StatusOr<std::string> FunctionLibraries::Load(std::string_view code, bool replaces,
+                                                    bool was_accepted) {
   const auto name = NameIn(code);
   if (!name.ok()) return name.status();
   const auto old = libraries_.find(*name);
@@ -72,16 +80,18 @@ absl::StatusOr<std::string> FunctionLibraries::Add(std::string_view code, bool r
   auto library = std::make_shared<Library>();
   library->name = *name;
   library->code = code;
-  auto functions = Interpreter::OfThread().Load(library->code);
+  auto functions = Interpreter::OfThread().Load(code, was_accepted);
   if (!functions.ok()) return functions.status();
   library->functions = *std::move(functions);
+  const auto shared_code = std::make_shared<const std::string>(code);
+  const std::string digest = Sha1Hex(code);
   for (const LibraryFunction& function : library->functions) {
     const std::string lower = LowerCase(function.name);
     for (const auto& [other_name, other] : libraries_) {
       if (other_name == *name || !other->scripts.contains(lower)) continue;
       return Refused(fmt::format("ERR Function {} already exists", function.name));
     }
-    library->scripts[lower] = ScriptOf(*library, function);
+    library->scripts[lower] = ScriptOf(function, shared_code, digest);
   }
   libraries_[*name] = std::move(library);
   return *name;
@@ -119,7 +129,7 @@ std::string FunctionLibraries::Encode() const {
 FunctionLibraries FunctionLibraries::Decode(std::string_view text) {
   FunctionLibraries libraries;
   for (ByteReader in(text); in.ok() && in.remaining() > 0;) {
-    const auto unused = libraries.Add(in.Bytes(), true);
+    const auto unused = libraries.Load(in.Bytes(), /*replaces=*/true, /*was_accepted=*/true);
     static_cast<void>(unused);
   }
   return libraries;

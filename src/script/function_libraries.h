@@ -55,6 +55,8 @@ class FunctionLibraries {
   static FunctionLibraries Decode(std::string_view text);
 
  private:
+  absl::StatusOr<std::string> Load(std::string_view code, bool replaces, bool was_accepted);
+
   Map libraries_;
 };
 

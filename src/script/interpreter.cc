@@ -1,92 +1,55 @@
 #include "script/interpreter.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <lua5.1/lua.hpp>
-#include <string_view>
 #include <utility>
 
 #include "base/check.h"
 #include "fmt/format.h"
+#include "lua/protected_calls.h"
+#include "lua/read_only.h"
+#include "lua/sandbox.h"
+#include "script/lua_errors.h"
 #include "script/lua_functions.h"
 #include "script/lua_redis.h"
-#include "script/lua_sandbox.h"
 #include "script/lua_values.h"
 
 namespace kindred {
 namespace {
 
-constexpr size_t kFunctionsMax = 8192;  // compiled ones; then all are forgotten
-constexpr int kStepsAtATime = 1000;
-constexpr uint64_t kCollectEvery = 50;  // runs
-constexpr size_t kCollectAllAbove = size_t{32} << 20;
-// A run that wants more than it has goes on only to find out what else it wants.
-constexpr uint64_t kGuessStepsMax = 10'000'000;
-constexpr uint64_t kLoadStepsMax = 20'000'000;
+using Limits = LuaMeter::Limits;
 
-// Where a function is kept.
-std::string KeyOf(const Script& function) { return function.library + LowerCase(function.name); }
+// How long a loop may be held up. 300,000 steps take about a millisecond.
+constexpr Limits kLoopLimits = {Interpreter::kBytesMax, 300'000, 10'000};
+constexpr Limits kCompileLimits = {Interpreter::kBytesMax, 20'000'000, 50'000};
+constexpr Limits kLoadLimits = {Interpreter::kBytesMax, 20'000'000, 500'000};
+constexpr Limits kReloadLimits = {Interpreter::kBytesMax, 2'000'000'000};
+// A run that wants more than it has goes on only to find out what else it wants. On a worker it
+// ends after so many steps without a new key.
+constexpr uint64_t kGuessStepsMax = 10'000'000;
+constexpr int kCollectEvery = 50;  // uses
+
+Limits UntilKilled(const std::atomic<bool>* kill) {
+  return {.bytes_max = Interpreter::kBytesMax, .kill = kill};
+}
+
+struct AllInterpreters {
+  std::mutex mutex;
+  std::vector<Interpreter*> list;
+};
+
+// Never destroyed: threads may end after the static objects.
+AllInterpreters& Interpreters() {
+  static auto* const all = new AllInterpreters;
+  return *all;
+}
+
+const std::string& DigestOf(const Script& script) {
+  return script.library.empty() ? script.name : script.library;
+}
 
 // The first line stays as an empty one, so that the others keep their numbers.
 std::string_view BehindFirstLine(std::string_view text) {
   return text.substr(std::min(text.find('\n'), text.size()));
-}
-
-// Calls `body` so that an error in it ends no more than that; what it was, or empty.
-template <typename Body>
-std::string Protected(lua_State* lua, Body body) {
-  const auto call = [](lua_State* state) {
-    (*static_cast<Body*>(lua_touserdata(state, 1)))();
-    return 0;
-  };
-  if (lua_cpcall(lua, call, &body) == 0) return {};
-  const char* text = lua_tostring(lua, -1);
-  std::string error = text == nullptr ? "an error without a text" : text;
-  lua_settop(lua, 0);
-  return error;
-}
-
-// What was raised, as {err, source, line}: where it was in the script, if it was there.
-int OnError(lua_State* lua) {
-  if (!lua_istable(lua, 1)) {
-    const char* text = lua_tostring(lua, 1);
-    PushError(lua, fmt::format("ERR {}", text == nullptr ? "an error without a text" : text));
-    lua_replace(lua, 1);
-  }
-  lua_Debug place{};
-  for (int level = 1; level <= 2; ++level) {
-    if (lua_getstack(lua, level, &place) == 0) break;
-    lua_getinfo(lua, "Sl", &place);
-    if (std::string_view(place.what) == "C") continue;
-    lua_pushstring(lua, place.source);
-    lua_setfield(lua, 1, "source");
-    lua_pushinteger(lua, place.currentline);
-    lua_setfield(lua, 1, "line");
-    break;
-  }
-  lua_settop(lua, 1);
-  return 1;
-}
-
-std::string FieldOf(lua_State* lua, const char* name) {
-  lua_getfield(lua, -1, name);
-  size_t length = 0;
-  const char* text = lua_tolstring(lua, -1, &length);
-  std::string field(text == nullptr ? "" : text, length);
-  lua_pop(lua, 1);
-  return field;
-}
-
-// The error on the top of the stack, as clients are told.
-std::string ErrorText(lua_State* lua, const std::string& sha) {
-  if (!lua_istable(lua, -1)) {
-    const char* text = lua_tostring(lua, -1);
-    return fmt::format("ERR Error running script {}, {}", sha, text == nullptr ? "" : text);
-  }
-  std::string text = FieldOf(lua, "err");
-  const std::string source = FieldOf(lua, "source"), line = FieldOf(lua, "line");
-  if (!source.empty()) text += fmt::format(" script: {}, on {}:{}.", sha, source, line);
-  return text;
 }
 
 // Pushes a table of the texts.
@@ -99,6 +62,16 @@ void PushTexts(lua_State* lua, const Texts& texts, size_t count, TextOf text_of)
   }
 }
 
+// Pops two values and makes them the globals KEYS and ARGV.
+void SetKeysAndArguments(const LuaSandbox& sandbox) {
+  lua_State* lua = sandbox.lua();
+  sandbox.PushWritableGlobals();
+  lua_insert(lua, -3);
+  lua_setfield(lua, -3, "ARGV");
+  lua_setfield(lua, -2, "KEYS");
+  lua_pop(lua, 1);
+}
+
 }  // namespace
 
 Interpreter& Interpreter::OfThread() {
@@ -106,212 +79,247 @@ Interpreter& Interpreter::OfThread() {
   return interpreter;
 }
 
-void Interpreter::Close::operator()(lua_State* lua) const { lua_close(lua); }
+Interpreter::Interpreter() {
+  std::lock_guard lock(Interpreters().mutex);
+  Interpreters().list.push_back(this);
+}
 
-Interpreter::Interpreter() : lua_(lua_newstate(Allocate, this)) {
-  CHECK(lua_ != nullptr);
-  lua_State* lua = lua_.get();
-  const std::string error = Protected(lua, [&] {
-    OpenLibraries(lua);
+Interpreter::~Interpreter() {
+  std::lock_guard lock(Interpreters().mutex);
+  std::erase(Interpreters().list, this);
+}
+
+void Interpreter::FlushAll() {
+  std::lock_guard all_lock(Interpreters().mutex);
+  for (Interpreter* each : Interpreters().list) {
+    each->is_flushed_ = true;
+    const std::unique_lock lock(each->mutex_, std::try_to_lock);
+    if (lock.owns_lock()) each->Close();
+  }
+}
+
+size_t Interpreter::bytes() {
+  std::lock_guard lock(mutex_);
+  return sandbox_ == nullptr ? 0 : sandbox_->meter().bytes();
+}
+
+void Interpreter::OpenSandbox() {
+  if (sandbox_ != nullptr) return;
+  sandbox_ = std::make_unique<LuaSandbox>();
+  lua_State* lua = sandbox_->lua();
+  const auto error = sandbox_->Protected([&] {
+    sandbox_->PushWritableGlobals();
     PushRedisLibrary(lua);
-    lua_setglobal(lua, "redis");
-    HideGlobals(lua);
-    lua_pushvalue(lua, -1);
-    PushReadOnly(lua);
-    function_globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
-    hidden_ = luaL_ref(lua, LUA_REGISTRYINDEX);
-    globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
+    MakeReadOnly(lua);
+    lua_setfield(lua, -2, "redis");
     lua_newtable(lua);
     PushLoadingLibrary(lua);
     RefuseUnknownFields(lua);
-    PushReadOnly(lua);
+    MakeReadOnly(lua);
     lua_setfield(lua, -2, "redis");
     RefuseUnknownFields(lua);
     loading_globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
   });
-  CHECK(error.empty());
+  CHECK(!error.has_value());
 }
 
-Interpreter::~Interpreter() = default;
-
-void* Interpreter::Allocate(void* self, void* block, size_t old_bytes, size_t bytes) {
-  size_t& held = static_cast<Interpreter*>(self)->bytes_;
-  if (bytes == 0) {
-    std::free(block);
-    held -= old_bytes;
-    return nullptr;
-  }
-  if (bytes > old_bytes && held - old_bytes + bytes > kBytesMax) return nullptr;
-  void* moved = std::realloc(block, bytes);
-  if (moved != nullptr) held += bytes - old_bytes;
-  return moved;
+void Interpreter::Close() {
+  is_flushed_ = false;
+  compiled_ = {};
+  sandbox_.reset();
 }
 
-void Interpreter::ForgetFunctions() {
-  for (const auto& [name, function] : functions_) {
-    luaL_unref(lua_.get(), LUA_REGISTRYINDEX, function);
+void Interpreter::CleanUp() {
+  const LuaMeter& meter = sandbox_->meter();
+  if (is_flushed_ || meter.was_full()) return Close();
+  if (meter.bytes() > kCacheBytesMax) {
+    lua_gc(sandbox_->lua(), LUA_GCCOLLECT, 0);
+    // With less room than this, whole collections would follow each other closely.
+    if (meter.bytes() > kCacheBytesMax / 4 * 3) Close();
+  } else if (++uses_ % kCollectEvery == 0) {
+    lua_gc(sandbox_->lua(), LUA_GCSTEP, kCollectEvery);
   }
-  functions_.clear();
 }
 
 absl::Status Interpreter::Compile(const Script& script) {
-  if (!script.library.empty()) {
-    if (functions_.contains(KeyOf(script))) return absl::OkStatus();
-    return Load(script.source).status();
-  }
-  if (functions_.contains(script.name)) return absl::OkStatus();
-  lua_State* lua = lua_.get();
-  const std::string error = Protected(lua, [&] {
-    if (functions_.size() >= kFunctionsMax) ForgetFunctions();
-    LoadText(lua, script.has_flags ? BehindFirstLine(script.source) : script.source,
-             "@user_script");
-    functions_[script.name] = luaL_ref(lua, LUA_REGISTRYINDEX);
-  });
-  if (error.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      fmt::format("ERR Error compiling script (new function): {}", error));
-}
-
-absl::StatusOr<std::vector<LibraryFunction>> Interpreter::Load(const std::string& code) {
-  CHECK(run_ == nullptr && loading_ == nullptr);
-  lua_State* lua = lua_.get();
-  Loading loading{Sha1Hex(code), {}};
-  std::string why = "compiling function";
-  std::string error = Protected(lua, [&] {
-    if (functions_.size() >= kFunctionsMax) ForgetFunctions();
-    LoadText(lua, BehindFirstLine(code), "@user_function");
-  });
-  if (error.empty()) {
-    loading_ = &loading;
-    steps_ = 0;
-    why = "registering functions";
-    error = Protected(lua, [&] {
-      ShowGlobals(loading_globals_);
-      lua_sethook(lua, OnSteps, LUA_MASKCOUNT, kStepsAtATime);
-      lua_pushcfunction(lua, OnError);
-      LoadText(lua, BehindFirstLine(code), "@user_function");
-      lua_rawgeti(lua, LUA_REGISTRYINDEX, function_globals_);
-      lua_setfenv(lua, -2);
-      if (lua_pcall(lua, 0, 0, -2) == 0) return;
-      const std::string text = lua_istable(lua, -1) ? FieldOf(lua, "err") : "not enough memory";
-      lua_pushstring(lua, text.substr(text.starts_with("ERR ") ? 4 : 0).c_str());
-      lua_error(lua);
-    });
-    const std::string unused = Protected(lua, [&] { ShowGlobals(hidden_); });
-    loading_ = nullptr;
-  }
+  std::lock_guard lock(mutex_);
+  OpenSandbox();
+  const absl::Status status = Prepare(script, nullptr);
   CleanUp();
-  if (!error.empty())
-    return absl::InvalidArgumentError(fmt::format("ERR Error {}: {}", why, error));
-  if (loading.functions.empty()) {
-    return absl::InvalidArgumentError("ERR No functions registered");
-  }
-  return std::move(loading.functions);
+  return absl::IsDeadlineExceeded(status) ? absl::OkStatus() : status;
 }
 
-bool Interpreter::Register(LibraryFunction function) {
+absl::StatusOr<std::vector<LibraryFunction>> Interpreter::Load(std::string_view code,
+                                                               bool was_accepted) {
+  std::lock_guard lock(mutex_);
+  OpenSandbox();
+  auto functions = LoadLibrary(code, was_accepted ? kReloadLimits : kLoadLimits);
+  CleanUp();
+  return functions;
+}
+
+absl::Status Interpreter::Prepare(const Script& script, const std::atomic<bool>* kill) {
+  if (compiled_.contains(DigestOf(script))) return absl::OkStatus();
+  if (script.library.empty()) {
+    return CompileScript(script, kill == nullptr ? kCompileLimits : UntilKilled(kill));
+  }
+  return LoadLibrary(script.source, kill == nullptr ? kLoadLimits : UntilKilled(kill)).status();
+}
+
+absl::Status Interpreter::CompileScript(const Script& script, const Limits& limits) {
+  lua_State* lua = sandbox_->lua();
+  LuaMeter& meter = sandbox_->meter();
+  const auto error = sandbox_->Protected([&] {
+    meter.Start(lua, limits);
+    const std::string_view text = script.has_flags ? BehindFirstLine(script.source) : script.source;
+    if (!CompileText(lua, text, "@user_script")) lua_error(lua);
+    meter.Finish();
+    compiled_[script.name] = {luaL_ref(lua, LUA_REGISTRYINDEX), text.size()};
+  });
+  if (!error.has_value()) return absl::OkStatus();
+  if (meter.stop() != LuaMeter::Stop::kNone) return absl::DeadlineExceededError(kScriptKilled);
+  return absl::InvalidArgumentError(
+      fmt::format("ERR Error compiling script (new function): {}", *error));
+}
+
+absl::StatusOr<std::vector<LibraryFunction>> Interpreter::LoadLibrary(std::string_view code,
+                                                                      const Limits& limits) {
+  lua_State* lua = sandbox_->lua();
+  LuaMeter& meter = sandbox_->meter();
+  Loading loading;
+  loading_ = &loading;
+  std::string_view stage = "compiling function";
+  const auto error = sandbox_->Protected([&] {
+    lua_newtable(lua);
+    loading.table = luaL_ref(lua, LUA_REGISTRYINDEX);
+    sandbox_->PushGlobals();
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, loading_globals_);
+    RedirectReadOnly(lua);
+    meter.Start(lua, limits);
+    if (!CompileText(lua, BehindFirstLine(code), "@user_function")) lua_error(lua);
+    stage = "registering functions";
+    meter.NoteBlock(code.size());
+    if (lua_pcall(lua, 0, 0, 0) != 0) RaiseAsText(lua);
+  });
+  loading_ = nullptr;
+  const bool is_loaded = !error.has_value() && !loading.functions.empty();
+  const auto failure = sandbox_->Protected([&] {
+    sandbox_->PushGlobals();
+    sandbox_->PushWritableGlobals();
+    RedirectReadOnly(lua);
+    int unused = loading.table;
+    if (is_loaded) {
+      const Compiled library = {loading.table, meter.largest_block()};
+      const auto [known, is_new] = compiled_.try_emplace(Sha1Hex(code), library);
+      unused = is_new ? LUA_NOREF : std::exchange(known->second, library).reference;
+    }
+    luaL_unref(lua, LUA_REGISTRYINDEX, unused);
+  });
+  CHECK(!failure.has_value());
+  if (is_loaded) return std::move(loading.functions);
+  if (!error.has_value()) return absl::InvalidArgumentError("ERR No functions registered");
+  if (meter.stop() == LuaMeter::Stop::kKilled) return absl::DeadlineExceededError(kScriptKilled);
+  if (meter.stop() != LuaMeter::Stop::kNone) {
+    return absl::DeadlineExceededError(fmt::format("ERR Error {}: FUNCTION LOAD timeout", stage));
+  }
+  return absl::InvalidArgumentError(fmt::format("ERR Error {}: {}", stage, *error));
+}
+
+bool Interpreter::Register(lua_State* lua, LibraryFunction function) {
   const std::string lower = LowerCase(function.name);
-  const bool is_known = std::ranges::any_of(
-      loading_->functions, [&](const auto& known) { return LowerCase(known.name) == lower; });
-  if (is_known) return false;
-  lua_State* lua = lua_.get();
-  int& reference = functions_.try_emplace(loading_->digest + lower, LUA_NOREF).first->second;
-  luaL_unref(lua, LUA_REGISTRYINDEX, reference);
-  reference = luaL_ref(lua, LUA_REGISTRYINDEX);
+  lua_rawgeti(lua, LUA_REGISTRYINDEX, loading_->table);
+  lua_getfield(lua, -1, lower.c_str());
+  if (!lua_isnil(lua, -1)) return false;
+  lua_pushvalue(lua, -3);
+  lua_setfield(lua, -3, lower.c_str());
   loading_->functions.push_back(std::move(function));
   return true;
 }
 
-// What functions see of the globals.
-void Interpreter::ShowGlobals(int table) {
-  lua_State* lua = lua_.get();
-  lua_rawgeti(lua, LUA_REGISTRYINDEX, function_globals_);
-  lua_getmetatable(lua, -1);
-  lua_rawgeti(lua, LUA_REGISTRYINDEX, table);
-  lua_setfield(lua, -2, "__index");
-  lua_pop(lua, 2);
+void Interpreter::Run(ScriptRun& run, ReplyWriter& reply) {
+  std::lock_guard lock(mutex_);
+  OpenSandbox();
+  const absl::Status prepared = Prepare(run.script(), run.context().stop);
+  prepared.ok() ? RunPrepared(run, reply) : reply.Error(std::string(prepared.message()));
+  NoteStop(run.context());
+  CleanUp();
 }
 
-void Interpreter::Run(ScriptRun& run, ReplyWriter& reply) {
-  if (const auto compiled = Compile(run.script()); !compiled.ok()) {
-    return reply.Error(std::string(compiled.message()));
-  }
-  CHECK(run_ == nullptr);
+void Interpreter::RunPrepared(ScriptRun& run, ReplyWriter& reply) {
+  lua_State* lua = sandbox_->lua();
   run_ = &run;
-  steps_ = 0;
-  std::string bytes;
-  ReplyWriter writer(&bytes, reply.protocol());
-  const std::string error = Protected(lua_.get(), [&] { Call(run.script(), writer); });
-  if (error.empty()) {
-    reply.Raw(bytes);
-  } else {
-    reply.Error(fmt::format("ERR Error running script {}, {}", run.script().name, error));
-  }
-  CleanUp();
+  wanted_keys_.reset();
+  log_bytes_ = 0;
+  const size_t begin = reply.out()->size();
+  const auto error = sandbox_->Protected([&] { Call(run.script(), reply); });
   run_ = nullptr;
+  if (error.has_value()) {
+    reply.out()->resize(begin);
+    const bool is_stopped = sandbox_->meter().stop() != LuaMeter::Stop::kNone;
+    reply.Error(is_stopped
+                    ? kScriptKilled
+                    : fmt::format("ERR Error running script {}, {}", run.script().name, *error));
+  }
+  // The next call may be a function, and of another client.
+  lua_pushnil(lua);
+  lua_pushnil(lua);
+  SetKeysAndArguments(*sandbox_);
 }
 
 // Scripts have their keys and arguments as globals, functions as their own two arguments.
 void Interpreter::Call(const Script& script, ReplyWriter& reply) {
-  lua_State* lua = lua_.get();
+  lua_State* lua = sandbox_->lua();
   const ScriptCall& call = run_->script_call();
+  const Compiled& compiled = compiled_.at(DigestOf(script));
   const bool is_function = !script.library.empty();
-  lua_rawgeti(lua, LUA_REGISTRYINDEX, globals_);
-  lua_replace(lua, LUA_GLOBALSINDEX);
-  lua_pushcfunction(lua, OnError);
-  lua_rawgeti(lua, LUA_REGISTRYINDEX, functions_.at(is_function ? KeyOf(script) : script.name));
-  lua_rawgeti(lua, LUA_REGISTRYINDEX, is_function ? function_globals_ : globals_);
-  lua_setfenv(lua, -2);
+  const std::atomic<bool>* kill = run_->context().stop;
+  sandbox_->SeedRandom(run_->random().Next());
+  sandbox_->meter().Start(lua, kill == nullptr ? kLoopLimits : UntilKilled(kill));
+  sandbox_->meter().NoteBlock(compiled.largest_block);
+  lua_pushcfunction(lua, LocateError);
+  const int handler = lua_gettop(lua);
+  lua_rawgeti(lua, LUA_REGISTRYINDEX, compiled.reference);
+  if (is_function) lua_getfield(lua, -1, LowerCase(script.name).c_str());
+  sandbox_->PushGlobals();
+  lua_setfenv(lua, -2);  // the last call may have changed it
   PushTexts(lua, call.keys, call.declared, [](const ScriptCall::Key& key) { return key.name; });
   PushTexts(lua, call.arguments, call.arguments.size(), [](std::string_view text) { return text; });
-  if (!is_function) {
-    lua_rawgeti(lua, LUA_REGISTRYINDEX, hidden_);
-    lua_insert(lua, -3);
-    lua_setfield(lua, -3, "ARGV");
-    lua_setfield(lua, -2, "KEYS");
-    lua_pop(lua, 1);
+  if (!is_function) SetKeysAndArguments(*sandbox_);
+  sandbox_->meter().Check(lua);
+  if (lua_pcall(lua, is_function ? 2 : 0, 1, handler) != 0) {
+    sandbox_->meter().Finish();
+    return reply.Error(ScriptErrorText(lua, script.name));
   }
-  lua_sethook(lua, OnSteps, LUA_MASKCOUNT, kStepsAtATime);
-  const int arguments = is_function ? 2 : 0;
-  if (lua_pcall(lua, arguments, 1, -2 - arguments) != 0) {
-    return reply.Error(ErrorText(lua, script.name));
-  }
-  lua_sethook(lua, nullptr, 0, 0);
-  WriteValue(lua, run_->protocol(), reply);
+  WriteValue(lua, run_->protocol(), kBytesMax, reply);
 }
 
-void Interpreter::CleanUp() {
-  lua_State* lua = lua_.get();
-  lua_sethook(lua, nullptr, 0, 0);
-  lua_settop(lua, 0);
-  if (bytes_ > kCollectAllAbove) {
-    lua_gc(lua, LUA_GCCOLLECT, 0);
-  } else if (++runs_ % kCollectEvery == 0) {
-    lua_gc(lua, LUA_GCSTEP, kCollectEvery);
+// A run that is stopped on a loop is repeated on a thread of its own. One that runs out of steps
+// while it wants something may just have guessed wrongly, and gets another turn on the loop.
+void Interpreter::NoteStop(ScriptContext& context) {
+  const LuaMeter::Stop stop = sandbox_->meter().stop();
+  if (stop == LuaMeter::Stop::kClock || (stop == LuaMeter::Stop::kSteps && context.wants.empty())) {
+    context.wants.time = true;
   }
 }
 
-// Once it has said that a script has to end, it says so at every step: no pcall can go on.
-void Interpreter::OnSteps(lua_State* lua, lua_Debug*) {
-  Interpreter& self = OfThread();
-  self.steps_ += kStepsAtATime;
-  if (self.loading_ != nullptr) {
-    if (self.steps_ <= kLoadStepsMax) return;
-    lua_sethook(lua, OnSteps, LUA_MASKCOUNT, 1);
-    PushError(lua, "ERR FUNCTION LOAD timeout");
-    lua_error(lua);
+void Interpreter::OnCommand(lua_State* lua) {
+  LuaMeter& meter = sandbox_->meter();
+  const ScriptContext& context = run_->context();
+  if (context.stop != nullptr && !context.wants.empty() &&
+      std::exchange(wanted_keys_, context.wants.keys.size()) != context.wants.keys.size()) {
+    meter.set_steps_max(meter.steps() + kGuessStepsMax);
   }
-  ScriptContext& context = self.run_->context();
-  const bool guesses = !context.wants.empty();
-  const bool killed = context.stop != nullptr && context.stop->load(std::memory_order_relaxed);
-  const uint64_t steps_max = context.stop == nullptr ? kLoopStepsMax
-                             : guesses               ? kGuessStepsMax
-                                                     : UINT64_MAX;
-  if (!killed && self.steps_ <= steps_max) return;
-  if (!killed && !guesses) context.wants.time = true;
-  lua_sethook(lua, OnSteps, LUA_MASKCOUNT, 1);
-  PushError(lua, "ERR Script killed by user with SCRIPT KILL...");
-  lua_error(lua);
+  meter.Check(lua);  // the command may have taken any time
+}
+
+void Interpreter::Log(int level, std::string_view line) {
+  constexpr size_t kLineOverheadBytes = 64;
+  // What a library logs while it is loaded would be repeated by every thread of every node.
+  if (run_ == nullptr || log_bytes_ >= kLogBytesMax) return;
+  auto& log = run_->context().log;
+  log.emplace_back(level, line.substr(0, kLogBytesMax - log_bytes_));
+  log_bytes_ += line.size() + kLineOverheadBytes;
+  if (log_bytes_ >= kLogBytesMax) log.emplace_back(level, "the script's further lines are dropped");
 }
 
 }  // namespace kindred

@@ -1,87 +1,112 @@
-// Lua 5.1 as Redis's scripts expect it: with its libraries, but nothing that reaches out of the
-// script, and with globals that no script can change. One for each thread that runs scripts, with
-// the scripts that it has compiled.
+// Runs scripts and functions in a Lua sandbox (lua/sandbox.h), within limits of time and memory.
+// There is one interpreter for each thread that runs scripts.
 //
-// Debian's liblua5.1-c++ throws its errors as exceptions, so C++ code may stand between a script
-// and what it calls. All calls into Lua are protected: without that an error would end the process.
+// It caches what it has compiled. The cache is dropped together with the whole Lua state when it
+// grows too large, when a script has run out of memory, and at SCRIPT FLUSH; a script is compiled
+// again when it is next called.
 #ifndef KINDRED_SCRIPT_INTERPRETER_H_
 #define KINDRED_SCRIPT_INTERPRETER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lua/meter.h"
 #include "resp/reply_writer.h"
 #include "script/script_run.h"
 
-struct lua_State;
-struct lua_Debug;
-
 namespace kindred {
+
+class LuaSandbox;
 
 class Interpreter {
  public:
-  // All that the scripts of a thread may have at a time.
+  // Of the memory of one call. Its reply, and the arguments of each command, may be as large again.
   static constexpr size_t kBytesMax = size_t{256} << 20;
-  // Steps of Lua after which a script gives up its loop: about a millisecond.
-  static constexpr uint64_t kLoopStepsMax = 300'000;
+  // Of the Lua state between calls.
+  static constexpr size_t kCacheBytesMax = size_t{32} << 20;
+  // Of what one call writes to the log; the rest is dropped.
+  static constexpr size_t kLogBytesMax = size_t{4} << 20;
 
   static Interpreter& OfThread();
+  // Frees the Lua states of all threads: at once, or at the end of the script that runs. Any
+  // thread.
+  static void FlushAll();
 
   Interpreter();
   ~Interpreter();
   Interpreter(const Interpreter&) = delete;
 
-  // Keeps the script at hand. The error is Redis's, with its code word.
+  // Checks the syntax; the error is Redis's, with its code word. A script that takes too long to
+  // compile passes, and is compiled when it runs.
   absl::Status Compile(const Script& script);
   // Runs the script and writes one reply.
   void Run(ScriptRun& run, ReplyWriter& reply);
 
-  // Runs the code of a library of functions, and keeps those that it registers at hand.
-  absl::StatusOr<std::vector<LibraryFunction>> Load(const std::string& code);
+  // Runs the code of a library, and returns the functions that it registers. One that has been
+  // accepted before has no time limit, so that a busy node does not lose it.
+  absl::StatusOr<std::vector<LibraryFunction>> Load(std::string_view code, bool was_accepted);
+
+  // Of the Lua state; 0: there is none.
+  size_t bytes();
 
   // --- for what scripts call
 
-  // What runs now. REQUIRES: something does.
-  bool is_running() const { return run_ != nullptr; }
+  // REQUIRES: a script runs
   ScriptRun& run() { return *run_; }
+  // After each command that the script has called. May raise a Lua error.
+  void OnCommand(lua_State* lua);
+  void Log(int level, std::string_view line);
   bool is_loading() const { return loading_ != nullptr; }
-  // A function of the library that is loaded; its callback is on the top of the stack. False: it
-  // has one of this name. REQUIRES: is_loading
-  bool Register(LibraryFunction function);
+  // A function of the library that is being loaded; its callback is at the top of the stack.
+  // False: the library has one of this name. REQUIRES: is_loading()
+  bool Register(lua_State* lua, LibraryFunction function);
 
  private:
-  struct Close {
-    void operator()(lua_State* lua) const;
+  // A script's function, or the table of a library's functions by their names in lower case.
+  struct Compiled {
+    int reference = 0;
+    size_t largest_block = 0;  // that it may hold, for the meter
   };
-
-  static void* Allocate(void* self, void* block, size_t old_bytes, size_t bytes);
-  static void OnSteps(lua_State* lua, lua_Debug* debug);
-  // A library while its code runs.
   struct Loading {
-    std::string digest;
+    int table = 0;
     std::vector<LibraryFunction> functions;
   };
-  void Call(const Script& script, ReplyWriter& reply);
-  void ShowGlobals(int table);
-  void ForgetFunctions();
-  void CleanUp();
 
-  size_t bytes_ = 0;
-  std::unique_ptr<lua_State, Close> lua_;
-  // References, by the script's digest, or the library's with the function's name.
-  absl::flat_hash_map<std::string, int> functions_;
-  // References to what scripts see of the globals, and to the table behind that; to what functions
-  // see, which is the same or, while their library is loaded, the last.
-  int globals_ = 0, hidden_ = 0, function_globals_ = 0, loading_globals_ = 0;
-  uint64_t steps_ = 0, runs_ = 0;
-  ScriptRun* run_ = nullptr;
+  // All of these: REQUIRES: mutex_
+  void OpenSandbox();
+  // A stop by the meter gives the code kDeadlineExceeded.
+  absl::Status CompileScript(const Script& script, const LuaMeter::Limits& limits);
+  absl::StatusOr<std::vector<LibraryFunction>> LoadLibrary(std::string_view code,
+                                                           const LuaMeter::Limits& limits);
+  absl::Status Prepare(const Script& script, const std::atomic<bool>* kill);
+  void RunPrepared(ScriptRun& run, ReplyWriter& reply);
+  void Call(const Script& script, ReplyWriter& reply);
+  void NoteStop(ScriptContext& context);
+  void CleanUp();
+  void Close();
+
+  std::atomic<bool> is_flushed_ = false;
+  // Held by the owner while it uses the state, and by FlushAll. Guards everything below.
+  std::mutex mutex_;
+  std::unique_ptr<LuaSandbox> sandbox_;                  // null until it is needed
+  absl::flat_hash_map<std::string, Compiled> compiled_;  // by digest
+  int loading_globals_ = 0;  // reference to what a library sees while it is loaded
+  uint64_t uses_ = 0;
   Loading* loading_ = nullptr;
+  // Of the script that runs.
+  ScriptRun* run_ = nullptr;
+  std::optional<size_t> wanted_keys_;  // after its last command, once it has wanted something
+  size_t log_bytes_ = 0;
 };
 
 }  // namespace kindred

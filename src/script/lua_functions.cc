@@ -1,10 +1,10 @@
 #include "script/lua_functions.h"
 
 #include <algorithm>
-#include <lua5.1/lua.hpp>
 #include <string>
 
 #include "fmt/format.h"
+#include "lua/api.h"
 #include "script/interpreter.h"
 #include "script/lua_redis.h"
 #include "script/lua_values.h"
@@ -17,10 +17,13 @@ int RaiseLibraryError(lua_State* lua, std::string_view error) {
   return lua_error(lua);
 }
 
-std::string TextAt(lua_State* lua, int index) {
-  size_t length = 0;
-  const char* text = lua_tolstring(lua, index, &length);
-  return {text, length};
+// A copy of the string that outlives the call, and so counts towards its memory.
+std::string KeptText(lua_State* lua, int index) {
+  constexpr size_t kOverheadBytes = 256;
+  const std::string_view text = TextAt(lua, index);
+  LuaMeter::Of(lua).Hold(lua, text.size() + kOverheadBytes);
+  LuaMeter::Of(lua).Charge(lua, text.size() + kOverheadBytes);
+  return std::string(text);
 }
 
 constexpr std::string_view kFunctionFlags[] = {"no-writes", "allow-oom", "allow-stale",
@@ -31,7 +34,7 @@ void ReadFlags(lua_State* lua, LibraryFunction* function) {
   for (int i = 1;; ++i) {
     lua_rawgeti(lua, -1, i);
     if (lua_isnil(lua, -1)) break;
-    const std::string flag = lua_type(lua, -1) == LUA_TSTRING ? TextAt(lua, -1) : "";
+    const std::string flag = lua_type(lua, -1) == LUA_TSTRING ? KeptText(lua, -1) : "";
     if (std::ranges::find(kFunctionFlags, flag) == std::end(kFunctionFlags))
       RaiseLibraryError(lua, "unknown flag given");
     function->flags.push_back(flag);
@@ -46,7 +49,7 @@ void ReadNamed(lua_State* lua, LibraryFunction* function) {
   lua_settop(lua, 1);
   lua_pushnil(lua);  // the callback's place
   for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
-    const std::string field = lua_type(lua, -2) == LUA_TSTRING ? TextAt(lua, -2) : "";
+    const std::string_view field = lua_type(lua, -2) == LUA_TSTRING ? TextAt(lua, -2) : "";
     const int type = lua_type(lua, -1);
     const auto expect = [&](int expected, std::string_view what) {
       if (type == expected) return;
@@ -55,11 +58,11 @@ void ReadNamed(lua_State* lua, LibraryFunction* function) {
     };
     if (field == "function_name") {
       expect(LUA_TSTRING, "string");
-      function->name = TextAt(lua, -1);
+      function->name = KeptText(lua, -1);
       has_name = true;
     } else if (field == "description") {
       expect(LUA_TSTRING, "string");
-      function->description = TextAt(lua, -1);
+      function->description = KeptText(lua, -1);
     } else if (field == "callback") {
       expect(LUA_TFUNCTION, "function");
       lua_pushvalue(lua, -1);
@@ -105,11 +108,11 @@ int RegisterFunction(lua_State* lua) {
       return RaiseLibraryError(lua,
                                "second argument to redis.register_function must be a function");
     }
-    function.name = TextAt(lua, 1);
+    function.name = KeptText(lua, 1);
   }
   if (!IsFunctionName(function.name)) return RaiseLibraryError(lua, kBadFunctionName);
   lua_settop(lua, 2);
-  if (!interpreter.Register(std::move(function))) {
+  if (!interpreter.Register(lua, std::move(function))) {
     return RaiseLibraryError(lua, "Function already exists in the library");
   }
   return 0;

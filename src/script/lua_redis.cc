@@ -1,11 +1,11 @@
 #include "script/lua_redis.h"
 
 #include <deque>
-#include <lua5.1/lua.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "lua/api.h"
 #include "script/interpreter.h"
 #include "script/lua_values.h"
 
@@ -27,6 +27,7 @@ class CalledArgs {
       PushError(lua, "ERR Please specify at least one argument for this redis lib call");
       return false;
     }
+    size_t bytes = 0;
     for (int i = 1; i <= count; ++i) {
       if (lua_type(lua, i) == LUA_TNUMBER) {
         words_.push_back(numbers_.emplace_back(NumberText(lua_tonumber(lua, i))));
@@ -39,7 +40,11 @@ class CalledArgs {
         return false;
       }
       words_.emplace_back(text, length);
+      bytes += length;
     }
+    // They may all be the same string, which the command would copy for each.
+    if (bytes > Interpreter::kBytesMax) luaL_error(lua, "not enough memory");
+    LuaMeter::Of(lua).ChargeBytes(lua, bytes);
     return true;
   }
   Args args() const { return words_; }
@@ -55,6 +60,7 @@ bool CallCommand(lua_State* lua) {
   if (!called.Read(lua)) return false;
   const std::string reply = Run().Run(called.args());
   lua_settop(lua, 0);  // thousands of arguments would leave no room for the reply
+  Interpreter::OfThread().OnCommand(lua);
   std::string_view bytes = reply;
   PushReply(lua, &bytes);
   return !reply.starts_with('-');
@@ -74,9 +80,9 @@ int Raise(lua_State* lua, const char* error) {
 
 int Sha1HexOf(lua_State* lua) {
   if (lua_gettop(lua) != 1) return Raise(lua, "ERR wrong number of arguments");
-  size_t length = 0;
-  const char* text = lua_tolstring(lua, 1, &length);
-  PushText(lua, Sha1Hex({text == nullptr ? "" : text, length}));
+  const std::string_view text = TextAt(lua, 1);
+  LuaMeter::Of(lua).Charge(lua, text.size() / 2);
+  PushText(lua, Sha1Hex(text));
   return 1;
 }
 
@@ -110,19 +116,15 @@ int Log(lua_State* lua) {
   if (lua_isnumber(lua, 1) == 0) {
     return Raise(lua, "ERR First argument must be a number (log level).");
   }
-  const auto level = static_cast<int>(lua_tointeger(lua, 1));
+  const lua_Integer level = lua_tointeger(lua, 1);
   if (level < kDebug || level > kWarning) return Raise(lua, "ERR Invalid debug level.");
-  std::string line;
+  LuaBuffer line(lua);
   for (int i = 2; i <= count; ++i) {
-    size_t length = 0;
-    const char* text = lua_tolstring(lua, i, &length);
-    if (text == nullptr) continue;
-    if (!line.empty()) line += ' ';
-    line.append(text, length);
+    if (lua_isstring(lua, i) == 0) continue;
+    if (!line.text().empty()) line.Append(' ');
+    line.Append(TextAt(lua, i));
   }
-  // What a library says while it is loaded is said at each node.
-  if (Interpreter::OfThread().is_running())
-    Run().context().log.emplace_back(level, std::move(line));
+  Interpreter::OfThread().Log(static_cast<int>(level), line.text());
   return 0;
 }
 

@@ -1,12 +1,13 @@
 #include "script/lua_values.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
-#include <lua5.1/lua.hpp>
 
 #include "base/check.h"
-#include "fmt/format.h"
+#include "lua/api.h"
+#include "resp/double_text.h"
 
 namespace kindred {
 namespace {
@@ -63,104 +64,147 @@ void PushPairs(lua_State* lua, std::string_view* bytes, int64_t count, bool is_m
   lua_setfield(lua, -2, is_map ? "map" : "set");
 }
 
-// The field of the table on the top, if it has this type; then it is pushed.
-bool HasField(lua_State* lua, const char* name, int type) {
-  lua_pushstring(lua, name);
-  lua_rawget(lua, -2);
-  if (lua_type(lua, -1) == type) return true;
-  lua_pop(lua, 1);
-  return false;
-}
+// Writes values from the top of the stack. Tables may refer to each other any number of times, so
+// the size of the reply is limited; Lua's stack limits its depth.
+class ValueWriter {
+ public:
+  ValueWriter(lua_State* lua, int protocol, size_t bytes_max, ReplyWriter& reply)
+      : lua_(lua), protocol_(protocol), end_max_(reply.out()->size() + bytes_max), reply_(reply) {}
 
-std::string TextAtTop(lua_State* lua) {
-  size_t length = 0;
-  const char* text = lua_tolstring(lua, -1, &length);
-  return {text, length};
-}
-
-// Of a simple string and a big number, which end with their line.
-std::string LineAtTop(lua_State* lua) {
-  std::string line = TextAtTop(lua);
-  for (char& c : line) {
-    if (c == '\r' || c == '\n') c = ' ';
+  // Pops the value.
+  void Write() {
+    const int top = lua_gettop(lua_);
+    Spend(0);
+    if (lua_checkstack(lua_, kSlotsForOne) == 0) {
+      reply_.Error("ERR reached lua stack limit");
+    } else if (!lua_istable(lua_, -1)) {
+      WriteScalar();
+    } else if (!WriteTypedScalar()) {
+      WriteCollection();
+    }
+    lua_settop(lua_, top - 1);
   }
-  return line;
-}
 
-size_t CountPairs(lua_State* lua) {
-  size_t count = 0;
-  for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) ++count;
-  return count;
-}
+ private:
+  void Spend(size_t bytes) {
+    if (reply_.out()->size() + bytes > end_max_) luaL_error(lua_, "not enough memory");
+    LuaMeter::Of(lua_).ChargeBytes(lua_, bytes);
+  }
 
-void WritePairs(lua_State* lua, int protocol, bool is_map, ReplyWriter& reply) {
-  const size_t count = CountPairs(lua);
-  is_map ? reply.Map(count) : reply.Set(count);
-  for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
-    lua_pushvalue(lua, -2);
-    WriteValue(lua, protocol, reply);
-    if (is_map) {
-      WriteValue(lua, protocol, reply);
+  std::string_view Text() {
+    const std::string_view text = TextAt(lua_, -1);
+    Spend(text.size());
+    return text;
+  }
+
+  // Of a simple string and a big number, which end with their line.
+  std::string Line() {
+    std::string line(Text());
+    std::ranges::replace_if(
+        line, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    return line;
+  }
+
+  // Pushes the field of the table at the top, if it has this type.
+  bool HasField(const char* name, int type) {
+    lua_pushstring(lua_, name);
+    lua_rawget(lua_, -2);
+    if (lua_type(lua_, -1) == type) return true;
+    lua_pop(lua_, 1);
+    return false;
+  }
+
+  void WriteScalar() {
+    const int type = lua_type(lua_, -1);
+    if (type == LUA_TSTRING) return reply_.Bulk(Text());
+    if (type == LUA_TNUMBER) {
+      const lua_Number number = lua_tonumber(lua_, -1);
+      const bool fits = std::abs(number) < 0x1p63;  // as what does not is converted on x86
+      return reply_.Integer(fits ? static_cast<int64_t>(number) : INT64_MIN);
+    }
+    if (type != LUA_TBOOLEAN) return reply_.Nil();
+    const bool is_true = lua_toboolean(lua_, -1) != 0;
+    if (protocol_ == 3) return reply_.Bool(is_true);
+    is_true ? reply_.Integer(1) : reply_.Nil();
+  }
+
+  // What Lua has no type for is a table with a field of that name. False: this table is none.
+  // Not inlined, so that its strings take no room in each frame of the recursion.
+  [[gnu::noinline]] bool WriteTypedScalar() {
+    if (HasField("err", LUA_TSTRING)) {
+      const std::string_view text = Text();
+      reply_.Error(text.substr(text.starts_with('-') ? 1 : 0));
+    } else if (HasField("ok", LUA_TSTRING)) {
+      reply_.Simple(Line());
+    } else if (HasField("double", LUA_TNUMBER)) {
+      reply_.Double(lua_tonumber(lua_, -1));
+    } else if (HasField("big_number", LUA_TSTRING)) {
+      reply_.BigNumber(Line());
     } else {
-      lua_pop(lua, 1);
+      return HasField("verbatim_string", LUA_TTABLE) && WriteVerbatim();
+    }
+    return true;
+  }
+
+  // Pops the table of `format` and `string`.
+  bool WriteVerbatim() {
+    const int top = lua_gettop(lua_);
+    bool is_whole = HasField("format", LUA_TSTRING);
+    if (is_whole) {
+      std::string format(TextAt(lua_, -1).substr(0, 3));
+      format.resize(3, ' ');
+      lua_pop(lua_, 1);
+      is_whole = HasField("string", LUA_TSTRING);
+      if (is_whole) reply_.Verbatim(Text(), format);
+    }
+    lua_settop(lua_, top - 1);
+    return is_whole;
+  }
+
+  void WriteCollection() {
+    if (HasField("map", LUA_TTABLE)) return WritePairs(true);
+    if (HasField("set", LUA_TTABLE)) return WritePairs(false);
+    int count = 0;
+    for (;; ++count) {
+      Spend(0);
+      lua_rawgeti(lua_, -1, count + 1);
+      const bool ends = lua_isnil(lua_, -1);
+      lua_pop(lua_, 1);
+      if (ends) break;
+    }
+    reply_.Array(static_cast<size_t>(count));
+    for (int i = 1; i <= count; ++i) {
+      lua_rawgeti(lua_, -1, i);
+      Write();
     }
   }
-}
 
-void WriteElements(lua_State* lua, int protocol, ReplyWriter& reply) {
-  int count = 0;
-  for (;; ++count) {
-    lua_rawgeti(lua, -1, count + 1);
-    const bool ends = lua_isnil(lua, -1);
-    lua_pop(lua, 1);
-    if (ends) break;
+  void WritePairs(bool is_map) {
+    size_t count = 0;
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; lua_pop(lua_, 1), ++count) Spend(0);
+    is_map ? reply_.Map(count) : reply_.Set(count);
+    for (lua_pushnil(lua_); lua_next(lua_, -2) != 0; --count) {
+      lua_pushvalue(lua_, -2);
+      Write();
+      is_map ? Write() : lua_pop(lua_, 1);
+    }
+    // The collector may have removed entries of a weak table since they were counted.
+    for (size_t missing = is_map ? 2 * count : count; missing > 0; --missing) reply_.Nil();
   }
-  reply.Array(static_cast<size_t>(count));
-  for (int i = 1; i <= count; ++i) {
-    lua_rawgeti(lua, -1, i);
-    WriteValue(lua, protocol, reply);
-  }
-}
 
-bool WriteVerbatim(lua_State* lua, ReplyWriter& reply) {
-  if (!HasField(lua, "format", LUA_TSTRING)) return false;
-  const std::string format = TextAtTop(lua);
-  lua_pop(lua, 1);
-  if (format.size() != 3 || !HasField(lua, "string", LUA_TSTRING)) return false;
-  reply.Verbatim(TextAtTop(lua), format);
-  lua_pop(lua, 1);
-  return true;
-}
-
-// What Lua has no type for is a table with a field of that name; any other table is an array. May
-// leave something on the stack.
-void WriteTable(lua_State* lua, int protocol, ReplyWriter& reply) {
-  if (HasField(lua, "err", LUA_TSTRING)) {
-    const std::string text = TextAtTop(lua);
-    return reply.Error(text.starts_with('-') ? text.substr(1) : text);
-  }
-  if (HasField(lua, "ok", LUA_TSTRING)) return reply.Simple(LineAtTop(lua));
-  if (HasField(lua, "double", LUA_TNUMBER)) return reply.Double(lua_tonumber(lua, -1));
-  if (HasField(lua, "big_number", LUA_TSTRING)) return reply.BigNumber(LineAtTop(lua));
-  if (HasField(lua, "verbatim_string", LUA_TTABLE)) {
-    if (WriteVerbatim(lua, reply)) return;
-    lua_pop(lua, 1);
-  }
-  if (HasField(lua, "map", LUA_TTABLE)) return WritePairs(lua, protocol, true, reply);
-  if (HasField(lua, "set", LUA_TTABLE)) return WritePairs(lua, protocol, false, reply);
-  WriteElements(lua, protocol, reply);
-}
+  lua_State* const lua_;
+  const int protocol_;
+  const size_t end_max_;
+  ReplyWriter& reply_;
+};
 
 }  // namespace
-
-void PushText(lua_State* lua, std::string_view text) {
-  lua_pushlstring(lua, text.data(), text.size());
-}
 
 void PushError(lua_State* lua, std::string_view text) { PushField(lua, "err", text); }
 
 void PushReply(lua_State* lua, std::string_view* bytes) {
   luaL_checkstack(lua, kSlotsForOne, "the reply is nested too deeply");
+  LuaMeter::Of(lua).Charge(lua, 1);
   const char type = bytes->front();
   const std::string_view line = TakeLine(bytes);
   switch (type) {
@@ -204,48 +248,14 @@ void PushReply(lua_State* lua, std::string_view* bytes) {
   }
 }
 
-void WriteValue(lua_State* lua, int protocol, ReplyWriter& reply) {
-  if (lua_checkstack(lua, kSlotsForOne) == 0) {
-    lua_pop(lua, 1);
-    return reply.Error("ERR reached lua stack limit");
-  }
-  switch (lua_type(lua, -1)) {
-    case LUA_TSTRING:
-      reply.Bulk(TextAtTop(lua));
-      break;
-    case LUA_TBOOLEAN:
-      if (protocol == 3) {
-        reply.Bool(lua_toboolean(lua, -1) != 0);
-      } else if (lua_toboolean(lua, -1) != 0) {
-        reply.Integer(1);
-      } else {
-        reply.Nil();
-      }
-      break;
-    case LUA_TNUMBER: {
-      const lua_Number number = lua_tonumber(lua, -1);
-      const bool fits = std::abs(number) < 0x1p63;  // as what does not is converted on x86
-      reply.Integer(fits ? static_cast<int64_t>(number) : INT64_MIN);
-      break;
-    }
-    case LUA_TTABLE: {
-      const int top = lua_gettop(lua);
-      WriteTable(lua, protocol, reply);
-      lua_settop(lua, top);
-      break;
-    }
-    default:
-      reply.Nil();
-  }
-  lua_pop(lua, 1);
+void WriteValue(lua_State* lua, int protocol, size_t bytes_max, ReplyWriter& reply) {
+  ValueWriter(lua, protocol, bytes_max, reply).Write();
 }
 
 std::string NumberText(double number) {
-  constexpr double kWholeMax = 0x1p53;
-  if (std::abs(number) <= kWholeMax && std::trunc(number) == number) {
-    return std::to_string(static_cast<int64_t>(number));
-  }
-  return fmt::format("{:.17g}", number);
+  if (std::isnan(number) && std::signbit(number)) return "-nan";
+  char buffer[kDoubleTextMax];
+  return std::string(DoubleText(number == 0 ? 0 : number, buffer));  // never "-0"
 }
 
 }  // namespace kindred

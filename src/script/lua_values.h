@@ -3,6 +3,7 @@
 #ifndef KINDRED_SCRIPT_LUA_VALUES_H_
 #define KINDRED_SCRIPT_LUA_VALUES_H_
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -12,7 +13,6 @@ struct lua_State;
 
 namespace kindred {
 
-void PushText(lua_State* lua, std::string_view text);
 // {err = text}: how a script holds an error. `text` begins with its code word.
 void PushError(lua_State* lua, std::string_view text);
 
@@ -20,10 +20,11 @@ void PushError(lua_State* lua, std::string_view text);
 void PushReply(lua_State* lua, std::string_view* bytes);
 
 // Takes the value from the top of the stack and writes it as a reply. `protocol`: what the script
-// has chosen with redis.setresp, which says what its booleans mean.
-void WriteValue(lua_State* lua, int protocol, ReplyWriter& reply);
+// has chosen with redis.setresp, which says what its booleans mean. Raises "not enough
+// memory" when the reply passes `bytes_max`, with a part of it written.
+void WriteValue(lua_State* lua, int protocol, size_t bytes_max, ReplyWriter& reply);
 
-// A number as redis.call passes it on: whole numbers as such, others with all their digits.
+// A number as redis.call passes it on: the shortest text that reads back the same, as in Redis 7.2.
 std::string NumberText(double number);
 
 }  // namespace kindred

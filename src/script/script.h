@@ -17,9 +17,11 @@ std::string Sha1Hex(std::string_view text);
 std::string LowerCase(std::string_view text);
 
 struct Script {
-  std::string name;     // what errors call it: the digest of its text, or the name of the function
-  std::string source;   // of a function: its library's
-  std::string library;  // the digest of that; empty: it is no function
+  std::string name;         // what errors call it: the digest of its text, or the function's name
+  std::string_view source;  // of a function: its library's
+  std::string library;      // the digest of that; empty: it is no function
+  // Owns `source`. The functions of a library share it.
+  std::shared_ptr<const std::string> text = nullptr;
   // Its first line is "#!lua", perhaps with flags: then it says itself what it may do.
   bool has_flags = false;
   bool no_writes = false;

@@ -64,7 +64,8 @@ absl::StatusOr<std::shared_ptr<const Script>> Scripts::Add(std::string_view sour
   }
   auto script = std::make_shared<Script>();
   script->name = std::move(sha);
-  script->source = source;
+  script->text = std::make_shared<const std::string>(source);
+  script->source = *script->text;
   if (source.starts_with("#!")) {
     const auto read = ReadFirstLine(source.substr(0, source.find('\n')), script.get());
     if (!read.ok()) return read;
@@ -94,6 +95,7 @@ std::shared_ptr<const Script> Scripts::Find(std::string_view sha) const {
 }
 
 void Scripts::Flush() {
+  Interpreter::FlushAll();
   std::lock_guard lock(mutex_);
   scripts_.clear();
   callers_.clear();
@@ -121,7 +123,7 @@ std::vector<std::string> Scripts::Stays() const {
   std::vector<std::string> texts;
   std::lock_guard lock(mutex_);
   for (const auto& [sha, known] : scripts_) {
-    if (known.stays) texts.push_back(known.script->source);
+    if (known.stays) texts.emplace_back(known.script->source);
   }
   std::ranges::sort(texts);
   return texts;

@@ -9,14 +9,19 @@ endif()
 set(fuzz_flags -std=c++20 -O1 -g -Wall -Wextra -fno-omit-frame-pointer
   -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -I${CMAKE_SOURCE_DIR}/src)
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
-  -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord)
+  -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
+  -llua5.1-c++)
 
-# kindred_fuzzer(<name> <folders of src/ that it is made of>...)
+# kindred_fuzzer(<name> <folders or single sources of src/ that it is made of>...)
 function(kindred_fuzzer name)
   set(sources ${CMAKE_CURRENT_SOURCE_DIR}/${name}_fuzzer.cc)
   set(headers)
-  foreach(folder IN LISTS ARGN)
-    file(GLOB more CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${folder}/*.cc)
+  foreach(part IN LISTS ARGN)
+    if(NOT part MATCHES "\\.cc$")
+      string(APPEND part "/*.cc")
+    endif()
+    get_filename_component(folder ${part} DIRECTORY)
+    file(GLOB more CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${part})
     list(APPEND sources ${more})
     file(GLOB more CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${folder}/*.h)
     list(APPEND headers ${more})
@@ -35,3 +40,5 @@ endfunction()
 
 kindred_fuzzer(resp base resp)
 kindred_fuzzer(record base causal)
+kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
+  lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)

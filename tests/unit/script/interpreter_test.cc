@@ -62,9 +62,11 @@ TEST_F(InterpreterTest, NothingThatOneScriptDoesIsLeftToTheNext) {
 
 TEST_F(InterpreterTest, ThereIsNoWayOut) {
   for (const char* name :
-       {"dofile", "loadfile", "print", "require", "module", "package", "io", "os", "debug"}) {
+       {"dofile", "loadfile", "print", "require", "module", "package", "io", "debug", "newproxy"}) {
     EXPECT_EQ(Eval(std::string("return ") + name).type, ReplyType::kError) << name;
   }
+  EXPECT_EQ(Eval("local all = '' for name in pairs(os) do all = all .. name end return all").text,
+            "clock");
   EXPECT_EQ(Eval("return loadstring(string.dump(function() return 1 end))").type, ReplyType::kNil);
   EXPECT_EQ(Eval("local t = {string.dump(function() return 1 end)} "
                  "return load(function() return table.remove(t) end)")

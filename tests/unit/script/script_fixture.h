@@ -35,10 +35,16 @@ class ScriptFixture : public testing::Test {
       error.text = std::string(script.status().message());
       return error;
     }
+    return CallByName((*script)->name, /*is_function=*/false, keys, arguments);
+  }
+
+  ReplyNode CallByName(const std::string& sha, bool is_function, const Words& keys,
+                       const Words& arguments) {
     std::vector<std::string_view> args(arguments.begin(), arguments.end());
     std::deque<std::string> names(keys.begin(), keys.end());
     ScriptCall call;
-    call.sha = (*script)->name;
+    call.sha = sha;
+    call.is_function = is_function;
     call.read_only = read_only_;
     call.declared = static_cast<uint32_t>(keys.size());
     call.seed = seed_;

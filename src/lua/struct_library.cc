@@ -1,13 +1,13 @@
-#include "script/lua_struct.h"
+#include "lua/struct_library.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <cstring>
-#include <lua5.1/lua.hpp>
 #include <string>
 #include <string_view>
 
-#include "script/lua_values.h"
+#include "lua/api.h"
 
 namespace kindred {
 namespace {
@@ -28,6 +28,7 @@ class Format {
   // `offset`: where the bytes have got to. False: that was all.
   bool Next(size_t offset, Item* item) {
     while (*next_ != '\0') {
+      LuaMeter::Of(lua_).Charge(lua_, 1);
       const char type = *next_++;
       if (IsSetting(type)) continue;
       *item = {type, SizeOf(type), 0};
@@ -86,7 +87,7 @@ class Format {
       case 'i':
       case 'I': {
         const size_t size = ReadNumber(sizeof(int));
-        if (size == 0 || size > kIntegerMax) {
+        if (size > kIntegerMax) {
           luaL_error(lua_, "integral size %d is larger than limit of %d", static_cast<int>(size),
                      static_cast<int>(kIntegerMax));
         }
@@ -151,25 +152,25 @@ void PackStructNumber(lua_State* lua, int argument, const Format::Item& item, bo
 
 int StructPack(lua_State* lua) {
   Format format(lua, luaL_checkstring(lua, 1));
-  std::string out;
+  LuaBuffer out(lua);
   int argument = 2;
-  for (Format::Item item; format.Next(out.size(), &item);) {
-    out.append(item.padding, '\0');
+  for (Format::Item item; format.Next(out.text().size(), &item);) {
+    out.Reserve(item.padding).append(item.padding, '\0');
     if (item.type == 'x') {
-      out += '\0';
+      out.Append('\0');
     } else if (item.type == 'c' || item.type == 's') {
       size_t length = 0;
       const char* text = luaL_checklstring(lua, argument, &length);
       const size_t size = item.size == 0 ? length : item.size;
       luaL_argcheck(lua, length >= size, argument, "string too short");
-      out.append(text, size);
-      if (item.type == 's') out += '\0';
+      out.Append({text, size});
+      if (item.type == 's') out.Append('\0');
       ++argument;
     } else {
-      PackStructNumber(lua, argument++, item, format.little_endian(), &out);
+      PackStructNumber(lua, argument++, item, format.little_endian(), &out.Reserve(item.size));
     }
   }
-  PushText(lua, out);
+  out.Push();
   return 1;
 }
 
@@ -181,7 +182,7 @@ void PushNumber(lua_State* lua, const Format::Item& item, std::string_view bytes
   }
   if (item.type == 'd') return lua_pushnumber(lua, std::bit_cast<double>(bits));
   const bool is_signed = item.type >= 'a';  // lower case
-  if (!is_signed) return lua_pushnumber(lua, static_cast<lua_Number>(bits));
+  if (!is_signed || item.size == 0) return lua_pushnumber(lua, static_cast<lua_Number>(bits));
   const size_t unused = item.size < sizeof(bits) ? 8 * (sizeof(bits) - item.size) : 0;
   lua_pushnumber(lua, static_cast<lua_Number>(static_cast<int64_t>(bits << unused) >> unused));
 }
@@ -243,15 +244,9 @@ int Size(lua_State* lua) {
 
 }  // namespace
 
-int OpenStruct(lua_State* lua) {
-  constexpr luaL_Reg kStructFunctions[] = {
-      {"pack", StructPack}, {"unpack", StructUnpack}, {"size", Size}};
+void PushStructLibrary(lua_State* lua) {
   lua_newtable(lua);
-  for (const luaL_Reg& each : kStructFunctions) {
-    lua_pushcfunction(lua, each.func);
-    lua_setfield(lua, -2, each.name);
-  }
-  return 1;
+  SetFunctions(lua, {{"pack", StructPack}, {"unpack", StructUnpack}, {"size", Size}});
 }
 
 }  // namespace kindred

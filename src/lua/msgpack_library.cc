@@ -1,19 +1,20 @@
-#include "script/lua_msgpack.h"
+#include "lua/msgpack_library.h"
 
+#include <algorithm>
 #include <bit>
 #include <climits>
 #include <cmath>
 #include <cstdint>
-#include <lua5.1/lua.hpp>
 #include <string>
 
 #include "base/bytes.h"
-#include "script/lua_values.h"
+#include "lua/api.h"
 
 namespace kindred {
 namespace {
 
 constexpr int kDepthMax = 16;  // of tables that are packed; what is deeper becomes nil
+constexpr size_t kMarkedNumberBytesMax = 9;
 
 // The marks of what follows; "fix" marks have a length or a number in their lower bits.
 enum Mark : uint8_t {
@@ -81,7 +82,7 @@ void PackNegative(int64_t number, ByteWriter& out) {
 }
 
 void PackNumber(double number, ByteWriter& out) {
-  const bool is_whole = std::trunc(number) == number && std::abs(number) < 0x1p63;
+  const bool is_whole = std::trunc(number) == number && number >= -0x1p63 && number < 0x1p63;
   if (is_whole && number >= 0) return PackUnsigned(static_cast<uint64_t>(number), out);
   if (is_whole) return PackNegative(static_cast<int64_t>(number), out);
   const auto shorter = static_cast<float>(number);
@@ -94,7 +95,8 @@ void PackNumber(double number, ByteWriter& out) {
   }
 }
 
-void PackText(std::string_view text, ByteWriter& out) {
+void PackText(std::string_view text, LuaBuffer& buffer) {
+  ByteWriter out(&buffer.Reserve(kMarkedNumberBytesMax));
   if (text.size() < 32) {
     out.U8(static_cast<uint8_t>(kFixText | text.size()));
   } else if (text.size() <= UINT8_MAX) {
@@ -107,7 +109,7 @@ void PackText(std::string_view text, ByteWriter& out) {
     out.U8(kText32);
     out.U32(static_cast<uint32_t>(text.size()));
   }
-  out.Raw(text);
+  buffer.Append(text);
 }
 
 // An array's or a map's beginning: the 16 and 32 bit marks follow each other.
@@ -128,6 +130,7 @@ size_t CountOf(lua_State* lua, bool* is_array) {
   double largest = 0;
   *is_array = true;
   for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
+    LuaMeter::Of(lua).Charge(lua, 1);
     ++count;
     const double key = lua_type(lua, -2) == LUA_TNUMBER ? lua_tonumber(lua, -2) : 0;
     *is_array = *is_array && key >= 1 && std::trunc(key) == key;
@@ -138,15 +141,13 @@ size_t CountOf(lua_State* lua, bool* is_array) {
 }
 
 // The value on the top, which it takes off.
-void PackValue(lua_State* lua, int depth, ByteWriter& out) {
+void PackValue(lua_State* lua, int depth, LuaBuffer& buffer) {
   luaL_checkstack(lua, 5, "the table is nested too deeply");
+  ByteWriter out(&buffer.Reserve(kMarkedNumberBytesMax));
   switch (lua_type(lua, -1)) {
-    case LUA_TSTRING: {
-      size_t length = 0;
-      const char* text = lua_tolstring(lua, -1, &length);
-      PackText({text, length}, out);
+    case LUA_TSTRING:
+      PackText(TextAt(lua, -1), buffer);
       break;
-    }
     case LUA_TBOOLEAN:
       out.U8(lua_toboolean(lua, -1) != 0 ? kTrue : kFalse);
       break;
@@ -163,13 +164,13 @@ void PackValue(lua_State* lua, int depth, ByteWriter& out) {
       PackCount(count, is_array ? kFixArray : kFixMap, is_array ? kArray16 : kMap16, out);
       for (size_t i = 1; is_array && i <= count; ++i) {
         lua_rawgeti(lua, -1, static_cast<int>(i));
-        PackValue(lua, depth + 1, out);
+        PackValue(lua, depth + 1, buffer);
       }
       if (is_array) break;
       for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
         lua_pushvalue(lua, -2);
-        PackValue(lua, depth + 1, out);
-        PackValue(lua, depth + 1, out);
+        PackValue(lua, depth + 1, buffer);
+        PackValue(lua, depth + 1, buffer);
       }
       break;
     }
@@ -182,14 +183,13 @@ void PackValue(lua_State* lua, int depth, ByteWriter& out) {
 int Pack(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count == 0) return luaL_argerror(lua, 0, "MessagePack pack needs input.");
-  std::string bytes;
-  ByteWriter out(&bytes);
+  LuaBuffer buffer(lua);
   for (int i = 1; i <= count; ++i) {
     luaL_checkstack(lua, 1, "too many arguments");
     lua_pushvalue(lua, i);
-    PackValue(lua, 0, out);
+    PackValue(lua, 0, buffer);
   }
-  PushText(lua, bytes);
+  buffer.Push();
   return 1;
 }
 
@@ -208,8 +208,8 @@ void UnpackMap(lua_State* lua, uint64_t count, ByteReader& in) {
   for (uint64_t i = 0; i < count && in.ok(); ++i) {
     UnpackValue(lua, in);
     UnpackValue(lua, in);
-    const bool is_key =
-        !lua_isnil(lua, -2) && !(lua_isnumber(lua, -2) != 0 && std::isnan(lua_tonumber(lua, -2)));
+    const bool is_nan = lua_type(lua, -2) == LUA_TNUMBER && std::isnan(lua_tonumber(lua, -2));
+    const bool is_key = !lua_isnil(lua, -2) && !is_nan;
     if (!is_key) in.Fail();
     is_key ? lua_rawset(lua, -3) : lua_pop(lua, 2);
   }
@@ -218,6 +218,7 @@ void UnpackMap(lua_State* lua, uint64_t count, ByteReader& in) {
 // Pushes one value, also where the reader has failed.
 void UnpackValue(lua_State* lua, ByteReader& in) {
   luaL_checkstack(lua, 5, "the data is nested too deeply");
+  LuaMeter::Of(lua).Charge(lua, 1);
   const uint8_t mark = in.U8();
   const auto number = [&](auto value) { lua_pushnumber(lua, static_cast<lua_Number>(value)); };
   if (mark < kFixMap) return number(mark);
@@ -309,17 +310,14 @@ int UnpackLimit(lua_State* lua) {
 
 }  // namespace
 
-int OpenMsgpack(lua_State* lua) {
-  constexpr luaL_Reg kFunctions[] = {{"pack", Pack},
-                                     {"unpack", UnpackAll},
-                                     {"unpack_one", UnpackOne},
-                                     {"unpack_limit", UnpackLimit}};
+void PushMsgpackLibrary(lua_State* lua) {
   lua_newtable(lua);
-  for (const luaL_Reg& each : kFunctions) {
-    lua_pushcfunction(lua, each.func);
-    lua_setfield(lua, -2, each.name);
-  }
-  return 1;
+  SetFunctions(lua, {{"pack", Pack},
+                     {"unpack", UnpackAll},
+                     {"unpack_one", UnpackOne},
+                     {"unpack_limit", UnpackLimit}});
+  SetText(lua, "_NAME", "cmsgpack");
+  SetText(lua, "_VERSION", "lua-cmsgpack 0.4.0");
 }
 
 }  // namespace kindred

@@ -6,15 +6,15 @@
 //           | "f" | "d" | "x" | "s" | "c"[n]
 //
 // "c0" takes a whole string; unpacked, it has the length that the value before it says.
-#ifndef KINDRED_SCRIPT_LUA_STRUCT_H_
-#define KINDRED_SCRIPT_LUA_STRUCT_H_
+#ifndef KINDRED_LUA_STRUCT_LIBRARY_H_
+#define KINDRED_LUA_STRUCT_LIBRARY_H_
 
 struct lua_State;
 
 namespace kindred {
 
-int OpenStruct(lua_State* lua);  // a lua_CFunction that returns the library
+void PushStructLibrary(lua_State* lua);
 
 }  // namespace kindred
 
-#endif  // KINDRED_SCRIPT_LUA_STRUCT_H_
+#endif  // KINDRED_LUA_STRUCT_LIBRARY_H_
