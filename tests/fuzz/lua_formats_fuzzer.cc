@@ -18,18 +18,22 @@ namespace {
 constexpr char kChecks[] = R"(
   local cmsgpack, struct, cjson = ...
 
-  -- Tables below `depth`, and keys that are tables, are not compared.
-  local function same(a, b, depth, same_number)
+  -- Keys that are tables are not compared.
+  local function same(a, b, same_number)
     if type(a) == 'number' then return same_number(a, b) end
     if type(a) ~= 'table' then return a == b end
-    if depth == 0 then return true end
     if type(b) ~= 'table' then return false end
     for key, value in pairs(a) do
-      if type(key) ~= 'table' and not same(value, b[key], depth - 1, same_number) then
-        return false
-      end
+      if type(key) ~= 'table' and not same(value, b[key], same_number) then return false end
     end
     return true
+  end
+  local function is_deeper(value, depth)
+    if type(value) ~= 'table' then return false end
+    for key, inner in pairs(value) do
+      if is_deeper(key, depth - 1) or is_deeper(inner, depth - 1) then return true end
+    end
+    return depth <= 0
   end
   local function exactly(a, b) return a == b or (a ~= a and b ~= b) end
   local function roughly(a, b) return type(b) == 'number' end
@@ -38,7 +42,9 @@ constexpr char kChecks[] = R"(
     pcall(cmsgpack.unpack, data)
     pcall(cmsgpack.unpack_limit, data, #data % 5, #data % 7)
     local ok, _, value = pcall(cmsgpack.unpack_one, data)
-    if ok then assert(same(value, cmsgpack.unpack(cmsgpack.pack(value)), 16, exactly)) end
+    if not ok then return end
+    local packed = cmsgpack.pack(value)  -- which makes nil of tables below 16 levels
+    assert(is_deeper(value, 16) or same(value, cmsgpack.unpack(packed), exactly))
   end
 
   local function check_struct(format, data)
@@ -56,7 +62,7 @@ constexpr char kChecks[] = R"(
   cjson.encode_invalid_numbers(true)
   local function check_json(data)
     local ok, value = pcall(cjson.decode, data)
-    if ok then assert(same(value, cjson.decode(cjson.encode(value)), 1000, roughly)) end
+    if ok then assert(same(value, cjson.decode(cjson.encode(value)), roughly)) end
   end
 
   return function(choice, data, before_nul, after_nul)
