@@ -19,43 +19,50 @@ Acl::Acl(Shared& shared, const CommandTable& commands, EndConnections end_connec
 
 Acl::Snapshot Acl::Now() {
   std::lock_guard lock(mutex_);
-  ReadLocked(kNoClient);
+  ReadLocked();
   return now_;
 }
 
-void Acl::ReadLocked(uint64_t self) {
-  if (shared_.roster_generation() == now_.generation) return;
-  Shared::RosterSnapshot roster = shared_.roster();
+void Acl::ReadLocked() {
+  if (generation() == now_.generation) return;
+  const Shared::RosterSnapshot roster = shared_.roster();
+  AclUsers users = AclUsers::FromRoster(commands_, roster.roster->users());
+  if (override_) override_(&users);
   const std::shared_ptr<const AclUsers> old = std::move(now_.users);
-  now_.users =
-      std::make_shared<const AclUsers>(AclUsers::FromRoster(commands_, roster.roster->users()));
-  now_.generation = roster.generation;
-  roster_ = std::move(roster.roster);
+  now_.users = std::make_shared<const AclUsers>(std::move(users));
+  now_.generation = roster.generation + overrides_.load(std::memory_order_relaxed);
   for (const auto& [name, user] : old->all()) {
-    if (now_.users->Find(name) == nullptr) end_connections_(name, self);
+    if (now_.users->Find(name) == nullptr) end_connections_(name);
   }
   on_users_(*now_.users);
 }
 
-Acl::Changed Acl::Change(const Edit& edit, uint64_t self, uint64_t now_ms) {
+RosterChange Acl::ChangeOf(Edit edit, Answer answer) const {
+  RosterChange change;
+  change.edit = [this, edit = std::move(edit), answer = std::move(answer)](RosterParts* parts,
+                                                                           ReplyWriter& reply) {
+    AclUsers users = AclUsers::FromRoster(commands_, parts->users);
+    if (const std::optional<std::string> error = edit(&users)) {
+      reply.Error(*error);
+      return false;
+    }
+    std::string text = users.ToRoster();
+    if (text.size() + parts->functions.size() >= kRosterBytesMax) {
+      reply.Error(
+          fmt::format("ERR the users' rules are longer than {} bytes together", kRosterBytesMax));
+      return false;
+    }
+    parts->users = std::move(text);
+    answer ? answer(reply) : reply.Simple("OK");
+    return true;
+  };
+  return change;
+}
+
+void Acl::Override(Edit edit) {
   std::lock_guard lock(mutex_);
-  while (true) {
-    ReadLocked(self);
-    AclUsers users = *now_.users;
-    if (std::optional<std::string> error = edit(&users)) return {std::move(error), 0};
-    std::string text = Roster::Join(users.ToRoster(), roster_->functions());
-    if (text.size() > kRosterBytesMax) {
-      return {
-          fmt::format("ERR the users' rules are longer than {} bytes together", kRosterBytesMax),
-          0};
-    }
-    // Somebody else may just have made the same change: it is told when his is durable.
-    if (text == roster_->text()) return {std::nullopt, shared_.last_sequence()};
-    if (auto after = shared_.ChangeRoster(now_.generation, std::move(text), now_ms)) {
-      ReadLocked(self);
-      return {std::nullopt, *after};
-    }
-  }
+  override_ = std::move(edit);
+  overrides_.fetch_add(1, std::memory_order_release);
 }
 
 std::string Acl::WhyDenied(std::string_view name, const CommandRow& row, Args args) {

@@ -2,13 +2,13 @@
 #define KINDRED_ACL_ACL_H_
 
 // Who may do what, for all sessions of the process: the users that the cluster's roster names, read
-// once for each version of it, and what was denied lately. A change makes the roster's next
-// version, which is stored and told to the other nodes (node/shared.h, node/members.h).
+// once for each version of it, and what was denied lately. A change is an edit of the roster,
+// which a node orders with all others (node/roster_changes.h).
 //
 // Any thread; one lock, under which the roster's may be taken. A session compares the generation
 // before each command and asks for the users only when it has moved.
 
-#include <cstddef>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,15 +20,10 @@
 #include "acl/acl_log.h"
 #include "acl/acl_users.h"
 #include "command/table.h"
+#include "node/request.h"
 #include "node/shared.h"
 
 namespace kindred {
-
-// Of all users together, as the roster tells them; what would be longer is refused.
-inline constexpr size_t kRosterBytesMax = size_t{16} << 20;
-
-// In place of a client's id, which is never 0.
-inline constexpr uint64_t kNoClient = 0;
 
 class Acl {
  public:
@@ -36,15 +31,14 @@ class Acl {
     std::shared_ptr<const AclUsers> users;
     uint64_t generation = 0;
   };
-  struct Changed {
-    std::optional<std::string> error;  // for the client, "ERR ..."; then nothing has changed
-    uint64_t after = 0;                // durable with this sequence
-  };
-  // Changes the users, or says why not.
+  // Changes the users, or says why not, for the client: "ERR ...". It may be called several times,
+  // with users that others have changed meanwhile, and after whoever made it is gone.
   using Edit = std::function<std::optional<std::string>(AclUsers* users)>;
+  // Writes the reply to an edit that has succeeded.
+  using Answer = std::function<void(ReplyWriter& reply)>;
 
-  // Ends the connections of a user that is gone, all but that of the client with the id `self`.
-  using EndConnections = std::function<void(const std::string& user, uint64_t self)>;
+  // Ends the connections of a user that is gone.
+  using EndConnections = std::function<void(const std::string& user)>;
 
   // The users are now these: called under the Acl's lock.
   using OnUsers = std::function<void(const AclUsers& users)>;
@@ -53,14 +47,16 @@ class Acl {
   Acl(Shared& shared, const CommandTable& commands, EndConnections end_connections,
       OnUsers on_users);
 
-  uint64_t generation() const { return shared_.roster_generation(); }
+  uint64_t generation() const {
+    return shared_.roster_generation() + overrides_.load(std::memory_order_acquire);
+  }
   // The users now. Connections of users that are gone are ended.
   Snapshot Now();
 
-  // `edit` may be called several times, with users that others have changed meanwhile. `self`,
-  // the id of the client that asks, is not ended: it has to see to itself, as it wants to hear the
-  // answer.
-  Changed Change(const Edit& edit, uint64_t self, uint64_t now_ms);
+  // For Node::ChangeRoster. Without `answer` the reply is OK.
+  RosterChange ChangeOf(Edit edit, Answer answer = nullptr) const;
+  // Until it is called with null, this node's users are the roster's after `edit`.
+  void Override(Edit edit);
 
   // Why the user of this name may not run a command, for who calls it from a script; empty: he may.
   std::string WhyDenied(std::string_view name, const CommandRow& row, Args args);
@@ -69,7 +65,7 @@ class Acl {
   AclLog& log() { return log_; }
 
  private:
-  void ReadLocked(uint64_t self);
+  void ReadLocked();
 
   Shared& shared_;
   const CommandTable& commands_;
@@ -78,7 +74,8 @@ class Acl {
   AclLog log_;  // has its own lock
 
   std::mutex mutex_;
-  std::shared_ptr<const Roster> roster_;  // guarded by mutex_, as all below
+  std::atomic<uint64_t> overrides_{0};  // how often override_ was set; written under mutex_
+  Edit override_;                       // guarded by mutex_, as all below
   Snapshot now_;
 };
 

@@ -20,14 +20,15 @@ constexpr char kKey[] = "acl-sources";
 std::string DigestOf(std::string_view text) { return text.empty() ? "" : PasswordDigest(text); }
 
 Acl::Edit SettingPassword(const CommandTable& commands, std::string_view password) {
-  return [&commands, password](AclUsers* users) -> std::optional<std::string> {
-    AclUser user = users->default_user();
-    CHECK(!ApplyAclRule(commands, "resetpass", &user));
-    const std::string rule = password.empty() ? "nopass" : fmt::format(">{}", password);
-    CHECK(!ApplyAclRule(commands, rule, &user));
-    users->Put(std::move(user));
-    return std::nullopt;
-  };
+  return
+      [&commands, password = std::string(password)](AclUsers* users) -> std::optional<std::string> {
+        AclUser user = users->default_user();
+        CHECK(!ApplyAclRule(commands, "resetpass", &user));
+        const std::string rule = password.empty() ? "nopass" : fmt::format(">{}", password);
+        CHECK(!ApplyAclRule(commands, rule, &user));
+        users->Put(std::move(user));
+        return std::nullopt;
+      };
 }
 
 Acl::Edit ReplacingBy(AclUsers read) {
@@ -78,8 +79,7 @@ bool AclSources::IsDefaultPassword(std::string_view password) {
   return !user.nopass && HasPassword(user, password);
 }
 
-absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, bool joined,
-                                               uint64_t now_ms) {
+absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, bool joined) {
   std::lock_guard lock(mutex_);
   auto text = ReadFile();
   if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
@@ -88,6 +88,7 @@ absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, boo
   seen.file = text.ok() ? DigestOf(*text) : seen_.file;
 
   std::string note;
+  Acl::Edit edit;
   const auto say = [&note](std::string sentence) {
     note += (note.empty() ? "" : "; ") + std::move(sentence);
   };
@@ -104,24 +105,41 @@ absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, boo
     }
   } else {
     if (seen.requirepass != seen_.requirepass && !IsDefaultPassword(requirepass)) {
-      acl_.Change(SettingPassword(acl_.commands(), requirepass), kNoClient, now_ms);
+      edit = SettingPassword(acl_.commands(), requirepass);
       say("the default user's password is requirepass");
     }
     if (seen.file != seen_.file) {
       auto users = AclUsers::FromFile(acl_.commands(), *text, path_);
       if (!users.ok()) return users.status();
-      if (auto error = acl_.Change(ReplacingBy(*std::move(users)), kNoClient, now_ms).error) {
-        return absl::InvalidArgumentError(*error);
+      if (users->ToRoster().size() >= kRosterBytesMax) {
+        return absl::InvalidArgumentError(
+            fmt::format("the rules of {} are longer than {} bytes", path_, kRosterBytesMax));
       }
+      edit = ReplacingBy(*std::move(users));
       say(fmt::format("the users of {} are those of the cluster", path_));
     }
   }
-  Remember(seen);
+  if (!edit) {
+    Remember(seen);
+    return note;
+  }
+  acl_.Override(edit);
+  news_ = acl_.ChangeOf(std::move(edit));
+  news_->on_done = [this, seen](std::string*) {
+    acl_.Override(nullptr);
+    std::lock_guard later(mutex_);
+    Remember(seen);
+  };
   return note;
 }
 
-Acl::Changed AclSources::SetRequirepass(std::string_view password, uint64_t now_ms) {
-  return acl_.Change(SettingPassword(acl_.commands(), password), kNoClient, now_ms);
+std::optional<RosterChange> AclSources::TakeNews() {
+  std::lock_guard lock(mutex_);
+  return std::exchange(news_, std::nullopt);
+}
+
+RosterChange AclSources::SetRequirepass(std::string_view password) {
+  return acl_.ChangeOf(SettingPassword(acl_.commands(), password));
 }
 
 absl::Status AclSources::Save() {
@@ -132,15 +150,18 @@ absl::Status AclSources::Save() {
   return absl::OkStatus();
 }
 
-Acl::Changed AclSources::Load(uint64_t self, uint64_t now_ms) {
+absl::StatusOr<RosterChange> AclSources::Load() {
   std::lock_guard lock(mutex_);
   const auto text = ReadFile();
-  if (!text.ok()) return {"ERR " + std::string(text.status().message()), 0};
+  if (!text.ok()) return text.status();
   auto users = AclUsers::FromFile(acl_.commands(), *text, path_);
-  if (!users.ok()) return {"ERR " + std::string(users.status().message()), 0};
-  Acl::Changed changed = acl_.Change(ReplacingBy(*std::move(users)), self, now_ms);
-  if (!changed.error) Remember({seen_.requirepass, DigestOf(*text)});
-  return changed;
+  if (!users.ok()) return users.status();
+  RosterChange change = acl_.ChangeOf(ReplacingBy(*std::move(users)));
+  change.on_done = [this, digest = DigestOf(*text)](std::string*) {
+    std::lock_guard later(mutex_);
+    Remember({seen_.requirepass, digest});
+  };
+  return change;
 }
 
 }  // namespace kindred

@@ -10,12 +10,16 @@
 // meanwhile. An empty requirepass, or a missing file, takes nothing away. A node that joins a
 // cluster takes the cluster's users, whatever its own configuration says.
 //
+// News is a change like a client's, and needs a majority. Until one has taken it, it is in force on
+// this node only.
+//
 // In the column `meta`: acl-sources -> [1][digest of requirepass][digest of the file]
 //
 // Any thread, one lock. They wait for the disk: for the start, and for administrators' commands.
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -36,14 +40,16 @@ class AclSources {
 
   // Before the first client is served. `joined`: the node has just become a member. Returns a
   // sentence for the log, which may be empty, or why the server cannot start.
-  absl::StatusOr<std::string> Settle(std::string_view requirepass, bool joined, uint64_t now_ms);
+  absl::StatusOr<std::string> Settle(std::string_view requirepass, bool joined);
+  // What Settle has found to be news, for Node::InsistOnRosterChange.
+  std::optional<RosterChange> TakeNews();
 
   // CONFIG SET requirepass: the default user's one password; none if it is empty.
-  Acl::Changed SetRequirepass(std::string_view password, uint64_t now_ms);
+  RosterChange SetRequirepass(std::string_view password);
 
-  // ACL SAVE and ACL LOAD. `self`: as in Acl::Change.
+  // ACL SAVE and ACL LOAD.
   absl::Status Save();
-  Acl::Changed Load(uint64_t self, uint64_t now_ms);
+  absl::StatusOr<RosterChange> Load();
 
  private:
   // Digests of what was heeded.
@@ -63,7 +69,8 @@ class AclSources {
   const std::string path_;
 
   std::mutex mutex_;
-  Seen seen_;  // guarded by mutex_
+  Seen seen_;  // guarded by mutex_, as the next
+  std::optional<RosterChange> news_;
 };
 
 }  // namespace kindred

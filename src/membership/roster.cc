@@ -25,6 +25,13 @@ std::string Roster::Encode() const {
   return bytes;
 }
 
+uint64_t Roster::TimeOf(std::string_view bytes) {
+  ByteReader in(bytes);
+  const bool known = in.U8() == kRosterFormat;
+  const uint64_t time = in.U64();
+  return known && in.ok() ? time : 0;
+}
+
 bool Roster::Decode(std::string_view bytes, Roster* roster) {
   ByteReader in(bytes);
   const bool known = in.U8() == kRosterFormat;

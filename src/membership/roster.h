@@ -5,10 +5,8 @@
 // that it knows, as one versioned value that the core carries without reading it; acl/acl_users.h
 // and script/function_libraries.h know what the text says.
 //
-// Every member keeps a copy. Whoever changes it makes a version that is later than the one it knew,
-// stores it and tells the others; whoever hears of a later version takes it and stores it. The
-// later of two wins as a whole: of two changes that were made on two nodes at the same moment only
-// one remains, so that all nodes have users that somebody has really set up.
+// Every member keeps a copy, and takes any later version that it hears of. node/roster_changes.h
+// says how versions are made.
 //
 // A plain value.
 
@@ -21,6 +19,15 @@
 #include "message/message.h"
 
 namespace kindred {
+
+// Of the users and the functions together; a change that would exceed it is refused.
+inline constexpr size_t kRosterBytesMax = size_t{16} << 20;
+
+// The two parts of a roster's text, while it is edited.
+struct RosterParts {
+  std::string users;
+  std::string functions;
+};
 
 class Roster {
  public:
@@ -48,6 +55,8 @@ class Roster {
   // [1][time u64][text]
   std::string Encode() const;
   static bool Decode(std::string_view bytes, Roster* roster);
+  // The time of an encoded roster, without reading its text; 0 if it is none.
+  static uint64_t TimeOf(std::string_view bytes);
 
   bool operator==(const Roster&) const = default;
 

@@ -554,8 +554,8 @@ struct Installed {
   uint64_t id = 0;
   uint64_t epoch = 0;  // the epoch that the node has now
 };
-// Asks a member for its roster, which is later than ours; and the roster, also unasked where it was
-// just changed.
+// Asks a member for its roster, which is later than ours; and the roster, which nodes of version 22
+// also send unasked.
 struct RosterAsk {
   uint64_t id = 0;
 };
@@ -564,8 +564,8 @@ struct RosterTell {
   std::string roster;  // Roster::Encode
 };
 // What a client has said of scripts: that it has loaded some, that all are to be forgotten, that
-// one that does not end is to be stopped; or has changed of the functions (then the text is the
-// roster).
+// one that does not end is to be stopped; or has changed of the users or the functions (then the
+// text is the roster).
 struct ScriptNews {
   enum class What : uint8_t { kLoaded = 0, kFlushed = 1, kKilled = 2, kRoster = 3 };
   uint64_t id = 0;

@@ -6,7 +6,7 @@
 // version (ClusterView::peer_version).
 //
 //   22  the oldest that is still spoken
-//   23  nodes tell their version when a link is opened
+//   23  nodes tell their version when a link is opened; the command _roster
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

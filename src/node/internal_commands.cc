@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "command/families.h"
 #include "node/decisions.h"
+#include "node/roster_key.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
@@ -99,6 +100,13 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyRemove | kKeyDelete,  // likewise
      .kind = RowKind::kWrite,
      .write = Succeed},
+    {.name = "_roster",
+     .arity = 4,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,  // likewise
+     .kind = RowKind::kWrite,
+     .write = SwapRoster},
 };
 
 }  // namespace
@@ -109,6 +117,7 @@ const CommandRow& ChangeRow() { return kRows[1]; }
 const CommandRow& EvictRow() { return kRows[2]; }
 const CommandRow& DecideRow() { return kRows[3]; }
 const CommandRow& SucceedRow() { return kRows[4]; }
+const CommandRow& RosterRow() { return kRows[5]; }
 
 const CommandTable& NodeCommands() {
   static const CommandTable table([] {

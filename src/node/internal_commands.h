@@ -7,6 +7,7 @@
 //                        tells what stands (node/decisions.h)
 //   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
 //                        tells what stands (node/members_change.cc)
+//   _roster key proposal next  a compare-and-set of the roster (node/roster_key.h)
 //   _script ...          runs a script (script/script_call.h)
 //
 // The rows live as long as the process. Any thread.
@@ -28,6 +29,7 @@ const CommandRow& ChangeRow();
 const CommandRow& EvictRow();
 const CommandRow& DecideRow();
 const CommandRow& SucceedRow();
+const CommandRow& RosterRow();
 
 // All commands on keys that a node may be asked to run by another.
 const CommandTable& NodeCommands();

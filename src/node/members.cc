@@ -66,6 +66,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
 // A node that joins compares its clock before it is a member, or it would name its first dots by
 // it.
 void Members::OnMessage(Peer from, LinkId, HeartbeatSeen message, const Turn& turn) {
+  if (message.roster.has_value() && turn.view->IsMember(from)) shared_.NoteRoster(*message.roster);
   shared_.OnClocks(from, message.clocks, message.clock, turn.now_ms);
   Learn(from, message, turn);
 }
@@ -95,9 +96,6 @@ void Members::OnTick(const Turn& turn) {
   }
   if (node_.loop() == 0 && shared_.TakeGuardedSent()) {
     TellMembers(DecidedNews{shared_.clock().decided(shared_.store().durable())}, turn);
-  }
-  if (node_.loop() == 0 && shared_.TakeRosterChanged()) {
-    TellMembers(RosterTell{0, shared_.roster().roster->Encode()}, turn);
   }
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
     EndJoin("the members did not answer in time; nothing was changed; try again", turn);

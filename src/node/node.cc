@@ -47,7 +47,9 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       leases_(shared, loop),
       coordinator_(*this),
       keyspace_(*this, shared, seed),
-      script_library_(*this, shared),
+      broadcast_(loop),
+      roster_changes_(*this, coordinator_.router(), broadcast_),
+      script_library_(shared, loop, broadcast_, roster_changes_),
       members_(*this, shared),
       seeker_(std::make_unique<Seeker>(*this, shared, seed)),
       sweeper_(*this, shared),
@@ -67,6 +69,7 @@ void Node::OnSecond(uint64_t now_ms) {
   far_counts_.OnSecond(turn);
   gossiper_->OnSecond(turn);
   members_.OnSecond(turn);
+  roster_changes_.OnSecond(turn);
   SettleHandovers(turn);
 }
 
@@ -101,6 +104,17 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
                                   ? keyspace_.Submit(request, turn)
                                   : coordinator_.Submit(request, reply, turn);
   return Settled(submitted, reply, turn);
+}
+
+Submitted Node::ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  return Settled({.id = roster_changes_.Submit(std::move(change), turn)}, reply, turn);
+}
+
+void Node::InsistOnRosterChange(RosterChange change, uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  roster_changes_.Insist(std::move(change), turn);
+  SettleHandovers(turn);
 }
 
 // PUBLISH, SPUBLISH.
@@ -246,7 +260,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
                  [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
                  [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
-                 [&](ScriptNewsHeard& m) { script_library_.OnNewsHeard(from, m, turn); },
+                 [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
                  [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
                  [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
                  [&](Settle& m) { settler_.OnSettle(m, turn); },
@@ -339,7 +353,7 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   coordinator_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
-  script_library_.OnLinkDown(peer, turn);
+  broadcast_.OnLinkDown(peer, turn);
   members_.OnLinkDown(peer, turn);
   seeker_->OnLinkDown(peer);
   announcer_.OnLinkDown(peer, turn.out);
@@ -418,7 +432,8 @@ void Node::OnTick(uint64_t now_ms) {
   });
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
-  script_library_.OnTick(turn);
+  broadcast_.OnTick(turn);
+  roster_changes_.OnTick(turn);
   members_.OnTick(turn);
   if (loop_ == 0) seeker_->OnTick(turn);
   // With a clock that is ahead it would bury what is still alive, for all.

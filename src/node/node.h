@@ -28,7 +28,9 @@
 #include "node/held_records.h"
 #include "node/keyspace.h"
 #include "node/members.h"
+#include "node/news_broadcast.h"
 #include "node/request.h"
+#include "node/roster_changes.h"
 #include "node/script_library.h"
 #include "node/settler.h"
 #include "node/shared.h"
@@ -61,6 +63,11 @@ class Node {
   // Several commands as one. REQUIRES: they have keys, and all keys are in one slot if the node is
   // not alone.
   Submitted SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms);
+
+  // A client changes users, and is answered as by Submit; or the node's configuration does, which
+  // is tried until it has taken effect.
+  Submitted ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms);
+  void InsistOnRosterChange(RosterChange change, uint64_t now_ms);
 
   // The session that waited for request `id` is gone; its reply is not wanted any more.
   void Abandon(uint64_t id);
@@ -240,6 +247,8 @@ class Node {
   HeldLeases leases_;
   Coordinator coordinator_;
   Keyspace keyspace_;
+  NewsBroadcast broadcast_;
+  RosterChanges roster_changes_;
   ScriptLibrary script_library_;
   Members members_;
   std::unique_ptr<Seeker> seeker_;

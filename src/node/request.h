@@ -3,6 +3,7 @@
 #define KINDRED_NODE_REQUEST_H_
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 
 #include "command/consistency.h"
 #include "command/row.h"
+#include "membership/roster.h"
 
 namespace kindred {
 
@@ -54,6 +56,17 @@ struct GroupRequest {
   std::string_view user = {};  // as above
   uint64_t writer = 0;
   uint64_t follows = 0;
+};
+
+// A change of the users or of the functions (node/roster_changes.h).
+struct RosterChange {
+  // Edits the parts and writes the reply. False: the reply is an error, and the parts are as they
+  // were. It runs again if others have changed the roster meanwhile, so it owns what it needs.
+  std::function<bool(RosterParts* parts, ReplyWriter& reply)> edit;
+  // The change has taken effect. It may replace the reply, and may be null.
+  std::function<void(std::string* reply)> on_done;
+  int protocol = 2;
+  uint64_t deadline_ms = 0;
 };
 
 // What Submit says: the reply was written at once and may leave when `after` is durable, or it

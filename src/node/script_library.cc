@@ -1,18 +1,16 @@
 #include "node/script_library.h"
 
+#include <memory>
 #include <utility>
 
 #include "command/dump_payload.h"
 #include "command/handler_tools.h"
 #include "node/error_reply.h"
-#include "node/node.h"
+#include "node/shared.h"
 #include "resp/errors.h"
 
 namespace kindred {
 namespace {
-
-// Of all libraries, and the users with them.
-constexpr size_t kRosterBytesMax = size_t{16} << 20;
 
 absl::Status Restore(Args args, FunctionLibraries* libraries) {
   const std::string_view policy = args.size() > 3 ? args[3] : "append";
@@ -36,83 +34,80 @@ absl::Status Restore(Args args, FunctionLibraries* libraries) {
   return absl::OkStatus();
 }
 
-// What FUNCTION LOAD and its like do. `reply`: in RESP.
-absl::Status Edit(const Request& request, FunctionLibraries* libraries, std::string* reply) {
-  const Args args = request.args;
-  ReplyWriter writer(reply, request.protocol);
-  const std::string_view name = request.row->name;
-  if (name == "function|load") {
-    const auto added = libraries->Add(args.back(), /*replaces=*/args.size() > 3);
-    if (added.ok()) writer.Bulk(*added);
-    return added.status();
-  }
-  if (name == "function|delete" && !libraries->Delete(args[2])) {
+// What FUNCTION LOAD and its like do. Returns the name of a library that was loaded.
+absl::StatusOr<std::string> EditLibraries(std::string_view command, Args args,
+                                          FunctionLibraries* libraries) {
+  if (command == "function|load") return libraries->Add(args.back(), /*replaces=*/args.size() > 3);
+  if (command == "function|delete" && !libraries->Delete(args[2])) {
     return absl::InvalidArgumentError("ERR Library not found");
   }
-  if (name == "function|flush") libraries->Clear();
-  if (name == "function|restore") {
+  if (command == "function|flush") libraries->Clear();
+  if (command == "function|restore") {
     if (auto restored = Restore(args, libraries); !restored.ok()) return restored;
   }
-  writer.Simple("OK");
-  return absl::OkStatus();
+  return std::string();
+}
+
+RosterChange ChangeOfFunctions(const Scripts& scripts, const Request& request) {
+  RosterChange change;
+  change.edit = [&scripts, command = request.row->name,
+                 args = std::make_shared<OwnedArgs>(request.args)](RosterParts* parts,
+                                                                   ReplyWriter& reply) {
+    // Decoding runs every library.
+    FunctionLibraries libraries = *scripts.libraries();
+    if (libraries.Encode() != parts->functions) {
+      libraries = FunctionLibraries::Decode(parts->functions);
+    }
+    const auto loaded = EditLibraries(command, args->args(), &libraries);
+    std::string text = libraries.Encode();
+    if (!loaded.ok()) {
+      reply.Error(std::string(loaded.status().message()));
+      return false;
+    }
+    if (parts->users.size() + text.size() >= kRosterBytesMax) {
+      reply.Error("ERR the libraries are too large together");
+      return false;
+    }
+    parts->functions = std::move(text);
+    loaded->empty() ? reply.Simple("OK") : reply.Bulk(*loaded);
+    return true;
+  };
+  change.protocol = request.protocol;
+  change.deadline_ms = request.deadline_ms;
+  return change;
 }
 
 }  // namespace
 
-std::optional<std::string> ScriptLibrary::ChangeFunctions(const Request& request, Job* job,
-                                                          const Turn& turn) {
-  while (true) {
-    const Shared::RosterSnapshot now = shared_.roster();
-    FunctionLibraries libraries = FunctionLibraries::Decode(now.roster->functions());
-    job->reply.clear();
-    const absl::Status edited = Edit(request, &libraries, &job->reply);
-    if (!edited.ok()) return std::string(edited.message());
-    std::string text = Roster::Join(now.roster->users(), libraries.Encode());
-    if (text.size() > kRosterBytesMax) return "ERR the libraries are too large together";
-    job->after = shared_.last_sequence();
-    if (text == now.roster->text()) return std::nullopt;
-    const auto after = shared_.ChangeRoster(now.generation, std::move(text), turn.now_ms);
-    if (!after.has_value()) continue;  // somebody else has changed it meanwhile
-    job->after = *after;
-    return std::nullopt;
-  }
-}
-
 Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, const Turn& turn) {
-  ReplyWriter writer(reply, request.protocol);
+  const std::string_view command = request.row->name;
+  const bool kills = command.ends_with("|kill");
+  if (command.starts_with("function|") && !kills) {
+    return {.id = roster_.Submit(ChangeOfFunctions(shared_.scripts(), request), turn)};
+  }
   ScriptNews news;
-  Job job;
-  if (request.row->name == "script|load") {
+  std::string answer;
+  if (command == "script|load") {
     const auto script = shared_.scripts().Add(request.args[2], /*stays=*/true);
     if (!script.ok()) {
-      writer.Error(std::string(script.status().message()));
+      ReplyWriter(reply, request.protocol).Error(std::string(script.status().message()));
       return {.done = true};
     }
     news.what = ScriptNews::What::kLoaded;
     news.texts = {std::string(request.args[2])};
-    ReplyWriter(&job.reply, request.protocol).Bulk((*script)->name);
-  } else if (request.row->name.starts_with("function|") && request.row->name != "function|kill") {
-    if (const auto error = ChangeFunctions(request, &job, turn)) {
-      writer.Error(*error);
-      return {.done = true};
-    }
-    news.what = ScriptNews::What::kRoster;
-    news.texts = {shared_.roster().roster->Encode()};
+    ReplyWriter(&answer, request.protocol).Bulk((*script)->name);
   } else {
-    job.kills = request.row->name.ends_with("|kill");
-    news.what = job.kills ? ScriptNews::What::kKilled : ScriptNews::What::kFlushed;
-    ReplyWriter(&job.reply, request.protocol).Simple("OK");
+    news.what = kills ? ScriptNews::What::kKilled : ScriptNews::What::kFlushed;
+    ReplyWriter(&answer, request.protocol).Simple("OK");
   }
-  job.killed = Take(news, turn);
-  job.deadline_ms = request.deadline_ms;
-  for (Peer peer : turn.view->members()) {
-    if (peer != kSelf && turn.view->link_up(peer)) job.open.insert(peer);
-  }
-  news.id = NewNumber();
-  for (Peer peer : job.open) turn.out->sends.push_back({peer, node_.loop(), news});
-  jobs_[news.id] = std::move(job);
-  EndIfHeard(news.id, turn);
-  return {false, 0, news.id};
+  const uint64_t id = broadcast_.NewNumber();
+  const bool has_to_kill = !Take(news, turn) && kills;
+  const auto then = [id, has_to_kill, answer](bool killed, const Turn& later) {
+    later.out->replies.push_back(
+        {id, 0, has_to_kill && !killed ? ErrorReply(kNotBusy, 2) : answer});
+  };
+  broadcast_.Send(std::move(news), request.deadline_ms, then, turn);
+  return {.id = id};
 }
 
 // Whether a script was killed.
@@ -148,47 +143,10 @@ void ScriptLibrary::OnNews(Peer from, LinkId link, const ScriptNews& news, const
   turn.out->answers.push_back({link, after, ScriptNewsHeard{news.id, killed}});
 }
 
-void ScriptLibrary::OnNewsHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn) {
-  const auto found = jobs_.find(heard.id);
-  if (found == jobs_.end()) return;
-  found->second.open.erase(from);
-  found->second.killed = found->second.killed || heard.killed;
-  EndIfHeard(heard.id, turn);
-}
-
-void ScriptLibrary::EndIfHeard(uint64_t id, const Turn& turn) {
-  Job& job = jobs_.at(id);
-  if (!job.open.empty()) return;
-  std::string reply = std::move(job.reply);
-  const uint64_t after = job.after;
-  if (job.kills && !job.killed) reply = ErrorReply(kNotBusy, 2);
-  jobs_.erase(id);
-  turn.out->replies.push_back({id, after, std::move(reply)});
-}
-
 void ScriptLibrary::OnLinkUp(Peer peer, const Turn& turn) {
-  if (node_.loop() != 0) return;
+  if (loop_ != 0) return;
   ScriptNews news{0, ScriptNews::What::kLoaded, shared_.scripts().Stays()};
-  if (!news.texts.empty()) turn.out->sends.push_back({peer, node_.loop(), std::move(news)});
-}
-
-void ScriptLibrary::OnLinkDown(Peer peer, const Turn& turn) {
-  for (auto each = jobs_.begin(); each != jobs_.end();) {
-    const uint64_t id = each->first;
-    each->second.open.erase(peer);
-    ++each;
-    EndIfHeard(id, turn);
-  }
-}
-
-// Who is silent for so long hears of it when he can be reached again.
-void ScriptLibrary::OnTick(const Turn& turn) {
-  for (auto each = jobs_.begin(); each != jobs_.end();) {
-    const uint64_t id = each->first;
-    if (each->second.deadline_ms <= turn.now_ms) each->second.open.clear();
-    ++each;
-    EndIfHeard(id, turn);
-  }
+  if (!news.texts.empty()) turn.out->sends.push_back({peer, loop_, std::move(news)});
 }
 
 }  // namespace kindred

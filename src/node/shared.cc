@@ -475,9 +475,17 @@ std::optional<uint64_t> Shared::ChangeRoster(uint64_t generation, std::string te
   std::lock_guard lock(mutex_);
   if (generation != roster_generation_.load(std::memory_order_relaxed)) return std::nullopt;
   const uint64_t time = std::max(clock_.Name(now_ms), roster_->time() + 1);
-  const uint64_t sequence = StoreRosterLocked(Roster(time, std::move(text)));
-  roster_changed_.store(true, std::memory_order_relaxed);
-  return sequence;
+  return StoreRosterLocked(Roster(time, std::move(text)));
+}
+
+void Shared::NoteRoster(const RosterVersion& version) {
+  std::lock_guard lock(mutex_);
+  roster_noted_ = std::max(roster_noted_, version);
+}
+
+bool Shared::lacks_roster() const {
+  std::lock_guard lock(mutex_);
+  return roster_noted_ > roster_->version();
 }
 
 void Shared::TakeRoster(Roster roster) {

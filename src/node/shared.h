@@ -239,8 +239,9 @@ class Shared {
   void TakeRoster(Roster roster);
   // As a node that joins: takes the cluster's in the place of our own, even if that is later.
   void AdoptRoster(Roster roster);
-  // A version was made here since the last call: the others want to hear it at once.
-  bool TakeRosterChanged() { return roster_changed_.exchange(false, std::memory_order_relaxed); }
+  // A member has this version; and whether one has a later one than this node.
+  void NoteRoster(const RosterVersion& version);
+  bool lacks_roster() const;
 
   // Live keys of these vnodes, by database.
   std::vector<Counts::Number> CountKeys(const std::vector<uint32_t>& vnodes);
@@ -358,7 +359,6 @@ class Shared {
   Patience patience_;
   MinReplicas min_replicas_;
   std::atomic<bool> guarded_sent_{false};
-  std::atomic<bool> roster_changed_{false};
   std::atomic<bool> active_expiry_;
   std::atomic<uint64_t> expired_keys_{0};
   std::atomic<uint64_t> healed_keys_{0};
@@ -394,6 +394,7 @@ class Shared {
   uint64_t watched_sequence_ = 0;  // not durable when it was last looked at, since
   uint64_t watched_since_ms_ = 0;
   std::shared_ptr<const Roster> roster_;
+  RosterVersion roster_noted_;
   std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
   std::atomic<uint64_t> view_version_{0};
   std::atomic<uint64_t> roster_generation_{1};

@@ -107,7 +107,9 @@ bool ClusterSearch::HasFoundPeers() const {
   const uint64_t now_ms = SteadyTimeMs();
   const bool knows_time =
       view->members().size() == 1 || shared_.TellClocks(now_ms, now_ms).time_ms != 0;
-  return knows_time && 2 * static_cast<size_t>(found) > view->members().size();
+  // A user that was deleted while this node was away must not log in here.
+  return knows_time && !shared_.lacks_roster() &&
+         2 * static_cast<size_t>(found) > view->members().size();
 }
 
 void ClusterSearch::LetOthersJoin() {

@@ -261,9 +261,11 @@ absl::Status ServerProcess::EnterCluster() {
 
 // Before the first client, so that nobody slips in while no password is known yet.
 absl::Status ServerProcess::SettleUsers(bool has_joined) {
-  const auto note = server_->SettleUsers(has_joined, SteadyTimeMs());
+  const auto note = server_->SettleUsers(has_joined);
   if (!note.ok()) return absl::FailedPreconditionError(note.status().message());
   if (!note->empty()) Log(LogLevel::kNotice, "{}", *note);
+  Loop& first = *loops_[0];
+  first.Call([this, &first] { server_->ProposeUsers(first.node(), first.now_ms()); });
   return absl::OkStatus();
 }
 

@@ -1,5 +1,7 @@
 // ACL: users and their rules; ACL LOG is in acl_log_commands.cc.
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "acl/acl_check.h"
@@ -26,51 +28,36 @@ Acl& AclOf(Session& session) { return session.server().acl(); }
 
 // --- users
 
-// Whoever has deleted himself still hears that it is done.
-void NoteUsers(Session& session, const Acl::Changed& changed) {
-  session.HoldReplyUntil(changed.after);
-  if (!session.user().Refresh()) session.CloseWhenAnswered();
-}
-
-void ReplyChanged(Session& session, const Acl::Changed& changed, ReplyWriter& reply) {
-  NoteUsers(session, changed);
-  if (changed.error) {
-    reply.Error(*changed.error);
-  } else {
-    reply.Simple("OK");
-  }
-}
-
-void SetUser(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  const std::string_view name = args[2];
-  if (HasSpaces(name)) {
+void SetUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (HasSpaces(args[2])) {
     reply.Error(kAclUserNameHasSpaces);
     return;
   }
-  const auto edit = [&](AclUsers* users) -> std::optional<std::string> {
+  const auto edit = [&commands = AclOf(session).commands(), name = std::string(args[2]),
+                     rules = std::make_shared<OwnedArgs>(args.subspan(3))](AclUsers* users) {
     const std::shared_ptr<const AclUser> known = users->Find(name);
-    AclUser user = known == nullptr ? AclUser(std::string(name)) : *known;
-    auto error = ApplyAclRules(AclOf(session).commands(), args.subspan(3), &user);
+    AclUser user = known == nullptr ? AclUser(name) : *known;
+    std::optional<std::string> error = ApplyAclRules(commands, rules->args(), &user);
     if (!error) users->Put(std::move(user));
     return error;
   };
-  ReplyChanged(session, AclOf(session).Change(edit, session.client().id, now_ms), reply);
+  session.ChangeRoster(AclOf(session).ChangeOf(edit));
 }
 
-void DelUser(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  const Args names = args.subspan(2);
-  if (std::find(names.begin(), names.end(), kDefaultUser) != names.end()) {
+void DelUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  const auto names = std::make_shared<OwnedArgs>(args.subspan(2));
+  if (std::find(args.begin() + 2, args.end(), kDefaultUser) != args.end()) {
     reply.Error(kAclDefaultUserStays);
     return;
   }
-  int64_t deleted = 0;
-  const auto edit = [&](AclUsers* users) -> std::optional<std::string> {
-    deleted = 0;
-    for (std::string_view name : names) deleted += users->Remove(name) ? 1 : 0;
+  const auto deleted = std::make_shared<int64_t>(0);
+  const auto edit = [names, deleted](AclUsers* users) -> std::optional<std::string> {
+    *deleted = 0;
+    for (std::string_view name : names->args()) *deleted += users->Remove(name) ? 1 : 0;
     return std::nullopt;
   };
-  NoteUsers(session, AclOf(session).Change(edit, session.client().id, now_ms));
-  reply.Integer(deleted);
+  const auto answer = [deleted](ReplyWriter& later) { later.Integer(*deleted); };
+  session.ChangeRoster(AclOf(session).ChangeOf(edit, answer));
 }
 
 void WriteSelector(const AclSelector& selector, ReplyWriter& reply) {
@@ -174,8 +161,10 @@ void AclSave(Session& session, Args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-void AclLoad(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
-  ReplyChanged(session, session.server().acl_sources().Load(session.client().id, now_ms), reply);
+void AclLoad(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  absl::StatusOr<RosterChange> change = session.server().acl_sources().Load();
+  if (!change.ok()) return reply.Error("ERR " + std::string(change.status().message()));
+  session.ChangeRoster(*std::move(change));
 }
 
 // --- trying

@@ -63,6 +63,8 @@ struct Client {
   std::atomic<uint8_t> protocol{2};
   std::atomic<bool> blocked{false};  // A command waits for the end of a pause.
   std::atomic<bool> monitor{false};
+  // It waits for a change of the users, which may delete its own: it still hears the answer.
+  std::atomic<bool> changes_users{false};
   std::atomic<bool> no_evict{false};  // CLIENT NO-EVICT and NO-TOUCH.
   std::atomic<bool> no_touch{false};
   // CLIENT TRACKING: 0 if it is off, 't', 'B' (BCAST) or 'R' (whom it redirects to is gone).
@@ -99,6 +101,7 @@ struct ClientFilter {
   std::optional<std::string> local_address;
   std::optional<std::string> user;
   std::optional<ClientType> type;
+  bool spares_changing_users = false;
 };
 
 // Any thread; one lock.

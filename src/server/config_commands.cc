@@ -1,5 +1,9 @@
 // CONFIG.
+#include <memory>
+#include <utility>
+
 #include "command/handler_tools.h"
+#include "node/error_reply.h"
 #include "resp/errors.h"
 #include "server/help.h"
 #include "server/server.h"
@@ -19,33 +23,36 @@ void ConfigGet(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-// The default user's password is everybody's business, on all nodes.
-std::optional<std::string> SetPasswordIfNamed(Session& session, Args names_and_values,
-                                              uint64_t now_ms) {
-  for (size_t i = 0; i < names_and_values.size(); i += 2) {
-    if (!SameWord(names_and_values[i], "requirepass")) continue;
-    Acl::Changed changed =
-        session.server().acl_sources().SetRequirepass(names_and_values[i + 1], now_ms);
-    session.HoldReplyUntil(changed.after);
-    return std::move(changed.error);
-  }
-  return std::nullopt;
+// The default user's password is the whole cluster's. The other options of the command are set when
+// the cluster has taken it.
+void SetWithPassword(Session& session, Args names_and_values, std::string_view password,
+                     ReplyWriter& reply) {
+  Server& server = session.server();
+  if (auto error = server.WhyNotConfigSet(names_and_values)) return reply.Error(*error);
+  RosterChange change = server.acl_sources().SetRequirepass(password);
+  change.on_done = [&server,
+                    owned = std::make_shared<OwnedArgs>(names_and_values)](std::string* answer) {
+    if (auto error = server.ConfigSet(owned->args())) *answer = ErrorReply(*error, 2);
+  };
+  session.ChangeRoster(std::move(change));
 }
 
-void ConfigSet(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+void ConfigSet(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (args.size() % 2 != 0) return reply.Error(kSyntax);
   const Args names_and_values = args.subspan(2);
+  bool sets_events = false;
   for (size_t i = 0; i < names_and_values.size(); i += 2) {
-    if (SameWord(names_and_values[i], "notify-keyspace-events")) session.HoldReplyUntilHeard();
+    if (SameWord(names_and_values[i], "requirepass")) {
+      return SetWithPassword(session, names_and_values, names_and_values[i + 1], reply);
+    }
+    sets_events = sets_events || SameWord(names_and_values[i], "notify-keyspace-events");
   }
-  if (args.size() % 2 != 0) {
-    reply.Error(kSyntax);
-  } else if (auto error = session.server().ConfigSet(names_and_values)) {
-    reply.Error(*error);
-  } else if (auto refused = SetPasswordIfNamed(session, names_and_values, now_ms)) {
-    reply.Error(*refused);
-  } else {
-    reply.Simple("OK");
+  if (auto error = session.server().ConfigSet(names_and_values)) return reply.Error(*error);
+  if (sets_events) {
+    session.HoldReplyUntil(session.server().shared().last_sequence());
+    session.HoldReplyUntilHeard();
   }
+  reply.Simple("OK");
 }
 
 void ConfigResetStat(Session& session, Args, ReplyWriter& reply, uint64_t) {

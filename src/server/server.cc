@@ -9,6 +9,7 @@
 #include "command/families.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "node/node.h"
 #include "script/eval_commands.h"
 #include "server/cluster_events.h"
 #include "server/config_rewrite.h"
@@ -50,6 +51,33 @@ std::optional<std::string> WhyNotSettable(std::span<const std::string_view> name
     if (row == nullptr) return UnknownConfigOption(name);
     if (!row->run_time) return ConfigSetFailed(name, "can't set immutable config");
     if (!seen.insert(row).second) return ConfigSetFailed(name, "duplicate parameter");
+  }
+  return std::nullopt;
+}
+
+// Sets them in `changed`, a copy of `before`; or says why not.
+std::optional<std::string> ApplyOptions(std::span<const std::string_view> names_and_values,
+                                        const Config& before, int64_t replicas, Config* changed) {
+  if (auto error = WhyNotSettable(names_and_values)) return error;
+  for (size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
+    std::string_view name = names_and_values[i];
+    std::string_view value = names_and_values[i + 1];
+    // What is wrong with a value is said of the option, not of what the client called it.
+    const OptionRow& row = *FindOption(name);
+    if (auto why = WhyRefused(row, value)) return ConfigSetFailed(row.name, *why);
+    CHECK(changed->Set(name, value).ok());
+    // The store was opened for one of the two. That it is what it is may be said at any time.
+    if (row.name == "appendonly" && changed->TextOf(row) != before.TextOf(row)) {
+      return ConfigSetFailed(row.name, "it takes a restart here");
+    }
+    // The cluster may have more replicas than it was founded with. CONFIG REWRITE then writes both
+    // numbers, so that the file is accepted at the next start.
+    if (row.type == OptionType::kLevel && replicas > changed->GetNumber("replicas")) {
+      changed->Set("replicas", std::to_string(replicas)).IgnoreError();
+    }
+    if (absl::Status status = changed->Check(); !status.ok()) {
+      return ConfigSetFailed(row.name, std::string(status.message()));
+    }
   }
   return std::nullopt;
 }
@@ -170,10 +198,11 @@ Server::Server(const Config& config, Shared& shared, Host& host, ProcessIdentity
       tracking_(clients_, subscribers_, shared.channels()),
       acl_(
           shared, commands_,
-          [this](const std::string& user, uint64_t self) {
+          [this](const std::string& user) {
             ClientFilter of_user;
             of_user.user = user;
-            clients_.Kill(of_user, self);
+            of_user.spares_changing_users = true;
+            clients_.Kill(of_user, /*self=*/0);
           },
           [this](const AclUsers& users) { EndDeniedSubscriptions(users); }),
       user_lines_(host, config),
@@ -182,12 +211,14 @@ Server::Server(const Config& config, Shared& shared, Host& host, ProcessIdentity
           user_lines_.any() ? identity_.config_file + " (lines `user`)" : config.acl_file()),
       command_statistics_(commands_),
       config_(config),
+      kept_events_(shared.store(), config.GetText("notify-keyspace-events")),
       memory_limit_bytes_(host.Measure().memory_limit_bytes),
       startup_memory_bytes_(host.Measure().used_memory_bytes) {
   for (std::span<const SessionCommand> family : SessionCommandFamilies()) {
     for (const SessionCommand& command : family) session_commands_[&command.row] = &command;
   }
   CHECK(with_row_ != nullptr);
+  CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
   Scripts& scripts = shared.scripts();
   scripts.set_commands(commands_);
@@ -218,37 +249,27 @@ std::vector<std::pair<std::string, std::string>> Server::ConfigGet(
   return found;
 }
 
-std::optional<std::string> Server::ConfigSet(std::span<const std::string_view> names_and_values) {
-  if (auto error = WhyNotSettable(names_and_values)) return error;
+std::optional<std::string> Server::WhyNotConfigSet(
+    std::span<const std::string_view> names_and_values) const {
   std::lock_guard lock(mutex_);
   Config changed = config_;
-  for (size_t i = 0; i + 1 < names_and_values.size(); i += 2) {
-    std::string_view name = names_and_values[i];
-    std::string_view value = names_and_values[i + 1];
-    // What is wrong with a value is said of the option, not of what the client called it.
-    const OptionRow& row = *FindOption(name);
-    if (auto why = WhyRefused(row, value)) return ConfigSetFailed(row.name, *why);
-    CHECK(changed.Set(name, value).ok());
-    // The store was opened for one of the two. That it is what it is may be said at any time.
-    if (row.name == "appendonly" && changed.TextOf(row) != config_.TextOf(row)) {
-      return ConfigSetFailed(row.name, "it takes a restart here");
-    }
-    // The cluster may have more replicas than it was founded with. CONFIG REWRITE then writes both
-    // numbers, so that the file is accepted at the next start.
-    const int64_t replicas = shared_.view()->topology().replicas_wanted();
-    if (row.type == OptionType::kLevel && replicas > changed.GetNumber("replicas")) {
-      changed.Set("replicas", std::to_string(replicas)).IgnoreError();
-    }
-    if (absl::Status status = changed.Check(); !status.ok()) {
-      return ConfigSetFailed(row.name, std::string(status.message()));
-    }
-  }
+  return ApplyOptions(names_and_values, config_, shared_.view()->topology().replicas_wanted(),
+                      &changed);
+}
+
+std::optional<std::string> Server::ConfigSet(std::span<const std::string_view> names_and_values) {
+  std::lock_guard lock(mutex_);
+  Config changed = config_;
+  if (auto error = ApplyOptions(names_and_values, config_,
+                                shared_.view()->topology().replicas_wanted(), &changed))
+    return error;
   if (const std::string_view name = NamesTls(names_and_values); !name.empty()) {
     if (absl::Status status = ConfigureTls(changed); !status.ok()) {
       return ConfigSetFailed(name, "Unable to update TLS configuration. Check server logs.");
     }
   }
   config_ = std::move(changed);
+  kept_events_.Set(config_.GetText("notify-keyspace-events"));
   PublishConfigLocked();
   return std::nullopt;
 }
@@ -273,8 +294,10 @@ std::optional<std::string> Server::ConfigRewrite() {
     status = host_.ReplaceFile(identity_.config_file,
                                RewriteConfig(*old, identity_.config_file, config()));
   }
-  if (status.ok()) return std::nullopt;
-  return RewriteFailed(std::string(status.message()));
+  if (!status.ok()) return RewriteFailed(std::string(status.message()));
+  std::lock_guard config_lock(mutex_);
+  kept_events_.OnRewritten();
+  return std::nullopt;
 }
 
 Consistency Server::DefaultConsistency() const {
@@ -413,9 +436,13 @@ std::optional<std::string> Server::Admit(bool loopback) {
   return std::string(kProtectedMode);
 }
 
-absl::StatusOr<std::string> Server::SettleUsers(bool joined, uint64_t now_ms) {
+absl::StatusOr<std::string> Server::SettleUsers(bool joined) {
   const std::string requirepass = config().GetText("requirepass");
-  return acl_sources_.Settle(requirepass, joined, now_ms);
+  return acl_sources_.Settle(requirepass, joined);
+}
+
+void Server::ProposeUsers(Node& node, uint64_t now_ms) {
+  if (auto news = acl_sources_.TakeNews()) node.InsistOnRosterChange(*std::move(news), now_ms);
 }
 
 void Server::OnSecond(uint64_t now_ms) {

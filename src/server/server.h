@@ -29,6 +29,7 @@
 #include "server/host.h"
 #include "server/hot_keys.h"
 #include "server/info.h"
+#include "server/kept_events.h"
 #include "server/latency_events.h"
 #include "server/monitors.h"
 #include "server/pause.h"
@@ -42,6 +43,8 @@
 #include "server/user_lines.h"
 
 namespace kindred {
+
+class Node;
 
 // Why no server can be made of the configuration, in one sentence.
 std::optional<std::string> WhyNotServed(const Config& config);
@@ -91,6 +94,9 @@ class Server {
       std::span<const std::string_view> patterns) const;
   // All of the pairs or none; an error text for the client if it is refused.
   std::optional<std::string> ConfigSet(std::span<const std::string_view> names_and_values);
+  // The error that ConfigSet would give, but for that of TLS files.
+  std::optional<std::string> WhyNotConfigSet(
+      std::span<const std::string_view> names_and_values) const;
   // Reads the files of TLS again, if there is TLS.
   absl::Status ReloadTls();
   // CONFIG REWRITE: an error text for the client if it fails.
@@ -135,7 +141,9 @@ class Server {
   // Before the first client is served: what the configuration says of users is made true. `joined`:
   // the node has just become a member of a cluster, whose users hold. Returns a sentence for the
   // log, which may be empty, or why the server cannot start.
-  absl::StatusOr<std::string> SettleUsers(bool joined, uint64_t now_ms);
+  absl::StatusOr<std::string> SettleUsers(bool joined);
+  // After that, on the loop of `node`: the cluster is to take what the configuration has changed.
+  void ProposeUsers(Node& node, uint64_t now_ms);
 
   // Called by the edge once a second.
   void OnSecond(uint64_t now_ms);
@@ -199,6 +207,7 @@ class Server {
 
   mutable std::mutex mutex_;
   Config config_;             // Guarded by mutex_.
+  KeptEvents kept_events_;    // Likewise.
   std::mutex rewrite_mutex_;  // Held while the configuration file is rewritten.
 
   const uint64_t memory_limit_bytes_;

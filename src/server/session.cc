@@ -92,6 +92,7 @@ void Session::MakeRoom() {
 
 void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   CountLookups(reply.lookups);
+  if (reply.request == roster_request_) EndRosterChange();
   if (transaction_->request != 0 && transaction_->request == reply.request) {
     TakeStep(reply.bytes, reply.after, now_ms);
     RunSteps(now_ms);

@@ -133,6 +133,10 @@ class Session {
   void CloseWhenAnswered() { closing_ = true; }
   // What the handler writes may leave when `sequence` is durable.
   void HoldReplyUntil(uint64_t sequence) { reply_after_ = sequence; }
+  // The handler writes no reply: that comes from the change, for which the next command waits.
+  void ChangeRoster(RosterChange change) {
+    roster_change_ = std::make_unique<RosterChange>(std::move(change));
+  }
   // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
   // client only; others go on.
   void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }
@@ -224,6 +228,8 @@ class Session {
   void RememberReads(const CommandRow& row, Args args);
   uint64_t writer() const;
   void AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms);
+  Submitted SubmitRosterChange(std::string* reply, uint64_t now_ms);
+  void EndRosterChange();
   // An error instead of the command; and one of a command that is known.
   Ran Refuse(std::string_view error);
   Ran HangUp();
@@ -277,6 +283,8 @@ class Session {
   uint64_t sleeps_until_ms_ = 0;   // 0: it does not sleep.
   uint64_t reply_after_ = 0;       // Of the handler that runs.
   bool reply_when_heard_ = false;  // Likewise.
+  std::unique_ptr<RosterChange> roster_change_;  // Likewise.
+  uint64_t roster_request_ = 0;                  // Of such a change that is in flight; 0: none.
 
   TrackingOptions tracking_;
   int cached_commands_ = 0;  // For which CLIENT CACHING holds, with itself.

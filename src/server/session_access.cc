@@ -108,4 +108,29 @@ void Session::LogDenials(uint64_t now_ms) {
   transaction_->denials.clear();
 }
 
+Submitted Session::SubmitRosterChange(std::string* reply, uint64_t now_ms) {
+  RosterChange change = std::move(*std::exchange(roster_change_, nullptr));
+  change.protocol = protocol_;
+  change.deadline_ms = now_ms + server_.request_timeout_ms();
+  client_.changes_users = true;
+  const Submitted submitted = node_.ChangeRoster(std::move(change), reply, now_ms);
+  if (submitted.done) {
+    EndRosterChange();
+  } else {
+    roster_request_ = submitted.id;
+  }
+  return submitted;
+}
+
+// A client that has deleted its own user hears that it is done, and is closed then. The first look
+// at the users ends that user's other connections while this one is still spared; the second finds
+// a deletion that came in between.
+void Session::EndRosterChange() {
+  roster_request_ = 0;
+  user_.Refresh();
+  client_.changes_users = false;
+  if (!user_.Refresh()) CloseWhenAnswered();
+  node_.announcer().Tell(&node_.outbox());  // CONFIG SET may have set events beside the password.
+}
+
 }  // namespace kindred

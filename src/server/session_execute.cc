@@ -142,6 +142,18 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
     chain_.Pending(kSleepRequest);
     return Ran::kYes;
   }
+  if (roster_change_ != nullptr) {
+    const Submitted submitted = SubmitRosterChange(out, now_ms);
+    reply_after_ = submitted.after;
+    if (!submitted.done) {
+      timer_.Pending(submitted.id);
+      chain_.Pending(submitted.id);
+      flight_.Add(submitted.id, {});
+      new_requests_.push_back(submitted.id);
+      waits_for_ = submitted.id;
+      return Ran::kYes;
+    }
+  }
   if (std::exchange(reply_when_heard_, false)) {
     AnswerWhenHeard(before, out, now_ms);
     return Ran::kYes;
@@ -181,7 +193,7 @@ void Session::AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms) 
   std::string reply = out->substr(before);
   const uint64_t request = node_.announcer().ReplyWhenHeard(&reply, now_ms, &node_.outbox());
   if (request == 0) {
-    Answered(reply, 0);
+    Answered(reply, reply_after_);
   } else {
     out->resize(before);
     timer_.Pending(request);

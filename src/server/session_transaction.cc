@@ -139,10 +139,11 @@ void Session::RunSteps(uint64_t now_ms) {
     transaction.begun_ns = server_.host().SteadyNs();
     if (step.what == Transaction::Step::What::kSession) {
       RunSessionStep(step.index, now_ms);
-      continue;
+      if (roster_change_ == nullptr) continue;
     }
     std::string reply;
-    const Submitted submitted = SubmitStep(&reply, now_ms);
+    const Submitted submitted =
+        roster_change_ != nullptr ? SubmitRosterChange(&reply, now_ms) : SubmitStep(&reply, now_ms);
     if (submitted.done) {
       CountLookups(submitted.lookups);
       TakeStep(reply, submitted.after, now_ms);
@@ -174,6 +175,7 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   queued.db = db_;       // that it has chosen, if it is a SELECT
   sleeps_until_ms_ = 0;  // DEBUG SLEEP does not hold up a transaction
   if (std::exchange(reply_when_heard_, false)) node_.announcer().Tell(&node_.outbox());
+  if (roster_change_ != nullptr) return;  // The step goes on at the node.
   transaction.after = std::max(transaction.after, reply_after_);
   CountStep(reply_after_);
   ++transaction.done;
@@ -212,7 +214,8 @@ void Session::TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms) 
   const Transaction::Step& step = transaction.steps[transaction.done];
   transaction.request = 0;
   transaction.after = std::max(transaction.after, after);
-  if (step.what == Transaction::Step::What::kCommand) {
+  if (step.what == Transaction::Step::What::kCommand ||
+      step.what == Transaction::Step::What::kSession) {
     transaction.queue[step.index].reply = reply;
   } else {
     transaction.TakeGroupReply(reply, server_.shared().clock().TimeMs(now_ms));

@@ -90,6 +90,21 @@ void TestNode::SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done do
   OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
 }
 
+void TestNode::ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
+                           uint64_t timeout_ms, Done done) {
+  Arrive();
+  RosterChange change;
+  change.edit = [edit = std::move(edit)](RosterParts* parts, ReplyWriter& reply) {
+    reply.Bulk(parts->users);
+    parts->users = edit(parts->users);
+    return true;
+  };
+  change.deadline_ms = now_ms + timeout_ms;
+  std::string reply;
+  const Submitted submitted = node_->ChangeRoster(std::move(change), &reply, now_ms);
+  OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
+}
+
 void TestNode::Subscribe(std::string_view channel, uint64_t now_ms, Done done) {
   Arrive();
   node_->announcer().Add(ChannelKind::kChannel, channel);

@@ -62,6 +62,9 @@ class TestNode {
   // request's id, if it is in flight.
   uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
   void SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done);
+  // Replaces the users' text by what `edit` makes of it. The reply is the text as it was.
+  void ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
+                   uint64_t timeout_ms, Done done);
   // A client does, whose session would keep what comes for it.
   void Subscribe(std::string_view channel, uint64_t now_ms, Done done);
   void OnRequestMessage(size_t from, uint64_t link, Message message, uint64_t now_ms);

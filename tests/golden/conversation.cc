@@ -303,8 +303,9 @@ void Conversation::Show(const std::string& key) {
 void Conversation::ChangeRoster(const std::string& name, const std::string& text) {
   const auto node = NodeOf(name);
   if (!node.has_value() || !cluster_->running(*node)) return Say("? roster " + name);
-  Shared& shared = cluster_->node(*node).shared();
-  CHECK(shared.ChangeRoster(shared.roster_generation(), text, cluster_->now_ms()).has_value());
+  cluster_->node(*node).ChangeUsers([text](const std::string&) { return text; }, cluster_->now_ms(),
+                                    kTimeoutMs, SayAnswer(*node, "roster " + text));
+  cluster_->RunUntilQuiet();
 }
 
 // What each running node has, and how its disk knows it.

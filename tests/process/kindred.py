@@ -163,6 +163,7 @@ class Server:
         self.options = [str(option) for option in options]
         self.log = os.path.join(os.path.dirname(directory), os.path.basename(directory) + ".log")
         self.process = None
+        self.binary = BINARY
 
     @property
     def cluster_port(self):
@@ -177,7 +178,7 @@ class Server:
         return self.process.pid
 
     def command(self, *more):
-        return [BINARY, "server", "--port", str(self.port), "--dir", self.directory,
+        return [self.binary, "server", "--port", str(self.port), "--dir", self.directory,
                 *self.options, *more]
 
     def start(self, *more):

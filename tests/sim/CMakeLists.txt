@@ -1,5 +1,6 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
+  user_changes.cc
   transactions.cc locks.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
@@ -44,7 +45,8 @@ foreach(options IN ITEMS
     "groups slots duels" "settling" "settling stand-ins" "clocks" "healing" "lost-disks"
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"
     "patterns leases settling" "duels" "stand-ins moves lost-disks" "pieces leases readers"
-    "healing duels" "leases readers restarts" "pipelines scripts")
+    "healing duels" "leases readers restarts" "pipelines scripts"
+    "users" "users duels" "users moves lost-disks")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})

@@ -161,6 +161,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   for (const Op& op : workload.history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.pipelines().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.transactions().history()) by_key[op.key].push_back(op);
+  for (const Op& op : workload.user_changes().history()) by_key[op.key].push_back(op);
   for (auto& [key, ops] : by_key) {
     if (key.front() == 'm' || key.front() == 'h') continue;  // unguarded writes: no register
     const bool groups = ops.front().kind == OpKind::kGroup;
@@ -180,6 +181,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         }),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
         workload.groups().Wrong(), workload.pipelines().Wrong(), workload.locks().Wrong(),
+        workload.user_changes().Wrong(),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }

@@ -31,6 +31,7 @@ constexpr WorldFeature kFeatures[] = {
     {"few-hints", &WorldOptions::few_hints, "stand-ins have room for a few hints only", 0.3},
     {"restarts", &WorldOptions::restarts, "nodes start again as soon as they have died", 0.15},
     {"scripts", &WorldOptions::scripts, "pipelines have scripts, some of which run twice", 0.5},
+    {"users", &WorldOptions::users, "clients mostly change the users", 0.15},
 };
 
 }  // namespace

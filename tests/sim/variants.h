@@ -3,7 +3,6 @@
 #ifndef KINDRED_TESTS_SIM_VARIANTS_H_
 #define KINDRED_TESTS_SIM_VARIANTS_H_
 
-#include <array>
 #include <string_view>
 
 #include "tests/sim/world.h"
@@ -15,7 +14,7 @@ struct RuleName {
   bool Rules::*rule;
 };
 
-inline constexpr std::array<RuleName, 43> kRuleNames = {{
+inline constexpr RuleName kRuleNames[] = {
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
     {"Grants", &Rules::grants},
@@ -59,7 +58,9 @@ inline constexpr std::array<RuleName, 43> kRuleNames = {{
     {"FillMoved", &Rules::fill_moved},
     {"CleanFirst", &Rules::clean_first},
     {"HoldDisplaced", &Rules::hold_displaced},
-}};
+    {"RosterByMajority", &Rules::roster_by_majority},
+    {"RosterToldFirst", &Rules::roster_told_first},
+};
 
 // False: there is no such rule.
 inline bool LeaveOut(std::string_view name, WorldOptions* options) {
@@ -98,6 +99,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->stand_ins = !rules.hints_until_ack || !rules.hints_hold_floors;
     options->settling = !rules.settle_with_all || !rules.hints_hold_floors || !rules.clean_first;
     options->moves = !rules.fill_moved || !rules.clean_first;
+    options->users = !rules.roster_by_majority || !rules.roster_told_first;
     options->patterns = !rules.hold_displaced;
     options->lost_disks = !rules.fill_first;
     if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;

@@ -32,6 +32,7 @@ Workload::Workload(World& world, uint32_t clients)
       pipelines_(world, kTimeoutMs),
       transactions_(world, kTimeoutMs),
       locks_(world, kTimeoutMs),
+      user_changes_(world, kTimeoutMs),
       hinted_writes_(world, kTimeoutMs) {
   world_.on_message = [this](const Message& message) {
     siblings_.OnMessage(message);
@@ -63,6 +64,10 @@ void Workload::Step(uint32_t client) {
   Random& random = world_.random();
   const size_t node = world_.DrawNode(client);
   if (!world_.can_serve_clients(node)) return Later(client);
+  if (world_.users() && random.Chance(0.5)) {
+    user_changes_.Run(node);
+    return Later(client);
+  }
   if (world_.groups() && random.Chance(0.7)) {
     if (random.Chance(0.4)) return IssueGroup(client, node, DrawGroup());
     transactions_.Run(node);

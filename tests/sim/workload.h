@@ -28,6 +28,7 @@
 #include "tests/sim/pipelines.h"
 #include "tests/sim/siblings.h"
 #include "tests/sim/transactions.h"
+#include "tests/sim/user_changes.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -47,6 +48,7 @@ class Workload {
   const FlushesCheck& flushes() const { return flushes_; }
   const GroupsCheck& groups() const { return groups_; }
   const Pipelines& pipelines() const { return pipelines_; }
+  const UserChanges& user_changes() const { return user_changes_; }
   const Locks& locks() const { return locks_; }
   const HintedWrites& hinted_writes() const { return hinted_writes_; }
   const Transactions& transactions() const { return transactions_; }
@@ -100,6 +102,7 @@ class Workload {
   Pipelines pipelines_;
   Transactions transactions_;
   Locks locks_;
+  UserChanges user_changes_;
   HintedWrites hinted_writes_;
   std::string wrong_;
 };

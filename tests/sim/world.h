@@ -80,6 +80,8 @@ struct WorldOptions {
   // Nodes die while they are cut off from one other, and are started again at once.
   // Off, likewise.
   bool restarts = false;
+  // Clients mostly change the users (user_changes.h). Off, likewise.
+  bool users = false;
   size_t nodes = 0;  // 0: as the seed draws it
 };
 
@@ -106,6 +108,7 @@ class World {
   bool clocks() const { return options_.clocks; }
   bool lost_disks() const { return options_.lost_disks; }
   bool stand_ins() const { return options_.stand_ins; }
+  bool users() const { return options_.users; }
   bool patterns() const { return options_.patterns; }
   // Whether some node does not know yet that all data has come to where it is to be, or that other
   // keys share a slot.
@@ -137,6 +140,12 @@ class World {
   uint64_t Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
                    uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
                    uint8_t db = 0, uint64_t follows = 0);
+
+  // See TestNode.
+  void ChangeUsers(size_t index, std::function<std::string(const std::string&)> edit,
+                   uint64_t timeout_ms, TestNode::Done done) {
+    nodes_[index]->ChangeUsers(std::move(edit), NowMs(index), timeout_ms, std::move(done));
+  }
 
   // A key without the tag that holds it in one slot with others, if they are to be of several.
   std::string NameOf(std::string key) const;

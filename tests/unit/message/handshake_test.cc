@@ -167,6 +167,30 @@ TEST(Handshake, DifferentVersionsAreRefusedAndBothSidesSayWhy) {
                             kHandshakeVersion, kHandshakeVersion + 1));
 }
 
+TEST(Handshake, NodesOfNeighbouringMessageVersionsLinkAndLearnEachOthers) {
+  for (const uint8_t version : {kOldestMessageVersion, uint8_t{kMessageVersion + 1}}) {
+    HandshakeSettings other = SettingsOf('2', "secret");
+    other.message_version = version;
+    Opening dials(SettingsOf('1', "secret"), other), is_dialed(other, SettingsOf('1', "secret"));
+    for (Opening* opening : {&dials, &is_dialed}) {
+      opening->Run();
+      ExpectReady(*opening);
+    }
+    EXPECT_EQ(dials.dialer.peer_version(), version);
+    EXPECT_EQ(dials.accepter.peer_version(), kMessageVersion);
+    EXPECT_EQ(is_dialed.accepter.peer_version(), version);
+  }
+}
+
+TEST(Handshake, ANodeThatIsTooOldIsRefusedAndBothSidesSayWhy) {
+  HandshakeSettings later = SettingsOf('1');
+  later.message_version = kMessageVersion + 2;
+  later.oldest_message_version = kMessageVersion + 1;
+  Opening opening(later, SettingsOf('2'));
+  opening.Run();
+  ExpectRefused(opening, "upgrade one release at a time");
+}
+
 TEST(Handshake, DifferentClustersAreRefused) {
   HandshakeSettings one = SettingsOf('1');
   HandshakeSettings two = SettingsOf('2');

@@ -42,7 +42,7 @@ class FieldDrawer {
   template <typename T, typename Element>
   void Maybe(std::string_view, std::optional<T>& value, Element element) {
     value.reset();
-    if (*rc::gen::arbitrary<bool>()) element(*this, value.emplace());
+    if (*rc::gen::arbitrary<bool>()) element(*this, value.emplace(T{}));
   }
   void Items(auto& list, auto element) { List("", list, element); }
   void List(std::string_view, auto& list, auto element) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/hybrid_clock.h"
+#include "node/locate.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kindred {
@@ -15,6 +16,20 @@ class RosterExchangeTest : public NodeFixture {
   void Change(const std::string& text) {
     ASSERT_TRUE(shared_->ChangeRoster(shared_->roster_generation(), text, now_ms_).has_value());
   }
+  RosterChange SettingUsers(const std::string& text) const {
+    RosterChange change;
+    change.edit = [text](RosterParts* parts, ReplyWriter& reply) {
+      parts->users = text;
+      reply.Simple("OK");
+      return true;
+    };
+    change.deadline_ms = now_ms_ + 1000;
+    return change;
+  }
+  // Of its primary; or, as that, for a grant.
+  static bool AsksForTheKey(const Outbox& out) {
+    return !SentIn<Forward>(out).empty() || !SentIn<Prepare>(out).empty();
+  }
   void HeartbeatWith(std::optional<RosterVersion> version) {
     HeartbeatSeen seen;
     seen.clock = TimeOfMs(now_ms_);
@@ -23,17 +38,49 @@ class RosterExchangeTest : public NodeFixture {
   }
 };
 
-TEST_F(RosterExchangeTest, AChangeIsToldToAllMembersAtTheNextTick) {
+TEST_F(RosterExchangeTest, BesideAnOlderMemberAChangeIsMadeHereAndAnsweredWhenAllHaveIt) {
   Start(3);
-  Change("user alice on");
-  node_->OnTick(now_ms_);
-  const auto told = Sent<RosterTell>();
+  shared_->OnPeerVersion(*shared_->IdOf(2), kOldestMessageVersion);
+  std::string reply;
+  ASSERT_FALSE(node_->ChangeRoster(SettingUsers("user alice on"), &reply, now_ms_).done);
+  const Outbox out = ServeDisk();
+  EXPECT_TRUE(SentIn<Forward>(out).empty()) << "version 22 does not know the command";
+  const auto told = SentIn<ScriptNews>(out);
   ASSERT_EQ(told.size(), 2u);
   Roster roster;
-  ASSERT_TRUE(Roster::Decode(told[0].second.roster, &roster));
+  ASSERT_TRUE(Roster::Decode(told[0].second.texts.at(0), &roster));
   EXPECT_EQ(roster.text(), "user alice on");
+  Answer(1, ScriptNewsHeard{told[0].second.id});
+  EXPECT_TRUE(ServeDisk().replies.empty());
+  Answer(2, ScriptNewsHeard{told[1].second.id});
+  EXPECT_EQ(ServeDisk().replies.size(), 1u);
   node_->OnTick(now_ms_);
-  EXPECT_TRUE(Sent<RosterTell>().empty()) << "once";
+  EXPECT_TRUE(Sent<ScriptNews>().empty()) << "once";
+}
+
+TEST_F(RosterExchangeTest, AChangeIsNotInForceBeforeAMajorityHasTakenIt) {
+  Start(3);
+  std::string reply;
+  ASSERT_FALSE(node_->ChangeRoster(SettingUsers("user alice on"), &reply, now_ms_).done);
+  const Outbox out = ServeDisk();
+  EXPECT_TRUE(AsksForTheKey(out));
+  EXPECT_TRUE(SentIn<ScriptNews>(out).empty());
+  EXPECT_EQ(Known(), "");
+}
+
+TEST_F(RosterExchangeTest, ARosterThatOnlyTheKeyHasIsAskedFor) {
+  Start(3);
+  node_->OnSecond(now_ms_);
+  EXPECT_FALSE(AsksForTheKey(ServeDisk())) << "there is none yet";
+  Replicate copy;
+  LocateKey(node_->view().topology(), "roster", kOwnDatabase, &copy.key);
+  const Change put =
+      Change::Put({Kind::kString, kNever, std::string(16, '\0') + Later("user alice on").Encode()});
+  copy.record = Put({}, {}, VersionOf({7, TimeOfMs(now_ms_)}, put, /*guarded=*/true));
+  Receive(1, std::move(copy));
+  ServeDisk();
+  node_->OnSecond(now_ms_);
+  EXPECT_TRUE(AsksForTheKey(ServeDisk()));
 }
 
 TEST_F(RosterExchangeTest, AChangeOfWhatHasChangedMeanwhileIsRefused) {
@@ -49,7 +96,9 @@ TEST_F(RosterExchangeTest, ALaterVersionInAHeartbeatIsAskedFor) {
   HeartbeatWith(std::nullopt);
   HeartbeatWith(RosterVersion{});
   EXPECT_TRUE(Sent<RosterAsk>().empty());
+  EXPECT_FALSE(shared_->lacks_roster());
   HeartbeatWith(Later("user alice on").version());
+  EXPECT_TRUE(shared_->lacks_roster());
   const auto asked = Sent<RosterAsk>();
   ASSERT_EQ(asked.size(), 1u);
   EXPECT_EQ(asked[0].first, 1);

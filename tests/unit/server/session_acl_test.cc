@@ -48,7 +48,8 @@ class SessionAclTest : public testing::Test {
     admin_ = Connect();
   }
   std::string Settle(bool joined = false) {
-    const auto note = server_->SettleUsers(joined, kNowMs);
+    const auto note = server_->SettleUsers(joined);
+    server_->ProposeUsers(*node_, kNowMs);
     return note.ok() ? *note : "refused: " + std::string(note.status().message());
   }
 
