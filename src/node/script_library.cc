@@ -53,11 +53,7 @@ RosterChange ChangeOfFunctions(const Scripts& scripts, const Request& request) {
   change.edit = [&scripts, command = request.row->name,
                  args = std::make_shared<OwnedArgs>(request.args)](RosterParts* parts,
                                                                    ReplyWriter& reply) {
-    // Decoding runs every library.
-    FunctionLibraries libraries = *scripts.libraries();
-    if (libraries.Encode() != parts->functions) {
-      libraries = FunctionLibraries::Decode(parts->functions);
-    }
+    auto libraries = FunctionLibraries::Decode(parts->functions, *scripts.libraries());
     const auto loaded = EditLibraries(command, args->args(), &libraries);
     std::string text = libraries.Encode();
     if (!loaded.ok()) {

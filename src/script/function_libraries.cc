@@ -126,10 +126,17 @@ std::string FunctionLibraries::Encode() const {
   return text;
 }
 
-FunctionLibraries FunctionLibraries::Decode(std::string_view text) {
+FunctionLibraries FunctionLibraries::Decode(std::string_view text, const FunctionLibraries& known) {
   FunctionLibraries libraries;
   for (ByteReader in(text); in.ok() && in.remaining() > 0;) {
-    const auto unused = libraries.Load(in.Bytes(), /*replaces=*/true, /*was_accepted=*/true);
+    const std::string_view code = in.Bytes();
+    const auto name = NameIn(code);
+    const auto same = name.ok() ? known.libraries_.find(*name) : known.libraries_.end();
+    if (same != known.libraries_.end() && same->second->code == code) {
+      libraries.libraries_.insert(*same);
+      continue;
+    }
+    const auto unused = libraries.Load(code, /*replaces=*/true, /*was_accepted=*/true);
     static_cast<void>(unused);
   }
   return libraries;

@@ -52,7 +52,8 @@ class FunctionLibraries {
 
   std::string Encode() const;
   // What cannot be loaded is left out: another release may have taken it.
-  static FunctionLibraries Decode(std::string_view text);
+  // Libraries that `known` has with the same code are not run again.
+  static FunctionLibraries Decode(std::string_view text, const FunctionLibraries& known = {});
 
  private:
   absl::StatusOr<std::string> Load(std::string_view code, bool replaces, bool was_accepted);

@@ -104,7 +104,8 @@ void Scripts::Flush() {
 
 void Scripts::set_libraries(std::string_view text) {
   if (libraries()->Encode() == text) return;
-  auto next = std::make_shared<const FunctionLibraries>(FunctionLibraries::Decode(text));
+  auto next =
+      std::make_shared<const FunctionLibraries>(FunctionLibraries::Decode(text, *libraries()));
   std::lock_guard lock(mutex_);
   libraries_ = std::move(next);
 }
