@@ -8,6 +8,8 @@ PORT ?= 7001
 DIR ?= data
 PREFIX ?= /usr/local
 DESTDIR ?=
+# The last release, with which this one has to link.
+RELEASE ?= e6e01cb
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already.
@@ -17,10 +19,10 @@ build = cmake --build --preset release -j $(JOBS)
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check lint install uninstall installable package bench format asan tsan sim \
-  clean help deps
+  upgrade-test clean help deps
 
 help:  ## Show this list
-	@grep -E '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 11
+	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
 deps:  ## Install all that any of these needs from Debian
 	@third_party/install-deps.sh
@@ -79,6 +81,10 @@ sim: deps-build-test  ## Replay one simulated run (SEED=42), or run a swarm (SEE
 	$(configure_tests)
 	$(build) --target kindred_sim
 	build/tests/sim/kindred_sim $(if $(SEEDS),--swarm --seeds $(SEEDS) --jobs $(JOBS),--seed $(SEED))
+
+upgrade-test: build deps-test  ## Build the last release, and roll a loaded cluster from it to this build
+	tests/upgrade/build_release.sh $(RELEASE) $(JOBS)
+	KINDRED_BINARY=$(CURDIR)/build/kindred tests/upgrade/roll.py build-$(RELEASE)/build/kindred
 
 format: deps-lint  ## Format all C++ sources
 	find src tests -name '*.h' -o -name '*.cc' | xargs clang-format -i

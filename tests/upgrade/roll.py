@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""roll.py RELEASED_BINARY [TEST...]: upgrades a loaded cluster of the last release to the binary in
+KINDRED_BINARY, node by node. No request may fail, and nothing may be lost."""
+
+import os
+import sys
+import threading
+import time
+from typing import Any
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
+from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
+                     wait_until)
+
+RELEASED = ""
+KEYS = 20_000
+WRITERS = 4
+MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
+
+
+def library(name: str) -> str:
+    return f"#!lua name={name}\nredis.register_function('{name}', function() return 1 end)"
+
+
+class Writers:
+    """Clients at all nodes but the one that is being restarted, as behind a load balancer."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.serving: list[Server] = list(cluster)
+        self.at: list[Server | None] = [None] * WRITERS
+        self.rounds = [0] * WRITERS
+        self.failures: list[str] = []
+        self.stopping = threading.Event()
+        self.threads = [threading.Thread(target=self._run, args=(number,), daemon=True)
+                        for number in range(WRITERS)]
+
+    def __enter__(self) -> "Writers":
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stopping.set()
+        for thread in self.threads:
+            thread.join()
+
+    def use(self, servers: list[Server]) -> None:
+        self.serving = servers
+        wait_until(lambda: self.failures or all(server in servers for server in self.at))
+
+    def work(self, rounds: int) -> None:
+        wanted = sum(self.rounds) + rounds
+        wait_until(lambda: self.failures or sum(self.rounds) >= wanted, 60.0)
+        assert not self.failures, self.failures
+
+    def _run(self, number: int) -> None:
+        try:
+            while not self.stopping.is_set():
+                serving = self.serving
+                server = self.at[number] = serving[number % len(serving)]
+                with server.client() as client:
+                    while serving is self.serving and not self.stopping.is_set():
+                        self._round(client, number, self.rounds[number])
+                        self.rounds[number] += 1
+        except (OSError, ReplyError, AssertionError) as error:
+            self.failures.append(f"{time.strftime('%T')} port {server.port}: {error!r}")
+
+    @staticmethod
+    def _round(client: Client, number: int, turn: int) -> None:
+        def expect(wanted: Any, *command: Any) -> None:
+            [reply] = client.pipeline([command])
+            assert reply == wanted, f"{command}: {reply!r}"
+
+        expect("OK", "set", f"new:{number}:{turn}", turn)
+        expect(b"%d" % (turn % KEYS), "get", f"old:{turn % KEYS}")
+        expect(turn + 1, "incr", f"counter:{number}")
+        expect(turn + 1, "eval", MOVE, 2, f"from:{number}", f"to:{number}")
+        replies = client.pipeline([("multi",), ("incr", f"{{t{number}}}a"),
+                                   ("incr", f"{{t{number}}}b"), ("exec",)])
+        assert replies[-1] == [turn + 1] * 2, f"MULTI: {replies}"
+
+
+def released_cluster(directory: str) -> Cluster:
+    cluster = Cluster(directory)
+    for server in cluster:
+        server.binary = RELEASED
+    return cluster.start()
+
+
+def protocols(servers: Any) -> set[str]:
+    return {info(server, "kindred").get("cluster_peer_protocol", "22") for server in servers}
+
+
+def check_roster(servers: Any, names: list[str]) -> None:
+    for server in servers:
+        with server.client() as client:
+            wait_until(lambda c=client: {name.decode() for name in c("acl", "users")} >= set(names))
+            assert [client("fcall", name, 0) for name in names] == [1] * len(names)
+
+
+def add_user_and_function(server: Server, name: str) -> None:
+    with server.client() as client:
+        assert client("acl", "setuser", name) == "OK"
+        assert client("function", "load", library(name)) == name.encode()
+
+
+def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
+    cluster = released_cluster(directory)
+    with cluster[0].client() as client:
+        for start in range(0, KEYS, 1000):
+            client.pipeline([("set", f"old:{i}", i) for i in range(start, start + 1000)])
+    oldest = protocols(cluster)
+    names: list[str] = []
+    with Writers(cluster) as writers:
+        writers.work(200)
+        for server in cluster:
+            assert protocols(cluster) == oldest, "nothing new is used beside an old node"
+            for each in cluster:
+                names.append(f"name{len(names)}")
+                add_user_and_function(each, names[-1])
+                check_roster(cluster, names)
+            writers.use([other for other in cluster if other is not server])
+            assert server.stop() == 0
+            writers.work(200)
+            server.binary = BINARY
+            server.start().wait_ready()
+            cluster.wait_ready()
+            writers.work(200)
+            writers.use(list(cluster))
+            writers.work(200)
+    assert not writers.failures, writers.failures
+    assert protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]}
+    add_user_and_function(cluster[0], "upgraded")
+    check_roster(cluster, names + ["upgraded"])
+    written = {f"old:{i}": i for i in range(KEYS)}
+    for number, rounds in enumerate(writers.rounds):
+        written.update({f"new:{number}:{turn}": turn for turn in range(rounds)})
+        written.update({f"counter:{number}": rounds, f"from:{number}": -rounds,
+                        f"to:{number}": rounds, f"{{t{number}}}b": rounds})
+    keys = list(written)
+    with cluster[1].client() as client:
+        for start in range(0, len(keys), 500):
+            some = keys[start:start + 500]
+            assert client("mget", *some) == [b"%d" % written[key] for key in some]
+    print(f"     {5 * sum(writers.rounds)} requests, none failed")
+
+
+def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> None:
+    for name, first, second in (("a", RELEASED, BINARY), ("b", BINARY, RELEASED)):
+        member = Server(os.path.join(directory, f"member-{name}"), free_port())
+        member.binary = first
+        add_user_and_function(member.start().wait_ready(), "before")
+        with member.client() as client:
+            client.pipeline([("set", f"key:{i}", i) for i in range(500)])
+        joiner = Server(os.path.join(directory, f"joiner-{name}"), free_port(), "--join",
+                        f"127.0.0.1:{member.peer_port}")
+        joiner.binary = second
+        joiner.start().wait_ready(60.0)
+        wait_until(lambda j=joiner: info(j, "kindred")["moving"] == "0", 60.0)
+        assert len(protocols([member, joiner])) == 1
+        add_user_and_function(joiner, "after")
+        check_roster([member, joiner], ["before", "after"])
+        with joiner.client() as client:
+            assert client("dbsize") == 500 and client("incr", "key:7") == 8
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    RELEASED = os.path.abspath(sys.argv.pop(1))
+    run(globals())
