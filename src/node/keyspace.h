@@ -30,6 +30,7 @@
 #include "base/random.h"
 #include "node/operation.h"
 #include "node/request.h"
+#include "replica/undecided_groups.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -107,6 +108,12 @@ class Keyspace {
 
     ReplyWriter Reply() { return {&reply, protocol}; }
   };
+  // A page that is being read from the store.
+  struct AskedPage {
+    LinkId link = 0;
+    ScanAsk ask;
+    std::vector<UndecidedGroup> undecided;  // with keys in its range, when it was asked for
+  };
   static constexpr LinkId kOwnJob = 0;  // who asks, in the place of a peer's link
 
   uint64_t NewNumber() { return ++last_number_ | (1ull << 63); }  // apart from the coordinator's
@@ -127,7 +134,7 @@ class Keyspace {
   bool ReadArguments(const Request& request, Job* job);
   void Scan(Job& job, const Turn& turn);
   static bool PickRange(Job& job, const Turn& turn);
-  ScanTell PageOf(const ScanAsk& ask, Page read);
+  static ScanTell PageOf(const AskedPage& asked, Page read);
   void GoOnWithScan(Job& job, const Turn& turn);
   std::string TakeKeys(Job& job, const Turn& turn);
   void FinishScan(Job& job, const Turn& turn);
@@ -137,7 +144,7 @@ class Keyspace {
   Random random_;
   uint64_t last_number_ = 0;
   std::map<uint64_t, Job> jobs_;
-  std::map<uint64_t, std::pair<LinkId, ScanAsk>> asked_pages_;  // by ticket
+  std::map<uint64_t, AskedPage> asked_pages_;  // by ticket
 };
 
 }  // namespace kindred

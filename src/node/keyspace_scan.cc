@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/glob.h"
@@ -137,21 +138,34 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
 void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
   ask.entries_max = std::clamp(ask.entries_max, 1u, kPageEntriesMax);
   const uint64_t ticket = 2 * ++last_number_;  // the sweeper's is odd
+  // Before the page is read: a group that is shown in between is then in one of the two.
+  std::vector<UndecidedGroup> undecided;
+  absl::flat_hash_set<const Guarded*> seen;
+  for (uint32_t i = 0; i < shared_.stripes(); ++i) {
+    Stripe& stripe = shared_.stripe(i).stripe;
+    std::lock_guard lock(stripe.mutex());
+    stripe.undecided().ForRange(ask.from, ask.until, [&](const std::string&, const auto& groups) {
+      for (const UndecidedGroup& group : groups) {
+        if (seen.insert(group.get()).second) undecided.push_back(group);
+      }
+    });
+  }
   turn.out->scans.push_back(
       {ticket, shared_.last_sequence(), false, ask.from, ask.until, ask.entries_max});
-  asked_pages_[ticket] = {link, std::move(ask)};
+  asked_pages_[ticket] = {link, std::move(ask), std::move(undecided)};
 }
 
 void Keyspace::OnScanned(uint64_t ticket, Page read, const Turn& turn) {
   const auto asked = asked_pages_.extract(ticket);
   if (asked.empty()) return;
-  const auto& [link, ask] = asked.mapped();
-  ScanTell page = PageOf(ask, std::move(read));
+  const LinkId link = asked.mapped().link;
+  ScanTell page = PageOf(asked.mapped(), std::move(read));
   if (link == kOwnJob) return OnScanTell(kSelf, std::move(page), turn);
   turn.out->answers.push_back({link, 0, std::move(page)});
 }
 
-ScanTell Keyspace::PageOf(const ScanAsk& ask, Page read) {
+ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
+  const ScanAsk& ask = asked.ask;
   ScanTell page{ask.id, {}, {}};
   if (!read.next.empty()) {
     // Pages end between two places, because that is what a cursor can say; a place with a page's
@@ -170,15 +184,11 @@ ScanTell Keyspace::PageOf(const ScanAsk& ask, Page read) {
   }
   // What this replica keeps without showing it may be decided already. Who puts the pages of
   // several replicas together tells which version is the newest.
-  for (uint32_t i = 0; i < shared_.stripes(); ++i) {
-    Stripe& stripe = shared_.stripe(i).stripe;
-    std::lock_guard lock(stripe.mutex());
-    stripe.undecided().ForRange(ask.from, until, [&](const std::string& key, const auto& groups) {
-      if (DbOf(key) != ask.db) return;
-      for (const UndecidedGroup& group : groups) {
-        page.items.push_back(ItemOfPage(key, RecordOf(*ItemOf(*group, key))));
-      }
-    });
+  for (const UndecidedGroup& group : asked.undecided) {
+    for (const Guarded::Item& item : group->items) {
+      const bool is_in_page = item.key >= ask.from && item.key < until && DbOf(item.key) == ask.db;
+      if (is_in_page) page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
+    }
   }
   return page;
 }

@@ -44,6 +44,15 @@ TEST_F(GroupsOfUnknownOutcome, NobodyIsToldOfThemAsLongAsItMayBeThatNobodyHasThe
   EXPECT_EQ(AskedFor(written_.items[0].key).undecided.size(), 1u);
 }
 
+TEST_F(GroupsOfUnknownOutcome, AreInAPageOfAScanAlsoIfTheyAreShownWhileItIsRead) {
+  TimeOut();
+  Receive(1, ScanAsk{5, 0, {}, std::string(8, '\xff'), 100});
+  const uint64_t ticket = node_->outbox().scans.back().ticket;
+  Receive(1, GroupDecided{written_.items[0].key, written_.items[0].dot, {}});
+  node_->OnScanned(ticket, Page(), now_ms_);  // as the store was before
+  EXPECT_EQ(std::get<ScanTell>(node_->outbox().answers.back().message).items.size(), 2u);
+}
+
 TEST_F(GroupsOfUnknownOutcome, AreForgottenWhenAllHaveRefusedThem) {
   Nack refused;
   refused.id = written_.id;
