@@ -31,7 +31,8 @@ kindred_layer(tools base resp)
 
 # What comes from outside, and the lowest folder that may know it.
 kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat_hash_set
-  absl::btree absl::inlined_vector absl::span absl::status absl::statusor absl::strings)
+  absl::node_hash_map absl::btree absl::inlined_vector absl::span absl::status absl::statusor
+  absl::strings)
 kindred_libraries(lua PkgConfig::lua ${LUA_BITOP})
 kindred_libraries(script OpenSSL::Crypto)
 kindred_libraries(system spdlog::spdlog Threads::Threads)

@@ -21,6 +21,16 @@ void TakeChange(const CommandRow& row, Args args, size_t i, Draft& draft, Change
   draft.Take(std::move(change), buries);
 }
 
+// The record as it will be written, but without its dot.
+Record RecordOfDraft(Draft& draft) {
+  Record record;
+  if (const ValueView* value = draft.value()) {
+    Change put = Change::Put({value->kind, value->expires_ms, std::string(value->payload)});
+    record.versions.push_back(VersionOf({}, std::move(put), /*guarded=*/false));
+  }
+  return record;
+}
+
 // Each key for itself, and the replies joined.
 void RunJoined(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
                ReplyWriter& reply) {
@@ -69,6 +79,9 @@ void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, 
     case RowKind::kRead:
       return ReadKey(row, draft.value(), args, call, reply);
     case RowKind::kRecordRead:
+      if (draft.changed() && row.name == "memory|usage") {
+        return row.read_record(RecordOfDraft(draft), args, call, reply);
+      }
       return row.read_record(draft.record(), args, call, reply);
     case RowKind::kWrite:
       return TakeChange(row, args, 0, draft, row.write(draft.value(), args, call, reply), call,

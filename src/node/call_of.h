@@ -4,6 +4,7 @@
 
 #include "command/row.h"
 #include "node/operation.h"
+#include "node/room.h"
 #include "node/shared.h"
 
 namespace kindred {
@@ -16,7 +17,8 @@ inline Call CallOf(Shared& shared, uint8_t db, Lookups* lookups, const Turn& tur
   call.topology = &turn.view->topology();
   call.lookups = lookups;
   call.epoch_ms = shared.set_back_ms();
-  call.is_full = shared.eviction().room() == Eviction::Room::kNone;
+  call.is_full =
+      shared.eviction().room() == Eviction::Room::kNone && RoomNow(shared) == Eviction::Room::kNone;
   return call;
 }
 

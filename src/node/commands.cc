@@ -74,6 +74,12 @@ bool RunCommands(const Commands& commands, Drafts& drafts, Call call, bool burie
     reply.NilArray();
     return true;
   }
+  if (call.script != nullptr && call.script->queries != nullptr) {
+    for (size_t i = 0; i < drafts.size(); ++i) {
+      const auto key = SplitRecordKey(commands.keys[i]);
+      call.script->drafts.push_back({key->key, key->db, &drafts[i]});
+    }
+  }
   if (commands.multi) reply.Array(commands.list.size());
   std::vector<Draft*> keys;
   for (const Commands::Command& command : commands.list) {

@@ -26,12 +26,14 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 }  // namespace
 
-Computation::Computation(Shared& shared, std::shared_ptr<const Commands> commands, const Turn& turn)
+Computation::Computation(Shared& shared, std::shared_ptr<const Commands> commands,
+                         ScriptQueries* queries, const Turn& turn)
     : shared_(shared),
       commands_(std::move(commands)),
       view_(shared.view()),
       call_(CallOf(shared, 0, &lookups_, turn)) {
   script_.scripts = &shared.scripts();
+  script_.queries = queries;
   call_.topology = &view_->topology();
   call_.script = &script_;
   call_.events = shared.ListenTo(&events_);
@@ -64,9 +66,16 @@ void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Th
 }
 
 void Computation::RunOn(Drafts& drafts) {
-  if (!RunCommands(*commands_, drafts, call_, false, &reply_)) return;
+  const bool counts = RunCommands(*commands_, drafts, call_, false, &reply_);
   was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
-  if (was_killed_) return;
+  if (was_killed_ && (!counts || script_.queries != nullptr)) {
+    // The reply may rest on guesses, or on listings that the kill has cut short.
+    script_.wants = {};
+    script_.messages.clear();
+    reply_ = ErrorReply(kScriptKilled, commands_->protocol);
+  }
+  if (was_killed_) events_.clear();
+  if (was_killed_ || !counts) return;
   for (Draft& draft : drafts) changes_.push_back(draft.TakeChange());
 }
 

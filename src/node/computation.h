@@ -24,7 +24,15 @@ class Computation : public std::enable_shared_from_this<Computation> {
   static constexpr std::string_view kRestless =
       "TRYAGAIN the keys change all the time; nothing was done";
 
-  Computation(Shared& shared, std::shared_ptr<const Commands> commands, const Turn& turn);
+  // What earlier runs of the scripts have shown that they need.
+  struct Terms {
+    bool is_slow = false;  // they take longer than a loop may be held up
+    std::shared_ptr<ScriptQueries> queries = {};
+  };
+
+  // `queries` outlive it; they may be null.
+  Computation(Shared& shared, std::shared_ptr<const Commands> commands, ScriptQueries* queries,
+              const Turn& turn);
 
   // On the records of the commands' keys, in their order.
   void Run(const CachedRecords& entries);

@@ -89,13 +89,18 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.user = request.user;
   group.writer = request.writer;
   group.follows = request.follows;
+  group.caller = request.caller;
   return SubmitGroup(group, turn);
 }
 
 Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn) {
   const uint64_t id = ids_.Next();
-  Job job{LocateGroup(shared_, request, id, turn), *request.consistency, request.deadline_ms,
-          request.writer, ReplyToClient(id)};
+  Job job{LocateGroup(shared_, request, id, turn),
+          *request.consistency,
+          request.deadline_ms,
+          request.writer,
+          ReplyToClient(id),
+          request.caller};
   if (clients_.contains(request.follows) && shared_.settings().rules.scripts_wait) {
     pipelined_.Add(request.follows, id, std::move(job), turn);
   } else {
@@ -138,11 +143,26 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward, cons
         "done";
     return answer({Outcome::kRefused, 0, ErrorReply(kError, 2)}, turn);
   }
-  if (shared_.eviction().room() == Eviction::Room::kNone && AddsData(*job->commands)) {
-    return answer(job->Error(Outcome::kRefused, kOutOfMemory), turn);
-  }
   job->then = answer;
-  router_.RunForPeer(*std::move(job), forward, turn);
+  if (for_room_.empty() && !WaitsForRoom(*job, turn))
+    return RunForward(*std::move(job), forward, turn);
+  for_room_.emplace_back(*std::move(job), forward);
+}
+
+bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
+  if (!AddsData(*job.commands) && !job.commands->HasScripts()) return false;
+  if (RoomNow(shared_) == Eviction::Room::kNone) {
+    return room_wait_.Waits(shared_, /*is_alone=*/false, turn.now_ms);
+  }
+  room_wait_.Reset();
+  return false;
+}
+
+void Coordinator::RunForward(Job job, const Forward& forward, const Turn& turn) {
+  if (room_wait_.has_refused() && AddsData(*job.commands)) {
+    return job.then(job.Error(Outcome::kRefused, kOutOfMemory), turn);
+  }
+  router_.RunForPeer(std::move(job), forward, turn);
 }
 
 void Coordinator::SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
@@ -175,6 +195,7 @@ void Coordinator::Decide(const std::string& decision, const Turn& turn) {
   if (known.has_value() || !shared_.settings().rules.ask_decisions) {
     return node_.OnVerdict({decision, known.value_or(false)}, turn);
   }
+  if (HasExtraTime(decision, shared_.settings(), turn.time_ms)) return;
   if (!deciding_.insert(decision).second) return;
   // Without an answer whoever is still in doubt asks again.
   const auto hear = [this, decision](JobResult&& result, const Turn& then) {
@@ -204,6 +225,10 @@ void Coordinator::OnLinkDown(Peer peer, const Turn& turn) {
 }
 
 void Coordinator::OnTick(const Turn& turn) {
+  for (; !for_room_.empty() && !WaitsForRoom(for_room_.front().first, turn);
+       for_room_.pop_front()) {
+    RunForward(std::move(for_room_.front().first), for_room_.front().second, turn);
+  }
   router_.OnTick(turn);
   reader_.OnTick(turn);
   waits_.OnTick(turn);

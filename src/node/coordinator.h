@@ -13,6 +13,7 @@
 #define KINDRED_NODE_COORDINATOR_H_
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -23,6 +24,7 @@
 #include "node/own_copy.h"
 #include "node/pipelined_scripts.h"
 #include "node/request.h"
+#include "node/room.h"
 #include "node/router.h"
 #include "node/waits.h"
 
@@ -66,6 +68,8 @@ class Coordinator {
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
+  bool WaitsForRoom(const Job& job, const Turn& turn);
+  void RunForward(Job job, const Forward& forward, const Turn& turn);
   void SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
                const Turn& turn);
 
@@ -77,6 +81,9 @@ class Coordinator {
   Router router_;
   KeyReader reader_;
   PipelinedScripts pipelined_;
+  RoomWait room_wait_;
+  // A peer's write that waits for room under maxmemory, and those behind it, in their order.
+  std::deque<std::pair<Job, Forward>> for_room_;
   absl::flat_hash_set<uint64_t> clients_;      // requests whose replies are waited for
   absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
 };

@@ -36,6 +36,12 @@ uint64_t DecideUntilMs(std::string_view name) {
   return numbers.has_value() && numbers->front() < kExpiryOfDone ? numbers->front() : 0;
 }
 
+bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms) {
+  const auto key = SplitRecordKey(decision);
+  return key.has_value() &&
+         DecideUntilMs(key->key) > time_ms + settings.decide_ms + settings.doubt_ms;
+}
+
 bool IsEarlier(std::string_view decision, std::string_view other) {
   const auto mine = SplitRecordKey(decision), its = SplitRecordKey(other);
   const auto a = mine.has_value() ? NumbersOf(mine->key) : std::nullopt;

@@ -34,6 +34,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "causal/dot.h"
 #include "message/outbox.h"
+#include "node/settings.h"
 
 namespace kindred {
 
@@ -42,6 +43,9 @@ namespace kindred {
 // stays the same when it begins anew; `time` is a later one.
 std::string NameOfDecision(uint64_t until_ms, Dot since, uint64_t time);
 uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
+// A large transaction names a later time than usual. Until only the usual time is left its parts
+// may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
+bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
 // Of two decisions' record keys: whether the first one's transaction began before the other's.
 bool IsEarlier(std::string_view decision, std::string_view other);
 

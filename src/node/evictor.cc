@@ -12,7 +12,6 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kLeastRecord = 100;  // bytes: where these do not fit nothing does
 constexpr size_t kPerMs = 100;        // keys that are evicted,
 constexpr size_t kPerTickMin = 500;
 constexpr size_t kPerTickMax = 2000;
@@ -37,7 +36,7 @@ void Evictor::OnTick(const Turn& turn) {
   Heed(eviction.settings(), turn);
   CountUses(turn);
   counter_.OnTick(settings_.bytes_max != 0, turn);
-  eviction.set_kept_bytes(counter_.total());
+  eviction.set_kept_bytes(TotalKeptBytes(shared_));
   if (settings_.bytes_max == 0) return;
   if (Excess() == 0) {
     room_ms_ = turn.now_ms;
@@ -50,6 +49,10 @@ void Evictor::OnTick(const Turn& turn) {
   if (!asked_.empty() && turn.now_ms >= ask_until_ms_) Evict(turn);
   while (Go(turn)) {
   }
+  const bool refuses = settings_.by == By::kNothing && !turn.view->IsFilling(kSelf);
+  eviction.set_recount(!counter_.is_counted() ? Eviction::Recount::kNever
+                       : refuses              ? Eviction::Recount::kAlways
+                                              : Eviction::Recount::kWhenFull);
   eviction.set_room(FindRoom(turn));
 }
 
@@ -60,6 +63,10 @@ void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
   count_uses_ms_ = 0;
   asked_.clear();
   victims_.Set(settings);
+  if (settings.bytes_max != 0) return;
+  // The last tick under the old limit may have set these after the limit was removed.
+  shared_.eviction().set_recount(Eviction::Recount::kNever);
+  shared_.eviction().set_room(Eviction::Room::kSome);
 }
 
 // --- how keys are used
@@ -98,7 +105,7 @@ void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
 // --- how much there is
 
 uint64_t Evictor::Excess() const {
-  const uint64_t kept = shared_.eviction().kept_bytes() + kLeastRecord;
+  const uint64_t kept = shared_.eviction().kept_bytes() + Eviction::kLeastRecordBytes;
   return kept - std::min(kept, settings_.bytes_max);
 }
 
@@ -205,7 +212,7 @@ bool Evictor::Evict(const Turn& turn) {
     going_bytes_ += key.bytes;
     node_.Evict(key.record_key, settings_.only_volatile, turn);
   }
-  shared_.eviction().set_kept_bytes(counter_.total());
+  shared_.eviction().set_kept_bytes(TotalKeptBytes(shared_));
   return count > 0;
 }
 

@@ -3,13 +3,13 @@
 #include <deque>
 #include <utility>
 
-#include "base/check.h"
+#include "node/key_discovery.h"
 #include "node/locate.h"
 #include "node/locked_run.h"
 #include "node/node.h"
 #include "node/optimistic_run.h"
+#include "node/query_run.h"
 #include "resp/errors.h"
-#include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "store/keys.h"
 
@@ -17,6 +17,17 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kRunsMax = 64;  // a script that wants something else each time
+// After so many runs, or with so many keys, dry runs find the rest.
+constexpr uint32_t kDiscoverAfterRuns = 5;
+constexpr size_t kDiscoverAboveKeys = 1000;
+// In a cluster a script that has found more keys runs on a worker, and writes them in parts.
+constexpr size_t kFoundKeysOnLoopMax = 2000;
+
+size_t KeyBytesOf(const Commands& commands) {
+  size_t bytes = 0;
+  for (const std::string& key : commands.keys) bytes += key.size();
+  return bytes;
+}
 
 }  // namespace
 
@@ -24,15 +35,17 @@ GroupRun::GroupRun(Node& node, Waits& waits, Router& router, Job job)
     : node_(node), waits_(waits), router_(router), job_(std::move(job)) {}
 
 void GroupRun::Run(const Turn& turn) {
-  const bool has_primary = !is_slow_ && node_.CommonVnode(job_.commands->keys).has_value();
+  const bool has_primary =
+      !is_slow_ && queries_ == nullptr && node_.CommonVnode(job_.commands->keys).has_value();
   has_primary ? router_.Send(Attempt(), {}, turn) : RunHere(turn);
 }
 
 void GroupRun::RunHere(const Turn& turn) {
+  const Computation::Terms terms{is_slow_, queries_};
   if (turn.view->is_alone()) {
-    std::make_shared<LockedRun>(node_, waits_, Attempt(), is_slow_)->Run(turn);
+    std::make_shared<LockedRun>(node_, waits_, Attempt(), terms)->Run(turn);
   } else {
-    std::make_shared<OptimisticRun>(node_, waits_, router_, Attempt(), is_slow_)->Read(turn);
+    std::make_shared<OptimisticRun>(node_, waits_, router_, Attempt(), terms)->Read(turn);
   }
 }
 
@@ -44,70 +57,78 @@ Job GroupRun::Attempt() {
 }
 
 void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
-  // What a slow script took is not counted.
-  if (is_slow_) job_.deadline_ms = turn.now_ms + node_.shared().settings().request_timeout_ms;
+  if (is_slow_) RenewDeadline(turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
   if (result.outcome != Outcome::kWants) return job_.then(std::move(result), turn);
-  wants_ = {};
-  const bool is_known = ScriptWants::Decode(result.reply, &wants_);
-  CHECK(is_known);
-  if (++runs_ > kRunsMax || wants_.command >= job_.commands->list.size()) {
-    constexpr std::string_view kError =
-        "ERR the script wants other keys each time that it runs; nothing was done";
-    return job_.then(job_.Error(Outcome::kRefused, kError), turn);
+  ScriptWants wants;
+  if (++runs_ > kRunsMax || !ScriptWants::Decode(result.reply, &wants)) {
+    return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
-  is_slow_ = is_slow_ || wants_.time;
-  open_ = wants_.questions.size();
-  answers_.assign(open_, {});
-  open_ == 0 ? RunWider(turn) : AskKeyspace(turn);
+  is_slow_ = is_slow_ || wants.time;
+  if (const std::string_view error = Widen({&wants, 1}); !error.empty()) return Refuse(error, turn);
+  const bool discovers =
+      (wants.queries || !wants.keys.empty()) &&
+      (runs_ >= kDiscoverAfterRuns || job_.commands->keys.size() > kDiscoverAboveKeys);
+  if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
+  if (queries_ == nullptr) queries_ = NewQueries();
+  const auto go_on = [self = shared_from_this(), discovers](std::string_view error,
+                                                            const Turn& then) {
+    if (!error.empty()) return self->Refuse(error, then);
+    self->RenewDeadline(then);
+    discovers ? self->Discover(then) : self->Run(then);
+  };
+  std::make_shared<QueryRun>(node_, job_, queries_, go_on)->Run(turn);
 }
 
-void GroupRun::AskKeyspace(const Turn& turn) {
-  // The last answer may come at once, and new wants with it.
-  const auto questions = wants_.questions;
-  for (size_t i = 0; i < questions.size(); ++i) {
-    const std::vector<std::string_view> args(questions[i].args.begin(), questions[i].args.end());
-    const Request request{.row = node_.shared().commands().FindFor(args),
-                          .args = args,
-                          .db = questions[i].db,
-                          .consistency = &job_.consistency,
-                          .deadline_ms = job_.deadline_ms};
-    const auto hear = [self = shared_from_this(), i](std::string reply, const Turn& then) {
-      self->answers_[i] = std::move(reply);
-      if (--self->open_ == 0) self->RunWider(then);
-    };
-    node_.AskKeyspace(request, hear, turn);
-  }
+std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
+  auto queries = std::make_shared<ScriptQueries>();
+  queries->cluster_face = job_.caller != nullptr && job_.caller->cluster_face;
+  return queries;
 }
 
-void GroupRun::RunWider(const Turn& turn) {
+// If an earlier discovery has missed keys, the own copy may be behind.
+void GroupRun::Discover(const Turn& turn) {
+  const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
+  const std::shared_ptr<ScriptQueries> queries = queries_ != nullptr ? queries_ : NewQueries();
+  const auto go_on = [self = shared_from_this(), queries](std::string_view error,
+                                                          const std::vector<ScriptWants>& wants,
+                                                          const Turn& then) {
+    if (error.empty()) error = self->Widen(wants);
+    if (!error.empty()) return self->Refuse(error, then);
+    if (queries->size() > 0) self->queries_ = queries;
+    const bool is_large = self->job_.commands->keys.size() > kFoundKeysOnLoopMax;
+    if (is_large && !then.view->is_alone()) self->is_slow_ = true;
+    self->RenewDeadline(then);
+    self->Run(then);
+  };
+  std::make_shared<KeyDiscovery>(node_, waits_, router_, job_, queries, checks_own, go_on)
+      ->Run(turn);
+}
+
+std::string_view GroupRun::Widen(std::span<const ScriptWants> all) {
   const Commands& before = *job_.commands;
   std::vector<GroupRequest::Command> commands;
   for (const Commands::Command& command : before.list) {
     commands.push_back({command.row, command.args.args(), command.db});
   }
-  ScriptCall call;
-  const bool is_call = ReadScriptCall(commands[wants_.command].args, &call);
-  CHECK(is_call);
-  for (const ScriptWants::Key& key : wants_.keys) call.keys.push_back({key.name, key.db});
-  std::deque<std::string> questions;
-  for (size_t i = 0; i < answers_.size(); ++i) {
-    call.answers.push_back(
-        {questions.emplace_back(QuestionText(wants_.questions[i])), answers_[i]});
-  }
   Scripts& scripts = node_.shared().scripts();
-  const std::shared_ptr<const Script> script =
-      call.is_function ? scripts.libraries()->Find(call.sha) : scripts.Find(call.sha);
-  if (wants_.source && (script == nullptr || call.is_function)) {
-    // It has been removed, or the other node has not heard of it yet.
-    const std::string_view error = script != nullptr  ? kFunctionNotYet
-                                   : call.is_function ? kNoFunction
-                                                      : kNoScript;
-    return job_.then(job_.Error(Outcome::kRefused, error), turn);
+  std::shared_ptr<const Script> script;  // only one of them wants its source
+  std::deque<ScriptWords> words;
+  for (const ScriptWants& wants : all) {
+    ScriptCall call;
+    if (wants.command >= commands.size() || !ReadScriptCall(commands[wants.command].args, &call)) {
+      return "ERR a malformed call of a script";
+    }
+    for (const ScriptWants::Key& key : wants.keys) call.keys.push_back({key.name, key.db});
+    if (wants.source) {
+      // It has been removed, or the other node has not heard of it yet.
+      script = call.is_function ? scripts.libraries()->Find(call.sha) : scripts.Find(call.sha);
+      if (call.is_function) return script == nullptr ? kNoFunction : kFunctionNotYet;
+      if (script == nullptr) return kNoScript;
+      call.source = script->source;
+    }
+    commands[wants.command].args = words.emplace_back(call).args();
   }
-  if (wants_.source) call.source = script->source;
-  const ScriptWords words(call);
-  commands[wants_.command].args = words.args();
   std::vector<GroupRequest::Watch> watches;
   for (const Commands::Watch& watch : before.watches) {
     const auto key = SplitRecordKey(before.keys[watch.key]);
@@ -115,7 +136,18 @@ void GroupRun::RunWider(const Turn& turn) {
   }
   job_.commands =
       LocateCommands(node_.topology(), commands, watches, before.multi, before.protocol);
-  Run(turn);
+  const bool is_too_large = job_.commands->keys.size() > kScriptKeysMax ||
+                            KeyBytesOf(*job_.commands) > kScriptKeyBytesMax;
+  return is_too_large ? kScriptTooLarge : std::string_view();
+}
+
+// The time that a slow script, its queries or its dry runs took is not counted.
+void GroupRun::RenewDeadline(const Turn& turn) {
+  job_.deadline_ms = turn.now_ms + node_.shared().settings().request_timeout_ms;
+}
+
+void GroupRun::Refuse(std::string_view error, const Turn& turn) {
+  job_.then(job_.Error(Outcome::kRefused, error), turn);
 }
 
 }  // namespace kindred

@@ -2,8 +2,9 @@
 // else here (node/optimistic_run.h, node/locked_run.h).
 //
 // A script among them says what it wants that it was not given (script/script_context.h): keys that
-// the call did not declare, what a command over the whole keyspace tells, its text, time. Then
-// nothing was done, and all runs again with that.
+// the call did not declare, answers to queries (node/query_run.h), its text, time. Then nothing was
+// done, and all runs again with that. If it keeps wanting more, dry runs find the rest of its keys
+// (node/key_discovery.h). A script with queries runs here, as their answers do not travel.
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_NODE_GROUP_RUN_H_
@@ -11,8 +12,8 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
-#include <vector>
+#include <span>
+#include <string_view>
 
 #include "node/job.h"
 #include "node/router.h"
@@ -31,8 +32,12 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
  private:
   Job Attempt();
   void OnRan(JobResult&& result, const Turn& turn);
-  void AskKeyspace(const Turn& turn);
-  void RunWider(const Turn& turn);
+  std::shared_ptr<ScriptQueries> NewQueries() const;
+  void Discover(const Turn& turn);
+  // Gives the scripts the keys and the text that they want. Returns an error, or nothing.
+  std::string_view Widen(std::span<const ScriptWants> all);
+  void RenewDeadline(const Turn& turn);
+  void Refuse(std::string_view error, const Turn& turn);
 
   Node& node_;
   Waits& waits_;
@@ -40,9 +45,8 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   Job job_;
   uint32_t runs_ = 0;                 // that wanted more
   bool is_slow_ = false;              // its scripts take longer than a loop may be held up
-  ScriptWants wants_;                 // of the last run
-  std::vector<std::string> answers_;  // to its questions
-  size_t open_ = 0;                   // of them
+  bool has_discovered_ = false;
+  std::shared_ptr<ScriptQueries> queries_;  // null: its scripts have asked none
 };
 
 }  // namespace kindred

@@ -14,6 +14,7 @@
 #include "command/consistency.h"
 #include "node/error_reply.h"
 #include "node/operation.h"
+#include "node/request.h"
 #include "resp/reply_parser.h"
 
 namespace kindred {
@@ -43,6 +44,7 @@ struct Job {
   uint64_t deadline_ms = 0;
   uint64_t writer = 0;  // see Forward
   Then then = {};
+  std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
 
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {

@@ -71,10 +71,10 @@ void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
   read_at_ms_ = turn.now_ms + std::max(bytes / kCountBytesPerMs, page.size() / kCountEntriesPerMs);
 }
 
-uint64_t KeptCounter::total() {
+uint64_t TotalKeptBytes(Shared& shared) {
   uint64_t total = 0;
-  for (uint32_t index = 0; index < shared_.stripes(); ++index) {
-    total += shared_.stripe(index).stripe.kept().total();
+  for (uint32_t index = 0; index < shared.stripes(); ++index) {
+    total += shared.stripe(index).stripe.kept().total();
   }
   return total;
 }

@@ -16,6 +16,9 @@ namespace kindred {
 
 class Shared;
 
+// Of all stripes, as far as they have been counted. Any thread.
+uint64_t TotalKeptBytes(Shared& shared);
+
 class KeptCounter {
  public:
   explicit KeptCounter(Shared& shared) : shared_(shared) {}
@@ -27,7 +30,6 @@ class KeptCounter {
   void CountAnew() { is_begun_ = false; }
 
   bool is_counted() const { return is_begun_ && is_counted_; }
-  uint64_t total();
 
   static constexpr uint64_t kTicket = 5;  // of its scans
 

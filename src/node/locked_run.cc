@@ -9,8 +9,12 @@
 
 namespace kindred {
 
-LockedRun::LockedRun(Node& node, Waits& waits, Job job, bool is_slow)
-    : node_(node), shared_(node.shared()), waits_(waits), job_(std::move(job)), is_slow_(is_slow) {}
+LockedRun::LockedRun(Node& node, Waits& waits, Job job, Computation::Terms terms)
+    : node_(node),
+      shared_(node.shared()),
+      waits_(waits),
+      job_(std::move(job)),
+      terms_(std::move(terms)) {}
 
 void LockedRun::Run(const Turn& turn) {
   awaits_ = Awaits::kNothing;
@@ -37,15 +41,16 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!is_slow_) {
-    computation_ = std::make_shared<Computation>(shared_, job_.commands, turn);
+  if (!terms_.is_slow) {
+    computation_ =
+        std::make_shared<Computation>(shared_, job_.commands, terms_.queries.get(), turn);
     computation_->Run(entries);
   }
   if (computation_ != nullptr && !computation_->wants().empty()) {
     return JobResult{Outcome::kWants, 0, computation_->wants().Encode()};
   }
   const bool is_current =
-      !is_slow_ ||
+      !terms_.is_slow ||
       (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
   if (is_current) return Write(stripes, entries, turn);
   if (++tries_ > Computation::kTriesMax) {
@@ -86,7 +91,7 @@ void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
     self->job_.deadline_ms = then.now_ms + self->shared_.settings().request_timeout_ms;
     self->Run(then);
   };
-  computation_ = std::make_shared<Computation>(shared_, job_.commands, turn);
+  computation_ = std::make_shared<Computation>(shared_, job_.commands, terms_.queries.get(), turn);
   computation_->RunBeside(seen_, waits_, go_on, turn);
 }
 

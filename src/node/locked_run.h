@@ -24,7 +24,7 @@ class Node;
 
 class LockedRun : public std::enable_shared_from_this<LockedRun> {
  public:
-  LockedRun(Node& node, Waits& waits, Job job, bool is_slow);
+  LockedRun(Node& node, Waits& waits, Job job, Computation::Terms terms);
 
   void Run(const Turn& turn);
 
@@ -44,7 +44,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   Shared& shared_;
   Waits& waits_;
   Job job_;
-  const bool is_slow_;
+  const Computation::Terms terms_;
   Awaits awaits_ = Awaits::kNothing;
   bool has_tick_ = false;  // that is to come
   uint32_t tries_ = 0;

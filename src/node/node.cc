@@ -75,7 +75,7 @@ void Node::OnSecond(uint64_t now_ms) {
 
 const ClusterView& Node::view() {
   const uint64_t version = shared_.view_version();
-  if (version != view_version_) {
+  if (version != view_version_ && !keeps_view_) {
     view_ = shared_.view();
     view_version_ = version;
   }

@@ -167,6 +167,13 @@ class Node {
   void AskKeyspace(const Request& request, Keyspace::Then then, const Turn& turn) {
     keyspace_.Submit(request, turn, std::move(then));
   }
+  // Runs `act`, which may call view(), without ending the turn: its view stays.
+  template <typename Act>
+  void WithinTurn(const Act& act) {
+    keeps_view_ = true;
+    act();
+    keeps_view_ = false;
+  }
   // See KeyReader.
   void Mend(const std::string& record_key, const Turn& turn) {
     coordinator_.reader().Mend(record_key, turn);
@@ -244,6 +251,7 @@ class Node {
   Outbox outbox_;
   std::shared_ptr<const ClusterView> view_;
   uint64_t view_version_ = UINT64_MAX;
+  bool keeps_view_ = false;
   HeldLeases leases_;
   Coordinator coordinator_;
   Keyspace keyspace_;

@@ -120,6 +120,7 @@ void Node::TickGroups(const Turn& turn) {
   NoteParts(left, turn);
   size_t swept = 0;
   for (const UndecidedGroup& group : left) {
+    if (HasExtraTime(group->decision, shared_.settings(), turn.time_ms)) continue;
     const bool was_there = std::ranges::find(groups_left_, group) != groups_left_.end();
     if (!was_there || ++swept > kSweptGroupsMax) continue;
     const std::string& key = group->items.front().key;

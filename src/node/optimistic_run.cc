@@ -15,6 +15,10 @@ namespace {
 
 // Who has found so often that others have changed the keys has them held for it.
 constexpr uint32_t kHoldsAfter = 3;
+// For its parts a large transaction has one request timeout, and another for each so many keys;
+// more with each try. If its coordinator dies, its keys wait for so long.
+constexpr uint64_t kKeysPerTimeout = 10'000;
+constexpr uint64_t kPartsMsMax = 300'000;
 
 // A key has changed, or the part has given way to an earlier transaction.
 bool IsOvertaken(const JobResult& result) {
@@ -22,8 +26,8 @@ bool IsOvertaken(const JobResult& result) {
 }
 
 // Of a vnode whose primary is this node, if that is found soon.
-std::string NewDecision(Shared& shared, Dot since, const Turn& turn) {
-  const uint64_t until_ms = turn.time_ms + shared.settings().decide_ms;
+std::string NewDecision(Shared& shared, Dot since, uint64_t extra_ms, const Turn& turn) {
+  const uint64_t until_ms = turn.time_ms + shared.settings().decide_ms + extra_ms;
   std::string record_key;
   for (int i = 0; i < 32; ++i) {
     const uint64_t time = shared.clock().Name(turn.now_ms);
@@ -36,51 +40,69 @@ std::string NewDecision(Shared& shared, Dot since, const Turn& turn) {
 
 }  // namespace
 
-OptimisticRun::OptimisticRun(Node& node, Waits& waits, Router& router, Job job, bool is_slow)
+OptimisticRun::OptimisticRun(Node& node, Waits& waits, Router& router, Job job,
+                             Computation::Terms terms)
     : node_(node),
       shared_(node.shared()),
       waits_(waits),
       router_(router),
       job_(std::move(job)),
-      is_slow_(is_slow) {}
+      terms_(std::move(terms)) {}
 
-template <typename CommandsOf>
-void OptimisticRun::AskAll(size_t count, const CommandsOf& commands_of, Router::How how,
+void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how,
                            OnAnswer on_answer, const Turn& turn) {
-  const uint64_t round = ++round_;
   open_ = count;
-  for (size_t i = 0; i < count && round == round_; ++i) {  // one may fail at once
-    auto hear = [self = shared_from_this(), round, i, on_answer](JobResult&& result,
-                                                                 const Turn& then) {
-      if (round != self->round_) return;
-      self->after_ = std::max(self->after_, result.after);
-      ((*self).*on_answer)(i, std::move(result), then);
-    };
-    router_.Send(job_.Part(commands_of(i), std::move(hear)), how, turn);
-  }
+  auto hear = [self = shared_from_this(), round = ++round_, on_answer](
+                  size_t index, JobResult&& result, const Turn& then) {
+    if (round != self->round_) return false;
+    self->after_ = std::max(self->after_, result.after);
+    ((*self).*on_answer)(index, std::move(result), then);
+    return round == self->round_;
+  };
+  // Keys are held until the deadline of the job that holds them.
+  const uint64_t hold_ms = on_answer == &OptimisticRun::OnHeld ? ExtraMs() : 0;
+  FanOut::Plan plan{.jobs = count,
+                    .keys = seen_.size(),
+                    .how = how,
+                    .job_ms = is_large() ? shared_.settings().request_timeout_ms + hold_ms : 0,
+                    .commands_of = std::move(commands_of),
+                    .on_answer = std::move(hear)};
+  std::make_shared<FanOut>(router_, job_, std::move(plan))->Start(turn);
+}
+
+uint64_t OptimisticRun::ExtraMs() const {
+  if (!is_large()) return 0;
+  const uint64_t timeouts = (1 + seen_.size() / kKeysPerTimeout) * (tries_ + 1);
+  return std::min(timeouts * shared_.settings().request_timeout_ms, kPartsMsMax);
 }
 
 // A key that a transaction has, this one waits for here, while it has none itself.
 void OptimisticRun::Read(const Turn& turn) {
-  const auto& keys = job_.commands->keys;
-  seen_.assign(keys.size(), {});
-  if (keys.empty()) return Compute(turn);
-  const auto read = [&](size_t i) {
-    return CommandOnRecord(node_.topology(), RecordRow(), keys[i]);
+  const size_t keys = job_.commands->keys.size();
+  seen_.assign(keys, {});
+  if (keys == 0) return Compute(turn);
+  if (is_large()) parts_ = TransactionParts(job_.commands, node_.topology());
+  const auto read = [this](size_t index, const Turn& then) {
+    return is_large() ? parts_.HoldOf(index, {}, then)
+                      : CommandOnRecord(node_.topology(), RecordRow(), job_.commands->keys[index]);
   };
-  AskAll(keys.size(), read, {}, &OptimisticRun::OnRead, turn);
+  AskAll(is_large() ? parts_.size() : keys, read, {}, &OptimisticRun::OnRead, turn);
 }
 
-void OptimisticRun::OnRead(size_t key, JobResult&& result, const Turn& turn) {
-  if (result.outcome != Outcome::kDone || !RecordOfReply(result.reply, &seen_[key])) {
-    return End({Outcome::kRefused, 0, std::move(result.reply)}, turn);
-  }
+// `index` is that of a key; in a large transaction that of a part.
+void OptimisticRun::OnRead(size_t index, JobResult&& result, const Turn& turn) {
+  const bool is_read =
+      result.outcome == Outcome::kDone && (is_large() ? parts_.ReadHeld(index, result.reply, seen_)
+                                                      : RecordOfReply(result.reply, &seen_[index]));
+  if (!is_read) return End({Outcome::kRefused, 0, std::move(result.reply)}, turn);
   if (--open_ == 0) tries_ < kHoldsAfter ? Compute(turn) : Hold(turn);
 }
 
 void OptimisticRun::Hold(const Turn& turn) {
   PlanParts(turn);
-  const auto hold = [&](size_t part) { return parts_.HoldOf(part, decision_, turn); };
+  const auto hold = [this](size_t part, const Turn& then) {
+    return parts_.HoldOf(part, decision_, then);
+  };
   AskAll(parts_.size(), hold, {}, &OptimisticRun::OnHeld, turn);
 }
 
@@ -96,8 +118,8 @@ void OptimisticRun::Compute(const Turn& turn) {
   // Each key was read by itself: it is as if all had been read at one moment if all are the same
   // when they are read once more. For that the commands need not run again.
   if (!seen_.empty() && seen_ == seen_before_) return EndDone(turn);
-  computation_ = std::make_shared<Computation>(shared_, job_.commands, turn);
-  if (!is_slow_) {
+  computation_ = std::make_shared<Computation>(shared_, job_.commands, terms_.queries.get(), turn);
+  if (!terms_.is_slow) {
     computation_->Run(seen_);
     return OnComputed(turn);
   }
@@ -120,8 +142,8 @@ void OptimisticRun::OnComputed(const Turn& turn) {
   }
   seen_before_.clear();
   PlanParts(turn);
-  const auto write = [&](size_t part) {
-    return parts_.WriteOf(part, decision_, seen_, computation_->changes(), rules, turn);
+  const auto write = [this, &rules](size_t part, const Turn& then) {
+    return parts_.WriteOf(part, decision_, seen_, computation_->changes(), rules, then);
   };
   AskAll(parts_.size(), write, {.when_durable = !decision_.empty()}, &OptimisticRun::OnKept, turn);
 }
@@ -138,7 +160,7 @@ void OptimisticRun::OnKept(size_t, JobResult&& result, const Turn& turn) {
   }
   if (--open_ > 0) return;
   if (decision_.empty()) return EndDone(turn);
-  const auto decide = [&](size_t) {
+  const auto decide = [this](size_t, const Turn&) {
     return CommandOnRecord(node_.topology(), DecideRow(), decision_, "done");
   };
   AskAll(1, decide, {.when_durable = true}, &OptimisticRun::OnDecided, turn);
@@ -149,7 +171,7 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   if (const std::optional<std::string> stands = result.Text()) {
     if (*stands != "done" && rules.heed_decision) return BeginAnew(turn);
     TellVerdict(true, turn);
-    return EndDone(turn);
+    return is_large() ? AwaitPrimaries(turn) : EndDone(turn);
   }
   const int need = job_.WriteNeed(*turn.view);
   if (result.outcome == Outcome::kRefused || !rules.drop_before_asked) {
@@ -160,11 +182,28 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   End(job_.Error(Outcome::kUnknown, NoQuorumUnknown(0, need)), turn);
 }
 
+// To show a large transaction takes the primaries a while, in which DBSIZE would count a part of it
+// and other commands might time out. So the client is answered after a DBSIZE, which reaches each
+// primary behind the verdict. The transaction is done, whatever comes of that.
+void OptimisticRun::AwaitPrimaries(const Turn& turn) {
+  const std::string_view args[] = {"dbsize"};
+  const Request request{.row = shared_.commands().Find(args[0]),
+                        .args = args,
+                        .consistency = &job_.consistency,
+                        .deadline_ms = turn.now_ms + ExtraMs()};
+  const auto end = [self = shared_from_this()](const std::string&, const Turn& then) {
+    self->EndDone(then);
+  };
+  node_.AskKeyspace(request, end, turn);
+}
+
 void OptimisticRun::PlanParts(const Turn& turn) {
   if (!decision_.empty()) return;  // they are held
   parts_ = TransactionParts(job_.commands, node_.topology());
   if (since_.time == 0) since_ = {shared_.actor(), shared_.clock().Name(turn.now_ms)};
-  if (tries_ >= kHoldsAfter || parts_.size() > 1) decision_ = NewDecision(shared_, since_, turn);
+  if (tries_ >= kHoldsAfter || parts_.size() > 1) {
+    decision_ = NewDecision(shared_, since_, ExtraMs(), turn);
+  }
 }
 
 void OptimisticRun::TellVerdict(bool done, const Turn& turn) {

@@ -4,6 +4,9 @@
 //
 //   read -> hold? -> compute -> keep the parts -> decide
 //
+// A large transaction, with more keys than fit one part, sends its parts a few at a time, and has
+// time in proportion to its keys.
+//
 // The job ends as kWants if a script does.
 //
 // Kept alive by what it waits for; of one loop.
@@ -17,6 +20,7 @@
 #include <vector>
 
 #include "node/computation.h"
+#include "node/fan_out.h"
 #include "node/router.h"
 #include "node/transaction_parts.h"
 
@@ -24,7 +28,7 @@ namespace kindred {
 
 class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
  public:
-  OptimisticRun(Node& node, Waits& waits, Router& router, Job job, bool is_slow);
+  OptimisticRun(Node& node, Waits& waits, Router& router, Job job, Computation::Terms terms);
 
   void Read(const Turn& turn);
 
@@ -32,17 +36,19 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   using OnAnswer = void (OptimisticRun::*)(size_t index, JobResult&& result, const Turn& turn);
 
   // Begins a round of `count` jobs; answers to earlier rounds are not heard any more.
-  template <typename CommandsOf>
-  void AskAll(size_t count, const CommandsOf& commands_of, Router::How how, OnAnswer on_answer,
+  void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
+  bool is_large() const { return job_.commands->keys.size() > TransactionParts::kKeysMax; }
+  uint64_t ExtraMs() const;
 
-  void OnRead(size_t key, JobResult&& result, const Turn& turn);
+  void OnRead(size_t index, JobResult&& result, const Turn& turn);
   void Hold(const Turn& turn);
   void OnHeld(size_t part, JobResult&& result, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(const Turn& turn);
   void OnKept(size_t part, JobResult&& result, const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
+  void AwaitPrimaries(const Turn& turn);
 
   void PlanParts(const Turn& turn);
   void TellVerdict(bool done, const Turn& turn);
@@ -56,7 +62,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   Waits& waits_;
   Router& router_;
   Job job_;
-  const bool is_slow_;
+  const Computation::Terms terms_;
 
   uint32_t tries_ = 0;
   uint64_t round_ = 0;

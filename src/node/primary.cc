@@ -40,7 +40,7 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   operation->need = NeedOf(*operation, replicas);
   operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
   const bool is_part = !commands.decision.empty();
-  if (is_part && EndHeld(commands.decision, commands.vnode)) {
+  if (is_part && EndHeld(*operation)) {
     queues_.AddFirst(operation);
   } else if (is_part && GivesWay(*operation)) {
     replier_.AnswerNil(*operation, turn);
@@ -258,11 +258,12 @@ bool Primary::GivesWay(const Operation& part) const {
          });
 }
 
-bool Primary::EndHeld(const std::string& decision, uint32_t vnode) {
+bool Primary::EndHeld(const Operation& part) {
   const auto found = std::ranges::find_if(works_, [&](const auto& each) {
     const Work& work = *each.second;
-    return work.state == State::kHeld && work.vnode == vnode &&
-           work.batch.front()->commands->decision == decision;
+    return work.state == State::kHeld && work.vnode == part.commands->vnode &&
+           work.batch.front()->commands->decision == part.commands->decision &&
+           work.base.SharesKeyWith(part.entries);
   });
   if (found == works_.end()) return false;
   End(*found->second);

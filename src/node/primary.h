@@ -161,7 +161,7 @@ class Primary : private HeldGrants::Owner {
   bool RunBatch(Work& work, Drafts& drafts, const Turn& turn);
   void End(Work& work);
   void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
-  bool EndHeld(const std::string& decision, uint32_t vnode);  // true: its keys were held
+  bool EndHeld(const Operation& part);  // true: its keys were held
   bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
   void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,13 @@
 #include "membership/roster.h"
 
 namespace kindred {
+
+// The client of a script, for the commands that only its session can answer (INFO, COMMAND, ...).
+struct ScriptCaller {
+  bool cluster_face = false;
+  // Writes one reply. Null once the session has ended. Called on the session's loop.
+  std::function<void(Args args, ReplyWriter& reply, uint64_t now_ms)> run;
+};
 
 struct Request {
   const CommandRow* row = nullptr;  // of any kind but kSession and kContainer
@@ -31,6 +39,7 @@ struct Request {
   uint64_t follows = 0;
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
+  std::shared_ptr<const ScriptCaller> caller = {};  // of a script
 };
 
 // Commands of a client that are to run as one (node/group.h).
@@ -56,6 +65,7 @@ struct GroupRequest {
   std::string_view user = {};  // as above
   uint64_t writer = 0;
   uint64_t follows = 0;
+  std::shared_ptr<const ScriptCaller> caller = {};
 };
 
 // A change of the users or of the functions (node/roster_changes.h).

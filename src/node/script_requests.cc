@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "node/locate.h"
+#include "node/room.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
@@ -25,7 +26,7 @@ std::string_view TextOf(const CommandRow& row, Args args) {
 std::string ErrorOfFlags(Shared& shared, const Request& request, const Script& script,
                          const Turn& turn) {
   const bool may_write = script.has_flags && !script.no_writes;
-  if (may_write && !script.allow_oom && shared.eviction().room() == Eviction::Room::kNone) {
+  if (may_write && !script.allow_oom && RoomNow(shared) == Eviction::Room::kNone) {
     return std::string(kOutOfMemory);
   }
   if (may_write && shared.min_replicas().AreLacking(*turn.view, *request.row, request.args)) {
@@ -58,7 +59,7 @@ OwnedCall CallOfScript(Shared& shared, const GroupRequest::Command& command,
   // While it waits for another its text may be forgotten.
   if (request.follows != 0 || shared.scripts().Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
-  call.is_full = shared.eviction().room() == Eviction::Room::kNone;
+  call.is_full = RoomNow(shared) == Eviction::Room::kNone;
   call.lacks_replicas = shared.min_replicas().AreLacking(*turn.view, *command.row, args);
   call.db = command.db;
   const KeyRange keys = KeysOf(*command.row, args);

@@ -18,7 +18,7 @@ constexpr uint64_t kDecisionsMs = 1000;
 
 void Sweeper::OnTick(const Turn& turn) {
   if (scanning_) return;
-  if (turn.now_ms >= next_ms_) return BeginExpired(turn);
+  if (shared_.eviction().TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
   if (turn.now_ms >= decisions_ms_ && !turn.view->is_alone()) BeginDecisions(turn);
 }
 
@@ -61,7 +61,7 @@ void Sweeper::NextPage(const Turn& turn) {
 
 void Sweeper::OnScanned(std::vector<Entry> entries, const Turn& turn) {
   scanning_ = false;
-  if (entries.empty()) return;
+  if (entries.empty()) return shared_.eviction().set_swept_ms(next_ms_ - kIdleMs);
   for (const Entry& entry : entries) Bury(entry, page_sequence_, turn);
   from_ = std::move(entries.back().key) + '\0';  // behind it
   NextPage(turn);

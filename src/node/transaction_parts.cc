@@ -18,7 +18,12 @@ TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const 
   for (size_t i = 0; i < whole_->keys.size(); ++i) {
     by_vnode[topology.VnodeOf(SplitRecordKey(whole_->keys[i])->slot)].push_back(i);
   }
-  for (auto& [vnode, keys] : by_vnode) parts_.push_back(std::move(keys));
+  for (const auto& [vnode, keys] : by_vnode) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (i % kKeysMax == 0) parts_.emplace_back();
+      parts_.back().push_back(keys[i]);
+    }
+  }
 }
 
 std::shared_ptr<const Commands> TransactionParts::HoldOf(size_t part, const std::string& decision,

@@ -19,6 +19,9 @@ namespace kindred {
 
 class TransactionParts {
  public:
+  // A vnode with more of the keys has several parts.
+  static constexpr size_t kKeysMax = 256;
+
   TransactionParts() = default;
   TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology);
 
@@ -26,6 +29,7 @@ class TransactionParts {
 
   // The part's primary lets nobody else have the keys until the transaction is over, or its time
   // is. That nothing has changed is seen when the parts are kept: the vnode may be another's since.
+  // Without a decision the keys are only read.
   std::shared_ptr<const Commands> HoldOf(size_t part, const std::string& decision,
                                          const Turn& turn) const;
   // Puts the records that it answers in their places. False: it is an error.

@@ -177,7 +177,9 @@ absl::Status Interpreter::CompileScript(const Script& script, const Limits& limi
     compiled_[script.name] = {luaL_ref(lua, LUA_REGISTRYINDEX), text.size()};
   });
   if (!error.has_value()) return absl::OkStatus();
-  if (meter.stop() != LuaMeter::Stop::kNone) return absl::DeadlineExceededError(kScriptKilled);
+  if (meter.stop() != LuaMeter::Stop::kNone) {
+    return absl::DeadlineExceededError(std::string(kScriptKilled));
+  }
   return absl::InvalidArgumentError(
       fmt::format("ERR Error compiling script (new function): {}", *error));
 }
@@ -218,7 +220,9 @@ absl::StatusOr<std::vector<LibraryFunction>> Interpreter::LoadLibrary(std::strin
   CHECK(!failure.has_value());
   if (is_loaded) return std::move(loading.functions);
   if (!error.has_value()) return absl::InvalidArgumentError("ERR No functions registered");
-  if (meter.stop() == LuaMeter::Stop::kKilled) return absl::DeadlineExceededError(kScriptKilled);
+  if (meter.stop() == LuaMeter::Stop::kKilled) {
+    return absl::DeadlineExceededError(std::string(kScriptKilled));
+  }
   if (meter.stop() != LuaMeter::Stop::kNone) {
     return absl::DeadlineExceededError(fmt::format("ERR Error {}: FUNCTION LOAD timeout", stage));
   }
@@ -257,7 +261,7 @@ void Interpreter::RunPrepared(ScriptRun& run, ReplyWriter& reply) {
     reply.out()->resize(begin);
     const bool is_stopped = sandbox_->meter().stop() != LuaMeter::Stop::kNone;
     reply.Error(is_stopped
-                    ? kScriptKilled
+                    ? std::string(kScriptKilled)
                     : fmt::format("ERR Error running script {}, {}", run.script().name, *error));
   }
   // The next call may be a function, and of another client.

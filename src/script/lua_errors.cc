@@ -2,6 +2,7 @@
 
 #include "fmt/format.h"
 #include "lua/api.h"
+#include "script/script_context.h"
 
 namespace kindred {
 namespace {
@@ -66,10 +67,10 @@ int LocateError(lua_State* lua) {
 std::string ScriptErrorText(lua_State* lua, std::string_view script_name) {
   const bool is_stopped = LuaMeter::Of(lua).stop() != LuaMeter::Stop::kNone;
   if (!lua_istable(lua, -1)) {  // Lua calls no handler when it is out of memory
-    if (is_stopped) return kScriptKilled;
+    if (is_stopped) return std::string(kScriptKilled);
     return fmt::format("ERR Error running script {}, {}", script_name, TextAt(lua, -1));
   }
-  std::string text = is_stopped ? kScriptKilled : RawTextField(lua, "err");
+  std::string text = is_stopped ? std::string(kScriptKilled) : RawTextField(lua, "err");
   const std::string source = RawTextField(lua, "source"), line = RawTextField(lua, "line");
   if (!source.empty()) text += fmt::format(" script: {}, on {}:{}.", script_name, source, line);
   return text;

@@ -10,8 +10,6 @@ struct lua_State;
 
 namespace kindred {
 
-inline constexpr char kScriptKilled[] = "ERR Script killed by user with SCRIPT KILL...";
-
 // The error handler of a script: returns {err, source, line}, where the error was raised.
 int LocateError(lua_State* lua);
 

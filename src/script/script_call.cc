@@ -32,17 +32,6 @@ uint8_t DbOfKey(Args args, size_t i, uint8_t) {
   return word.empty() ? 0 : static_cast<uint8_t>(word.front());
 }
 
-// MOVE copies the key and deletes it, and it is told as on Redis.
-void TellAsMove(KeyEvents* events) {
-  if (events == nullptr || events->size() < 2) return;
-  KeyEvent& copied = (*events)[events->size() - 2];
-  KeyEvent& deleted = events->back();
-  if (copied.name != "copy_to" || deleted.name != "del") return;
-  copied.name = "move_to";
-  deleted.name = "move_from";
-  std::swap(copied, deleted);
-}
-
 void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) {
   CHECK(call.script != nullptr && call.script->scripts != nullptr);
   ScriptCall script_call;
@@ -83,6 +72,9 @@ constexpr CommandRow kRow = {.name = "_script",
 const CommandRow& ScriptRow() { return kRow; }
 
 // options := flags:u8 db:u8 declared:u32 seed:u64 time_us:u64 answers:u32 user
+//
+// A coordinator of peer protocol 22 may put `answers` pairs of words behind the keys. They are
+// skipped: a script that asks about the keyspace runs at its coordinator.
 ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.keys.size())) {
   ByteWriter out(&options_);
   out.U8(static_cast<uint8_t>((call.read_only ? kReadOnly : 0) |
@@ -92,17 +84,13 @@ ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.ke
   out.U32(call.declared);
   out.U64(call.seed);
   out.U64(call.time_us);
-  out.U32(static_cast<uint32_t>(call.answers.size()));
+  out.U32(0);
   out.Raw(call.user);
   words_ = {kRow.name, call.sha, call.source, options_, count_};
-  words_.reserve(kKeysAt + 2 * (call.keys.size() + call.answers.size()) + call.arguments.size());
+  words_.reserve(kKeysAt + 2 * call.keys.size() + call.arguments.size());
   for (const ScriptCall::Key& key : call.keys) {
     words_.push_back(key.name);
     words_.push_back(DbWord(key.db));
-  }
-  for (const ScriptCall::Answer& answer : call.answers) {
-    words_.push_back(answer.question);
-    words_.push_back(answer.reply);
   }
   words_.insert(words_.end(), call.arguments.begin(), call.arguments.end());
 }
@@ -128,23 +116,21 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   const Args rest = args.subspan(kKeysAt);
   const uint64_t pairs = static_cast<uint64_t>(*keys) + answers;
   if (pairs > rest.size() / 2) return false;
-  for (size_t i = 0; i < pairs; ++i) {
-    if (i < static_cast<uint64_t>(*keys)) {
-      call->keys.push_back({rest[2 * i], DbOfKey(args, i, 0)});
-    } else {
-      call->answers.push_back({rest[2 * i], rest[2 * i + 1]});
-    }
+  for (size_t i = 0; i < static_cast<uint64_t>(*keys); ++i) {
+    call->keys.push_back({rest[2 * i], DbOfKey(args, i, 0)});
   }
   call->arguments = rest.subspan(2 * pairs);
   return true;
 }
 
-std::string QuestionText(const ScriptWants::Question& question) {
-  std::string text;
-  ByteWriter out(&text);
-  out.U8(question.db);
-  for (const std::string& arg : question.args) out.Bytes(arg);
-  return text;
+void TellAsMove(KeyEvents* events) {
+  if (events == nullptr || events->size() < 2) return;
+  KeyEvent& copied = (*events)[events->size() - 2];
+  KeyEvent& deleted = events->back();
+  if (copied.name != "copy_to" || deleted.name != "del") return;
+  copied.name = "move_to";
+  deleted.name = "move_from";
+  std::swap(copied, deleted);
 }
 
 }  // namespace kindred

@@ -1,6 +1,6 @@
 // A call of a script, as nodes give it to each other: the command
 //
-//   _script sha source options count {key db}* {question reply}* argument*
+//   _script sha source options count {key db}* argument*
 //
 // `count` is that of the keys. `options` are bytes (below). Every run of a call has the same.
 #ifndef KINDRED_SCRIPT_SCRIPT_CALL_H_
@@ -23,10 +23,6 @@ struct ScriptCall {
     std::string_view name;
     uint8_t db = 0;
   };
-  struct Answer {
-    std::string_view question;  // QuestionText
-    std::string_view reply;     // RESP2
-  };
 
   std::string_view sha;
   std::string_view source;      // empty: whoever runs it may know it, and says so if it does not
@@ -40,7 +36,6 @@ struct ScriptCall {
   uint64_t time_us = 0;         // what TIME tells
   std::string_view user = {};   // whose permissions it has; empty: all
   std::vector<Key> keys;
-  std::vector<Answer> answers;
   Args arguments = {};  // ARGV
 };
 
@@ -58,8 +53,8 @@ class ScriptWords {
   std::vector<std::string_view> words_;
 };
 
-// A command over the whole keyspace as one text, by which its answer is found.
-std::string QuestionText(const ScriptWants::Question& question);
+// MOVE is run as COPY and DEL. Renames their last events to those of MOVE.
+void TellAsMove(KeyEvents* events);
 
 // The row `_script`.
 const CommandRow& ScriptRow();

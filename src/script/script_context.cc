@@ -4,6 +4,8 @@
 
 namespace kindred {
 
+// Peer protocol 22 has a list of commands in the place of `queries`, which its coordinators answer
+// and send back. One that is told to run the script itself, as it wants time, sends nothing back.
 std::string ScriptWants::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -13,14 +15,14 @@ std::string ScriptWants::Encode() const {
     out.Bytes(key.name);
     out.U8(key.db);
   }
-  out.Varint(questions.size());
-  for (const Question& question : questions) {
-    out.Varint(question.args.size());
-    for (const std::string& arg : question.args) out.Bytes(arg);
-    out.U8(question.db);
+  out.Varint(queries ? 1 : 0);
+  if (queries) {
+    out.Varint(1);
+    out.Bytes("dbsize");
+    out.U8(0);
   }
   out.U8(static_cast<uint8_t>(source));
-  out.U8(static_cast<uint8_t>(time));
+  out.U8(static_cast<uint8_t>(time || queries));
   return bytes;
 }
 
@@ -33,15 +35,32 @@ bool ScriptWants::Decode(std::string_view bytes, ScriptWants* wants) {
     key.db = in.U8();
   }
   for (uint64_t n = in.Varint(); n > 0 && in.ok(); --n) {
-    Question& question = wants->questions.emplace_back();
-    for (uint64_t args = in.Varint(); args > 0 && in.ok(); --args) {
-      question.args.emplace_back(in.Bytes());
-    }
-    question.db = in.U8();
+    wants->queries = true;
+    for (uint64_t args = in.Varint(); args > 0 && in.ok(); --args) in.Bytes();
+    in.U8();
   }
   wants->source = in.U8() != 0;
-  wants->time = in.U8() != 0;
+  wants->time = in.U8() != 0 && !wants->queries;
   return in.AtEnd();
+}
+
+KeyDraft ScriptContext::Guess(std::string_view key, uint8_t db, uint64_t now_ms) {
+  static const Record kNoRecord;
+  ScriptWants::Key name{std::string(key), db};
+  auto place = guesses.lower_bound(name);
+  if (place == guesses.end() || place->first != name) {
+    const Record& record = guess == nullptr ? kNoRecord : *guess(key, db);
+    place = guesses.try_emplace(place, std::move(name), record, now_ms);
+  }
+  return {place->first.name, db, &place->second};
+}
+
+const std::string* ScriptContext::ReplyTo(const ScriptQueries::Command& command) {
+  const auto found = queries->replies.find(command);
+  if (found != queries->replies.end()) return &found->second;
+  wants.queries = true;
+  if (queries->size() <= ScriptQueries::kQueriesMax) queries->open_commands.insert(command);
+  return nullptr;
 }
 
 }  // namespace kindred

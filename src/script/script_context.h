@@ -1,24 +1,37 @@
 // What a script's run is given besides its keys, and what it lacks. A script is a function of the
-// keys that it reads, of the answers to its questions about the whole keyspace, and of a time and a
-// seed that are the same in all runs of one call. Which keys it touches shows only when it runs; so
-// a run that touches one that it was not given goes on as if the key did not exist, to find out
-// what else it wants, and nothing of that run is seen by anybody. Then it is run again with all.
+// keys that it reads, of the answers to its queries (script_queries.h), and of a time and a seed
+// that are the same in all runs of one call. Which keys it touches shows only when it runs; so a
+// run that touches one that it was not given goes on with a guess, to find out what else it wants,
+// and nothing of that run is seen by anybody. Then it is run again with all.
 #ifndef KINDRED_SCRIPT_SCRIPT_CONTEXT_H_
 #define KINDRED_SCRIPT_SCRIPT_CONTEXT_H_
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "script/script_queries.h"
+#include "value/change.h"
+
 namespace kindred {
 
 class Scripts;
 struct CommandRow;
+
+// What one call may touch or list. A call that needs more is refused.
+inline constexpr size_t kScriptKeysMax = 2'000'000;
+inline constexpr size_t kScriptKeyBytesMax = size_t{512} << 20;
+inline constexpr size_t kScriptValueBytesMax = size_t{2} << 30;
+inline constexpr std::string_view kScriptTooLarge =
+    "ERR the script needs more than 2000000 keys, 512 MB of key names, 2 GB of values or 10000 "
+    "different queries; nothing was done";
+inline constexpr std::string_view kScriptKilled = "ERR Script killed by user with SCRIPT KILL...";
 
 struct ScriptWants {
   struct Key {
@@ -26,20 +39,14 @@ struct ScriptWants {
     uint8_t db = 0;
     auto operator<=>(const Key&) const = default;
   };
-  // A command over the whole keyspace, such as KEYS.
-  struct Question {
-    std::vector<std::string> args;
-    uint8_t db = 0;
-    auto operator<=>(const Question&) const = default;
-  };
 
   size_t command = 0;     // of those that run as one: which it is that wants
-  std::vector<Key> keys;  // that it was not given; each once, as below
-  std::vector<Question> questions;
-  bool source = false;  // its text is not known here
-  bool time = false;    // it takes longer than a loop may be held up
+  std::vector<Key> keys;  // that it was not given; each once
+  bool queries = false;   // it has to run at the coordinator, with the open ones answered
+  bool source = false;    // its text is not known here
+  bool time = false;      // it takes longer than a loop may be held up
 
-  bool empty() const { return keys.empty() && questions.empty() && !source && !time; }
+  bool empty() const { return keys.empty() && !queries && !source && !time; }
 
   // Between nodes.
   std::string Encode() const;
@@ -64,13 +71,30 @@ struct ScriptTally {
   std::map<std::string, uint64_t> errors;
 };
 
+// The name is good until the run ends.
+struct KeyDraft {
+  std::string_view name;
+  uint8_t db = 0;
+  Draft* draft = nullptr;
+};
+
 struct ScriptContext {
+  // The draft of a key that the run was not given.
+  KeyDraft Guess(std::string_view key, uint8_t db, uint64_t now_ms);
+  // Null: the command is an open query now, and the run does not count. REQUIRES: queries
+  const std::string* ReplyTo(const ScriptQueries::Command& command);
+
   Scripts* scripts = nullptr;
   // Null: it runs on a loop, and gives up after some steps. Else it takes the time that it needs,
   // unless this becomes true.
   const std::atomic<bool>* stop = nullptr;
+  ScriptQueries* queries = nullptr;  // null: none has been asked yet, or this is no coordinator
+  std::vector<KeyDraft> drafts;      // with queries: all keys of the script's transaction
+  // What a key that was not given is guessed to hold. Null: nothing.
+  std::function<const Record*(std::string_view key, uint8_t db)> guess;
 
   ScriptWants wants;
+  std::map<ScriptWants::Key, Draft> guesses;
   ScriptTally tally;
   std::vector<ScriptMessage> messages;
   std::vector<std::pair<int, std::string>> log;  // what it has logged, with Redis's levels

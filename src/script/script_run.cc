@@ -7,20 +7,6 @@
 #include "resp/errors.h"
 
 namespace kindred {
-namespace {
-
-// What the answer to a question looks like where nothing is there.
-void AnswerNothing(const CommandRow& row, ReplyWriter& reply) {
-  if (row.name == "dbsize") return reply.Integer(0);
-  if (row.name == "randomkey") return reply.Nil();
-  if (row.name == "scan") {
-    reply.Array(2);
-    reply.Bulk("0");
-  }
-  reply.Array(0);
-}
-
-}  // namespace
 
 ScriptRun::ScriptRun(const Script& script, const ScriptCall& script_call, KeyDrafts drafts,
                      const Call& call)
@@ -34,8 +20,13 @@ ScriptRun::ScriptRun(const Script& script, const ScriptCall& script_call, KeyDra
 }
 
 const CommandRow* ScriptRun::Find(Args args) const {
-  const CommandRow* row = context().scripts->commands()->FindFor(args);
-  return row == nullptr || row->name.starts_with('_') ? nullptr : row;
+  const CommandTable& commands = *context().scripts->commands();
+  const CommandRow* row = commands.FindFor(args);
+  if (row == nullptr || row->name.starts_with('_')) return nullptr;
+  if (row->kind != RowKind::kSession || args.size() < 2) return row;
+  if (const CommandRow* subcommand = commands.FindSubcommand(row->name, args[1])) return subcommand;
+  // Each command of the server that has subcommands has HELP among them.
+  return commands.FindSubcommand(row->name, "help") == nullptr ? row : nullptr;
 }
 
 // Empty: it may run.
@@ -44,8 +35,9 @@ std::string_view ScriptRun::ErrorOfCalling(const CommandRow* row, Args args) con
   if (!row->ArityFits(args.size())) {
     return "ERR Wrong number of args calling Redis command from script";
   }
-  const bool flushes = row->kind == RowKind::kKeyspace && (row->flags & kFlagWrite) != 0;
-  if ((row->flags & kFlagNoScript) != 0 || row->kind == RowKind::kRecordRead || flushes) {
+  // Kindred's own commands that choose a consistency or show siblings make no sense in a script.
+  const bool is_own = row->name == "siblings" || row->name == "with" || row->name == "consistency";
+  if ((row->flags & kFlagNoScript) != 0 || is_own) {
     return "ERR This Redis command is not allowed from script";
   }
   if (read_only() && (row->flags & (kFlagWrite | kFlagMayReplicate)) != 0) {
@@ -92,77 +84,59 @@ void ScriptRun::OnEnd(std::string_view reply) {
 
 void ScriptRun::RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply) {
   has_written_ = has_written_ || (row->flags & kFlagWrite) != 0;
-  if (row->kind == RowKind::kKeyspace && row->channel_use == 0) {
-    Ask(*row, args, reply);
-  } else if (row->kind == RowKind::kSession || row->kind == RowKind::kKeyspace) {
-    if (!RunHere(*row, args, reply)) {
-      reply.Error("ERR This Redis command is not allowed from script");
-    }
+  if (row->kind == RowKind::kSession || row->kind == RowKind::kKeyspace) {
+    RunKeyless(*row, args, reply);
+  } else if (row->kind == RowKind::kScript) {
+    Move(args, reply);  // the only one of this kind that scripts may call
   } else {
-    if (row->db_of_key != nullptr && !row->check(args, reply)) return;
-    const KeyRange range = KeysOf(*row, args);
-    std::vector<Draft*> keys;
-    for (size_t i = 0; i < range.count; ++i) {
-      const uint8_t db = StoredDbOfKey(*row, args, i, call_.db, call_.databases());
-      keys.push_back(DraftOf(args[range.At(i)], db));
-    }
-    if (keys.empty()) {
-      reply.Error(kSyntax);
-    } else {
-      RunCommand(*row, args, keys, call_, reply);
-    }
+    RunOnKeys(*row, args, reply);
   }
 }
 
-// The few commands without keys that make sense in a script.
-bool ScriptRun::RunHere(const CommandRow& row, Args args, ReplyWriter& reply) {
-  if (row.name.ends_with("publish")) {
-    const bool shard = (row.channel_use & kChannelShard) != 0;
-    context().messages.push_back({shard, std::string(args[1]), std::string(args[2])});
-    reply.Integer(static_cast<int64_t>(context().scripts->AudienceOf(shard, args[1])));
-  } else if (row.name == "ping") {
-    args.size() > 1 ? reply.Bulk(args[1]) : reply.Simple("PONG");
-  } else if (row.name == "echo") {
-    reply.Bulk(args[1]);
-  } else if (row.name == "time") {
-    constexpr uint64_t kUsPerSecond = 1'000'000;
-    reply.Array(2);
-    reply.Bulk(std::to_string(script_call_.time_us / kUsPerSecond));
-    reply.Bulk(std::to_string(script_call_.time_us % kUsPerSecond));
-  } else if (row.name == "select") {
-    uint8_t named = 0;
-    if (!ExpectDatabase(args[1], &named, reply)) return true;
-    call_.db = call_.databases().Stored(named);
-    reply.Simple("OK");
-  } else {
-    return false;
+void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) {
+  if (row.db_of_key != nullptr && !row.check(args, reply)) return;
+  const KeyRange range = KeysOf(row, args);
+  if (range.count == 0) return reply.Error(kSyntax);
+  std::vector<Draft*> drafts;
+  std::vector<KeyDraft> keys;  // only where the keyspace has to follow them
+  for (size_t i = 0; i < range.count; ++i) {
+    const uint8_t db = StoredDbOfKey(row, args, i, call_.db, call_.databases());
+    const KeyDraft key = DraftOf(args[range.At(i)], db);
+    drafts.push_back(key.draft);
+    if (keyspace_.has_value()) keys.push_back(key);
   }
-  return true;
+  RunCommand(row, args, drafts, call_, reply);
+  for (const KeyDraft& key : keys) keyspace().OnCommand(key);
 }
 
-void ScriptRun::Ask(const CommandRow& row, Args args, ReplyWriter& reply) {
-  ScriptWants::Question question{{args.begin(), args.end()}, call_.db};
-  const std::string text = QuestionText(question);
-  for (const ScriptCall::Answer& answer : script_call_.answers) {
-    if (answer.question == text) return reply.Raw(answer.reply);
+void ScriptRun::Move(Args args, ReplyWriter& reply) {
+  const CommandTable& commands = *context().scripts->commands();
+  const std::string_view copy[] = {"copy", args[1], args[1], "db", args[2]};
+  const std::string_view del[] = {"del", args[1]};
+  std::string moved, deleted;
+  ReplyWriter copy_reply(&moved, protocol_), del_reply(&deleted, protocol_);
+  RunOnKeys(*commands.Find(copy[0]), copy, copy_reply);
+  if (moved == ":1\r\n") {
+    RunOnKeys(*commands.Find(del[0]), del, del_reply);
+    TellAsMove(call_.events);
   }
-  auto& questions = context().wants.questions;
-  if (std::ranges::find(questions, question) == questions.end()) {
-    questions.push_back(std::move(question));
-  }
-  AnswerNothing(row, reply);
+  reply.Raw(moved);
 }
 
-Draft* ScriptRun::DraftOf(std::string_view key, uint8_t db) {
+KeyDraft ScriptRun::DraftOf(std::string_view key, uint8_t db) {
   const KeyView view(key, db);
   const auto found =
       std::ranges::lower_bound(drafts_, view, {}, [](const auto& each) { return each.first; });
-  if (found != drafts_.end() && found->first == view) return found->second;
-  static const Record kNoRecord;
-  const auto [guess, is_new] =
-      guesses_.try_emplace(ScriptWants::Key{std::string(key), db}, kNoRecord, call_.now_ms);
-  if (is_new) context().wants.keys.push_back(guess->first);
-  return &guess->second;
+  if (found != drafts_.end() && found->first == view)
+    return {found->first.first, db, found->second};
+  // Past a limit the call will be refused, and all further keys share one draft.
+  const bool is_too_large = wanted_.size() > kScriptKeysMax || wanted_bytes_ > kScriptKeyBytesMax;
+  const KeyDraft guess = context().Guess(is_too_large ? "" : key, db, call_.now_ms);
+  if (wanted_.insert(guess.draft).second) {
+    wanted_bytes_ += guess.name.size();
+    context().wants.keys.push_back({std::string(guess.name), db});
+  }
+  return guess;
 }
 
 bool ScriptRun::FindPermission(Args args, bool* may) const {

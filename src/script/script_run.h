@@ -6,15 +6,17 @@
 #define KINDRED_SCRIPT_SCRIPT_RUN_H_
 
 #include <cstdint>
-#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/random.h"
 #include "command/run_command.h"
 #include "script/script_call.h"
+#include "script/script_keyspace.h"
 #include "script/scripts.h"
 
 namespace kindred {
@@ -49,15 +51,29 @@ class ScriptRun {
   std::string_view ErrorOfCalling(const CommandRow* row, Args args) const;
   void RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply);
   void Count(const CommandRow* row, bool has_run, std::string_view reply);
+  void RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply);
+  void Move(Args args, ReplyWriter& reply);
+  KeyDraft DraftOf(std::string_view key, uint8_t db);
+
+  // --- commands without keys (script_run_keyless.cc); false: it is not one of these
+  void RunKeyless(const CommandRow& row, Args args, ReplyWriter& reply);
   bool RunHere(const CommandRow& row, Args args, ReplyWriter& reply);
-  void Ask(const CommandRow& row, Args args, ReplyWriter& reply);
-  Draft* DraftOf(std::string_view key, uint8_t db);
+  bool RunOnKeyspace(const CommandRow& row, Args args, ReplyWriter& reply);
+  bool RunOnSlot(const CommandRow& row, Args args, ReplyWriter& reply);
+  void AskSession(const CommandRow& row, Args args, ReplyWriter& reply);
+  ScriptKeyspace& keyspace();
+  void Flush(uint8_t db);
+  void Swap(uint8_t one, uint8_t other);
+  void Replace(const KeyDraft& key, Change change);
 
   const Script& script_;
   const ScriptCall& script_call_;
   Call call_;
   std::vector<std::pair<KeyView, Draft*>> drafts_;  // sorted
-  std::map<ScriptWants::Key, Draft> guesses_;       // of keys that it was not given
+  absl::flat_hash_set<const Draft*> wanted_;        // the guesses that this script has touched
+  size_t wanted_bytes_ = 0;                         // of their names
+  std::optional<ScriptKeyspace> keyspace_;          // from the first command over it on
+  uint32_t resets_ = 0;                             // see ScriptQueries::Command
   Random random_;
   bool has_written_ = false;  // then it goes on, however full the node is
   int protocol_ = 2;

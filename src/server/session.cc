@@ -55,6 +55,7 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
 }
 
 Session::~Session() {
+  if (script_caller_ != nullptr) script_caller_->run = nullptr;
   if (client_.monitor) server_.monitors().Remove(&client_);
   server_.clients().Remove(&client_);
   server_.tracking().Leave(&client_);

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "node/node.h"
+#include "node/room.h"
 #include "resp/command_parser.h"
 #include "server/clients.h"
 #include "server/command_timer.h"
@@ -178,7 +179,10 @@ class Session {
   Ran ExecuteHere(const CommandRow& row, Args args, uint64_t now_ms);
   // What becomes of a command that the node takes from nobody just now; nothing if it does.
   std::optional<Ran> HoldBack(const CommandRow& row, Args args, uint64_t now_ms);
-  std::string_view ErrorOfWriting(const CommandRow& row, Args args);  // empty: there is none
+  // The same under maxmemory and min-replicas-to-write. `row` and `args` are refused if `writes`
+  // may not run: the command itself, or one that EXEC has queued.
+  std::optional<Ran> HoldBackWrite(const CommandRow& writes, Args its_args, const CommandRow& row,
+                                   Args args, uint64_t now_ms);
   const CommandRow* RowAtNode(const SessionCommand& command, Args args);
   bool IsDisabled(const SessionCommand& command) const;
   Ran ExecuteWith(Args args, uint64_t now_ms);
@@ -213,6 +217,9 @@ class Session {
   std::string_view ScriptUser() {
     return user_.MayDoAnything() ? std::string_view() : user_.user().name;
   }
+  // By which a script has this session answer INFO and its like (session_script.cc).
+  std::shared_ptr<const ScriptCaller> AsScriptCaller();
+  void RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms);
   bool HasToWait(const KeysInFlight::Touch& touch);
   bool IsPaused(const CommandRow& row, uint64_t now_ms);
   bool is_paused() const { return client_.blocked.load(std::memory_order_relaxed); }
@@ -294,6 +301,8 @@ class Session {
   Consistency consistency_;
   std::unique_ptr<Transaction> transaction_;
   std::unique_ptr<ClusterClient> cluster_client_;
+  std::shared_ptr<ScriptCaller> script_caller_;  // Null until the first script.
+  RoomWait room_wait_;
 };
 
 }  // namespace kindred

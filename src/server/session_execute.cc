@@ -34,13 +34,16 @@ KeysInFlight::Touch TouchOfPublish(Args args, uint8_t db) {
 // requests to ports of his machine, with commands in their bodies.
 bool IsOfHttp(std::string_view word) { return SameWord(word, "post") || SameWord(word, "host:"); }
 
-// A command that may make the data grow, when there is to be no more, or when it has to wait until
-// some has gone.
-bool FindsRoom(Server& server, const CommandRow& row, Eviction::Room room) {
-  // Whether a script does shows only when it runs: it waits, and is not refused.
-  const bool may_add = row.kind == RowKind::kScript && (row.flags & kFlagReadonly) == 0 &&
-                       room == Eviction::Room::kScarce;
-  return (may_add || (row.flags & kFlagDenyOom) != 0) && server.shared().eviction().room() == room;
+// Whether a script does shows only when it runs: it waits for room, but is not refused here.
+bool MayAddData(const CommandRow& row) {
+  return (row.flags & kFlagDenyOom) != 0 ||
+         (row.kind == RowKind::kScript && (row.flags & kFlagReadonly) == 0);
+}
+
+// It has to wait until more has been evicted.
+bool IsThrottled(Shared& shared, const CommandRow& row) {
+  return MayAddData(row) && shared.eviction().room() == Eviction::Room::kScarce &&
+         RoomNow(shared) == Eviction::Room::kScarce;
 }
 
 // Whether a key is to be in another database than that of the cluster face (COPY ... DB). What else
@@ -173,17 +176,28 @@ std::optional<Session::Ran> Session::HoldBack(const CommandRow& row, Args args, 
       return Reject(row, args, is_function ? kBusyFunction : kBusyScript);
     }
   }
-  const std::string_view error = ErrorOfWriting(row, args);
-  if (error.empty()) return {};
-  return Reject(row, args, error);
+  return HoldBackWrite(row, args, row, args, now_ms);
 }
 
-// Whether a script writes shows only when it runs.
-std::string_view Session::ErrorOfWriting(const CommandRow& row, Args args) {
-  if (FindsRoom(server_, row, Eviction::Room::kNone)) return kOutOfMemory;
-  const bool writes = (row.flags & kFlagWrite) != 0;
-  const bool lacks = writes && server_.shared().min_replicas().AreLacking(node_.view(), row, args);
-  return lacks ? kNoReplicas : std::string_view();
+std::optional<Session::Ran> Session::HoldBackWrite(const CommandRow& writes, Args its_args,
+                                                   const CommandRow& row, Args args,
+                                                   uint64_t now_ms) {
+  const bool is_write = (writes.flags & kFlagWrite) != 0, adds = MayAddData(writes);
+  if (!is_write && !adds) return {};
+  Shared& shared = server_.shared();
+  if (adds && RoomNow(shared) == Eviction::Room::kNone) {
+    // What this client has sent before may make room.
+    if (HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+    const bool waits = room_wait_.Waits(shared, node_.is_alone(), now_ms);
+    client_.blocked.store(waits, std::memory_order_relaxed);
+    if (waits) return Ran::kWaits;
+    if ((writes.flags & kFlagDenyOom) != 0) return Reject(row, args, kOutOfMemory);
+  } else if (adds || &writes == &row) {
+    if (room_wait_.is_waiting()) client_.blocked.store(false, std::memory_order_relaxed);
+    room_wait_.Reset();
+  }
+  if (!is_write || !shared.min_replicas().AreLacking(node_.view(), writes, its_args)) return {};
+  return Reject(row, args, kNoReplicas);
 }
 
 // The reply is what `out` has from `before` on. It comes also to a client that wants no replies: as
@@ -245,6 +259,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   request.cluster_face = face() == Face::kCluster;
   if (request.cluster_face) request.extra_vnodes = ExtraVnodes(row, args, now_ms);
   request.user = ScriptUser();
+  if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
   request.follows = flight_.ScriptBefore(touch);
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms =
@@ -327,8 +342,7 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
 // CLIENT PAUSE, or more is written than can be evicted: the command stays in the input, and is
 // tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, uint64_t now_ms) {
-  const bool paused =
-      server_.pause().Holds(row, now_ms) || FindsRoom(server_, row, Eviction::Room::kScarce);
+  const bool paused = server_.pause().Holds(row, now_ms) || IsThrottled(server_.shared(), row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);
   return paused;
 }

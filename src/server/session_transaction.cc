@@ -72,8 +72,8 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
       if (IsPaused(*queued.called, now_ms)) return Ran::kWaits;
     }
     for (const Transaction::Queued& queued : transaction.queue) {
-      const std::string_view error = ErrorOfWriting(*queued.called, queued.args.args());
-      if (!error.empty()) return Reject(row, args, error);
+      const auto ran = HoldBackWrite(*queued.called, queued.args.args(), row, args, now_ms);
+      if (ran.has_value()) return *ran;
     }
     const bool is_cross_slot =
         face() == Face::kCluster && !transaction.IsOfOneSlot(node_.view().topology());
@@ -205,6 +205,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   request.consistency = &consistency_;
   request.deadline_ms = deadline_ms;
   request.user = ScriptUser();
+  request.caller = AsScriptCaller();
   if (tracking_.no_loop) request.writer = writer();
   return node_.SubmitGroup(std::move(request), reply, now_ms);
 }

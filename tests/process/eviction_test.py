@@ -101,4 +101,56 @@ def test_replicas_agree_on_what_was_evicted_and_heed_who_reads_elsewhere(directo
         assert sum(evicted(server) for server in cluster) == 6_000 + len(HOT) - size
 
 
+def fill_until_refused(client, *options):
+    """Returns the keys that were written."""
+    keys = []
+    while True:
+        batch = [f"key:{len(keys) + number}" for number in range(10)]
+        replies = client.pipeline([("set", key, VALUE * 10, *options) for key in batch])
+        keys += [key for key, reply in zip(batch, replies) if reply == "OK"]
+        if replies != ["OK"] * len(batch):
+            assert all(reply == "OK" or str(reply).startswith("OOM ") for reply in replies), replies
+            return keys
+
+
+def check_that_freed_room_is_usable_at_once(directory, nodes):
+    options = ("--maxmemory", "1mb", "--vnodes", 64, "--request-timeout-ms", 10_000,
+               "--suspect-after-ms", 10_000)
+    cluster = Cluster(directory, nodes, options).start()
+    clients = [server.client() for server in cluster]
+    shrink = "for _, key in ipairs(KEYS) do redis.call('del', key) redis.call('set', key, 1) end"
+    ways = [
+        lambda keys: [("del", *keys)],
+        lambda keys: [("unlink", key) for key in keys[:15]],
+        lambda keys: [("flushall",)],
+        lambda keys: [("multi",), ("del", *keys), ("exec",)],
+        lambda keys: [("eval", shrink, len(keys), *keys)],
+        lambda keys: [("pexpire", key, 30) for key in keys] + [("debug", "sleep", 0.05)],
+    ]
+    for number, way in enumerate(ways * 3):
+        client, other = clients[number % nodes], clients[number // len(ways) % nodes]
+        client("flushall")
+        keys = fill_until_refused(client)
+        # Without eviction the limit is passed by no more than the writes that are under way.
+        assert 100 <= len(keys) <= 115, len(keys)
+        if number < len(ways):  # in one pipeline
+            replies = client.pipeline([*way(keys), ("set", "new", 1)])
+        else:
+            replies = client.pipeline(way(keys)) + other.pipeline([("set", "new", 1)])
+        assert replies[-1] == "OK", (number, replies[-2:])
+    fill_until_refused(clients[0])
+    for client in clients:
+        client("config", "set", "maxmemory", "2mb")
+    for number, client in enumerate(clients * 5):
+        assert client("set", f"more:{number}", 1) == "OK"
+
+
+def test_freed_room_is_usable_at_once_on_one_node(directory):
+    check_that_freed_room_is_usable_at_once(directory, 1)
+
+
+def test_freed_room_is_usable_at_once_at_any_of_three_nodes(directory):
+    check_that_freed_room_is_usable_at_once(directory, 3)
+
+
 run(globals())

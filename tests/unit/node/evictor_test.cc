@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "node/room.h"
 #include "store/keys.h"
 #include "tests/unit/node/node_fixture.h"
 
@@ -135,6 +136,49 @@ TEST_F(EvictorTest, WithoutEvictionThereIsRoomAgainWhenSomethingWasDeleted) {
   Pass(10);
   EXPECT_EQ(eviction().room(), Room::kSome);
   EXPECT_EQ(eviction().evicted_keys(), 0u);
+}
+
+TEST_F(EvictorTest, WithoutEvictionRoomComesAndGoesBetweenTicks) {
+  Start(1);
+  Limit(100, By::kNothing);
+  Pass(200);
+  Fill("k", 101);
+  EXPECT_EQ(RoomNow(*shared_), Room::kNone);
+  Pass(10);
+  Run({"del", "k1", "k2", "k3"});
+  EXPECT_EQ(RoomNow(*shared_), Room::kSome);
+  Fill("k", 101);
+  Limit(200, By::kNothing);
+  EXPECT_EQ(RoomNow(*shared_), Room::kSome);
+}
+
+TEST_F(EvictorTest, AWriteWithoutRoomWaitsForTheSweepOfExpiredKeys) {
+  Start(1);
+  Limit(100, By::kNothing);
+  Pass(205);  // a sweep has just been
+  Fill("k", 101, {"px", "10"});
+  Pass(20);
+  ASSERT_EQ(RoomNow(*shared_), Room::kNone);
+  EXPECT_TRUE(RoomWait().Waits(*shared_, /*is_alone=*/true, now_ms_));
+  Pass(5);
+  EXPECT_EQ(RoomNow(*shared_), Room::kSome);
+}
+
+TEST_F(EvictorTest, AReplicaWaitsForDeletionsBeforeItRefusesButNotEachTime) {
+  Start(1);
+  Fill("k", 200);
+  Limit(100, By::kNothing);
+  Pass(200);
+  EXPECT_FALSE(RoomWait().Waits(*shared_, /*is_alone=*/true, now_ms_));
+  RoomWait wait;
+  EXPECT_TRUE(wait.Waits(*shared_, false, now_ms_));
+  Run({"del", "k1"});
+  EXPECT_TRUE(wait.Waits(*shared_, false, now_ms_ += 10)) << "more may be on their way";
+  int waits = 0;
+  for (int refusals = 0; refusals < 100; ++refusals) {
+    for (; wait.Waits(*shared_, false, now_ms_); now_ms_ += 10) ++waits;
+  }
+  EXPECT_EQ(waits, 4);
 }
 
 TEST_F(EvictorTest, ThePageThatWasAskedForUnderAnotherPolicyIsNotUsed) {

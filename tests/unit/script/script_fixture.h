@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/glob.h"
 #include "command/families.h"
 #include "command/run_command.h"
 #include "command/table.h"
@@ -18,6 +19,8 @@
 #include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "script/scripts.h"
+#include "tests/cluster/info_at.h"
+#include "topology/planner.h"
 
 namespace kindred {
 
@@ -51,10 +54,12 @@ class ScriptFixture : public testing::Test {
     call.time_us = 1'700'000'000'123'456;
     for (const std::string& name : names) call.keys.push_back({name, 0});
     call.arguments = args;
+    ScriptQueries queries;
     for (runs_ = 1; runs_ < 100; ++runs_) {
       ScriptContext context;
       context.scripts = &scripts_;
       context.stop = stop_;
+      context.queries = &queries;
       const std::string reply = RunOnce(call, &context);
       wants_ = context.wants;
       log_ = context.log;
@@ -62,9 +67,7 @@ class ScriptFixture : public testing::Test {
       for (const ScriptWants::Key& key : context.wants.keys) {
         call.keys.push_back({names.emplace_back(key.name), key.db});
       }
-      for (const ScriptWants::Question& question : context.wants.questions) {
-        call.answers.push_back({names.emplace_back(QuestionText(question)), answer_});
-      }
+      Answer(&queries);
     }
     ADD_FAILURE() << "it always wants more";
     return {};
@@ -81,7 +84,6 @@ class ScriptFixture : public testing::Test {
   bool read_only_ = false;
   uint64_t seed_ = 1;
   const std::atomic<bool>* stop_ = nullptr;
-  std::string answer_ = "*0\r\n";  // to all questions about the keyspace
   int runs_ = 0;                   // that the last script took
   ScriptWants wants_;
   std::vector<std::pair<int, std::string>> log_;
@@ -102,6 +104,31 @@ class ScriptFixture : public testing::Test {
     return table;
   }
 
+  std::vector<std::string> KeysOfDb(uint8_t db, std::string_view pattern) const {
+    std::vector<std::string> names;
+    for (const auto& [key, record] : records_) {
+      const bool is_live = key.second == db && NewestLive(record, kNowMs) != nullptr;
+      if (is_live && GlobMatch(pattern, key.first)) names.push_back(key.first);
+    }
+    return names;
+  }
+
+  // A listing is extended by an eighth of the ring at a time. Each command is taken for DBSIZE.
+  void Answer(ScriptQueries* queries) const {
+    for (const ScriptQueries::Range& range : std::exchange(queries->open_ranges, {})) {
+      KeyListing& listing = queries->listings[range.filter];
+      const uint64_t until = std::min(range.from + kCursorEnd / 8, kCursorEnd);
+      for (const std::string& name : KeysOfDb(range.filter.db, range.filter.pattern)) {
+        const uint64_t cursor = CursorOfKey(topology_, name);
+        if (cursor >= range.from && cursor < until) listing.AddKey(cursor, name);
+      }
+      listing.AddRange(range.from, until, 10);
+    }
+    for (const ScriptQueries::Command& command : std::exchange(queries->open_commands, {})) {
+      queries->replies[command] = ":" + std::to_string(KeysOfDb(command.db, "*").size()) + "\r\n";
+    }
+  }
+
   std::string RunOnce(const ScriptCall& script_call, ScriptContext* context) {
     const ScriptWords words(script_call);
     std::deque<Draft> drafts;
@@ -111,12 +138,14 @@ class ScriptFixture : public testing::Test {
       Draft*& draft = known[{std::string(key.name), key.db}];
       if (draft == nullptr) {
         draft = &drafts.emplace_back(records_[{std::string(key.name), key.db}], kNowMs);
+        context->drafts.push_back({key.name, key.db, draft});
       }
       keys.push_back(draft);
     }
     Call call;
     call.now_ms = kNowMs;
     call.script = context;
+    call.topology = &topology_;
     std::string reply;
     ReplyWriter writer(&reply, 2);
     RunCommand(ScriptRow(), words.args(), keys, call, writer);
@@ -139,6 +168,7 @@ class ScriptFixture : public testing::Test {
   }
 
   std::map<std::pair<std::string, uint8_t>, Record> records_;
+  const Topology topology_ = PlanFirst(InfoAt(7001), 1, 8);
   uint64_t time_ = 0;
 };
 

@@ -47,7 +47,7 @@ TEST_F(ScriptRunTest, ErrorsCanBeCaught) {
 }
 
 TEST_F(ScriptRunTest, SomeCommandsAreNotForScripts) {
-  for (const char* command : {"'client', 'id'", "'eval', 'return 1', 0", "'flushall'"}) {
+  for (const char* command : {"'client', 'id'", "'eval', 'return 1', 0", "'siblings', 'k'"}) {
     EXPECT_NE(Eval("return redis.call(" + std::string(command) + ")").text.find("not allowed"),
               std::string::npos)
         << command;
@@ -73,8 +73,7 @@ TEST_F(ScriptRunTest, SelectIsOfTheScript) {
   EXPECT_EQ(Eval("return redis.call('get', 'k')").type, Type::kNil);
 }
 
-TEST_F(ScriptRunTest, TheKeyspaceIsAskedOnce) {
-  answer_ = "*2\r\n$1\r\na\r\n$1\r\nb\r\n";
+TEST_F(ScriptRunTest, ListedKeysCanBeDeleted) {
   Eval("redis.call('mset', 'a', 1, 'b', 2)");
   EXPECT_EQ(Eval("return redis.call('del', unpack(redis.call('keys', '*')))").integer, 2);
   EXPECT_EQ(Get("a"), "(nil)");

@@ -1,0 +1,110 @@
+// Scripts on many keys in a cluster of three: how their keys are found, and what becomes of their
+// parts when the coordinator dies. Their conversations are too long to be recorded.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/internal_commands.h"
+#include "tests/golden/small_cluster.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kMakeChain =
+    "for i = 1, 100 do redis.call('set', 'link' .. i, 'link' .. (i + 1)) end";
+constexpr std::string_view kFollowChain =
+    "local key, links = 'link1', -1 "
+    "while key do key = redis.call('get', key) links = links + 1 end return links";
+
+class ScriptCluster {
+ public:
+  // The reply is empty until it has come.
+  std::shared_ptr<std::string> Start(size_t node, const std::vector<std::string_view>& args,
+                                     uint64_t timeout_ms = 1000) {
+    Request request;
+    request.row = NodeCommands().Find(args[0]);
+    request.args = args;
+    request.consistency = &consistency_;
+    request.deadline_ms = nodes.now_ms() + timeout_ms;
+    auto answer = std::make_shared<std::string>();
+    nodes.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
+    return answer;
+  }
+  std::string Run(size_t node, const std::vector<std::string_view>& args) {
+    const auto answer = Start(node, args, 10'000);
+    nodes.RunUntilQuiet();
+    for (int ticks = 0; answer->empty() && ticks < 1000; ++ticks) nodes.Tick(10);
+    return *answer;
+  }
+  void DeliverOnce() {
+    for (size_t from = 0; from < SmallCluster::kNodes; ++from) {
+      for (size_t to = 0; to < SmallCluster::kNodes; ++to) {
+        if (from != to) nodes.Deliver(from, to);
+      }
+    }
+  }
+
+  size_t forwards = 0;
+  SmallCluster nodes{{}, [this](const SmallCluster::Flying& flying, bool) {
+                       forwards += std::holds_alternative<Forward>(flying.message) ? 1 : 0;
+                     }};
+
+ private:
+  Consistency consistency_;
+};
+
+TEST(LargeScript, AChainOfKeysCostsAFewMessagesForEachLink) {
+  ScriptCluster cluster;
+  cluster.Run(1, {"eval", kMakeChain, "0"});
+  cluster.forwards = 0;
+  EXPECT_EQ(cluster.Run(0, {"eval", kFollowChain, "0"}), ":100\r\n");
+  EXPECT_LT(cluster.forwards, 300u);
+}
+
+TEST(LargeScript, AChainIsFollowedAtANodeThatHasMissedIt) {
+  ScriptCluster cluster;
+  cluster.nodes.Cut(0, 1);
+  cluster.nodes.Cut(0, 2);
+  cluster.Run(1, {"eval", kMakeChain, "0"});
+  cluster.nodes.Heal();
+  ASSERT_TRUE(cluster.nodes.node(0).StoredRecord("link50").empty());
+  EXPECT_EQ(cluster.Run(0, {"eval", kFollowChain, "0"}), ":100\r\n");
+}
+
+// One slot has two parts. The coordinator dies after each round of messages in turn.
+TEST(LargeScript, IsDoneWholeOrNotAtAllAndIsNotDroppedWithinItsExtraTime) {
+  constexpr std::string_view kWrite =
+      "for i = 1, 260 do redis.call('set', '{k}' .. i, 1) end redis.call('set', 'color', 1)";
+  std::set<std::string> outcomes;
+  uint64_t longest_wait_ms = 0;
+  bool is_answered = false;
+  for (int rounds = 0; !is_answered; ++rounds) {
+    ASSERT_LT(rounds, 50);
+    ScriptCluster cluster;
+    const auto answer = cluster.Start(1, {"eval", kWrite, "0"});
+    for (int i = 0; i < rounds; ++i) cluster.DeliverOnce();
+    is_answered = !answer->empty();
+    cluster.nodes.Crash(1);
+    const uint64_t crashed_ms = cluster.nodes.now_ms();
+    std::string found;
+    for (std::string_view key : {"{k}1", "{k}260", "color"}) {
+      found += cluster.Run(0, {"exists", key});
+    }
+    longest_wait_ms = std::max(longest_wait_ms, cluster.nodes.now_ms() - crashed_ms);
+    outcomes.insert(found);
+    if (is_answered) {
+      EXPECT_EQ(found, ":1\r\n:1\r\n:1\r\n");
+    }
+  }
+  EXPECT_EQ(outcomes, (std::set<std::string>{":0\r\n:0\r\n:0\r\n", ":1\r\n:1\r\n:1\r\n"}));
+  EXPECT_GT(longest_wait_ms, 2 * Settings().doubt_ms);
+  EXPECT_LT(longest_wait_ms, 3000u);
+}
+
+}  // namespace
+}  // namespace kindred
