@@ -9,16 +9,19 @@
 // Any thread.
 
 #include <algorithm>
+#include <bit>
 #include <string_view>
 
+#include "channels/announcer.h"
 #include "channels/channel_directory.h"
 #include "node/cluster_view.h"
 
 namespace kindred {
 
-// What a client publishes on such a channel has an id, and is a message like any other.
+// What a client publishes on such a channel has the id of its request, and is a message like any
+// other.
 inline bool IsKeyspaceEvent(const Publish& publish) {
-  return publish.id == 0 &&
+  return std::bit_floor(publish.id) != kChannelRequestBit &&
          (publish.channel.starts_with("__keyspace@") || publish.channel.starts_with("__keyevent@"));
 }
 
