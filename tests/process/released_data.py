@@ -1,0 +1,111 @@
+"""The data folders in released_data/: one for each release, written by that release's binary.
+
+    KINDRED_BINARY=<binary of the release> python3 tests/process/released_data.py <commit>
+
+writes released_data/<commit>.tar.xz. A folder that is committed is never written again. What later
+releases can store in addition goes into a new part, with a new name in FEATURES;
+released_data_test.py checks each part in the folders that have it."""
+
+import glob
+import os
+import random
+import sys
+import tarfile
+import time
+
+from clock_faults import ServerWithClock
+from kindred import free_port, temporary_directory
+
+FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released_data")
+# What each release has beyond strings, TTLs, siblings, flushes and users.
+FEATURES = {"274757f": set(), "e6e01cb": {"patches", "functions", "swapdb"}}
+
+# The writer's clock is set back to this, so that no reader's clock is behind the data.
+WRITTEN_AT = 1_700_000_000
+FAR_MS = 7_258_118_400_000  # the year 2200
+LARGE = random.Random(1).randbytes(12_000)
+PATCHED = LARGE[:100] + b"in a table" + LARGE[110:5000] + b"in the log" + LARGE[5010:] + b"the end"
+LIBRARY = ("#!lua name={0}\n"
+           "redis.register_function('{0}_get', function(keys) return redis.call('get', keys[1]) end)")
+# Each kind of data is written twice, under these prefixes.
+PLACES = ("table", "log")
+
+
+def strings(place):
+    return {f"{place}:text".encode(): b"some text", f"{place}:empty".encode(): b"",
+            f"{place}:\0\xff".encode(): bytes(range(256)),
+            f"{place}:blob".encode(): random.Random(place).randbytes(4500),
+            **{f"{place}:{n}".encode(): b"%d" % (n * n) for n in range(50)}}
+
+
+def write_place(client, place, features):
+    for key, value in strings(place).items():
+        client("set", key, value)
+    client("set", f"{place}:counter", 40)
+    client("incrby", f"{place}:counter", 2)
+    client("set", f"{place}:ttl", "stays", "pxat", FAR_MS)
+    client("set", f"{place}:expired", "goes", "pxat", (WRITTEN_AT + 3600) * 1000)
+    client("set", f"{place}:siblings", "first")
+    seen = client("siblings", f"{place}:siblings")[0]
+    for value in ("older", "newer"):
+        client("with", "context", seen, "set", f"{place}:siblings", value)
+    client("acl", "setuser", f"{place}-user", "on", f">{place}-password", f"~{place}:*", "+get")
+    if "functions" in features:
+        client("function", "load", LIBRARY.format(place))
+    client("select", 5)
+    client("set", f"{place}:elsewhere", "in another database")
+    client("select", 0)
+
+
+def write_folder(server, features):
+    """A start makes tables of the log; a kill leaves the log as it is."""
+    with server.start().wait_ready().client() as client:
+        client("set", "patched", LARGE)
+        client("mset", "overwritten", "old", "deleted", "old")
+        client("acl", "setuser", "deleted-user", "on", "nopass", "+@all")
+        client("select", 7)
+        client("set", "flushed", "old")
+    assert server.stop() == 0
+    with server.start().wait_ready().client() as client:
+        write_place(client, "table", features)
+        client("setrange", "patched", 100, "in a table")
+    assert server.stop() == 0
+    with server.start().wait_ready().client() as client:
+        write_place(client, "log", features)
+        client("get", "patched")
+        client("setrange", "patched", 5000, "in the log")
+        client("append", "patched", "the end")
+        client("set", "overwritten", "new")
+        client("del", "deleted")
+        client("acl", "deluser", "deleted-user")
+        client("select", 7)
+        client("flushdb")
+        if "swapdb" in features:
+            client("swapdb", 5, 6)
+    server.kill()
+
+
+def check_files(directory, features):
+    def bytes_of(kind):
+        return b"".join(open(path, "rb").read() for path in glob.glob(f"{directory}/*.{kind}"))
+
+    assert bytes_of("sst") and b"log:siblings" in bytes_of("log")
+    assert b"table:siblings" not in bytes_of("log")
+    # Now and then a change is written whole: run this again.
+    copies = (bytes_of("blob") + bytes_of("log")).count(LARGE[-64:])
+    assert "patches" not in features or copies == 1, "the large value was not patched"
+
+
+def main(release):
+    with temporary_directory() as directory:
+        server = ServerWithClock(os.path.join(directory, "data"), free_port(), "--threads", 1)
+        server.ahead(WRITTEN_AT - time.time())
+        write_folder(server, FEATURES[release])
+        check_files(server.directory, FEATURES[release])
+        with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz"), "x:xz") as archive:
+            for name in sorted(set(os.listdir(server.directory)) - {"reserve"}):  # only zeros
+                archive.add(os.path.join(server.directory, name), name)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

@@ -1,0 +1,83 @@
+"""The data folder of each release opens whole (released_data.py says what is in them)."""
+
+import os
+import subprocess
+
+from kindred import ReplyError, Server, free_port, run, wait_until
+from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, strings
+
+
+def live_values():
+    values = {b"patched": PATCHED, b"overwritten": b"new"}
+    for place in PLACES:
+        values.update(strings(place))
+        for name, value in (("counter", b"42"), ("ttl", b"stays"), ("siblings", b"newer")):
+            values[f"{place}:{name}".encode()] = value
+    return values
+
+
+def check_keys(client, values, features):
+    assert dict(zip(values, client("mget", *values))) == values
+    assert sorted(client("keys", "*")) == sorted(values)
+    wait_until(lambda: client("dbsize") == len(values), what="expired keys are not counted")
+    assert client("mget", "deleted", "table:expired", "log:expired") == [None] * 3
+    for key in values:
+        assert client("pexpiretime", key) == (FAR_MS if key.endswith(b":ttl") else -1), key
+    for place in PLACES:
+        assert client("siblings", f"{place}:siblings")[1] == [b"newer", b"older"]
+    elsewhere = 6 if "swapdb" in features else 5
+    for db in range(1, 16):
+        client("select", db)
+        keys = [f"{place}:elsewhere".encode() for place in sorted(PLACES) if db == elsewhere]
+        assert sorted(client("keys", "*")) == keys and client("dbsize") == len(keys), db
+        assert all(client("get", key) == b"in another database" for key in keys)
+    client("select", 0)
+
+
+def check_users(server):
+    with server.client() as client:
+        assert sorted(client("acl", "users")) == [b"default", b"log-user", b"table-user"]
+    for place in PLACES:
+        with server.client() as client:
+            replies = client.pipeline([
+                ("auth", f"{place}-user", "wrong"), ("auth", f"{place}-user", f"{place}-password"),
+                ("get", f"{place}:text"), ("get", "patched"), ("set", f"{place}:text", "no")])
+        codes = [str(r).split()[0] if isinstance(r, ReplyError) else r for r in replies]
+        assert codes == ["WRONGPASS", "OK", b"some text", "NOPERM", "NOPERM"], replies
+
+
+def check(server, values, features):
+    with server.client() as client:
+        check_keys(client, values, features)
+        libraries = PLACES if "functions" in features else ()
+        assert len(client("function", "list")) == len(libraries)
+        for place in libraries:
+            assert client("fcall", f"{place}_get", 1, f"{place}:text") == b"some text"
+    check_users(server)
+
+
+def open_and_go_on(directory, release):
+    server = Server(os.path.join(directory, release), free_port())
+    os.mkdir(server.directory)
+    subprocess.run(["tar", "-xJf", os.path.join(FOLDER, f"{release}.tar.xz"), "-m",
+                    "--no-same-owner", "-C", server.directory], check=True)
+    values = live_values()
+    check(server.start().wait_ready(), values, FEATURES[release])
+    with server.client() as client:
+        assert client("append", "patched", "!") == len(PATCHED) + 1
+        assert client("incr", "table:counter") == 43
+    values.update({b"patched": PATCHED + b"!", b"table:counter": b"43"})
+    assert server.stop() == 0
+    check(server.start().wait_ready(), values, FEATURES[release])
+    assert server.stop() == 0
+
+
+def test_the_folder_of_each_release_opens_whole_and_takes_writes(directory):
+    assert sorted(os.listdir(FOLDER)) == sorted(f"{release}.tar.xz" for release in FEATURES)
+    for release in FEATURES:
+        print(f"    {release}")
+        open_and_go_on(directory, release)
+
+
+if __name__ == "__main__":
+    run(globals())
