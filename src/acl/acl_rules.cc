@@ -189,13 +189,15 @@ void SetNopass(AclUser* user, bool nopass) {
   user->passwords.clear();
 }
 
-Trouble AddSelector(const CommandTable& commands, std::string_view rules, AclUser* user) {
+Trouble AddSelector(const CommandTable& commands, std::string_view rules, AclUser* user,
+                    bool all_channels) {
   std::string bytes;
   std::vector<ArgumentSpan> spans;
   if (rules.find('\0') != std::string_view::npos || !SplitInlineArguments(rules, &bytes, &spans)) {
     return AclTrouble::kSyntaxError;
   }
   AclSelector selector;
+  selector.all_channels = all_channels;
   for (const ArgumentSpan& span : spans) {
     const std::string_view rule = std::string_view(bytes).substr(span.begin, span.length);
     if (Trouble trouble = ApplySelectorRule(commands, rule, &selector)) return trouble;
@@ -256,7 +258,8 @@ Trouble ApplySelectorRule(const CommandTable& commands, std::string_view rule,
   return std::nullopt;
 }
 
-Trouble ApplyAclRule(const CommandTable& commands, std::string_view rule, AclUser* user) {
+Trouble ApplyAclRule(const CommandTable& commands, std::string_view rule, AclUser* user,
+                     bool all_channels) {
   if (rule.empty()) return std::nullopt;
   if (SameWord(rule, "on") || SameWord(rule, "off")) {
     user->on = rule.size() == 2;
@@ -267,11 +270,11 @@ Trouble ApplyAclRule(const CommandTable& commands, std::string_view rule, AclUse
   } else if (std::string_view("><#!").find(rule[0]) != std::string_view::npos) {
     return ApplyPassword(rule, user);
   } else if (rule[0] == '(' && rule.back() == ')') {
-    return AddSelector(commands, rule.substr(1, rule.size() - 2), user);
+    return AddSelector(commands, rule.substr(1, rule.size() - 2), user, all_channels);
   } else if (SameWord(rule, "clearselectors")) {
     user->selectors.resize(1);
   } else if (SameWord(rule, "reset")) {
-    *user = AclUser(std::move(user->name));
+    *user = AclUser(std::move(user->name), all_channels);
   } else {
     return ApplySelectorRule(commands, rule, &user->root());
   }
@@ -299,7 +302,8 @@ MergedAclRules MergeSelectors(std::span<const std::string_view> words) {
 }
 
 std::optional<std::string> ApplyAclRules(const CommandTable& commands,
-                                         std::span<const std::string_view> words, AclUser* user) {
+                                         std::span<const std::string_view> words, AclUser* user,
+                                         bool all_channels) {
   const MergedAclRules merged = MergeSelectors(words);
   const auto shown = [](std::string_view text) { return text.substr(0, text.find('\0')); };
   if (merged.unmatched) {
@@ -308,7 +312,7 @@ std::optional<std::string> ApplyAclRules(const CommandTable& commands,
   }
   AclUser changed = *user;
   for (const std::string& rule : merged.rules) {
-    if (Trouble trouble = ApplyAclRule(commands, rule, &changed)) {
+    if (Trouble trouble = ApplyAclRule(commands, rule, &changed, all_channels)) {
       return fmt::format("ERR Error in ACL SETUSER modifier '{}': {}", shown(rule),
                          SentenceOf(*trouble));
     }

@@ -36,9 +36,10 @@ enum class AclTrouble {
 };
 std::string_view SentenceOf(AclTrouble trouble);  // Redis's, without a full stop
 
-// Applies one rule. If it is refused the user is as before.
+// Applies one rule. If it is refused the user is as before. With `all_channels` a new selector, and
+// a user who is reset, may use all channels (acl-pubsub-default).
 std::optional<AclTrouble> ApplyAclRule(const CommandTable& commands, std::string_view rule,
-                                       AclUser* user);
+                                       AclUser* user, bool all_channels = false);
 // The same for the rules that a selector can have.
 std::optional<AclTrouble> ApplySelectorRule(const CommandTable& commands, std::string_view rule,
                                             AclSelector* selector);
@@ -53,7 +54,8 @@ MergedAclRules MergeSelectors(std::span<const std::string_view> words);
 
 // Applies all rules, or none: then returns the error for the client ("ERR ...").
 std::optional<std::string> ApplyAclRules(const CommandTable& commands,
-                                         std::span<const std::string_view> words, AclUser* user);
+                                         std::span<const std::string_view> words, AclUser* user,
+                                         bool all_channels = false);
 
 // Whether a name or a pattern has white space or a zero byte, which none may have.
 bool HasSpaces(std::string_view text);

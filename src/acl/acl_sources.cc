@@ -109,7 +109,7 @@ absl::StatusOr<std::string> AclSources::Settle(std::string_view requirepass, boo
       say("the default user's password is requirepass");
     }
     if (seen.file != seen_.file) {
-      auto users = AclUsers::FromFile(acl_.commands(), *text, path_);
+      auto users = AclUsers::FromFile(acl_.commands(), *text, path_, all_channels_);
       if (!users.ok()) return users.status();
       if (users->ToRoster().size() >= kRosterBytesMax) {
         return absl::InvalidArgumentError(
@@ -154,7 +154,7 @@ absl::StatusOr<RosterChange> AclSources::Load() {
   std::lock_guard lock(mutex_);
   const auto text = ReadFile();
   if (!text.ok()) return text.status();
-  auto users = AclUsers::FromFile(acl_.commands(), *text, path_);
+  auto users = AclUsers::FromFile(acl_.commands(), *text, path_, all_channels_);
   if (!users.ok()) return users.status();
   RosterChange change = acl_.ChangeOf(ReplacingBy(*std::move(users)));
   change.on_done = [this, digest = DigestOf(*text)](std::string*) {

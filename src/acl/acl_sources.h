@@ -17,6 +17,7 @@
 //
 // Any thread, one lock. They wait for the disk: for the start, and for administrators' commands.
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <optional>
@@ -37,6 +38,10 @@ class AclSources {
   AclSources(Acl& acl, Store& store, Files& files, std::string path);
 
   const std::string& path() const { return path_; }
+
+  // The option acl-pubsub-default is allchannels.
+  bool all_channels() const { return all_channels_; }
+  void set_all_channels(bool all) { all_channels_ = all; }
 
   // Before the first client is served. `joined`: the node has just become a member. Returns a
   // sentence for the log, which may be empty, or why the server cannot start.
@@ -67,6 +72,7 @@ class AclSources {
   Store& store_;
   Files& files_;
   const std::string path_;
+  std::atomic<bool> all_channels_{false};
 
   std::mutex mutex_;
   Seen seen_;  // guarded by mutex_, as the next

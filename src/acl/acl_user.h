@@ -42,7 +42,11 @@ struct AclSelector {
 };
 
 struct AclUser {
-  explicit AclUser(std::string user_name) : name(std::move(user_name)), selectors(1) {}
+  // `all_channels`: the option acl-pubsub-default is allchannels.
+  explicit AclUser(std::string user_name, bool all_channels = false)
+      : name(std::move(user_name)), selectors(1) {
+    root().all_channels = all_channels;
+  }
 
   std::string name;
   bool on = false;

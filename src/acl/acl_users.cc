@@ -50,7 +50,7 @@ void ReadRosterRules(const CommandTable& commands, const std::vector<std::string
 
 // What is wrong with a line's rules, in Redis's words.
 std::string TroublesOf(const CommandTable& commands, const std::vector<std::string_view>& words,
-                       const std::string& where, AclUser* user) {
+                       const std::string& where, bool all_channels, AclUser* user) {
   const MergedAclRules merged = MergeSelectors(std::span(words).subspan(2));
   if (merged.unmatched) {
     return fmt::format("{}: Unmatched parenthesis in selector definition.", where);
@@ -59,7 +59,7 @@ std::string TroublesOf(const CommandTable& commands, const std::vector<std::stri
   bool told = false;
   for (const std::string& rule : merged.rules) {
     const absl::string_view bare = absl::StripAsciiWhitespace(rule);
-    const auto trouble = ApplyAclRule(commands, {bare.data(), bare.size()}, user);
+    const auto trouble = ApplyAclRule(commands, {bare.data(), bare.size()}, user, all_channels);
     if (!trouble) continue;
     if (*trouble == AclTrouble::kUnknownCommand) {
       troubles += fmt::format("{}: Error in applying operation '{}': {}. ", where, rule,
@@ -125,7 +125,7 @@ std::string AclUsers::ToFile() const {
 }
 
 absl::StatusOr<AclUsers> AclUsers::FromFile(const CommandTable& commands, std::string_view text,
-                                            std::string_view path) {
+                                            std::string_view path, bool all_channels) {
   AclUsers users(commands);
   std::string troubles;
   bool has_default = false;
@@ -142,8 +142,8 @@ absl::StatusOr<AclUsers> AclUsers::FromFile(const CommandTable& commands, std::s
     } else if (words[1] == kDefaultUser ? has_default : users.Find(words[1]) != nullptr) {
       troubles += fmt::format("WARNING: Duplicate user '{}' found on line {}. ", words[1], number);
     } else {
-      AclUser user{std::string(words[1])};
-      troubles += TroublesOf(commands, words, where, &user);
+      AclUser user{std::string(words[1]), all_channels};
+      troubles += TroublesOf(commands, words, where, all_channels, &user);
       has_default |= user.name == kDefaultUser;
       users.Put(std::move(user));
     }

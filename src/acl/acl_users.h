@@ -50,7 +50,7 @@ class AclUsers {
   std::string ToFile() const;
   // All that is wrong with the file, in Redis's words. `path` is for those words.
   static absl::StatusOr<AclUsers> FromFile(const CommandTable& commands, std::string_view text,
-                                           std::string_view path);
+                                           std::string_view path, bool all_channels = false);
 
  private:
   std::map<std::string, std::shared_ptr<const AclUser>, std::less<>> users_;

@@ -1,5 +1,6 @@
 #include "network/unix_socket.h"
 
+#include <grp.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -8,6 +9,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 
 #include "fmt/format.h"
 
@@ -43,16 +45,31 @@ absl::Status RemoveOld(const std::string& path, const sockaddr_un& address) {
   return absl::OkStatus();
 }
 
+constexpr auto kSameGroup = static_cast<gid_t>(-1);
+
+std::optional<gid_t> GroupNamed(const std::string& name) {
+  if (name.empty()) return kSameGroup;
+  std::string buffer(size_t{1} << 20, '\0');  // for the names of its members
+  group entry{}, *found = nullptr;
+  getgrnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
+  return found == nullptr ? std::nullopt : std::optional(found->gr_gid);
+}
+
 // Nobody can connect before it listens, so nobody comes in before the permissions hold.
-bool Open(int listener, const sockaddr_un& address, mode_t mode, int backlog) {
+bool Open(int listener, const sockaddr_un& address, mode_t mode, gid_t group, int backlog) {
   return bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 &&
+         (group == kSameGroup || chown(address.sun_path, static_cast<uid_t>(-1), group) == 0) &&
          (mode == 0 || chmod(address.sun_path, mode) == 0) && listen(listener, backlog) == 0;
 }
 
 }  // namespace
 
 absl::StatusOr<int> ListenOnUnixSocket(const std::string& path, const std::string& permissions,
-                                       int backlog) {
+                                       int backlog, const std::string& group) {
+  const std::optional<gid_t> group_id = GroupNamed(group);
+  if (!group_id.has_value()) {
+    return SocketRefused(fmt::format("unixsocketgroup is '{}', but there is no such group", group));
+  }
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof(address.sun_path)) {
@@ -63,7 +80,7 @@ absl::StatusOr<int> ListenOnUnixSocket(const std::string& path, const std::strin
   if (absl::Status status = RemoveOld(path, address); !status.ok()) return status;
   const int listener = NewSocket();
   const auto mode = static_cast<mode_t>(std::strtoul(permissions.c_str(), nullptr, 8));
-  if (listener >= 0 && Open(listener, address, mode, backlog)) return listener;
+  if (listener >= 0 && Open(listener, address, mode, *group_id, backlog)) return listener;
   const int error = errno;
   if (listener >= 0) close(listener);
   return SocketRefused(

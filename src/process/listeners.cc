@@ -63,7 +63,8 @@ absl::StatusOr<std::vector<int>> Listeners::OpenPort(const Config& config, int p
 absl::Status Listeners::OpenUnixSocket(const Config& config) {
   if (config.GetText("unixsocket").empty()) return absl::OkStatus();
   const std::string path = std::filesystem::absolute(config.GetText("unixsocket")).string();
-  const auto listener = ListenOnUnixSocket(path, config.GetText("unixsocketperm"), Backlog(config));
+  const auto listener = ListenOnUnixSocket(path, config.GetText("unixsocketperm"), Backlog(config),
+                                           config.GetText("unixsocketgroup"));
   if (!listener.ok()) return listener.status();
   unix_socket_ = path;
   const Face face = config.GetBool("cluster-enabled") ? Face::kCluster : Face::kPlain;

@@ -34,10 +34,11 @@ void SetUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     return;
   }
   const auto edit = [&commands = AclOf(session).commands(), name = std::string(args[2]),
+                     all_channels = session.server().acl_sources().all_channels(),
                      rules = std::make_shared<OwnedArgs>(args.subspan(3))](AclUsers* users) {
     const std::shared_ptr<const AclUser> known = users->Find(name);
-    AclUser user = known == nullptr ? AclUser(name) : *known;
-    std::optional<std::string> error = ApplyAclRules(commands, rules->args(), &user);
+    AclUser user = known == nullptr ? AclUser(name, all_channels) : *known;
+    std::optional<std::string> error = ApplyAclRules(commands, rules->args(), &user, all_channels);
     if (!error) users->Put(std::move(user));
     return error;
   };

@@ -71,8 +71,8 @@ std::string_view WhyNever(const std::string& name, const std::vector<std::string
   const std::string value = absl::AsciiStrToLower(absl::StrJoin(words, " "));
   for (const RefusedSetting& setting : RefusedSettings()) {
     if (name != setting.name && name != setting.alias) continue;
-    const bool says_nothing = value.empty() || value == "no one";
-    if (setting.name != "replicaof" || !says_nothing) return setting.why;
+    const bool says_nothing = value.empty() || value == setting.unless;
+    if (setting.unless.empty() || !says_nothing) return setting.why;
   }
   return {};
 }

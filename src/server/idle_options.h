@@ -1,10 +1,11 @@
 #ifndef KINDRED_SERVER_IDLE_OPTIONS_H_
 #define KINDRED_SERVER_IDLE_OPTIONS_H_
 
-// The settings of Redis 7 that have no effect here, each with the reason. They are options like
-// those of server/options.h: files and flags may have them, CONFIG GET answers Redis's default or
-// what was set, and CONFIG SET takes what Redis would. So whoever comes with a Redis's settings, or
-// a program that asks for them, needs to change nothing; the log says once what is idle, and why.
+// The settings of Redis and Valkey that have no effect here, each with the reason. They are options
+// like those of server/options.h: files and flags may have them, CONFIG GET answers Redis's default
+// or what was set, and CONFIG SET takes what Redis would. So whoever comes with a Redis's settings,
+// or a program that asks for them, needs to change nothing; the log says once what is idle, and
+// why.
 //
 // Constant data; any thread.
 
@@ -23,6 +24,8 @@ struct RefusedSetting {
   std::string_view name;
   std::string_view alias;
   std::string_view why;
+  // The value that asks for nothing. It is taken, and the option's idle row takes no other.
+  std::string_view unless = {};
 };
 std::span<const RefusedSetting> RefusedSettings();
 

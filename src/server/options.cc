@@ -108,8 +108,11 @@ constexpr std::array kRows = {
     Integer("unixsocketperm", "0", {0, 777}, kNetwork, kAtStart,
             "The permissions of unixsocket as chmod has them, such as 770; 0 leaves them to the "
             "umask."),
+    Text("unixsocketgroup", "", kNetwork,
+         "The group that unixsocket belongs to, by name; empty means that of the process."),
     Integer("threads", "0", {0, 256}, kNetwork, kAtStart,
-            "Loops that serve connections, each on its own thread; 0 means one for each core."),
+            "Loops that serve connections, each on its own thread; 0 means one for each core that "
+            "the process may use, by its CPU affinity and the quota of its control group."),
     Integer("maxclients", "10000", {1, 1000000}, kNetwork, kRunTime,
             "Connections beyond this number are told so and closed."),
     Integer("timeout", "0", {0, 2147483647}, kNetwork, kRunTime,
@@ -147,6 +150,9 @@ constexpr std::array kRows = {
     Text("aclfile", "", kSecurity,
          "The file of ACL SAVE and ACL LOAD, loaded at a start if it was edited since; empty means "
          "users.acl in dir."),
+    Enum("acl-pubsub-default", "", "resetchannels", "allchannels|resetchannels", kSecurity, kRunTime,
+         "Which channels a user may use who is created or reset at this node, before any rule "
+         "about channels: all, or none."),
     Integer("acllog-max-len", "128", {0, 100000}, kSecurity, kRunTime,
             "How many denials ACL LOG remembers."),
 
@@ -292,10 +298,11 @@ constexpr std::array kRows = {
     Enum("syslog-facility", "", "local0",
          "user|local0|local1|local2|local3|local4|local5|local6|local7", kLog, kAtStart,
          "The part of the system's log that they belong to."),
-    Integer("slowlog-log-slower-than", "10000", {-1, kNoMax}, kLog, kRunTime,
-            "Microseconds from which on a command is kept in the slow log; 0 keeps all, -1 none."),
-    Integer("slowlog-max-len", "128", {0, kNoMax}, kLog, kRunTime,
-            "How many commands the slow log keeps."),
+    OptionRow{"slowlog-log-slower-than", "commandlog-execution-slower-than", OptionType::kInteger,
+              "10000", -1, kNoMax, "", kLog, kRunTime,
+              "Microseconds from which on a command is kept in the slow log; 0 keeps all, -1 none."},
+    OptionRow{"slowlog-max-len", "commandlog-slow-execution-max-len", OptionType::kInteger, "128",
+              0, kNoMax, "", kLog, kRunTime, "How many commands the slow log keeps."},
     Integer("latency-monitor-threshold", "0", {0, kNoMax}, kLog, kRunTime,
             "Milliseconds from which on an event is kept for LATENCY; 0 keeps none."),
     OptionRow{"latency-tracking", "", OptionType::kBool, "yes", 0, 0, "", kLog, kRunTime,
@@ -393,8 +400,16 @@ std::string_view NearestOption(std::string_view name) {
 }
 
 bool TakesWords(const OptionRow& row) {
-  constexpr std::string_view kLists[] = {"bind",      "save",          "oom-score-adj-values",
-                                         "replicaof", "tls-protocols", "colocate"};
+  constexpr std::string_view kLists[] = {"bind",
+                                         "save",
+                                         "oom-score-adj-values",
+                                         "replicaof",
+                                         "tls-protocols",
+                                         "colocate",
+                                         "shutdown-on-sigint",
+                                         "shutdown-on-sigterm",
+                                         "cluster-slot-stats-enabled",
+                                         "rdma-bind"};
   return row.type == OptionType::kBufferLimits || row.type == OptionType::kPercentiles ||
          std::find(std::begin(kLists), std::end(kLists), row.name) != std::end(kLists);
 }

@@ -349,6 +349,7 @@ void Server::PublishConfigLocked() {
   shared_.channels().Wish(~kWantsChanges, ParseEventClasses(events).value());
   tracking_.set_keys_max(static_cast<uint64_t>(config_.GetNumber("tracking-table-max-keys")));
   clients_.set_memory_bytes_max(config_.client_memory_bytes_max(memory_limit_bytes_));
+  acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
   publish("acllog-max-len", &acl_log_entries_max_);
   publish("latency-tracking", &tracks_latency_);
   publish("slowlog-log-slower-than", &slower_than_us_);  // -1 is kDisabled.

@@ -37,7 +37,8 @@ std::vector<size_t> SecretsOf(const CommandRow& row, Args args) {
     }
   } else if (row.name == "config|set") {
     for (size_t i = 2; i + 1 < args.size(); i += 2) {
-      for (std::string_view option : {"requirepass", "masterauth", "tls-key-file-pass"}) {
+      for (std::string_view option : {"requirepass", "masterauth", "primaryauth",
+                                      "tls-key-file-pass", "tls-client-key-file-pass"}) {
         if (SameWord(args[i], option)) secrets.push_back(i + 1);
       }
     }

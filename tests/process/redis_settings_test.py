@@ -1,5 +1,6 @@
 """A Redis's configuration file starts a node, which does what the file says."""
 
+import grp
 import os
 import signal
 import socket
@@ -116,6 +117,42 @@ def test_a_log_may_be_in_a_new_data_directory(directory):
     server.start().wait_ready()
     assert "ready: port" in read(os.path.join(data, "node.log"))
     assert server.stop() == 0
+
+
+def may_publish(port, user):
+    with Client(port) as client:
+        assert client("auth", user, "any") == "OK"
+        return not isinstance(refused(client, "publish", "news", "text"), ReplyError)
+
+
+def test_acl_pubsub_default_says_which_channels_a_new_user_has(directory):
+    server = Server(os.path.join(directory, "node"), free_port(), "--config", write(
+        os.path.join(directory, "redis.conf"),
+        "bind 127.0.0.1\nacl-pubsub-default allchannels\nuser line on nopass +@all\n"
+        "user narrow on nopass +@all resetchannels\n")).start().wait_ready()
+    with server.client() as client:
+        client("acl", "setuser", "new", "on", "nopass", "+@all")
+        client("acl", "setuser", "reset", "resetchannels", "reset", "on", "nopass", "+@all")
+        client("acl", "setuser", "selector", "on", "nopass", "resetchannels", "(+publish)")
+        client("config", "set", "acl-pubsub-default", "resetchannels")
+        client("acl", "setuser", "later", "on", "nopass", "+@all")
+    wanted = {"line": True, "narrow": False, "new": True, "reset": True, "selector": True,
+              "later": False}
+    assert {user: may_publish(server.port, user) for user in wanted} == wanted
+    assert server.stop() == 0
+    server.start().wait_ready()
+    assert {user: may_publish(server.port, user) for user in wanted} == wanted
+
+
+def test_the_unixsocket_belongs_to_its_group(directory):
+    ours = [each.gr_gid for each in grp.getgrall()] if os.geteuid() == 0 else os.getgroups()
+    group = grp.getgrgid(max(ours, default=os.getegid()))
+    path = os.path.join(directory, "socket")
+    server = Server(os.path.join(directory, "node"), free_port(), "--unixsocket", path)
+    code, _, err = run_binary(*server.command("--unixsocketgroup", "no-such-group")[1:])
+    assert code == 1 and "there is no such group" in err, (code, err)
+    server.start("--unixsocketgroup", group.gr_name).wait_ready()
+    assert os.stat(path).st_gid == group.gr_gid
 
 
 if __name__ == "__main__":

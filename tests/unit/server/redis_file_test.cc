@@ -89,6 +89,39 @@ TEST_F(RedisFileTest, WhatWouldBetrayItsUserIsRefused) {
   EXPECT_EQ(FileRefusal("replicaof no one\n"), "");
 }
 
+TEST_F(RedisFileTest, WhatChangesWhoMayDoWhatIsTakenOnlyWhenItIsOff) {
+  EXPECT_EQ(FileRefusal("tls-auth-clients-user off\nimport-mode no\ncluster-databases 1\n"), "");
+  for (const std::string line :
+       {"tls-auth-clients-user CN", "import-mode yes", "cluster-databases 16", "rdma-port 6379"}) {
+    const std::string name = line.substr(0, line.find(' '));
+    EXPECT_TRUE(FileRefusal(line).starts_with("redis.conf:1: " + name + " is refused")) << line;
+    EXPECT_FALSE(Config().Set(name, line.substr(name.size() + 1)).ok()) << line;
+  }
+}
+
+// The directives of the stock files that Redis 7.0's has not.
+TEST_F(RedisFileTest, TheDirectivesOfOtherVersionsAndOfValkeyAreTaken) {
+  for (const char* text : {
+           // Redis 6
+           "rdb-del-sync-files yes\nhash-max-ziplist-entries 9\nlist-max-ziplist-size -1\n"
+           "zset-max-ziplist-value 9\ngopher-enabled no\nalways-show-logo yes\n",
+           // Redis 7.4 and 8
+           "locale-collate C\nserver-cpulist 0-1\narray-slice-size 512\narray-sparse-kmax 8\n"
+           "array-sparse-kmin 4\nrepl-diskless-load flushdb\nshutdown-on-sigterm nosave now\n",
+           // Valkey 8 and 9
+           "hide-user-data-from-log yes\ndual-channel-replication-enabled yes\n"
+           "rdb-version-check relaxed\ncommandlog-request-larger-than 9\nprimaryauth word\n"
+           "commandlog-large-request-max-len 9\ncommandlog-reply-larger-than -1\n"
+           "commandlog-large-reply-max-len 9\ncluster-slot-stats-enabled yes\n",
+       }) {
+    EXPECT_EQ(FileRefusal(text), "");
+  }
+  const Config config =
+      LoadedFile("commandlog-execution-slower-than 7\ncommandlog-slow-execution-max-len 8\n");
+  EXPECT_EQ(config.GetNumber("slowlog-log-slower-than"), 7);
+  EXPECT_EQ(config.GetNumber("slowlog-max-len"), 8);
+}
+
 TEST_F(RedisFileTest, WithoutALineForThemAllAddressesAndTheWorkingDirectoryAreMeant) {
   Config config = LoadedFile("port 7001\nlogfile redis.log\n");
   config.AnchorPaths();
@@ -222,7 +255,7 @@ TEST(IdleOptions, HaveValidDefaultsAndNamesOfTheirOwn) {
 std::string NamesWhere(std::string_view why) {
   std::string names;
   for (const OptionRow& row : IdleOptionRows()) {
-    const bool refused = row.name == RefusedSettings()[0].name;  // unless it says: no one
+    const bool refused = std::ranges::count(RefusedSettings(), row.name, &RefusedSetting::name) > 0;
     if (row.doc == why && !refused)
       names += fmt::format("{}`{}`", names.empty() ? "" : ", ", row.name);
   }
@@ -232,7 +265,9 @@ std::string NamesWhere(std::string_view why) {
 std::string TableForTheManual() {
   std::string table = "| refused | as |\n| --- | --- |\n";
   for (const RefusedSetting& setting : RefusedSettings()) {
-    table += fmt::format("| `{}` | {} |\n", setting.name, setting.why);
+    const std::string unless =
+        setting.unless.empty() ? "" : fmt::format(", unless it is `{}`", setting.unless);
+    table += fmt::format("| `{}`{} | {} |\n", setting.name, unless, setting.why);
   }
   table += "\n| taken without effect, which the log tells | as |\n| --- | --- |\n";
   std::string_view last;
