@@ -16,6 +16,7 @@
 #include "process/run_server.h"
 #include "process/salvage.h"
 #include "server/server_flags.h"
+#include "system/resource_limits.h"
 #include "tools/bash_completion.h"
 #include "tools/change.h"
 #include "tools/hot.h"
@@ -274,6 +275,7 @@ int Main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   if (*local) {
     local_options.program = argv[0];
+    local_options.cores = static_cast<int>(UsableCores());
     local_options.server_options = local->remaining();
     return RunLocal(local_options);
   }

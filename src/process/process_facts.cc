@@ -5,39 +5,17 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <fstream>
-#include <string_view>
 
 #include "fmt/format.h"
 #include "process/allocator.h"
+#include "system/resource_limits.h"
 
 namespace kindred {
 namespace {
 
 double Seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-}
-
-// `machine_bytes`, or less where a control group says so: one of a container, or of a systemd unit.
-// A line of the list is "0::/path", or "4:memory:/path" in the older version. Source: cgroups(7).
-uint64_t MemoryLimit(uint64_t machine_bytes) {
-  uint64_t least = machine_bytes;
-  std::ifstream groups("/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    const bool is_old = line.find(":memory:/") != std::string::npos;
-    if (!is_old && !line.starts_with("0::/")) continue;
-    const std::string_view root = is_old ? "/sys/fs/cgroup/memory" : "/sys/fs/cgroup";
-    const std::string_view name = is_old ? "memory.limit_in_bytes" : "memory.max";
-    // In a container the path may be the one outside of it, and its own group is the root.
-    for (std::string path = line.substr(line.find('/')); true; path.resize(path.rfind('/'))) {
-      uint64_t bytes = 0;
-      std::ifstream(fmt::format("{}{}/{}", root, path, name)) >> bytes;
-      if (bytes > 0) least = std::min(least, bytes);
-      if (path.empty()) break;
-    }
-  }
-  return least;
 }
 
 }  // namespace

@@ -202,8 +202,8 @@ std::vector<std::string> LocalCluster::ServerArgs(int index,
   add_port("--tls-cluster-port", options_.tls_cluster_port);
   args.insert(args.end(), {"--join", JoinList()});  // a member does not heed it
   if (!Has(options_.server_options, "--threads")) {
-    const int cores = static_cast<int>(std::thread::hardware_concurrency());
-    args.insert(args.end(), {"--threads", std::to_string(std::max(1, cores / options_.nodes))});
+    const int threads = std::max(1, options_.cores / options_.nodes);
+    args.insert(args.end(), {"--threads", std::to_string(threads)});
   }
   const bool is_in_file = Has(options_.server_options, "--config");
   if (!is_in_file && !Has(options_.server_options, "--cache-bytes")) {
