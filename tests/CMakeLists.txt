@@ -50,8 +50,8 @@ foreach(folder IN LISTS unit_folders)
     target_link_libraries(unit_${folder} PRIVATE
       kindred_${folder} kindred_unit_test GTest::gtest_main)
     kindred_use_precompiled_headers(kindred_test_headers unit_${folder})
-    if(folder STREQUAL "channels")
-      # Its files give their peers the same names.
+    if(folder MATCHES "^(channels|replica)$")
+      # Their files give their peers the same names.
       set_target_properties(unit_${folder} PROPERTIES UNITY_BUILD OFF)
     endif()
     kindred_test(unit_${folder} "unit;check" 120 unit_${folder})

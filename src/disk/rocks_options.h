@@ -24,6 +24,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "disk/background_pace.h"
@@ -49,6 +50,9 @@ struct RocksSettings {
   // The one file that a new data directory may hold already, as it is laid there for the first
   // start; empty: none.
   std::string expected_file = {};
+  // Whether an entry that was read decodes. One that does not is damage, like a wrong checksum.
+  bool (*is_valid)(Column column, std::string_view key, std::string_view value) =
+      [](Column, std::string_view, std::string_view) { return true; };
 };
 
 // With less than this free nothing is written.

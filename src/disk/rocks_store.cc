@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/hex.h"
 #include "disk/disk_probe.h"
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
@@ -60,6 +61,33 @@ rocksdb::Status GetFromMemory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* hand
   return status;
 }
 
+rocksdb::Status CheckEntry(const RocksSettings& settings, Column column, std::string_view key,
+                           std::string_view value) {
+  if (settings.is_valid(column, key, value)) return rocksdb::Status::OK();
+  constexpr size_t kKeyBytesShown = 64;
+  return rocksdb::Status::Corruption(fmt::format("the entry {} in the column {} does not decode",
+                                                 HexEncode(key.substr(0, kKeyBytesShown)),
+                                                 kColumnNames[static_cast<size_t>(column)]));
+}
+
+// A start needs all of these columns, so it cannot wait for other replicas to answer instead.
+// Errors that may pass are for its own reads to meet.
+absl::Status CheckColumnsOfStart(const Database& database, const RocksSettings& settings) {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  for (const Column column : {Column::kMeta, Column::kHints}) {
+    const std::unique_ptr<rocksdb::Iterator> it(
+        database.db()->NewIterator(options, database.HandleOf(column)));
+    rocksdb::Status status;
+    for (it->SeekToFirst(); it->Valid() && status.ok(); it->Next()) {
+      status = CheckEntry(settings, column, it->key().ToStringView(), it->value().ToStringView());
+    }
+    if (status.ok()) status = it->status();
+    if (status.IsCorruption()) return absl::DataLossError(status.ToString());
+  }
+  return absl::OkStatus();
+}
+
 [[noreturn]] void EndAtStart(const rocksdb::Status& status) {
   fmt::print(stderr, "kindred: the data cannot be read, so this node does not start: {}\n",
              status.ToString());
@@ -75,6 +103,7 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
   if (!database.ok()) return database.status();
   CountLog counts;
   absl::Status status = counts.Load((*database)->db(), (*database)->HandleOf(Column::kMeta));
+  if (status.ok()) status = CheckColumnsOfStart(**database, settings);
   if (!status.ok()) {
     return absl::DataLossError(fmt::format("the data directory {} cannot be read: {}", dir,
                                            std::string(status.message())));
@@ -117,52 +146,49 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
   return found;
 }
 
+rocksdb::Status RocksStore::ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                                      const rocksdb::ReadOptions& options, Column column,
+                                      std::string_view key, std::string* value) const {
+  const rocksdb::Status status = db.Get(options, handle, SliceOf(key), value);
+  return status.ok() ? CheckEntry(settings_, column, key, *value) : status;
+}
+
 Found RocksStore::Load(Column column, std::string_view key, std::string* value) {
   const bool found = ReadForSure(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-    return db.Get(rocksdb::ReadOptions(), handle, SliceOf(key), value);
+    return ReadValid(db, handle, {}, column, key, value);
   });
   return found ? Found::kFound : Found::kMissing;
 }
 
 std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
                                        std::vector<std::string>* values) {
-  const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
-  rocksdb::ReadOptions options;
-  options.value_size_soft_limit = kLoadedTogetherBytes;
-  std::vector<rocksdb::PinnableSlice> read(keys.size());
-  std::vector<rocksdb::Status> statuses(keys.size(), rocksdb::Status::Busy());
+  std::vector<Found> found(keys.size(), Found::kNotInMemory);
+  values->assign(keys.size(), {});
   const auto look_up = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-    db.MultiGet(options, handle, slices.size(), slices.data(), read.data(), statuses.data());
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < keys.size() && bytes <= kLoadedTogetherBytes; ++i) {
+      found[i] = FoundOf(ReadValid(db, handle, {}, Column::kRecords, keys[i], &(*values)[i]));
+      bytes += (*values)[i].size();
+    }
     return rocksdb::Status::OK();
   };
   database_->Read(Column::kRecords, look_up).PermitUncheckedError();
-  std::vector<Found> found;
-  values->assign(keys.size(), {});
-  for (size_t i = 0; i < keys.size(); ++i) {
-    found.push_back(FoundOf(statuses[i]));
-    if (found.back() == Found::kFound) (*values)[i] = read[i].ToString();
-  }
   found_.fetch_add(std::ranges::count(found, Found::kFound), std::memory_order_relaxed);
   return found;
 }
 
 std::vector<std::string> RocksStore::LoadAll(Column column,
                                              std::span<const std::string_view> keys) {
-  std::vector<rocksdb::Slice> slices;
-  for (std::string_view key : keys) slices.push_back(SliceOf(key));
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   std::vector<std::string> values(keys.size());
-  ReadForSure(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
-    std::vector<rocksdb::PinnableSlice> found(slices.size());
-    std::vector<rocksdb::Status> statuses(slices.size());
-    db.MultiGet(options, handle, slices.size(), slices.data(), found.data(), statuses.data());
-    for (size_t i = 0; i < slices.size(); ++i) {
-      if (!statuses[i].ok() && !statuses[i].IsNotFound()) return statuses[i];
-      values[i] = statuses[i].ok() ? found[i].ToString() : std::string();
-    }
-    return rocksdb::Status::OK();
-  });
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const bool found =
+        ReadForSure(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+          return ReadValid(db, handle, options, column, keys[i], &values[i]);
+        });
+    if (!found) values[i].clear();
+  }
   return values;
 }
 
@@ -184,7 +210,11 @@ Page RocksStore::Scan(const ScanRequest& request) {
   Page page;
   ReadForSure(request.column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     page = Page();
-    return PageReader(db, handle, request).Read(&page);
+    rocksdb::Status status = PageReader(db, handle, request).Read(&page);
+    for (size_t i = 0; i < page.size() && status.ok(); ++i) {
+      status = CheckEntry(settings_, request.column, page[i].key, page[i].value);
+    }
+    return status;
   });
   return page;
 }

@@ -11,7 +11,11 @@
 // A read that RocksDB cannot answer (a bad block, a wrong checksum) is tried again each second, and
 // never answered "missing": that would be a lie that spreads to the other replicas. Who asked is
 // served by them, or told in time that nobody answers. While such reads wait the store is not
-// healthy. Before the start, when nobody else could be asked, it ends the process.
+// healthy. Before the start, when nobody else could be asked, it ends the process. An entry that
+// RocksSettings::is_valid refuses counts as a wrong checksum, in all reads but Get.
+//
+// DB::MultiGet is not used. When RocksDB 7.8 gives up on one key of a batch, for an error or for
+// value_size_soft_limit, it answers OK for others with the index of their blob as the value.
 //
 // Threads: all methods from any, but for Start and Close, which are the owner's; nobody uses the
 // store any more when Close begins. Load and Scan are for workers (system/worker_pool.h), which
@@ -54,8 +58,8 @@ class RocksStore : public Store {
   uint64_t durable() const override { return commit_thread_->durable(); }
   Found Get(Column column, std::string_view key, std::string* value) override;
   Found Load(Column column, std::string_view key, std::string* value) override;
-  // Several records, which costs less than one after the other. Some may be left out, as
-  // kNotInMemory, where others are large or cannot be read now: Load has them in time. Blocks.
+  // Several records. Some may be left out, as kNotInMemory, where others are large or they cannot
+  // be read now: Load has them in time. Blocks.
   std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values);
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
@@ -104,6 +108,9 @@ class RocksStore : public Store {
   // Calls `read` as Database::Read does, until the disk has an answer. False: there is nothing.
   template <typename Function>
   bool ReadForSure(Column column, const Function& read);
+  rocksdb::Status ReadValid(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle,
+                            const rocksdb::ReadOptions& options, Column column,
+                            std::string_view key, std::string* value) const;
   void NoteUnreadable(const rocksdb::Status& error);
   bool cannot_be_read() const;
 

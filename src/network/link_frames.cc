@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "replica/valid_messages.h"
 
 namespace kindred {
 
@@ -43,7 +44,8 @@ bool LinkFrames::OnBytes(std::string_view bytes,
   absl::InlinedVector<Message, kAtOnceMax> messages;
   while (true) {
     const FrameReader::Result result = reader_.Next(&messages.emplace_back());
-    const bool has_more = result == FrameReader::Result::kMessage;
+    const bool has_more =
+        result == FrameReader::Result::kMessage && IsValidMessage(messages.back());
     if (has_more && messages.size() < kAtOnceMax) continue;
     if (!has_more) messages.pop_back();
     on_messages(messages);

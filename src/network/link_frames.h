@@ -35,7 +35,7 @@ class LinkFrames {
   size_t awaited_bytes() const { return reader_.AwaitedBytes(); }
 
   // Gives the messages some at a time, in their order; they may be moved from. False if these are
-  // no messages: the link has to be closed.
+  // no valid messages: the link has to be closed.
   bool OnBytes(std::string_view bytes, const std::function<void(std::span<Message>)>& on_messages);
 
  private:

@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kLoadsTogether = 32;  // as many as RocksDB looks up in one go
+constexpr size_t kLoadsTogether = 32;
 
 }  // namespace
 
@@ -89,8 +89,8 @@ void Loop::RunTask(Outbox::Task task) {
   if (!parts_.script_workers.Post(run)) run();
 }
 
-// What one turn wants is looked up together, and wakes the loop once: that costs a fraction of a
-// look-up for each, and a change of threads. Much is dealt to several workers.
+// What one turn wants is looked up by one task, and wakes the loop once: that saves a change of
+// threads for each. Much is dealt to several workers.
 void Loop::LoadOnWorkers() {
   for (size_t from = 0; from < load_.size(); from += kLoadsTogether) {
     const size_t count = std::min(load_.size() - from, kLoadsTogether);

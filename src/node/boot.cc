@@ -78,7 +78,8 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
   }
   if (key == kDigestsKey) {
     identity.digests = SavedDigests::Decode(value);
-    return true;
+    return std::ranges::all_of(identity.digests.slots,
+                               [](const auto& each) { return each.first < kSlots; });
   }
   if (key == kPeerVersionsKey) {
     identity.peer_versions = PeerVersions::Decode(value);
@@ -121,6 +122,12 @@ absl::Status ReadMeta(Store& store, Booted* booted) {
     }
     from = page.back().key + '\0';
   }
+}
+
+bool AreOfKnownSlots(const Counts& counts) {
+  return std::ranges::all_of(counts.all(), [](const auto& each) {
+    return each.first.first < kSlots && each.first.second <= kOwnDatabase;
+  });
 }
 
 std::string DrawNodeId(Random& random) {
@@ -226,6 +233,9 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   Identity& identity = booted.identity;
   identity.self = options.self;
   if (auto status = ReadMeta(store, &booted); !status.ok()) return status;
+  if (!AreOfKnownSlots(store.LoadCounts())) {
+    return absl::DataLossError("the numbers of live keys are damaged");
+  }
   if (!booted.was_clean || identity.digests.clock != identity.clock) identity.digests = {};
 
   Batch batch;
@@ -248,6 +258,8 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
     batch = TopologyBatch(identity.topology);
   }
   identity.life = std::max({identity.life + 1, identity.clock, TimeOfMs(now_ms)});
+  // Times that are named after it would wrap around.
+  if (identity.life > INT64_MAX) return absl::DataLossError("a stored time is damaged");
   batch.Put(Column::kMeta, kLifeKey, TimeEntry(identity.life));
   if (booted.was_clean) {
     batch.Delete(Column::kMeta, kCleanKey);

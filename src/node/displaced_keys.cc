@@ -5,9 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/check.h"
 #include "node/node.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -113,10 +112,7 @@ void DisplacedKeys::OnScanned(const Page& page, const Turn& turn) {
 }
 
 void DisplacedKeys::Look(const Entry& entry, const Turn& turn) {
-  Record record;
-  ByteReader in(entry.value);
-  const bool decoded = Record::Decode(in, &record);
-  CHECK(decoded);
+  Record record = RecordOfEntry(entry);
   record = DropUpTo(std::move(record), shared_.flushed(DbOf(entry.key)));
   const bool lives = HasLiveVersion(record, turn.time_ms);
   if (turn.view->topology().colocation_change()->has_held) {

@@ -96,7 +96,6 @@ void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
   shared_.eviction().NoteAsked(by);
   UseTell tell{ask.id, {}};
   for (const std::string& key : ask.keys) {
-    if (!SplitRecordKey(key).has_value()) return;
     tell.worth.push_back(victims_.WorthOf(key, by));
   }
   turn.out->answers.push_back({link, 0, std::move(tell)});

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <vector>
 
+#include "node/internal_commands.h"
 #include "node/locate.h"
 #include "replica/stripe.h"
+#include "resp/reply_parser.h"
+#include "script/script_context.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -17,6 +20,43 @@ bool MayBeForwarded(const GroupRequest::Command& command) {
   }
   if (row->kind == RowKind::kScript) return row->script != nullptr;
   return row->kind < RowKind::kScript && KeysOf(*row, command.args).count > 0;
+}
+
+// The handler of a command that comes by itself relies on the check of its row (RunCommands).
+bool PassesCheck(const GroupRequest::Command& command) {
+  if (command.row->check == nullptr || command.row->kind >= RowKind::kManyKeys) return true;
+  std::string unused;
+  ReplyWriter writer(&unused, 2);
+  return command.row->check(command.args, writer);
+}
+
+bool AreWantsOf(const Commands& commands, std::string_view bytes) {
+  ScriptWants wants;
+  if (!ScriptWants::Decode(bytes, &wants) || wants.command >= commands.list.size()) return false;
+  const auto has_db = [](const ScriptWants::Key& key) { return key.db < kDatabases; };
+  return commands.list[wants.command].row->kind == RowKind::kScript &&
+         std::ranges::all_of(wants.keys, has_db);
+}
+
+// Of the replies that are not just passed on to a client. REQUIRES: it is one reply
+bool IsReplyOf(const Commands::Command& command, std::string_view reply) {
+  if (command.row == &RecordRow()) {
+    Record record;
+    return RecordOfReply(reply, &record);
+  }
+  return command.row->join != Join::kSum || reply.starts_with(':') || reply.starts_with('-');
+}
+
+// REQUIRES: it is one reply
+bool IsReplyOf(const Commands& commands, std::string_view reply) {
+  if (reply.starts_with('-')) return true;
+  const bool may_be_nil = !commands.watches.empty() || !commands.decision.empty();
+  const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
+  if (is_nil && may_be_nil) return true;
+  if (!commands.multi) return commands.list.empty() || IsReplyOf(commands.list.front(), reply);
+  if (is_nil || !reply.starts_with('*')) return false;
+  const auto fits = [](const auto& command, auto element) { return IsReplyOf(command, element); };
+  return std::ranges::equal(commands.list, ReplyElements(reply), fits);
 }
 
 }  // namespace
@@ -54,7 +94,7 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
     auto& args = words[list.size()];
     args.assign(command.args.begin(), command.args.end());
     list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
-    if (!MayBeForwarded(list.back())) return {};
+    if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
   }
   std::vector<GroupRequest::Watch> watches;
   for (const Forward::Watch& watch : forward.watches) {
@@ -64,12 +104,24 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   }
   Job job{
       LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};
+  // Only a single key is ever written unguarded.
+  const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();
+  if (may_be_unguarded && job.commands->keys.size() > 1) return {};
   job.consistency.write = *level;
   job.consistency.strict = forward.strict;
   job.consistency.context = forward.context;
   job.deadline_ms = now_ms + forward.deadline_in_ms;
   job.writer = forward.writer;
   return job;
+}
+
+bool IsAnswerTo(const Job& job, const Forwarded& answer) {
+  if (answer.outcome == Outcome::kNotHere) return true;
+  if (answer.outcome == Outcome::kWants) return AreWantsOf(*job.commands, answer.reply);
+  const auto length = ReplyLength(answer.reply);
+  if (!length.ok() || *length != answer.reply.size()) return false;
+  return answer.outcome == Outcome::kDone ? IsReplyOf(*job.commands, answer.reply)
+                                          : answer.reply.starts_with('-');
 }
 
 }  // namespace kindred

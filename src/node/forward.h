@@ -17,6 +17,9 @@ Forward ForwardOf(const Job& job, uint64_t now_ms);
 std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
                          const Topology& topology, uint64_t now_ms);
 
+// Whether the answer has the form that the job's commands give. Those who take it rely on that.
+bool IsAnswerTo(const Job& job, const Forwarded& answer);
+
 }  // namespace kindred
 
 #endif  // KINDRED_NODE_FORWARD_H_

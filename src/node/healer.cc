@@ -4,9 +4,8 @@
 #include <mutex>
 #include <utility>
 
-#include "base/bytes.h"
-#include "base/check.h"
 #include "node/node.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -23,10 +22,7 @@ constexpr size_t kToMendMax = 1000;        // that wait for it
 
 // Of a stored record, as it is after its database's flushes.
 SlotDigests::Item DigestItemOf(const Entry& entry, const Shared& shared) {
-  Record record;
-  ByteReader in(entry.value);
-  const bool decoded = Record::Decode(in, &record);
-  CHECK(decoded);
+  Record record = RecordOfEntry(entry);
   return DigestItemOf(entry.key, DropUpTo(std::move(record), shared.flushed(DbOf(entry.key))));
 }
 
@@ -215,7 +211,6 @@ void Healer::Read(uint64_t id, const std::string& from, const std::string& until
 // If it has been written since the page was read it is in memory, and looked at again. What the
 // peer lacks it finds itself.
 void Healer::Mend(const RangeTell::Item& theirs) {
-  if (theirs.key.size() < kRecordKeyPrefixBytes) return;
   if (theirs.hash == 0 && !requested_.has_value()) return;
   Stripe& stripe = shared_.stripe(shared_.StripeOf(node_.VnodeOfRecordKey(theirs.key))).stripe;
   std::lock_guard lock(stripe.mutex());
@@ -285,6 +280,8 @@ void Healer::OnRangeAsk(LinkId link, const RangeAsk& ask, const Turn& turn) {
 
 // What a flush has ended must not be taken from others who have missed it.
 void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
+  // Behind a fence that is far ahead this node would take no write.
+  if (tell.promises && !shared_.clock().MayHear(tell.promises->fence, turn.now_ms)) return;
   const size_t dbs = tell.promises.has_value() ? tell.promises->flushed.size() : 0;
   for (size_t db = 0; db < std::min(dbs, Stripe::kDatabases); ++db) {
     node_.LearnFlush(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);

@@ -181,7 +181,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     if (!clock.Hear(from, turn.now_ms)) continue;
     if (IsAnothers(own, turn) && !shared_.EndLeases(stripe_, vnode, kSelf, turn)) continue;
     const Grants::Answer answer = stripe_.OnPrepare(vnode, shared_.actor(), from, held.asked_until);
-    CHECK(answer.granted);
+    if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
     stripe_.grants().HeldBy(vnode, kSelf);
     if (answer.taken_over) shared_.NoteChange(vnode);
     held.granted_by.emplace_back(answer.since, kSelf);

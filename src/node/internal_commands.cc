@@ -22,10 +22,20 @@ void TellRecord(const Record& record, Args, const Call&, ReplyWriter& reply) {
   reply.Bulk(bytes);
 }
 
-Change DoChange(const ValueView*, Args args, const Call&, ReplyWriter& reply) {
+// Whether a change of a part was made for a value like this one.
+bool FitsValue(Change change, const ValueView* value) {
+  if (change.what != Change::What::kPart) return true;
+  if (value == nullptr) return false;
+  Version version;
+  version.kind = value->kind;
+  if (!change.bytes.empty()) version.payload.Assign(value->payload);
+  return change.Complete(&version);
+}
+
+Change DoChange(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
   Change change;
   ByteReader in(args[2]);
-  if (!Change::Decode(in, &change) || !in.AtEnd()) {
+  if (!Change::Decode(in, &change) || !in.AtEnd() || !FitsValue(change, value)) {
     reply.Error(kSyntax);
     return Change::None();
   }

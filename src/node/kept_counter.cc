@@ -5,9 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/check.h"
 #include "node/shared.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -18,10 +17,7 @@ constexpr size_t kCountBytesPerMs = 256u << 10;  // that are read of the disk, a
 constexpr size_t kCountEntriesPerMs = 300;       // that are looked at: a fifth of the loop's time
 
 size_t BytesOf(const Entry& entry, const Shared& shared) {
-  Record record;
-  ByteReader in(entry.value);
-  const bool decoded = Record::Decode(in, &record);
-  CHECK(decoded);
+  Record record = RecordOfEntry(entry);
   return KeptBytesOf(entry.key, DropUpTo(std::move(record), shared.flushed(DbOf(entry.key))));
 }
 

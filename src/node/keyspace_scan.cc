@@ -4,14 +4,13 @@
 #include <utility>
 
 #include "absl/container/flat_hash_set.h"
-#include "base/bytes.h"
-#include "base/check.h"
 #include "base/glob.h"
 #include "base/number.h"
 #include "command/handler_tools.h"
 #include "command/scan_options.h"
 #include "node/keyspace.h"
 #include "node/node.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/type.h"
@@ -32,9 +31,11 @@ std::string PositionOf(uint64_t cursor) {
   return RecordKeyOf({static_cast<uint16_t>(cursor >> 32), static_cast<uint32_t>(cursor), 0, {}});
 }
 
-uint64_t CursorOf(std::string_view record_key) {
-  const auto parts = SplitRecordKey(record_key);
-  CHECK(parts.has_value());
+// Where a page ends may be any text: a peer has told it, or it is the key of an entry not read yet.
+uint64_t CursorOf(std::string_view position) {
+  std::string prefix(position.substr(0, kRecordKeyPrefixBytes));
+  prefix.resize(kRecordKeyPrefixBytes);
+  const auto parts = SplitRecordKey(prefix);
   return CursorAt(parts->slot) | parts->place;
 }
 
@@ -177,9 +178,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   for (Entry& entry : read) {
     if (entry.key >= until) break;
     if (DbOf(entry.key) != ask.db) continue;
-    Record record;
-    ByteReader in(entry.value);
-    CHECK(Record::Decode(in, &record));
+    Record record = RecordOfEntry(entry);
     page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
   }
   // What this replica keeps without showing it may be decided already. Who puts the pages of

@@ -80,6 +80,11 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
     held.Add(entry);
   }
   if (!loads && !in_flight) return held;
+  if (loads && awaited_.empty()) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      awaited_.Add(shared_.stripe(stripes[i]).stripe.awaited(), keys[i]);
+    }
+  }
   Await(loads ? Awaits::kDisk : Awaits::kKeys);
   return {};
 }

@@ -17,6 +17,7 @@
 #include "node/computation.h"
 #include "node/held_records.h"
 #include "node/stripe_locks.h"
+#include "replica/awaited_keys.h"
 
 namespace kindred {
 
@@ -50,6 +51,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   uint32_t tries_ = 0;
   std::shared_ptr<Computation> computation_;
   std::vector<Record> seen_;  // by it, if it is slow
+  AwaitedKeys::Hold awaited_;  // all keys, once one of them has had to be loaded
 };
 
 }  // namespace kindred

@@ -10,6 +10,7 @@
 #include "node/hint_keeper.h"
 #include "node/locate.h"
 #include "node/seeker.h"
+#include "replica/valid_messages.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -168,6 +169,7 @@ Peer Node::RouteOf(std::string_view key) {
 }
 
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
+  if (!IsValidMessage(message)) return;
   if (link == 0) {
     shared_.OnHeard(from, loop_, now_ms);
     AtPeer(heard_ms_, from) = now_ms;
@@ -270,7 +272,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](FoundTell& m) { seeker_->OnMessage(from, m, turn); },
                  [&](GossipAsk& m) { gossiper_->OnMessage(from, link, m, turn); },
                  [&](GossipTell& m) { gossiper_->OnMessage(from, m, turn); },
-                 [&](Flush& m) { keyspace_.OnFlush(link, m, turn); },
+                 [&](Flush& m) {
+                   // Without a link it would pass for this node's own, whose time is not checked.
+                   if (link != 0) keyspace_.OnFlush(link, m, turn);
+                 },
                  [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
                  [&](Audience& m) {
                    shared_.channels().OnNews(from, m);
@@ -389,7 +394,9 @@ void Node::OnLoaded(const std::string& key, Found found, std::string_view value,
     Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(key))).stripe;
     std::lock_guard lock(stripe.mutex());
     // Otherwise those who wait find what has taken its place, or have that loaded.
-    if (stripe.loads().End(key, loading.mapped().ticket)) stripe.OnLoaded(key, found, value);
+    const bool is_current = stripe.loads().End(key, loading.mapped().ticket);
+    // Those who wait for a damaged record run into their deadlines: it must not pass for missing.
+    if (is_current && !stripe.OnLoaded(key, found, value)) return;
   }
   for (const Deferred& again : loading.mapped().waiting) again(turn);
   SettleHandovers(turn);

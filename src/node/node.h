@@ -140,9 +140,15 @@ class Node {
   template <typename Later>
   std::optional<HeldRecords> FindAllOrDefer(Stripe& stripe, std::span<const std::string> keys,
                                             const Later& later) {
+    const auto later_with_all = [&]() -> Deferred {
+      if (keys.size() == 1) return later();
+      auto awaited = std::make_shared<AwaitedKeys::Hold>();
+      for (const std::string& key : keys) awaited->Add(stripe.awaited(), key);
+      return [awaited, again = later()](const Turn& turn) { again(turn); };
+    };
     HeldRecords held;
     for (const std::string& key : keys) {
-      CachedRecord* entry = FindOrDefer(stripe, key, later);
+      CachedRecord* entry = FindOrDefer(stripe, key, later_with_all);
       if (entry == nullptr) return {};
       held.Add(entry);
     }

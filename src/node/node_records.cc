@@ -100,13 +100,12 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   const auto vnode = CommonVnode(keys);
   if (!vnode.has_value()) return;
   for (const Guarded::Item& item : guarded.items) {
-    const bool whole = item.change.what != Change::What::kNone;
-    if (!whole || item.dot.time == 0 || item.base.Covers(item.dot)) return;
     LearnFlush(DbOf(item.key), item.flushed, turn);
   }
   RunDelayedPrepares(link, *vnode, turn);
   for (const Guarded::Item& item : guarded.items) {
     if (!shared_.clock().Hear(item.dot.time, turn.now_ms)) return;
+    if (!shared_.clock().Hear(item.base, turn.now_ms)) return;
   }
   if (shared_.disk_failed() || (shared_.disk_full() && TakesRoom(guarded))) return;
   Stripe& stripe = shared_.stripe(shared_.StripeOf(*vnode)).stripe;
@@ -136,7 +135,6 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
 }
 
 void Node::OnGroupDecided(const GroupDecided& decided) {
-  if (!SplitRecordKey(decided.key).has_value()) return;
   Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(decided.key))).stripe;
   std::lock_guard lock(stripe.mutex());
   stripe.DropConcluded(decided.concluded);
@@ -163,7 +161,7 @@ std::optional<uint32_t> Node::CommonVnode(std::span<const std::string> record_ke
 // The ack waits for whoever reads the record as it was, and has not got the change from its writer.
 void Node::OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate,
                               const Turn& turn) {
-  if (replicate.key.size() < kRecordKeyPrefixBytes || shared_.disk_failed()) return;
+  if (shared_.disk_failed()) return;
   if (shared_.disk_full() && TakesRoom(replicate.record)) return;
   if (!shared_.clock().HearRecord(replicate.record, turn.now_ms)) return;
   Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(replicate.key))).stripe;

@@ -71,7 +71,10 @@ Record Primary::NextAlone(Shared& shared, const Record& record, Change change, c
   shared.clock().HearRecord(record, turn.now_ms);
   const Dot dot = {shared.actor(), shared.clock().Name(turn.now_ms)};
   change.Complete(Newest(record));
-  return Put(record, record.context, VersionOf(dot, std::move(change), /*guarded=*/false));
+  Version version = VersionOf(dot, std::move(change), /*guarded=*/false);
+  // It names a time of this actor that is too far ahead to be heard. Nobody else has a copy.
+  if (record.context.Covers(dot)) return Put({}, {}, std::move(version));
+  return Put(record, record.context, std::move(version));
 }
 
 void Primary::Drain(const Turn& turn) {

@@ -75,6 +75,7 @@ bool QuorumRead::MayBeEnough() const {
 
 void QuorumRead::OnTell(Peer from, Tell&& tell) {
   Tell::Item& item = tell.items.front();
+  if (item.same && !tally_.Has(kSelf)) return;  // it was sent no digest to compare with
   NoteTime(tell.clock, tell.fence);
   for (const Guarded& group : tell.undecided) NoteUndecided(group);
   if (item.same) {

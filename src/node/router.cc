@@ -199,7 +199,12 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
   const auto answers = [&](uint8_t attempt) {
     return forwarded.id == JobIds::Question(routed->id, attempt);
   };
-  JobResult result{forwarded.outcome, 0, std::move(forwarded.reply), forwarded.lookups};
+  constexpr std::string_view kNotUnderstood =
+      "ERR another node's answer is not understood; a write may still take effect";
+  JobResult result =
+      IsAnswerTo(routed->job, forwarded)
+          ? JobResult{forwarded.outcome, 0, std::move(forwarded.reply), forwarded.lookups}
+          : routed->job.Error(Outcome::kUnknown, kNotUnderstood);
   if (routed->place == Place::kForwarded && answers(routed->attempt)) {
     OnRan(*routed, std::move(result), turn);
   } else if (routed->once.second && answers(routed->first_attempt)) {

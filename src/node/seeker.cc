@@ -95,7 +95,7 @@ void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
 
 bool Seeker::IsToWaitFor(const FoundTell& member, const Turn& turn) {
   const auto topology = Topology::Decode(member.topology);
-  if (nodes_ == 0 || !topology.ok()) return true;
+  if (nodes_ == 0 || !topology.ok() || topology->nodes().empty()) return true;
   if (nodes_ == 2 || topology->nodes().size() > 1) return false;
   const NodeInfo& node = topology->nodes().front();
   trouble_ = fmt::format("the node at {}:{} serves alone: start it with the same join, too",

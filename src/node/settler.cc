@@ -152,8 +152,6 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
 // now on; those that were dropped must not come back.
 void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   if (!shared_.clock().Hear(ask.clock, turn.now_ms)) return;
-  const auto is_record_key = [](const auto& item) { return SplitRecordKey(item.key).has_value(); };
-  if (!std::ranges::all_of(ask.items, is_record_key)) return;
   shared_.hints().RefuseBefore(shared_.clock().Name(turn.now_ms));
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
   for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
@@ -238,7 +236,6 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
   if (shared_.disk_failed() || !shared_.clock().Hear(settle.fence, turn.now_ms)) return;
   std::map<uint32_t, std::vector<const SettleAsk::Item*>> by_vnode;
   for (const SettleAsk::Item& item : settle.items) {
-    if (!SplitRecordKey(item.key).has_value()) return;
     by_vnode[node_.VnodeOfRecordKey(item.key)].push_back(&item);
   }
   for (const auto& [vnode, items] : by_vnode) {

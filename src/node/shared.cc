@@ -100,6 +100,7 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
   }
   const Counts counts = store.LoadCounts();
   for (const auto& [where, number] : counts.all()) {
+    if (where.second == kOwnDatabase) continue;  // an earlier `kindred salvage` has counted these
     stripes_[StripeOf(topology_->VnodeOf(where.first))]->stripe.RestoreCounts(
         CountChangeOf(where.first, where.second, number));
   }
@@ -303,6 +304,8 @@ uint64_t Shared::Install(const Topology& topology) {
     if (topology.epoch() > view()->epoch()) NoteReplaced();
     return 0;
   }
+  // No change of a cluster gives it other vnodes.
+  if (!view()->is_alone() && topology.vnode_count() != view()->topology().vnode_count()) return 0;
   if (topology.nodes().size() > 1 && view()->members().size() == 1)
     KnowThatAllIsEmpty(*this, topology);
   uint64_t sequence = 0;

@@ -41,9 +41,9 @@ BootOptions BootOptionsOf(const Config& config) {
 absl::StatusOr<Booted> ReadIdentity(const Config& config, RocksStore& store, Random& random) {
   auto booted = Boot(store, BootOptionsOf(config), SteadyTimeMs(), random);
   if (booted.ok()) return booted;
-  return absl::FailedPreconditionError(fmt::format("the data directory {} is not usable: {}",
-                                                   config.data_dir(),
-                                                   std::string(booted.status().message())));
+  return absl::Status(booted.status().code(),
+                      fmt::format("the data directory {} is not usable: {}", config.data_dir(),
+                                  std::string(booted.status().message())));
 }
 
 // A disk that refuses writes may still be read, which is better than no node.

@@ -11,6 +11,7 @@
 #include "disk/successor.h"
 #include "fmt/format.h"
 #include "node/boot.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "value/value.h"
 
@@ -34,7 +35,8 @@ std::array<uint64_t, kDatabases + 1> LoadFlushed(Store& store) {
   for (uint8_t db = 0; db < kDatabases; ++db) {
     std::string entry;
     const Batch mark = FlushedBatch(db, 0);
-    if (store.Load(Column::kMeta, mark.changes[0].key, &entry) != Found::kFound) continue;
+    const Found found = store.Load(Column::kMeta, mark.changes[0].key, &entry);
+    if (found != Found::kFound || entry.empty()) continue;
     ByteReader time(std::string_view(entry).substr(1));  // after the format
     flushed[db] = time.U64();
   }
@@ -53,7 +55,8 @@ Counts CountAgain(Store& store) {
       const auto parts = SplitRecordKey(entry.key);
       ByteReader bytes(entry.value);
       Record record;
-      if (!parts.has_value() || !Record::Decode(bytes, &record)) continue;
+      const bool counts_as_key = IsRecordKey(entry.key) && parts->db != kOwnDatabase;
+      if (!counts_as_key || !Record::Decode(bytes, &record)) continue;
       record = DropUpTo(std::move(record), flushed[parts->db]);
       const Version* newest = Newest(record);
       if (newest == nullptr || newest->kind == Kind::kTombstone) continue;

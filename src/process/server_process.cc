@@ -26,7 +26,9 @@
 #include "process/process_facts.h"
 #include "process/service_manager.h"
 #include "process/succession.h"
+#include "replica/stored_entries.h"
 #include "system/log.h"
+#include "system/resource_limits.h"
 #include "system/wall_clock.h"
 
 namespace kindred {
@@ -74,6 +76,7 @@ RocksSettings StoreSettings(const Config& config, const MemoryPlan& memory) {
   Random random(RandomSeed());
   RocksSettings settings;
   settings.expected_file = kAclFileName;
+  settings.is_valid = IsValidEntry;
   settings.block_cache_bytes = memory.block_bytes;
   settings.memtable_bytes = memory.memtable_bytes;
   const uint64_t spare = settings.memtable_bytes - kMemtableBytesMin;
@@ -87,7 +90,7 @@ RocksSettings StoreSettings(const Config& config, const MemoryPlan& memory) {
 
 uint32_t LoopCount(const Config& config) {
   const auto asked = static_cast<uint32_t>(config.GetNumber("threads"));
-  return asked > 0 ? asked : std::max(1u, std::thread::hardware_concurrency());
+  return asked > 0 ? asked : UsableCores();
 }
 
 }  // namespace
@@ -159,6 +162,10 @@ absl::Status ServerProcess::OpenStore() {
 absl::Status ServerProcess::BootNode() {
   Random random(RandomSeed());
   auto booted = kindred::BootNode(config_, *store_, ListenersOfStore(), random);
+  if (role_ == Role::kNode && absl::IsDataLoss(booted.status())) {
+    store_->Close();
+    wants_successor_ = HasReplicas(config_.data_dir());
+  }
   if (!booted.ok()) return booted.status();
   boot_sequence_ = booted->sequence;
   identity_ = std::move(booted->identity);
@@ -214,8 +221,7 @@ void ServerProcess::StartLoops() {
   const uint32_t loops = LoopCount(config_);
   MakeServer(loops);
   workers_ = std::make_unique<WorkerPool>(
-      std::clamp<size_t>(std::thread::hardware_concurrency(), kWorkersMin, kWorkersMax),
-      kWorkerTasksMax);
+      std::clamp<size_t>(UsableCores(), kWorkersMin, kWorkersMax), kWorkerTasksMax);
   script_workers_ = std::make_unique<WorkerPool>(kScriptWorkers, kWorkerTasksMax);
   const auto try_load = [this](std::span<const std::string> keys,
                                std::vector<std::string>* values) {

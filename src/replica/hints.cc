@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -32,18 +33,28 @@ std::string Encode(const Record& record, uint64_t since_ms, bool is_only_copy) {
 
 Hints::Hints(Store& store, const Limits& limits) : store_(store), limits_(limits) { Load(); }
 
+bool Hints::Decode(std::string_view key, std::string_view value, Kept* kept) {
+  ByteReader in(value);
+  if (key.size() < kTargetBytes || !IsRecordKey(key.substr(kTargetBytes))) return false;
+  if (in.U8() != kHintFormat) return false;
+  kept->is_only_copy = (in.U8() & kOnlyCopy) != 0;
+  kept->since_ms = in.U64();
+  return Record::Decode(in, &kept->record) && in.AtEnd();
+}
+
+bool Hints::IsValidEntry(std::string_view key, std::string_view value) {
+  Kept kept;
+  return Decode(key, value, &kept);
+}
+
 void Hints::Load() {
   ScanRequest request;
   request.column = Column::kHints;
   while (true) {
     const Page page = store_.Scan(request);
     for (const Entry& entry : page) {
-      ByteReader in(entry.value);
-      if (entry.key.size() <= kTargetBytes || in.U8() != kHintFormat) continue;
       Kept kept;
-      kept.is_only_copy = (in.U8() & kOnlyCopy) != 0;
-      kept.since_ms = in.U64();
-      if (!Record::Decode(in, &kept.record)) continue;
+      if (!Decode(entry.key, entry.value, &kept)) continue;  // a real store has refused to open
       Put(entry.key.substr(0, kTargetBytes), entry.key.substr(kTargetBytes), std::move(kept));
     }
     if (page.next.empty()) return;

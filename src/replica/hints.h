@@ -58,6 +58,9 @@ class Hints {
   // Takes over what an earlier life has kept. `store` outlives it.
   Hints(Store& store, const Limits& limits);
 
+  // Whether an entry of the column `hints` decodes.
+  static bool IsValidEntry(std::string_view key, std::string_view value);
+
   // Merges a record into what is kept of the key for these nodes. Returns the sequence of all that
   // is kept; nothing: it is refused, and nothing has changed.
   std::optional<uint64_t> Keep(std::span<const std::string> targets, const std::string& key,
@@ -110,6 +113,7 @@ class Hints {
   };
   using ByTarget = std::map<std::string, Target, std::less<>>;
 
+  static bool Decode(std::string_view key, std::string_view value, Kept* kept);
   void Load();
   void Put(const std::string& target, const std::string& key, Kept kept);
   ByKey::iterator Remove(ByTarget::iterator target, ByKey::iterator hint, Batch* batch);

@@ -243,12 +243,12 @@ bool RecordCache::MayGo(size_t place, bool is_last, const CachedRecord* keep) {
   if (PackedRecord* packed = PackedAt(table_.At(place))) {
     const bool is_spared = packed->used() && !is_last;
     if (is_spared) packed->set_used(false);
-    return !is_spared;
+    return !is_spared && !awaited_.Has(packed->key());
   }
   CachedRecord& entry = *OpenAt(table_.At(place));
   const bool is_spared = entry.used && !is_last;
   if (is_spared) entry.used = false;
-  return !is_spared && &entry != keep && entry.Evictable(durable_);
+  return !is_spared && &entry != keep && entry.Evictable(durable_) && !awaited_.Has(entry.key());
 }
 
 void RecordCache::Evict(size_t place) {

@@ -26,6 +26,7 @@
 #include <string_view>
 
 #include "causal/record.h"
+#include "replica/awaited_keys.h"
 #include "replica/cached_record.h"
 #include "replica/entry_table.h"
 #include "replica/key_uses.h"
@@ -86,6 +87,7 @@ class RecordCache {
   std::optional<uint32_t> UseOf(std::string_view key) const;
   KeyUses& uses() { return uses_; }
   const KeyUses& uses() const { return uses_; }
+  AwaitedKeys& awaited() { return awaited_; }
 
   // For who looks keys up soon, and wants to wait for their memory together. Neither is a use, and
   // neither waits: a look-up reads the table first, and then the entry.
@@ -153,6 +155,7 @@ class RecordCache {
 
   CacheBudget& budget_;
   KeyUses uses_;
+  AwaitedKeys awaited_;
   size_t bytes_ = 0;
   uint64_t evicted_ = 0;
   uint64_t durable_ = 0;  // as it was told last

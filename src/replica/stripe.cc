@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "replica/record_patch.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -67,6 +68,7 @@ CachedRecord* Stripe::Find(std::string_view key) {
   std::string bytes;
   const Found found = store_.Get(Column::kRecords, key, &bytes);
   if (found == Found::kNotInMemory) return nullptr;
+  // What does not decode is loaded again, and then the store finds that it is damaged.
   OnLoaded(std::string(key), found, bytes);
   return cache_.Find(key);
 }
@@ -84,19 +86,16 @@ CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::s
   return cache_.Find(key);
 }
 
-void Stripe::OnLoaded(const std::string& key, Found found, std::string_view bytes) {
+bool Stripe::OnLoaded(const std::string& key, Found found, std::string_view bytes) {
   CHECK(found != Found::kNotInMemory);
-  if (cache_.Find(key) != nullptr) return;
-  Record record;
-  if (found == Found::kFound && !bytes.empty()) {
-    ByteReader in(bytes);
-    const bool decoded = Record::Decode(in, &record);
-    CHECK(decoded);  // RocksDB has checked the block's checksum: another format is a bug
-  }
-  CachedRecord* entry = cache_.Insert(key, std::move(record));
+  if (cache_.Find(key) != nullptr) return true;
+  std::optional<Record> record = DecodeStoredRecord(found == Found::kFound ? bytes : "");
+  if (!record.has_value()) return false;
+  CachedRecord* entry = cache_.Insert(key, *std::move(record));
   entry->is_as_stored = true;
   Normalize(*entry);
   cache_.Trim(store_.durable(), entry);
+  return true;
 }
 
 void Stripe::Normalize(CachedRecord& entry) {

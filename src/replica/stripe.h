@@ -48,8 +48,9 @@ class Stripe {
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
   Loads& loads() { return loads_; }
-  // What a load brought. Does nothing if the key has come in meanwhile.
-  void OnLoaded(const std::string& key, Found found, std::string_view bytes);
+  AwaitedKeys& awaited() { return cache_.awaited(); }
+  // What a load brought. Does nothing if the key has come in meanwhile. False: it is no record.
+  bool OnLoaded(const std::string& key, Found found, std::string_view bytes);
 
   // Shows `next` and logs it.
   void Write(CachedRecord& entry, Record next);

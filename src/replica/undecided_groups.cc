@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "replica/valid_messages.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -36,7 +37,7 @@ bool DecodeItem(ByteReader& in, Guarded::Item* item) {
     if (!Version::Decode(in, &item->kept.emplace_back())) return false;
   }
   item->flushed = in.U64();
-  return in.ok() && SplitRecordKey(item->key).has_value();
+  return in.ok();
 }
 
 }  // namespace
@@ -117,7 +118,7 @@ bool UndecidedGroups::Decode(std::string_view bytes, Guarded* group) {
     if (!DecodeItem(in, &group->items.emplace_back())) return false;
   }
   if (format > 1) group->decision = in.Bytes();
-  return in.ok() && in.AtEnd() && !group->items.empty();
+  return in.ok() && in.AtEnd() && IsValidKeptGroup(*group);
 }
 
 }  // namespace kindred

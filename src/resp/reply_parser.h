@@ -46,7 +46,7 @@ struct ReplyNode {
 inline constexpr int kReplyDepthMax = 32;
 
 // Neither is a string longer than this taken, nor an aggregate of more elements.
-inline constexpr int64_t kReplyBulkBytesMax = int64_t{1} << 30;
+inline constexpr int64_t kReplyBulkBytesMax = int64_t{1} << 32;  // as proto-max-bulk-len may be
 inline constexpr int64_t kReplyElementsMax = int64_t{1} << 28;
 
 // The reply at the front of `input`: how many bytes it has, nullopt if it has not arrived whole, or

@@ -28,7 +28,8 @@ std::string_view DbWord(uint8_t db) {
 }
 
 uint8_t DbOfKey(Args args, size_t i, uint8_t) {
-  const std::string_view word = args[kKeysAt + 2 * i + 1];
+  const size_t at = kKeysAt + 2 * i + 1;
+  const std::string_view word = at < args.size() ? args[at] : std::string_view();
   return word.empty() ? 0 : static_cast<uint8_t>(word.front());
 }
 

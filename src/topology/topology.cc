@@ -90,6 +90,15 @@ Colocation ReadColocation(ByteReader* reader) {
   return colocation.ok() ? *std::move(colocation) : Colocation();
 }
 
+// Of a topology that comes from a disk or a peer: a node could go by it, and plan its successors.
+bool IsWithinLimits(const Topology& topology) {
+  constexpr uint64_t kEpochMax = uint64_t{1} << 62;
+  if (topology.nodes().empty()) return topology.epoch() == 0;
+  return topology.epoch() <= kEpochMax && topology.replicas_wanted() >= 1 &&
+         topology.replicas_wanted() <= kReplicasMax &&
+         topology.ReplicasOf(0).size() <= kReplicasMax;
+}
+
 bool IdBefore(const NodeInfo& a, const NodeInfo& b) { return a.id < b.id; }
 
 bool AllDifferent(std::span<const uint16_t> indexes) {
@@ -268,7 +277,8 @@ absl::StatusOr<Topology> Topology::Decode(std::string_view bytes) {
     topology.next_.assign(replicas.begin() + static_cast<ptrdiff_t>(present), replicas.end());
     replicas.resize(present);
   }
-  if (!reader.AtEnd() || version != FormatFor(topology) || !topology.Valid()) {
+  if (!reader.AtEnd() || version != FormatFor(topology) || !topology.Valid() ||
+      !IsWithinLimits(topology)) {
     return absl::InvalidArgumentError("a malformed topology");
   }
   return topology;

@@ -75,6 +75,33 @@ TEST_F(RocksStoreTest, SeveralRecordsAreLoadedTogetherButForWhatIsLarge) {
   EXPECT_EQ(values, (std::vector<std::string>{"3", "", "1", std::string(1 << 20, 'x')}));
 }
 
+RocksSettings SettingsThatRefuseNonsense() {
+  RocksSettings settings = SmallSettings();
+  settings.is_valid = [](Column, std::string_view, std::string_view value) {
+    return value != "nonsense";
+  };
+  return settings;
+}
+
+TEST_F(RocksStoreTest, WhatDoesNotDecodeIsLeftOutOfABatch) {
+  CommitNow(*store_, PutBatch("bad", "nonsense"));
+  CommitNow(*store_, PutBatch("good", "1"));
+  Reopen(SettingsThatRefuseNonsense());
+  const std::vector<std::string> keys = {"bad", "good"};
+  std::vector<std::string> values;
+  EXPECT_EQ(store_->TryLoad(keys, &values), (std::vector{Found::kNotInMemory, Found::kFound}));
+}
+
+TEST_F(RocksStoreTest, AHintThatDoesNotDecodeIsDamageAtTheStart) {
+  Batch batch;
+  batch.Put(Column::kHints, "k", "nonsense");
+  CommitNow(*store_, std::move(batch));
+  store_.reset();
+  const absl::Status status =
+      RocksStore::Open(directory_.path(), SettingsThatRefuseNonsense()).status();
+  EXPECT_TRUE(absl::IsDataLoss(status)) << status;
+}
+
 TEST_F(RocksStoreTest, ColumnsAreKeptApart) {
   Batch batch;
   batch.Put(Column::kRecords, "k", "record");

@@ -96,7 +96,7 @@ class FieldDrawer {
 template <size_t... kIndexes>
 Message EmptyMessage(size_t type, std::index_sequence<kIndexes...>) {
   Message message;
-  ((type == kIndexes && (message.emplace<kIndexes>(), true)) || ...);
+  static_cast<void>(((type == kIndexes && (message.emplace<kIndexes>(), true)) || ...));
   return message;
 }
 

@@ -5,20 +5,20 @@
 namespace kindred {
 namespace {
 
-constexpr Peer kOne = 1, kOther = 2;
-constexpr uint64_t kEarlyEpoch = 4, kNowMs = 1000;
+constexpr Peer kOne = 1, kEarlyOther = 2;
+constexpr uint64_t kEarlyEpoch = 4, kEarlyNowMs = 1000;
 
 EarlyMessages::Early From(Peer peer, LinkId link, uint64_t id) {
   CountAsk ask;
   ask.id = id;
-  return {peer, link, kNowMs + 100, Message(ask)};
+  return {peer, link, kEarlyNowMs + 100, Message(ask)};
 }
 
 TEST(EarlyMessages, ComeInTheirOrderWithTheNextEpoch) {
   EarlyMessages early;
   for (uint64_t id = 1; id <= 3; ++id) early.Keep(From(kOne, 10, id), kEarlyEpoch);
-  EXPECT_TRUE(early.Take(kEarlyEpoch, kNowMs).empty()) << "this is the one that they found";
-  const auto taken = early.Take(kEarlyEpoch + 1, kNowMs);
+  EXPECT_TRUE(early.Take(kEarlyEpoch, kEarlyNowMs).empty()) << "this is the one that they found";
+  const auto taken = early.Take(kEarlyEpoch + 1, kEarlyNowMs);
   ASSERT_EQ(taken.size(), 3u);
   for (uint64_t id = 1; id <= 3; ++id) {
     EXPECT_EQ(std::get<CountAsk>(taken[id - 1].message).id, id);
@@ -29,17 +29,17 @@ TEST(EarlyMessages, ComeInTheirOrderWithTheNextEpoch) {
 TEST(EarlyMessages, AreLostWhenNobodyWaitsForAnAnswerAnyMore) {
   EarlyMessages early;
   early.Keep(From(kOne, 10, 1), kEarlyEpoch);
-  EXPECT_TRUE(early.Take(kEarlyEpoch + 1, kNowMs + 100).empty());
+  EXPECT_TRUE(early.Take(kEarlyEpoch + 1, kEarlyNowMs + 100).empty());
 }
 
 TEST(EarlyMessages, OfAnOlderLinkAreNotHeardBehindThoseOfItsSuccessor) {
   EarlyMessages early;
   early.Keep(From(kOne, 10, 1), kEarlyEpoch);
-  early.Keep(From(kOther, 11, 2), kEarlyEpoch);
+  early.Keep(From(kEarlyOther, 11, 2), kEarlyEpoch);
   early.OnLink(kOne, 12);
-  const auto taken = early.Take(kEarlyEpoch + 1, kNowMs);
+  const auto taken = early.Take(kEarlyEpoch + 1, kEarlyNowMs);
   ASSERT_EQ(taken.size(), 1u);
-  EXPECT_EQ(taken[0].from, kOther);
+  EXPECT_EQ(taken[0].from, kEarlyOther);
 }
 
 using MembersOnlyTest = NodeFixture;

@@ -1,0 +1,103 @@
+#include "replica/valid_messages.h"
+
+#include <algorithm>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/hybrid_clock.h"
+#include "replica/stored_entries.h"
+
+namespace kindred {
+namespace {
+
+// Far more than `grant-ms` can be. A longer grant would keep the vnode from all other nodes.
+constexpr uint64_t kValidGrantMsMax = 3'600'000;
+// So that the counts of all nodes can be added up.
+constexpr int64_t kValidCountMax = int64_t{1} << 48;
+
+bool IsRecordKeyOrEmpty(std::string_view key) { return key.empty() || IsRecordKey(key); }
+
+bool HaveRecordKeys(const auto& items) {
+  return std::ranges::all_of(items, [](const auto& item) { return IsRecordKey(item.key); });
+}
+
+bool HaveDistinctKeys(const auto& items) {
+  if (items.size() < 2) return true;
+  absl::flat_hash_set<std::string_view> keys;
+  return std::ranges::all_of(items, [&](const auto& item) { return keys.insert(item.key).second; });
+}
+
+// The record that it makes holds the invariants of causal/record.h.
+bool MakesRecord(const Guarded::Item& item) {
+  if (item.change.what == Change::What::kNone) return false;
+  if (item.dot.time == 0 || item.base.Covers(item.dot)) return false;
+  Dot newer = item.dot;
+  for (const Version& kept : item.kept) {
+    if (!item.base.Covers(kept.dot) || !NewerThan(newer, kept.dot)) return false;
+    newer = kept.dot;
+  }
+  return true;
+}
+
+bool HasValidFields(const Guarded& m) {
+  return !m.items.empty() && HaveRecordKeys(m.items) && HaveDistinctKeys(m.items) &&
+         std::ranges::all_of(m.items, MakesRecord) && IsRecordKeyOrEmpty(m.decision);
+}
+
+bool HasValidFields(const Tell& m) { return std::ranges::all_of(m.undecided, IsValidKeptGroup); }
+bool HasValidFields(const Nack& m) { return std::ranges::all_of(m.undecided, IsValidKeptGroup); }
+
+bool HasValidFields(const Prepare& m) {
+  return std::ranges::all_of(m.items, [](const Prepare::Item& item) {
+    return item.until <= item.from || MsOfTime(item.until - item.from) <= kValidGrantMsMax;
+  });
+}
+
+bool HasValidFields(const CountTell& m) {
+  const auto fits = [](int64_t count) { return count > -kValidCountMax && count < kValidCountMax; };
+  return std::ranges::all_of(m.by_db, [&](const CountTell::Number& number) {
+    return fits(number.keys) && fits(number.expiring) && fits(static_cast<int64_t>(number.untimed));
+  });
+}
+
+bool HasValidFields(const DigestTell& m) {
+  return !m.promises.has_value() || std::ranges::all_of(m.promises->kept, IsRecordKey);
+}
+
+bool HasValidFields(const RangeTell& m) {
+  return std::ranges::all_of(m.ranges, [](const auto& each) { return HaveRecordKeys(each.items); });
+}
+
+bool HasValidFields(const Forward& m) {
+  return HaveRecordKeys(m.watches) && IsRecordKeyOrEmpty(m.decision);
+}
+
+bool HasValidFields(const Settle& m) {
+  return HaveRecordKeys(m.items) && HaveDistinctKeys(m.items);
+}
+
+bool HasValidFields(const Verdict& m) { return IsRecordKey(m.decision); }
+bool HasValidFields(const UseAsk& m) { return std::ranges::all_of(m.keys, IsRecordKey); }
+bool HasValidFields(const Filled& m) { return IsRecordKeyOrEmpty(m.displaced); }
+
+bool HasValidFields(const Ask& m) { return HaveRecordKeys(m.items); }
+bool HasValidFields(const ScanTell& m) { return HaveRecordKeys(m.items); }
+bool HasValidFields(const SettleAsk& m) { return HaveRecordKeys(m.items); }
+bool HasValidFields(const Replicate& m) { return IsRecordKey(m.key); }
+bool HasValidFields(const Hint& m) { return IsRecordKey(m.key); }
+bool HasValidFields(const GroupDecided& m) { return IsRecordKey(m.key); }
+
+// All others have no record keys.
+bool HasValidFields(const auto&) { return true; }
+
+}  // namespace
+
+bool IsValidMessage(const Message& message) {
+  return std::visit([](const auto& m) { return HasValidFields(m); }, message);
+}
+
+bool IsValidKeptGroup(const Guarded& group) {
+  const auto is_part = [](const auto& item) { return item.change.what == Change::What::kPart; };
+  return HasValidFields(group) && std::ranges::none_of(group.items, is_part);
+}
+
+}  // namespace kindred

@@ -1,0 +1,21 @@
+// What a message from a peer has to look like beyond decoding: its record keys name slots and
+// databases that exist, and its writes make records. No node sends one that fails, so the link that
+// brings it is closed, and the handlers rely on what is checked here. What depends on the state of
+// the receiver (vnodes, epochs, clocks, open requests) is for the handlers to check.
+//
+// Pure functions, any thread.
+#ifndef KINDRED_REPLICA_VALID_MESSAGES_H_
+#define KINDRED_REPLICA_VALID_MESSAGES_H_
+
+#include "message/message.h"
+
+namespace kindred {
+
+bool IsValidMessage(const Message& message);
+
+// For a group of writes that a replica keeps aside: it holds whole values only.
+bool IsValidKeptGroup(const Guarded& group);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REPLICA_VALID_MESSAGES_H_
