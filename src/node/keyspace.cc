@@ -96,6 +96,7 @@ void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
 }
 
 void Keyspace::OnTick(const Turn& turn) {
+  for (const auto& [link, ask] : std::exchange(asked_counts_, {})) OnCountAsk(link, ask, turn);
   const uint64_t over_ms = turn.now_ms - shared_.patience().MoreMs(turn.now_ms);
   ForJobs([&](Job& job) {
     if (job.deadline_ms <= over_ms) return Fail(job, turn);
@@ -144,6 +145,10 @@ void Keyspace::Count(Job& job, const Turn& turn) {
 }
 
 void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
+  if (node_.is_showing_transaction()) {
+    asked_counts_.emplace_back(link, ask);
+    return;
+  }
   CountTell tell{ask.id, {}};
   for (const Counts::Number& number : shared_.CountKeys(ask.vnodes)) {
     tell.by_db.push_back({number.keys, number.with_expiry, static_cast<uint64_t>(number.untimed),

@@ -145,6 +145,8 @@ class Keyspace {
   uint64_t last_number_ = 0;
   std::map<uint64_t, Job> jobs_;
   std::map<uint64_t, AskedPage> asked_pages_;  // by ticket
+  std::vector<std::pair<LinkId, CountAsk>>
+      asked_counts_;  // wait until a transaction is shown whole
 };
 
 }  // namespace kindred

@@ -126,7 +126,9 @@ void LockedRun::Await(Awaits what) {
 void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
-  if (job_.deadline_ms > turn.now_ms - shared_.patience().MoreMs(turn.now_ms)) {
+  constexpr size_t kLoadedKeysPerMs = 10;
+  const uint64_t deadline_ms = job_.deadline_ms + job_.commands->keys.size() / kLoadedKeysPerMs;
+  if (deadline_ms > turn.now_ms - shared_.patience().MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }
   awaits_ = Awaits::kNothing;

@@ -205,6 +205,7 @@ class Node {
   void AskToJoin(Peer member, const Turn& turn) { members_.AskToJoin(member, turn); }
   // What stands in a decision. REQUIRES: no stripe's lock is held.
   void OnVerdict(const Verdict& verdict, const Turn& turn);
+  bool is_showing_transaction() const { return !verdicts_.empty(); }
 
  private:
   Turn TurnAt(uint64_t now_ms);
@@ -287,6 +288,7 @@ class Node {
     uint64_t ask_ms = 0;
   };
   std::vector<InDoubt> doubts_;
+  std::vector<Verdict> verdicts_;  // of large transactions whose parts have not all been shown yet
   struct DelayedPrepare {
     Peer from = kSelf;
     LinkId link = 0;

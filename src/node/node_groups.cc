@@ -16,6 +16,9 @@ namespace {
 constexpr uint64_t kSweepGroupsMs = 1000;
 constexpr size_t kDoubtsMax = 1000;      // groups that wait for a decision
 constexpr size_t kSweptGroupsMax = 100;  // in one go; the others' turn comes when these are done
+// Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
+// serving its links and clients.
+constexpr size_t kShownKeysMax = 2048;
 
 }  // namespace
 
@@ -62,11 +65,15 @@ void Node::Doubt(std::vector<Guarded> groups, const Turn& turn) {
 
 void Node::OnVerdict(const Verdict& verdict, const Turn& turn) {
   shared_.decisions().Learn(verdict.decision, verdict.done);
+  if (std::ranges::find(verdicts_, verdict.decision, &Verdict::decision) != verdicts_.end()) return;
+  size_t keys_left = kShownKeysMax;
+  bool is_whole = true;
   for (uint32_t index = 0; index < shared_.stripes(); ++index) {
     Shared::StripeAndPrimary& place = shared_.stripe(index);
     std::lock_guard lock(place.stripe.mutex());
-    place.primary.OnVerdict(verdict, turn);
+    is_whole = place.primary.OnVerdict(verdict, &keys_left, turn) && is_whole;
   }
+  if (!is_whole) verdicts_.push_back(verdict);
   TickDoubts(turn);
 }
 
@@ -109,6 +116,7 @@ void Node::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn) 
 // The groups that nobody has touched for a while: whoever is the primary of their keys concludes
 // them, others have him look at a key.
 void Node::TickGroups(const Turn& turn) {
+  for (const Verdict& verdict : std::exchange(verdicts_, {})) OnVerdict(verdict, turn);
   if (turn.now_ms < sweep_groups_ms_) return;
   sweep_groups_ms_ = turn.now_ms + kSweepGroupsMs;
   std::vector<UndecidedGroup> left;

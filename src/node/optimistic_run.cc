@@ -59,12 +59,12 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
     ((*self).*on_answer)(index, std::move(result), then);
     return round == self->round_;
   };
-  // Keys are held until the deadline of the job that holds them.
-  const uint64_t hold_ms = on_answer == &OptimisticRun::OnHeld ? ExtraMs() : 0;
+  // Keys are held until the deadline of the job that holds them; and with very many keys this turn
+  // may itself have taken longer than a request timeout.
   FanOut::Plan plan{.jobs = count,
                     .keys = seen_.size(),
                     .how = how,
-                    .job_ms = is_large() ? shared_.settings().request_timeout_ms + hold_ms : 0,
+                    .job_ms = is_large() ? shared_.settings().request_timeout_ms + ExtraMs() : 0,
                     .commands_of = std::move(commands_of),
                     .on_answer = std::move(hear)};
   std::make_shared<FanOut>(router_, job_, std::move(plan))->Start(turn);

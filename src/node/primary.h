@@ -93,8 +93,9 @@ class Primary : private HeldGrants::Owner {
   void OnTell(Peer from, Tell tell, const Turn& turn);
   void OnAck(Peer from, const Ack& ack, const Turn& turn);
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
-  // What becomes of a transaction of which this primary may keep a part.
-  void OnVerdict(const Verdict& verdict, const Turn& turn);
+  // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
+  // as `keys_left`, which counts down, is above 0. False: some are left for another call.
+  bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
   // The own log has got to where a round asked to hear of it.
   void OnSynced(uint64_t round, const Turn& turn);
 

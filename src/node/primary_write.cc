@@ -83,15 +83,21 @@ void Primary::AwaitDecision(Work& work, const Turn& turn) {
   LookAt(work.doubt_ms);
 }
 
-void Primary::OnVerdict(const Verdict& verdict, const Turn& turn) {
+bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
   std::vector<uint64_t> waiting, held;
+  bool is_whole = true;
   for (const auto& [number, work] : works_) {
     const bool holds =
         work->state == State::kHeld && work->batch.front()->commands->decision == verdict.decision;
     if (holds) held.push_back(number);
     const bool waits = work->state == State::kWrite && work->write->kept() &&
                        work->write->message().decision == verdict.decision;
-    if (waits) waiting.push_back(number);
+    if (waits && verdict.done && *keys_left == 0) {
+      is_whole = false;
+    } else if (waits) {
+      *keys_left -= std::min(*keys_left, work->base.size());
+      waiting.push_back(number);
+    }
   }
   for (uint64_t number : held) End(*works_.at(number));
   for (uint64_t number : waiting) {
@@ -105,6 +111,7 @@ void Primary::OnVerdict(const Verdict& verdict, const Turn& turn) {
     EndWithoutQuorum(work, Outcome::kUnknown, turn);
   }
   Drain(turn);
+  return is_whole;
 }
 
 void Primary::GiveUpWrite(Work& work, bool taken) {

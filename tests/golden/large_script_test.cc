@@ -76,6 +76,18 @@ TEST(LargeScript, AChainIsFollowedAtANodeThatHasMissedIt) {
   EXPECT_EQ(cluster.Run(0, {"eval", kFollowChain, "0"}), ":100\r\n");
 }
 
+TEST(LargeScript, IsShownOverSeveralTicksAndAnsweredAfterTheLast) {
+  ScriptCluster cluster;
+  const auto answer =
+      cluster.Start(1, {"eval", "for i = 1, 2500 do redis.call('set', '{k}' .. i, 1) end", "0"});
+  cluster.nodes.RunUntilQuiet();
+  EXPECT_FALSE(cluster.nodes.node(0).StoredRecord("{k}1").empty());
+  EXPECT_TRUE(cluster.nodes.node(0).StoredRecord("{k}2500").empty());
+  EXPECT_EQ(*answer, "");
+  EXPECT_EQ(cluster.Run(2, {"dbsize"}), ":2500\r\n");
+  EXPECT_EQ(*answer, "$-1\r\n");
+}
+
 // One slot has two parts. The coordinator dies after each round of messages in turn.
 TEST(LargeScript, IsDoneWholeOrNotAtAllAndIsNotDroppedWithinItsExtraTime) {
   constexpr std::string_view kWrite =
