@@ -8,6 +8,7 @@
 #include <deque>
 
 #include "base/hybrid_clock.h"
+#include "command/families.h"
 #include "message/message_codec.h"
 #include "node/boot.h"
 #include "node/locate.h"
