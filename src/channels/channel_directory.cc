@@ -30,6 +30,12 @@ void ChannelDirectory::OnNews(Peer from, const Audience& news) {
   }
 }
 
+uint64_t ChannelDirectory::LifeOf(Peer peer) const {
+  std::lock_guard lock(mutex_);
+  const auto found = lives_.find(peer);
+  return found == lives_.end() ? 0 : found->second;
+}
+
 void ChannelDirectory::Wish(uint32_t mask, uint32_t events) {
   std::lock_guard lock(mutex_);
   Wishes next = wishes_[kSelf];

@@ -45,6 +45,8 @@ class ChannelDirectory {
   // So many clients of this node's `loop` subscribe to it.
   void SetOwn(uint32_t loop, ChannelKind kind, std::string_view name, uint64_t clients);
   void OnNews(Peer from, const Audience& news);
+  // The life in which a peer has last told of its clients (see Audience); 0: it has not told.
+  uint64_t LifeOf(Peer peer) const;
 
   // What this node wants to hear of keys, of what is in `mask`; the rest stays as it is.
   void Wish(uint32_t mask, uint32_t events);

@@ -19,6 +19,9 @@
 namespace kindred {
 namespace {
 
+// A node that has left answers its clients' last commands within this time, and ends.
+constexpr uint64_t kLeftServedMs = 10'000;
+
 bool AddsData(const Commands& commands) {
   return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
     return (command.row->flags & kFlagDenyOom) != 0;
@@ -62,7 +65,12 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     return {.id = id};
   }
   Job job{LocateCommand(node_.topology(), {&row, request.args, request.db}, request.protocol),
-          *request.consistency, request.deadline_ms, request.writer, ReplyToClient(id)};
+          *request.consistency,
+          request.deadline_ms,
+          request.writer,
+          ReplyToClient(id),
+          {},
+          request.connection};
   if (many_slots) job.consistency.strict = true;  // what it reads it writes with a guard
   if (many_slots || joined_as_one) {
     std::make_shared<GroupRun>(node_, waits_, router_, std::move(job))->RunHere(turn);
@@ -90,6 +98,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.writer = request.writer;
   group.follows = request.follows;
   group.caller = request.caller;
+  group.connection = request.connection;
   return SubmitGroup(group, turn);
 }
 
@@ -100,7 +109,8 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           request.deadline_ms,
           request.writer,
           ReplyToClient(id),
-          request.caller};
+          request.caller,
+          request.connection};
   if (clients_.contains(request.follows) && shared_.settings().rules.scripts_wait) {
     pipelined_.Add(request.follows, id, std::move(job), turn);
   } else {
@@ -128,7 +138,7 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward, cons
         {link, result.after,
          Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});
   };
-  if (!turn.view->IsMember(from)) {  // or he has left, and nobody has told him yet
+  if (!turn.view->IsMember(from) && !HasJustLeft(from, turn)) {
     answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
     return node_.Probe(from, turn);
   }
@@ -163,6 +173,11 @@ void Coordinator::RunForward(Job job, const Forward& forward, const Turn& turn) 
     return job.then(job.Error(Outcome::kRefused, kOutOfMemory), turn);
   }
   router_.RunForPeer(std::move(job), forward, turn);
+}
+
+bool Coordinator::HasJustLeft(Peer peer, const Turn& turn) const {
+  const auto found = leaving_ms_.find(peer);
+  return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;
 }
 
 void Coordinator::SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
@@ -228,6 +243,12 @@ void Coordinator::OnTick(const Turn& turn) {
   for (; !for_room_.empty() && !WaitsForRoom(for_room_.front().first, turn);
        for_room_.pop_front()) {
     RunForward(std::move(for_room_.front().first), for_room_.front().second, turn);
+  }
+  if (turn.view->topology().is_moving()) {
+    const auto& nodes = turn.view->topology().nodes();
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      if (nodes[i].is_leaving) leaving_ms_[turn.view->PeerOfNode(i)] = turn.now_ms;
+    }
   }
   router_.OnTick(turn);
   reader_.OnTick(turn);

@@ -18,6 +18,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "node/job.h"
 #include "node/key_reader.h"
@@ -41,6 +42,10 @@ class Coordinator {
   void Abandon(uint64_t id) { clients_.erase(id); }
 
   void OnForward(Peer from, LinkId link, const Forward& forward, const Turn& turn);
+
+  // Has the primary of their keys run commands of this node's own.
+  void SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
+               const Turn& turn);
 
   // Has the key's primary delete it, or only if it expires. Node::OnEvicted hears what has come of
   // it, maybe at once.
@@ -70,8 +75,7 @@ class Coordinator {
   Job::Then ReplyToClient(uint64_t id);
   bool WaitsForRoom(const Job& job, const Turn& turn);
   void RunForward(Job job, const Forward& forward, const Turn& turn);
-  void SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
-               const Turn& turn);
+  bool HasJustLeft(Peer peer, const Turn& turn) const;
 
   Node& node_;
   Shared& shared_;
@@ -84,8 +88,9 @@ class Coordinator {
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
   std::deque<std::pair<Job, Forward>> for_room_;
-  absl::flat_hash_set<uint64_t> clients_;      // requests whose replies are waited for
-  absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
+  absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
+  absl::flat_hash_set<std::string> deciding_;       // decisions that have been asked for
+  absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };
 
 }  // namespace kindred

@@ -34,7 +34,7 @@ NodeDigest Gossiper::OwnDigest(const Turn& turn) const {
   NodeDigest own{.version = {},
                  .epoch = view.epoch(),
                  .keys = static_cast<uint64_t>(std::max<int64_t>(keys, 0)),
-                 .refuses_writes = view.refuses_writes(kSelf),
+                 .refuses_writes = shared_.disk_failed() || shared_.disk_full(),
                  .is_filling = view.IsFilling(kSelf)};
   for (const Hints::Figures& each : shared_.hints().figures()) {
     const bool is_oldest = own.oldest_hint_ms == 0 || each.since_ms < own.oldest_hint_ms;

@@ -17,8 +17,15 @@ constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a gra
 // Two nodes that ask for a vnode at the same moment refuse each other. Each asks again up to so
 // much later, so that it is seldom the same moment again.
 constexpr uint64_t kApartMs = 61;
+// So long after this node has stood aside others may still be writing in its place.
+constexpr uint64_t kHandOverMs = 1000;
 
 }  // namespace
+
+bool HeldGrants::Held::HasAnswered(Peer peer) const {
+  return refused_by.Has(peer) ||
+         std::ranges::any_of(granted_by, [peer](const auto& each) { return each.second == peer; });
+}
 
 HeldGrants::Held* HeldGrants::Find(uint32_t vnode) const {
   const size_t place = vnode / shared_.stripes();
@@ -157,6 +164,20 @@ uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now) const {
   return std::clamp(held_ms, std::min(shared_.settings().grant_first_ms, longest), longest);
 }
 
+// When a vnode changes hands in order, as a node stops or has started, all live replicas are waited
+// for and not just a majority, until the question is repeated. The holder answers when its writes
+// in flight are over: an earlier write of this node would force it to withdraw them, and their
+// outcome would be unknown. And a majority must not rest on a node that is about to end.
+PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
+  const bool is_held = stripe_.grants().Of(vnode).until > shared_.clock().Peek(turn.now_ms);
+  const std::optional<Peer> holder = stripe_.grants().HolderOf(vnode);
+  const bool holder_stands_aside = is_held && holder.value_or(kSelf) != kSelf &&
+                                   turn.view->alive(*holder) && turn.view->refuses_writes(*holder);
+  const bool changes_hands = holder_stands_aside || turn.now_ms < hands_over_until_ms_;
+  if (!changes_hands || Has(vnode, turn)) return {};
+  return turn.view->AliveOf(turn.view->ReplicasOf(vnode));
+}
+
 // Asks for these vnodes' times in one message a replica. This node's own replica grants at once:
 // its grant is logged before any write under it, so that what is durable is always a beginning of
 // that order.
@@ -170,6 +191,8 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     const Grant& own = stripe_.grants().Of(vnode);
     uint64_t from = clock.Peek(turn.now_ms);
     if (own.holder != shared_.actor()) from = std::max(from, own.until + 1);
+    if (held.round == 0) held.awaited = AwaitedFor(vnode, turn);
+    if (held.asked_again > 0) held.awaited = {};
     held.round = round;
     held.asked_ms = turn.now_ms;
     held.asked_until = from + TimeOfMs(LengthMs(held, from));
@@ -208,9 +231,7 @@ void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& tur
     Held* const asked = Find(item.vnode);
     if (asked == nullptr || asked->round != prepared.id) continue;
     Held& held = *asked;
-    const bool granted = std::ranges::any_of(
-        held.granted_by, [from](const auto& each) { return each.second == from; });
-    if (granted || held.refused_by.Has(from) || !held.replicas.Has(from)) continue;
+    if (held.HasAnswered(from) || !held.replicas.Has(from)) continue;
     if (item.since != 0) {
       held.granted_by.emplace_back(item.since, from);
       if (item.same) held.same.push_back(from);
@@ -235,6 +256,12 @@ void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
     since = granted_since;
   }
   if (held.replicas.IsMajority(granters)) {
+    const auto has_answered = [&](Peer peer) { return held.HasAnswered(peer); };
+    if (!std::ranges::all_of(held.awaited, has_answered)) return;
+    const auto has_refused = [&](Peer peer) { return held.refused_by.Has(peer); };
+    if (std::ranges::any_of(held.awaited, has_refused) && held.refused++ == 0) {
+      return Ask({vnode}, turn);  // for a later time, which it has named
+    }
     const bool careless = !shared_.settings().rules.notice_broken_grant && held.since != 0;
     if (since > held.since && !careless) held.since = since;
     if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
@@ -295,6 +322,7 @@ void HeldGrants::TakeOver(const Turn& turn) {
 
 // Looks at all vnodes only when one of them may be due: there are many, and ticks are frequent.
 void HeldGrants::OnTick(const Turn& turn) {
+  if (shared_.stands_down()) hands_over_until_ms_ = turn.now_ms + kHandOverMs;
   if (dealt_epoch_ != turn.view->dealt_epoch()) TakeOver(turn);
   if (turn.now_ms < due_ms_) return;
   due_ms_ = UINT64_MAX;

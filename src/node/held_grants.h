@@ -79,10 +79,13 @@ class HeldGrants {
     uint64_t asked_ms = 0;
     uint32_t asked_again = 0;  // for want of answers
     uint32_t refused = 0;      // times that another was seen to have it
+    PeerList awaited;          // who may still be writing it: see AwaitedFor
     PeerList same;             // who had this root; without this node if that is in doubt
     PeerList refused_by;       // or not to be reached
     std::vector<std::pair<uint64_t, Peer>> granted_by;  // and without a break since when
     std::vector<uint64_t> waiting;                      // works
+
+    bool HasAnswered(Peer peer) const;
   };
 
   Held* Find(uint32_t vnode) const;  // null: it has never been wanted
@@ -93,6 +96,7 @@ class HeldGrants {
   bool IsWaitedFor(const Held& held) const;
   bool IsAnothers(const Grant& grant, const Turn& turn) const;
   bool MayAsk(uint32_t vnode, const Held& held, const Turn& turn);
+  PeerList AwaitedFor(uint32_t vnode, const Turn& turn) const;
   void TakeOver(const Turn& turn);
   std::optional<uint64_t> RootToCompare(uint32_t vnode, Held& held, const Turn& turn);
   void Ask(const std::vector<uint32_t>& vnodes, const Turn& turn);
@@ -107,6 +111,7 @@ class HeldGrants {
   // By the vnode's place among those of the stripe: each write looks several times.
   std::vector<std::unique_ptr<Held>> held_;
   uint64_t due_ms_ = 0;       // none of them has to be looked at before
+  uint64_t hands_over_until_ms_ = 0;  // this node stands aside, or did a moment ago
   uint64_t dealt_epoch_ = 0;  // whose vnodes it has taken over
 };
 

@@ -45,10 +45,12 @@ struct Job {
   uint64_t writer = 0;  // see Forward
   Then then = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
+  uint64_t connection = 0;                          // see Request
 
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {
-    return {std::move(its_commands), consistency, deadline_ms, writer, std::move(its_then)};
+    return {std::move(its_commands), consistency, deadline_ms, writer,
+            std::move(its_then),     {},          connection};
   }
   JobResult Error(Outcome outcome, std::string_view error) const {
     return {outcome, 0, ErrorReply(error, commands->protocol)};

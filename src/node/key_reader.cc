@@ -79,6 +79,10 @@ KeyReader::Reading* KeyReader::Find(uint64_t id) {
 void KeyReader::Begin(Reading& reading, const Turn& turn) {
   const Commands& commands = *reading.job.commands;
   const Level& level = reading.job.consistency.read;
+  // The members answer no question of a node that has left, but they run its clients' commands.
+  if (reading.what_for == For::kJob && !level.IsLocal() && shared_.has_left()) {
+    return AskPrimary(reading, turn);
+  }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
   // Whatever this node has of it, even if it is no replica.
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
@@ -248,7 +252,8 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (reading.awaits == Awaits::kReplicas) return Begin(reading, turn);
   if (reading.awaits != Awaits::kQuorum) return;
   const QuorumRead& read = *reading.read;
-  if (read.epoch() != turn.view->dealt_epoch()) return Begin(reading, turn);
+  const bool has_left = reading.what_for == For::kJob && shared_.has_left();
+  if (read.epoch() != turn.view->dealt_epoch() || has_left) return Begin(reading, turn);
   if (turn.now_ms < reading.hedge_at_ms) return;
   const uint32_t expected = read.expected();
   AskMore(reading, 1, turn);

@@ -165,7 +165,7 @@ void Node::Abandon(uint64_t id) {
 
 Peer Node::RouteOf(std::string_view key) {
   const ClusterView& now = view();
-  return now.PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)));
+  return coordinator_.router().PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)), now);
 }
 
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
@@ -429,6 +429,7 @@ void Node::OnTick(uint64_t now_ms) {
   databases_ = topology().databases();
   coordinator_.OnTick(turn);
   TickDelayedPrepares(turn);
+  RunDelayedWrites(turn);
   TickDelayedAcks(turn);
   TickGroups(turn);
   TickDoubts(turn);

@@ -228,6 +228,8 @@ class Node {
   bool MayGrantNow(Peer from, const Prepare& prepare, const Turn& turn);
   bool IsLeased(Peer from, const Prepare& prepare, const Turn& turn);
   void RunDelayedPrepares(LinkId link, uint32_t vnode, const Turn& turn);
+  bool WaitsForPrepare(LinkId link, uint32_t vnode, const Turn& turn);
+  void RunDelayedWrites(const Turn& turn);
   void TickDelayedPrepares(const Turn& turn);
   void AnswerPrepare(Peer from, LinkId link, const Prepare& prepare, const Turn& turn);
 
@@ -295,6 +297,12 @@ class Node {
     uint64_t until_ms = 0;
     Prepare prepare;
   };
+  struct DelayedWrite {  // behind a delayed Prepare of its writer
+    Peer from = kSelf;
+    LinkId link = 0;
+    uint32_t vnode = 0;
+    Guarded guarded;
+  };
   struct DelayedAck {
     LinkId link = 0;
     uint64_t until_us = 0;
@@ -307,6 +315,7 @@ class Node {
   uint64_t sweep_groups_ms_ = 0;  // when it is next looked for groups that nobody touches
   std::vector<UndecidedGroup> groups_left_;       // that were there the last time
   std::vector<DelayedPrepare> delayed_prepares_;  // at most kDelayedPreparesMax
+  std::vector<DelayedWrite> delayed_writes_;      // in the order in which they came
   std::vector<uint64_t> heard_ms_, probed_ms_;    // by peer
   std::string key_ahead_;                         // LookAhead's record key
   std::vector<double> slow_ms_;  // by peer: about the 99th percentile of its answers

@@ -65,6 +65,31 @@ bool Node::IsLeased(Peer from, const Prepare& prepare, const Turn& turn) {
   return leased;
 }
 
+// The asker may have its majority without this node, and write at once. Its writes wait behind its
+// question, for kYieldMs at most, while this node finishes its own.
+bool Node::WaitsForPrepare(LinkId link, uint32_t vnode, const Turn& turn) {
+  const auto is_before = [&](const DelayedWrite& each) {
+    return each.link == link && each.vnode == vnode;
+  };
+  if (std::ranges::any_of(delayed_writes_, is_before)) return true;
+  return std::ranges::any_of(delayed_prepares_, [&](const DelayedPrepare& each) {
+    if (each.link != link || turn.now_ms >= each.until_ms) return false;
+    const auto item = std::ranges::find(each.prepare.items, vnode, &Prepare::Item::vnode);
+    if (item == each.prepare.items.end()) return false;
+    Shared::StripeAndPrimary& place = shared_.stripe(shared_.StripeOf(vnode));
+    std::lock_guard lock(place.stripe.mutex());
+    return Takes(each.prepare, *item, place.stripe.grants().Of(vnode), shared_.actor()) &&
+           !place.primary.Yield(vnode, turn);
+  });
+}
+
+// Those that still have to wait are delayed again.
+void Node::RunDelayedWrites(const Turn& turn) {
+  for (DelayedWrite& each : std::exchange(delayed_writes_, {})) {
+    Dispatch(each.from, each.link, std::move(each.guarded), turn);
+  }
+}
+
 // Those for this vnode that came over this link: the message behind them must not overtake them.
 void Node::RunDelayedPrepares(LinkId link, uint32_t vnode, const Turn& turn) {
   std::erase_if(delayed_prepares_, [&](const DelayedPrepare& each) {

@@ -102,6 +102,10 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   for (const Guarded::Item& item : guarded.items) {
     LearnFlush(DbOf(item.key), item.flushed, turn);
   }
+  if (WaitsForPrepare(link, *vnode, turn)) {
+    delayed_writes_.push_back({from, link, *vnode, std::move(guarded)});
+    return;
+  }
   RunDelayedPrepares(link, *vnode, turn);
   for (const Guarded::Item& item : guarded.items) {
     if (!shared_.clock().Hear(item.dot.time, turn.now_ms)) return;

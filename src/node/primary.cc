@@ -129,11 +129,13 @@ void Primary::Start(Work& work, const Turn& turn) {
   NeedGrant(work, turn);
 }
 
-// This node holds the vnode no longer: who does is asked instead.
+// This node holds the vnode no longer: who does is asked instead. A peer hears that when a crash
+// cannot bring back what was tried here.
 void Primary::PassOn(Work& work, const Turn& turn) {
   const std::string epoch = std::to_string(work.replicas.epoch());
   for (const OperationPtr& operation : work.batch) {
-    if (!operation->answered) replier_.Answer(*operation, Outcome::kNotHere, epoch, 0, turn);
+    if (operation->answered) continue;
+    replier_.Answer(*operation, Outcome::kNotHere, epoch, operation->undone, turn);
   }
   End(work);
 }
@@ -141,6 +143,11 @@ void Primary::PassOn(Work& work, const Turn& turn) {
 void Primary::NeedGrant(Work& work, const Turn& turn) {
   TakeReplicas(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
+  // A node that stands aside does not take the vnode back for commands that came late, unless their
+  // coordinator may be of version 22, which sends them again only once.
+  const bool is_anothers = shared_.stands_down() && turn.view->peer_version() >= 23 &&
+                           turn.view->PrimaryOf(work.vnode) != kSelf;
+  if (is_anothers && !grants_.Has(work.vnode, turn)) return PassOn(work, turn);
   const bool is_free = work.replicas.size() == 1 || !shared_.settings().rules.grants;
   if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);
   work.state = State::kGrant;
@@ -275,7 +282,7 @@ bool Primary::EndHeld(const Operation& part) {
 
 void Primary::OnTick(const Turn& turn) {
   grants_.OnTick(turn);
-  const bool looks = turn.now_ms >= look_at_ms_;
+  const bool looks = turn.now_ms >= look_at_ms_ || shared_.is_replaced();
   if (looks) look_at_ms_ = UINT64_MAX;
   for (auto each = works_.begin(); looks && each != works_.end();) {
     const uint64_t number = each->first;
@@ -312,11 +319,13 @@ void Primary::Tick(Work& work, const Turn& turn) {
     GiveUpWrite(work, true);
     return End(work);
   }
+  const bool asks = work.state == State::kBase || work.state == State::kCheck;
+  // The members do not answer a node that has left.
+  if ((asks || work.state == State::kGrant) && shared_.is_replaced()) return PassOn(work, turn);
   if (work.state == State::kAwaitsReplicas) {
     LookAt(turn.now_ms);
     return Start(work, turn);
   }
-  const bool asks = work.state == State::kBase || work.state == State::kCheck;
   const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again);
   if (asks) LookAt(ask_at_ms);
   if (!asks || turn.now_ms < ask_at_ms) return;

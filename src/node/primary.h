@@ -135,7 +135,7 @@ class Primary : private HeldGrants::Owner {
  private:
   // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
   // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
-  // again, or others stand in for it.
+  // again, or others stand in for it; or for a tick, as nobody has taken many tries.
   enum class State : uint8_t {
     kGrant,
     kBase,

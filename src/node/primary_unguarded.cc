@@ -30,8 +30,9 @@ void Primary::StartUnguarded(Work& work, const Turn& turn) {
 
 void Primary::LetStandIn(Work& work, const Turn& turn) {
   const StandIns with = StandIns::Of(*turn.view, work.vnode, true);
-  // Links to who has just joined come up in a moment.
-  const bool waits = turn.view->topology().is_moving() && !with.is_lasting;
+  // Links come up in a moment if a node has just joined, or this one has just started.
+  const bool waits =
+      (turn.view->topology().is_moving() || shared_.stands_down()) && !with.is_lasting;
   if (!waits && !UnguardedWrite::MayUseStandIns(shared_, *work.batch.front(), work.replicas, with))
     return EndWithoutQuorum(work, Outcome::kRefused, turn);
   if (with.is_lasting) {

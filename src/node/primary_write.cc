@@ -11,7 +11,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint32_t kTriesMax = 8;  // of what nobody takes; then it is refused
+constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
 
 }  // namespace
 
@@ -127,8 +127,9 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
   GiveUpWrite(work, false);
   EndRound(work);
   DoubtBase(work);
-  ++work.tries < kTriesMax ? NeedGrant(work, turn)
-                           : EndWithoutQuorum(work, Outcome::kRefused, turn);
+  if (++work.tries < kTriesMax) return NeedGrant(work, turn);
+  work.state = State::kAwaitsReplicas;
+  LookAt(turn.now_ms);
 }
 
 void Primary::OnAck(Peer from, const Ack& ack, const Turn& turn) {

@@ -31,7 +31,7 @@ struct Request {
   const Consistency* consistency = nullptr;
   bool cluster_face =
       false;  // SCAN, DBSIZE, KEYS, RANDOMKEY: only slots whose first replica is this node
-  uint64_t deadline_ms = 0;  // absolute, on the core's clock
+  uint64_t deadline_ms = 0;    // absolute, on the core's clock
   std::string_view user = {};  // whose permissions a script has; empty: all
   uint64_t writer = 0;         // see Forward
   // A script on one key: the last such request of its connection on that key, if that is in flight
@@ -40,6 +40,9 @@ struct Request {
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
+  // The client's id. Writes of one connection to one key take effect in their order, also when
+  // they are retried (node/returned_jobs.h).
+  uint64_t connection = 0;
 };
 
 // Commands of a client that are to run as one (node/group.h).
@@ -66,6 +69,7 @@ struct GroupRequest {
   uint64_t writer = 0;
   uint64_t follows = 0;
   std::shared_ptr<const ScriptCaller> caller = {};
+  uint64_t connection = 0;
 };
 
 // A change of the users or of the functions (node/roster_changes.h).

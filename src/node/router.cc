@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
 #include "base/number.h"
 #include "node/forward.h"
 #include "node/node.h"
@@ -20,6 +21,12 @@ enum class Place : uint8_t {
 };
 
 namespace {
+
+// The first retry is at once; each further one waits a step longer.
+constexpr uint64_t kRetryStepMs = 5;
+constexpr uint64_t kRetryPauseMsMax = 50;
+// More returned jobs than this wait for the next tick, as all are looked at each time.
+constexpr size_t kRetriedAtOnceMax = 64;
 
 bool MayBeDone(Outcome outcome) {
   return outcome == Outcome::kDone || outcome == Outcome::kUnknown;
@@ -51,7 +58,8 @@ struct Router::Routed {
   Peer target = kSelf;  // kForwarded
   uint64_t sent_ms = 0;
   Once once;  // also for kHere, as the second that has it
-  bool has_returned = false;
+  uint32_t retries = 0;
+  uint64_t pipeline = 0;  // its key in pipelines_; 0: it is in none
 
   // The first of two nodes that have it.
   Peer first = kSelf;
@@ -88,15 +96,25 @@ Router::Routed* Router::Find(uint64_t id) {
   return found == routed_.end() ? nullptr : found->second.get();
 }
 
+// Its view stays the last one in which it was a member, and that names the next replicas.
+Peer Router::PrimaryOf(uint32_t vnode, const ClusterView& view) const {
+  if (!shared_.has_left()) return view.PrimaryOf(vnode);
+  for (uint16_t node : view.topology().NextReplicasOf(vnode)) {
+    const Peer peer = view.PeerOfNode(node);
+    if (view.alive(peer) && !view.refuses_writes(peer)) return peer;
+  }
+  return view.PrimaryOf(vnode);
+}
+
 void Router::Route(Routed& routed, const Turn& turn) {
   const Job& job = routed.job;
-  if (!returned_.empty() && !returned_.Before(routed.id, *job.commands).empty()) {
+  if (!returned_.empty() && !returned_.Before(routed.id, job).empty()) {
     routed.place = Place::kReturned;
-    return returned_.Add(routed.id, job.commands);
+    return returned_.Add(routed.id, job);
   }
   const uint32_t vnode = job.commands->vnode;
   const bool anyone = !shared_.settings().rules.first_alive_is_primary;
-  const Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : turn.view->PrimaryOf(vnode);
+  const Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : PrimaryOf(vnode, *turn.view);
   // An unguarded write goes to one node only: nothing would keep two from running it.
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
   const Consistency& consistency = job.consistency;
@@ -106,14 +124,36 @@ void Router::Route(Routed& routed, const Turn& turn) {
                        !others_may_stand_in &&
                        consistency.write.Of(replicas.n()) >= replicas.Majority();
   routed.once = {};
-  if (guarded && (primary != kSelf || routed.has_returned)) {
-    routed.once.sent = shared_.clock().Name(turn.now_ms);
-  }
+  if (guarded) NameOnce(routed, primary == kSelf, turn);
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(primary)) return SendTo(primary, routed, turn);
   const int need = static_cast<int>(consistency.write.Of(replicas.n()));
   const std::string error = routed.how.confirm ? NoQuorumRead(0, need) : NoQuorumRefused(0, need);
   End(routed, job.Error(Outcome::kRefused, error), turn);
+}
+
+// Any time from before the command is sent is safe. The first attempt at this node's own primary
+// needs none, unless it follows a command that has one.
+void Router::NameOnce(Routed& routed, bool is_local, const Turn& turn) {
+  const bool needs_none = is_local && routed.retries == 0;
+  if (needs_none && pipelines_.empty()) return;
+  const Job& job = routed.job;
+  if (job.connection == 0) {
+    if (!needs_none) routed.once.sent = shared_.clock().Name(turn.now_ms);
+    return;
+  }
+  const uint64_t hash = (Hash64(job.commands->keys.front(), 0) + 2 * job.connection) | 1;
+  if (needs_none && !pipelines_.contains(hash)) return;
+  Pipeline& pipeline = pipelines_[hash];
+  if (pipeline.jobs++ == 0) pipeline.sent = shared_.clock().Name(turn.now_ms);
+  routed.once.sent = pipeline.sent;
+  routed.pipeline = hash;
+}
+
+void Router::LeavePipeline(Routed& routed) {
+  if (routed.pipeline == 0) return;
+  const auto found = pipelines_.find(std::exchange(routed.pipeline, 0));
+  if (--found->second.jobs == 0) pipelines_.erase(found);
 }
 
 void Router::RunHere(Routed& routed, const Turn& turn) {
@@ -215,9 +255,8 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
 void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   Routed* routed = Find(handover.request);
   if (routed == nullptr) return;
-  const bool is_to_be_judged = routed->once.sent != 0 || handover.outcome == Outcome::kNotHere;
   JobResult result{handover.outcome, handover.after, std::move(handover.bytes), handover.lookups};
-  if (is_to_be_judged && !routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
+  if (!routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
   End(*routed, std::move(result), turn);
 }
 
@@ -235,36 +274,57 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
     }
     result = std::move(*routed.first_answer);
   }
-  if (MayBeDone(result.outcome)) RefuseReturnedBefore(routed, turn);
+  if (!returned_.empty() && MayBeDone(result.outcome)) RefuseReturnedBefore(routed, turn);
+  if (MayFindQuorum(routed, result, turn)) return Retry(routed, 0, turn);
   if (result.outcome != Outcome::kNotHere) return End(routed, std::move(result), turn);
-  if (routed.once.second || routed.has_returned || routed.job.deadline_ms <= turn.now_ms) {
-    return Refuse(routed, turn);
-  }
+  if (routed.job.deadline_ms <= turn.now_ms) return Refuse(routed, turn);
   // Who was asked may go by a later epoch, of which this node hears in a moment.
   const uint64_t epoch = turn.view->dealt_epoch();
   const bool is_behind =
       ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) || shared_.is_replaced();
+  Retry(routed, is_behind ? epoch : 0, turn);
+}
+
+// A primary has refused it for want of a quorum that this node reaches: its links may be just
+// coming up. Shortly before the deadline a retry would only turn "nothing was done" into "unknown".
+bool Router::MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const {
+  if (result.outcome != Outcome::kRefused || !result.reply.starts_with("-NOQUORUM")) return false;
+  const Job& job = routed.job;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(job.commands->vnode);
+  const uint32_t need = std::max(job.consistency.write.Of(replicas.n()), replicas.Majority());
+  return turn.now_ms + shared_.settings().hedge_ms_max < job.deadline_ms &&
+         replicas.SufficeToKeep(turn.view->ReachableOf(replicas), need);
+}
+
+// REQUIRES: each node that was sent it has said that it has not done it, and will not.
+void Router::Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn) {
+  LeavePipeline(routed);
   routed.place = Place::kReturned;
-  routed.has_returned = true;
-  returned_.Add(routed.id, routed.job.commands, is_behind ? epoch : 0);
-  SendReturned(turn);
+  routed.once = {};
+  routed.lost = false;
+  routed.first_answer.reset();
+  const uint64_t pause_ms = std::min(kRetryStepMs * routed.retries++, kRetryPauseMsMax);
+  returned_.Add(routed.id, routed.job, outdated_epoch, turn.now_ms + pause_ms);
+  if (returned_.size() <= kRetriedAtOnceMax) SendReturned(turn);
 }
 
 void Router::SendReturned(const Turn& turn) {
   if (returned_.empty()) return;
-  std::vector<const Commands*> on_their_way;
+  std::vector<const Job*> on_their_way;
   for (const auto& [id, routed] : routed_) {
-    const bool may_return = routed->once.sent != 0 && routed->place != Place::kReturned;
-    if (may_return) on_their_way.push_back(routed->job.commands.get());
+    const bool is_out = routed->place != Place::kReturned && !routed->is_for_peer;
+    if (is_out && routed->how.writes) on_their_way.push_back(&routed->job);
   }
-  for (uint64_t id : returned_.Ready(on_their_way, turn.view->dealt_epoch())) {
+  // A node that has left never installs the epoch without it.
+  const uint64_t epoch = turn.view->dealt_epoch() + (shared_.has_left() ? 1 : 0);
+  for (uint64_t id : returned_.Ready(on_their_way, epoch, turn.now_ms)) {
     if (returned_.Remove(id)) Route(*routed_.at(id), turn);
   }
 }
 
 // It has been done, or may have been: what comes back before it on its keys is too late.
 void Router::RefuseReturnedBefore(const Routed& done, const Turn& turn) {
-  for (uint64_t id : returned_.Before(done.id, *done.job.commands)) {
+  for (uint64_t id : returned_.Before(done.id, done.job)) {
     if (Routed* late = Find(id)) Refuse(*late, turn);
   }
 }
@@ -295,6 +355,7 @@ void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
     return waits_.UntilDurable(after, end, turn);
   }
   if (routed.place == Place::kReturned) returned_.Remove(routed.id);
+  LeavePipeline(routed);
   routed_.extract(routed.id).mapped()->job.then(std::move(result), turn);
 }
 

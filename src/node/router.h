@@ -10,6 +10,12 @@
 // as it is, for the first one to find. All this rests on contexts: no entry of one may be dropped
 // that is younger than the longest deadline.
 //
+// Retries. A command that is known not to have been done is sent again until its deadline, in the
+// order of its connection (node/returned_jobs.h): when the node was not the one to run it, and when
+// it had no quorum though this node reaches one. Commands of a connection that are in flight on one
+// key carry the same `Once` time, so that a primary that returns one of them returns the later
+// ones, too.
+//
 // Owned by its loop's Coordinator.
 #ifndef KINDRED_NODE_ROUTER_H_
 #define KINDRED_NODE_ROUTER_H_
@@ -18,6 +24,7 @@
 #include <memory>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "node/job.h"
 #include "node/returned_jobs.h"
 #include "node/waits.h"
@@ -49,19 +56,31 @@ class Router {
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
 
+  // Where a command goes. A node that has left the cluster sends it to the vnode's new replicas.
+  Peer PrimaryOf(uint32_t vnode, const ClusterView& view) const;
+
   size_t size() const { return routed_.size(); }
 
  private:
   struct Routed;
+  // The guarded writes of one connection that are in flight on one key.
+  struct Pipeline {
+    uint64_t sent = 0;  // see Once
+    uint32_t jobs = 0;
+  };
 
   Routed& Add(Job&& job, How how);
   Routed* Find(uint64_t id);  // one that ends may take others with it
   void Route(Routed& routed, const Turn& turn);
+  void NameOnce(Routed& routed, bool is_local, const Turn& turn);
+  void LeavePipeline(Routed& routed);
   void RunHere(Routed& routed, const Turn& turn);
   void SendTo(Peer peer, Routed& routed, const Turn& turn);
   bool HasFallenSilent(const Routed& routed, const Turn& turn);
   void SendToNext(Routed& routed, const Turn& turn);
   void OnRan(Routed& routed, JobResult&& result, const Turn& turn);
+  bool MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const;
+  void Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn);
   void SendReturned(const Turn& turn);
   void RefuseReturnedBefore(const Routed& done, const Turn& turn);
   void Refuse(Routed& routed, const Turn& turn);
@@ -75,6 +94,7 @@ class Router {
   // By id: the order can be seen from outside.
   absl::btree_map<uint64_t, std::unique_ptr<Routed>> routed_;
   ReturnedJobs returned_;
+  absl::flat_hash_map<uint64_t, Pipeline> pipelines_;  // by a hash of connection and key
 };
 
 }  // namespace kindred

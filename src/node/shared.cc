@@ -224,9 +224,13 @@ void Shared::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
 void Shared::OnLivenessTick(uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   const bool is_silent = liveness_.OnTick(now_ms - patience_.MoreMs(now_ms));
-  const bool is_new = NoteRefusesWritesLocked(
-      kSelf, disk_failed() || disk_full() || stands_down_.load(std::memory_order_relaxed));
+  const bool is_new = NoteRefusesWritesLocked(kSelf, disk_failed() || disk_full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();
+}
+
+void Shared::SetStandsDown(bool stands_down) {
+  stands_down_.store(stands_down, std::memory_order_relaxed);
+  OnRefusesWrites(kSelf, disk_failed() || disk_full() || stands_down);
 }
 
 bool Shared::NoteRefusesWritesLocked(Peer peer, bool refuses) {
@@ -340,9 +344,10 @@ bool Shared::GetsVnodesBack(const Topology& next) const {
 }
 
 bool Shared::has_left() const {
+  if (!is_replaced()) return false;
   std::lock_guard lock(mutex_);
   const auto self = topology_->IndexOf(self_.id);
-  return is_replaced() && self.has_value() && topology_->nodes()[*self].is_leaving;
+  return self.has_value() && topology_->nodes()[*self].is_leaving;
 }
 
 // Nobody knows better than this node where it is. If others have heard of a later address, as they

@@ -314,9 +314,10 @@ class Shared {
   // Likewise.
   void set_disk_full(bool full) { disk_full_.store(full, std::memory_order_release); }
   bool disk_full() const { return disk_full_.load(std::memory_order_acquire); }
-  // The process is about to end: others are to be the primaries from now on, while this node still
-  // takes what they write. It is told like a disk that refuses writes.
-  void StandDown() { stands_down_.store(true, std::memory_order_relaxed); }
+  // The process is about to end, or has just started: others are to be the primaries, while this
+  // node takes what they write. It is told like a disk that refuses writes.
+  void SetStandsDown(bool stands_down);
+  bool stands_down() const { return stands_down_.load(std::memory_order_relaxed); }
   // Any of it at a peer, as that tells.
   void OnRefusesWrites(Peer peer, bool refuses);
 

@@ -21,6 +21,7 @@ SplitRun::SplitRun(Shared& shared, Waits& waits, Runners runners, const Request&
       protocol_(request.protocol),
       consistency_(*request.consistency),
       writer_(request.writer),
+      connection_(request.connection),
       timeout_ms_(request.deadline_ms - std::min(request.deadline_ms, now_ms)),
       then_(std::move(then)),
       join_(row_.join, keys_.count) {}
@@ -54,6 +55,7 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
   if (auto result = runners_.own_copy.AnswerPart(part, turn)) return Add(index, *std::move(result));
   Job job{LocateCommand(turn.view->topology(), {&row_, args, db_}, protocol_), consistency_,
           turn.now_ms + timeout_ms_, writer_};
+  job.connection = connection_;
   job.then = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
     --self->running_;
     self->Add(index, std::move(result));

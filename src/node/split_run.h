@@ -47,6 +47,7 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   const int protocol_;
   const Consistency consistency_;
   const uint64_t writer_;
+  const uint64_t connection_;
   const uint64_t timeout_ms_;  // of each part, from when it begins
   Job::Then then_;             // empty: it has ended
 

@@ -21,6 +21,10 @@ constexpr milliseconds kMovesMax(2000);
 // For the first links after a start.
 constexpr milliseconds kFindPeersMax(1000);
 constexpr milliseconds kFindLookEvery(5);
+// For the links of the other members once a majority is found; and then for their other loops,
+// which dial with their next tick.
+constexpr milliseconds kFindAllMax(300);
+constexpr milliseconds kOtherLoopsDial(60);
 // A new cluster serves nobody before the other nodes of the list are in, as they can join only
 // while it holds no keys; but who does not come is not waited for longer than this.
 constexpr milliseconds kGatherMax(10000);
@@ -98,6 +102,17 @@ absl::Status ClusterSearch::WhyNoCluster() const {
 
 void ClusterSearch::WaitForPeers() {
   WaitUntil([this] { return HasFoundPeers(); }, kFindLookEvery, kFindPeersMax);
+  if (!shared_.stands_down() || !HasFoundPeers()) return;
+  WaitUntil([this] { return IsLinkedBothWays(); }, kFindLookEvery, kFindAllMax);
+  signals_.Wait(kOtherLoopsDial);
+}
+
+// A member tells what its clients subscribe to as soon as its link to this node is up.
+bool ClusterSearch::IsLinkedBothWays() const {
+  const auto view = shared_.view();
+  return std::ranges::all_of(view->members(), [&](Peer peer) {
+    return peer == kSelf || (view->link_up(peer) && shared_.channels().LifeOf(peer) != 0);
+  });
 }
 
 bool ClusterSearch::HasFoundPeers() const {

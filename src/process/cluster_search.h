@@ -37,7 +37,8 @@ class ClusterSearch {
   // REQUIRES: is_needed()
   absl::Status Find();
   // A node that comes back has to find the others first, and to hear the time from them. Where they
-  // are away, too, it serves what it can.
+  // are away, too, it serves what it can. It also waits for the others' links to it, so that all
+  // of them take it for the primary of its vnodes at the same moment.
   void WaitForPeers();
   // A new cluster gathers before it serves anybody.
   void LetOthersJoin();
@@ -51,6 +52,7 @@ class ClusterSearch {
   absl::Status AwaitCluster();
   absl::Status WhyNoCluster() const;
   bool HasFoundPeers() const;
+  bool IsLinkedBothWays() const;
   void WaitUntil(const std::function<bool()>& is_so, std::chrono::milliseconds look_every,
                  std::chrono::milliseconds timeout);
 

@@ -209,6 +209,8 @@ void ServerProcess::MakeServer(uint32_t loops) {
   shared_->scripts().set_log(
       [](int level, std::string_view text) { Log(static_cast<LogLevel>(level), "{}", text); });
   shared_->leases().BeginAt(began_us_);
+  // A member that comes back is no primary until it is linked to the others (EnterCluster).
+  shared_->SetStandsDown(identity_.topology.nodes().size() > 1);
   watch_ = std::make_unique<NodeWatch>(*shared_, *store_, boot_sequence_);
   ProcessIdentity process = process_;
   process.run_id = HexEncode(SecretRandomBytes(20));
@@ -257,6 +259,7 @@ absl::Status ServerProcess::EnterCluster() {
   }
   has_cluster_ = true;
   search.WaitForPeers();
+  if (!signals_.told_to_end()) shared_->SetStandsDown(false);
   if (!signals_.told_to_end()) {
     absl::Status settled = SettleUsers(search.has_joined());
     if (!settled.ok()) return settled;
@@ -345,7 +348,7 @@ void ServerProcess::ShareMemory() {
 
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
-  shared_->StandDown();
+  shared_->SetStandsDown(true);
   for (auto& loop : loops_) loop->BeginDrain();
   if (!shared_->links().empty()) std::this_thread::sleep_for(kStandDown);
   const auto deadline = Clock::now() + kDrainMax;

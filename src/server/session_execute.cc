@@ -260,6 +260,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   if (request.cluster_face) request.extra_vnodes = ExtraVnodes(row, args, now_ms);
   request.user = ScriptUser();
   if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
+  request.connection = client_.id;
   request.follows = flight_.ScriptBefore(touch);
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms =

@@ -196,6 +196,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
     request.cluster_face = face() == Face::kCluster;
     request.extra_vnodes = ExtraVnodes(*queued.row, request.args, now_ms);
     request.user = ScriptUser();
+    request.connection = client_.id;
     if (tracking_.no_loop) request.writer = writer();
     request.deadline_ms = deadline_ms;
     return node_.Submit(request, reply, now_ms);
@@ -206,6 +207,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   request.deadline_ms = deadline_ms;
   request.user = ScriptUser();
   request.caller = AsScriptCaller();
+  request.connection = client_.id;
   if (tracking_.no_loop) request.writer = writer();
   return node_.SubmitGroup(std::move(request), reply, now_ms);
 }

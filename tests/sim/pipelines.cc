@@ -68,7 +68,7 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
                       : std::vector<std::string>{"incr", key},
       Consistency(), timeout_ms_,
       [this, client, incr](const std::string& r) { OnReply(client, incr, r); }, 0,
-      follows ? connection.last_script : 0);
+      follows ? connection.last_script : 0, client + 1);
   Later(client, number);
 }
 

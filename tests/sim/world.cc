@@ -23,6 +23,7 @@ constexpr uint64_t kNoticedWithinUs = 20'000;
 constexpr uint64_t kMoveUs = 300'000;      // on average, from one change of the cluster to the next
 constexpr uint64_t kPatternsUs = 150'000;  // likewise, of which keys share a slot
 constexpr uint64_t kRestartCutUs = 100'000;
+constexpr uint64_t kStandDownUs = 100'000;
 constexpr uint64_t kLookForLeftUs = 20'000;
 constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does the time between two
 constexpr uint64_t kSlowDisk = 50;  // so many times as long, but at most
@@ -82,6 +83,10 @@ World::World(uint64_t seed, const WorldOptions& options)
       fault_every_us_ = 40'000;
       crash_weight_ = 1;
     }
+  }
+  if (options.no_crashes) {
+    crash_weight_ = 0;
+    pause_weight_ = 1;
   }
   turn_max_us_ = OneOf<uint64_t>(random_, {1, 1000, 5000});
   if (seed % 4 == 3) slow_disk_ = seed / 4 % size;
@@ -438,6 +443,22 @@ void World::StartNode(size_t index) {
   }
 }
 
+void World::RestartInOrder(size_t index, uint64_t down_us) {
+  TestNode& node = *nodes_[index];
+  node.shared().SetStandsDown(true);
+  RunUntil(now_us_ + kStandDownUs);
+  while (node.node().pending() > 0) RunUntil(now_us_ + kTickUs);
+  RunUntil(now_us_ + kStandDownUs / 2);  // a socket that is closed delivers what it was given
+  node.store().Commit(node.shared().LastBatch());
+  node.store().Sync();
+  CrashNode(index);
+  RunUntil(now_us_ + down_us + lease_ms_ * 1000);
+  StartNode(index);
+  node.shared().SetStandsDown(true);
+  RunUntil(now_us_ + (options_.leases ? 200'000 : 0) + kStandDownUs);
+  node.shared().SetStandsDown(false);
+}
+
 // Two disks that are lost together may have had the only copies of a write. Who has lost its own,
 // and has not got back yet what was on it, has nothing more to lose.
 bool World::MayLoseDisk(size_t index) const {
@@ -654,7 +675,7 @@ size_t World::DrawNode(uint32_t client) {
 
 uint64_t World::Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
                         uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-                        uint8_t db, uint64_t follows) {
+                        uint8_t db, uint64_t follows, uint64_t connection) {
   for (std::string& arg : args) arg = NameOf(std::move(arg));
   const std::vector<std::string_view> views(args.begin(), args.end());
   Request request;
@@ -663,6 +684,7 @@ uint64_t World::Command(size_t index, std::vector<std::string> args, const Consi
   request.args = views;
   request.db = db;
   request.follows = follows;
+  request.connection = connection != 0 ? connection : ++last_connection_;
   // Keys that have to be linearizable take no stand-ins.
   const char kind = args.size() > 1 ? args[1].front() : '-';
   Consistency own = consistency;
@@ -701,6 +723,7 @@ void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> com
   for (const auto& args : views)
     request.commands.push_back({NodeCommands().Find(args[0]), args, 0});
   request.multi = commands.size() > 1;
+  request.connection = ++last_connection_;
   request.consistency = &consistency;
   request.deadline_ms = NowMs(index) + timeout_ms;
   nodes_[index]->SubmitGroup(request, NowMs(index), std::move(done));

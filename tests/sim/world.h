@@ -82,6 +82,8 @@ struct WorldOptions {
   bool restarts = false;
   // Clients mostly change the users (user_changes.h). Off, likewise.
   bool users = false;
+  // No node crashes; the other faults stay.
+  bool no_crashes = false;
   size_t nodes = 0;  // 0: as the seed draws it
 };
 
@@ -91,6 +93,8 @@ class World {
   // say which is wrong, and there are no faults.
   static constexpr uint64_t kMetUs = 150'000;
   static constexpr int64_t kClockAheadMaxMs = 150'000;
+
+  static constexpr uint64_t kOwnConnections = 1000;
 
   World(uint64_t seed, const WorldOptions& options);
 
@@ -136,10 +140,11 @@ class World {
   void PassSecond();
 
   // A client's command at a node, RESP2. `done` gets the reply; nobody, if the node dies before.
-  // Returns what a later script `follows` (see Request).
+  // Returns what a later script `follows` (see Request). `connection`: below kOwnConnections; 0:
+  // one of its own.
   uint64_t Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
                    uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-                   uint8_t db = 0, uint64_t follows = 0);
+                   uint8_t db = 0, uint64_t follows = 0, uint64_t connection = 0);
 
   // See TestNode.
   void ChangeUsers(size_t index, std::function<std::string(const std::string&)> edit,
@@ -154,6 +159,9 @@ class World {
   void CommandGroup(size_t index, std::vector<std::vector<std::string>> commands,
                     const Consistency& consistency, uint64_t timeout_ms,
                     std::function<void(const std::string& reply)> done);
+
+  // Stops a node as SIGTERM does, starts it again, and returns when it is back.
+  void RestartInOrder(size_t index, uint64_t down_us);
 
   // Faults go on until this is called; then all of them end.
   void Heal();
@@ -225,6 +233,7 @@ class World {
   const WorldOptions options_;
   uint64_t now_us_ = 0;
   uint64_t order_ = 0;
+  uint64_t last_connection_ = kOwnConnections;
   struct Event {
     std::pair<uint64_t, uint64_t> when;  // time and order
     size_t action = 0;
