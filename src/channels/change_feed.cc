@@ -8,13 +8,17 @@
 namespace kindred {
 
 void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events,
-                       const DatabaseMap& databases, uint32_t lane, Outbox* out) {
+                       const DatabaseMap& databases, uint32_t lane, Outbox* out,
+                       EventDelivery* delivery) {
   const uint32_t wished = directory.wished();
-  const auto tell = [&](std::string channel, const std::string& message) {
-    Publisher::Send(directory, lane, {0, false, std::move(channel), message}, out);
-  };
   for (const KeyEvent& event : events) {
     if (event.name.empty() || (wished & EventBit(event.letter)) == 0) continue;
+    const auto tell = [&](std::string channel, const std::string& message) {
+      if (delivery != nullptr && event.version != 0) {
+        return delivery->Send(std::move(channel), message, event.version, lane, out);
+      }
+      Publisher::Send(directory, lane, {0, false, std::move(channel), message}, out);
+    };
     if ((wished & EventBit('K')) != 0) {
       tell(fmt::format("__keyspace@{}__:{}", databases.Named(event.db), event.key), event.name);
     }

@@ -13,15 +13,18 @@
 #include <cstdint>
 
 #include "channels/channel_directory.h"
+#include "channels/event_delivery.h"
 #include "message/outbox.h"
 #include "topology/database_map.h"
 #include "value/key_event.h"
 
 namespace kindred {
 
-// On links of `lane`. All events of a key take the same, and so keep their order.
+// On links of `lane`. All events of a key take the same, and so keep their order. Those that
+// name a version go through `delivery`, if there is one.
 void TellNotifications(const ChannelDirectory& directory, const KeyEvents& events,
-                       const DatabaseMap& databases, uint32_t lane, Outbox* out);
+                       const DatabaseMap& databases, uint32_t lane, Outbox* out,
+                       EventDelivery* delivery = nullptr);
 // `writer`: see KeysChanged.
 void TellChangedKeys(const ChannelDirectory& directory, const KeyEvents& events, uint64_t writer,
                      uint32_t lane, Outbox* out);

@@ -19,13 +19,20 @@ char LetterOf(const CommandRow& row, const Change& change) {
   return of_strings && change.what != Change::What::kDelete ? '$' : 'g';
 }
 
-// It was there, its time is over, and nobody has buried it yet.
-bool HasExpired(const Draft& draft) {
+// When the stored value was written, whether it has expired or not; 0: there is none, or an earlier
+// command has replaced it in the draft.
+uint64_t StoredVersion(const Draft& draft) {
   const Version* newest = draft.changed() ? nullptr : Newest(draft.record());
-  return newest != nullptr && newest->kind != Kind::kTombstone;
+  return newest != nullptr && newest->kind != Kind::kTombstone ? newest->WrittenAt() : 0;
 }
 
 }  // namespace
+
+void NoteExpired(std::string_view key, uint8_t db, Draft& draft, KeyEvents* events) {
+  const uint64_t version = draft.value() == nullptr ? StoredVersion(draft) : 0;
+  if (version == 0 || db >= kDatabases) return;
+  events->push_back({std::string(key), db, 'x', "expired", version});
+}
 
 void NoteChange(const CommandRow& row, std::string_view key, uint8_t db, Draft& draft,
                 const Change& change, KeyEvents* events) {
@@ -33,16 +40,17 @@ void NoteChange(const CommandRow& row, std::string_view key, uint8_t db, Draft& 
   const ValueView* before = draft.value();
   const bool deletes = change.what == Change::What::kDelete;
   if (change.what == Change::What::kNone || (deletes && before == nullptr)) return;
-  const auto note = [&](char letter, std::string name) {
-    events->push_back({std::string(key), db, letter, std::move(name)});
+  const auto note = [&](char letter, std::string name, uint64_t version = 0) {
+    events->push_back({std::string(key), db, letter, std::move(name), version});
   };
   if (row.name.starts_with('_')) {  // what it does has been told elsewhere, unless it evicts
-    return note(row.event.empty() ? 'g' : 'e', std::string(row.event));
+    return row.event.empty() ? note('g', {})
+                             : note('e', std::string(row.event), StoredVersion(draft));
   }
   const std::string_view expiry = change.expires_ms == kNever ? "persist" : "expire";
   const bool is_expiry_only = change.what == Change::What::kPart && change.bytes.empty();
   if (is_expiry_only) return note('g', std::string(expiry));
-  if (before == nullptr && HasExpired(draft)) note('x', "expired");
+  if (before == nullptr) NoteExpired(key, db, draft, events);
   if (before == nullptr) note('n', "new");
   note(LetterOf(row, change), NameOf(row, change));
   const bool is_timed = !deletes && LetterOf(row, change) == '$' && change.expires_ms != kNever;

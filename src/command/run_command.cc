@@ -16,7 +16,9 @@ void TakeChange(const CommandRow& row, Args args, size_t i, Draft& draft, Change
                 const Call& call, bool buries) {
   if (call.events != nullptr) {
     const uint8_t db = StoredDbOfKey(row, args, i, call.db, call.databases());
-    NoteChange(row, args[KeysOf(row, args).At(i)], db, draft, change, call.events);
+    const std::string_view key = args[KeysOf(row, args).At(i)];
+    if (buries && change.what == Change::What::kDelete) NoteExpired(key, db, draft, call.events);
+    NoteChange(row, key, db, draft, change, call.events);
   }
   draft.Take(std::move(change), buries);
 }

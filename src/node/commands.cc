@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "command/run_command.h"
+#include "node/internal_commands.h"
 #include "resp/reply_writer.h"
 #include "script/script_context.h"
 #include "store/keys.h"
@@ -88,6 +89,10 @@ bool RunCommands(const Commands& commands, Drafts& drafts, Call call, bool burie
     // Of a command that was split this is a part, and the whole has been looked at.
     const bool is_part =
         !commands.multi && row.kind < RowKind::kManyKeys && command.keys.size() == 1;
+    if (is_part && &row == &ExpireRow()) {
+      RunExpire(command.args.args(), drafts[command.keys.front()], call, reply);
+      continue;
+    }
     if (is_part) {
       RunOnKey(row, command.args.args(), drafts[command.keys.front()], call, buries, reply);
       continue;

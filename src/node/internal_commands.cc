@@ -1,10 +1,13 @@
 #include "node/internal_commands.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/number.h"
 #include "command/families.h"
+#include "command/key_events.h"
 #include "node/decisions.h"
 #include "node/roster_key.h"
 #include "resp/errors.h"
@@ -48,6 +51,12 @@ Change Evict(const ValueView* value, Args args, const Call&, ReplyWriter& reply)
   const bool goes = value != nullptr && (args[2] != "volatile" || value->expires_ms != kNever);
   reply.Integer(goes ? 1 : 0);
   return goes ? Change::Delete() : Change::None();
+}
+
+// Only where it does not come by itself; see RunExpire.
+Change ExpireNothing(const ValueView*, Args, const Call&, ReplyWriter& reply) {
+  reply.Integer(-1);
+  return Change::None();
 }
 
 Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -117,6 +126,13 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyRemove | kKeyDelete,  // likewise
      .kind = RowKind::kWrite,
      .write = SwapRoster},
+    {.name = "_expire",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,
+     .kind = RowKind::kWrite,
+     .write = ExpireNothing},
 };
 
 }  // namespace
@@ -128,6 +144,21 @@ const CommandRow& EvictRow() { return kRows[2]; }
 const CommandRow& DecideRow() { return kRows[3]; }
 const CommandRow& SucceedRow() { return kRows[4]; }
 const CommandRow& RosterRow() { return kRows[5]; }
+const CommandRow& ExpireRow() { return kRows[6]; }
+
+void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply) {
+  if (ParseInt64(args[2]).value_or(INT64_MAX) > static_cast<int64_t>(call.now_ms)) {
+    return reply.Integer(-1);
+  }
+  if (call.events != nullptr) NoteExpired(args[1], call.db, draft, call.events);
+  const auto& versions = draft.record().versions;
+  const auto is_dead = [&](const Version& version) { return version.DeadAt(call.now_ms); };
+  const auto is_buried = [](const Version& version) { return version.kind == Kind::kTombstone; };
+  const bool deletes = !draft.changed() && std::ranges::all_of(versions, is_dead) &&
+                       !std::ranges::all_of(versions, is_buried);
+  if (deletes) draft.Take(Change::Delete(), /*buries=*/true);
+  reply.Integer(deletes ? 1 : 0);
+}
 
 const CommandTable& NodeCommands() {
   static const CommandTable table([] {

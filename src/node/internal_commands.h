@@ -3,6 +3,9 @@
 //   _record key          the record of the key, as a bulk string of its bytes
 //   _change key change   the bytes of a Change (value/change.h): does just that
 //   _evict key which     deletes the key, which may be "any" or has to be "volatile": :1 or :0
+//   _expire key ms       deletes the key if its value has expired, and tells `expired`: :1. :0 if
+//                        there is nothing to delete, or siblings live; :-1 if it is not `ms` yet
+//                        (node/sweeper.h)
 //   _decide key what     writes "done", while it can be, or "dropped" if nothing stands there;
 //                        tells what stands (node/decisions.h)
 //   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
@@ -27,9 +30,13 @@ std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
 const CommandRow& ChangeRow();
 const CommandRow& EvictRow();
+const CommandRow& ExpireRow();
 const CommandRow& DecideRow();
 const CommandRow& SucceedRow();
 const CommandRow& RosterRow();
+
+// Runs _expire, which has to see the expired value that a handler is not shown.
+void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply);
 
 // All commands on keys that a node may be asked to run by another.
 const CommandTable& NodeCommands();

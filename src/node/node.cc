@@ -132,6 +132,14 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
   return {true, 0, 0};
 }
 
+void Node::OnPublishMessage(LinkId link, Publish&& publish, const Turn& turn) {
+  const uint64_t id = publish.id;
+  const bool is_repeat = EventDelivery::Owns(id) && shared_.event_delivery().IsRepeat(id);
+  const Published published =
+      is_repeat ? Published{id, 0} : publisher_.OnPublish(std::move(publish), turn.out);
+  turn.out->answers.push_back({link, 0, published});
+}
+
 Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   const DatabaseMap& databases = topology().databases();
@@ -286,10 +294,12 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
                  [&](Publish& m) {
                    m.from = from;
-                   const Published published = publisher_.OnPublish(std::move(m), turn.out);
-                   turn.out->answers.push_back({link, 0, published});
+                   OnPublishMessage(link, std::move(m), turn);
                  },
-                 [&](Published& m) { publisher_.OnPublished(from, m, turn.out); },
+                 [&](Published& m) {
+                   EventDelivery::Owns(m.id) ? shared_.event_delivery().OnPublished(from, m.id)
+                                             : publisher_.OnPublished(from, m, turn.out);
+                 },
                  [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
                  [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
              },
@@ -453,6 +463,8 @@ void Node::OnTick(uint64_t now_ms) {
   const auto alive = [&turn](Peer peer) { return turn.view->alive(peer); };
   announcer_.OnTick(now_ms, alive, turn.out);
   publisher_.OnTick(now_ms, alive, turn.out);
+  const auto is_member = [&turn](Peer peer) { return turn.view->IsMember(peer); };
+  if (loop_ == 0) shared_.event_delivery().OnTick(now_ms, is_member, alive, turn.out);
   SettleHandovers(turn);
 }
 

@@ -188,6 +188,11 @@ class Node {
   void OnMended(const std::string& key, bool is_filled, const Turn& turn) {
     healer_.OnMended(key, is_filled, turn);
   }
+  // See Coordinator.
+  void SendOwn(std::shared_ptr<const Commands> commands, Router::How how, Job::Then then,
+               const Turn& turn) {
+    coordinator_.SendOwn(std::move(commands), how, std::move(then), turn);
+  }
   // See Coordinator; and what has come of it.
   void Evict(const std::string& record_key, bool only_volatile, const Turn& turn) {
     coordinator_.Evict(record_key, only_volatile, turn);
@@ -211,6 +216,7 @@ class Node {
   Turn TurnAt(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
+  void OnPublishMessage(LinkId link, Publish&& publish, const Turn& turn);
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);
   void DispatchEarly(const Turn& turn);
   void SettleHandovers(const Turn& turn);

@@ -26,6 +26,11 @@ bool TakesRoom(const Record& record) {
                              [](const Version& v) { return v.kind != Kind::kTombstone; });
 }
 
+bool HasExpiredValue(const Record& record, uint64_t now_ms) {
+  const Version* newest = Newest(record);
+  return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
+}
+
 }  // namespace
 
 void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
@@ -125,8 +130,13 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   const uint64_t id = guarded.id;
   const std::optional<Standing> standing = guarded.standing;
   const bool to_reader = guarded.to_reader, shows = !guarded.IsKeptAside();
+  // Where expiries are written (node/sweeper.h) each replica counts them, as if it had buried them.
+  const bool expires = guarded.items.front().change.what == Change::What::kDelete &&
+                       HasExpiredValue(held->entries().front()->record, turn.time_ms) &&
+                       DbOf(keys.front()) != kOwnDatabase;
   Answered answered = OnGuarded(stripe, held->entries(), *vnode, std::move(guarded),
                                 shared_.clock().last(), {rules.grants, rules.guard});
+  if (answered.taken && expires) shared_.NoteExpired();
   if (answered.taken && standing.has_value()) {
     std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
     // What shows is the same here and at the writer.

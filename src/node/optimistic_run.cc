@@ -225,13 +225,16 @@ void OptimisticRun::BeginAnew(const Turn& turn) {
 void OptimisticRun::EndDone(const Turn& turn) {
   JobResult result = computation_->End(after_, node_.loop(), turn);
   TellNotifications(shared_.channels(), computation_->events(), node_.topology().databases(),
-                    node_.loop(), turn.out);
+                    node_.loop(), turn.out, shared_.DeliveryIn(*turn.view));
   End(std::move(result), turn);
 }
 
 void OptimisticRun::End(JobResult&& result, const Turn& turn) {
   ++round_;
   TellVerdict(false, turn);
+  if (result.outcome == Outcome::kUnknown) {
+    shared_.TellEventsOfUnknown(computation_->events(), node_.loop(), turn);
+  }
   job_.then(std::move(result), turn);
 }
 

@@ -20,6 +20,12 @@ uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   return as_asked ? need : std::max(need, replicas.Majority());
 }
 
+bool TellsExpiry(const Operations& batch) {
+  return std::ranges::any_of(batch, [](const OperationPtr& operation) {
+    return std::ranges::count(operation->events, 'x', &KeyEvent::letter) > 0;
+  });
+}
+
 }  // namespace
 
 Primary::Primary(Stripe& stripe, Shared& shared, uint32_t index)
@@ -189,6 +195,11 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   const bool changed =
       std::any_of(drafts.begin(), drafts.end(), [](const Draft& draft) { return draft.changed(); });
   if (changed) {
+    // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
+    // that no other primary has given the key more time.
+    const bool is_heard = (shared_.channels().wished() & EventBit('x')) != 0;
+    if (is_heard && !work.has_asked && TellsExpiry(work.batch))
+      return AskOthers(work, State::kCheck, turn);
     std::vector<Change> changes;
     for (Draft& draft : drafts) changes.push_back(draft.TakeChange());
     return Write(work, std::move(changes), turn);

@@ -15,6 +15,7 @@ void Primary::NeedBase(Work& work, const Turn& turn) {
   const uint64_t since = grants_.SinceOf(work.vnode);
   const bool fresh = since != 0 && (work.base.AreFresh(since) || grants_.IsFresh(work.vnode));
   work.base.ForgetOthers();
+  work.has_asked = alone;
   if (AwaitsConclusion(work, turn)) return;
   const bool asks = !alone && !fresh && shared_.settings().rules.quorum_base;
   asks ? AskOthers(work, State::kBase, turn) : Compute(work, alone, turn);
@@ -56,6 +57,7 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   }
   if (!work->base.OnTell(from, std::move(tell))) return;
   EndRound(*work);
+  work->has_asked = true;
   if (!AwaitsConclusion(*work, turn)) {
     const bool is_fresh = work->state == State::kBase && grants_.Has(work->vnode, turn);
     if (is_fresh) work->base.MarkFresh(grants_.SinceOf(work->vnode));

@@ -29,6 +29,7 @@ struct Primary::Work {
   uint64_t round_ms = 0;
   uint32_t asked_again = 0;  // times; after the first a majority has to do
   uint32_t tries = 0;        // that nobody took
+  bool has_asked = false;    // its base is what a majority has told it
 
   std::optional<GuardedWrite> write;  // kWrite
   uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part

@@ -106,6 +106,7 @@ void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn
     shared_.TellEvents(operation.events, operation.writer, lane, turn.out);
   } else if (outcome == Outcome::kUnknown) {
     TellChangedKeys(shared_.channels(), operation.events, operation.writer, lane, turn.out);
+    shared_.TellEventsOfUnknown(operation.events, lane, turn);
   }
 }
 

@@ -62,6 +62,11 @@ struct Rules {
   bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
   bool roster_told_first = true;   // and answered when the nodes that can be reached have them
   bool share_time = true;         // keys expire by the cluster's time, not by each node's clock
+  // `expired` events (node/sweeper.h, channels/event_delivery.h).
+  bool expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
+  bool tell_unknown = true;     // it is told also if the outcome of that write is unknown
+  bool resend_events = true;    // until the subscribers' node has answered,
+  bool drop_repeats = true;     // which delivers each once
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
   bool first_alive_is_primary = true;

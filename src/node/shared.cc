@@ -453,11 +453,24 @@ void Shared::OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* o
   }
 }
 
-void Shared::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane,
-                        Outbox* out) const {
+void Shared::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out) {
   if (events.empty()) return;
-  TellNotifications(channels_, events, view()->topology().databases(), lane, out);
+  const auto now = view();
+  TellNotifications(channels_, events, now->topology().databases(), lane, out, DeliveryIn(*now));
   TellChangedKeys(channels_, events, writer, lane, out);
+}
+
+// A key has expired whatever becomes of the write; if that is lost, the next one tells it again.
+void Shared::TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn) {
+  EventDelivery* const delivery = DeliveryIn(*turn.view);
+  if (delivery == nullptr || !settings_.rules.tell_unknown) return;
+  KeyEvents expired;
+  for (const KeyEvent& event : events) {
+    if (event.letter == 'x') expired.push_back(event);
+    if (event.letter == 'e') delivery->AddDoubted(event);
+  }
+  TellNotifications(channels_, expired, turn.view->topology().databases(), lane, turn.out,
+                    delivery);
 }
 
 Shared::RosterSnapshot Shared::roster() const {

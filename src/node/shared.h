@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "channels/channel_directory.h"
+#include "channels/event_delivery.h"
 #include "membership/cluster_clock.h"
 #include "membership/liveness.h"
 #include "membership/peer_versions.h"
@@ -285,7 +286,14 @@ class Shared {
     return channels_.wished() == 0 ? nullptr : events;
   }
   // It has taken effect (channels/change_feed.h).
-  void TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out) const;
+  void TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out);
+  // A write with these events may or may not have taken effect: tells those that hold either way.
+  void TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn);
+  EventDelivery& event_delivery() { return event_delivery_; }
+  // The same; null if no event can be told twice, or if some member would not drop the repeat.
+  EventDelivery* DeliveryIn(const ClusterView& view) {
+    return view.is_alone() || view.peer_version() < 23 ? nullptr : &event_delivery_;
+  }
   // The scripts that this node knows, and those that take long.
   Scripts& scripts() { return scripts_; }
   SlowScripts& slow_scripts() { return slow_scripts_; }
@@ -380,6 +388,8 @@ class Shared {
   Scripts scripts_;
   SlowScripts slow_scripts_;
   ChannelDirectory channels_;
+  EventDelivery event_delivery_{channels_, settings_.rules.resend_events,
+                                settings_.rules.drop_repeats};
 
   mutable std::mutex mutex_;
   std::shared_ptr<const Topology> topology_;  // guarded by mutex_, as all below

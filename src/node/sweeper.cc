@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "node/locate.h"
 #include "node/node.h"
 #include "store/keys.h"
 
@@ -14,9 +15,15 @@ constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client 
 constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
 constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kDecisionsMs = 1000;
+constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
+constexpr uint64_t kAfterStartMs = 250;      // until all loops of all members have told who listens
 }  // namespace
 
 void Sweeper::OnTick(const Turn& turn) {
+  // A node that starts or stops may not reach the subscribers.
+  if (shared_.stands_down() && shared_.DeliveryIn(*turn.view) != nullptr) {
+    next_ms_ = turn.now_ms + kAfterStartMs;
+  }
   if (scanning_) return;
   if (shared_.eviction().TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
   if (turn.now_ms >= decisions_ms_ && !turn.view->is_alone()) BeginDecisions(turn);
@@ -34,12 +41,16 @@ void Sweeper::BeginDecisions(const Turn& turn) {
 }
 
 void Sweeper::BeginExpired(const Turn& turn) {
+  CheckDoubted(turn);
+  began_ms_ = turn.now_ms;
   next_ms_ = turn.now_ms + kIdleMs;
+  const uint64_t left_ms = std::exchange(left_ms_, UINT64_MAX);
   if (turn.now_ms >= from_start_ms_) {
     from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
   } else {
-    from_ = ExpiryKey(std::max(std::min(pass_ms_, turn.time_ms), kLateMs) - kLateMs, {});
+    const uint64_t late_ms = std::max(std::min(pass_ms_, turn.time_ms), kLateMs) - kLateMs;
+    from_ = ExpiryKey(std::min(late_ms, left_ms), {});
   }
   until_ms_ = pass_ms_ = turn.time_ms;
   NextPage(turn);
@@ -48,7 +59,8 @@ void Sweeper::BeginExpired(const Turn& turn) {
 // A pass goes as far as keys had expired when it began, so that it ends, however many expire
 // meanwhile.
 void Sweeper::NextPage(const Turn& turn) {
-  scanning_ = shared_.active_expiry() && !shared_.disk_failed();
+  const bool pauses = shared_.stands_down() && shared_.DeliveryIn(*turn.view) != nullptr;
+  scanning_ = shared_.active_expiry() && !shared_.disk_failed() && !pauses;
   if (scanning_) {
     // It need not wait for what has been written last, least of all by the page before.
     page_sequence_ = shared_.store().durable();
@@ -60,43 +72,118 @@ void Sweeper::NextPage(const Turn& turn) {
 }
 
 void Sweeper::OnScanned(std::vector<Entry> entries, const Turn& turn) {
-  scanning_ = false;
-  if (entries.empty()) return shared_.eviction().set_swept_ms(next_ms_ - kIdleMs);
-  for (const Entry& entry : entries) Bury(entry, page_sequence_, turn);
-  from_ = std::move(entries.back().key) + '\0';  // behind it
-  NextPage(turn);
+  if (entries.empty()) {
+    scanning_ = false;
+    // The next pass may find all of it again, so it rests as long as this one took.
+    if (std::exchange(lacks_majority_, false)) {
+      next_ms_ = std::max(next_ms_, 2 * turn.now_ms - began_ms_);
+    }
+    return shared_.eviction().set_swept_ms(began_ms_);
+  }
+  from_ = entries.back().key + '\0';  // behind it
+  ++open_;
+  awaits_page_ = true;
+  for (const Entry& entry : entries) Sweep(entry, page_sequence_, false, turn);
+  OnOneDone(turn);
+}
+
+void Sweeper::OnOneDone(const Turn& turn) {
+  if (--open_ == 0 && std::exchange(awaits_page_, false)) NextPage(turn);
+}
+
+bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
+  if ((shared_.channels().wished() & EventBit('x')) == 0) return false;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(node_.VnodeOfRecordKey(record_key));
+  return shared_.settings().rules.expire_by_write && shared_.DeliveryIn(*turn.view) != nullptr &&
+         DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
+}
+
+void Sweeper::Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+  if (!BuryHere(expired, as_of, is_told, turn)) AskPrimary(expired.key, turn);
+}
+
+// False: it has to be written.
+bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+  const auto parts = SplitExpiryKey(expired.key);
+  if (!parts.has_value()) return true;
+  const std::string key(parts->record_key);
+  Stripe& stripe = shared_.stripe(shared_.StripeOf(node_.VnodeOfRecordKey(key))).stripe;
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = is_told ? nullptr : stripe.FindAsOf(as_of, key, expired.value);
+  if (entry == nullptr) {
+    entry = node_.FindOrDefer(stripe, key, [&] {
+      return [this, expired, is_told](const Turn& later) { Sweep(expired, 0, is_told, later); };
+    });
+  }
+  if (entry == nullptr) return true;
+  const uint64_t ms = parts->expires_ms;
+  const bool by_write = ExpiresByWrite(key, turn);
+  // The entry may be that of a write in flight, which does not show yet.
+  if (by_write && entry->logged != nullptr) {
+    left_ms_ = std::min(left_ms_, ms);
+    return true;
+  }
+  const bool has_it = std::ranges::count(entry->record.versions, ms, &Version::expires_ms) > 0;
+  if (by_write && has_it && !is_told) return false;
+  const Version* newest = Newest(entry->record);
+  const bool ends =
+      newest != nullptr && newest->expires_ms != kNever && newest->DeadAt(turn.time_ms);
+  const uint64_t version = ends ? newest->WrittenAt() : 0;
+  if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms)) {
+    stripe.DropExpiryEntry(expired.key);
+  } else if (DbOf(key) != kOwnDatabase) {
+    shared_.NoteExpired();
+    if (ends && !by_write) TellExpired(key, version, turn);
+  }
+  return true;
+}
+
+void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
+  const auto parts = SplitExpiryKey(expiry_key);
+  const uint64_t ms = parts->expires_ms;
+  left_ms_ = std::min(left_ms_, ms);
+  const uint32_t vnode = node_.VnodeOfRecordKey(parts->record_key);
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  if (!replicas.IsMajority(turn.view->AliveOf(replicas))) {
+    lacks_majority_ = true;
+    return;
+  }
+  const bool is_primary = turn.view->PrimaryOf(vnode) == kSelf;
+  if (!is_primary && ms + kLeftToPrimaryMs > pass_ms_) return;
+  const auto hear = [this, expiry_key, is_primary](JobResult&& result, const Turn& then) {
+    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, 0, true, then);
+    if (result.reply == ":1\r\n" && is_primary) shared_.NoteExpired();
+    OnOneDone(then);
+  };
+  ++open_;
+  node_.SendOwn(
+      CommandOnRecord(node_.topology(), ExpireRow(), parts->record_key, std::to_string(ms)), {},
+      hear, turn);
 }
 
 // Each replica buries it; the primary tells.
-void Sweeper::TellExpired(std::string_view record_key, const Turn& turn) {
+void Sweeper::TellExpired(std::string_view record_key, uint64_t version, const Turn& turn) {
   const uint32_t vnode = node_.VnodeOfRecordKey(record_key);
   KeyEvents events;
   if (shared_.ListenTo(&events) == nullptr || turn.view->PrimaryOf(vnode) != kSelf) return;
   const auto parts = SplitRecordKey(record_key);
-  if (parts->db == kOwnDatabase) return;
-  events.push_back({std::string(parts->key), parts->db, 'x', "expired"});
+  events.push_back({std::string(parts->key), parts->db, 'x', "expired", version});
   shared_.TellEvents(events, 0, shared_.LaneOfVnode(vnode), turn.out);
 }
 
-void Sweeper::Bury(const Entry& expired, uint64_t as_of, const Turn& turn) {
-  const auto parts = SplitExpiryKey(expired.key);
-  if (!parts.has_value()) return;
-  const std::string key(parts->record_key);
-  Stripe& stripe = shared_.stripe(shared_.StripeOf(node_.VnodeOfRecordKey(key))).stripe;
-  std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = stripe.FindAsOf(as_of, key, expired.value);
-  if (entry == nullptr) {
-    entry = node_.FindOrDefer(stripe, key, [&] {
-      return [this, expired](const Turn& later) { Bury(expired, 0, later); };
-    });
-  }
-  if (entry == nullptr) return;
-  const bool is_done = parts->expires_ms >= kExpiryOfDone;
-  if (stripe.BuryExpired(*entry, is_done ? parts->expires_ms : turn.time_ms)) {
-    if (DbOf(key) != kOwnDatabase) shared_.NoteExpired();
-    TellExpired(key, turn);
-  } else {
-    stripe.DropExpiryEntry(expired.key);
+// An eviction whose outcome was unknown is told if the key is gone.
+void Sweeper::CheckDoubted(const Turn& turn) {
+  for (const KeyEvent& event : shared_.event_delivery().TakeDoubted()) {
+    const std::string_view args[] = {RecordRow().name, event.key};
+    const auto read = LocateCommand(node_.topology(), {&RecordRow(), args, event.db});
+    const auto hear = [this, event, vnode = read->vnode](JobResult&& result, const Turn& then) {
+      Record record;
+      if (!RecordOfReply(result.reply, &record)) return shared_.event_delivery().AddDoubted(event);
+      const Version* newest = Newest(record);
+      if (newest != nullptr && newest->kind != Kind::kTombstone) return;
+      shared_.TellEvents({event}, 0, shared_.LaneOfVnode(vnode), then.out);
+    };
+    node_.SendOwn(read, {.writes = false, .confirm = true}, hear, turn);
   }
 }
 

@@ -2,6 +2,13 @@
 // time, and turns expired versions into tombstones of the same dot. Every replica does this for
 // itself; nothing is sent, because expired and buried count as equal everywhere.
 //
+// While somebody wants `expired` events that will not do: replicas do not agree on who the primary
+// is at that moment, and one that has missed a write would tell of a key that lives. Then the
+// primary deletes the key by a guarded write (_expire), and the write that replaces an expired
+// value, this one or a client's, tells the event. The other replicas leave the key alone, and ask
+// the primary if it is still there after a while. Without a majority the event waits. A key with a
+// live sibling is not deleted: each replica buries it when the primary has told.
+//
 // RocksDB passes over what was deleted one by one, so each pass begins where the last one ended,
 // and a bit earlier, for what has come in late. What comes later still waits for the pass from the
 // column's start that there is once a minute, and after a pause.
@@ -39,9 +46,15 @@ class Sweeper {
   void BeginExpired(const Turn& turn);
   void BeginDecisions(const Turn& turn);
   void NextPage(const Turn& turn);
-  // `expired` has the record as it was when `as_of` was durable.
-  void TellExpired(std::string_view record_key, const Turn& turn);
-  void Bury(const Entry& expired, uint64_t as_of, const Turn& turn);
+  void OnOneDone(const Turn& turn);
+  bool ExpiresByWrite(std::string_view record_key, const Turn& turn);
+  // `expired` has the record as it was when `as_of` was durable. `is_told`: the primary has said
+  // that there is nothing to write or to tell of it.
+  void Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
+  bool BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
+  void AskPrimary(const std::string& expiry_key, const Turn& turn);
+  void TellExpired(std::string_view record_key, uint64_t version, const Turn& turn);
+  void CheckDoubted(const Turn& turn);
 
   Node& node_;
   Shared& shared_;
@@ -53,6 +66,11 @@ class Sweeper {
   uint64_t next_ms_ = 0;        // when the next one does,
   uint64_t from_start_ms_ = 0;  // and from when on that is one from the start
   uint64_t decisions_ms_ = 0;   // when it is the decisions' turn
+  uint64_t began_ms_ = 0;       // when this pass began
+  uint64_t left_ms_ = UINT64_MAX;  // the earliest expiry that it has left for the next one
+  bool lacks_majority_ = false;    // for some of these
+  size_t open_ = 0;                // commands in flight
+  bool awaits_page_ = false;       // the next page is asked for when they have ended
 };
 
 }  // namespace kindred

@@ -353,9 +353,11 @@ void ServerProcess::Stop() {
   if (!shared_->links().empty()) std::this_thread::sleep_for(kStandDown);
   const auto deadline = Clock::now() + kDrainMax;
   const auto drained = [](const auto& loop) { return loop->drained(); };
-  while (!std::all_of(loops_.begin(), loops_.end(), drained) && Clock::now() < deadline) {
-    std::this_thread::sleep_for(kDrainLookEvery);
-  }
+  const auto is_at_rest = [&] {
+    const auto is_alive = [view = shared_->view()](Peer peer) { return view->alive(peer); };
+    return std::ranges::all_of(loops_, drained) && !shared_->event_delivery().IsWaiting(is_alive);
+  };
+  while (!is_at_rest() && Clock::now() < deadline) std::this_thread::sleep_for(kDrainLookEvery);
   for (auto& loop : loops_) loop->BeginStop();
   for (auto& loop : loops_) loop->Join();
   workers_->Stop();

@@ -28,6 +28,9 @@ struct KeyEvent {
   uint8_t db = 0;
   char letter = 'g';      // its class
   std::string name = {};  // "set"; empty: it has none, the key has just changed
+  // Of `expired` and `evicted`: when the value that has ended was written, which is the same at
+  // all replicas and so identifies the event (channels/event_delivery.h). 0: not known.
+  uint64_t version = 0;
 
   // A miss changes nothing.
   bool changes() const { return letter != 'm'; }

@@ -205,6 +205,7 @@ void TestNode::Flush(uint64_t now_ms) {
   Outbox out;
   std::swap(out, node_->outbox());
   CHECK(out.handovers.empty());  // there is one loop
+  if (on_publish) std::ranges::for_each(out.publishes, on_publish);
   for (Outbox::Send& send : out.sends) {
     if (IndexOf(send.to) != index_) outside_.request(IndexOf(send.to), std::move(send.message));
   }

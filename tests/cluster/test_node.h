@@ -76,6 +76,9 @@ class TestNode {
   void RunLoads(uint64_t now_ms);  // loads and scans that were asked for
   void EndTurn(uint64_t now_ms);
 
+  // Sees what is published to the clients of this node.
+  std::function<void(const Publish&)> on_publish;
+
   Node& node() { return *node_; }
   Shared& shared() { return *shared_; }
   MemoryStore& store() { return store_; }

@@ -515,7 +515,8 @@ void World::DrawMove() {
   if (nodes_[index]->node().view().members().size() == 1) return TryToJoin(index);
   const std::string id = nodes_[index]->id();
   std::vector<std::string> change = {"leave", id};
-  if (moves_.Chance(0.3)) change = {"weight", id, moves_.Chance(0.5) ? "1" : "2"};
+  if (moves_.Chance(0.3) || options_.nobody_leaves)
+    change = {"weight", id, moves_.Chance(0.5) ? "1" : "2"};
   const auto& nodes = nodes_[by]->node().view().topology().nodes();
   const auto leaving = std::ranges::count_if(nodes, &NodeInfo::is_leaving);
   if (change[0] == "leave" && nodes.size() - static_cast<size_t>(leaving) <= members_min_) return;

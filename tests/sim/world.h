@@ -84,6 +84,8 @@ struct WorldOptions {
   bool users = false;
   // No node crashes; the other faults stay.
   bool no_crashes = false;
+  // With `moves`: nodes only join, and get other shares.
+  bool nobody_leaves = false;
   size_t nodes = 0;  // 0: as the seed draws it
 };
 

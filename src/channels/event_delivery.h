@@ -1,0 +1,97 @@
+// Delivers `expired` and `evicted` notifications exactly once to each node that has subscribers.
+//
+// No client is answered for these events, so nobody would notice a lost one. A notification is a
+// Publish whose id is a hash of the channel and of the version that has ended. The sender keeps it
+// until Published comes back, and sends it again meanwhile. The receiver remembers the ids and
+// drops repeats, also those of another sender: a primary that does not know whether its write has
+// taken effect tells the event, and so may the next primary.
+//
+// All of it is in memory. What is kept for a node is dropped when that node restarts, as its
+// subscribers are gone, and from the oldest on beyond kKeptBytesMax.
+//
+// Any thread; one lock, which may be taken under a stripe's.
+#ifndef KINDRED_CHANNELS_EVENT_DELIVERY_H_
+#define KINDRED_CHANNELS_EVENT_DELIVERY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "channels/channel_directory.h"
+#include "message/outbox.h"
+#include "value/key_event.h"
+
+namespace kindred {
+
+class EventDelivery {
+ public:
+  static constexpr uint64_t kResendMs = 250;
+  static constexpr size_t kKeptBytesMax = size_t{64} << 20;  // for each node
+  static constexpr size_t kRememberedMin = 400'000;          // ids; up to twice as many are
+
+  // Both are rules that the simulator leaves out. `directory` outlives it.
+  EventDelivery(const ChannelDirectory& directory, bool resends, bool drops_repeats)
+      : directory_(directory), resends_(resends), drops_repeats_(drops_repeats) {}
+
+  // Whether a Publish, or its answer, is one of these.
+  static bool Owns(uint64_t id) { return (id & kIdBit) != 0; }
+
+  // `version`: see KeyEvent.
+  void Send(std::string channel, std::string message, uint64_t version, uint32_t lane, Outbox* out);
+  // Whether this node has got it before. From now on it has.
+  bool IsRepeat(uint64_t id);
+  void OnPublished(Peer from, uint64_t id);
+
+  using PeerTest = std::function<bool(Peer)>;
+  void OnTick(uint64_t now_ms, const PeerTest& is_member, const PeerTest& is_alive, Outbox* out);
+  // Whether a node that is alive has not answered something yet.
+  bool IsWaiting(const PeerTest& is_alive) const;
+
+  // Events that are true only if a write of unknown outcome has taken effect, until the sweeper
+  // finds that out.
+  void AddDoubted(const KeyEvent& event);
+  KeyEvents TakeDoubted();
+
+ private:
+  static constexpr uint64_t kIdBit = uint64_t{1} << 63;
+  static constexpr size_t kResentMax = 20'000;   // to one node at a time; the rest waits
+  static constexpr size_t kDoubtedMax = 10'000;  // more are dropped
+
+  struct Kept {
+    uint32_t lane = 0;
+    uint64_t round = 0;  // in which it was sent
+    Publish publish;
+
+    size_t bytes() const { return sizeof(Kept) + publish.channel.size() + publish.message.size(); }
+  };
+  struct Queue {
+    uint64_t life = 0;                   // of the node
+    std::deque<Kept> kept;               // in the order of sending; the first one is open
+    absl::flat_hash_set<uint64_t> open;  // ids that are not answered
+    size_t bytes = 0;
+
+    void Trim();
+  };
+
+  bool IsRepeatLocked(uint64_t id);
+
+  const ChannelDirectory& directory_;
+  const bool resends_;
+  const bool drops_repeats_;
+  mutable std::mutex mutex_;
+  std::map<Peer, Queue> queues_;  // guarded by mutex_, as all below
+  absl::flat_hash_set<uint64_t> recent_, older_;
+  KeyEvents doubted_;
+  uint64_t round_ = 0;  // of resending
+  uint64_t next_round_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CHANNELS_EVENT_DELIVERY_H_

@@ -1,0 +1,174 @@
+// Keys expire while nodes are paused, cut off, restarted or joined. A subscriber hears `expired`
+// once for each key that has expired, and never for one that was given more time. If nodes crash it
+// may miss some.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/sim/world.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kExpiredChannel = "__keyevent@0__:expired";
+constexpr uint64_t kExpiryTimeoutMs = 300;
+
+enum class Trouble : uint8_t { kFaults, kCrashes, kRollingRestart, kJoins };
+
+class ExpiringKeys {
+ public:
+  // `listeners`: the first so many nodes have a subscriber.
+  ExpiringKeys(World& world, size_t listeners) : world_(world), heard_(listeners) {
+    for (size_t node = 0; node < listeners; ++node) {
+      world.node(node).on_publish = [this, node](const Publish& publish) {
+        ++heard_[node][publish.message];
+      };
+      world.node(node).node().announcer().Add(ChannelKind::kChannel, kExpiredChannel);
+    }
+    Configure();
+    Write();
+  }
+
+  void Stop() { stopped_ = true; }
+  size_t expired() const { return static_cast<size_t>(std::ranges::count(keys_, 1, &Key::least)); }
+
+  // Empty: nothing. With `may_miss` only what is heard too often is wrong.
+  std::string Wrong(bool may_miss) {
+    for (size_t node = 0; node < heard_.size(); ++node) {
+      for (size_t i = 0; i < keys_.size(); ++i) {
+        const int heard = heard_[node][NameOf(i)];
+        if (heard <= keys_[i].most && (may_miss || heard >= keys_[i].least)) continue;
+        return "node " + std::to_string(node) + " heard " + std::to_string(heard) + " times of " +
+               NameOf(i);
+      }
+    }
+    return {};
+  }
+
+ private:
+  struct Key {  // how often it is to be heard of
+    int least = 0;
+    int most = 1;
+  };
+  static std::string NameOf(size_t index) { return "e" + std::to_string(index); }
+
+  // Every node, in each of its lives, wants the events and knows the subscribers. The links of this
+  // world lose messages without breaking, so it is not left to them.
+  void Configure() {
+    for (size_t node = 0; node < world_.size(); ++node) {
+      if (!world_.node(node).up()) continue;
+      Shared& shared = world_.node(node).shared();
+      shared.channels().Wish(~kWantsChanges, EventBit('E') | EventBit('x'));
+      for (size_t listener = 0; listener < heard_.size(); ++listener) {
+        if (listener == node || !world_.node(listener).up()) continue;
+        Audience news{.life = world_.node(listener).shared().changes().life()};
+        news.items.push_back({ChannelKind::kChannel, std::string(kExpiredChannel), 1});
+        shared.channels().OnNews(shared.PeerOf(world_.node(listener).id()), news);
+      }
+    }
+    world_.After(2000, [this] { Configure(); });
+  }
+
+  void Command(std::vector<std::string> args, std::function<void(const std::string&)> done) {
+    const size_t node = world_.random().Below(world_.size());
+    if (!world_.can_serve_clients(node) || world_.node(node).shared().stands_down()) return;
+    world_.Command(node, std::move(args), {}, kExpiryTimeoutMs, std::move(done));
+  }
+
+  void Write() {
+    if (stopped_) return;
+    world_.After(world_.random().Below(20'000), [this] { Write(); });
+    const size_t index = keys_.size();
+    keys_.emplace_back();
+    const uint64_t ttl_ms = 20 + world_.random().Below(600);
+    Command({"set", NameOf(index), "v", "px", std::to_string(ttl_ms)},
+            [this, index, ttl_ms](const std::string& reply) {
+              if (reply != "+OK\r\n") return;
+              keys_[index].least = 1;
+              const uint64_t delay_us = world_.random().Below(ttl_ms * 1000 + 100'000);
+              world_.After(delay_us, [this, index] { Touch(index); });
+            });
+  }
+
+  // About when it expires. The reply says whether it had.
+  void Touch(size_t index) {
+    const std::string key = NameOf(index);
+    const uint64_t kind = world_.random().Below(5);
+    if (kind == 0) return Command({"get", key}, [](const std::string&) {});
+    if (kind > 2) return;
+    keys_[index].least = 0;
+    const auto hear = [this, index](const std::string& reply) {
+      const bool had_expired = reply == ":0\r\n" || reply == "$-1\r\n";
+      if (!reply.starts_with('-')) keys_[index] = had_expired ? Key{1, 1} : Key{0, 0};
+    };
+    kind == 1 ? Command({"persist", key}, hear) : Command({"getset", key, "w"}, hear);
+  }
+
+  World& world_;
+  std::vector<std::map<std::string, int>> heard_;  // by node and key
+  std::vector<Key> keys_;
+  bool stopped_ = false;
+};
+
+std::string RunExpiries(uint64_t seed, Trouble trouble, const Rules& rules, size_t* expired) {
+  WorldOptions options;
+  options.rules = rules;
+  options.no_crashes = trouble != Trouble::kCrashes;
+  options.calm = trouble == Trouble::kRollingRestart || trouble == Trouble::kJoins;
+  options.moves = options.nobody_leaves = trouble == Trouble::kJoins;
+  options.leases = seed % 2 == 0;
+  options.settling = options.healing = seed % 3 == 0;
+  World world(seed, options);
+  ExpiringKeys keys(world, trouble == Trouble::kRollingRestart ? 1 : 3);
+  for (size_t node = 1; trouble == Trouble::kRollingRestart && node < 3; ++node) {
+    world.RunUntil(world.now_us() + 300'000);
+    world.RestartInOrder(node, 300'000);
+  }
+  world.RunUntil(std::max<uint64_t>(world.now_us(), 1'500'000));
+  keys.Stop();
+  world.Heal();
+  world.RunUntil(world.now_us() + 3'500'000);
+  *expired += keys.expired();
+  return keys.Wrong(trouble == Trouble::kCrashes);
+}
+
+void ExpectEachHeardOnce(Trouble trouble, uint64_t seeds) {
+  size_t expired = 0;
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    EXPECT_EQ(RunExpiries(seed, trouble, {}, &expired), "") << "seed " << seed;
+  }
+  EXPECT_GT(expired, 20 * seeds);
+}
+
+bool IsMissed(bool Rules::*rule) {
+  Rules rules;
+  rules.*rule = false;
+  size_t expired = 0;
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    if (!RunExpiries(seed, Trouble::kFaults, rules, &expired).empty()) return true;
+  }
+  return false;
+}
+
+TEST(ExpiredEvents, ComeOnceThroughPausesAndPartitions) {
+  ExpectEachHeardOnce(Trouble::kFaults, 150);
+}
+TEST(ExpiredEvents, ComeAtMostOnceThroughCrashes) { ExpectEachHeardOnce(Trouble::kCrashes, 50); }
+TEST(ExpiredEvents, ComeOnceThroughARollingRestart) {
+  ExpectEachHeardOnce(Trouble::kRollingRestart, 20);
+}
+TEST(ExpiredEvents, ComeOnceWhileNodesJoin) { ExpectEachHeardOnce(Trouble::kJoins, 20); }
+
+TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
+  EXPECT_TRUE(IsMissed(&Rules::expire_by_write));
+  EXPECT_TRUE(IsMissed(&Rules::tell_unknown));
+  EXPECT_TRUE(IsMissed(&Rules::resend_events));
+  EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
+}
+
+}  // namespace
+}  // namespace kindred
