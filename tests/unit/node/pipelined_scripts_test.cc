@@ -65,8 +65,19 @@ TEST_F(PipelinedScriptsTest, ThoseThatHaveGatheredGoTogetherAndAreAnsweredEachFo
 TEST_F(PipelinedScriptsTest, ARefusalIsThatOfAll) {
   Gather(2);
   ASSERT_EQ(Gone(), 2u);
-  Ran("-NOQUORUM\r\n", Outcome::kRefused);
+  Ran("-MISCONF\r\n", Outcome::kRefused);
   Gone();
+  EXPECT_EQ(replies_, (Words{":0\r\n", "-MISCONF\r\n", "-MISCONF\r\n"}));
+}
+
+TEST_F(PipelinedScriptsTest, APrimaryWithoutAQuorumIsAskedAgainUntilTheDeadlineIsNear) {
+  Gather(2);
+  ASSERT_EQ(Gone(), 2u);
+  Ran("-NOQUORUM\r\n", Outcome::kRefused);
+  ASSERT_EQ(Gone(), 2u);
+  now_ms_ += 950;
+  Ran("-NOQUORUM\r\n", Outcome::kRefused);
+  EXPECT_EQ(Gone(), 0u);
   EXPECT_EQ(replies_, (Words{":0\r\n", "-NOQUORUM\r\n", "-NOQUORUM\r\n"}));
 }
 
