@@ -5,8 +5,33 @@
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
+#include "script/interpreter.h"
 
 namespace kindred {
+namespace {
+
+// Changes and messages wait outside Lua's memory until the script ends.
+constexpr size_t kPendingBytesMax = size_t{512} << 20;
+constexpr std::string_view kNoScriptMemory = "ERR not enough memory for this command in a script";
+
+// A key that is named twice counts once.
+size_t ChangeBytesOf(std::vector<Draft*> drafts) {
+  std::ranges::sort(drafts);
+  drafts.erase(std::unique(drafts.begin(), drafts.end()), drafts.end());
+  size_t bytes = 0;
+  for (const Draft* draft : drafts) bytes += draft->change_bytes();
+  return bytes;
+}
+
+size_t ValueBytesOf(const std::vector<Draft*>& drafts) {
+  size_t bytes = 0;
+  for (Draft* draft : drafts) {
+    if (const ValueView* value = draft->value()) bytes += value->payload.size();
+  }
+  return bytes;
+}
+
+}  // namespace
 
 ScriptRun::ScriptRun(const Script& script, const ScriptCall& script_call, KeyDrafts drafts,
                      const Call& call)
@@ -44,6 +69,8 @@ std::string_view ScriptRun::ErrorOfCalling(const CommandRow* row, Args args) con
     return "ERR Write commands are not allowed from read-only scripts.";
   }
   if (script_call_.lacks_replicas && (row->flags & kFlagWrite) != 0) return kNoReplicas;
+  const bool keeps_bytes = (row->flags & kFlagDenyOom) != 0 || row->name.ends_with("publish");
+  if (keeps_bytes && pending_bytes_ > kPendingBytesMax) return kNoScriptMemory;
   // Once it has written it is not stopped in the middle.
   const bool is_full = call_.is_full || script_call_.is_full;
   const bool may_add = !is_full || script_.allow_oom || has_written_;
@@ -105,7 +132,15 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
     drafts.push_back(key.draft);
     if (keyspace_.has_value()) keys.push_back(key);
   }
+  // MGET can name one large value thousands of times.
+  if (row.name == "mget" && ValueBytesOf(drafts) > Interpreter::kBytesMax) {
+    return reply.Error(kNoScriptMemory);
+  }
+  const bool writes = (row.flags & kFlagWrite) != 0;
+  // An earlier command of the transaction may have made what is taken off here.
+  if (writes) pending_bytes_ -= std::min(pending_bytes_, ChangeBytesOf(drafts));
   RunCommand(row, args, drafts, call_, reply);
+  if (writes) pending_bytes_ += ChangeBytesOf(drafts);
   for (const KeyDraft& key : keys) keyspace().OnCommand(key);
 }
 

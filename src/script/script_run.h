@@ -74,6 +74,7 @@ class ScriptRun {
   size_t wanted_bytes_ = 0;                         // of their names
   std::optional<ScriptKeyspace> keyspace_;          // from the first command over it on
   uint32_t resets_ = 0;                             // see ScriptQueries::Command
+  size_t pending_bytes_ = 0;  // of the changes and messages that the script has made
   Random random_;
   bool has_written_ = false;  // then it goes on, however full the node is
   int protocol_ = 2;

@@ -47,6 +47,7 @@ void ScriptRun::RunKeyless(const CommandRow& row, Args args, ReplyWriter& reply)
 bool ScriptRun::RunHere(const CommandRow& row, Args args, ReplyWriter& reply) {
   if (row.name.ends_with("publish")) {
     const bool shard = (row.channel_use & kChannelShard) != 0;
+    pending_bytes_ += sizeof(ScriptMessage) + args[1].size() + args[2].size();
     context().messages.push_back({shard, std::string(args[1]), std::string(args[2])});
     reply.Integer(static_cast<int64_t>(context().scripts->AudienceOf(shard, args[1])));
   } else if (row.name == "ping" && args.size() <= 2) {

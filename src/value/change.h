@@ -73,6 +73,7 @@ class Draft {
   void Take(Change next, bool buries = false);
   bool changed() const { return change_.what != Change::What::kNone; }
   // Of all that was taken.
+  size_t change_bytes() const { return std::string_view(change_.bytes).size(); }
   Change TakeChange() { return std::move(change_); }
 
  private:

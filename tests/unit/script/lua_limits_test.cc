@@ -166,6 +166,22 @@ TEST_F(LuaLimitsTest, WhatLeavesAScriptStopsAtTheMemoryLimit) {
   }
 }
 
+TEST_F(LuaLimitsTest, WhatCommandsKeepOrReturnIsBounded) {
+  LeaveTheLoop();
+  const std::string prefix = kManyReferences;
+  const auto reply = Eval(prefix +
+                              "for i = 1, 600 do redis.call('set', KEYS[1], s) end "
+                              "for i = 1, #t do t[i] = KEYS[1] end "
+                              "return redis.call('mget', unpack(t))",
+                          {"k"});
+  EXPECT_TRUE(reply.text.starts_with("ERR not enough memory")) << reply.text;
+  EXPECT_EQ(Get("k").size(), size_t{1} << 20);
+  const auto count = Eval(prefix +
+                          "local n = 0 while redis.pcall('set', 'k' .. n, s).ok do n = n + 1 end "
+                          "for i = 0, n do redis.call('del', 'k' .. i) end return n");
+  EXPECT_EQ(count.integer, 513);
+}
+
 TEST_F(LuaLimitsTest, GarbageDoesNotCountTowardsTheLimit) {
   EXPECT_EQ(RunInSmallSandbox("local live, s = ('x'):rep(10 * 2^20), ('y'):rep(2^17) "
                               "for i = 1, 200 do local _ = s .. i end"),
