@@ -34,7 +34,7 @@ class Eviction {
   enum class Room : uint8_t { kSome, kScarce, kNone };
   // When a write goes by the stripes' totals rather than by room(). kNever: they are not known.
   // kAlways: nothing is evicted, so the limit is exact.
-  enum class Recount : uint8_t { kNever, kWhenFull, kAlways };
+  enum class Recount : uint8_t { kNot, kWhenFull, kAlways };
 
   static constexpr size_t kLeastRecordBytes = 100;  // where these do not fit nothing does
 
@@ -82,7 +82,7 @@ class Eviction {
   EvictionSettings settings_;  // guarded by mutex_
   std::atomic<Room> room_{Room::kSome};
   std::atomic<uint64_t> bytes_max_{0};  // of settings_
-  std::atomic<Recount> recount_{Recount::kNever};
+  std::atomic<Recount> recount_{Recount::kNot};
   std::atomic<bool> wants_sweep_{false};
   std::atomic<uint64_t> swept_ms_{0};
   std::atomic<EvictionSettings::By> asked_by_{EvictionSettings::By::kNothing};

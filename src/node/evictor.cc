@@ -50,7 +50,7 @@ void Evictor::OnTick(const Turn& turn) {
   while (Go(turn)) {
   }
   const bool refuses = settings_.by == By::kNothing && !turn.view->IsFilling(kSelf);
-  eviction.set_recount(!counter_.is_counted() ? Eviction::Recount::kNever
+  eviction.set_recount(!counter_.is_counted() ? Eviction::Recount::kNot
                        : refuses              ? Eviction::Recount::kAlways
                                               : Eviction::Recount::kWhenFull);
   eviction.set_room(FindRoom(turn));
@@ -65,7 +65,7 @@ void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
   victims_.Set(settings);
   if (settings.bytes_max != 0) return;
   // The last tick under the old limit may have set these after the limit was removed.
-  shared_.eviction().set_recount(Eviction::Recount::kNever);
+  shared_.eviction().set_recount(Eviction::Recount::kNot);
   shared_.eviction().set_room(Eviction::Room::kSome);
 }
 
