@@ -26,7 +26,7 @@ void EventDelivery::Send(std::string channel, std::string message, uint64_t vers
     const uint64_t life = directory_.LifeOf(peer);
     std::lock_guard lock(mutex_);
     if (peer == kSelf) {
-      if (!IsRepeatLocked(id)) out->publishes.push_back(publish);
+      if (!IsRepeatLocked(id)) out->publishes.push_back({publish});
       continue;
     }
     out->sends.push_back({peer, lane, publish});

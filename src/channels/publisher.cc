@@ -17,7 +17,7 @@ Publisher::Begun Publisher::Begin(const What& what, const Alive& alive, Outbox* 
   for (const auto& [peer, clients] : reached) {
     if (peer == kSelf) {
       open.clients = clients;
-      out->publishes.push_back(publish);
+      out->publishes.push_back({publish});
       continue;
     }
     // Who is suspect may get it, but is not waited for.
@@ -33,19 +33,19 @@ void Publisher::Send(const ChannelDirectory& directory, uint32_t loop, Publish p
                      Outbox* out) {
   for (const auto& [peer, clients] : directory.Reached(publish.shard, publish.channel)) {
     if (peer == kSelf) {
-      out->publishes.push_back(publish);
+      out->publishes.push_back({publish});
     } else {
       out->sends.push_back({peer, loop, publish});
     }
   }
 }
 
-Published Publisher::OnPublish(Publish publish, Outbox* out) {
+Published Publisher::OnPublish(Peer from, Publish publish, Outbox* out) {
   const std::map<Peer, uint64_t> reached = directory_.Reached(publish.shard, publish.channel);
   const auto here = reached.find(kSelf);
   if (here == reached.end()) return {publish.id, 0};
   const Published published{publish.id, here->second};
-  out->publishes.push_back(std::move(publish));
+  out->publishes.push_back({std::move(publish), from});
   return published;
 }
 

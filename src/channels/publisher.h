@@ -47,7 +47,7 @@ class Publisher {
   static void Send(const ChannelDirectory& directory, uint32_t loop, Publish publish, Outbox* out);
 
   // Another node's client has published something; it is to be answered.
-  Published OnPublish(Publish publish, Outbox* out);
+  Published OnPublish(Peer from, Publish publish, Outbox* out);
 
   void OnPublished(Peer from, const Published& published, Outbox* out);
   void OnLinkDown(Peer peer, Outbox* out);

@@ -618,7 +618,6 @@ struct Publish {
   bool shard = false;
   std::string channel;
   std::string message;
-  uint16_t from = 0;  // Is not sent: the Peer that it has come from.
 };
 struct Published {
   uint64_t id = 0;

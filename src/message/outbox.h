@@ -76,7 +76,11 @@ struct Outbox {
     std::function<void()> run;
   };
 
-  std::vector<Publish> publishes;    // for the clients of this node that have subscribed
+  struct Delivery : Publish {
+    Peer from = kSelf;  // the node that it has come from
+  };
+
+  std::vector<Delivery> publishes;   // for the clients of this node that have subscribed
   std::vector<KeysChanged> changed;  // for clients of this node that keep copies
   std::vector<Send> sends;
   std::vector<Answer> answers;

@@ -132,11 +132,11 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
   return {true, 0, 0};
 }
 
-void Node::OnPublishMessage(LinkId link, Publish&& publish, const Turn& turn) {
+void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn) {
   const uint64_t id = publish.id;
   const bool is_repeat = EventDelivery::Owns(id) && shared_.event_delivery().IsRepeat(id);
   const Published published =
-      is_repeat ? Published{id, 0} : publisher_.OnPublish(std::move(publish), turn.out);
+      is_repeat ? Published{id, 0} : publisher_.OnPublish(from, std::move(publish), turn.out);
   turn.out->answers.push_back({link, 0, published});
 }
 
@@ -292,10 +292,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                    turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
                  },
                  [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
-                 [&](Publish& m) {
-                   m.from = from;
-                   OnPublishMessage(link, std::move(m), turn);
-                 },
+                 [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
                  [&](Published& m) {
                    EventDelivery::Owns(m.id) ? shared_.event_delivery().OnPublished(from, m.id)
                                              : publisher_.OnPublished(from, m, turn.out);

@@ -216,7 +216,7 @@ class Node {
   Turn TurnAt(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
-  void OnPublishMessage(LinkId link, Publish&& publish, const Turn& turn);
+  void OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn);
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);
   void DispatchEarly(const Turn& turn);
   void SettleHandovers(const Turn& turn);

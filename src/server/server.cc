@@ -365,9 +365,9 @@ void Server::AtomicLimit::Set(const BufferLimit& limit) {
   soft_s.store(limit.soft_seconds, std::memory_order_relaxed);
 }
 
-void Server::Deliver(std::vector<Publish>* publishes) {
+void Server::Deliver(std::vector<Outbox::Delivery>* publishes) {
   std::shared_ptr<const ClusterView> view;
-  for (Publish& publish : *publishes) {
+  for (Outbox::Delivery& publish : *publishes) {
     Subscribers::Accepts on_cluster_port;
     if (publish.from != kSelf && IsKeyspaceEvent(publish)) {
       if (view == nullptr) view = shared_.view();

@@ -68,7 +68,7 @@ class Server {
   SlotMaps& slot_maps() { return slot_maps_; }
   Tracking& tracking() { return tracking_; }
   // What was published for this node's clients, by them or elsewhere; leaves nothing of it.
-  void Deliver(std::vector<Publish>* publishes);
+  void Deliver(std::vector<Outbox::Delivery>* publishes);
   // These keys have changed: whoever keeps copies hears of it. Leaves nothing of it.
   void TellChanged(std::vector<KeysChanged>* changed);
   // Whose subscriptions a client is told of: those of the whole cluster, or, on the cluster face,

@@ -86,10 +86,10 @@ TEST_F(PublisherTest, WhoIsGoneSuspectOrLateIsNotWaitedFor) {
 
 TEST_F(PublisherTest, WhatOthersPublishIsForOwnClientsOnly) {
   Subscribe(kA, 2);
-  EXPECT_EQ(publisher_.OnPublish({9, false, "c", "m"}, &out_).clients, 0);
+  EXPECT_EQ(publisher_.OnPublish(kA, {9, false, "c", "m"}, &out_).clients, 0);
   EXPECT_TRUE(out_.empty());
   Subscribe(kSelf, 1);
-  const Published published = publisher_.OnPublish({9, false, "c", "m"}, &out_);
+  const Published published = publisher_.OnPublish(kA, {9, false, "c", "m"}, &out_);
   EXPECT_EQ(published.id, 9);
   EXPECT_EQ(published.clients, 1);
   EXPECT_EQ(out_.publishes.size(), 1);
