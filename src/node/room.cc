@@ -33,7 +33,7 @@ Eviction::Room RoomNow(Shared& shared) {
   const Eviction& eviction = shared.eviction();
   const Room room = eviction.room();
   const Eviction::Recount recount = eviction.recount();
-  if (recount == Eviction::Recount::kNever) return room;
+  if (recount == Eviction::Recount::kNot) return room;
   if (room == Room::kSome && recount == Eviction::Recount::kWhenFull) return room;
   const uint64_t bytes_max = eviction.bytes_max();
   if (bytes_max == 0 || TotalKeptBytes(shared) + Eviction::kLeastRecordBytes <= bytes_max) {

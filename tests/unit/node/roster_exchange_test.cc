@@ -74,8 +74,8 @@ TEST_F(RosterExchangeTest, ARosterThatOnlyTheKeyHasIsAskedFor) {
   EXPECT_FALSE(AsksForTheKey(ServeDisk())) << "there is none yet";
   Replicate copy;
   LocateKey(node_->view().topology(), "roster", kOwnDatabase, &copy.key);
-  const Change put =
-      Change::Put({Kind::kString, kNever, std::string(16, '\0') + Later("user alice on").Encode()});
+  const auto put = kindred::Change::Put(
+      {Kind::kString, kNever, std::string(16, '\0') + Later("user alice on").Encode()});
   copy.record = Put({}, {}, VersionOf({7, TimeOfMs(now_ms_)}, put, /*guarded=*/true));
   Receive(1, std::move(copy));
   ServeDisk();

@@ -25,7 +25,7 @@ class RosterKeyTest : public testing::Test {
     return stands.text();
   }
 
-  const Roster first_, one_{1, "one"}, two_{2, "two"}, three_{3, "three"};
+  const Roster first_{}, one_{1, "one"}, two_{2, "two"}, three_{3, "three"};
   Call call_;
   std::string value_;
 };

@@ -52,7 +52,7 @@ TEST_F(RenamedCommandsTest, UsersOfTheFileAreThoseOfTheServer) {
       config_.LoadText("requirepass pw\nuser alice on >secret ~* +get\n", "redis.conf").ok());
   session_.reset();
   server_ = std::make_unique<Server>(config_, shared_, host_, ProcessIdentity());
-  ASSERT_TRUE(server_->SettleUsers(/*joined=*/false, kNow).ok());
+  ASSERT_TRUE(server_->SettleUsers(/*joined=*/false).ok());
   Open(Face::kPlain);
   EXPECT_TRUE(Say("GET k\r\n").starts_with("-NOAUTH"));
   EXPECT_EQ(Say("AUTH pw\r\n"), "+OK\r\n");
