@@ -21,13 +21,13 @@ constexpr std::string_view kHead = R"(# Commands
 <!-- Made from the command rows in src/: `KINDRED_WRITE=1 unit_server` writes it anew. -->
 
 Replies and error texts are those of Redis 7.2, in RESP2 and RESP3. Where Kindred does something else, the
-line says so after **Here:**. [Several keys at once](comparison.md#several-keys) and
-[what is missing](comparison.md#differences-from-redis) have pages of their own.
+line says so after **Here:**. [Several keys at once](compatibility.md#transactions-and-multi-key-commands) and
+[what is missing](compatibility.md#differences-from-redis) have pages of their own.
 
 | face | what commands see |
 | --- | --- |
 | plain (`port`) | all keys of the cluster, from any node, in 16 databases |
-| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served; only a client with an [old slot map](operating.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
+| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served; only a client with an [old slot map](compatibility.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
 
 What stands in `[]` may be left out, of what stands in `<>` one is needed, and `...` is more of the
 same. `HELP` behind a name that has subcommands explains them: `CLIENT HELP`, `DEBUG HELP`.

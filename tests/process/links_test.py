@@ -19,7 +19,7 @@ def files(*patterns):
 
 def test_links_between_pages_lead_somewhere(_):
     broken = []
-    for name in files("README.md", "docs/*.md", "*/README.md", "*/*/README.md"):
+    for name in files("*.md", "docs/*.md", "*/README.md", "*/*/README.md"):
         for link in pages.links(name):
             if re.match(r"\w+:", link):
                 continue  # another site

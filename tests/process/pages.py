@@ -1,5 +1,5 @@
-"""The pages for users, README.md and docs/*.md, as what a test can hold them to: examples, headings
-and links.
+"""The pages for users, README.md, CONTRIBUTING.md and docs/*.md, as what a test can hold them to:
+examples, headings and links.
 
 An example is a line that begins with `$ ` in a block of code, the lines that continue it with `> `,
 and below them what it prints. There a line `...` stands for any number of lines.
@@ -14,7 +14,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 
 @dataclasses.dataclass
 class Example:
-    place: str  # "docs/operating.md:17"
+    place: str  # "docs/cluster.md:17"
     command: str
     printed: list  # lines
 
@@ -29,7 +29,8 @@ class Section:
 def names():
     """Of all pages, from the root."""
     docs = sorted(os.listdir(os.path.join(ROOT, "docs")))
-    return ["README.md", *(f"docs/{name}" for name in docs if name.endswith(".md"))]
+    return ["README.md", "CONTRIBUTING.md",
+            *(f"docs/{name}" for name in docs if name.endswith(".md"))]
 
 
 def read(name):

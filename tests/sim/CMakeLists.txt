@@ -15,7 +15,7 @@ add_executable(kindred_sim main.cc)
 target_link_libraries(kindred_sim PRIVATE kindred_sim_world CLI11::CLI11)
 kindred_use_precompiled_headers(kindred_headers kindred_sim_world kindred_sim)
 
-# What docs/operating.md says of gossip.
+# What docs/failures.md says of gossip.
 add_executable(gossip_table gossip_table.cc)
 target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)

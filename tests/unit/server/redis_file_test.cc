@@ -280,7 +280,8 @@ std::string TableForTheManual() {
 
 // KINDRED_WRITE=1 unit_server writes it anew.
 TEST(IdleOptions, TheManualHasThemAll) {
-  const auto path = std::filesystem::path(__FILE__).parent_path() / "../../../docs/operating.md";
+  const auto path =
+      std::filesystem::path(__FILE__).parent_path() / "../../../docs/configuration.md";
   std::ostringstream bytes;
   bytes << std::ifstream(path).rdbuf();
   std::string manual = bytes.str();
