@@ -8,6 +8,7 @@
 #include "node/internal_commands.h"
 #include "node/locate.h"
 #include "node/node.h"
+#include "node/seeker.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -36,7 +37,11 @@ uint64_t RosterChanges::Submit(RosterChange change, const Turn& turn) {
 void RosterChanges::Insist(RosterChange change, const Turn& turn) {
   change.deadline_ms = kNoRosterDeadline;
   waiting_.push_back({0, std::move(change)});
-  GoOn(turn);
+  // The founder's users are a new cluster's first roster. It has to be there before any other node
+  // is let in, or that would serve without a password for a moment.
+  const bool is_first = node_.seeker().state() == Seeker::State::kFounded &&
+                        shared_.roster().roster->time() == 0;
+  is_first ? ChangeHere(turn) : GoOn(turn);
 }
 
 bool RosterChanges::IsOrdered(const ClusterView& view) const {

@@ -137,6 +137,32 @@ def test_a_password_of_the_configuration_waits_for_a_majority_and_undoes_nothing
         wait_until(lambda s=server: logs_in(s, "alice"))
 
 
+def test_no_node_of_a_new_cluster_is_ever_without_its_password(directory):
+    def first_answer(server):
+        while server.process.poll() is None:
+            try:
+                with server.client() as client:
+                    return client("dbsize")
+            except ReplyError as error:
+                if str(error).startswith("NOAUTH"):
+                    return "NOAUTH"
+                assert str(error).startswith("LOADING"), error
+            except OSError:
+                pass
+        return "ended"
+
+    for turn in range(4):
+        cluster = Cluster(os.path.join(directory, str(turn)))
+        os.mkdir(os.path.join(directory, str(turn)))
+        join = ",".join(f"127.0.0.1:{server.peer_port}" for server in cluster)
+        for server in cluster:
+            server.start("--join", join, "--requirepass", "secret")
+        with ThreadPoolExecutor(3) as pool:
+            assert list(pool.map(first_answer, cluster)) == ["NOAUTH"] * 3
+        for server in cluster:
+            server.kill()
+
+
 def events_setting(server):
     with server.client() as client:
         return client("config", "get", "notify-keyspace-events")[1].decode()
