@@ -7,6 +7,7 @@
 #include "command/run_command.h"
 #include "node/primary_work.h"
 #include "node/shared.h"
+#include "resp/errors.h"
 
 namespace kindred {
 namespace {
@@ -188,6 +189,16 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   }
   const bool is_located = work.batch.front()->commands->IsLocatedBy(turn.view->topology());
   if (!is_located) return EndWithoutQuorum(work, Outcome::kRefused, turn);
+  // The work may have begun before its keys were displaced. No replica would answer its write.
+  const auto is_displaced = [this](const CachedRecord* entry) {
+    return shared_.IsDisplaced(entry->key());
+  };
+  if (std::ranges::any_of(work.base.entries(), is_displaced)) {
+    for (const OperationPtr& operation : work.batch) {
+      if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);
+    }
+    return End(work);
+  }
   Drafts drafts;
   for (size_t i = 0; i < work.base.size(); ++i) drafts.emplace_back(work.base[i], turn.time_ms);
   const bool leaves_trace = RunBatch(work, drafts, turn);
