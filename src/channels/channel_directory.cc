@@ -45,10 +45,10 @@ void ChannelDirectory::Wish(uint32_t mask, uint32_t events) {
   SetWishesLocked(kSelf, next);
 }
 
-Wishes ChannelDirectory::own_wishes() const {
+Wishes ChannelDirectory::WishesOf(Peer peer) const {
   std::lock_guard lock(mutex_);
-  const auto own = wishes_.find(kSelf);
-  return own == wishes_.end() ? Wishes{} : own->second;
+  const auto found = wishes_.find(peer);
+  return found == wishes_.end() ? Wishes{} : found->second;
 }
 
 std::vector<Peer> ChannelDirectory::PeersThatWish(uint32_t events) const {

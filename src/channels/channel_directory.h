@@ -50,7 +50,8 @@ class ChannelDirectory {
 
   // What this node wants to hear of keys, of what is in `mask`; the rest stays as it is.
   void Wish(uint32_t mask, uint32_t events);
-  Wishes own_wishes() const;
+  Wishes WishesOf(Peer peer) const;
+  Wishes own_wishes() const { return WishesOf(kSelf); }
   // What any node wants; and those that want some of `events`.
   uint32_t wished() const { return wished_.load(std::memory_order_relaxed); }
   std::vector<Peer> PeersThatWish(uint32_t events) const;

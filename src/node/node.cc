@@ -8,6 +8,7 @@
 #include "node/evictor.h"
 #include "node/gossiper.h"
 #include "node/hint_keeper.h"
+#include "node/kept_wishes.h"
 #include "node/locate.h"
 #include "node/seeker.h"
 #include "replica/valid_messages.h"
@@ -62,7 +63,9 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       far_counts_(shared),
       gossiper_(std::make_unique<Gossiper>(shared, seed)),
       announcer_(shared.channels(), loop, shared.changes().life()),
-      publisher_(shared.channels(), loop) {}
+      publisher_(shared.channels(), loop) {
+  if (loop == 0) RestoreWishes(shared);
+}
 Node::~Node() = default;
 
 void Node::OnSecond(uint64_t now_ms) {
@@ -286,7 +289,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  },
                  [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
                  [&](Audience& m) {
-                   shared_.channels().OnNews(from, m);
+                   TakeAudience(shared_, from, m);
                    if (m.anew) ForgetCopies(turn);
                    if (m.IsNothing()) return;
                    turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});

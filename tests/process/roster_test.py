@@ -181,6 +181,11 @@ def test_keyspace_events_outlive_a_rolling_restart(directory):
     assert events_setting(cluster[0]) == "$E"
     assert info(cluster[0], "kindred")["cluster_peer_protocol"] == \
         info(cluster[0], "kindred")["peer_protocol"]
+    # A node that starts while the one that was set is down knows of it as well.
+    cluster[0].stop()
+    cluster[2].stop()
+    cluster[2].start().wait_ready()
+    cluster.wait_ready(alive=2)
     keys = {b"key:%d" % number for number in range(30)}
     with cluster[1].client() as listener, cluster[2].client() as writer:
         listener("subscribe", "__keyevent@0__:set")
