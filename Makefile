@@ -31,6 +31,7 @@ deps-%:
 	@third_party/install-deps.sh $(subst -, ,$*)
 
 build: deps-build  ## Build build/kindred
+	@test -e build/kindred || echo "The first build takes about 5 minutes on two cores."
 	$(configure)
 	$(build) --target kindred
 
