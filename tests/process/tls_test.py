@@ -571,7 +571,11 @@ def test_a_cluster_without_tls_gets_it_by_a_restart(directory):
     cluster[1].kill()
     cluster[0].stop()
     cluster[0].start().wait_ready()
-    assert ports_told_by(cluster[0]) == wanted
+    with TlsClient(cluster[0].port + TLS_CLUSTER, context) as client:
+        addresses = [line.split()[1] for line in client("cluster", "nodes").decode().splitlines()]
+    assert {int(address.split("@")[0].split(":")[1]) for address in addresses} == wanted
+    wait_until(lambda: ports_told_by(cluster[0]) == wanted - {cluster[1].port + TLS_CLUSTER}, 10.0,
+               "the slot map leaves out the node that is down")
 
 
 def test_status_by_tls(directory):
