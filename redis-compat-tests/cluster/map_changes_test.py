@@ -87,9 +87,12 @@ class Driven:
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.process.stdout.readline() == "3\n", self.name
 
-    def expect(self, word, numbers):
+    def ask(self, word):
         print(word, file=self.process.stdin, flush=True)
-        answer = [int(number) for number in self.process.stdout.readline().split()]
+        return [int(number) for number in self.process.stdout.readline().split()]
+
+    def expect(self, word, numbers):
+        answer = self.ask(word)
         assert answer == numbers, f"{self.name}: {word}: {answer}"
 
     def close(self):
@@ -190,10 +193,21 @@ def test_other_libraries_find_all_keys_and_the_new_node(directory):
         for client in clients:
             client.expect("scan", [count, count])
         clients[0].expect("pipeline", [count])
+
+        # A library may read the new map in the background. A node lists keys twice until the keys
+        # that it is sent show that the client has that map.
+        def has_settled(client):
+            found, masters = client.ask("get")
+            assert found == count, client.name
+            if masters != 4:
+                return False
+            different, listed = client.ask("scan")
+            assert different == count, client.name
+            return listed == count
+
         for client in (*clients, php):
+            assert any(has_settled(client) for _ in range(10)), client.name
             client.expect("get", [count, 4])
-            client.expect("get", [count, 4])
-            client.expect("scan", [count, count])
     finally:
         for client in (*clients, php):
             client.close()

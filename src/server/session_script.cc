@@ -1,6 +1,7 @@
 // How a session answers the commands of the server that its scripts call (node/query_run.h).
 #include <memory>
 
+#include "resp/errors.h"
 #include "server/server.h"
 #include "server/session.h"
 #include "server/session_errors.h"
