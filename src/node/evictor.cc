@@ -12,7 +12,7 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kPerMs = 100;        // keys that are evicted,
+constexpr size_t kPerMs = 100;  // keys that are evicted,
 constexpr size_t kPerTickMin = 500;
 constexpr size_t kPerTickMax = 2000;
 constexpr size_t kGoingMax = 1000;  // on their way

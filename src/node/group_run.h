@@ -43,8 +43,8 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   Waits& waits_;
   Router& router_;
   Job job_;
-  uint32_t runs_ = 0;                 // that wanted more
-  bool is_slow_ = false;              // its scripts take longer than a loop may be held up
+  uint32_t runs_ = 0;     // that wanted more
+  bool is_slow_ = false;  // its scripts take longer than a loop may be held up
   bool has_discovered_ = false;
   std::shared_ptr<ScriptQueries> queries_;  // null: its scripts have asked none
 };

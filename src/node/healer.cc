@@ -15,10 +15,10 @@ constexpr uint32_t kHealerPageEntries = 1000;
 // Who is asked about a page, and holds some more, is to answer with one.
 constexpr uint32_t kAnswerEntries = 1500;
 constexpr size_t kHealerBytesPerMs = 64u << 10;  // that are read of the disk, and records
-constexpr size_t kEntriesPerMs = 100;      // that are looked at: a tenth of the loop's time
-constexpr size_t kMendedMax = 64;          // keys at a time
-constexpr size_t kCountedAhead = 64;       // vnodes, beside what is asked for
-constexpr size_t kToMendMax = 1000;        // that wait for it
+constexpr size_t kEntriesPerMs = 100;            // that are looked at: a tenth of the loop's time
+constexpr size_t kMendedMax = 64;                // keys at a time
+constexpr size_t kCountedAhead = 64;             // vnodes, beside what is asked for
+constexpr size_t kToMendMax = 1000;              // that wait for it
 
 // Of a stored record, as it is after its database's flushes.
 SlotDigests::Item DigestItemOf(const Entry& entry, const Shared& shared) {

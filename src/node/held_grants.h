@@ -110,9 +110,9 @@ class HeldGrants {
   uint64_t last_round_ = 0;
   // By the vnode's place among those of the stripe: each write looks several times.
   std::vector<std::unique_ptr<Held>> held_;
-  uint64_t due_ms_ = 0;       // none of them has to be looked at before
+  uint64_t due_ms_ = 0;               // none of them has to be looked at before
   uint64_t hands_over_until_ms_ = 0;  // this node stands aside, or did a moment ago
-  uint64_t dealt_epoch_ = 0;  // whose vnodes it has taken over
+  uint64_t dealt_epoch_ = 0;          // whose vnodes it has taken over
 };
 
 }  // namespace kindred

@@ -50,7 +50,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   bool has_tick_ = false;  // that is to come
   uint32_t tries_ = 0;
   std::shared_ptr<Computation> computation_;
-  std::vector<Record> seen_;  // by it, if it is slow
+  std::vector<Record> seen_;   // by it, if it is slow
   AwaitedKeys::Hold awaited_;  // all keys, once one of them has had to be loaded
 };
 

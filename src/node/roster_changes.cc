@@ -39,8 +39,8 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
   waiting_.push_back({0, std::move(change)});
   // The founder's users are a new cluster's first roster. It has to be there before any other node
   // is let in, or that would serve without a password for a moment.
-  const bool is_first = node_.seeker().state() == Seeker::State::kFounded &&
-                        shared_.roster().roster->time() == 0;
+  const bool is_first =
+      node_.seeker().state() == Seeker::State::kFounded && shared_.roster().roster->time() == 0;
   is_first ? ChangeHere(turn) : GoOn(turn);
 }
 

@@ -53,15 +53,15 @@ struct Rules {
   bool widen_scripts = true;       // a run of a script that lacked a key counts for nothing
   bool fill_first = true;          // who has lost its disk counts when it is filled (node/filler.h)
   // Moving data (node/members_change.cc).
-  bool fill_moved = true;         // the old replicas go when the new ones are filled
-  bool clean_first = true;        // nobody gets a vnode back as long as he has something of it
-  bool hold_displaced = true;     // nobody writes a key while it may get another slot
-  bool hints_until_ack = true;    // a hint is kept until its replica has it durably
-  bool hints_hold_floors = true;  // nothing is let go of of which somebody keeps a hint
-  bool hints_for_all = true;      // whose replica is none any more (node/hint_keeper.h)
+  bool fill_moved = true;          // the old replicas go when the new ones are filled
+  bool clean_first = true;         // nobody gets a vnode back as long as he has something of it
+  bool hold_displaced = true;      // nobody writes a key while it may get another slot
+  bool hints_until_ack = true;     // a hint is kept until its replica has it durably
+  bool hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  bool hints_for_all = true;       // whose replica is none any more (node/hint_keeper.h)
   bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
   bool roster_told_first = true;   // and answered when the nodes that can be reached have them
-  bool share_time = true;         // keys expire by the cluster's time, not by each node's clock
+  bool share_time = true;          // keys expire by the cluster's time, not by each node's clock
   // `expired` events (node/sweeper.h, channels/event_delivery.h).
   bool expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
   bool tell_unknown = true;     // it is told also if the outcome of that write is unknown

@@ -287,9 +287,9 @@ class Session {
   bool heard_http_ = false;
   bool input_follows_ = false;  // Behind the command that runs.
   Replies replies_ = Replies::kOn;
-  uint64_t sleeps_until_ms_ = 0;   // 0: it does not sleep.
-  uint64_t reply_after_ = 0;       // Of the handler that runs.
-  bool reply_when_heard_ = false;  // Likewise.
+  uint64_t sleeps_until_ms_ = 0;                 // 0: it does not sleep.
+  uint64_t reply_after_ = 0;                     // Of the handler that runs.
+  bool reply_when_heard_ = false;                // Likewise.
   std::unique_ptr<RosterChange> roster_change_;  // Likewise.
   uint64_t roster_request_ = 0;                  // Of such a change that is in flight; 0: none.
 

@@ -42,3 +42,8 @@ kindred_fuzzer(resp base resp)
 kindred_fuzzer(record base causal)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
+
+# Never built: it gives clang-tidy the compile commands of the fuzzers' sources.
+file(GLOB fuzzer_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzzer.cc)
+add_library(fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzer_sources})
+target_link_libraries(fuzzer_sources PRIVATE kindred_script)

@@ -84,7 +84,7 @@ class ScriptFixture : public testing::Test {
   bool read_only_ = false;
   uint64_t seed_ = 1;
   const std::atomic<bool>* stop_ = nullptr;
-  int runs_ = 0;                   // that the last script took
+  int runs_ = 0;  // that the last script took
   ScriptWants wants_;
   std::vector<std::pair<int, std::string>> log_;
 
