@@ -40,30 +40,31 @@ std::vector<std::string> EndlessScripts() {
   const std::string sparse = kSparse, wide = kWide;
   const std::string subject = "local s, p = ('a'):rep(60), ('a*'):rep(30) .. 'b' ";
   const std::string spin = "local function spin() while true do end end ";
-  return {subject + "s:find(p)",
-          subject + "s:match(p)",
-          subject + "s:gmatch(p)()",
-          subject + "s:gfind(p)()",
-          subject + "s:gsub(p, '')",
-          "string.find(('('):rep(1e6), '%b()')",
-          "string.find(('a'):rep(1e6), '[' .. ('b'):rep(1e6) .. ']')",
-          "table.insert({}, -2^31, 1)",
-          sparse + "table.remove(sparse, 1)",
-          sparse + "table.foreachi(sparse, redis.debug)",
-          sparse + "table.sort(sparse, rawequal)",
-          "load(math.random)",
-          "loadstring(('x = 1 '):rep(5e5))",
-          wide + "cjson.encode(wide)",
-          wide + "cmsgpack.pack(wide)",
-          wide + "return wide",
-          "cjson.encode_sparse_array(false, 0) cjson.encode({[2^31 - 1] = 1})",
-          spin + "while true do xpcall(spin, spin) end",
-          spin + "xpcall(error, spin)",
-          spin + "while true do load(spin) end",
-          spin + "while true do coroutine.resume(coroutine.create(spin)) end",
-          spin + "return pcall(spin)",
-          "local function f(n) if n > 0 then coroutine.wrap(f)(n - 1) coroutine.wrap(f)(n - 1) end "
-          "end f(60)"};
+  return {
+      subject + "s:find(p)",
+      subject + "s:match(p)",
+      subject + "s:gmatch(p)()",
+      subject + "s:gfind(p)()",
+      subject + "s:gsub(p, '')",
+      "string.find(('('):rep(1e6), '%b()')",
+      "string.find(('a'):rep(1e6), '[' .. ('b'):rep(1e6) .. ']')",
+      "table.insert({}, -2^31, 1)",
+      sparse + "table.remove(sparse, 1)",
+      sparse + "table.foreachi(sparse, redis.debug)",
+      sparse + "table.sort(sparse, rawequal)",
+      "load(math.random)",
+      "loadstring(('x = 1 '):rep(5e5))",
+      wide + "cjson.encode(wide)",
+      wide + "cmsgpack.pack(wide)",
+      wide + "return wide",
+      "cjson.encode_sparse_array(false, 0) cjson.encode({[2^31 - 1] = 1})",
+      spin + "while true do xpcall(spin, spin) end",
+      spin + "xpcall(error, spin)",
+      spin + "while true do load(spin) end",
+      spin + "while true do coroutine.resume(coroutine.create(spin)) end",
+      spin + "return pcall(spin)",
+      ("local function f(n) if n > 0 then coroutine.wrap(f)(n - 1) coroutine.wrap(f)(n - 1) end "
+       "end f(60)")};
 }
 
 TEST_F(LuaLimitsTest, WorkInLibraryFunctionsLeavesTheLoop) {
