@@ -1,5 +1,5 @@
 // The executable: subcommands and their options, and nothing else. The options of `kindred server`
-// come from the one table of options (server/options.h).
+// come from the one table of options (config/options.h).
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -15,7 +15,7 @@
 #include "fmt/format.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
-#include "server/server_flags.h"
+#include "config/server_flags.h"
 #include "system/resource_limits.h"
 #include "tools/bash_completion.h"
 #include "tools/change.h"
@@ -54,7 +54,7 @@ std::string ValueNameOf(const OptionRow& row) {
 }
 
 // For the help, the manual page and the shell's completion. What follows `kindred server` is read
-// as redis-server reads it, which CLI11 cannot (server/server_flags.h).
+// as redis-server reads it, which CLI11 cannot (config/server_flags.h).
 void DescribeServerOptions(CLI::App* app) {
   static std::string unused;
   app->add_option("file", unused, "A file with options, in the format of Kindred or of Redis")

@@ -1,5 +1,5 @@
-# Unit tests: one binary unit_<folder> per folder of tests/unit, linked to that folder of src/ only.
-# The other families have their own CMakeLists.txt. ctest knows one test per binary, labelled by
+# Unit tests: one binary unit_<folder> per folder of tests/unit, linked to that folder of src/ and to
+# its fixture. The other families have their own CMakeLists.txt. ctest knows one test per binary, labelled by
 # its family. The quick ones are also labelled "check", and the target `checked` builds what they
 # need and nothing else: that is `make check`.
 add_custom_target(checked)
@@ -40,6 +40,31 @@ kindred_precompiled_headers(kindred_test_headers
   LIBRARIES kindred_unit_test ${KINDRED_OUTSIDE_LIBRARIES}
   HEADERS ${KINDRED_OUTSIDE_HEADERS} <gtest/gtest.h> <rapidcheck/gtest.h>)
 
+# kindred_fixture(<name> <the folder of src/ that it needs> <the folders of tests/unit that use it>...)
+#
+# A layer is often best tested through the ones above it, which its fixture brings along.
+function(kindred_fixture name needs)
+  set(source ${CMAKE_CURRENT_SOURCE_DIR}/fixtures/${name}.cc)
+  if(EXISTS ${source})
+    add_library(${name} STATIC ${source})
+    target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
+    target_link_libraries(${name} PUBLIC kindred_${needs} PRIVATE kindred_unit_test)
+    kindred_use_precompiled_headers(kindred_test_headers ${name})
+  else()
+    add_library(${name} INTERFACE)
+    target_link_libraries(${name} INTERFACE kindred_${needs})
+  endif()
+  foreach(folder IN LISTS ARGN)
+    set(fixture_of_${folder} ${name} PARENT_SCOPE)
+  endforeach()
+endfunction()
+
+kindred_fixture(fake_keyspace families strings bitmaps keys families script)
+kindred_fixture(node_fixture node
+  request state loop primary routing coordinator maintenance cluster node)
+kindred_fixture(session_world server config clients session server)
+kindred_fixture(store_fixture disk wal rocks)
+
 file(GLOB unit_folders CONFIGURE_DEPENDS LIST_DIRECTORIES true
   RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit ${CMAKE_CURRENT_SOURCE_DIR}/unit/*)
 foreach(folder IN LISTS unit_folders)
@@ -48,7 +73,7 @@ foreach(folder IN LISTS unit_folders)
     add_executable(unit_${folder} ${sources})
     target_include_directories(unit_${folder} PRIVATE ${CMAKE_SOURCE_DIR})
     target_link_libraries(unit_${folder} PRIVATE
-      kindred_${folder} kindred_unit_test GTest::gtest_main)
+      kindred_${folder} ${fixture_of_${folder}} kindred_unit_test GTest::gtest_main)
     kindred_use_precompiled_headers(kindred_test_headers unit_${folder})
     if(folder MATCHES "^(channels|replica)$")
       # Their files give their peers the same names.

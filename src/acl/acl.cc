@@ -7,9 +7,9 @@
 
 namespace kindred {
 
-Acl::Acl(Shared& shared, const CommandTable& commands, EndConnections end_connections,
+Acl::Acl(const CurrentRoster& roster, const CommandTable& commands, EndConnections end_connections,
          OnUsers on_users)
-    : shared_(shared),
+    : roster_(roster),
       commands_(commands),
       end_connections_(std::move(end_connections)),
       on_users_(std::move(on_users)),
@@ -25,7 +25,7 @@ Acl::Snapshot Acl::Now() {
 
 void Acl::ReadLocked() {
   if (generation() == now_.generation) return;
-  const Shared::RosterSnapshot roster = shared_.roster();
+  const CurrentRoster::Snapshot roster = roster_.snapshot();
   AclUsers users = AclUsers::FromRoster(commands_, roster.roster->users());
   if (override_) override_(&users);
   const std::shared_ptr<const AclUsers> old = std::move(now_.users);

@@ -3,7 +3,7 @@
 
 // Who may do what, for all sessions of the process: the users that the cluster's roster names, read
 // once for each version of it, and what was denied lately. A change is an edit of the roster,
-// which a node orders with all others (node/roster_changes.h).
+// which a node orders with all others (cluster/roster_changes.h).
 //
 // Any thread; one lock, under which the roster's may be taken. A session compares the generation
 // before each command and asks for the users only when it has moved.
@@ -20,8 +20,8 @@
 #include "acl/acl_log.h"
 #include "acl/acl_users.h"
 #include "command/table.h"
-#include "node/request.h"
-#include "node/shared.h"
+#include "request/request.h"
+#include "state/current_roster.h"
 
 namespace kindred {
 
@@ -43,12 +43,12 @@ class Acl {
   // The users are now these: called under the Acl's lock.
   using OnUsers = std::function<void(const AclUsers& users)>;
 
-  // `shared` and `commands` outlive the Acl.
-  Acl(Shared& shared, const CommandTable& commands, EndConnections end_connections,
+  // `roster` and `commands` outlive the Acl.
+  Acl(const CurrentRoster& roster, const CommandTable& commands, EndConnections end_connections,
       OnUsers on_users);
 
   uint64_t generation() const {
-    return shared_.roster_generation() + overrides_.load(std::memory_order_acquire);
+    return roster_.generation() + overrides_.load(std::memory_order_acquire);
   }
   // The users now. Connections of users that are gone are ended.
   Snapshot Now();
@@ -67,7 +67,7 @@ class Acl {
  private:
   void ReadLocked();
 
-  Shared& shared_;
+  const CurrentRoster& roster_;
   const CommandTable& commands_;
   const EndConnections end_connections_;
   const OnUsers on_users_;

@@ -76,7 +76,7 @@ Record DropUpTo(Record record, uint64_t watermark);
 
 // What is left of a record that all replicas hold: the versions, if one of them lives, and no more
 // of the context than they need. Who has let go of the rest must not meet it again
-// (node/settler.h).
+// (maintenance/settler.h).
 Record Settled(const Record& record);
 
 // Turns expired versions into tombstones of the same dot. True if anything changed.

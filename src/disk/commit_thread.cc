@@ -9,7 +9,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "disk/disk_probe.h"
-#include "disk/log_format.h"
+#include "wal/log_format.h"
 #include "disk/reserve.h"
 #include "store/keys.h"
 #include "system/start_thread.h"
@@ -70,7 +70,7 @@ rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* c
                                             : batch->Put(column, key, value);
 }
 
-// The changes of all, in their order, as disk/log_format.h has them.
+// The changes of all, in their order, as wal/log_format.h has them.
 rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
   std::string bytes(kGroupHeaderBytes, '\0');
   uint32_t count = 0;

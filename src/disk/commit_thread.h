@@ -41,7 +41,7 @@
 #include "disk/database.h"
 #include "disk/gathering.h"
 #include "disk/mending.h"
-#include "disk/rocks_options.h"
+#include "rocks/rocks_options.h"
 #include "store/store.h"
 
 namespace kindred {

@@ -14,7 +14,7 @@
 #include "disk/leftovers.h"
 #include "disk/meta_peek.h"
 #include "disk/reserve.h"
-#include "disk/tables_alone.h"
+#include "rocks/tables_alone.h"
 
 namespace kindred {
 

@@ -4,7 +4,7 @@
 // Opens the RocksDB database in a node's data directory, or says in one sentence why not and what
 // to do. What it opens is Kindred's, in a format that this version knows, and locked against other
 // processes: a directory with anything else in it is left as it is. So is one whose log has lost
-// what was synced (disk/log_check.h).
+// what was synced (wal/log_check.h).
 //
 // In the column `meta` the entry "format" holds one byte, the format's number. It is written last
 // when a directory is set up, so without it a database is foreign, unless it is empty: then its
@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "disk/background_pace.h"
-#include "disk/error_watch.h"
-#include "disk/log_check.h"
-#include "disk/rocks_options.h"
+#include "rocks/background_pace.h"
+#include "rocks/error_watch.h"
+#include "wal/log_check.h"
+#include "rocks/rocks_options.h"
 
 namespace kindred {
 

@@ -26,8 +26,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "disk/data_directory.h"
-#include "disk/level_shape.h"
-#include "disk/rocks_options.h"
+#include "rocks/level_shape.h"
+#include "rocks/rocks_options.h"
 
 namespace kindred {
 

@@ -193,7 +193,7 @@ std::vector<std::string> RocksStore::LoadAll(Column column,
 }
 
 // Deletions leave memory for a file, which is compacted at once if it holds little else
-// (disk/rocks_options.cc). A log goes when no column needs it any more, so all of them do this.
+// (rocks/rocks_options.cc). A log goes when no column needs it any more, so all of them do this.
 void RocksStore::FreeDeleted() {
   const auto flush = [](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     rocksdb::FlushOptions options;

@@ -36,7 +36,7 @@
 #include "disk/commit_thread.h"
 #include "disk/database.h"
 #include "disk/memory_odds.h"
-#include "disk/rocks_options.h"
+#include "rocks/rocks_options.h"
 #include "store/store.h"
 
 namespace kindred {

@@ -10,8 +10,8 @@
 #include <fstream>
 
 #include "disk/data_directory.h"
-#include "disk/log_reader.h"
-#include "disk/log_writer.h"
+#include "wal/log_reader.h"
+#include "wal/log_writer.h"
 
 namespace kindred {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "disk/log_check.h"
-#include "disk/rocks_options.h"
+#include "wal/log_check.h"
+#include "rocks/rocks_options.h"
 
 namespace kindred {
 

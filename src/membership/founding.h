@@ -19,7 +19,7 @@
 //   F3 the asker accepts his topology first, durably, so that no ballot is used for two;
 //   F4 who has promised a ballot takes part in no lower one;
 //   F5 what one of the majority has accepted is proposed again: that of the highest ballot;
-//   F6 who does not know yet that he is in the cluster takes nobody in (node/seeker.h).
+//   F6 who does not know yet that he is in the cluster takes nobody in (cluster/seeker.h).
 //
 // Plain state; its owner carries the messages and keeps the vote.
 #ifndef KINDRED_MEMBERSHIP_FOUNDING_H_

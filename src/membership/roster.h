@@ -5,7 +5,7 @@
 // that it knows, as one versioned value that the core carries without reading it; acl/acl_users.h
 // and script/function_libraries.h know what the text says.
 //
-// Every member keeps a copy, and takes any later version that it hears of. node/roster_changes.h
+// Every member keeps a copy, and takes any later version that it hears of. cluster/roster_changes.h
 // says how versions are made.
 //
 // A plain value.

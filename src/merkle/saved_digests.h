@@ -1,6 +1,6 @@
 // The digests of all slots that a node had counted when it was stopped in an orderly way, so that
 // its next start need not read all records again. They are worth something only beside the mark of
-// that very stop (node/boot.h), which they name by its clock.
+// that very stop (state/boot.h), which they name by its clock.
 //
 //   digests := u8(1) u64(clock) varint(n) n*( u16(slot) u64(digest) )
 //

@@ -82,7 +82,7 @@ struct Guarded {
   bool to_reader = false;
   uint64_t of_epoch = 0;
   // A record key of the own database. Not empty: this is the part of a transaction on keys of
-  // several vnodes, and what stands there says what becomes of it (node/decisions.h).
+  // several vnodes, and what stands there says what becomes of it (state/decisions.h).
   std::string decision = {};
 
   bool IsKeptAside() const { return items.size() > 1 || !concluded.empty() || !decision.empty(); }
@@ -119,7 +119,7 @@ struct Tell {
   std::optional<Step> step = {};
   bool not_granted = false;  // to the primary who asks: others may still write what this one takes
   uint64_t clock = 0;        // the teller's, when it looked,
-  uint64_t fence = 0;        // and what it has let go of (node/settler.h)
+  uint64_t fence = 0;        // and what it has let go of (maintenance/settler.h)
   // Groups that write one of the keys, each once, and that the replica keeps without knowing
   // whether they are decided.
   std::vector<Guarded> undecided = {};
@@ -222,7 +222,7 @@ struct Verdict {
 // --- whole requests
 
 // A command may be sent to two nodes, one after the other, when the first falls silent. At most one
-// of them runs it (node/coordinator.h).
+// of them runs it (coordinator/coordinator.h).
 struct Once {
   uint64_t sent = 0;    // a time of the coordinator's clock from before it was sent; 0: to one only
   bool second = false;  // another node has it, too
@@ -331,7 +331,7 @@ struct DigestTell {
   struct Promises {
     uint64_t holder = 0;            // the actor to whom the vnode is granted; 0: nobody
     uint64_t granted_until = 0;     // up to here
-    uint64_t fence = 0;             // nothing older is taken (node/settler.h)
+    uint64_t fence = 0;             // nothing older is taken (maintenance/settler.h)
     std::vector<uint64_t> flushed;  // watermark of each database
     std::vector<std::string> kept;  // keys of groups that may be decided
     bool operator==(const Promises&) const = default;
@@ -369,7 +369,7 @@ struct RangeTell {
   std::string next;  // so far the answer goes; empty: that is all
 };
 
-// --- letting go (node/settler.h)
+// --- letting go (maintenance/settler.h)
 
 // Whether the replica holds just these records, durably; and whether anybody keeps hints of them.
 struct SettleAsk {
@@ -394,7 +394,7 @@ struct Settle {
   uint64_t of_epoch = 0;
 };
 
-// --- eviction (node/evictor.h)
+// --- eviction (maintenance/evictor.h)
 
 // How much these keys are worth to those who use them through the asked replica (KeyUses), which
 // counts from now on what the asker goes by.
@@ -425,7 +425,9 @@ struct Clocks {
   bool operator==(const Clocks&) const = default;
 };
 
-struct Heartbeat {
+// Both sides of a link tell the same.
+template <bool kIsAnswer>
+struct BasicHeartbeat {
   uint64_t id = 0;
   uint64_t epoch = 0;
   uint64_t clock = 0;
@@ -435,20 +437,11 @@ struct Heartbeat {
   uint64_t addresses = 0;               // Topology::AddressDigest
   Clocks clocks = {};
   bool refuses_writes = false;  // the disk of who tells it
-  uint64_t parts_from_ms = 0;   // it keeps no part of an earlier transaction (node/decisions.h)
+  uint64_t parts_from_ms = 0;   // it keeps no part of an earlier transaction (state/decisions.h)
 };
-struct HeartbeatSeen {
-  uint64_t id = 0;
-  uint64_t epoch = 0;
-  uint64_t clock = 0;
-  Decided decided;
-  std::vector<uint64_t> flushed;
-  std::optional<RosterVersion> roster;
-  uint64_t addresses = 0;
-  Clocks clocks = {};
-  bool refuses_writes = false;
-  uint64_t parts_from_ms = 0;
-};
+using Heartbeat = BasicHeartbeat<false>;
+using HeartbeatSeen = BasicHeartbeat<true>;
+
 // --- gossip (membership/gossip.h)
 
 // Which digest of a node: the later one is right.
@@ -511,10 +504,10 @@ struct JoinTell {
 // A client wants the whole cluster to be otherwise; asks the member that runs joins.
 struct ChangeAsk {
   uint64_t id = 0;
-  std::vector<std::string> words;  // node/requested_change.h
+  std::vector<std::string> words;  // state/requested_change.h
 };
 // The sender has done what the epoch asks of it: it has got all that it is to hold when data has
-// moved, or has looked for keys that a change of patterns displaces (node/displaced_keys.h).
+// moved, or has looked for keys that a change of patterns displaces (cluster/displaced_keys.h).
 struct Filled {
   uint64_t epoch = 0;
   std::string displaced = {};  // the record key of the first one that it has; empty: it has none

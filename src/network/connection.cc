@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include "network/loop.h"
-#include "server/server.h"
+#include "session/server.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -14,7 +13,7 @@ constexpr size_t kOutputBytesKept = size_t{64} << 10;
 
 }  // namespace
 
-Connection::Connection(Loop& loop, uint64_t id, Face face)
+Connection::Connection(LoopHost& loop, uint64_t id, Face face)
     : loop_(loop), id_(id), face_(face), stream_(loop.uv(), loop.read_buffer(), *this) {}
 
 Connection::~Connection() {
@@ -146,7 +145,7 @@ bool Connection::IsHeld(uint64_t unsent) {
 }
 
 // Whether they wait for a moment, as replies that are not taken need new memory. Whoever listens to
-// all commands waits for longer: what it has not been given has a bound (server/monitors.h).
+// all commands waits for longer: what it has not been given has a bound (clients/monitors.h).
 bool Connection::IsPaced(uint64_t unsent) {
   if (unsent <= kClientUnsentBytesPause || loop_.draining()) return false;
   return session_->client().monitor || !loop_.server().clients().MayGrow(loop_.now_ms());

@@ -5,7 +5,7 @@
 // turn of the loop; what the session has to say leaves at the turn's end, in one write.
 //
 // A client may write as much as it likes before it reads: it is read on, its commands run, and
-// their replies wait for it. Only while all clients together leave much waiting (server/clients.h)
+// their replies wait for it. Only while all clients together leave much waiting (clients/clients.h)
 // do the commands of slow readers wait instead, as most are shorter than their replies.
 //
 // Owned by its loop. It never destroys itself: the loop does, when Flush says so.
@@ -17,16 +17,15 @@
 #include <string_view>
 
 #include "network/tcp_stream.h"
-#include "server/buffer_limits.h"
-#include "server/session.h"
+#include "config/buffer_limits.h"
+#include "session/session.h"
+#include "network/loop_host.h"
 
 namespace kindred {
 
-class Loop;
-
 // While more than this waits in the socket's queue, the client is a slow reader: its session makes
 // no more than another kOutputWaitingBytesMax of replies at a time, at the pace of all slow readers
-// (server/clients.h), or, where memory is short, none. Its commands run even so when so much of
+// (clients/clients.h), or, where memory is short, none. Its commands run even so when so much of
 // them waits, or when it has taken nothing for so long: it may have to write more, or see what they
 // do, before it reads.
 inline constexpr size_t kClientUnsentBytesPause = size_t{1} << 20;
@@ -41,7 +40,7 @@ inline constexpr uint64_t kClientHandshakeMsMax = 10000;
 class Connection final : private TcpStream::Owner {
  public:
   // REQUIRES: Server::Admit has let it in
-  Connection(Loop& loop, uint64_t id, Face face);
+  Connection(LoopHost& loop, uint64_t id, Face face);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -99,7 +98,7 @@ class Connection final : private TcpStream::Owner {
   bool TakesTooLittle(uint64_t now_ms);
   void NoteUnsent(uint64_t before);
 
-  Loop& loop_;
+  LoopHost& loop_;
   const uint64_t id_;
   const Face face_;
   TcpStream stream_;

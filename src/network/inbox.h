@@ -22,7 +22,7 @@
 #include "message/handshake_messages.h"
 #include "message/outbox.h"
 #include "network/tls_session.h"
-#include "server/clients.h"
+#include "clients/clients.h"
 #include "store/store.h"
 
 namespace kindred {

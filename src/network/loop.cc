@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "fmt/format.h"
-#include "node/patience.h"
-#include "server/server.h"
+#include "state/patience.h"
+#include "session/server.h"
 #include "system/start_thread.h"
 #include "system/wall_clock.h"
 
@@ -198,9 +198,9 @@ void Loop::OnTick() {
   parts_.shared.patience().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
   node_.OnTick(now_ms());
   DrainOutbox();
-  if (parts_.shared.view_version() != view_version_) {
-    view_version_ = parts_.shared.view_version();
-    links_.FitMembers(*parts_.shared.view());
+  if (parts_.shared.cluster().view_version() != view_version_) {
+    view_version_ = parts_.shared.cluster().view_version();
+    links_.FitMembers(*parts_.shared.cluster().view());
   }
   links_.OnTick(uv_now(&uv_));
   if (seeds_ != nullptr) TickSearch();
@@ -226,7 +226,7 @@ void Loop::WatchDisk() {
     disk_moved_ms_ = uv_now(&uv_);
     return;
   }
-  const uint64_t patience = parts_.shared.disk_failed() ? 1 : kPatienceWithDisk;
+  const uint64_t patience = parts_.shared.disk().failed() ? 1 : kPatienceWithDisk;
   if (uv_now(&uv_) < disk_moved_ms_ + patience * parts_.server.request_timeout_ms()) return;
   disk_moved_ms_ = uv_now(&uv_);
   for (const auto& [id, connection] : connections_) connection->GiveUpOnDisk(durable);

@@ -37,13 +37,13 @@
 #include "network/tls_context.h"
 #include "network/turned_away.h"
 #include "node/node.h"
-#include "node/seeker.h"
 #include "system/wall_clock.h"
 #include "system/worker_pool.h"
+#include "network/loop_host.h"
 
 namespace kindred {
 
-class Loop {
+class Loop final : public LoopHost {
  public:
   // All of it outlives the loops.
   struct Parts {
@@ -73,8 +73,7 @@ class Loop {
   // Runs `run` on the loop.
   void Call(std::function<void()> run) { inbox_.Post(CallEvent{std::move(run)}); }
 
-  // The client's connection has something to do: it was killed, or there is something for it.
-  void Wake(uint64_t connection) {
+  void Wake(uint64_t connection) override {
     Call([this, connection] { TouchById(connection); });
   }
 
@@ -112,45 +111,28 @@ class Loop {
 
   // --- for its connections and links
 
-  uv_loop_t* uv() { return &uv_; }
-  ReadBuffer& read_buffer() { return read_buffer_; }
-  Node& node() { return node_; }
-  Server& server() { return parts_.server; }
-  Shared& shared() { return parts_.shared; }
-  bool draining() const { return draining_; }
-  // The core's time, the same for a whole turn.
-  uint64_t now_ms();
-
-  // The connection has read something, which runs now or at the end of the turn.
-  void OnClientBytes(Connection& connection, std::string_view bytes);
-  // So much of a client's command has arrived, and it is not whole.
-  void OnPartOfCommand(size_t bytes) { links_.OnMoving(bytes); }
-  // The connection has something to do at the end of the turn.
-  void Touch(Connection& connection);
-  // It has run as many commands as it may in a turn, and has more.
-  void RunNextTurn(Connection& connection);
-  // The reply to `request` goes to the connection.
-  void Expect(uint64_t request, Connection& connection);
-  // Something was fed to the Node: empties the outbox.
-  void OnInput();
-  // What a link to a peer begins with; null: links are plain.
-  std::unique_ptr<TlsSession> NewTlsToPeer() const;
-  // The TLS of a client's connection has failed. Told at most once a second, as it costs the client
-  // nothing to do it again.
-  void TellTlsTrouble(const std::string& address, const std::string& why);
-  // A client spoke HTTP, and its connection was closed. Told at most once a minute.
-  void TellHttp(const std::string& address);
-
-  // Something has come, and is about to be fed to the Node.
-  void OnArrival() { node_.SetSteady(SteadyClockUs()); }
-  // Feeds a message to the Node; DrainOutbox comes when the last of what was read has been fed.
-  // `routine`: by itself it is no reason to look at deadlines more often.
-  void OnMessage(Peer from, LinkId link, Message&& message, bool routine);
-  void DrainOutbox();
-  void OnLinkUp(Peer peer, const DialedLink::Target& target);
-  // A link has failed, and the log was told if this has to do with the search.
-  bool OnSeedDown(const DialedLink::Target& target, const std::string& why, bool refused);
-  void OnLinkDown(Peer peer);
+  uv_loop_t* uv() override { return &uv_; }
+  ReadBuffer& read_buffer() override { return read_buffer_; }
+  Node& node() override { return node_; }
+  Server& server() override { return parts_.server; }
+  Shared& shared() override { return parts_.shared; }
+  bool draining() const override { return draining_; }
+  uint64_t now_ms() override;
+  void OnClientBytes(Connection& connection, std::string_view bytes) override;
+  void OnPartOfCommand(size_t bytes) override { links_.OnMoving(bytes); }
+  void Touch(Connection& connection) override;
+  void RunNextTurn(Connection& connection) override;
+  void Expect(uint64_t request, Connection& connection) override;
+  void OnInput() override;
+  std::unique_ptr<TlsSession> NewTlsToPeer() const override;
+  void TellTlsTrouble(const std::string& address, const std::string& why) override;
+  void TellHttp(const std::string& address) override;
+  void OnArrival() override { node_.SetSteady(SteadyClockUs()); }
+  void OnMessage(Peer from, LinkId link, Message&& message, bool routine) override;
+  void DrainOutbox() override;
+  void OnLinkUp(Peer peer, const DialedLink::Target& target) override;
+  bool OnSeedDown(const DialedLink::Target& target, const std::string& why, bool refused) override;
+  void OnLinkDown(Peer peer) override;
 
  private:
   // What waits for the disk.

@@ -5,8 +5,8 @@
 
 #include "fmt/format.h"
 #include "network/loop.h"
-#include "server/server.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "clients/session_errors.h"
 #include "system/log.h"
 
 namespace kindred {

@@ -6,7 +6,7 @@
 
 #include "network/loop.h"
 #include "replica/read_page.h"
-#include "server/server.h"
+#include "session/server.h"
 
 namespace kindred {
 namespace {

@@ -7,10 +7,9 @@
 #include <variant>
 
 #include "fmt/format.h"
-#include "network/loop.h"
-#include "node/patience.h"
-#include "node/streams.h"
-#include "server/server.h"
+#include "state/patience.h"
+#include "state/streams.h"
+#include "session/server.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -36,7 +35,7 @@ void Touch(std::vector<Name>& touched, Name name) {
 
 }  // namespace
 
-PeerLinks::PeerLinks(Loop& loop, const HandshakeSettings& settings, uint32_t lane, uint32_t lanes,
+PeerLinks::PeerLinks(LoopHost& loop, const HandshakeSettings& settings, uint32_t lane, uint32_t lanes,
                      uint64_t seed)
     : loop_(loop), settings_(settings), lane_(lane), lanes_(lanes), random_(seed) {}
 
@@ -121,8 +120,8 @@ void PeerLinks::DropOthersTo(Peer peer, const DialedLink& link) {
 }
 
 void PeerLinks::OnLinkUp(DialedLink& link) {
-  const Peer peer = loop_.shared().PeerOf(link.peer_id());
-  loop_.shared().OnPeerVersion(link.peer_id(), link.peer_version());
+  const Peer peer = loop_.shared().cluster().PeerOf(link.peer_id());
+  loop_.shared().cluster().OnPeerVersion(link.peer_id(), link.peer_version());
   DropOthersTo(peer, link);
   for (Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link) continue;
@@ -178,7 +177,7 @@ void PeerLinks::OnPart(DialedLink& link, size_t bytes) {
   OnMoving(bytes);
   for (const Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link || dialed.peer == kSelf) continue;
-    loop_.shared().OnHeard(dialed.peer, lane_, loop_.now_ms());
+    loop_.shared().cluster().OnHeard(dialed.peer, lane_, loop_.now_ms());
     if (link.has_more()) Touch(touched_peers_, dialed.peer);
   }
 }
@@ -187,7 +186,7 @@ void PeerLinks::OnPart(DialedLink& link, size_t bytes) {
 // runs on a copy of the other's directory.
 bool PeerLinks::IsElsewhere(Peer peer, const NodeInfo& node) {
   const DialedLink* ours = LinkTo(peer);
-  if (ours == nullptr || !ours->up() || !loop_.shared().view()->alive(peer)) return false;
+  if (ours == nullptr || !ours->up() || !loop_.shared().cluster().view()->alive(peer)) return false;
   const DialedLink::Target& target = ours->target();
   // An address that was only a way into the cluster may be another name of the same place.
   if (target.node_id.empty()) return false;
@@ -211,11 +210,11 @@ void PeerLinks::Refuse(PeerEvent event, Peer peer) {
 }
 
 void PeerLinks::OnPeerEvent(PeerEvent event) {
-  const Peer peer = loop_.shared().PeerOf(event.peer.node.id);
+  const Peer peer = loop_.shared().cluster().PeerOf(event.peer.node.id);
   const uint32_t lane = event.peer.lane;
   if (IsElsewhere(peer, event.peer.node)) return Refuse(std::move(event), peer);
-  loop_.shared().OnAddress(event.peer.node);
-  loop_.shared().OnPeerVersion(event.peer.node.id, MessageVersionOfNonce(event.peer.nonce));
+  loop_.shared().cluster().OnAddress(event.peer.node);
+  loop_.shared().cluster().OnPeerVersion(event.peer.node.id, MessageVersionOfNonce(event.peer.nonce));
   EndOlder(peer, lane);
   auto link = std::make_unique<AcceptedLink>(static_cast<AcceptedLink::Host&>(*this), loop_.uv(),
                                              loop_.read_buffer(), ++last_link_, peer, lane);
@@ -261,7 +260,7 @@ void PeerLinks::OnFirstLink(Peer peer, bool up) {
 
 void PeerLinks::FollowFirstLink(Dialed& dialed) {
   const bool up = first_links_.contains(dialed.peer);
-  if (up) loop_.shared().OnHeard(dialed.peer, lane_, loop_.now_ms());
+  if (up) loop_.shared().cluster().OnHeard(dialed.peer, lane_, loop_.now_ms());
   if (std::exchange(dialed.counts_as_up, up) == up) return;
   up ? loop_.OnLinkUp(dialed.peer, dialed.link->target()) : loop_.OnLinkDown(dialed.peer);
 }
@@ -292,7 +291,7 @@ void PeerLinks::Send(Peer to, const Message& message) {
   Dialed* dialed = DialedTo(to);
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
   if (dialed->demand.Lets(message, uv_now(loop_.uv()))) {
-    dialed->link->Send(message, StreamOf(message, loop_.shared(), loop_.node().view().topology()));
+    dialed->link->Send(message, StreamOf(message, loop_.shared().commands(), loop_.shared().stripes(), loop_.node().view().topology()));
   }
   Touch(touched_peers_, to);
 }
@@ -328,7 +327,7 @@ void PeerLinks::FlushAccepted(LinkId id) {
   if (found == accepted_.end() || found->second->Flush()) return;
   const AcceptedLink& link = *found->second;
   Log(link.foreign() ? LogLevel::kWarning : LogLevel::kVerbose, "a link of {} has ended: {}",
-      loop_.shared().IdOf(link.peer()).value_or("?").substr(0, 8), link.why());
+      loop_.shared().cluster().IdOf(link.peer()).value_or("?").substr(0, 8), link.why());
   accepted_.erase(found);
 }
 

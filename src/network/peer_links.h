@@ -19,16 +19,15 @@
 #include "network/accepted_link.h"
 #include "network/dialed_link.h"
 #include "network/link_demand.h"
+#include "network/loop_host.h"
 
 namespace kindred {
 
 class ClusterView;
-class Loop;
-
 class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
  public:
   // `settings` outlives it.
-  PeerLinks(Loop& loop, const HandshakeSettings& settings, uint32_t lane, uint32_t lanes,
+  PeerLinks(LoopHost& loop, const HandshakeSettings& settings, uint32_t lane, uint32_t lanes,
             uint64_t seed);
   ~PeerLinks();
 
@@ -88,7 +87,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   void EndOlder(Peer peer, uint32_t lane);
   void FlushAccepted(LinkId id);
 
-  Loop& loop_;
+  LoopHost& loop_;
   const HandshakeSettings& settings_;
   const uint32_t lane_;
   const uint32_t lanes_;

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 

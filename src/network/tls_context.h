@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "network/tls_session.h"
-#include "server/config.h"
+#include "config/config.h"
 
 struct ssl_ctx_st;
 

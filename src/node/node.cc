@@ -3,14 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-#include "node/cleaner.h"
-#include "node/evictor.h"
-#include "node/gossiper.h"
-#include "node/hint_keeper.h"
-#include "node/kept_wishes.h"
-#include "node/locate.h"
-#include "node/seeker.h"
+#include "state/kept_wishes.h"
 #include "replica/valid_messages.h"
 #include "store/keys.h"
 
@@ -24,10 +17,8 @@ struct Overloaded : Handlers... {
 template <typename... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
-constexpr uint64_t kIndexMask = Primary::kRoundBit - 1;
 // In one go. Who waits for one that is left out is refused when his time is over.
 constexpr size_t kConclusionsMax = 1000;
-constexpr uint64_t kProbeMs = 50;  // so often a peer is asked whether it is there
 
 // By which keys expire. As long as a member that has just started has its own clock only, that is
 // not to be ahead of all that was named.
@@ -36,58 +27,19 @@ uint64_t TimeMs(const DotClock& clock, uint64_t now_ms) {
   return clock.knows_time() ? time_ms : std::min(time_ms, MsOfTime(clock.last()));
 }
 
-uint64_t& AtPeer(std::vector<uint64_t>& by_peer, Peer peer) {
-  if (peer >= by_peer.size()) by_peer.resize(peer + 1u);
-  return by_peer[peer];
-}
-
 }  // namespace
-
-Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
-    : shared_(shared),
-      loop_(loop),
-      leases_(shared, loop),
-      coordinator_(*this),
-      keyspace_(*this, shared, seed),
-      broadcast_(loop),
-      roster_changes_(*this, coordinator_.router(), broadcast_),
-      script_library_(shared, loop, broadcast_, roster_changes_),
-      members_(*this, shared),
-      seeker_(std::make_unique<Seeker>(*this, shared, seed)),
-      sweeper_(*this, shared),
-      evictor_(std::make_unique<Evictor>(*this, shared)),
-      healer_(*this, shared),
-      settler_(*this, shared),
-      hint_keeper_(std::make_unique<HintKeeper>(*this, shared)),
-      cleaner_(std::make_unique<Cleaner>(*this, shared)),
-      far_counts_(shared),
-      gossiper_(std::make_unique<Gossiper>(shared, seed)),
-      announcer_(shared.channels(), loop, shared.changes().life()),
-      publisher_(shared.channels(), loop) {
-  if (loop == 0) RestoreWishes(shared);
-}
-Node::~Node() = default;
 
 void Node::OnSecond(uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   far_counts_.OnSecond(turn);
-  gossiper_->OnSecond(turn);
+  gossiper_.OnSecond(turn);
   members_.OnSecond(turn);
   roster_changes_.OnSecond(turn);
   SettleHandovers(turn);
 }
 
-const ClusterView& Node::view() {
-  const uint64_t version = shared_.view_version();
-  if (version != view_version_ && !keeps_view_) {
-    view_ = shared_.view();
-    view_version_ = version;
-  }
-  return *view_;
-}
-
 Turn Node::TurnAt(uint64_t now_ms) {
-  return {now_ms, TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &leases_, &outbox_};
+  return {now_ms, TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &outbox_, loop_};
 }
 
 Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
@@ -96,7 +48,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return {true, 0, 0};
   }
   const Turn turn = TurnAt(now_ms);
-  request.db = topology().databases().Stored(request.db);
+  request.db = turn.topology().databases().Stored(request.db);
   if (ScriptLibrary::Has(*request.row)) {
     return Settled(script_library_.Submit(request, reply, turn), reply, turn);
   }
@@ -137,7 +89,7 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
 
 void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn) {
   const uint64_t id = publish.id;
-  const bool is_repeat = EventDelivery::Owns(id) && shared_.event_delivery().IsRepeat(id);
+  const bool is_repeat = EventDelivery::Owns(id) && shared_.events().delivery().IsRepeat(id);
   const Published published =
       is_repeat ? Published{id, 0} : publisher_.OnPublish(from, std::move(publish), turn.out);
   turn.out->answers.push_back({link, 0, published});
@@ -145,7 +97,7 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
 
 Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  const DatabaseMap& databases = topology().databases();
+  const DatabaseMap& databases = turn.topology().databases();
   for (GroupRequest::Command& command : request.commands) command.db = databases.Stored(command.db);
   for (GroupRequest::Watch& watch : request.watches) {
     watch.db = databases.Stored(watch.db);
@@ -176,14 +128,14 @@ void Node::Abandon(uint64_t id) {
 
 Peer Node::RouteOf(std::string_view key) {
   const ClusterView& now = view();
-  return coordinator_.router().PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)), now);
+  return router_.PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)), now);
 }
 
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
   if (!IsValidMessage(message)) return;
   if (link == 0) {
-    shared_.OnHeard(from, loop_, now_ms);
-    AtPeer(heard_ms_, from) = now_ms;
+    shared_.cluster().OnHeard(from, loop_, now_ms);
+    timings_.NoteHeard(from, now_ms);
   }
   const Turn turn = TurnAt(now_ms);
   if (link != 0 && !early_.empty()) early_.OnLink(from, link);
@@ -228,7 +180,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
     const uint64_t until_ms = turn.now_ms + shared_.settings().request_timeout_ms;
     early_.Keep({from, link, until_ms, std::move(message)}, turn.view->epoch());
   }
-  if (!is_of_epoch) return Probe(from, turn);
+  if (!is_of_epoch) return timings_.Probe(from, turn);
   std::visit(Overloaded{
                  [&](Ask& m) { OnAskMessage(from, link, m, turn); },
                  [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
@@ -236,12 +188,12 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
                  [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
                  [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
-                 [&](GroupDecided& m) { OnGroupDecided(m); },
-                 [&](Verdict& m) { OnVerdict(m, turn); },
+                 [&](GroupDecided& m) { OnGroupDecided(m, turn); },
+                 [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
                  [&](Tell& m) {
-                   for (const Tell::Item& item : m.items) LearnFlush(item.db, item.flushed, turn);
-                   if ((m.id & Primary::kRoundBit) == 0) {
-                     return coordinator_.reader().OnTell(from, std::move(m), turn);
+                   for (const Tell::Item& item : m.items) shared_.flushes().Learn(item.db, item.flushed, turn);
+                   if ((m.id & kRoundBit) == 0) {
+                     return reader_.OnTell(from, std::move(m), turn);
                    }
                    WithPrimary(m.id,
                                [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
@@ -249,18 +201,18 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](Prepared& m) {
                    WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
                  },
-                 [&](Hint& m) { hint_keeper_->OnHint(link, m, turn); },
+                 [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
                  [&](Ack& m) {
-                   if ((m.id & Primary::kRoundBit) == 0) return hint_keeper_->OnAck(m.id);
+                   if ((m.id & kRoundBit) == 0) return hint_keeper_.OnAck(m.id);
                    WithPrimary(m.id, [&](Primary& primary) { primary.OnAck(from, m, turn); });
                  },
                  [&](Nack& m) {
-                   LearnFlush(m.db, m.flushed, turn);
-                   if ((m.id & Primary::kRoundBit) == 0) return hint_keeper_->OnNack(m, turn);
+                   shared_.flushes().Learn(m.db, m.flushed, turn);
+                   if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
                    WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
                  },
                  [&](Forward& m) { coordinator_.OnForward(from, link, m, turn); },
-                 [&](Forwarded& m) { coordinator_.router().OnForwarded(std::move(m), turn); },
+                 [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
                  [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
                  [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
                  [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
@@ -277,27 +229,27 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
                  [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
                  [&](Settle& m) { settler_.OnSettle(m, turn); },
-                 [&](UseAsk& m) { evictor_->OnUseAsk(link, m, turn); },
-                 [&](UseTell& m) { evictor_->OnUseTell(from, m, turn); },
-                 [&](FoundAsk& m) { seeker_->OnMessage(from, link, m, turn); },
-                 [&](FoundTell& m) { seeker_->OnMessage(from, m, turn); },
-                 [&](GossipAsk& m) { gossiper_->OnMessage(from, link, m, turn); },
-                 [&](GossipTell& m) { gossiper_->OnMessage(from, m, turn); },
+                 [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
+                 [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
+                 [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
+                 [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
+                 [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
+                 [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
                  [&](Flush& m) {
                    // Without a link it would pass for this node's own, whose time is not checked.
                    if (link != 0) keyspace_.OnFlush(link, m, turn);
                  },
                  [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
                  [&](Audience& m) {
-                   TakeAudience(shared_, from, m);
-                   if (m.anew) ForgetCopies(turn);
+                   TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
+                   if (m.anew) shared_.events().ForgetCopies(turn);
                    if (m.IsNothing()) return;
                    turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
                  },
                  [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
                  [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
                  [&](Published& m) {
-                   EventDelivery::Owns(m.id) ? shared_.event_delivery().OnPublished(from, m.id)
+                   EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
                                              : publisher_.OnPublished(from, m, turn.out);
                  },
                  [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
@@ -308,11 +260,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
 
 template <typename Act>
 void Node::WithPrimary(uint64_t round, const Act& act) {
-  const uint64_t index = round & kIndexMask;
-  if (index >= shared_.stripes()) return;
-  Shared::StripeAndPrimary& place = shared_.stripe(static_cast<uint32_t>(index));
-  std::lock_guard lock(place.stripe.mutex());
-  act(place.primary);
+  const uint32_t index = StripeOfRound(round);
+  if (index >= shared_.stripes().size()) return;
+  std::lock_guard lock(shared_.stripes()[index].mutex());
+  act(shared_.primaries()[index]);
 }
 
 // Operations end as handovers, because another loop may have asked; ours are taken here. So are
@@ -323,14 +274,14 @@ void Node::SettleHandovers(const Turn& turn) {
     for (size_t i = 0; i < outbox_.handovers.size(); ++i) {
       if (outbox_.handovers[i].loop != loop_) continue;
       Outbox::Handover handover = std::move(outbox_.handovers[i]);
-      coordinator_.router().OnHandover(std::move(handover), turn);
+      router_.OnHandover(std::move(handover), turn);
     }
     std::erase_if(outbox_.handovers, [this](const Outbox::Handover& h) { return h.loop == loop_; });
     for (const Outbox::Conclusion& each : std::exchange(outbox_.conclusions, {})) {
-      if (++conclusions <= kConclusionsMax) Conclude(each.groups, turn);
+      if (++conclusions <= kConclusionsMax) concluder_.Conclude(each.groups, turn);
     }
     for (const Outbox::Doubt& each : std::exchange(outbox_.doubts, {})) {
-      coordinator_.Decide(each.decision, turn);
+      concluder_.Decide(each.decision, turn);
     }
   } while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || HasOwnHandover());
 }
@@ -342,18 +293,19 @@ bool Node::HasOwnHandover() const {
 
 void Node::OnHandover(Outbox::Handover handover, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  coordinator_.router().OnHandover(std::move(handover), turn);
+  router_.OnHandover(std::move(handover), turn);
   SettleHandovers(turn);
 }
 
 // --- links, disk, time
 
 void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
-  shared_.OnLinkUp(peer, loop_, now_ms);
+  shared_.cluster().OnLinkUp(peer, loop_, now_ms);
   shared_.steps().WantToHear(peer);
   const Turn turn = TurnAt(now_ms);
-  ForOwnStripes([](Shared::StripeAndPrimary& place) { place.primary.OnLinkUp(); });
+  shared_.primaries().ForLoop(loop_, [](Stripe&, Primary& primary) { primary.OnLinkUp(); });
   members_.OnLinkUp(peer, turn);
+  if (loop_ == 0 && turn.view->IsMember(peer)) seeker_.OnMemberUp(peer, turn);
   announcer_.OnLinkUp(peer, turn.out);
   healer_.OnLinkUp(peer);
   script_library_.OnLinkUp(peer, turn);
@@ -361,29 +313,30 @@ void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
 }
 
 void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
-  shared_.OnLinkDown(peer, loop_);
+  shared_.cluster().OnLinkDown(peer, loop_);
   shared_.changes().OnLinkDown(peer, loop_);
   shared_.steps().Forget(peer);
-  leases_.OnLinkDown(peer);
+  held_leases_.OnLinkDown(peer);
   const Turn turn = TurnAt(now_ms);
-  coordinator_.OnLinkDown(peer, turn);
+  router_.OnLinkDown(peer, turn);
+  reader_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
   broadcast_.OnLinkDown(peer, turn);
   members_.OnLinkDown(peer, turn);
-  seeker_->OnLinkDown(peer);
+  seeker_.OnLinkDown(peer);
   announcer_.OnLinkDown(peer, turn.out);
   publisher_.OnLinkDown(peer, turn.out);
-  ForgetCopies(turn);
+  shared_.events().ForgetCopies(turn);
   healer_.OnLinkDown(peer);
   SettleHandovers(turn);
 }
 
-void Node::OnSeedUp(Peer peer, uint64_t now_ms) { seeker_->OnSeedUp(peer, TurnAt(now_ms)); }
+void Node::OnSeedUp(Peer peer, uint64_t now_ms) { seeker_.OnSeedUp(peer, TurnAt(now_ms)); }
 
 void Node::OnSynced(uint64_t round, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  if ((round & Primary::kRoundBit) == 0) {
-    coordinator_.waits().OnEnded(round, turn);
+  if ((round & kRoundBit) == 0) {
+    waits_.OnEnded(round, turn);
   } else {
     WithPrimary(round, [&](Primary& primary) { primary.OnSynced(round, turn); });
   }
@@ -392,143 +345,57 @@ void Node::OnSynced(uint64_t round, uint64_t now_ms) {
 
 void Node::OnComputed(uint64_t request, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  coordinator_.waits().OnEnded(request, turn);
+  waits_.OnEnded(request, turn);
   SettleHandovers(turn);
 }
 
 void Node::OnLoaded(const std::string& key, Found found, std::string_view value, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  const auto loading = loading_.extract(key);
-  if (loading.empty()) return;
-  {
-    Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(key))).stripe;
-    std::lock_guard lock(stripe.mutex());
-    // Otherwise those who wait find what has taken its place, or have that loaded.
-    const bool is_current = stripe.loads().End(key, loading.mapped().ticket);
-    // Those who wait for a damaged record run into their deadlines: it must not pass for missing.
-    if (is_current && !stripe.OnLoaded(key, found, value)) return;
-  }
-  for (const Deferred& again : loading.mapped().waiting) again(turn);
+  loader_.OnLoaded(key, found, value, turn);
   SettleHandovers(turn);
 }
 
 void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  if (ticket == Sweeper::kTicket) {
-    sweeper_.OnScanned(std::move(page), turn);
-  } else if (ticket == Healer::kTicket) {
-    healer_.OnScanned(page, turn);
-  } else if (ticket == Cleaner::kTicket) {
-    cleaner_->OnScanned(page, turn);
-  } else if (ticket == Victims::kTicket || ticket == KeptCounter::kTicket) {
-    evictor_->OnScanned(ticket, page, turn);
-  } else if (ticket == DisplacedKeys::kTicket) {
-    members_.OnScanned(page, turn);
-  } else {
-    keyspace_.OnScanned(ticket, std::move(page), turn);
-  }
+  waits_.OnScanned(ticket, std::move(page), turn);
   SettleHandovers(turn);
 }
 
 void Node::OnTick(uint64_t now_ms) {
-  shared_.OnLivenessTick(now_ms);
-  if (loop_ == 0) shared_.WatchLog(now_ms);
+  shared_.cluster().OnLivenessTick(now_ms);
+  if (loop_ == 0) shared_.disk().WatchLog(now_ms);
   const Turn turn = TurnAt(now_ms);
   DispatchEarly(turn);
-  if (databases_ != topology().databases()) ForgetCopies(turn);
-  databases_ = topology().databases();
+  if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);
+  databases_ = turn.topology().databases();
   coordinator_.OnTick(turn);
-  TickDelayedPrepares(turn);
-  RunDelayedWrites(turn);
-  TickDelayedAcks(turn);
-  TickGroups(turn);
-  TickDoubts(turn);
-  ForOwnStripes([&](Shared::StripeAndPrimary& place) {
-    place.primary.OnTick(turn);
-    place.stripe.TrimCache();
-    settler_.Take(place.stripe, turn);
+  router_.OnTick(turn);
+  reader_.OnTick(turn);
+  waits_.OnTick(turn);
+  concluder_.OnTick(turn);
+  shared_.primaries().ForLoop(loop_, [&](Stripe& stripe, Primary& primary) {
+    primary.OnTick(turn);
+    stripe.TrimCache();
+    settler_.Take(stripe, turn);
   });
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
   broadcast_.OnTick(turn);
   roster_changes_.OnTick(turn);
   members_.OnTick(turn);
-  if (loop_ == 0) seeker_->OnTick(turn);
+  if (loop_ == 0) seeker_.OnTick(turn);
   // With a clock that is ahead it would bury what is still alive, for all.
   if (loop_ == 0 && shared_.clock().knows_time()) sweeper_.OnTick(turn);
-  evictor_->OnTick(turn);
+  evictor_.OnTick(turn);
   healer_.OnTick(turn);
-  hint_keeper_->OnTick(turn);
-  if (loop_ == 0) cleaner_->OnTick(turn);
+  hint_keeper_.OnTick(turn);
+  if (loop_ == 0) cleaner_.OnTick(turn);
   const auto alive = [&turn](Peer peer) { return turn.view->alive(peer); };
   announcer_.OnTick(now_ms, alive, turn.out);
   publisher_.OnTick(now_ms, alive, turn.out);
   const auto is_member = [&turn](Peer peer) { return turn.view->IsMember(peer); };
-  if (loop_ == 0) shared_.event_delivery().OnTick(now_ms, is_member, alive, turn.out);
+  if (loop_ == 0) shared_.events().delivery().OnTick(now_ms, is_member, alive, turn.out);
   SettleHandovers(turn);
-}
-
-// What a peer may have told of changed keys while its link was down is lost.
-void Node::ForgetCopies(const Turn& turn) {
-  if ((shared_.channels().own_wishes().events & kWantsChanges) == 0) return;
-  turn.out->changed.push_back({.all = true});
-}
-
-// --- for the parts of the node
-
-void Node::OnEvicted(const std::string& record_key, bool is_gone) {
-  evictor_->OnEvicted(record_key, is_gone);
-}
-
-void Node::LearnFlush(uint8_t db, uint64_t time, const Turn& turn) {
-  if (db >= Stripe::kDatabases || time <= shared_.flushed(db)) return;
-  if (!shared_.clock().MayHear(time, turn.now_ms)) return;
-  shared_.Flush(static_cast<uint16_t>(1u << db), time, turn.now_ms);
-  ForgetCopies(turn);
-}
-
-void Node::Locate(std::string_view key, uint8_t db, std::string* record_key, uint32_t* vnode) {
-  *vnode = LocateKey(topology(), key, db, record_key);
-}
-
-uint32_t Node::VnodeOfRecordKey(std::string_view record_key) {
-  const auto parts = SplitRecordKey(record_key);
-  CHECK(parts.has_value());
-  return view_->topology().VnodeOf(parts->slot & (kSlots - 1));
-}
-
-CachedRecord* Node::FindUnlessLoading(Stripe& stripe, const std::string& key) {
-  return IsLoading(key) ? nullptr : stripe.Find(key);
-}
-
-void Node::DeferUntilLoaded(Stripe& stripe, std::string key, Deferred again) {
-  auto& [ticket, waiting] = loading_[key];
-  if (waiting.empty()) {
-    ticket = stripe.loads().Begin(key);
-    outbox_.loads.push_back({std::move(key)});
-  }
-  waiting.push_back(std::move(again));
-}
-
-uint64_t Node::HedgeMs(Peer peer) const {
-  const Settings& settings = shared_.settings();
-  const double slow = peer < slow_ms_.size() ? slow_ms_[peer] : 0;
-  return std::clamp(static_cast<uint64_t>(slow) + 1, settings.hedge_ms_min, settings.hedge_ms_max);
-}
-
-void Node::Probe(Peer peer, const Turn& turn) {
-  uint64_t& probed_ms = AtPeer(probed_ms_, peer);
-  if (turn.now_ms < probed_ms + kProbeMs) return;
-  probed_ms = turn.now_ms;
-  members_.SendHeartbeat(peer, turn);
-}
-
-// A quantile by small steps: up by 99 when an answer was slower, down by one when it was not.
-void Node::NoteLatency(Peer peer, uint64_t ms) {
-  if (peer >= slow_ms_.size()) slow_ms_.resize(peer + 1u, 1.0);
-  double& slow = slow_ms_[peer];
-  const double step = std::max(slow, 1.0) * 0.002;
-  slow += static_cast<double>(ms) > slow ? 99 * step : -step;
 }
 
 }  // namespace kindred

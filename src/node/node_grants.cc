@@ -34,6 +34,7 @@ void Node::OnPrepareMessage(Peer from, LinkId link, Prepare prepare, const Turn&
   const bool full = delayed_prepares_.size() >= kDelayedPreparesMax;
   if (full || MayGrantNow(from, prepare, turn)) return AnswerPrepare(from, link, prepare, turn);
   delayed_prepares_.push_back({from, link, turn.now_ms + kYieldMs, std::move(prepare)});
+  retry_delayed_.Want();
 }
 
 // A holder that is asked for a vnode finishes first what it is writing there: its own copy would no
@@ -42,11 +43,12 @@ void Node::OnPrepareMessage(Peer from, LinkId link, Prepare prepare, const Turn&
 bool Node::MayGrantNow(Peer from, const Prepare& prepare, const Turn& turn) {
   bool may = true;
   for (const Prepare::Item& item : prepare.items) {
-    Shared::StripeAndPrimary& place = shared_.stripe(shared_.StripeOf(item.vnode));
-    std::lock_guard lock(place.stripe.mutex());
-    const Grant& grant = place.stripe.grants().Of(item.vnode);
-    if (Takes(prepare, item, grant, shared_.actor())) {
-      may = place.primary.Yield(item.vnode, turn) && may;
+    Stripe& stripe = shared_.stripes().OfVnode(item.vnode);
+Primary& primary = shared_.primaries().OfVnode(item.vnode);
+    std::lock_guard lock(stripe.mutex());
+    const Grant& grant = stripe.grants().Of(item.vnode);
+    if (Takes(prepare, item, grant, shared_.clock().actor())) {
+      may = primary.Yield(item.vnode, turn) && may;
     }
   }
   return !IsLeased(from, prepare, turn) && may;
@@ -56,10 +58,10 @@ bool Node::IsLeased(Peer from, const Prepare& prepare, const Turn& turn) {
   bool leased = false;
   const bool is_young = shared_.leases().IsYoung(turn.steady_us);
   for (const Prepare::Item& item : prepare.items) {
-    Stripe& stripe = shared_.stripe(shared_.StripeOf(item.vnode)).stripe;
+    Stripe& stripe = shared_.stripes().OfVnode(item.vnode);
     std::lock_guard lock(stripe.mutex());
     if (TakesOver(prepare, item, stripe.grants().Of(item.vnode), is_young)) {
-      leased = shared_.IsLeased(stripe, item.vnode, from, turn) || leased;
+      leased = shared_.lease_keeper().IsLeased(stripe, item.vnode, from, turn) || leased;
     }
   }
   return leased;
@@ -76,18 +78,12 @@ bool Node::WaitsForPrepare(LinkId link, uint32_t vnode, const Turn& turn) {
     if (each.link != link || turn.now_ms >= each.until_ms) return false;
     const auto item = std::ranges::find(each.prepare.items, vnode, &Prepare::Item::vnode);
     if (item == each.prepare.items.end()) return false;
-    Shared::StripeAndPrimary& place = shared_.stripe(shared_.StripeOf(vnode));
-    std::lock_guard lock(place.stripe.mutex());
-    return Takes(each.prepare, *item, place.stripe.grants().Of(vnode), shared_.actor()) &&
-           !place.primary.Yield(vnode, turn);
+    Stripe& stripe = shared_.stripes().OfVnode(vnode);
+Primary& primary = shared_.primaries().OfVnode(vnode);
+    std::lock_guard lock(stripe.mutex());
+    return Takes(each.prepare, *item, stripe.grants().Of(vnode), shared_.clock().actor()) &&
+           !primary.Yield(vnode, turn);
   });
-}
-
-// Those that still have to wait are delayed again.
-void Node::RunDelayedWrites(const Turn& turn) {
-  for (DelayedWrite& each : std::exchange(delayed_writes_, {})) {
-    Dispatch(each.from, each.link, std::move(each.guarded), turn);
-  }
 }
 
 // Those for this vnode that came over this link: the message behind them must not overtake them.
@@ -103,43 +99,49 @@ void Node::RunDelayedPrepares(LinkId link, uint32_t vnode, const Turn& turn) {
   });
 }
 
-// Those that have become free, or have waited long enough.
-void Node::TickDelayedPrepares(const Turn& turn) {
+// Prepares that have become free, or have waited long enough; then the writes behind them. Those
+// that still have to wait are delayed again.
+void Node::RetryDelayed(const Turn& turn) {
   std::erase_if(delayed_prepares_, [&](const DelayedPrepare& each) {
     const bool now = MayGrantNow(each.from, each.prepare, turn) ||
                      (turn.now_ms >= each.until_ms && !IsLeased(each.from, each.prepare, turn));
     if (now) AnswerPrepare(each.from, each.link, each.prepare, turn);
     return now;
   });
+  if (!delayed_prepares_.empty()) retry_delayed_.Want();
+  for (DelayedWrite& each : std::exchange(delayed_writes_, {})) {
+    Dispatch(each.from, each.link, std::move(each.guarded), turn);
+  }
 }
 
 void Node::AnswerPrepare(Peer from, LinkId link, const Prepare& prepare, const Turn& turn) {
   Prepared prepared;
   prepared.id = prepare.id;
   uint64_t after = 0;
-  if (shared_.disk_failed()) return;
+  if (shared_.disk().failed()) return;
   const bool is_young = shared_.leases().IsYoung(turn.steady_us);
   for (const Prepare::Item& item : prepare.items) {
-    Shared::StripeAndPrimary& place = shared_.stripe(shared_.StripeOf(item.vnode));
-    std::lock_guard lock(place.stripe.mutex());
-    const Grant& held = place.stripe.grants().Of(item.vnode);
+    Stripe& stripe = shared_.stripes().OfVnode(item.vnode);
+Primary& primary = shared_.primaries().OfVnode(item.vnode);
+    std::lock_guard lock(stripe.mutex());
+    const Grant& held = stripe.grants().Of(item.vnode);
     if (TakesOver(prepare, item, held, is_young) &&
-        !shared_.EndLeases(place.stripe, item.vnode, from, turn)) {
+        !shared_.lease_keeper().EndLeases(stripe, item.vnode, from, turn)) {
       prepared.items.push_back({item.vnode, 0, held.until});
       continue;
     }
-    if (Takes(prepare, item, held, shared_.actor())) place.primary.Withdraw(item.vnode);
+    if (Takes(prepare, item, held, shared_.clock().actor())) primary.Withdraw(item.vnode);
     const Grants::Answer answer =
-        place.stripe.OnPrepare(item.vnode, prepare.actor, item.from, item.until);
-    if (answer.granted) place.stripe.grants().HeldBy(item.vnode, from);
-    if (answer.granted) place.primary.OnGranted(item.vnode, prepare.actor, turn);
-    if (answer.taken_over) shared_.NoteChange(item.vnode);
+        stripe.OnPrepare(item.vnode, prepare.actor, item.from, item.until);
+    if (answer.granted) stripe.grants().HeldBy(item.vnode, from);
+    if (answer.granted) primary.OnGranted(item.vnode, prepare.actor, turn);
+    if (answer.taken_over) shared_.lease_keeper().NoteChange(item.vnode);
     prepared.items.push_back({item.vnode, answer.granted ? answer.since : 0, answer.refused_below});
-    after = std::max(after, place.stripe.grants_sequence());
+    after = std::max(after, stripe.grants_sequence());
     if (!answer.granted || !item.root.has_value()) continue;
-    const auto root = place.stripe.RootOf(turn.view->topology().SlotsOf(item.vnode));
+    const auto root = stripe.RootOf(turn.view->topology().SlotsOf(item.vnode));
     prepared.items.back().same = root == item.root || !shared_.settings().rules.equal_roots;
-    if (prepared.items.back().same) after = shared_.last_sequence();
+    if (prepared.items.back().same) after = shared_.store().last_sequence();
   }
   AnswerLink(link, {std::move(prepared), after}, turn);
 }

@@ -9,6 +9,7 @@
 #include "absl/container/inlined_vector.h"
 #include "node/node.h"
 #include "store/keys.h"
+#include "request/locate.h"
 
 namespace kindred {
 namespace {
@@ -25,15 +26,15 @@ constexpr size_t kPayloadBytesMax = 128;
 
 class KeysAhead {
  public:
-  KeysAhead(Shared& shared, const ClusterView& view) : shared_(shared), view_(view) {}
+  KeysAhead(Stripes& stripes, const ClusterView& view) : stripes_(stripes), view_(view) {}
 
   // Beyond the most it is passed over.
   void Add(uint32_t vnode, std::string_view record_key) {
     if (count_ == Node::kKeysAheadMax) return;
     const auto known = view_.MemoryOf(vnode);
     Fetch(known.data(), known.size());
-    to_lock_.push_back(shared_.StripeOf(vnode));
-    caches_[count_] = &shared_.stripe(to_lock_.back()).stripe.cache();
+    to_lock_.push_back(stripes_.IndexOf(vnode));
+    caches_[count_] = &stripes_[to_lock_.back()].cache();
     glances_[count_++] = RecordCache::GlanceOf(record_key);
   }
 
@@ -43,7 +44,7 @@ class KeysAhead {
     std::ranges::sort(to_lock_);
     to_lock_.erase(std::unique(to_lock_.begin(), to_lock_.end()), to_lock_.end());
     absl::InlinedVector<std::unique_lock<std::mutex>, Node::kKeysAheadMax> locks;
-    for (uint32_t index : to_lock_) locks.emplace_back(shared_.stripe(index).stripe.mutex());
+    for (uint32_t index : to_lock_) locks.emplace_back(stripes_[index].mutex());
     std::array<const CachedRecord*, Node::kKeysAheadMax> entries;
     for (size_t i = 0; i < count_; ++i) caches_[i]->FetchTable(glances_[i]);
     for (size_t i = 0; i < count_; ++i) entries[i] = caches_[i]->FetchEntry(glances_[i]);
@@ -55,7 +56,7 @@ class KeysAhead {
   }
 
  private:
-  Shared& shared_;
+  Stripes& stripes_;
   const ClusterView& view_;
   size_t count_ = 0;
   std::array<const RecordCache*, Node::kKeysAheadMax> caches_{};
@@ -66,11 +67,11 @@ class KeysAhead {
 }  // namespace
 
 void Node::LookAhead(std::span<const std::string_view> keys, uint8_t db) {
-  KeysAhead ahead(shared_, view());
-  db = topology().databases().Stored(db);
+  const ClusterView& now = view();
+  KeysAhead ahead(shared_.stripes(), now);
+  db = now.topology().databases().Stored(db);
   for (std::string_view key : keys.first(std::min(keys.size(), kKeysAheadMax))) {
-    uint32_t vnode = 0;
-    Locate(key, db, &key_ahead_, &vnode);
+    const uint32_t vnode = LocateKey(now.topology(), key, db, &key_ahead_);
     ahead.Add(vnode, key_ahead_);
   }
   ahead.FetchRecords();
@@ -78,11 +79,12 @@ void Node::LookAhead(std::span<const std::string_view> keys, uint8_t db) {
 
 // Nobody has looked at them yet: they may say anything.
 void Node::LookAhead(std::span<const Message> messages) {
-  KeysAhead ahead(shared_, view());
+  const ClusterView& now = view();
+  KeysAhead ahead(shared_.stripes(), now);
   const auto add_first = [&](const auto* about) {
     if (about == nullptr || about->items.empty()) return;
     const std::string& key = about->items.front().key;
-    if (SplitRecordKey(key).has_value()) ahead.Add(VnodeOfRecordKey(key), key);
+    if (SplitRecordKey(key).has_value()) ahead.Add(now.VnodeOfRecordKey(key), key);
   };
   for (const Message& message : messages) {
     add_first(std::get_if<Guarded>(&message));
@@ -91,8 +93,7 @@ void Node::LookAhead(std::span<const Message> messages) {
     if (forward == nullptr || forward->commands.empty()) continue;
     const Forward::Command& command = forward->commands.front();
     if (command.args.size() < 2) continue;
-    uint32_t vnode = 0;
-    Locate(command.args[1], command.db, &key_ahead_, &vnode);
+    const uint32_t vnode = LocateKey(now.topology(), command.args[1], command.db, &key_ahead_);
     ahead.Add(vnode, key_ahead_);
   }
   ahead.FetchRecords();

@@ -39,11 +39,12 @@ void Node::AnswerLink(LinkId link, Answered&& answered, const Turn& turn) {
 
 void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn) {
   const auto keys = KeysOf(ask);
-  const auto vnode = CommonVnode(keys);
+  const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
-  auto& [stripe, primary] = shared_.stripe(shared_.StripeOf(*vnode));
+  Stripe& stripe = shared_.stripes().OfVnode(*vnode);
+Primary& primary = shared_.primaries().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = FindAllOrDefer(stripe, keys, [&] {
+  const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
     return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
   });
   if (!held.has_value()) return;
@@ -60,8 +61,8 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   tell.not_granted =
       ask.primary.has_value() && holder != *ask.primary && rules.grants && rules.granters_base;
   if (ask.step) {
-    if (holder != shared_.actor()) primary.WantGrantForReads(*vnode, turn);
-    tell.step = Step{shared_.changes().StandingFor(from), holder, holder == shared_.actor()};
+    if (holder != shared_.clock().actor()) primary.WantGrantForReads(*vnode, turn);
+    tell.step = Step{shared_.changes().StandingFor(from), holder, holder == shared_.clock().actor()};
   }
   AnswerLink(link, std::move(answered), turn);
 }
@@ -78,133 +79,111 @@ void Node::OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn) {
   lease.closed.insert(lease.closed.end(), closed.begin(), closed.end());
   if (lease_us == 0) lease.closed.clear();
   lease.decided = shared_.clock().decided(shared_.store().durable());
-  lease.flushed = shared_.flushed();
+  lease.flushed = shared_.flushes().flushed();
   while (!lease.flushed.empty() && lease.flushed.back() == 0) lease.flushed.pop_back();
   turn.out->sends.push_back({from, loop_, std::move(lease)});
 }
 
 void Node::OnLease(Peer from, Lease&& lease, const Turn& turn) {
   for (size_t db = 0; db < lease.flushed.size() && db < Stripe::kDatabases; ++db) {
-    LearnFlush(static_cast<uint8_t>(db), lease.flushed[db], turn);
+    shared_.flushes().Learn(static_cast<uint8_t>(db), lease.flushed[db], turn);
   }
-  if (const auto took_ms = leases_.OnLease(from, std::move(lease), turn)) {
-    NoteLatency(from, *took_ms);
+  if (const auto took_ms = held_leases_.OnLease(from, std::move(lease), turn)) {
+    timings_.NoteLatency(from, *took_ms);
   }
-}
-
-// Others vouch for what they have written, and do not know of this.
-Answered Node::TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate) {
-  const uint64_t before = entry.sequence;
-  Answered answered = OnReplicate(stripe, entry, replicate, shared_.clock().last());
-  if (entry.sequence != before) shared_.NoteChange(VnodeOfRecordKey(replicate.key));
-  return answered;
 }
 
 void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Turn& turn) {
   const auto keys = KeysOf(guarded);
-  const auto vnode = CommonVnode(keys);
+  const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
   for (const Guarded::Item& item : guarded.items) {
-    LearnFlush(DbOf(item.key), item.flushed, turn);
+    shared_.flushes().Learn(DbOf(item.key), item.flushed, turn);
   }
   if (WaitsForPrepare(link, *vnode, turn)) {
     delayed_writes_.push_back({from, link, *vnode, std::move(guarded)});
-    return;
+    return retry_delayed_.Want();
   }
   RunDelayedPrepares(link, *vnode, turn);
   for (const Guarded::Item& item : guarded.items) {
     if (!shared_.clock().Hear(item.dot.time, turn.now_ms)) return;
     if (!shared_.clock().Hear(item.base, turn.now_ms)) return;
   }
-  if (shared_.disk_failed() || (shared_.disk_full() && TakesRoom(guarded))) return;
-  Stripe& stripe = shared_.stripe(shared_.StripeOf(*vnode)).stripe;
+  if (shared_.disk().failed() || (shared_.disk().full() && TakesRoom(guarded))) return;
+  Stripe& stripe = shared_.stripes().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = FindAllOrDefer(stripe, keys, [&] {
+  const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
     return [this, from, link, guarded = std::move(guarded)](const Turn& t) {
       Dispatch(from, link, Guarded(guarded), t);  // it may have become outdated
     };
   });
-  const auto is_displaced = [this](const std::string& key) { return shared_.IsDisplaced(key); };
+  const auto is_displaced = [this](const std::string& key) { return shared_.cluster().IsDisplaced(key); };
   if (!held.has_value() || std::ranges::any_of(keys, is_displaced)) return;
   const Rules& rules = shared_.settings().rules;
   const uint64_t id = guarded.id;
   const std::optional<Standing> standing = guarded.standing;
   const bool to_reader = guarded.to_reader, shows = !guarded.IsKeptAside();
-  // Where expiries are written (node/sweeper.h) each replica counts them, as if it had buried them.
+  // Where expiries are written (maintenance/sweeper.h) each replica counts them, as if it had buried them.
   const bool expires = guarded.items.front().change.what == Change::What::kDelete &&
                        HasExpiredValue(held->entries().front()->record, turn.time_ms) &&
                        DbOf(keys.front()) != kOwnDatabase;
   Answered answered = OnGuarded(stripe, held->entries(), *vnode, std::move(guarded),
                                 shared_.clock().last(), {rules.grants, rules.guard});
-  if (answered.taken && expires) shared_.NoteExpired();
+  if (answered.taken && expires) shared_.counters().NoteExpired();
   if (answered.taken && standing.has_value()) {
     std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
     // What shows is the same here and at the writer.
     CachedRecord* entry = held->entries().front();
-    if (shows) shared_.JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
+    if (shows) shared_.lease_keeper().JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
   }
   // At once, while the ack waits for the disk.
   if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});
   AnswerLink(link, std::move(answered), turn);
 }
 
-void Node::OnGroupDecided(const GroupDecided& decided) {
-  Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(decided.key))).stripe;
+void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {
+  Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(decided.key));
   std::lock_guard lock(stripe.mutex());
   stripe.DropConcluded(decided.concluded);
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
-  const auto held = FindAllOrDefer(stripe, KeysOf(*group), [&] {
-    return [this, decided](const Turn&) { OnGroupDecided(decided); };
+  const auto held = loader_.FindAllOrDefer(stripe, KeysOf(*group), [&] {
+    return [this, decided](const Turn& t) { OnGroupDecided(decided, t); };
   });
   if (held.has_value()) stripe.ShowGroup(held->entries(), *group);
-}
-
-std::optional<uint32_t> Node::CommonVnode(std::span<const std::string> record_keys) {
-  std::optional<uint32_t> common;
-  for (const std::string& key : record_keys) {
-    const auto parts = SplitRecordKey(key);
-    if (!parts.has_value() || parts->db > kOwnDatabase) return {};
-    const uint32_t vnode = VnodeOfRecordKey(key);
-    if (common.value_or(vnode) != vnode) return {};
-    common = vnode;
-  }
-  return common;
 }
 
 // The ack waits for whoever reads the record as it was, and has not got the change from its writer.
 void Node::OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate,
                               const Turn& turn) {
-  if (shared_.disk_failed()) return;
-  if (shared_.disk_full() && TakesRoom(replicate.record)) return;
+  if (shared_.disk().failed()) return;
+  if (shared_.disk().full() && TakesRoom(replicate.record)) return;
   if (!shared_.clock().HearRecord(replicate.record, turn.now_ms)) return;
-  Stripe& stripe = shared_.stripe(shared_.StripeOf(VnodeOfRecordKey(replicate.key))).stripe;
+  Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(replicate.key));
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = FindOrDefer(stripe, replicate.key, [&] {
+  CachedRecord* entry = loader_.FindOrDefer(stripe, replicate.key, [&] {
     return [this, from, link, replicate](const Turn& t) {
       Dispatch(from, link, Replicate(replicate), t);
     };
   });
-  if (entry == nullptr || shared_.IsDisplaced(replicate.key)) return;
+  if (entry == nullptr || shared_.cluster().IsDisplaced(replicate.key)) return;
   const uint64_t before = entry->sequence;
-  Answered answered = TakeCopy(stripe, *entry, replicate);
+  Answered answered = loader_.TakeCopy(stripe, *entry, replicate, turn);
   if (replicate.id == 0) return;
   uint64_t until_us = 0;
   if (entry->sequence != before) {
-    const auto replicas = turn.view->ReplicasOf(VnodeOfRecordKey(replicate.key));
+    const auto replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(replicate.key));
     for (const Leases::Reader& reader : shared_.leases().ReadersOf(replicas, turn.steady_us)) {
       if (reader.peer != from) until_us = std::max(until_us, reader.until_us);
     }
   }
-  if (until_us <= turn.steady_us) return AnswerLink(link, std::move(answered), turn);
-  delayed_acks_.push_back({link, until_us, std::move(answered)});
+  AnswerLinkAt(until_us, link, std::move(answered), turn);
 }
 
-void Node::TickDelayedAcks(const Turn& turn) {
-  std::erase_if(delayed_acks_, [&](DelayedAck& each) {
-    const bool now = turn.steady_us >= each.until_us;
-    if (now) AnswerLink(each.link, std::move(each.ack), turn);
-    return now;
+void Node::AnswerLinkAt(uint64_t at_us, LinkId link, Answered&& answered, const Turn& turn) {
+  if (turn.steady_us >= at_us) return AnswerLink(link, std::move(answered), turn);
+  waits_.UntilTick([this, at_us, link, answered = std::move(answered)](const Turn& then) mutable {
+    AnswerLinkAt(at_us, link, std::move(answered), then);
   });
 }
 

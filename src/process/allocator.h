@@ -22,7 +22,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/host.h"
+#include "config/host.h"
 
 namespace kindred {
 

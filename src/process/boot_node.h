@@ -1,7 +1,7 @@
 #ifndef KINDRED_PROCESS_BOOT_NODE_H_
 #define KINDRED_PROCESS_BOOT_NODE_H_
 
-// Who the node is that begins to live on this store: read from it, or drawn (node/boot.h), and
+// Who the node is that begins to live on this store: read from it, or drawn (state/boot.h), and
 // known to the disk before anybody else hears of it.
 //
 // The main thread, before the loops run.
@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "base/random.h"
 #include "disk/rocks_store.h"
-#include "node/boot.h"
-#include "server/config.h"
+#include "state/boot.h"
+#include "config/config.h"
 
 namespace kindred {
 

@@ -45,19 +45,19 @@ absl::Status ClusterSearch::Find() {
   Log(LogLevel::kNotice, "looking for a cluster at {}", join_);
   absl::Status found = AwaitCluster();
   if (!found.ok() || signals_.told_to_end()) return found;
-  if (is_try_ && !has_joined() && shared_.view()->members().size() == 1) {
+  if (is_try_ && !has_joined() && shared_.cluster().view()->members().size() == 1) {
     return absl::FailedPreconditionError(
         "that is this node itself: name a member of the cluster that it is to join");
   }
   // If there is little to take over, whoever looks when it is ready sees it in its place.
   if (has_joined()) {
-    WaitUntil([this] { return !shared_.view()->topology().is_moving(); }, kJoinLookEvery,
+    WaitUntil([this] { return !shared_.cluster().view()->topology().is_moving(); }, kJoinLookEvery,
               kMovesMax);
   }
   gather_ = search_.nodes;
   Log(LogLevel::kNotice, "{}: epoch {}, {} nodes{}", has_joined() ? "joined" : "founded a cluster",
-      shared_.view()->epoch(), shared_.view()->members().size(),
-      shared_.view()->IsFilling(kSelf) ? ", in the place of one that is gone" : "");
+      shared_.cluster().view()->epoch(), shared_.cluster().view()->members().size(),
+      shared_.cluster().view()->IsFilling(kSelf) ? ", in the place of one that is gone" : "");
   return absl::OkStatus();
 }
 
@@ -102,34 +102,34 @@ absl::Status ClusterSearch::WhyNoCluster() const {
 
 void ClusterSearch::WaitForPeers() {
   WaitUntil([this] { return HasFoundPeers(); }, kFindLookEvery, kFindPeersMax);
-  if (!shared_.stands_down() || !HasFoundPeers()) return;
+  if (!shared_.cluster().stands_down() || !HasFoundPeers()) return;
   WaitUntil([this] { return IsLinkedBothWays(); }, kFindLookEvery, kFindAllMax);
   signals_.Wait(kOtherLoopsDial);
 }
 
 // A member tells what its clients subscribe to as soon as its link to this node is up.
 bool ClusterSearch::IsLinkedBothWays() const {
-  const auto view = shared_.view();
+  const auto view = shared_.cluster().view();
   return std::ranges::all_of(view->members(), [&](Peer peer) {
     return peer == kSelf || (view->link_up(peer) && shared_.channels().LifeOf(peer) != 0);
   });
 }
 
 bool ClusterSearch::HasFoundPeers() const {
-  const auto view = shared_.view();
+  const auto view = shared_.cluster().view();
   const auto found = std::count_if(view->members().begin(), view->members().end(),
                                    [&view](Peer peer) { return view->link_up(peer); });
   const uint64_t now_ms = SteadyTimeMs();
   const bool knows_time =
-      view->members().size() == 1 || shared_.TellClocks(now_ms, now_ms).time_ms != 0;
+      view->members().size() == 1 || shared_.time().TellClocks(now_ms, now_ms).time_ms != 0;
   // A user that was deleted while this node was away must not log in here.
-  return knows_time && !shared_.lacks_roster() &&
+  return knows_time && !shared_.roster().is_behind() &&
          2 * static_cast<size_t>(found) > view->members().size();
 }
 
 void ClusterSearch::LetOthersJoin() {
   first_.Call([&first = first_] { first.node().seeker().Open(); });
-  WaitUntil([this] { return shared_.view()->members().size() >= gather_; }, kJoinLookEvery,
+  WaitUntil([this] { return shared_.cluster().view()->members().size() >= gather_; }, kJoinLookEvery,
             kGatherMax);
 }
 

@@ -3,7 +3,7 @@
 
 // How a node that starts comes together with the others. One that has no cluster yet finds it
 // through the option join, or founds it with others that look for one; one that comes back finds
-// its peers; and others join this one. Loop 0 does it (node/seeker.h, network/seeds.h); here it is
+// its peers; and others join this one. Loop 0 does it (cluster/seeker.h, network/seeds.h); here it is
 // waited for, and the log told of it.
 //
 // The main thread.
@@ -18,7 +18,7 @@
 #include "network/loop.h"
 #include "node/shared.h"
 #include "process/signals.h"
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 
@@ -45,7 +45,7 @@ class ClusterSearch {
 
   // A cluster of others was found.
   bool has_joined() const { return search_.state == Seeker::State::kJoined; }
-  // The node may be in it, though that was not found out (node/seeker.h).
+  // The node may be in it, though that was not found out (cluster/seeker.h).
   bool may_be_member() const { return search_.may_be_member; }
 
  private:

@@ -4,7 +4,7 @@
 // What lies where a node is about to start. Looks only. Any thread.
 
 #include "absl/status/status.h"
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <utility>
 
-#include "server/config.h"
-#include "server/server.h"
+#include "config/config.h"
+#include "session/server.h"
 
 namespace kindred {
 

@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "network/loop.h"
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 

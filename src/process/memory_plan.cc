@@ -8,7 +8,7 @@ namespace {
 // Larger ones make no write cheaper, and a start reads what was in them from the log.
 constexpr uint64_t kMemtableBytesMax = 64u << 20;
 constexpr uint64_t kMemtables = 2;
-// Of filters (disk/table_filters.h) and indexes.
+// Of filters (rocks/table_filters.h) and indexes.
 constexpr uint64_t kBytesOfEntry = 4;
 constexpr uint64_t kBlockBytes = 4096;
 constexpr uint64_t kBlockCacheBytesMin = 8u << 20;  // if there is so much

@@ -12,7 +12,7 @@
 
 namespace kindred {
 
-// An empty memtable takes more than 3 MiB (disk/ring_memtable.cc), and RocksDB ends the process if
+// An empty memtable takes more than 3 MiB (rocks/ring_memtable.cc), and RocksDB ends the process if
 // one is full then. With 5 MiB writes are half as fast as with 8 (2,000,000 keys, 2026-12-24).
 inline constexpr uint64_t kMemtableBytesMin = 8u << 20;
 

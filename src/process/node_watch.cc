@@ -28,9 +28,9 @@ constexpr std::chrono::seconds kSucceedAfter(2);
 
 NodeWatch::NodeWatch(Shared& shared, RocksStore& store, uint64_t boot_sequence)
     : shared_(shared), store_(store), boot_sequence_(boot_sequence) {
-  shared_.OnWallClock(WallClockMs(), SteadyTimeMs());
-  shared_.set_disk_failed(disk_failed());
-  shared_.set_disk_full(store_.RoomBytes() == 0);
+  shared_.cluster().OnWallClock(WallClockMs(), SteadyTimeMs());
+  shared_.disk().set_failed(disk_failed());
+  shared_.disk().set_full(store_.RoomBytes() == 0);
 }
 
 void NodeWatch::Look() {
@@ -45,10 +45,10 @@ void NodeWatch::Look() {
 milliseconds NodeWatch::pause() const { return is_nearly_full_ ? kLookOftenEvery : kWatchEvery; }
 
 void NodeWatch::LookAtFilling() {
-  const auto view = shared_.view();
-  const bool fills = view->has_to_fill() && shared_.filled_epoch() != view->epoch();
+  const auto view = shared_.cluster().view();
+  const bool fills = view->has_to_fill() && shared_.cluster().filled_epoch() != view->epoch();
   if (!fills && !std::exchange(is_filling_, false)) return;
-  const uint64_t keys = shared_.filled_keys();
+  const uint64_t keys = shared_.counters().filled_keys();
   if (!fills) {
     return Log(LogLevel::kNotice,
                "filled: {} keys were taken from the other nodes, and this one counts again", keys);
@@ -58,7 +58,7 @@ void NodeWatch::LookAtFilling() {
   tell_filling_at_ = now + kTellEvery;
   Log(LogLevel::kNotice,
       "filling: {} vnodes are to be compared with the other nodes, {} keys were taken",
-      shared_.vnodes_to_compare(), keys);
+      shared_.counters().vnodes_to_compare(), keys);
 }
 
 // What was refused for want of room was not acknowledged, or somebody else has it.
@@ -78,8 +78,8 @@ void NodeWatch::LookAtHints() {
 // The log was told when it began to fail.
 void NodeWatch::LookAtDisk() {
   const bool failed = disk_failed();
-  if (failed == shared_.disk_failed()) return;
-  shared_.set_disk_failed(failed);
+  if (failed == shared_.disk().failed()) return;
+  shared_.disk().set_failed(failed);
   if (!failed) Log(LogLevel::kWarning, "the disk is well again");
 }
 
@@ -96,8 +96,8 @@ void NodeWatch::LookAtDamage() {
 void NodeWatch::LookAtSpace() {
   const uint64_t room = store_.RoomBytes();
   is_nearly_full_ = room < kNearlyFullBytes;
-  if ((room == 0) != shared_.disk_full()) {
-    shared_.set_disk_full(room == 0);
+  if ((room == 0) != shared_.disk().full()) {
+    shared_.disk().set_full(room == 0);
     Log(LogLevel::kWarning, "{}",
         room == 0 ? "the disk is full, only deletions are taken until there is room"
                   : "there is room on the disk again");
@@ -110,8 +110,8 @@ void NodeWatch::LookAtSpace() {
 }
 
 void NodeWatch::LookAtClock() {
-  shared_.OnWallClock(WallClockMs(), SteadyTimeMs());
-  const Shared::OwnClock clock = shared_.own_clock();
+  shared_.cluster().OnWallClock(WallClockMs(), SteadyTimeMs());
+  const ClusterTime::OwnClock clock = shared_.time().own_clock();
   if (clock.state == std::exchange(clock_state_, clock.state)) return;
   switch (clock.state) {
     case ClusterClock::State::kRight:

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/host.h"
+#include "config/host.h"
 
 namespace kindred {
 

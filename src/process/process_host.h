@@ -1,13 +1,13 @@
 #ifndef KINDRED_PROCESS_PROCESS_HOST_H_
 #define KINDRED_PROCESS_PROCESS_HOST_H_
 
-// The process as its server sees it (server/host.h). Any thread.
+// The process as its server sees it (config/host.h). Any thread.
 
 #include "disk/rocks_store.h"
 #include "network/tls_context.h"
 #include "process/join_request.h"
 #include "process/memory_plan.h"
-#include "server/host.h"
+#include "config/host.h"
 
 namespace kindred {
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "server/config.h"
+#include "config/config.h"
 
 namespace kindred {
 

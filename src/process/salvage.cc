@@ -10,7 +10,7 @@
 #include "disk/salvage.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
-#include "node/boot.h"
+#include "state/boot.h"
 #include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "value/value.h"

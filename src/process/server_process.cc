@@ -26,10 +26,11 @@
 #include "process/process_facts.h"
 #include "process/service_manager.h"
 #include "process/succession.h"
-#include "replica/stored_entries.h"
+#include "replica/valid_entries.h"
 #include "system/log.h"
 #include "system/resource_limits.h"
 #include "system/wall_clock.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {
@@ -183,7 +184,7 @@ CommitListeners ServerProcess::ListenersOfStore() {
           [this](const std::string& error) {
             Log(LogLevel::kWarning, "the disk fails, writes are refused until it is well: {}",
                 error);
-            if (loops_ready_.load(std::memory_order_acquire)) shared_->set_disk_failed(true);
+            if (loops_ready_.load(std::memory_order_acquire)) shared_->disk().set_failed(true);
           },
           [this](std::chrono::microseconds took, bool synced) {
             if (!loops_ready_.load(std::memory_order_acquire)) return;
@@ -210,13 +211,13 @@ void ServerProcess::MakeServer(uint32_t loops) {
       [](int level, std::string_view text) { Log(static_cast<LogLevel>(level), "{}", text); });
   shared_->leases().BeginAt(began_us_);
   // A member that comes back is no primary until it is linked to the others (EnterCluster).
-  shared_->SetStandsDown(identity_.topology.nodes().size() > 1);
+  shared_->cluster().SetStandsDown(identity_.topology.nodes().size() > 1);
   watch_ = std::make_unique<NodeWatch>(*shared_, *store_, boot_sequence_);
   ProcessIdentity process = process_;
   process.run_id = HexEncode(SecretRandomBytes(20));
   process.started_ms = SteadyTimeMs();
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
-  server_ = std::make_unique<Server>(config_, *shared_, *host_, std::move(process));
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_, std::move(process));
 }
 
 void ServerProcess::StartLoops() {
@@ -259,7 +260,7 @@ absl::Status ServerProcess::EnterCluster() {
   }
   has_cluster_ = true;
   search.WaitForPeers();
-  if (!signals_.told_to_end()) shared_->SetStandsDown(false);
+  if (!signals_.told_to_end()) shared_->cluster().SetStandsDown(false);
   if (!signals_.told_to_end()) {
     absl::Status settled = SettleUsers(search.has_joined());
     if (!settled.ok()) return settled;
@@ -298,14 +299,14 @@ absl::Status ServerProcess::WaitForTheEnd() {
   std::string level = config_.GetText("loglevel");
   std::string below_majority;
   while (!signals_.Wait(watch_->pause())) {
-    if (shared_->has_left()) {
+    if (shared_->cluster().has_left()) {
       Log(LogLevel::kNotice,
           "this node has left the cluster, which has all that was here; {} is of "
           "no use any more",
           config_.GetText("dir"));
       return absl::OkStatus();
     }
-    if (shared_->is_replaced()) {
+    if (shared_->cluster().is_replaced()) {
       return absl::FailedPreconditionError(fmt::format(
           "another node has taken the place of this one, whose data in {} are of no use any more: "
           "to join again it needs an empty directory",
@@ -335,7 +336,7 @@ absl::Status ServerProcess::WaitForTheEnd() {
 }
 
 void ServerProcess::ShareMemory() {
-  CacheBudget& records = shared_->cache_budget();
+  CacheBudget& records = shared_->stripes().cache_budget();
   const RocksStore::MemoryFigures store = store_->memory();
   need_.record_bytes = records.used();
   need_.stored_entries = store.entries;
@@ -348,14 +349,14 @@ void ServerProcess::ShareMemory() {
 
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
-  shared_->SetStandsDown(true);
+  shared_->cluster().SetStandsDown(true);
   for (auto& loop : loops_) loop->BeginDrain();
-  if (!shared_->links().empty()) std::this_thread::sleep_for(kStandDown);
+  if (!shared_->cluster().links().empty()) std::this_thread::sleep_for(kStandDown);
   const auto deadline = Clock::now() + kDrainMax;
   const auto drained = [](const auto& loop) { return loop->drained(); };
   const auto is_at_rest = [&] {
-    const auto is_alive = [view = shared_->view()](Peer peer) { return view->alive(peer); };
-    return std::ranges::all_of(loops_, drained) && !shared_->event_delivery().IsWaiting(is_alive);
+    const auto is_alive = [view = shared_->cluster().view()](Peer peer) { return view->alive(peer); };
+    return std::ranges::all_of(loops_, drained) && !shared_->events().delivery().IsWaiting(is_alive);
   };
   while (!is_at_rest() && Clock::now() < deadline) std::this_thread::sleep_for(kDrainLookEvery);
   for (auto& loop : loops_) loop->BeginStop();
@@ -364,7 +365,7 @@ void ServerProcess::Stop() {
   shared_->slow_scripts().KillAll();
   script_workers_->Stop();
   // Nothing can name a time any more, and all that was named is queued before the mark.
-  store_->Commit(shared_->LastBatch());
+  store_->Commit(LastBatch(*shared_));
   store_->Close();
   Log(LogLevel::kNotice, "stopped");
 }

@@ -29,8 +29,8 @@
 #include "process/node_watch.h"
 #include "process/process_host.h"
 #include "process/signals.h"
-#include "server/config.h"
-#include "server/server.h"
+#include "config/config.h"
+#include "session/server.h"
 #include "system/worker_pool.h"
 
 namespace kindred {

@@ -5,7 +5,7 @@
 #include "disk/data_directory.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
-#include "node/boot.h"
+#include "state/boot.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -27,7 +27,7 @@ absl::Status CheckCopiesAndRoom(const Topology& topology, const std::string& dir
 }  // namespace
 
 absl::Status CheckMayBeSucceeded(Shared& shared, const std::string& dir) {
-  const auto view = shared.view();
+  const auto view = shared.cluster().view();
   const bool others_are_well = std::ranges::all_of(view->members(), [&](Peer peer) {
     return peer == kSelf ||
            (view->alive(peer) && !view->IsFilling(peer) && !view->refuses_writes(peer));

@@ -1,7 +1,7 @@
 // Finds the keys of which another replica holds another record, though nobody reads them: it
 // compares the vnodes that both hold, then the slots of those that differ, then ranges of keys in
 // these, then the keys of the ranges that differ. Those are read and mended like what a client
-// reads (node/key_reader.h).
+// reads (routing/key_reader.h).
 //
 //     this node                          a peer
 //       |--- DigestAsk vnode, digest ----->|

@@ -1,6 +1,6 @@
 // What this replica has granted: for each vnode, which actor may name guarded dots, without a break
 // since when, and below which time. Whoever takes over names later dots than all before, because a
-// grant is given only from where the previous holder's ends (rule 1 in node/primary.h).
+// grant is given only from where the previous holder's ends (rule 1 in primary/primary.h).
 //
 // A grant is logged for longer than it is given, so that most renewals change nothing on the disk:
 // no promise is forgotten, and a crash only makes the next holder begin a little later. How much

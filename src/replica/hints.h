@@ -1,7 +1,7 @@
 // What this node keeps for replicas that are away, as a *stand-in*: records of unguarded writes of
 // which a majority of the key's replicas could not hear. They lie apart from the records that it
 // holds as a replica, so that nobody takes them for a replica's word, and wait in memory and on the
-// disk until the replica that they are for has them durably (node/hint_keeper.h).
+// disk until the replica that they are for has them durably (maintenance/hint_keeper.h).
 //
 //   column hints := [node id, 40 bytes][record key] -> format:u8 flags:u8 since:u64 record
 //   flags        := bit 0: no replica had it, either

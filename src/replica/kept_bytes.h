@@ -1,5 +1,5 @@
 // How much data a stripe keeps: a total that each change of a record moves. A walk over what is
-// stored begins it (node/kept_counter.h); until that ends it knows only the keys that the walk has
+// stored begins it (maintenance/kept_counter.h); until that ends it knows only the keys that the walk has
 // passed. An estimate: what is written between the reading of a page and its counting is missed.
 //
 // Guarded by the stripe's lock, but for total().

@@ -1,4 +1,4 @@
-// How lately, or how often, keys are used: by that eviction chooses (node/evictor.h). A record in
+// How lately, or how often, keys are used: by that eviction chooses (maintenance/evictor.h). A record in
 // memory has 24 bits for it, as objects have on Redis. They are one of these, and after a change
 // from one to the other they settle by and by:
 //

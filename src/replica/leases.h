@@ -2,7 +2,7 @@
 #define KINDRED_REPLICA_LEASES_H_
 
 // What this node has promised to readers: while a lease that it gave lasts, the reader answers
-// records that are in step with it (node/steps.h) and asks nobody. The idea is that of "Paxos
+// records that are in step with it (state/steps.h) and asks nobody. The idea is that of "Paxos
 // Quorum Leases" by Moraru, Andersen and Kaminsky, 2014. Until the lease has ended, or the reader
 // has heard what is new, this node
 //   - shows, answers and tells no guarded write of its own (Primary::MayBeReadStale). A reader says

@@ -2,7 +2,6 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "replica/hints.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/value.h"
@@ -19,22 +18,6 @@ std::optional<Record> DecodeStoredRecord(std::string_view bytes) {
   ByteReader in(bytes);
   if (!bytes.empty() && !(Record::Decode(in, &record) && in.AtEnd())) return {};
   return record;
-}
-
-bool IsValidEntry(Column column, std::string_view key, std::string_view value) {
-  switch (column) {
-    case Column::kRecords:
-      return IsRecordKey(key) && DecodeStoredRecord(value).has_value();
-    case Column::kExpiry: {
-      const auto parts = SplitExpiryKey(key);
-      return parts.has_value() && IsRecordKey(parts->record_key);
-    }
-    case Column::kHints:
-      return Hints::IsValidEntry(key, value);
-    case Column::kMeta:
-      break;
-  }
-  return true;
 }
 
 Record RecordOfEntry(const Entry& entry) {

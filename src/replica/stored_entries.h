@@ -1,9 +1,4 @@
-// What the entries of the store have to look like. RocksDB's checksums catch bytes that change on
-// the disk; this catches bytes that have the right checksum and still do not decode. A node's store
-// applies it to all that it reads with I/O, and treats a failure like a wrong checksum
-// (RocksSettings::is_valid).
-//
-// Pure functions, any thread.
+// The keys and records of the store, read from their bytes. Pure functions, any thread.
 #ifndef KINDRED_REPLICA_STORED_ENTRIES_H_
 #define KINDRED_REPLICA_STORED_ENTRIES_H_
 
@@ -22,10 +17,7 @@ bool IsRecordKey(std::string_view key);
 // left of patches whose record a damaged log has lost.
 std::optional<Record> DecodeStoredRecord(std::string_view bytes);
 
-// True for all of `meta`, which node/boot.h decodes.
-bool IsValidEntry(Column column, std::string_view key, std::string_view value);
-
-// REQUIRES: IsValidEntry, which holds for the entries of a page
+// REQUIRES: IsValidEntry (replica/valid_entries.h), which holds for the entries of a page
 Record RecordOfEntry(const Entry& entry);
 
 }  // namespace kindred

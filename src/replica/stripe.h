@@ -101,7 +101,7 @@ class Stripe {
   // store.
   void SetAlone(bool is_alone);
 
-  // --- letting go of what all replicas hold (node/settler.h)
+  // --- letting go of what all replicas hold (maintenance/settler.h)
 
   // The keys whose records have come to hold more than they need, since the last call.
   std::vector<std::string> TakeToSettle() { return std::exchange(to_settle_, {}); }

@@ -5,7 +5,7 @@
 //
 // A replica tells of what it keeps whoever asks for one of the keys, and refuses a write whose
 // author did not know of it. So a primary meets each group that may be decided, and concludes it
-// first (node/conclusion.h). Until that is decided, too, the replica forgets nothing.
+// first (primary/conclusion.h). Until that is decided, too, the replica forgets nothing.
 //
 // Part of a stripe; guarded by its lock. The stripe stores every change in the batch that makes it.
 #ifndef KINDRED_REPLICA_UNDECIDED_GROUPS_H_

@@ -19,17 +19,17 @@ namespace {
 using Limits = LuaMeter::Limits;
 
 // How long a loop may be held up. 300,000 steps take about a millisecond.
-constexpr Limits kLoopLimits = {Interpreter::kBytesMax, 300'000, 10'000};
-constexpr Limits kCompileLimits = {Interpreter::kBytesMax, 20'000'000, 50'000};
-constexpr Limits kLoadLimits = {Interpreter::kBytesMax, 20'000'000, 500'000};
-constexpr Limits kReloadLimits = {Interpreter::kBytesMax, 2'000'000'000};
+constexpr Limits kLoopLimits = {kScriptMemoryBytesMax, 300'000, 10'000};
+constexpr Limits kCompileLimits = {kScriptMemoryBytesMax, 20'000'000, 50'000};
+constexpr Limits kLoadLimits = {kScriptMemoryBytesMax, 20'000'000, 500'000};
+constexpr Limits kReloadLimits = {kScriptMemoryBytesMax, 2'000'000'000};
 // A run that wants more than it has goes on only to find out what else it wants. On a worker it
 // ends after so many steps without a new key.
 constexpr uint64_t kGuessStepsMax = 10'000'000;
 constexpr int kCollectEvery = 50;  // uses
 
 Limits UntilKilled(const std::atomic<bool>* kill) {
-  return {.bytes_max = Interpreter::kBytesMax, .kill = kill};
+  return {.bytes_max = kScriptMemoryBytesMax, .kill = kill};
 }
 
 struct AllInterpreters {
@@ -104,6 +104,7 @@ size_t Interpreter::bytes() {
 }
 
 void Interpreter::OpenSandbox() {
+  MakeCurrent();
   if (sandbox_ != nullptr) return;
   sandbox_ = std::make_unique<LuaSandbox>();
   lua_State* lua = sandbox_->lua();
@@ -294,7 +295,7 @@ void Interpreter::Call(const Script& script, ReplyWriter& reply) {
     sandbox_->meter().Finish();
     return reply.Error(ScriptErrorText(lua, script.name));
   }
-  WriteValue(lua, run_->protocol(), kBytesMax, reply);
+  WriteValue(lua, run_->protocol(), kScriptMemoryBytesMax, reply);
 }
 
 // A run that is stopped on a loop is repeated on a thread of its own. One that runs out of steps

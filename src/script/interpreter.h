@@ -22,16 +22,14 @@
 #include "absl/status/statusor.h"
 #include "lua/meter.h"
 #include "resp/reply_writer.h"
-#include "script/script_run.h"
+#include "script/script_host.h"
 
 namespace kindred {
 
 class LuaSandbox;
 
-class Interpreter {
+class Interpreter final : private ScriptHost {
  public:
-  // Of the memory of one call. Its reply, and the arguments of each command, may be as large again.
-  static constexpr size_t kBytesMax = size_t{256} << 20;
   // Of the Lua state between calls.
   static constexpr size_t kCacheBytesMax = size_t{32} << 20;
   // Of what one call writes to the log; the rest is dropped.
@@ -59,19 +57,13 @@ class Interpreter {
   // Of the Lua state; 0: there is none.
   size_t bytes();
 
-  // --- for what scripts call
-
-  // REQUIRES: a script runs
-  ScriptRun& run() { return *run_; }
-  // After each command that the script has called. May raise a Lua error.
-  void OnCommand(lua_State* lua);
-  void Log(int level, std::string_view line);
-  bool is_loading() const { return loading_ != nullptr; }
-  // A function of the library that is being loaded; its callback is at the top of the stack.
-  // False: the library has one of this name. REQUIRES: is_loading()
-  bool Register(lua_State* lua, LibraryFunction function);
-
  private:
+  ScriptRun& run() override { return *run_; }
+  void OnCommand(lua_State* lua) override;
+  void Log(int level, std::string_view line) override;
+  bool is_loading() const override { return loading_ != nullptr; }
+  bool Register(lua_State* lua, LibraryFunction function) override;
+
   // A script's function, or the table of a library's functions by their names in lower case.
   struct Compiled {
     int reference = 0;

@@ -5,7 +5,7 @@
 
 #include "fmt/format.h"
 #include "lua/api.h"
-#include "script/interpreter.h"
+#include "script/script_host.h"
 #include "script/lua_redis.h"
 #include "script/lua_values.h"
 
@@ -82,7 +82,7 @@ void ReadNamed(lua_State* lua, LibraryFunction* function) {
 }
 
 int RegisterFunction(lua_State* lua) {
-  Interpreter& interpreter = Interpreter::OfThread();
+  ScriptHost& interpreter = ScriptHost::Current();
   if (!interpreter.is_loading()) {
     return RaiseLibraryError(lua,
                              "redis.register_function can only be called on FUNCTION LOAD command");

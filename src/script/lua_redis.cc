@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "lua/api.h"
-#include "script/interpreter.h"
+#include "script/script_host.h"
 #include "script/lua_values.h"
 
 namespace kindred {
@@ -15,7 +15,7 @@ namespace {
 // Redis's levels of its log.
 enum LogLevel { kDebug = 0, kVerbose = 1, kNotice = 2, kWarning = 3 };
 
-ScriptRun& Run() { return Interpreter::OfThread().run(); }
+ScriptRun& Run() { return ScriptHost::Current().run(); }
 
 // The arguments on the stack, which stay there, as those of a command.
 class CalledArgs {
@@ -43,7 +43,7 @@ class CalledArgs {
       bytes += length;
     }
     // They may all be the same string, which the command would copy for each.
-    if (bytes > Interpreter::kBytesMax) luaL_error(lua, "not enough memory");
+    if (bytes > kScriptMemoryBytesMax) luaL_error(lua, "not enough memory");
     LuaMeter::Of(lua).ChargeBytes(lua, bytes);
     return true;
   }
@@ -60,7 +60,7 @@ bool CallCommand(lua_State* lua) {
   if (!called.Read(lua)) return false;
   const std::string reply = Run().Run(called.args());
   lua_settop(lua, 0);  // thousands of arguments would leave no room for the reply
-  Interpreter::OfThread().OnCommand(lua);
+  ScriptHost::Current().OnCommand(lua);
   std::string_view bytes = reply;
   PushReply(lua, &bytes);
   return !reply.starts_with('-');
@@ -124,7 +124,7 @@ int Log(lua_State* lua) {
     if (!line.text().empty()) line.Append(' ');
     line.Append(TextAt(lua, i));
   }
-  Interpreter::OfThread().Log(static_cast<int>(level), line.text());
+  ScriptHost::Current().Log(static_cast<int>(level), line.text());
   return 0;
 }
 

@@ -5,15 +5,10 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/number.h"
-#include "script/eval_commands.h"
-#include "script/interpreter.h"
-#include "script/script_run.h"
-#include "script/scripts.h"
 
 namespace kindred {
 namespace {
 
-constexpr size_t kKeysAt = 5;
 constexpr uint8_t kReadOnly = 1, kIsFunction = 2, kIsFull = 4,
                   kLacksReplicas = 8;  // of the options
 
@@ -27,50 +22,13 @@ std::string_view DbWord(uint8_t db) {
   return {&bytes[db], 1};
 }
 
-uint8_t DbOfKey(Args args, size_t i, uint8_t) {
-  const size_t at = kKeysAt + 2 * i + 1;
+}  // namespace
+
+uint8_t DbOfScriptKey(Args args, size_t i, uint8_t) {
+  const size_t at = kScriptKeysAt + 2 * i + 1;
   const std::string_view word = at < args.size() ? args[at] : std::string_view();
   return word.empty() ? 0 : static_cast<uint8_t>(word.front());
 }
-
-void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) {
-  CHECK(call.script != nullptr && call.script->scripts != nullptr);
-  ScriptCall script_call;
-  if (!ReadScriptCall(args, &script_call)) return reply.Error("ERR a malformed call of a script");
-  Scripts& scripts = *call.script->scripts;
-  std::shared_ptr<const Script> script = script_call.is_function
-                                             ? scripts.libraries()->Find(script_call.sha)
-                                             : scripts.Find(script_call.sha);
-  if (script == nullptr) {
-    if (script_call.source.empty()) {
-      call.script->wants.source = true;
-      return reply.Nil();
-    }
-    const auto added = scripts.Add(script_call.source, false);
-    if (!added.ok()) return reply.Error(std::string(added.status().message()));
-    script = *added;
-  }
-  ScriptRun run(*script, script_call, keys, call);
-  std::string bytes;
-  ReplyWriter own(&bytes, reply.protocol());
-  Interpreter::OfThread().Run(run, own);
-  run.OnEnd(bytes);
-  reply.Raw(bytes);
-  if (script->source == MoveScript()) TellAsMove(call.events);
-}
-
-constexpr CommandRow kRow = {.name = "_script",
-                             .arity = -static_cast<int>(kKeysAt),
-                             .flags = kFlagWrite,
-                             .keys = {kKeysAt, -1, 2, kKeysAt - 1},
-                             .key_use = kKeyReadWrite | kKeyAccess | kKeyUpdate,
-                             .kind = RowKind::kScript,
-                             .script = RunScript,
-                             .db_of_key = DbOfKey};
-
-}  // namespace
-
-const CommandRow& ScriptRow() { return kRow; }
 
 // options := flags:u8 db:u8 declared:u32 seed:u64 time_us:u64 answers:u32 user
 //
@@ -87,8 +45,8 @@ ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.ke
   out.U64(call.time_us);
   out.U32(0);
   out.Raw(call.user);
-  words_ = {kRow.name, call.sha, call.source, options_, count_};
-  words_.reserve(kKeysAt + 2 * call.keys.size() + call.arguments.size());
+  words_ = {kScriptCommand, call.sha, call.source, options_, count_};
+  words_.reserve(kScriptKeysAt + 2 * call.keys.size() + call.arguments.size());
   for (const ScriptCall::Key& key : call.keys) {
     words_.push_back(key.name);
     words_.push_back(DbWord(key.db));
@@ -97,7 +55,7 @@ ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.ke
 }
 
 bool ReadScriptCall(Args args, ScriptCall* call) {
-  if (args.size() < kKeysAt) return false;
+  if (args.size() < kScriptKeysAt) return false;
   call->sha = args[1];
   call->source = args[2];
   ByteReader in(args[3]);
@@ -114,11 +72,11 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   call->user = in.Raw(in.remaining());
   const auto keys = ParseInt64(args[4]);
   if (!in.ok() || !keys.has_value() || *keys < 0 || call->declared > *keys) return false;
-  const Args rest = args.subspan(kKeysAt);
+  const Args rest = args.subspan(kScriptKeysAt);
   const uint64_t pairs = static_cast<uint64_t>(*keys) + answers;
   if (pairs > rest.size() / 2) return false;
   for (size_t i = 0; i < static_cast<uint64_t>(*keys); ++i) {
-    call->keys.push_back({rest[2 * i], DbOfKey(args, i, 0)});
+    call->keys.push_back({rest[2 * i], DbOfScriptKey(args, i, 0)});
   }
   call->arguments = rest.subspan(2 * pairs);
   return true;

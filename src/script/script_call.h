@@ -56,8 +56,11 @@ class ScriptWords {
 // MOVE is run as COPY and DEL. Renames their last events to those of MOVE.
 void TellAsMove(KeyEvents* events);
 
-// The row `_script`.
-const CommandRow& ScriptRow();
+// The first word of a call, and where its keys begin.
+inline constexpr std::string_view kScriptCommand = "_script";
+inline constexpr size_t kScriptKeysAt = 5;
+// The database of its i-th key (CommandRow::db_of_key).
+uint8_t DbOfScriptKey(Args args, size_t i, uint8_t);
 
 }  // namespace kindred
 

@@ -3,7 +3,7 @@
 // session answers (DBSIZE, INFO, COMMAND, ...).
 //
 // A run that lacks an answer records the query here and does not count. The coordinator answers the
-// open queries (node/query_run.h) and runs the script again. Answers are kept for all runs of the
+// open queries (coordinator/query_run.h) and runs the script again. Answers are kept for all runs of the
 // call, and never leave the coordinator.
 //
 // Used by one thread at a time: the coordinator's loop, or the worker that runs the script.

@@ -5,7 +5,6 @@
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
-#include "script/interpreter.h"
 
 namespace kindred {
 namespace {
@@ -133,7 +132,7 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
     if (keyspace_.has_value()) keys.push_back(key);
   }
   // MGET can name one large value thousands of times.
-  if (row.name == "mget" && ValueBytesOf(drafts) > Interpreter::kBytesMax) {
+  if (row.name == "mget" && ValueBytesOf(drafts) > kScriptMemoryBytesMax) {
     return reply.Error(kNoScriptMemory);
   }
   const bool writes = (row.flags & kFlagWrite) != 0;

@@ -21,6 +21,9 @@
 
 namespace kindred {
 
+// Of the memory of one call. Its reply, and the arguments of each command, may be as large again.
+inline constexpr size_t kScriptMemoryBytesMax = size_t{256} << 20;
+
 class ScriptRun {
  public:
   // All of them outlive it. `drafts`: of script_call.keys.

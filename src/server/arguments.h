@@ -10,7 +10,7 @@
 
 #include "base/number.h"
 #include "resp/reply_writer.h"
-#include "server/session_errors.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 

@@ -4,23 +4,14 @@
 #include "base/number.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "server/client_words.h"
-#include "server/cluster_client.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/client_words.h"
+#include "clients/cluster_client.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
-
-bool IsClientWord(std::string_view word) {
-  return std::all_of(word.begin(), word.end(), [](char c) { return c >= '!' && c <= '~'; });
-}
-
-void SetClientName(Session& session, std::string_view name) {
-  session.server().clients().ChangeWords(session.client(),
-                                         [name](ClientWords& words) { words.name = name; });
-}
 
 namespace {
 

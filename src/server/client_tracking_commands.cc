@@ -1,14 +1,14 @@
-// CLIENT TRACKING and CLIENT CACHING, and what there is to ask about them: server/tracking.h.
+// CLIENT TRACKING and CLIENT CACHING, and what there is to ask about them: clients/tracking.h.
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -2,13 +2,13 @@
 // cluster support says.
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "server/cluster_client.h"
-#include "server/cluster_replies.h"
+#include "clients/cluster_client.h"
+#include "clients/cluster_replies.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {
@@ -32,11 +32,11 @@ void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {
 }
 
 void MyId(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  reply.Bulk(session.server().shared().self_id());
+  reply.Bulk(session.server().shared().cluster().self_id());
 }
 
 void MyShardId(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  reply.Bulk(ShardIdOf(session.server().shared().self_id()));
+  reply.Bulk(ShardIdOf(session.server().shared().cluster().self_id()));
 }
 
 void KeySlotOf(Session& session, Args args, ReplyWriter& reply, uint64_t) {
@@ -52,7 +52,7 @@ void CountKeysInSlot(Session& session, Args args, ReplyWriter& reply, uint64_t) 
   }
   Shared& shared = session.server().shared();
   uint32_t vnode = session.node().view().topology().VnodeOf(static_cast<uint16_t>(slot));
-  Stripe& stripe = shared.stripe(shared.StripeOf(vnode)).stripe;
+  Stripe& stripe = shared.stripes().OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   reply.Integer(stripe.counts().Of(static_cast<uint16_t>(slot), 0).keys);
 }
@@ -67,7 +67,7 @@ bool CheckGetKeysInSlot(Args args, ReplyWriter& reply) {
 }
 
 void Links(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  WriteClusterLinks(session.node().view(), session.server().shared().links(), reply);
+  WriteClusterLinks(session.node().view(), session.server().shared().cluster().links(), reply);
 }
 
 // Every node is a master of some slots; what it keeps as a replica of others is told by the slots.

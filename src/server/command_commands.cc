@@ -5,11 +5,11 @@
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
-#include "server/cluster_client.h"
+#include "clients/cluster_client.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {

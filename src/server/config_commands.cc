@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "command/handler_tools.h"
-#include "node/error_reply.h"
+#include "request/error_reply.h"
 #include "resp/errors.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {
@@ -49,7 +49,7 @@ void ConfigSet(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
   if (auto error = session.server().ConfigSet(names_and_values)) return reply.Error(*error);
   if (sets_events) {
-    session.HoldReplyUntil(session.server().shared().last_sequence());
+    session.HoldReplyUntil(session.server().shared().store().last_sequence());
     session.HoldReplyUntilHeard();
   }
   reply.Simple("OK");
@@ -74,7 +74,7 @@ bool CheckColocate(Args args, ReplyWriter& reply) {
   return false;
 }
 
-// What the nodes have to agree on (node/members_colocation.cc).
+// What the nodes have to agree on (cluster/members_colocation.cc).
 constexpr CommandRow kSetColocate = {
     .name = "config|set", .arity = -4, .kind = RowKind::kKeyspace, .check = CheckColocate};
 

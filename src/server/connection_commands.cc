@@ -1,12 +1,12 @@
 // HELLO, AUTH, PING, ECHO, SELECT, RESET, QUIT.
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "server/client_words.h"
-#include "server/login.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/client_words.h"
+#include "session/login.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

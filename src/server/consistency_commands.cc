@@ -1,8 +1,8 @@
 // WITH, CONSISTENCY, OWNERS.
 #include "command/with.h"
-#include "server/cluster_replies.h"
-#include "server/session.h"
-#include "server/session_command.h"
+#include "clients/cluster_replies.h"
+#include "session/session.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {

@@ -5,13 +5,13 @@
 
 #include "absl/strings/numbers.h"
 #include "base/number.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "command/handler_tools.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {
@@ -39,7 +39,7 @@ void Sleep(Session& session, std::string_view text, ReplyWriter& reply, uint64_t
 }
 
 void SetActiveExpire(Session& session, std::string_view text, ReplyWriter& reply) {
-  session.server().shared().set_active_expiry(ParseInt64(text).value_or(0) != 0);
+  session.server().shared().eviction().set_active_expiry(ParseInt64(text).value_or(0) != 0);
   reply.Simple("OK");
 }
 

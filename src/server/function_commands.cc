@@ -1,16 +1,16 @@
 // FUNCTION: the libraries of functions that the cluster knows. What changes them is the node's work
-// (node/script_library.h).
+// (cluster/script_library.h).
 #include <algorithm>
 
 #include "base/glob.h"
-#include "command/dump_payload.h"
+#include "keys/dump_payload.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

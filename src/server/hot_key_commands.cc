@@ -4,10 +4,10 @@
 
 #include "command/handler_tools.h"
 #include "fmt/format.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

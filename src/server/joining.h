@@ -3,7 +3,7 @@
 
 // KINDRED JOIN, KINDRED REPLACE and CLUSTER MEET: this node, which runs alone and is empty, is to
 // join a cluster. What can be seen here is refused here; for the rest the process sees to it, and
-// `join_trouble` in INFO tells when nothing has come of it (server/host.h).
+// `join_trouble` in INFO tells when nothing has come of it (config/host.h).
 //
 // On the client's loop.
 

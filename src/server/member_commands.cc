@@ -1,5 +1,5 @@
 // KINDRED LEAVE, WEIGHT, ZONE, REPLICAS and REBALANCE: what an administrator wants the cluster to
-// be. The nodes agree on it (node/members_requested.cc); KINDRED PLAN tells what it would move.
+// be. The nodes agree on it (cluster/members_requested.cc); KINDRED PLAN tells what it would move.
 // KINDRED JOIN and REPLACE, and CLUSTER MEET, have this node join one.
 #include <arpa/inet.h>
 
@@ -11,10 +11,10 @@
 #include "fmt/format.h"
 #include "server/help.h"
 #include "server/joining.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 #include "topology/moves.h"
 
 namespace kindred {

@@ -4,9 +4,9 @@
 
 #include "fmt/format.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {

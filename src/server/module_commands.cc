@@ -1,7 +1,7 @@
 // MODULE: there are none, and none can be loaded.
 #include "server/help.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

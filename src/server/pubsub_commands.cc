@@ -6,11 +6,11 @@
 
 #include "resp/errors.h"
 #include "server/help.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
-#include "server/transaction.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
+#include "session/transaction.h"
 #include "topology/slot.h"
 
 namespace kindred {

@@ -3,9 +3,9 @@
 #include "base/number.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

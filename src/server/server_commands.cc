@@ -4,11 +4,11 @@
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
-#include "server/server.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
-#include "server/transaction.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
+#include "session/transaction.h"
 
 namespace kindred {
 namespace {
@@ -59,7 +59,7 @@ std::string_view WhyNotToSwap(Session& session, Args args) {
   return {};
 }
 
-// The nodes have to agree on it (node/members_requested.cc).
+// The nodes have to agree on it (cluster/members_requested.cc).
 const CommandRow* SwapDbAtNode(Session& session, Args args) {
   static constexpr CommandRow kRow = {
       .name = "swapdb", .arity = 3, .flags = kFlagWrite, .kind = RowKind::kKeyspace};

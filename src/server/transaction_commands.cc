@@ -1,10 +1,10 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH. WATCH and EXEC take several steps, which the session runs
 // (session_transaction.cc).
 #include "resp/errors.h"
-#include "server/session.h"
-#include "server/session_command.h"
-#include "server/session_errors.h"
-#include "server/transaction.h"
+#include "session/session.h"
+#include "server/command_families.h"
+#include "clients/session_errors.h"
+#include "session/transaction.h"
 
 namespace kindred {
 namespace {

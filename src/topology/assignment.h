@@ -11,22 +11,10 @@
 // moves that could stay are preferred.
 
 #include <cstdint>
-#include <vector>
 
-#include "topology/shares.h"
+#include "topology/assignment_input.h"
 
 namespace kindred {
-
-// The nodes of each vnode; the first replica at the front.
-using Assignment = std::vector<std::vector<uint16_t>>;
-
-struct AssignmentInput {
-  uint32_t replicas_per_vnode;
-  std::vector<uint16_t> domains;  // as in SharesInput
-  Shares shares;
-  Assignment now;               // of all vnodes; may be short, or against the domains
-  std::vector<uint32_t> order;  // the vnodes, in the order in which they are considered for moves
-};
 
 // REQUIRES: shares as ComputeShares returns them
 // `looks` counts how often the replicas of a vnode were looked at: what a plan costs, whatever the

@@ -46,7 +46,7 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
                                      NodeInfo node);
 
 // The next epochs on the way to other patterns of which keys share a slot
-// (node/members_colocation.cc): these are known, but do not hold yet; they hold, and the old ones
+// (cluster/members_colocation.cc): these are known, but do not hold yet; they hold, and the old ones
 // are known; or only those that hold are, whichever they are. Replicas stay, but whatever is on its
 // way may have looked for a key at another place, and counts as if they did not.
 // REQUIRES: nothing moves; the last two: topology.colocation_change()

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "topology/assignment.h"
+#include "topology/assignment_input.h"
 #include "topology/replica_counts.h"
 
 namespace kindred {

@@ -109,7 +109,7 @@ class Topology {
   const Colocation& colocation() const { return colocation_; }
   uint16_t SlotOf(std::string_view key) const { return colocation_.SlotOf(key); }
   // While that changes, keys are *displaced* which the other patterns have in another slot. Nobody
-  // writes them (node/members_colocation.cc).
+  // writes them (cluster/members_colocation.cc).
   const std::optional<ColocationChange>& colocation_change() const { return colocation_change_; }
   bool Displaces(std::string_view key) const {
     return colocation_change_.has_value() &&

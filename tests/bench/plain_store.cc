@@ -28,8 +28,8 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
-#include "disk/background_pace.h"
-#include "disk/rocks_options.h"
+#include "rocks/background_pace.h"
+#include "rocks/rocks_options.h"
 #include "process/memory_plan.h"
 #include "resp/command_parser.h"
 #include "resp/reply_writer.h"

@@ -42,7 +42,7 @@ void TestNode::Start(uint64_t now_ms) {
 }
 
 void TestNode::Install(const Topology& topology) {
-  shared_->Install(topology);
+  shared_->cluster().Install(topology);
   store_.Sync();
 }
 
@@ -58,7 +58,7 @@ void TestNode::Crash() {
 }
 
 void TestNode::StopCleanly() {
-  store_.Commit(shared_->LastBatch());
+  store_.Commit(LastBatch(*shared_));
   store_.Sync();
   Crash();
 }
@@ -257,7 +257,7 @@ void TestNode::Leave(Gated item, uint64_t now_ms) {
 }
 
 size_t TestNode::IndexOf(Peer peer) {
-  const auto id = shared_->IdOf(peer);
+  const auto id = shared_->cluster().IdOf(peer);
   const auto found = std::find(ids_.begin(), ids_.end(), id.value());
   return found == ids_.end() ? index_ : static_cast<size_t>(found - ids_.begin());
 }
@@ -266,7 +266,7 @@ std::string TestNode::StoredRecord(std::string_view key, uint8_t db) {
   store_.Sync();
   std::string value;
   const std::string record_key =
-      RecordKeyOf({shared_->view()->topology().SlotOf(key), Hash32(key), db, key});
+      RecordKeyOf({shared_->cluster().view()->topology().SlotOf(key), Hash32(key), db, key});
   return store_.Load(Column::kRecords, record_key, &value) == Found::kFound ? value : std::string();
 }
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "node/boot.h"
+#include "state/boot.h"
 #include "node/node.h"
 #include "store/memory_store.h"
 
@@ -101,9 +101,9 @@ class TestNode {
     if (outside_.steady_us) node_->SetSteady(outside_.steady_us());
   }
   void LookAtWallClock(uint64_t now_ms) {
-    if (outside_.wall_ms) shared_->OnWallClock(outside_.wall_ms(), now_ms);
+    if (outside_.wall_ms) shared_->cluster().OnWallClock(outside_.wall_ms(), now_ms);
   }
-  Peer PeerAt(size_t index) { return shared_->PeerOf(ids_[index]); }
+  Peer PeerAt(size_t index) { return shared_->cluster().PeerOf(ids_[index]); }
   size_t IndexOf(Peer peer);  // this node's own for one that is no more
 
   const size_t index_;

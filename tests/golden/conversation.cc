@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/number.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "command/table.h"
 #include "command/with.h"
 #include "fmt/format.h"
@@ -82,8 +82,8 @@ constexpr uint64_t kLeaseMs = 40;
 
 Record Shown(TestNode& node, const std::string& record_key) {
   Shared& shared = node.shared();
-  const uint32_t vnode = node.node().VnodeOfRecordKey(record_key);
-  Stripe& stripe = shared.stripe(shared.StripeOf(vnode)).stripe;
+  const uint32_t vnode = node.node().view().VnodeOfRecordKey(record_key);
+  Stripe& stripe = shared.stripes().OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Find(record_key);
   CHECK(entry != nullptr);
@@ -115,7 +115,7 @@ void Conversation::Begin(const SmallCluster::Options& options) {
       options, [this](const SmallCluster::Flying& m, bool lost) { OnMessage(m, lost); });
   for (size_t i = 0; i < SmallCluster::kNodes; ++i) {
     names_.AddNode(i, cluster_->id(i));
-    names_.AddActor(i, cluster_->node(i).shared().actor());
+    names_.AddActor(i, cluster_->node(i).shared().clock().actor());
   }
   listening_ = true;
 }
@@ -202,7 +202,7 @@ bool Conversation::ObeyOnNode(const Words& words) {
   } else if (words[0] == "hold-sync") {
     cluster_->HoldSync(*node);
   } else if (words[0] == "fill" || words[0] == "make-room") {
-    cluster_->node(*node).shared().set_disk_full(words[0] == "fill");
+    cluster_->node(*node).shared().disk().set_full(words[0] == "fill");
   } else if (words[0] == "sync") {
     cluster_->Sync(*node);
   } else {
@@ -215,13 +215,13 @@ void Conversation::Replace(size_t node, size_t seed) {
   if (cluster_->node(node).up()) return Say("? the node runs");
   cluster_->Replace(node, seed, [&] {
     names_.AddNode(node, cluster_->id(node));
-    names_.AddActor(node, cluster_->node(node).shared().actor());
+    names_.AddActor(node, cluster_->node(node).shared().clock().actor());
   });
 }
 
 void Conversation::Restart(size_t node) {
   cluster_->Restart(node);
-  names_.AddActor(node, cluster_->node(node).shared().actor());
+  names_.AddActor(node, cluster_->node(node).shared().clock().actor());
   cluster_->RunUntilQuiet();
 }
 
@@ -312,7 +312,7 @@ void Conversation::ChangeRoster(const std::string& name, const std::string& text
 void Conversation::ShowRosters() {
   for (size_t i = 0; i < SmallCluster::kNodes; ++i) {
     if (!cluster_->node(i).up()) continue;
-    const auto roster = cluster_->node(i).shared().roster().roster;
+    const auto roster = cluster_->node(i).shared().roster().snapshot().roster;
     std::string disk;
     Roster stored;
     if (cluster_->node(i).store().Load(Column::kMeta, "roster", &disk) == Found::kFound) {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/internal_commands.h"
+#include "request/internal_commands.h"
 #include "tests/golden/small_cluster.h"
 
 namespace kindred {

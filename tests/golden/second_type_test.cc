@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/families.h"
+#include "families/families.h"
 #include "command/handler_tools.h"
 #include "message/message_codec.h"
 #include "tests/golden/small_cluster.h"

@@ -174,7 +174,7 @@ bool SmallCluster::Dials(size_t from, size_t to) {
   if (from == to || links_[from][to].up || cut_[from][to] || !running(from) || !running(to)) {
     return false;
   }
-  const Peer peer = nodes_[from]->shared().PeerOf(ids_[to]);
+  const Peer peer = nodes_[from]->shared().cluster().PeerOf(ids_[to]);
   return seed_[from][to] || nodes_[from]->node().view().IsMember(peer);
 }
 
@@ -253,7 +253,7 @@ void SmallCluster::Replace(size_t index, size_t seed, const std::function<void()
 
 void SmallCluster::Join(size_t joiner, size_t seed) {
   TestNode& node = *nodes_[joiner];
-  node.node().Join(node.shared().PeerOf(ids_[seed]), now_ms_);
+  node.node().Join(node.shared().cluster().PeerOf(ids_[seed]), now_ms_);
   seed_[joiner][seed] = true;
   RunUntilQuiet();
 }

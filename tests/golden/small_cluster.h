@@ -17,7 +17,7 @@
 #include <string>
 
 #include "message/message.h"
-#include "node/request.h"
+#include "request/request.h"
 #include "tests/cluster/test_node.h"
 
 namespace kindred {

@@ -67,7 +67,7 @@ class ExpiringKeys {
         if (listener == node || !world_.node(listener).up()) continue;
         Audience news{.life = world_.node(listener).shared().changes().life()};
         news.items.push_back({ChannelKind::kChannel, std::string(kExpiredChannel), 1});
-        shared.channels().OnNews(shared.PeerOf(world_.node(listener).id()), news);
+        shared.channels().OnNews(shared.cluster().PeerOf(world_.node(listener).id()), news);
       }
     }
     world_.After(2000, [this] { Configure(); });
@@ -75,7 +75,7 @@ class ExpiringKeys {
 
   void Command(std::vector<std::string> args, std::function<void(const std::string&)> done) {
     const size_t node = world_.random().Below(world_.size());
-    if (!world_.can_serve_clients(node) || world_.node(node).shared().stands_down()) return;
+    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().stands_down()) return;
     world_.Command(node, std::move(args), {}, kExpiryTimeoutMs, std::move(done));
   }
 

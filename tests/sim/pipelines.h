@@ -2,7 +2,7 @@
 // to take effect in the order in which they were sent.
 //
 // Each client has a counter of its own and sends a few INCRs of it one behind the other to one
-// node, held back as a session holds them (server/keys_in_flight.h). So the numbers that it is
+// node, held back as a session holds them (session/keys_in_flight.h). So the numbers that it is
 // answered only grow. An INCR of unknown outcome may take effect at any time. In worlds with
 // scripts most are done by one, and some of these read a key that they have not declared.
 #ifndef KINDRED_TESTS_SIM_PIPELINES_H_
@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "server/keys_in_flight.h"
+#include "session/keys_in_flight.h"
 #include "tests/sim/lincheck.h"
 #include "tests/sim/world.h"
 

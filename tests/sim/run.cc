@@ -9,6 +9,7 @@
 #include "causal/record.h"
 #include "tests/sim/lincheck.h"
 #include "tests/sim/workload.h"
+#include "request/locate.h"
 
 namespace kindred {
 namespace {
@@ -27,8 +28,7 @@ std::string Differs(World& world, const std::string& name, std::string* bytes) {
   while (!world.can_serve_clients(member)) ++member;
   const ClusterView& view = world.node(member).node().view();
   std::string record_key;
-  uint32_t vnode = 0;
-  world.node(member).node().Locate(key, 0, &record_key, &vnode);
+  const uint32_t vnode = LocateKey(world.node(member).node().view().topology(), key, 0, &record_key);
   std::vector<std::string> stored;
   for (uint16_t node : view.topology().ReplicasOf(vnode)) {
     const std::string& id = view.topology().nodes()[node].id;

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "node/internal_commands.h"
+#include "request/internal_commands.h"
 #include "tests/sim/world.h"
 #include "topology/planner.h"
 

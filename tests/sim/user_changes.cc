@@ -26,11 +26,11 @@ void UserChanges::Run(size_t node) {
   op.outcome = OpOutcome::kUnknown;  // it stays so if the node dies
   const auto base_time = std::make_shared<uint64_t>(0);
   const auto edit = [this, node, base_time, text = op.arg](const std::string& users) {
-    *base_time = world_.node(node).shared().roster().roster->time();
+    *base_time = world_.node(node).shared().roster().snapshot().roster->time();
     return text.empty() ? users : text;
   };
   const auto done = [this, index, node, base_time,
-                     links = world_.node(node).shared().links()](const std::string& reply) {
+                     links = world_.node(node).shared().cluster().links()](const std::string& reply) {
     OnReply(index, reply);
     CheckInForce(index, node, links, *base_time);
   };
@@ -55,20 +55,20 @@ void UserChanges::OnReply(size_t index, const std::string& reply) {
 // A node that is silent is waited for until the deadline only, and one whose clock is far off takes
 // no roster.
 void UserChanges::CheckInForce(size_t index, size_t node,
-                               const std::vector<Shared::PeerLink>& links_before,
+                               const std::vector<ClusterState::PeerLink>& links_before,
                                uint64_t base_time) {
   const Op& op = history_[index];
   const bool is_in_time = op.end - op.start < (timeout_ms_ - 1) * 1000;
   const bool is_changed = op.outcome == OpOutcome::kDone && op.kind == OpKind::kGetSet;
   if (!is_changed || !is_in_time || world_.clocks()) return;
   Shared& asked = world_.node(node).shared();
-  for (const Shared::PeerLink& link : asked.links()) {
-    const bool was_linked = std::ranges::any_of(links_before, [&](const Shared::PeerLink& before) {
+  for (const ClusterState::PeerLink& link : asked.cluster().links()) {
+    const bool was_linked = std::ranges::any_of(links_before, [&](const ClusterState::PeerLink& before) {
       return before.peer == link.peer && before.since_ms == link.since_ms;
     });
     for (size_t other = 0; was_linked && other < world_.size(); ++other) {
-      if (!world_.node(other).up() || asked.IdOf(link.peer) != world_.node(other).id()) continue;
-      if (world_.node(other).shared().roster().roster->time() > base_time) continue;
+      if (!world_.node(other).up() || asked.cluster().IdOf(link.peer) != world_.node(other).id()) continue;
+      if (world_.node(other).shared().roster().snapshot().roster->time() > base_time) continue;
       wrong_ = op.arg + " was answered before node " + std::to_string(other) + " had it";
     }
   }
@@ -78,8 +78,8 @@ std::string UserChanges::Wrong() const {
   if (!wrong_.empty() || history_.empty() || world_.has_nodes_aside()) return wrong_;
   std::optional<RosterVersion> first;
   for (size_t node = 0; node < world_.size(); ++node) {
-    if (!world_.can_serve_clients(node) || world_.node(node).shared().is_replaced()) continue;
-    const RosterVersion version = world_.node(node).shared().roster().roster->version();
+    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().is_replaced()) continue;
+    const RosterVersion version = world_.node(node).shared().roster().snapshot().roster->version();
     if (first.value_or(version) != version) return "the nodes' users did not converge";
     first = version;
   }

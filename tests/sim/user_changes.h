@@ -27,7 +27,7 @@ class UserChanges {
 
  private:
   void OnReply(size_t index, const std::string& reply);
-  void CheckInForce(size_t index, size_t node, const std::vector<Shared::PeerLink>& links_before,
+  void CheckInForce(size_t index, size_t node, const std::vector<ClusterState::PeerLink>& links_before,
                     uint64_t base_time);
 
   World& world_;

@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "command/table.h"
 #include "message/message_codec.h"
-#include "node/streams.h"
+#include "state/streams.h"
 #include "tests/cluster/info_at.h"
 #include "topology/planner.h"
 
@@ -314,8 +314,8 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
 // When a message arrives that would at `at_us`, if it is large or waits behind one that is.
 uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& message,
                          uint64_t at_us) {
-  const Shared& shared = nodes_[from]->shared();
-  const Stream stream = answer ? kAnyOrder : StreamOf(message, shared, shared.view()->topology());
+  Shared& shared = nodes_[from]->shared();
+  const Stream stream = answer ? kAnyOrder : StreamOf(message, shared.commands(), shared.stripes(), shared.cluster().view()->topology());
   if (stream == kNeverPassed) return at_us;
   // That a command was not run takes few words.
   const auto* ran = std::get_if<Forwarded>(&message);
@@ -394,7 +394,7 @@ void World::TickNode(size_t index) {
 }
 
 void World::SyncNode(size_t index) {
-  if (can_serve(index) && !nodes_[index]->shared().disk_failed()) {
+  if (can_serve(index) && !nodes_[index]->shared().disk().failed()) {
     nodes_[index]->Sync(NowMs(index));
   }
   const uint64_t delay_us = 1 + random_.Below(sync_max_us_);
@@ -445,18 +445,18 @@ void World::StartNode(size_t index) {
 
 void World::RestartInOrder(size_t index, uint64_t down_us) {
   TestNode& node = *nodes_[index];
-  node.shared().SetStandsDown(true);
+  node.shared().cluster().SetStandsDown(true);
   RunUntil(now_us_ + kStandDownUs);
   while (node.node().pending() > 0) RunUntil(now_us_ + kTickUs);
   RunUntil(now_us_ + kStandDownUs / 2);  // a socket that is closed delivers what it was given
-  node.store().Commit(node.shared().LastBatch());
+  node.store().Commit(LastBatch(node.shared()));
   node.store().Sync();
   CrashNode(index);
   RunUntil(now_us_ + down_us + lease_ms_ * 1000);
   StartNode(index);
-  node.shared().SetStandsDown(true);
+  node.shared().cluster().SetStandsDown(true);
   RunUntil(now_us_ + (options_.leases ? 200'000 : 0) + kStandDownUs);
-  node.shared().SetStandsDown(false);
+  node.shared().cluster().SetStandsDown(false);
 }
 
 // Two disks that are lost together may have had the only copies of a write. Who has lost its own,
@@ -527,7 +527,7 @@ void World::DrawMove() {
 // Who has left starts anew, as another node.
 void World::EndLeft() {
   for (size_t i = 0; i < nodes_.size(); ++i) {
-    if (!can_serve(i) || !nodes_[i]->shared().is_replaced()) continue;
+    if (!can_serve(i) || !nodes_[i]->shared().cluster().is_replaced()) continue;
     CrashNode(i);
     Trace("left " + std::to_string(i));
     nodes_[i]->LoseDisk(moves_.Next());
@@ -547,7 +547,7 @@ bool World::is_moving() const {
 
 bool World::has_nodes_aside() const {
   return std::ranges::any_of(nodes_, [](const auto& node) {
-    return node->up() && node->shared().own_clock().state != ClusterClock::State::kRight;
+    return node->up() && node->shared().time().own_clock().state != ClusterClock::State::kRight;
   });
 }
 
@@ -580,10 +580,10 @@ void World::DrawFullDisk() {
   const size_t index = full_disks_.Below(nodes_.size());
   if (nodes_[index]->up()) {
     Trace("full " + std::to_string(index));
-    nodes_[index]->shared().set_disk_full(true);
+    nodes_[index]->shared().disk().set_full(true);
   }
   After(full_disks_.Below(kOutageUs), [this, index] {
-    if (nodes_[index]->up()) nodes_[index]->shared().set_disk_full(false);
+    if (nodes_[index]->up()) nodes_[index]->shared().disk().set_full(false);
   });
   After(full_disks_.Below(kOutageUs), [this] { DrawFullDisk(); });
 }
@@ -594,7 +594,7 @@ void World::DrawFailingDisk() {
   const size_t index = failing_disks_.Below(nodes_.size());
   const auto set = [this, index](bool fails) {
     Trace((fails ? "failing " : "well ") + std::to_string(index));
-    if (nodes_[index]->up()) nodes_[index]->shared().set_disk_failed(fails);
+    if (nodes_[index]->up()) nodes_[index]->shared().disk().set_failed(fails);
   };
   set(true);
   After(failing_disks_.Below(kOutageUs), [set] { set(false); });

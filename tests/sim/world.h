@@ -19,7 +19,7 @@
 
 #include "base/random.h"
 #include "message/pieces.h"
-#include "node/settings.h"
+#include "request/settings.h"
 #include "tests/cluster/test_node.h"
 
 namespace kindred {
@@ -67,7 +67,7 @@ struct WorldOptions {
   // It changes which keys share a slot, whenever none of them is there; clients mostly write and
   // delete these. Off, likewise.
   bool patterns = false;
-  // Some messages are large, and others pass them (node/streams.h). Off, likewise.
+  // Some messages are large, and others pass them (state/streams.h). Off, likewise.
   bool pieces = false;
   bool pieces_keep_order = true;  // within a stream; a sabotage leaves it out
   // Three to nine nodes, of which up to five hold a key; clients ask for more than majorities, too.
@@ -132,7 +132,7 @@ class World {
   // No client is served before the node is a member, and has compared its clock.
   bool can_serve_clients(size_t index) const {
     return can_serve(index) && nodes_[index]->node().view().members().size() > 1 &&
-           (!options_.clocks || nodes_[index]->shared().TellClocks(0, NowMs(index)).time_ms != 0);
+           (!options_.clocks || nodes_[index]->shared().time().TellClocks(0, NowMs(index)).time_ms != 0);
   }
 
   // Runs `what` so much later. Whoever schedules it is still there then.

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "acl/acl_rules.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "command/table.h"
 
 namespace kindred {

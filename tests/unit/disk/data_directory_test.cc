@@ -10,7 +10,7 @@
 #include <string>
 
 #include "tests/unit/disk/child_test.h"
-#include "tests/unit/disk/store_fixture.h"
+#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {

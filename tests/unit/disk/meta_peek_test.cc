@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "disk/log_check.h"
-#include "tests/unit/disk/store_fixture.h"
+#include "wal/log_check.h"
+#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {

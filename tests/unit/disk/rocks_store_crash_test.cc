@@ -12,7 +12,7 @@
 
 #include "disk/rocks_store.h"
 #include "tests/unit/disk/child_test.h"
-#include "tests/unit/disk/store_fixture.h"
+#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {

@@ -14,7 +14,7 @@
 #include "disk/rocks_store.h"
 #include "store/keys.h"
 #include "store/patch.h"
-#include "tests/unit/disk/store_fixture.h"
+#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {

@@ -11,7 +11,7 @@
 #include "base/edits.h"
 #include "store/keys.h"
 #include "store/patch.h"
-#include "tests/unit/disk/store_fixture.h"
+#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {

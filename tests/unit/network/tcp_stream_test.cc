@@ -17,7 +17,7 @@ namespace {
 constexpr uint64_t kPatienceMs = 20000;
 
 // One end of a connection, which remembers what has happened to it.
-class End : private TcpStream::Owner {
+class End final : private TcpStream::Owner {
  public:
   End(uv_loop_t* loop, ReadBuffer& buffer) {
     stream = std::make_unique<TcpStream>(loop, buffer, static_cast<TcpStream::Owner&>(*this));

@@ -1,6 +1,6 @@
 #include "node/early_messages.h"
 
-#include "tests/unit/node/node_fixture.h"
+#include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
 namespace {
@@ -47,7 +47,7 @@ using MembersOnlyTest = NodeFixture;
 // It may have been restarted before the cluster that it had joined was on its disk.
 TEST_F(MembersOnlyTest, ACommandOfWhoIsNoMemberIsNotRun) {
   Start(3);
-  const Peer stranger = shared_->PeerOf(std::string(40, 'f'));
+  const Peer stranger = shared_->cluster().PeerOf(std::string(40, 'f'));
   Forward forward;
   forward.id = 7;
   forward.deadline_in_ms = 300;

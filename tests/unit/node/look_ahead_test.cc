@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/node/node_fixture.h"
+#include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
 namespace {

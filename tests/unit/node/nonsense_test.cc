@@ -8,17 +8,18 @@
 #include <deque>
 
 #include "base/hybrid_clock.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "message/message_codec.h"
-#include "node/boot.h"
-#include "node/locate.h"
+#include "state/boot.h"
+#include "request/locate.h"
 #include "replica/stored_entries.h"
 #include "replica/valid_messages.h"
 #include "resp/reply_parser.h"
 #include "store/keys.h"
 #include "tests/unit/message/random_message.h"
-#include "tests/unit/node/node_fixture.h"
+#include "tests/fixtures/node_fixture.h"
 #include "tests/unit/node/plausible_message.h"
+#include "replica/valid_entries.h"
 
 namespace kindred {
 namespace {
@@ -30,7 +31,7 @@ class Nonsense : public NodeFixture {
   // Peer 3 is no member.
   void StartWithPeers() {
     Start(3);
-    shared_->PeerOf(std::string(40, 'f'));
+    shared_->cluster().PeerOf(std::string(40, 'f'));
   }
 
   // As it would come out of the codec, if it does.
@@ -55,7 +56,7 @@ class Nonsense : public NodeFixture {
     Random random(seed);
     store_.set_not_in_memory_chance(0.2);
     for (int step = 0; step < 400 && !HasFailure(); ++step) {
-      PlausibleDrawer drawer(random, *shared_->view(), now_ms_);
+      PlausibleDrawer drawer(random, *shared_->cluster().view(), now_ms_);
       if (random.Chance(0.3)) SubmitIfKnown(drawer.Command());
       const auto from = static_cast<Peer>(random.Chance(0.95) ? 1 + random.Below(2) : 3);
       Feed(from, random.Chance(0.9) ? from : 0, drawer.Request());
@@ -68,7 +69,7 @@ class Nonsense : public NodeFixture {
 
   std::string VictimKey() {
     std::string key;
-    LocateKey(shared_->view()->topology(), "victim", 0, &key);
+    LocateKey(shared_->cluster().view()->topology(), "victim", 0, &key);
     return key;
   }
 

@@ -2,9 +2,9 @@
 #include <functional>
 #include <memory>
 
-#include "command/families.h"
+#include "families/families.h"
 #include "command/table.h"
-#include "tests/unit/node/node_fixture.h"
+#include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
 namespace {
@@ -19,13 +19,13 @@ TEST_F(NodeFixture, AViewLivesAsLongAsTheTurnThatBeganWithIt) {
     meanwhile();
     reply.Integer(1);
   };
-  const std::weak_ptr<const ClusterView> view = shared_->view();
+  const std::weak_ptr<const ClusterView> view = shared_->cluster().view();
   node_->OnTick(now_ms_);
   int calls = 0;
   // Between one key and the next another loop replaces the view.
   meanwhile = [&] {
     EXPECT_FALSE(view.expired());
-    if (++calls == 1) shared_->SetPaused(true);
+    if (++calls == 1) shared_->cluster().SetPaused(true);
   };
   const std::vector<std::string_view> args = {"mget", "a", "b", "c"};
   Request request;

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/families.h"
+#include "families/families.h"
 #include "command/run_command.h"
 #include "command/table.h"
 #include "resp/reply_parser.h"
@@ -21,6 +21,7 @@
 #include "script/scripts.h"
 #include "tests/cluster/info_at.h"
 #include "topology/planner.h"
+#include "script/script_row.h"
 
 namespace kindred {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {

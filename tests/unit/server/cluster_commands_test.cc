@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
 #include "topology/slot.h"
 
 namespace kindred {
@@ -77,9 +77,9 @@ TEST_F(ClusterCommandsTest, NobodyDealsOutSlotsByHand) {
 
 TEST_F(ClusterCommandsTest, ANodeAloneHasNoLinksAndNoReplicas) {
   EXPECT_EQ(Say("CLUSTER LINKS\r\n"), "*0\r\n");
-  EXPECT_EQ(Say("CLUSTER REPLICAS " + shared_.self_id() + "\r\n"), "*0\r\n");
+  EXPECT_EQ(Say("CLUSTER REPLICAS " + shared_.cluster().self_id() + "\r\n"), "*0\r\n");
   EXPECT_EQ(Say("CLUSTER SLAVES x\r\n"), "-ERR Unknown node x\r\n");
-  EXPECT_EQ(Say("CLUSTER COUNT-FAILURE-REPORTS " + shared_.self_id() + "\r\n"), ":0\r\n");
+  EXPECT_EQ(Say("CLUSTER COUNT-FAILURE-REPORTS " + shared_.cluster().self_id() + "\r\n"), ":0\r\n");
 }
 
 }  // namespace

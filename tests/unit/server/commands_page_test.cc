@@ -1,4 +1,4 @@
-#include "server/commands_page.h"
+#include "tests/unit/server/commands_page.h"
 
 #include <gtest/gtest.h>
 
@@ -8,11 +8,12 @@
 #include <sstream>
 #include <string>
 
-#include "command/families.h"
+#include "families/families.h"
 #include "command/syntax.h"
 #include "command/table.h"
-#include "server/session_command.h"
-#include "tests/unit/server/session_world.h"
+#include "session/session_command.h"
+#include "tests/fixtures/session_world.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {

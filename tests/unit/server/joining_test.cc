@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
 #include "topology/planner.h"
 
 namespace kindred {
@@ -14,10 +14,10 @@ class JoiningTest : public testing::Test, protected World {
  protected:
   // Of a cluster of two, whose other node is at 127.0.0.1:7202.
   void BeMember() {
-    NodeInfo other = shared_.view()->topology().nodes().front();
+    NodeInfo other = shared_.cluster().view()->topology().nodes().front();
     other.id = std::string(40, 'f');
     other.peer_port = 7202;
-    shared_.Install(*PlanJoin(shared_.view()->topology(), other));
+    shared_.cluster().Install(*PlanJoin(shared_.cluster().view()->topology(), other));
     now_ += 1;
     node_.OnTick(now_);
   }

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "tests/unit/server/session_world.h"
+#include "tests/fixtures/session_world.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {
@@ -178,11 +179,11 @@ TEST_F(ServerCommandsTest, DebugObjectIsDebugToThoseWhoAskAboutCommands) {
 }
 
 TEST_F(ServerCommandsTest, DebugSwitchesTheSweeper) {
-  EXPECT_TRUE(shared_.active_expiry());
+  EXPECT_TRUE(shared_.eviction().active_expiry());
   EXPECT_EQ(Say("DEBUG SET-ACTIVE-EXPIRE 0\r\n"), "+OK\r\n");
-  EXPECT_FALSE(shared_.active_expiry());
+  EXPECT_FALSE(shared_.eviction().active_expiry());
   EXPECT_EQ(Say("DEBUG SET-ACTIVE-EXPIRE 1\r\n"), "+OK\r\n");
-  EXPECT_TRUE(shared_.active_expiry());
+  EXPECT_TRUE(shared_.eviction().active_expiry());
 }
 
 TEST_F(ServerCommandsTest, DebugIsForThisMachineUnlessAnOptionSaysOtherwise) {
@@ -193,7 +194,7 @@ TEST_F(ServerCommandsTest, DebugIsForThisMachineUnlessAnOptionSaysOtherwise) {
   far.reset();
   session_.reset();
   ASSERT_TRUE(config_.Set("enable-debug-command", "no").ok());
-  server_ = std::make_unique<Server>(config_, shared_, host_, ProcessIdentity());
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
   Open(Face::kPlain);
   EXPECT_TRUE(Say("DEBUG SLEEP 0\r\n").starts_with("-ERR DEBUG command not allowed. If "));
 }

@@ -1,7 +1,7 @@
 // CLIENT TRACKING, and keyspace notifications, as clients of one node see them.
 
-#include "server/session_errors.h"
-#include "tests/unit/server/session_world.h"
+#include "clients/session_errors.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {

@@ -1,0 +1,56 @@
+#include "clients/monitors.h"
+
+#include <algorithm>
+
+#include "base/quoted.h"
+#include "fmt/format.h"
+#include "stats/slow_log.h"
+
+namespace kindred {
+namespace {
+
+std::string MonitorLine(const CommandRow& row, Args args, const Client& from, uint8_t db,
+                        uint64_t wall_us) {
+  std::string line =
+      fmt::format("+{}.{:06} [{} {}]", wall_us / 1'000'000, wall_us % 1'000'000, db, from.address);
+  std::vector<size_t> secrets;
+  if (row.kind == RowKind::kSession) secrets = SecretsOf(row, args);
+  for (size_t i = 0; i < args.size(); ++i) {
+    const bool secret = std::find(secrets.begin(), secrets.end(), i) != secrets.end();
+    line += ' ';
+    line += Quoted(secret ? kRedacted : args[i]);
+  }
+  return line + "\r\n";
+}
+
+}  // namespace
+
+void Monitors::Add(Client* client) {
+  std::lock_guard lock(mutex_);
+  lines_.try_emplace(client);
+  any_.store(true, std::memory_order_relaxed);
+}
+
+void Monitors::Remove(Client* client) {
+  std::lock_guard lock(mutex_);
+  lines_.erase(client);
+  any_.store(!lines_.empty(), std::memory_order_relaxed);
+}
+
+void Monitors::Feed(const CommandRow& row, Args args, const Client& from, uint8_t db,
+                    uint64_t wall_us) {
+  if ((row.flags & (kFlagAdmin | kFlagSkipMonitor)) != 0) return;
+  const auto line = std::make_shared<const std::string>(MonitorLine(row, args, from, db, wall_us));
+  std::lock_guard lock(mutex_);
+  const size_t room = kMonitorBytesMax - std::min(line->size(), kMonitorBytesMax - 1);  // beside it
+  for (auto& [client, lines] : lines_) lines.Post(*client, line, line->size(), room, nullptr);
+}
+
+void Monitors::Take(Client& client, std::string* out) {
+  std::lock_guard lock(mutex_);
+  const auto found = lines_.find(&client);
+  if (found == lines_.end()) return;
+  for (const auto& line : found->second.Take()) out->append(*line);
+}
+
+}  // namespace kindred

@@ -1,0 +1,70 @@
+#ifndef KINDRED_CLIENTS_SLOT_MAPS_H_
+#define KINDRED_CLIENTS_SLOT_MAPS_H_
+
+// The slot maps that CLUSTER SLOTS has answered lately, here or at any node with the same view. A
+// cluster-aware client may still hold one of them (clients/cluster_client.h).
+//
+// A SlotMap and a History are immutable. SlotMaps is for any thread, and has one lock.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "request/cluster_view.h"
+
+namespace kindred {
+
+struct SlotMap {
+  // Clients know a node by its host and port. This is a hash of them.
+  using Address = uint64_t;
+  static Address AddressOf(const NodeInfo& node);
+
+  // REQUIRES: the view has nodes
+  SlotMap(const ClusterView& view, uint64_t its_number);
+
+  bool IsOwn(uint32_t vnode) const { return nodes[vnode].front() == self; }
+  bool Lists(uint32_t vnode, Address node) const;
+  bool HasMaster(Address node) const;
+
+  uint64_t number = 0;  // Grows from map to map.
+  Address self = 0;
+  std::vector<absl::InlinedVector<Address, 3>> nodes;  // By vnode: the master, then its replicas.
+  std::vector<Address> masters;                        // Sorted.
+  uint32_t own_vnodes = 0;
+  bool has_majority = false;  // More than half of the members are alive.
+};
+
+class SlotMaps {
+ public:
+  static constexpr size_t kMapsMax = 16;  // Beyond that the oldest is forgotten.
+
+  struct History {
+    uint64_t view_version = 0;
+    // The current map is the last. All differ, and have the same number of vnodes. Empty while the
+    // node is no member of a cluster.
+    std::vector<std::shared_ptr<const SlotMap>> maps;
+  };
+  // Adds the view's map, unless a later view has been seen.
+  std::shared_ptr<const History> Update(const ClusterView& view);
+
+  // A client on `host` has read the map here; and whether one has done so a moment ago.
+  void NoteFetch(std::string_view host, uint64_t now_ms);
+  bool WasJustFetched(std::string_view host, uint64_t now_ms) const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<const History> history_;
+  uint64_t last_number_ = 0;
+  std::deque<std::pair<std::string, uint64_t>> fetches_;  // The last few: host and time.
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_SLOT_MAPS_H_

@@ -1,0 +1,93 @@
+#ifndef KINDRED_CLIENTS_SUBSCRIBERS_H_
+#define KINDRED_CLIENTS_SUBSCRIBERS_H_
+
+// Which of this node's clients subscribe to what, and what was published for them, or tells them
+// that a key has changed (clients/tracking.h): a message lies here, once for all who get it, until
+// each client's loop has taken it and written it down.
+//
+// Any thread; one lock. Who is subscribed at other nodes: channels/channel_directory.h.
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "channels/channel_directory.h"
+#include "message/message.h"
+#include "clients/clients.h"
+#include "clients/mailbox.h"
+
+namespace kindred {
+
+// For a client that keeps copies of keys, or to whom another has this told (clients/tracking.h).
+struct CopiesNotice {
+  explicit CopiesNotice(KeysChanged what, bool for_another = false, uint64_t gone = 0)
+      : changed(std::move(what)), redirected(for_another), broken_redirect(gone) {}
+  KeysChanged changed;
+  bool redirected = false;
+  uint64_t broken_redirect = 0;  // not 0: this client is gone, to whom it was to be told
+};
+
+class Subscribers {
+ public:
+  using Names = std::set<std::string, std::less<>>;
+
+  // False if the client had subscribed, or had not. It lives until Leave.
+  bool Add(Client* client, ChannelKind kind, std::string_view name);
+  bool Remove(Client* client, ChannelKind kind, std::string_view name);
+  Names NamesOf(Client* client, ChannelKind kind) const;
+  // The client gets nothing any more, not even what lies here. Returns what it had subscribed to.
+  std::array<Names, kChannelKinds> Leave(Client* client);
+
+  // For all who have subscribed to its channel, or to a pattern that fits. A client for whom more
+  // than `bytes_max` would lie here is disconnected; 0: there is no limit.
+  // Clients of the cluster port get it only by subscriptions that `on_cluster_port` accepts, if
+  // that is given.
+  using Accepts = std::function<bool(ChannelKind kind, std::string_view name)>;
+  void Deliver(Publish published, uint64_t bytes_max, const Accepts& on_cluster_port = nullptr);
+  // It need not have subscribed to anything.
+  void Post(Client* client, std::shared_ptr<const CopiesNotice> notice);
+  // Appends what lies here for the client.
+  void Take(Client* client, int protocol, std::string* out);
+
+  // Disconnects those who have subscribed to what they may not.
+  using May = std::function<bool(const Client& client, ChannelKind kind, std::string_view name)>;
+  void Disconnect(const May& may);
+
+ private:
+  struct Message {
+    std::shared_ptr<const Publish> published;
+    std::shared_ptr<const std::string> pattern;            // by which it came; null: by its channel
+    std::shared_ptr<const CopiesNotice> notice = nullptr;  // instead
+
+    uint64_t bytes() const;
+  };
+  struct Subscriber {
+    std::array<Names, kChannelKinds> names;
+    Mailbox<Message> messages;
+  };
+  struct Topic {
+    std::shared_ptr<const std::string> name;
+    absl::flat_hash_set<Client*> clients;
+  };
+
+  void DropLocked(Client* client, ChannelKind kind, std::string_view name);
+  void PostLocked(Client* client, Message message, uint64_t bytes_max);
+
+  mutable std::mutex mutex_;
+  absl::flat_hash_map<Client*, Subscriber> subscribers_;
+  std::array<ByName<Topic>, kChannelKinds> topics_;  // by ChannelKind
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_SUBSCRIBERS_H_

@@ -1,0 +1,101 @@
+#ifndef KINDRED_CLIENTS_TRACKING_H_
+#define KINDRED_CLIENTS_TRACKING_H_
+
+// CLIENT TRACKING: clients that keep copies of what they have read, and are told when a key has
+// changed. A client is remembered with each key that it reads, until that changes; or it names
+// prefixes, and hears of every key that begins with one (BCAST).
+//
+// What it is told comes behind the replies that it is still to get. So a copy that it takes from a
+// reply that was older is dropped by what follows. As soon as a first client wants it, all nodes
+// tell this one of each key that changes (channels/change_feed.h); and whenever something of that
+// may have been lost, clients are told to drop everything.
+//
+// Any thread; one lock, under which those of Clients and Subscribers may be taken.
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "channels/channel_directory.h"
+#include "message/message.h"
+#include "clients/clients.h"
+#include "clients/subscribers.h"
+
+namespace kindred {
+
+struct TrackingOptions {
+  bool on = false;
+  bool broadcast = false;
+  bool opt_in = false;    // only what CLIENT CACHING YES precedes is remembered
+  bool opt_out = false;   // all but what CLIENT CACHING NO precedes
+  bool no_loop = false;   // it does not want to hear of its own changes
+  uint64_t redirect = 0;  // who is told instead; 0: nobody
+  std::set<std::string, std::less<>> prefixes = {};
+
+  bool RemembersReads(bool caching) const {
+    return on && !broadcast && (opt_in ? caching : opt_out ? !caching : true);
+  }
+};
+
+class Tracking {
+ public:
+  Tracking(Clients& clients, Subscribers& subscribers, ChannelDirectory& directory)
+      : clients_(clients), subscribers_(subscribers), directory_(directory) {}
+
+  // `writer`: by which the client's own changes are known. False: there is no client to redirect
+  // to, and nothing has changed. It lasts until End or Leave.
+  bool Begin(Client* client, const TrackingOptions& options, uint64_t writer);
+  void End(Client* client);
+  // The client is gone: nothing is told to it any more. REQUIRES: it has left Clients.
+  void Leave(Client* client);
+
+  // The client is about to read them.
+  void Remember(const Client& client, const std::vector<std::string_view>& keys);
+  void OnChanged(const KeysChanged& changed);
+
+  // tracking-table-max-keys: whoever has read the keys that are too many is told to drop them.
+  void set_keys_max(uint64_t keys) { keys_max_.store(keys, std::memory_order_relaxed); }
+
+  struct Figures {
+    size_t clients = 0;
+    size_t keys = 0;
+    size_t items = 0;  // keys, once for each client that has read them
+    size_t prefixes = 0;
+  };
+  Figures figures() const;
+
+ private:
+  struct Tracker {
+    Client* client = nullptr;
+    TrackingOptions options;
+    uint64_t writer = 0;
+  };
+  using Readers = absl::InlinedVector<uint64_t, 2>;  // ids of clients
+
+  void EndLocked(Client* client);
+  void TellLocked(Tracker& tracker, const KeysChanged& changed);
+  void TellReadersLocked(const Readers& readers, const KeysChanged& changed);
+  void TellBroadcastLocked(Tracker& tracker, const KeysChanged& changed);
+  void ForgetSomeLocked();
+
+  Clients& clients_;
+  Subscribers& subscribers_;
+  ChannelDirectory& directory_;
+  std::atomic<bool> any_{false};
+  std::atomic<uint64_t> keys_max_{0};
+
+  mutable std::mutex mutex_;
+  std::map<uint64_t, Tracker> trackers_;  // by the client's id; guarded by mutex_, as below
+  std::map<uint64_t, Client*> targets_;   // to whom somebody redirects
+  ByName<Readers> readers_;               // by key
+  size_t items_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_TRACKING_H_

@@ -1,0 +1,200 @@
+#include "cluster/members.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "topology/planner.h"
+
+namespace kindred {
+
+// --- heartbeats
+
+template <typename AnyHeartbeat>
+AnyHeartbeat Members::HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn) {
+  DotClock& clock = parts_.clock;
+  return {id,
+          turn.view->epoch(),
+          clock.last(),
+          clock.decided(parts_.store.durable()),
+          parts_.flushes.flushed(),
+          parts_.roster.told(),
+          turn.view->addresses(),
+          parts_.time.TellClocks(asked_ms, turn.now_ms),
+          turn.view->refuses_writes(kSelf),
+          parts_.decisions.own_parts_from_ms()};
+}
+
+template <typename AnyHeartbeat>
+void Members::Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return;
+  if (!parts_.clock.Hear(heartbeat.clock, turn.now_ms)) return;
+  parts_.clock.Learn(heartbeat.decided);
+  for (uint8_t db = 0; db < std::min(heartbeat.flushed.size(), Stripe::kDatabases); ++db) {
+    parts_.flushes.Learn(db, heartbeat.flushed[db], turn);
+  }
+  if (heartbeat.epoch > turn.view->epoch()) {
+    turn.out->sends.push_back({from, turn.loop, TopologyAsk{++last_id_}});
+  }
+  // One loop listens, and asks, for all. Where addresses differ each side asks the other, and both
+  // know the later ones then.
+  if (turn.loop != 0) return;
+  parts_.cluster.OnRefusesWrites(from, heartbeat.refuses_writes);
+  // Its clock may be ahead, and what it says of the future is nothing to count on.
+  parts_.decisions.OnPartsFrom(from, std::min(heartbeat.parts_from_ms, turn.time_ms));
+  if (heartbeat.epoch == turn.view->epoch() && heartbeat.addresses != turn.view->addresses()) {
+    turn.out->sends.push_back({from, 0, TopologyAsk{++last_id_}});
+  }
+  if (heartbeat.roster > parts_.roster.snapshot().roster->version()) {
+    turn.out->sends.push_back({from, 0, RosterAsk{++last_id_}});
+  }
+}
+
+void Members::SendHeartbeat(Peer peer, const Turn& turn) {
+  turn.out->sends.push_back(
+      {peer, turn.loop, HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn)});
+}
+
+void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn) {
+  Learn(from, message, turn);
+  turn.out->answers.push_back(
+      {link, 0, HeartbeatOf<HeartbeatSeen>(message.id, message.clocks.asked_ms, turn)});
+}
+
+// A node that joins compares its clock before it is a member, or it would name its first dots by
+// it.
+void Members::OnMessage(Peer from, LinkId, HeartbeatSeen message, const Turn& turn) {
+  if (message.roster.has_value() && turn.view->IsMember(from)) parts_.roster.Note(*message.roster);
+  parts_.cluster.OnClocks(from, message.clocks, message.clock, turn.now_ms);
+  Learn(from, message, turn);
+}
+
+void Members::OnMessage(Peer, LinkId, DecidedNews message, const Turn&) {
+  parts_.clock.Learn(message.decided);
+}
+
+// All that can be reached, which it returns.
+std::set<Peer> Members::TellMembers(const Message& message, const Turn& turn) {
+  std::set<Peer> told;
+  for (Peer peer : turn.view->members()) {
+    if (peer == kSelf || !turn.view->link_up(peer)) continue;
+    turn.out->sends.push_back({peer, turn.loop, message});
+    told.insert(peer);
+  }
+  return told;
+}
+
+void Members::OnTick(const Turn& turn) {
+  // That others are to write in this node's place they hear at once.
+  const bool refuses_writes = turn.view->refuses_writes(kSelf);
+  const bool is_news = refuses_writes != std::exchange(told_refuses_writes_, refuses_writes);
+  if (is_news || turn.now_ms >= next_heartbeat_ms_) {
+    next_heartbeat_ms_ = turn.now_ms + parts_.settings.heartbeat_ms;
+    TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);
+  }
+  if (turn.loop == 0 && parts_.clock.TakeGuardedSent()) {
+    TellMembers(DecidedNews{parts_.clock.decided(parts_.store.durable())}, turn);
+  }
+  if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
+    EndJoin("the members did not answer in time; nothing was changed; try again", turn);
+  }
+  if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
+  TickRequested(turn);
+  TickPause(turn);
+  TickMoves(turn);
+  TickColocation(turn);
+}
+
+// --- the topology and the roster
+
+void Members::OnMessage(Peer, LinkId link, TopologyAsk message, const Turn& turn) {
+  turn.out->answers.push_back({link, 0, TopologyTell{message.id, turn.view->topology().Encode()}});
+}
+
+void Members::OnMessage(Peer from, LinkId, TopologyTell message, const Turn& turn) {
+  const auto topology = Topology::Decode(message.topology);
+  if (!topology.ok()) return;
+  if (topology->IndexOf(parts_.cluster.self_id()).has_value()) {
+    parts_.cluster.Install(*topology);
+  } else if (turn.view->IsMember(from) && topology->epoch() > turn.view->epoch()) {
+    parts_.cluster.NoteReplaced();
+  }
+}
+
+void Members::OnMessage(Peer from, LinkId link, Install message, const Turn& turn) {
+  OnMessage(from, link, TopologyTell{message.id, std::move(message.topology)}, turn);
+  turn.out->answers.push_back(
+      {link, parts_.store.last_sequence(), Installed{message.id, parts_.cluster.view()->epoch()}});
+}
+
+void Members::OnMessage(Peer from, LinkId link, RosterAsk message, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return;
+  turn.out->answers.push_back({link, 0, RosterTell{message.id, parts_.roster.snapshot().roster->Encode()}});
+}
+
+void Members::OnMessage(Peer from, LinkId, RosterTell message, const Turn& turn) {
+  Roster roster;
+  if (!turn.view->IsMember(from) || !Roster::Decode(message.roster, &roster)) return;
+  // A version from a clock that is far ahead would win for as long.
+  if (parts_.clock.Hear(roster.time(), turn.now_ms)) parts_.roster.Take(std::move(roster));
+}
+
+// --- the node that joins
+
+uint64_t Members::KeysHere() const {
+  std::vector<uint32_t> vnodes(parts_.cluster.view()->topology().vnode_count());
+  std::iota(vnodes.begin(), vnodes.end(), 0);
+  int64_t keys = 0;
+  for (const Counts::Number& number : parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) keys += number.keys;
+  return static_cast<uint64_t>(std::max<int64_t>(keys, 0));
+}
+
+// The first topology may have come before the answer; then others may have written here already.
+std::string Members::WhyNotToJoin(const Turn& turn) const {
+  if (turn.view->members().size() > 1 || KeysHere() == 0) return {};
+  return "this node holds keys of its own; join with an empty directory";
+}
+
+void Members::Join(Peer seed, const Turn& turn) {
+  seed_ = seed;
+  join_error_ = WhyNotToJoin(turn);
+  join_state_ = join_error_.empty() ? JoinState::kAsking : JoinState::kRefused;
+}
+
+void Members::AskToJoin(Peer seed, const Turn& turn) {
+  Join(seed, turn);
+  if (join_state_ != JoinState::kAsking) return;
+  const Topology& topology = turn.view->topology();
+  const auto index = topology.IndexOf(parts_.cluster.self_id());
+  turn.out->sends.push_back(
+      {seed, turn.loop, JoinAsk{++last_id_, topology.nodes()[*index], parts_.cluster.replaces()}});
+}
+
+void Members::OnLinkUp(Peer peer, const Turn& turn) {
+  SendHeartbeat(peer, turn);
+  if (join_state_ == JoinState::kAsking && peer == seed_) AskToJoin(peer, turn);
+}
+
+void Members::OnMessage(Peer, LinkId, JoinTell message, const Turn& turn) {
+  if (const auto passed = passed_on_.extract(message.id)) {
+    const Joiner& joiner = passed.mapped();
+    if (joiner.is_own) return EndOwnChange(std::move(message.error));
+    message.id = joiner.ask_id;
+    turn.out->answers.push_back({joiner.link, 0, std::move(message)});
+    return;
+  }
+  if (join_state_ != JoinState::kAsking) return;
+  const auto topology = Topology::Decode(message.topology);
+  Roster roster;
+  if (!message.error.empty() || !topology.ok() || !Roster::Decode(message.roster, &roster)) {
+    join_state_ = JoinState::kRefused;
+    join_error_ = message.error.empty() ? "the member's answer is not understood" : message.error;
+    return;
+  }
+  // First, as a member tells the others its roster, and they would take it for the later one.
+  parts_.roster.Adopt(std::move(roster));
+  parts_.cluster.Install(*topology);
+  join_state_ = JoinState::kMember;
+}
+
+}  // namespace kindred

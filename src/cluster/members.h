@@ -1,0 +1,227 @@
+// Membership: heartbeats on every link, the topology and its epochs, the roster of users and its
+// versions, and how a node joins.
+//
+// A join: the joiner asks any member; a member passes it to the one with the lowest id, which runs
+// one change of the cluster at a time. Data moves, and clients notice nothing (members_change.cc).
+// So it is when a node leaves, or clients want anything else to be otherwise
+// (members_requested.cc). Whoever sees a larger epoch in a heartbeat asks for the topology; so it
+// is with a later roster.
+//
+// But a node may take the place of a member whose disk was lost, whom it names, or whose very
+// address it has. Keys do not matter then, and writes go on: all other members see that they cannot
+// reach that one, and that its leases have ended, and the next epoch has the new node for it. It is
+// filled afterwards (maintenance/filler.h).
+//
+// Which keys share a slot changes while no key is in the way (members_colocation.cc).
+//
+// Owned by its loop's Node; joins are run by loop 0's alone.
+#ifndef KINDRED_CLUSTER_MEMBERS_H_
+#define KINDRED_CLUSTER_MEMBERS_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cluster/displaced_keys.h"
+#include "request/operation.h"
+#include "request/request.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "primary/primaries.h"
+#include "state/dot_clock.h"
+#include "state/cluster_state.h"
+#include "state/cluster_time.h"
+#include "replica/leases.h"
+#include "replica/hints.h"
+#include "state/flush_watermarks.h"
+#include "state/decisions.h"
+#include "state/current_roster.h"
+#include "state/requested_change.h"
+#include "routing/router.h"
+
+namespace kindred {
+
+class Members {
+ public:
+  enum class JoinState : uint8_t { kNone, kAsking, kMember, kRefused };
+
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    Primaries& primaries;
+    DotClock& clock;
+    ClusterState& cluster;
+    const ClusterTime& time;
+    Leases& leases;
+    Hints& hints;
+    FlushWatermarks& flushes;
+    Decisions& decisions;
+    CurrentRoster& roster;
+    RequestedChange& requested_change;
+    Router& router;
+  };
+  Members(const Parts& parts, DisplacedKeys& displaced_keys) : parts_(parts), displaced_keys_(displaced_keys) {}
+
+  // Asks the member when the link to it is up.
+  void Join(Peer seed, const Turn& turn);
+  // Asks it at once.
+  void AskToJoin(Peer seed, const Turn& turn);
+  // Why this node cannot join others, in one sentence; empty: it can.
+  std::string WhyNotToJoin(const Turn& turn) const;
+  // Not while the users of a node that has started are unsettled (cluster/seeker.h).
+  void set_takes_joiners(bool takes) { takes_joiners_ = takes; }
+  JoinState join_state() const { return join_state_; }
+  const std::string& join_error() const { return join_error_; }  // one sentence, when kRefused
+
+  void OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, HeartbeatSeen message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, DecidedNews message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, TopologyAsk message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, TopologyTell message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, RosterAsk message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, RosterTell message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, JoinTell message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, Frozen message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, Install message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, Installed message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, Filled message, const Turn& turn);
+  void OnLinkUp(Peer peer, const Turn& turn);
+  void OnLinkDown(Peer peer, const Turn& turn);
+  void OnTick(const Turn& turn);
+  void OnSecond(const Turn& turn);
+  void SendHeartbeat(Peer peer, const Turn& turn);
+  // CONFIG SET colocate PATTERNS, KINDRED LEAVE and the like.
+  static bool Runs(const CommandRow& row);
+  Submitted SubmitChange(const Request& request, std::string* reply, const Turn& turn);
+
+ private:
+  // Where the answer to a JoinAsk or a ChangeAsk goes, and the ask's number there.
+  struct Joiner {
+    LinkId link = 0;
+    uint64_t ask_id = 0;
+    Peer passed_to = kSelf;  // who runs the join
+    bool is_own = false;     // none: a client of this node wants it,
+    bool is_nobody = false;  // or nobody has asked
+  };
+  // A join that this node runs, in two steps: all members suspend their leases, all install.
+  struct Running {
+    Joiner joiner;
+    Topology next;
+    uint64_t id = 0;  // what the members' answers name
+    uint64_t deadline_ms = 0;
+    std::string gone = {};       // the member that is replaced,
+    bool is_agreed = false;      // and all go by that, or nobody can object
+    bool reaches = false;        // one of them reaches who is said to be gone
+    uint64_t install_at_ms = 0;  // when the leases of that one have ended
+    std::set<Peer> open = {};    // members that have not answered the present step
+    bool installed = false;      // it is the second one
+    // There are keys, and they move (members_change.cc).
+    enum class Step : uint8_t { kNone, kAgrees, kPauses, kInstalls };
+    Step step = Step::kNone;
+    bool takes_all = false;  // each member has to answer
+    // Clients see the difference: who asked is answered when all members have it, or is told.
+    bool is_for_all = false;
+  };
+
+  template <typename AnyHeartbeat>
+  AnyHeartbeat HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn);
+  template <typename AnyHeartbeat>
+  void Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn);
+  std::set<Peer> TellMembers(const Message& message, const Turn& turn);
+  uint64_t KeysHere() const;
+  void AnswerJoin(const Joiner& joiner, std::string error, const Turn& turn);
+  void StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn);
+  void SuspendLeases(const Turn& turn);
+  bool TakeAnswer(Peer from, uint64_t id);
+  std::string ReasonAgainst(const Running& join, const Turn& turn) const;
+  void GoOn(const Turn& turn);
+  void EndJoin(std::string error, const Turn& turn);
+  void OnAgreedToReplace(bool is_known, const Turn& turn);
+
+  // --- what clients want (members_requested.cc)
+  void TickRequested(const Turn& turn);
+  void AskToChange(std::vector<std::string> words, const Turn& turn);
+  void EndOwnChange(std::string error);
+  void StartWanted(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  // Why no change can begin that takes all members, in one sentence; empty: it can.
+  std::string WhyNotWithAll(const ClusterView& view) const;
+
+  // --- while there are keys (members_change.cc)
+  void StartChange(const Joiner& asker, Topology next, const Turn& turn);
+  void GoOnWithChange(const Turn& turn);
+  // Has all nodes agree on the successor of their topology. OnAgreed hears which one stands, maybe
+  // at once. The empty topology only asks, and OnToldAgreed hears of it.
+  void AgreeOn(const Topology& next, const Turn& turn);
+  void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
+  void OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn);
+  void BeginPause(const Turn& turn);
+  void Pause(const Turn& turn);
+  void OnPause(LinkId link, const Freeze& message, const Turn& turn);
+  void TickPause(const Turn& turn);
+  bool IsAtRest();
+  bool AreAllFilled(const ClusterView& view) const;
+  void TickMoves(const Turn& turn);
+  void StartWhenLeasesHaveEnded(Topology next, const Turn& turn);
+  void StartByItself(Topology next, const Turn& turn);
+
+  // --- which keys share a slot (members_colocation.cc)
+  void StartColocation(const Joiner& asker, Colocation colocation, const Turn& turn);
+  void TickColocation(const Turn& turn);
+  bool HasLooked(Peer peer, const ClusterView& view) const;
+  void GoOnWithColocation(const Turn& turn);
+  void EndColocation(const Turn& turn);
+  void AnswerColocation(const Turn& turn);
+
+  // The member that runs joins: of those that can be reached the one with the lowest id.
+  static Peer RunnerOf(const ClusterView& view);
+  static constexpr std::string_view kMemberIsDown =
+      "a member is down, and all of them have to be up for this; try again";
+
+  const Parts parts_;
+  DisplacedKeys& displaced_keys_;
+  bool takes_joiners_ = true;
+  uint64_t last_id_ = 0;
+  uint64_t next_heartbeat_ms_ = 0;
+  bool told_refuses_writes_ = false;
+  JoinState join_state_ = JoinState::kNone;
+  std::string join_error_;
+  Peer seed_ = kSelf;
+  std::optional<Running> running_;
+  std::map<uint64_t, Joiner> passed_on_;  // to who runs joins, by the number that the ask has there
+  uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
+  Joiner paused_for_;                     // who wants to hear that they have come to rest
+  std::map<Peer, Filled> filled_;         // what each has told last
+  uint64_t asked_at_view_ = 0;            // its version, when it was last asked what is agreed on
+  uint64_t look_at_moves_ms_ = 0;
+  uint64_t moved_ms_ = 0;  // the next epoch may come; 0: not all have done what this one asks
+  // Who wants other patterns of keys, when these are known to all, from that epoch on.
+  struct Colocating {
+    Joiner asker;
+    Colocation wanted;
+    uint64_t epoch = 0;
+    std::string why_not = {};  // one sentence; empty: nothing is known against it
+  };
+  std::optional<Colocating> colocating_;
+  struct Changing {
+    uint64_t number = 0;  // in RequestedChange
+    int protocol = 2;
+    bool colocates = false;
+  };
+  std::map<uint64_t, Changing> changing_;  // clients of this loop that wait, by request
+  uint64_t last_request_ = 0;
+  uint64_t answer_until_ms_ = 0;  // who runs what a client of this node wants has so long; 0: none
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLUSTER_MEMBERS_H_

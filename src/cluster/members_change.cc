@@ -1,0 +1,251 @@
+// How a cluster that holds keys comes to its next epoch while clients read and write
+// (topology/moves.h). Whoever runs joins runs this, too:
+//
+//   1. The nodes agree on the successor of their topology: a key of the own database has the latest
+//      one, and takes none but a later one (request/internal_commands.h). If two try it at the same
+//      time one wins, and the other installs that.
+//   2. Writes wait at all members, and those that have begun come to their end, so that none is
+//      refused for the epoch that it names. Nothing depends on that, or on a member that does not
+//      answer: what is written by one epoch is not taken by who goes by another.
+//   3. All install the next topology, and go on. Who has missed it hears of it by heartbeats.
+//
+// Who gets vnodes fills itself (maintenance/filler.h), and tells the runner when it has all of it. When
+// all have done so the second epoch comes in the same way. By then no lease is left that was given
+// by an older epoch than the first.
+#include <algorithm>
+#include <utility>
+
+#include "cluster/members.h"
+#include "topology/moves.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kAgreeMs = 5000;         // so long they may take to agree,
+constexpr uint64_t kAskAgainMs = 50;        // and so soon it is tried again
+constexpr uint64_t kAtRestMs = 100;         // so long it is waited for writes that have begun,
+constexpr uint64_t kInstallMs = 500;        // and for members that do not answer
+constexpr uint64_t kPausedMs = 300;         // who hears no more goes on by himself
+constexpr uint64_t kFilledMs = 100;         // so often it is told
+constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
+constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
+
+}  // namespace
+
+void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
+  running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs};
+  running_->step = Running::Step::kAgrees;
+  running_->install_at_ms = turn.now_ms;
+  running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
+  if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
+  GoOnWithChange(turn);
+}
+
+void Members::GoOnWithChange(const Turn& turn) {
+  Running& change = *running_;
+  if (change.step == Running::Step::kAgrees) {
+    if (turn.now_ms < change.install_at_ms) return;
+    if (!parts_.cluster.is_clean()) {  // it could not install it (ClusterState::Install)
+      change.install_at_ms = turn.now_ms + kAskAgainMs;
+      return;
+    }
+    if (turn.view->is_alone()) return BeginPause(turn);
+    change.install_at_ms = UINT64_MAX;  // OnAgreed goes on
+    return AgreeOn(change.next, turn);
+  }
+  const bool waits = turn.now_ms < change.install_at_ms;
+  if (change.step == Running::Step::kPauses) {
+    if (waits && (!change.open.empty() || !IsAtRest())) return;
+    if (change.takes_all && !change.open.empty()) {
+      return EndJoin("not all members have answered; nothing was changed; try again", turn);
+    }
+    change.step = Running::Step::kInstalls;
+    change.id = ++last_id_;
+    change.install_at_ms = turn.now_ms + kInstallMs;
+    change.open = TellMembers(Install{change.id, change.next.Encode()}, turn);
+    // Most often only who goes is waited for, as the link to him does, too. All others hear of it
+    // in any case.
+    const auto goes = [&](const NodeInfo& node) {
+      return !change.next.IndexOf(node.id).has_value();
+    };
+    if (change.is_for_all) {
+      change.open.insert(turn.view->members().begin(), turn.view->members().end());
+      change.open.erase(kSelf);
+      change.install_at_ms = turn.now_ms + kInstallAtAllMs;
+    } else if (std::ranges::none_of(turn.view->topology().nodes(), goes)) {
+      change.open.clear();
+    }
+    if (!change.open.empty()) return;
+  }
+  if (!change.open.empty() && waits) return;
+  const Running done = *std::exchange(running_, std::nullopt);
+  parts_.cluster.Install(done.next);
+  if (done.is_for_all && !done.open.empty()) {
+    return AnswerJoin(done.joiner,
+                      "it is done, so do not repeat it; but a member has not answered, and follows "
+                      "only when it is back",
+                      turn);
+  }
+  const auto& colocation = done.next.colocation_change();
+  if (!colocation.has_value()) return AnswerJoin(done.joiner, {}, turn);
+  if (done.joiner.is_nobody) return;
+  colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // who hears of the end
+}
+
+void Members::AgreeOn(const Topology& next, const Turn& turn) {
+  const std::string bytes = next.Encode();
+  const std::string_view args[] = {SucceedRow().name, "topology", bytes};
+  const bool only_asks = next.epoch() == 0;
+  const auto hear = [this, only_asks](JobResult&& result, const Turn& then) {
+    const auto stands = Topology::Decode(result.Text().value_or(""));
+    const auto known = stands.ok() ? std::optional(*stands) : std::nullopt;
+    only_asks ? OnToldAgreed(known, then) : OnAgreed(known, then);
+  };
+  parts_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
+          {.confirm = only_asks, .when_durable = true}, hear, turn);
+}
+
+// `stands`: what the nodes have agreed on; nothing: that is not known.
+void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) {
+  if (!running_.has_value()) return;
+  Running& change = *running_;
+  const bool replaces = change.step == Running::Step::kNone;
+  if (!replaces && change.step != Running::Step::kAgrees) return;
+  if (stands.has_value() && *stands != change.next) {
+    TellMembers(Install{++last_id_, stands->Encode()}, turn);
+    parts_.cluster.Install(*stands);
+    return EndJoin("another change has just come first; try again", turn);
+  }
+  if (replaces) return OnAgreedToReplace(stands.has_value(), turn);
+  if (!stands.has_value()) {
+    // Where nothing can be written, as the nodes' clocks differ, it takes all of them.
+    const ClusterView& view = *turn.view;
+    change.takes_all = !change.is_for_all &&
+                       std::ranges::all_of(view.members(), [&](Peer p) { return view.link_up(p); });
+    change.install_at_ms = turn.now_ms + kAskAgainMs;
+    if (change.takes_all) BeginPause(turn);
+    return;
+  }
+  BeginPause(turn);
+}
+
+// Whoever ran a change may have died when it was agreed on, and nobody had installed it. The next
+// change would find that out, but databases are not to be swapped days after a client has asked.
+void Members::OnSecond(const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const bool is_idle = !running_.has_value() && !view.topology().is_moving();
+  if (view.is_alone() || !is_idle || RunnerOf(view) != kSelf) return;
+  if (std::exchange(asked_at_view_, view.version()) != view.version()) AgreeOn(Topology(), turn);
+}
+
+void Members::OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn) {
+  if (!stands.has_value() || running_.has_value()) {
+    asked_at_view_ = 0;
+  } else if (stands->epoch() > turn.view->epoch() &&
+             stands->databases() != turn.view->topology().databases()) {
+    StartByItself(*stands, turn);
+  }
+}
+
+void Members::BeginPause(const Turn& turn) {
+  Running& change = *running_;
+  change.step = Running::Step::kPauses;
+  change.deadline_ms = UINT64_MAX;
+  change.install_at_ms = turn.now_ms + kAtRestMs;
+  change.id = ++last_id_;
+  Pause(turn);
+  change.open = TellMembers(Freeze{change.id, {}, true}, turn);
+}
+
+// --- each member
+
+void Members::Pause(const Turn& turn) {
+  paused_until_ms_ = turn.now_ms + kPausedMs;
+  parts_.cluster.SetPaused(true);
+}
+
+void Members::OnPause(LinkId link, const Freeze& message, const Turn& turn) {
+  if (running_.has_value()) return;  // one of two runners has to give way
+  Pause(turn);
+  paused_for_ = {link, message.id};
+}
+
+bool Members::IsAtRest() {
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    Stripe& stripe = parts_.stripes[index];
+Primary& primary = parts_.primaries[index];
+    std::lock_guard lock(stripe.mutex());
+    if (!primary.IsAtRest()) return false;
+  }
+  return true;
+}
+
+void Members::TickPause(const Turn& turn) {
+  if (paused_until_ms_ == 0) return;
+  if (paused_for_.ask_id != 0 && IsAtRest()) {
+    turn.out->answers.push_back(
+        {paused_for_.link, 0, Frozen{std::exchange(paused_for_.ask_id, 0), turn.view->epoch()}});
+  }
+  if (turn.now_ms < paused_until_ms_) return;
+  paused_until_ms_ = 0;
+  parts_.cluster.SetPaused(false);
+}
+
+// --- the second epoch
+
+void Members::OnMessage(Peer from, LinkId, Filled message, const Turn&) {
+  filled_[from] = std::move(message);
+}
+
+// Whether all have what they are to get, and who leaves has delivered his hints, unless he is gone.
+bool Members::AreAllFilled(const ClusterView& view) const {
+  for (Peer peer : view.members()) {
+    if (view.IsLeaving(peer) && !view.gone(peer) && !HasLooked(peer, view)) return false;
+  }
+  const auto lacks = [&](uint32_t vnode, Peer peer) {
+    return view.ReplicasOf(vnode).HasToFill(peer) && !HasLooked(peer, view);
+  };
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    for (Peer peer : view.ReplicasOf(vnode)) {
+      if (lacks(vnode, peer)) return false;
+    }
+  }
+  return true;
+}
+
+void Members::TickMoves(const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const bool is_due = view.topology().is_moving() && turn.now_ms >= look_at_moves_ms_;
+  if (turn.loop != 0 || !is_due || running_.has_value()) return;
+  look_at_moves_ms_ = turn.now_ms + kFilledMs;
+  const bool leaves = view.IsLeaving(kSelf);
+  const bool has_all = parts_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
+  const bool is_filled = has_all && (!leaves || parts_.hints.IsEmpty());
+  const Peer runner = RunnerOf(view);
+  if (is_filled && runner != kSelf) {
+    turn.out->sends.push_back({runner, turn.loop, Filled{view.epoch()}});
+  }
+  if (is_filled) filled_[kSelf] = {view.epoch()};
+  if (runner != kSelf || !AreAllFilled(view)) {
+    moved_ms_ = 0;
+    return;
+  }
+  StartWhenLeasesHaveEnded(PlanMoved(view.topology()), turn);
+}
+
+// Those that were given by an older epoch than the present one. REQUIRES: it is called again
+void Members::StartWhenLeasesHaveEnded(Topology next, const Turn& turn) {
+  if (moved_ms_ == 0) moved_ms_ = turn.now_ms + kLeasesEndMs;
+  if (turn.now_ms >= moved_ms_) StartByItself(std::move(next), turn);
+}
+
+void Members::StartByItself(Topology next, const Turn& turn) {
+  Joiner nobody;
+  nobody.is_nobody = true;
+  StartChange(nobody, std::move(next), turn);
+}
+
+}  // namespace kindred

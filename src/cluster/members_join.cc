@@ -1,0 +1,219 @@
+// How the members of a cluster take a new one, or one in the place of another.
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "fmt/format.h"
+#include "cluster/members.h"
+#include "topology/moves.h"
+#include "topology/planner.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kReplaceMs = 1000;  // what takes longer is given up
+constexpr uint64_t kAgreeAgainMs = 50;
+// After so long no lease is left that was given before, though clocks may differ in how fast they
+// run; and so long nobody gives any.
+constexpr uint64_t kJoinLeasesEndMs = Leases::kMsMax / 2 * 3;
+constexpr uint64_t kSuspendedMs = kReplaceMs + kJoinLeasesEndMs;
+
+bool HasAddressOf(const NodeInfo& node, const NodeInfo& member) {
+  return node.host == member.host && node.peer_port == member.peer_port;
+}
+
+absl::Status JoinRefusal(const NodeInfo& node, std::string_view why) {
+  return absl::FailedPreconditionError(
+      fmt::format("node {} at {}:{} {}", node.id, node.host, node.peer_port, why));
+}
+
+// Whose place the joiner is to take: who it says, or else who was at its address. Nothing: it joins
+// as a further node. Only who is gone can be replaced.
+absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const ClusterView& view) {
+  const std::vector<NodeInfo>& nodes = view.topology().nodes();
+  const auto is_meant = [&](const NodeInfo& node) {
+    return ask.replaces.empty() ? HasAddressOf(ask.node, node) : node.id.starts_with(ask.replaces);
+  };
+  const auto found = std::ranges::find_if(nodes, is_meant);
+  if (found == nodes.end()) {
+    if (ask.replaces.empty()) return std::nullopt;
+    return absl::NotFoundError(fmt::format("it has no node {}", ask.replaces));
+  }
+  if (!ask.replaces.empty() && std::ranges::count_if(nodes, is_meant) > 1) {
+    return absl::InvalidArgumentError(
+        fmt::format("it has several nodes whose ids begin with {}", ask.replaces));
+  }
+  const auto index = static_cast<size_t>(found - nodes.begin());
+  const Peer peer = view.PeerOfNode(index);
+  if (!ask.replaces.empty() && view.alive(peer)) {
+    return JoinRefusal(*found, "is alive, and only a node that is gone can be replaced");
+  }
+  if (view.link_up(peer)) return JoinRefusal(*found, "may not be gone yet; try again");
+  return index;
+}
+
+}  // namespace
+
+// Nodes are sorted by id.
+Peer Members::RunnerOf(const ClusterView& view) {
+  return *std::ranges::find_if(view.members(), [&](Peer peer) { return view.link_up(peer); });
+}
+
+// Without an error the node is a member now.
+void Members::AnswerJoin(const Joiner& joiner, std::string error, const Turn& turn) {
+  if (joiner.is_nobody) return;
+  if (joiner.is_own) return EndOwnChange(std::move(error));
+  JoinTell tell{joiner.ask_id, std::move(error), {}, {}};
+  if (tell.error.empty()) {
+    tell.topology = parts_.cluster.view()->topology().Encode();
+    tell.roster = parts_.roster.snapshot().roster->Encode();
+  }
+  turn.out->answers.push_back({joiner.link, parts_.store.last_sequence(), std::move(tell)});
+}
+
+void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn) {
+  const Peer runner = RunnerOf(*turn.view);
+  const Joiner joiner{link, message.id, runner};
+  // Who is asked by others for a joiner is one of them, though he may not know it yet: he would
+  // take it into a cluster of his own.
+  const bool is_joiner = parts_.cluster.IdOf(from) == message.node.id;
+  if (!takes_joiners_ || (!is_joiner && !turn.view->IsMember(from))) {
+    return AnswerJoin(joiner, "a member is only starting; try again", turn);
+  }
+  // It may have died, or lost its link, before it was told.
+  if (turn.view->topology().IndexOf(message.node.id).has_value()) {
+    return AnswerJoin(joiner, {}, turn);
+  }
+  if (runner == kSelf) return StartJoin(joiner, message, turn);
+  if (turn.view->IsMember(from)) {
+    return AnswerJoin(joiner, "the member that runs joins could not be reached; try again", turn);
+  }
+  message.id = ++last_id_;
+  passed_on_[message.id] = joiner;
+  turn.out->sends.push_back({runner, turn.loop, std::move(message)});
+}
+
+void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const NodeInfo& node = ask.node;
+  const auto refuse = [&](std::string why) { AnswerJoin(joiner, std::move(why), turn); };
+  if (node.id.size() != 40) return refuse("the joining node does not say who it is");
+  if (running_.has_value()) return refuse("another node is joining at this moment; try again");
+  const auto replaced = FindReplaced(ask, view);
+  if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
+  const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
+  if (gone.empty()) {  // it gets its part while the others go on
+    if (view.topology().colocation_change().has_value()) {
+      return refuse("it is being changed which keys share a slot; try again");
+    }
+    const auto target = PlanJoin(view.topology(), node);
+    if (!target.ok()) return refuse(std::string(target.status().message()));
+    return StartChange(joiner, PlanMoves(view.topology(), *target), turn);
+  }
+  for (size_t i = 0; i < view.members().size(); ++i) {
+    if (view.link_up(view.PeerOfNode(i)) || i == *replaced) continue;
+    return refuse(
+        "another member is down, too; all others have to be up when a node is replaced; "
+        "try again");
+  }
+  const auto next = PlanReplace(view.topology(), gone, node);
+  if (!next.ok()) return refuse(std::string(next.status().message()));
+  running_ = {joiner, *next, ++last_id_, turn.now_ms + kReplaceMs, gone};
+  SuspendLeases(turn);
+  running_->open = TellMembers(Freeze{running_->id, gone}, turn);
+  GoOn(turn);
+}
+
+// The node that is replaced may have been alive a moment ago, and read under a lease.
+void Members::SuspendLeases(const Turn& turn) {
+  parts_.leases.Suspend(turn.steady_us + kSuspendedMs * 1000);
+}
+
+void Members::OnMessage(Peer, LinkId link, Freeze message, const Turn& turn) {
+  if (message.pauses) return OnPause(link, message, turn);
+  SuspendLeases(turn);
+  const bool reaches = turn.view->link_up(parts_.cluster.PeerOf(message.gone));
+  turn.out->answers.push_back({link, 0, Frozen{message.id, turn.view->epoch(), reaches}});
+}
+
+void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
+  // Where their word stands for the agreement, that of who has a successor already does not.
+  if (running_.has_value() && running_->takes_all && message.epoch > turn.view->epoch()) return;
+  if (!TakeAnswer(from, message.id)) return;
+  running_->reaches = running_->reaches || message.reaches;
+  GoOn(turn);
+}
+
+void Members::OnMessage(Peer from, LinkId, Installed message, const Turn& turn) {
+  if (!TakeAnswer(from, message.id)) return;
+  parts_.cluster.Install(running_->next);
+  GoOn(turn);
+}
+
+bool Members::TakeAnswer(Peer from, uint64_t id) {
+  return running_.has_value() && running_->id == id && running_->open.erase(from) != 0;
+}
+
+// Why the join cannot go on, now that all members have answered.
+std::string Members::ReasonAgainst(const Running& join, const Turn& turn) const {
+  const bool reaches = join.reaches || turn.view->link_up(parts_.cluster.PeerOf(join.gone));
+  return reaches ? fmt::format("node {} may not be gone yet; try again", join.gone) : "";
+}
+
+void Members::GoOn(const Turn& turn) {
+  if (running_->step != Running::Step::kNone) return GoOnWithChange(turn);
+  if (!running_->open.empty()) return;
+  if (running_->installed) return EndJoin({}, turn);
+  if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
+    return EndJoin(std::move(why), turn);
+  }
+  if (running_->install_at_ms == 0) running_->install_at_ms = turn.now_ms + kJoinLeasesEndMs;
+  if (turn.now_ms < running_->install_at_ms) return;
+  if (!running_->is_agreed) {
+    // Two replicas are no majority without the one that is gone: nobody else can agree on anything.
+    if (turn.view->replicas() <= 2) return OnAgreedToReplace(true, turn);
+    running_->install_at_ms = UINT64_MAX;  // OnAgreed goes on
+    return AgreeOn(running_->next, turn);
+  }
+  running_->installed = true;
+  parts_.cluster.Install(running_->next);
+  running_->open = TellMembers(Install{running_->id, running_->next.Encode()}, turn);
+  GoOn(turn);
+}
+
+// Another member may have taken itself for the one that runs joins, and have made another change
+// (members_change.cc).
+void Members::OnAgreedToReplace(bool is_known, const Turn& turn) {
+  running_->is_agreed = is_known;
+  running_->install_at_ms = turn.now_ms + (is_known ? 0 : kAgreeAgainMs);
+  if (is_known) GoOn(turn);
+}
+
+void Members::EndJoin(std::string error, const Turn& turn) {
+  const Running join = *std::exchange(running_, std::nullopt);
+  // Once the next topology is installed anywhere it stands; whoever missed it learns of it by
+  // heartbeats.
+  AnswerJoin(join.joiner, join.installed ? std::string() : std::move(error), turn);
+}
+
+void Members::OnLinkDown(Peer peer, const Turn& turn) {
+  const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
+  if (moves) {
+    const bool is_asked_for = running_->takes_all && running_->step == Running::Step::kPauses;
+    if (!running_->is_for_all && !is_asked_for) running_->open.erase(peer);
+  } else if (running_.has_value() && running_->open.contains(peer)) {
+    EndJoin(
+        "a member could not be reached, and all others have to be up when a node is replaced; try "
+        "again",
+        turn);
+  }
+  std::erase_if(passed_on_, [&](const auto& each) {
+    const bool is_lost = each.second.passed_to == peer;
+    if (is_lost) {
+      AnswerJoin(each.second, "the member that runs joins could not be reached; try again", turn);
+    }
+    return is_lost;
+  });
+}
+
+}  // namespace kindred

@@ -1,0 +1,196 @@
+// What clients want to be otherwise in the whole cluster: CONFIG SET colocate, SWAPDB, and KINDRED
+// LEAVE, WEIGHT, ZONE, REPLICAS and REBALANCE. Whoever runs joins does it, one change at a time,
+// and the client is answered when it stands; data may move for long after that.
+#include <algorithm>
+#include <utility>
+
+#include "base/number.h"
+#include "fmt/format.h"
+#include "cluster/members.h"
+#include "topology/moves.h"
+#include "topology/planner.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kOwnCommand = "kindred|";
+// The one who was asked to run it has told nothing for so long.
+constexpr uint64_t kAnswerMs = 9000;
+
+// In the words of CONFIG SET where the session refuses it (clients/session_errors.h).
+std::string Refusal(bool colocates, std::string_view why) {
+  return colocates ? fmt::format(
+                         "ERR CONFIG SET failed (possibly related to argument 'colocate') "
+                         "- {}",
+                         why)
+                   : fmt::format("ERR {}", why);
+}
+
+absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const Topology& topology) {
+  if (request.row->name == "config|set") {
+    const auto colocation = Colocation::Parse(request.args[3]);
+    if (!colocation.ok()) return colocation.status();
+    return std::vector<std::string>{"colocate", colocation->text()};
+  }
+  if (request.row->name == "swapdb") {
+    return std::vector<std::string>{"swapdb", std::string(request.args[1]),
+                                    std::string(request.args[2])};
+  }
+  std::vector<std::string> words = {std::string(request.row->name.substr(kOwnCommand.size()))};
+  for (size_t i = 2; i < request.args.size(); ++i) words.emplace_back(request.args[i]);
+  const auto wanted = PlanWanted(topology, words);
+  if (!wanted.ok()) return wanted.status();
+  return words;
+}
+
+// Whether keys that have a majority of their replicas now would have none. Nothing could be agreed
+// on then, not even to take it back.
+bool LosesMajority(const ClusterView& view, const Topology& next) {
+  const auto is_up = [&](uint16_t node) { return view.link_up(view.PeerOfNode(node)); };
+  for (uint32_t vnode = 0; vnode < next.vnode_count(); ++vnode) {
+    const ReplicaSet& now = view.ReplicasOf(vnode);
+    const auto then = next.NextReplicasOf(vnode);
+    const auto up = static_cast<size_t>(std::ranges::count_if(then, is_up));
+    if (now.IsMajority(view.ReachableOf(now)) && 2 * up <= then.size()) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool Members::Runs(const CommandRow& row) {
+  return row.kind == RowKind::kKeyspace &&
+         (row.name == "config|set" || row.name == "swapdb" || row.name.starts_with(kOwnCommand));
+}
+
+// --- the client's node
+
+Submitted Members::SubmitChange(const Request& request, std::string* reply, const Turn& turn) {
+  ReplyWriter writer(reply, request.protocol);
+  const bool colocates = request.row->name == "config|set";
+  const Topology& topology = turn.view->topology();
+  const auto words = WordsOf(request, topology);
+  if (!words.ok()) {
+    writer.Error(Refusal(colocates, std::string(words.status().message())));
+    return {.done = true};
+  }
+  const bool stands = colocates && words->back() == topology.colocation().text();
+  if (stands && !topology.colocation_change().has_value()) {
+    writer.Simple("OK");
+    return {.done = true, .after = parts_.store.last_sequence()};
+  }
+  const auto number = parts_.requested_change.Request(*words);
+  if (!number.has_value()) {
+    writer.Error(Refusal(colocates, "another client is changing it at this moment; try again"));
+    return {.done = true};
+  }
+  // Apart from the numbers of the node's other parts.
+  const uint64_t id = ++last_request_ | (uint64_t{7} << 61);
+  changing_[id] = {*number, request.protocol, colocates};
+  return {false, 0, id};
+}
+
+void Members::TickRequested(const Turn& turn) {
+  if (turn.loop == 0) {
+    if (auto wanted = parts_.requested_change.TakeNew()) {
+      answer_until_ms_ = turn.now_ms + kAnswerMs;
+      AskToChange(*std::move(wanted), turn);
+    }
+    // To look through all keys may take longer.
+    const bool goes_on = turn.view->topology().colocation_change().has_value();
+    if (answer_until_ms_ != 0 && turn.now_ms >= answer_until_ms_ && !goes_on) {
+      std::erase_if(passed_on_, [](const auto& each) { return each.second.is_own; });
+      EndOwnChange("no answer came in time; it may still change");
+    }
+  }
+  for (auto each = changing_.begin(); each != changing_.end();) {
+    const auto [number, protocol, colocates] = each->second;
+    const auto error = parts_.requested_change.TakeOutcome(number);
+    if (!error.has_value()) {
+      ++each;
+      continue;
+    }
+    std::string reply;
+    ReplyWriter writer(&reply, protocol);
+    error->empty() ? writer.Simple("OK") : writer.Error(Refusal(colocates, *error));
+    turn.out->replies.push_back({each->first, parts_.store.last_sequence(), std::move(reply)});
+    each = changing_.erase(each);
+  }
+}
+
+void Members::AskToChange(std::vector<std::string> words, const Turn& turn) {
+  Joiner client;
+  client.is_own = true;
+  client.passed_to = RunnerOf(*turn.view);
+  if (client.passed_to == kSelf) return StartWanted(client, words, turn);
+  passed_on_[++last_id_] = client;
+  turn.out->sends.push_back(
+      {client.passed_to, turn.loop, ChangeAsk{last_id_, std::move(words)}});
+}
+
+void Members::EndOwnChange(std::string error) {
+  answer_until_ms_ = 0;
+  parts_.requested_change.End(std::move(error));
+}
+
+// --- who runs it
+
+void Members::OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return;
+  const Joiner asker{link, message.id};
+  if (RunnerOf(*turn.view) != kSelf) {
+    return AnswerJoin(asker, "not all members can be reached; try again", turn);
+  }
+  StartWanted(asker, message.words, turn);
+}
+
+void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& words,
+                          const Turn& turn) {
+  const Topology& topology = turn.view->topology();
+  if (words.size() == 3 && words[0] == "swapdb") return StartSwap(asker, words, turn);
+  if (words.size() == 2 && words[0] == "colocate") {
+    auto colocation = Colocation::Parse(words[1]);
+    if (colocation.ok()) return StartColocation(asker, *std::move(colocation), turn);
+    return AnswerJoin(asker, std::string(colocation.status().message()), turn);
+  }
+  if (running_.has_value() || topology.colocation_change().has_value()) {
+    return AnswerJoin(asker, "the cluster is being changed at this moment; try again", turn);
+  }
+  const auto target = PlanWanted(topology, words);
+  if (!target.ok()) return AnswerJoin(asker, std::string(target.status().message()), turn);
+  Topology next = PlanMoves(topology, *target);
+  if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
+  if (LosesMajority(*turn.view, next)) {
+    return AnswerJoin(asker,
+                      "some keys would have no majority of their replicas; first start the nodes "
+                      "that are down, or have those leave",
+                      turn);
+  }
+  StartChange(asker, std::move(next), turn);
+}
+
+// A member that had not heard of it would serve its clients from the other database.
+void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& words,
+                        const Turn& turn) {
+  const auto one = static_cast<uint64_t>(ParseInt64(words[1]).value_or(-1));
+  const auto other = static_cast<uint64_t>(ParseInt64(words[2]).value_or(-1));
+  std::string why_not =
+      std::max(one, other) < kDatabases ? WhyNotWithAll(*turn.view) : "there is no such database";
+  if (!why_not.empty()) return AnswerJoin(asker, std::move(why_not), turn);
+  StartChange(
+      asker,
+      PlanSwap(turn.view->topology(), static_cast<uint8_t>(one), static_cast<uint8_t>(other)),
+      turn);
+}
+
+std::string Members::WhyNotWithAll(const ClusterView& view) const {
+  if (running_.has_value() || view.topology().colocation_change().has_value()) {
+    return "the cluster is being changed at this moment; try again";
+  }
+  if (view.topology().is_moving()) return "data moves between the nodes at this moment; try again";
+  const bool are_up =
+      std::ranges::all_of(view.members(), [&](Peer peer) { return view.link_up(peer); });
+  return are_up ? std::string() : std::string(kMemberIsDown);
+}
+
+}  // namespace kindred

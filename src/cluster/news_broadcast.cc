@@ -1,0 +1,59 @@
+#include "cluster/news_broadcast.h"
+
+#include <utility>
+#include <vector>
+
+#include "request/cluster_view.h"
+
+namespace kindred {
+
+void NewsBroadcast::Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn) {
+  news.id = NewNumber();
+  Sent sent{{}, deadline_ms, std::move(then)};
+  for (Peer peer : turn.view->members()) {
+    if (peer == kSelf || !turn.view->link_up(peer)) continue;
+    sent.open.insert(peer);
+    turn.out->sends.push_back({peer, loop_, news});
+  }
+  if (sent.open.empty()) return sent.then(false, turn);
+  sent_.emplace(news.id, std::move(sent));
+}
+
+void NewsBroadcast::OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn) {
+  const auto found = sent_.find(heard.id);
+  if (found == sent_.end()) return;
+  Sent& sent = found->second;
+  sent.open.erase(from);
+  sent.killed = sent.killed || heard.killed;
+  if (!sent.open.empty()) return;
+  const auto ended = sent_.extract(found);
+  ended.mapped().then(ended.mapped().killed, turn);
+}
+
+void NewsBroadcast::OnLinkDown(Peer peer, const Turn& turn) {
+  for (auto& [id, sent] : sent_) sent.open.erase(peer);
+  EndThoseHeard(turn);
+}
+
+void NewsBroadcast::OnTick(const Turn& turn) {
+  for (auto& [id, sent] : sent_) {
+    if (sent.deadline_ms <= turn.now_ms) sent.open.clear();
+  }
+  EndThoseHeard(turn);
+}
+
+// They are taken out first, as a callback may send more.
+void NewsBroadcast::EndThoseHeard(const Turn& turn) {
+  std::vector<Sent> ended;
+  for (auto each = sent_.begin(); each != sent_.end();) {
+    if (each->second.open.empty()) {
+      ended.push_back(std::move(each->second));
+      each = sent_.erase(each);
+    } else {
+      ++each;
+    }
+  }
+  for (const Sent& sent : ended) sent.then(sent.killed, turn);
+}
+
+}  // namespace kindred

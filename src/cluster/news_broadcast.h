@@ -1,0 +1,54 @@
+// Sends news of scripts, or the roster, to all members that this node is linked to, and waits until
+// each has answered. A member is not waited for beyond the deadline, or after its link has broken:
+// it catches up when it can be reached again.
+//
+// Owned by its loop's Node.
+#ifndef KINDRED_CLUSTER_NEWS_BROADCAST_H_
+#define KINDRED_CLUSTER_NEWS_BROADCAST_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+
+#include "message/message.h"
+#include "request/operation.h"
+
+namespace kindred {
+
+class NewsBroadcast {
+ public:
+  // `killed`: the news has ended a script at one of the members.
+  using Then = std::function<void(bool killed, const Turn&)>;
+
+  explicit NewsBroadcast(uint32_t loop) : loop_(loop) {}
+
+  // A number for a request that ends with a broadcast, apart from those of the coordinator and of
+  // the keyspace.
+  uint64_t NewNumber() { return ++last_number_ | (uint64_t{3} << 62); }
+
+  // `then` is called once, maybe at once.
+  void Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn);
+
+  void OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn);
+  void OnLinkDown(Peer peer, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+ private:
+  struct Sent {
+    std::set<Peer> open;
+    uint64_t deadline_ms = 0;
+    Then then;
+    bool killed = false;
+  };
+
+  void EndThoseHeard(const Turn& turn);
+
+  const uint32_t loop_;
+  uint64_t last_number_ = 0;
+  std::map<uint64_t, Sent> sent_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLUSTER_NEWS_BROADCAST_H_

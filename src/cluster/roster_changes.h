@@ -1,0 +1,95 @@
+// Changes of the roster (users, passwords and functions), with the promise that a key has.
+//
+// The latest roster is the value of one key of the own database (request/roster_key.h), and a change
+// is a compare-and-set on it. The node edits the roster that it has and proposes the result. The
+// key's primary takes it unless the key holds a later roster; then the node takes that one and
+// edits again. So a majority of the key's replicas orders all changes, and without a majority they
+// are refused. An edit that fails or changes nothing is checked against the key in the same way.
+//
+// A change is answered when every member that this node is linked to has stored the new roster.
+// The others learn of it from heartbeats (cluster/members.h).
+//
+// A node that is alone changes its roster directly. So does a cluster in which some member has a
+// peer protocol older than 23: there the later of two concurrent changes wins as a whole.
+//
+// Owned by its loop's Node. One proposal is in flight at a time, with all changes that waited.
+#ifndef KINDRED_CLUSTER_ROSTER_CHANGES_H_
+#define KINDRED_CLUSTER_ROSTER_CHANGES_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "membership/roster.h"
+#include "routing/job.h"
+#include "cluster/news_broadcast.h"
+#include "request/request.h"
+#include "request/roster_key.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "state/dot_clock.h"
+#include "state/current_roster.h"
+#include "loop/record_loader.h"
+#include "routing/router.h"
+#include "cluster/seeker.h"
+
+namespace kindred {
+
+class RosterChanges {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    DotClock& clock;
+    CurrentRoster& roster;
+    RecordLoader& loader;
+    Router& router;
+    const Seeker& seeker;
+    NewsBroadcast& broadcast;
+  };
+  explicit RosterChanges(const Parts& parts) : parts_(parts) {}
+
+  // A client's change. The reply comes with the id that is returned, maybe within this turn.
+  uint64_t Submit(RosterChange change, const Turn& turn);
+  // A change that nobody waits for. It has no deadline, and is tried until a majority takes it.
+  void Insist(RosterChange change, const Turn& turn);
+
+  void OnTick(const Turn& turn);
+  // Finds a roster that reached the key and no node, because its proposer died or lost the answer.
+  void OnSecond(const Turn& turn);
+
+ private:
+  struct Pending {
+    uint64_t id = 0;  // 0: nobody waits for it
+    RosterChange change;
+    std::string reply = {};
+    uint64_t ticket = kNoTicket;  // drawn when it loses a round
+    bool is_edited = false;       // otherwise the reply is an error
+  };
+  using Batch = std::vector<Pending>;
+
+  bool IsOrdered(const ClusterView& view) const;
+  static std::string Edit(const Roster& base, Batch& batch);
+  void GoOn(const Turn& turn);
+  void ChangeHere(const Turn& turn);
+  void Propose(const Turn& turn);
+  void OnProposed(const std::shared_ptr<Roster>& next, const JobResult& result, const Turn& turn);
+  void TryAgain(Batch batch, const Turn& turn);
+  void Fail(Batch batch, const std::string& reply, const Turn& turn);
+  void TellAndAnswer(Batch batch, const Turn& turn);
+  bool IsBehindKey(const Turn& turn);
+
+  const Parts parts_;
+  Batch waiting_;
+  Batch proposed_;
+  uint64_t proposal_deadline_ms_ = 0;  // 0: none is in flight
+  uint64_t rest_until_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLUSTER_ROSTER_CHANGES_H_

@@ -1,0 +1,147 @@
+#include "cluster/script_library.h"
+
+#include <memory>
+#include <utility>
+
+#include "keys/dump_payload.h"
+#include "command/handler_tools.h"
+#include "request/error_reply.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+absl::Status Restore(Args args, FunctionLibraries* libraries) {
+  const std::string_view policy = args.size() > 3 ? args[3] : "append";
+  const bool replaces = SameWord(policy, "replace");
+  if (!replaces && !SameWord(policy, "append") && !SameWord(policy, "flush")) {
+    return absl::InvalidArgumentError(
+        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+  }
+  std::vector<std::string> codes;
+  if (!DecodeFunctions(args[2], &codes)) {
+    return absl::InvalidArgumentError(std::string(kDumpChecksum));
+  }
+  if (SameWord(policy, "flush")) libraries->Clear();
+  for (const std::string& code : codes) {
+    const auto added = libraries->Add(code, replaces);
+    if (added.ok()) continue;
+    std::string error(added.status().message());
+    std::erase(error, '\'');  // Redis quotes a library's name here and there
+    return absl::InvalidArgumentError(error);
+  }
+  return absl::OkStatus();
+}
+
+// What FUNCTION LOAD and its like do. Returns the name of a library that was loaded.
+absl::StatusOr<std::string> EditLibraries(std::string_view command, Args args,
+                                          FunctionLibraries* libraries) {
+  if (command == "function|load") return libraries->Add(args.back(), /*replaces=*/args.size() > 3);
+  if (command == "function|delete" && !libraries->Delete(args[2])) {
+    return absl::InvalidArgumentError("ERR Library not found");
+  }
+  if (command == "function|flush") libraries->Clear();
+  if (command == "function|restore") {
+    if (auto restored = Restore(args, libraries); !restored.ok()) return restored;
+  }
+  return std::string();
+}
+
+RosterChange ChangeOfFunctions(const Scripts& scripts, const Request& request) {
+  RosterChange change;
+  change.edit = [&scripts, command = request.row->name,
+                 args = std::make_shared<OwnedArgs>(request.args)](RosterParts* parts,
+                                                                   ReplyWriter& reply) {
+    auto libraries = FunctionLibraries::Decode(parts->functions, *scripts.libraries());
+    const auto loaded = EditLibraries(command, args->args(), &libraries);
+    std::string text = libraries.Encode();
+    if (!loaded.ok()) {
+      reply.Error(std::string(loaded.status().message()));
+      return false;
+    }
+    if (parts->users.size() + text.size() >= kRosterBytesMax) {
+      reply.Error("ERR the libraries are too large together");
+      return false;
+    }
+    parts->functions = std::move(text);
+    loaded->empty() ? reply.Simple("OK") : reply.Bulk(*loaded);
+    return true;
+  };
+  change.protocol = request.protocol;
+  change.deadline_ms = request.deadline_ms;
+  return change;
+}
+
+}  // namespace
+
+Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, const Turn& turn) {
+  const std::string_view command = request.row->name;
+  const bool kills = command.ends_with("|kill");
+  if (command.starts_with("function|") && !kills) {
+    return {.id = parts_.roster_changes.Submit(ChangeOfFunctions(parts_.scripts, request), turn)};
+  }
+  ScriptNews news;
+  std::string answer;
+  if (command == "script|load") {
+    const auto script = parts_.scripts.Add(request.args[2], /*stays=*/true);
+    if (!script.ok()) {
+      ReplyWriter(reply, request.protocol).Error(std::string(script.status().message()));
+      return {.done = true};
+    }
+    news.what = ScriptNews::What::kLoaded;
+    news.texts = {std::string(request.args[2])};
+    ReplyWriter(&answer, request.protocol).Bulk((*script)->name);
+  } else {
+    news.what = kills ? ScriptNews::What::kKilled : ScriptNews::What::kFlushed;
+    ReplyWriter(&answer, request.protocol).Simple("OK");
+  }
+  const uint64_t id = parts_.broadcast.NewNumber();
+  const bool has_to_kill = !Take(news, turn) && kills;
+  const auto then = [id, has_to_kill, answer](bool killed, const Turn& later) {
+    later.out->replies.push_back(
+        {id, 0, has_to_kill && !killed ? ErrorReply(kNotBusy, 2) : answer});
+  };
+  parts_.broadcast.Send(std::move(news), request.deadline_ms, then, turn);
+  return {.id = id};
+}
+
+// Whether a script was killed.
+bool ScriptLibrary::Take(const ScriptNews& news, const Turn& turn) {
+  switch (news.what) {
+    case ScriptNews::What::kLoaded:
+      for (const std::string& text : news.texts) {
+        const auto unused = parts_.scripts.Add(text, /*stays=*/true);
+        static_cast<void>(unused);  // whoever loaded it has found that it is one
+      }
+      return false;
+    case ScriptNews::What::kFlushed:
+      parts_.scripts.Flush();
+      return false;
+    case ScriptNews::What::kKilled:
+      return parts_.slow_scripts.Kill(turn.now_ms);
+    case ScriptNews::What::kRoster: {
+      Roster roster;
+      const bool is_one = !news.texts.empty() && Roster::Decode(news.texts.front(), &roster);
+      if (is_one && parts_.clock.Hear(roster.time(), turn.now_ms)) {
+        parts_.roster.Take(std::move(roster));
+      }
+      return false;
+    }
+  }
+  return false;
+}
+
+void ScriptLibrary::OnNews(Peer from, LinkId link, const ScriptNews& news, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return;  // as with any roster (Members::OnMessage)
+  const bool killed = Take(news, turn);
+  const uint64_t after = news.what == ScriptNews::What::kRoster ? parts_.store.last_sequence() : 0;
+  turn.out->answers.push_back({link, after, ScriptNewsHeard{news.id, killed}});
+}
+
+void ScriptLibrary::OnLinkUp(Peer peer, const Turn& turn) {
+  if (turn.loop != 0) return;
+  ScriptNews news{0, ScriptNews::What::kLoaded, parts_.scripts.Stays()};
+  if (!news.texts.empty()) turn.out->sends.push_back({peer, turn.loop, std::move(news)});
+}
+
+}  // namespace kindred

@@ -1,0 +1,56 @@
+// SCRIPT LOAD, FLUSH and KILL, and what changes the functions, for the whole cluster: all nodes
+// that can be reached hear of it before the client is answered. Who could not be reached is told of
+// the loaded scripts when it can be again; they are not on disk, as on Redis. The functions are, as
+// a part of the roster (cluster/roster_changes.h).
+//
+// Owned by its loop's Node.
+#ifndef KINDRED_CLUSTER_SCRIPT_LIBRARY_H_
+#define KINDRED_CLUSTER_SCRIPT_LIBRARY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "cluster/news_broadcast.h"
+#include "request/operation.h"
+#include "request/request.h"
+#include "cluster/roster_changes.h"
+#include "store/store.h"
+#include "state/dot_clock.h"
+#include "state/current_roster.h"
+#include "script/scripts.h"
+#include "script/slow_scripts.h"
+
+namespace kindred {
+
+class ScriptLibrary {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    Store& store;
+    DotClock& clock;
+    CurrentRoster& roster;
+    Scripts& scripts;
+    SlowScripts& slow_scripts;
+    NewsBroadcast& broadcast;
+    RosterChanges& roster_changes;
+  };
+  explicit ScriptLibrary(const Parts& parts) : parts_(parts) {}
+
+  static bool Has(const CommandRow& row) {
+    return row.name.starts_with("script|") || row.name.starts_with("function|");
+  }
+  // REQUIRES: Has
+  Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
+
+  void OnNews(Peer from, LinkId link, const ScriptNews& news, const Turn& turn);
+  void OnLinkUp(Peer peer, const Turn& turn);
+
+ private:
+  bool Take(const ScriptNews& news, const Turn& turn);
+
+  const Parts parts_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLUSTER_SCRIPT_LIBRARY_H_

@@ -1,0 +1,36 @@
+#ifndef KINDRED_CONFIG_CONFIG_LINES_H_
+#define KINDRED_CONFIG_CONFIG_LINES_H_
+
+// The lines of a configuration file as people save them, with any line ends and a byte-order mark,
+// and which of the two formats they are in:
+//
+//   port = 7001       Kindred's own (config/toml_line.h)
+//   port 7001         Redis's (config/redis_file.h)
+//
+// Pure functions.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kindred {
+
+struct ConfigLine {
+  std::string_view text;
+  std::string_view end;  // "\n", "\r\n" or "\r"; the last line may have none
+};
+
+// Both are views into `text`. A line end at the end of the text begins no other line.
+std::vector<ConfigLine> SplitConfigLines(std::string_view text);
+
+// Why `text` is none that can be split: it is UTF-16, or no text at all.
+std::optional<std::string> WhyNoConfig(std::string_view text);
+
+// By the majority of the lines, so that a mistake in one of them is told as one. A file named
+// *.toml, and one that says nothing, is in Kindred's.
+bool IsRedisConfig(std::string_view text, std::string_view file_name);
+
+}  // namespace kindred
+
+#endif  // KINDRED_CONFIG_CONFIG_LINES_H_

@@ -1,0 +1,73 @@
+#ifndef KINDRED_CONFIG_HOST_H_
+#define KINDRED_CONFIG_HOST_H_
+
+// What the process does for its server, which itself knows no clocks, files, signals or allocators.
+//
+// Any thread.
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "config/config.h"
+#include "store/files.h"
+
+namespace kindred {
+
+// The figures of the process.
+struct ProcessFacts {
+  // Of the allocator: what is handed out, the pages of that, and what is kept in memory for it.
+  uint64_t used_memory_bytes = 0;
+  uint64_t active_bytes = 0;
+  uint64_t resident_bytes = 0;
+  std::string allocator;  // "jemalloc-5.3.0"
+
+  uint64_t rss_bytes = 0;
+  uint64_t system_memory_bytes = 0;
+  uint64_t memory_limit_bytes = 0;  // What the process may have of that.
+  double cpu_system_s = 0;
+  double cpu_user_s = 0;
+  double cpu_system_main_s = 0;  // Of the thread that asks.
+  double cpu_user_main_s = 0;
+  uint64_t disk_bytes = 0;  // Of the store's files.
+
+  // The memory for data in use: what it may be, and its parts but for the records at hand.
+  uint64_t cache_bytes_max = 0;
+  uint64_t block_bytes = 0;     // Of the store's files.
+  uint64_t memtable_bytes = 0;  // What was written last.
+  // Look-ups of records that were not at hand, and how many of them the disk was asked for.
+  uint64_t store_lookups = 0;
+  uint64_t store_loads = 0;
+};
+
+class Host : public Files {
+ public:
+  // Time that only grows, for durations, and the time of day.
+  virtual uint64_t SteadyNs() const = 0;
+  virtual uint64_t WallUs() const = 0;
+
+  // As of now; takes some microseconds.
+  virtual ProcessFacts Measure() = 0;
+  virtual std::string AllocatorReport() = 0;
+  // Gives unused memory back to the system.
+  virtual void ReleaseMemory() = 0;
+
+  // Reads certificates and keys again, as the options tls-* have them. New connections get them;
+  // where it fails all stays as it was, and the status says why. Blocks on the disk.
+  virtual absl::Status ConfigureTls(const Config& config) = 0;
+
+  // The process is to end, as a SIGTERM would have it.
+  virtual void Stop() = 0;
+
+  // The node, which is alone and holds no keys, is to join the cluster of the member at this
+  // HOST:PEERPORT, there in the place of the member `gone` unless that is empty. It begins anew for
+  // that, in the same process, and its clients are disconnected.
+  virtual void Join(const std::string& member, const std::string& gone) = 0;
+  // Why it is still alone, in one sentence; empty: the last Join has been successful or is on its
+  // way, or there was none.
+  virtual std::string JoinTrouble() const = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CONFIG_HOST_H_

@@ -1,0 +1,166 @@
+#include "coordinator/concluder.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "primary/conclusion.h"
+#include "store/keys.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+
+namespace kindred {
+namespace {
+
+// So often it is looked for groups of which nobody has touched a key. What was there the last time,
+// too, is none that is on its way.
+constexpr uint64_t kSweepGroupsMs = 1000;
+constexpr size_t kDoubtsMax = 1000;      // groups that wait for a decision
+constexpr size_t kSweptGroupsMax = 100;  // in one go; the others' turn comes when these are done
+// Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
+// serving its links and clients.
+constexpr size_t kShownKeysMax = 2048;
+
+}  // namespace
+
+void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
+  std::vector<Guarded> decided = groups;
+  bool heeds = false;
+  for (Guarded& group : decided) {
+    if (group.decision.empty()) continue;
+    const std::optional<bool> done = parts_.decisions.Find(group.decision);
+    if (!done.has_value()) return Doubt(std::move(groups), turn);
+    if (*done) group.decision.clear();  // it is a group like any other now
+    heeds = true;
+  }
+  auto commands = std::make_shared<Commands>();
+  commands->keys = KeysOf(groups);
+  const auto vnode = turn.view->CommonVnode(commands->keys);
+  if (!vnode.has_value()) return;
+  commands->vnode = *vnode;
+  Stripe& stripe = parts_.stripes.OfVnode(*vnode);
+Primary& primary = parts_.primaries.OfVnode(*vnode);
+  std::lock_guard lock(stripe.mutex());
+  const auto held = parts_.loader.FindAllOrDefer(stripe, commands->keys, [&] {
+    return [this, groups](const Turn& t) { Conclude(groups, t); };
+  });
+  if (!held.has_value()) return;
+  auto operation = std::make_shared<Operation>();
+  operation->commands = std::move(commands);
+  operation->need = turn.view->ReplicasOf(*vnode).Majority();
+  operation->deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  operation->concludes = std::move(decided);
+  operation->entries = held->entries();
+  // Once a decision is known a majority has to be asked again: it may have gone since.
+  for (CachedRecord* entry : operation->entries) {
+    if (heeds && parts_.settings.rules.ask_decided) entry->fresh_since = 0;
+  }
+  primary.Conclude(operation, turn);
+}
+
+// Who waits for what is not taken here is refused in time.
+void Concluder::Doubt(std::vector<Guarded> groups, const Turn& turn) {
+  if (doubts_.size() >= kDoubtsMax) return;
+  doubts_.push_back({std::move(groups), turn.now_ms + parts_.settings.doubt_ms});
+  tick_doubts_.Want();
+}
+
+void Concluder::Decide(const std::string& decision, const Turn& turn) {
+  if (!SplitRecordKey(decision).has_value()) return;
+  const std::optional<bool> known = parts_.decisions.Find(decision);
+  if (known.has_value() || !parts_.settings.rules.ask_decisions) {
+    return OnVerdict({decision, known.value_or(false)}, turn);
+  }
+  if (HasExtraTime(decision, parts_.settings, turn.time_ms)) return;
+  if (!deciding_.insert(decision).second) return;
+  // Without an answer whoever is still in doubt asks again.
+  const auto hear = [this, decision](JobResult&& result, const Turn& then) {
+    deciding_.erase(decision);
+    if (const auto stands = result.Text()) OnVerdict({decision, *stands == "done"}, then);
+  };
+  parts_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
+          {.when_durable = true}, hear, turn);
+}
+
+void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
+  parts_.decisions.Learn(verdict.decision, verdict.done);
+  if (std::ranges::find(verdicts_, verdict.decision, &Verdict::decision) != verdicts_.end()) return;
+  size_t keys_left = kShownKeysMax;
+  bool is_whole = true;
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    Stripe& stripe = parts_.stripes[index];
+Primary& primary = parts_.primaries[index];
+    std::lock_guard lock(stripe.mutex());
+    is_whole = primary.OnVerdict(verdict, &keys_left, turn) && is_whole;
+  }
+  if (!is_whole) verdicts_.push_back(verdict);
+  TickDoubts(turn);
+}
+
+void Concluder::AskForDecisions(const std::vector<Guarded>& groups, const Turn& turn) {
+  for (const Guarded& group : groups) {
+    const bool is_known =
+        group.decision.empty() || parts_.decisions.Find(group.decision).has_value();
+    if (!is_known) turn.out->doubts.push_back({group.decision});
+  }
+}
+
+void Concluder::TickDoubts(const Turn& turn) {
+  for (InDoubt& doubt : std::exchange(doubts_, {})) {
+    const bool is_open = std::ranges::any_of(doubt.groups, [&](const Guarded& group) {
+      return !group.decision.empty() && !parts_.decisions.Find(group.decision).has_value();
+    });
+    if (!is_open) {
+      Conclude(std::move(doubt.groups), turn);
+      continue;
+    }
+    if (turn.now_ms >= doubt.ask_ms) {
+      AskForDecisions(doubt.groups, turn);
+      doubt.ask_ms = turn.now_ms + parts_.settings.doubt_ms;
+    }
+    doubts_.push_back(std::move(doubt));
+    tick_doubts_.Want();
+  }
+}
+
+// Of what can still be done parts may come at any moment.
+void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn) {
+  const uint64_t decide_ms = parts_.settings.decide_ms;
+  uint64_t from_ms = std::max(turn.time_ms, decide_ms) - decide_ms;
+  for (const UndecidedGroup& group : kept) {
+    const auto decision = SplitRecordKey(group->decision);
+    if (decision.has_value()) from_ms = std::min(from_ms, DecideUntilMs(decision->key));
+  }
+  parts_.decisions.TellPartsFrom(turn.loop, from_ms);
+}
+
+// The groups that nobody has touched for a while: whoever is the primary of their keys concludes
+// them, others have him look at a key.
+void Concluder::OnTick(const Turn& turn) {
+  for (const Verdict& verdict : std::exchange(verdicts_, {})) OnVerdict(verdict, turn);
+  if (turn.now_ms < sweep_groups_ms_) return;
+  sweep_groups_ms_ = turn.now_ms + kSweepGroupsMs;
+  std::vector<UndecidedGroup> left;
+  parts_.primaries.ForLoop(turn.loop, [&](Stripe& stripe, Primary&) {
+    for (const UndecidedGroup& group : stripe.undecided().All()) {
+      stripe.IsOver(*group) ? stripe.DropGroup(*group) : left.push_back(group);
+    }
+  });
+  NoteParts(left, turn);
+  size_t swept = 0;
+  for (const UndecidedGroup& group : left) {
+    if (HasExtraTime(group->decision, parts_.settings, turn.time_ms)) continue;
+    const bool was_there = std::ranges::find(groups_left_, group) != groups_left_.end();
+    if (!was_there || ++swept > kSweptGroupsMax) continue;
+    const std::string& key = group->items.front().key;
+    if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {
+      turn.out->conclusions.push_back({{*group}});
+    } else {
+      for (const Guarded::Item& item : group->items) parts_.reader.Confirm(item.key, turn);
+    }
+  }
+  groups_left_ = std::move(left);
+}
+
+}  // namespace kindred

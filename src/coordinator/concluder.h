@@ -1,0 +1,78 @@
+// Brings groups of writes to an end of which nobody knows whether they are decided
+// (primary/conclusion.h), and tells this node's primaries what becomes of transactions
+// (state/decisions.h).
+//
+// Owned by its loop.
+#ifndef KINDRED_COORDINATOR_CONCLUDER_H_
+#define KINDRED_COORDINATOR_CONCLUDER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "replica/undecided_groups.h"
+#include "request/turn.h"
+#include "request/settings.h"
+#include "state/stripes.h"
+#include "primary/primaries.h"
+#include "state/decisions.h"
+#include "loop/record_loader.h"
+#include "routing/router.h"
+#include "routing/key_reader.h"
+#include "loop/waits.h"
+
+namespace kindred {
+
+class Concluder {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Stripes& stripes;
+    Primaries& primaries;
+    Decisions& decisions;
+    RecordLoader& loader;
+    Waits& waits;
+    Router& router;
+    KeyReader& reader;
+  };
+  explicit Concluder(const Parts& parts) : parts_(parts) {}
+
+  // All of these: REQUIRES: no stripe's lock is held.
+
+  // A primary of this node has met them.
+  void Conclude(std::vector<Guarded> groups, const Turn& turn);
+  // Finds out what becomes of a transaction, and drops it if nobody has decided. That ends in
+  // OnVerdict, maybe at once.
+  void Decide(const std::string& decision, const Turn& turn);
+  // What stands in a decision.
+  void OnVerdict(const Verdict& verdict, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+  bool is_showing_transaction() const { return !verdicts_.empty(); }
+
+ private:
+  // Groups that are to be concluded when it is known what their decisions say.
+  struct InDoubt {
+    std::vector<Guarded> groups;
+    uint64_t ask_ms = 0;
+  };
+
+  void Doubt(std::vector<Guarded> groups, const Turn& turn);
+  void AskForDecisions(const std::vector<Guarded>& groups, const Turn& turn);
+  void TickDoubts(const Turn& turn);
+  void NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn);
+
+  const Parts parts_;
+  std::vector<InDoubt> doubts_;
+  NextTick tick_doubts_{parts_.waits, [this](const Turn& turn) { TickDoubts(turn); }};
+  absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
+  std::vector<Verdict> verdicts_;  // of large transactions whose parts have not all been shown yet
+  uint64_t sweep_groups_ms_ = 0;   // when it is next looked for groups that nobody touches
+  std::vector<UndecidedGroup> groups_left_;  // that were there the last time
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_CONCLUDER_H_

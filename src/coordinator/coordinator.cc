@@ -1,0 +1,184 @@
+#include "coordinator/coordinator.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "command/run_command.h"
+#include "routing/forward.h"
+#include "coordinator/group_run.h"
+#include "request/locate.h"
+#include "coordinator/script_requests.h"
+#include "routing/split_run.h"
+#include "state/stripe_locks.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+// A node that has left answers its clients' last commands within this time, and ends.
+constexpr uint64_t kLeftServedMs = 10'000;
+
+bool AddsData(const Commands& commands) {
+  return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
+    return (command.row->flags & kFlagDenyOom) != 0;
+  });
+}
+
+}  // namespace
+
+Coordinator::Coordinator(const CoordinatorParts& parts) : parts_(parts), pipelined_(parts_) {}
+
+Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
+  const KeyRange keys = KeysOf(*request.row, request.args);
+  const size_t before = reply->size();
+  Submitted at_once{.done = true};
+  if (parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
+  reply->resize(before);
+  const CommandRow& row = *request.row;
+  if (row.kind == RowKind::kScript) return SubmitScript(request, reply, turn);
+  const bool as_one = row.kind == RowKind::kManyKeys;
+  const bool many_slots = as_one && !InOneSlot(row, request.args, turn.view->topology());
+  if (many_slots && request.cluster_face) {
+    ReplyWriter(reply, request.protocol).Error(kCrossSlot);
+    return at_once;
+  }
+  const uint64_t id = parts_.ids.Next();
+  // On a node that is alone MSET, DEL and their like run as one, too.
+  const bool joined_as_one = row.join != Join::kOneKey && turn.view->is_alone() && keys.count > 1 &&
+                             keys.count <= StripeLocks::kKeysMax && !request.consistency->context;
+  if (row.join != Join::kOneKey && !joined_as_one) {
+    const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
+    std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, ReplyToClient(id), turn.now_ms)
+        ->GoOn(turn);
+    return {.id = id};
+  }
+  Job job{LocateCommand(turn.topology(), {&row, request.args, request.db}, request.protocol),
+          *request.consistency,
+          request.deadline_ms,
+          request.writer,
+          ReplyToClient(id),
+          {},
+          request.connection};
+  if (many_slots) job.consistency.strict = true;  // what it reads it writes with a guard
+  if (many_slots || joined_as_one) {
+    std::make_shared<GroupRun>(parts_, std::move(job))->RunHere(turn);
+  } else if (as_one || row.kind == RowKind::kWrite) {
+    parts_.router.Send(std::move(job), {}, turn);
+  } else {
+    parts_.reader.Read(std::move(job), turn);
+  }
+  return {.id = id};
+}
+
+Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
+  const std::string error = ErrorOfScript(parts_, request, turn);
+  if (!error.empty()) {
+    ReplyWriter(reply, request.protocol).Error(error);
+    return {.done = true};
+  }
+  const GroupRequest::Command command{request.row, request.args, request.db};
+  GroupRequest group;
+  group.commands = {command};
+  group.protocol = request.protocol;
+  group.consistency = request.consistency;
+  group.deadline_ms = request.deadline_ms;
+  group.user = request.user;
+  group.writer = request.writer;
+  group.follows = request.follows;
+  group.caller = request.caller;
+  group.connection = request.connection;
+  return SubmitGroup(group, turn);
+}
+
+Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn) {
+  const uint64_t id = parts_.ids.Next();
+  Job job{LocateGroup(parts_, request, id, turn),
+          *request.consistency,
+          request.deadline_ms,
+          request.writer,
+          ReplyToClient(id),
+          request.caller,
+          request.connection};
+  if (clients_.contains(request.follows) && parts_.settings.rules.scripts_wait) {
+    pipelined_.Add(request.follows, id, std::move(job), turn);
+  } else {
+    std::make_shared<GroupRun>(parts_, std::move(job))->Run(turn);
+  }
+  return {.id = id};
+}
+
+Job::Then Coordinator::ReplyToClient(uint64_t id) {
+  clients_.insert(id);
+  return [this, id](JobResult&& result, const Turn& turn) {
+    if (clients_.erase(id) != 0) {
+      turn.out->replies.push_back({id, result.after, std::move(result.reply), result.lookups});
+    }
+    pipelined_.OnEnded(id, turn);
+  };
+}
+
+// Of two nodes that go by different topologies one may have been restarted before the cluster that
+// it had joined was on its disk: it is no member yet, and has none of the keys.
+void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward, const Turn& turn) {
+  const auto answer = [this, link, id = forward.id](JobResult&& result, const Turn& then) {
+    const uint64_t clock = result.outcome == Outcome::kNotHere ? parts_.clock.last() : 0;
+    then.out->answers.push_back(
+        {link, result.after,
+         Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});
+  };
+  if (!turn.view->IsMember(from) && !HasJustLeft(from, turn)) {
+    answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
+    return parts_.timings.Probe(from, turn);
+  }
+  std::optional<Job> job = JobOf(forward, parts_.commands, turn.topology(), turn.now_ms);
+  // What this node names from now on is later than when the commands were sent.
+  const bool is_understood =
+      job.has_value() && turn.view->CommonVnode(job->commands->keys).has_value() &&
+      (forward.once.sent == 0 || parts_.clock.Hear(forward.once.sent, turn.now_ms));
+  if (!is_understood) {
+    constexpr std::string_view kError =
+        "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "
+        "done";
+    return answer({Outcome::kRefused, 0, ErrorReply(kError, 2)}, turn);
+  }
+  job->then = answer;
+  if (for_room_.empty() && !WaitsForRoom(*job, turn))
+    return RunForward(*std::move(job), forward, turn);
+  for_room_.emplace_back(*std::move(job), forward);
+}
+
+bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
+  if (!AddsData(*job.commands) && !job.commands->HasScripts()) return false;
+  if (RoomNow(parts_.eviction, parts_.stripes) == Eviction::Room::kNone) {
+    return room_wait_.Waits(parts_.eviction, parts_.stripes, /*is_alone=*/false, turn.now_ms);
+  }
+  room_wait_.Reset();
+  return false;
+}
+
+void Coordinator::RunForward(Job job, const Forward& forward, const Turn& turn) {
+  if (room_wait_.has_refused() && AddsData(*job.commands)) {
+    return job.then(job.Error(Outcome::kRefused, kOutOfMemory), turn);
+  }
+  parts_.router.RunForPeer(std::move(job), forward, turn);
+}
+
+bool Coordinator::HasJustLeft(Peer peer, const Turn& turn) const {
+  const auto found = leaving_ms_.find(peer);
+  return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;
+}
+
+void Coordinator::OnTick(const Turn& turn) {
+  for (; !for_room_.empty() && !WaitsForRoom(for_room_.front().first, turn);
+       for_room_.pop_front()) {
+    RunForward(std::move(for_room_.front().first), for_room_.front().second, turn);
+  }
+  if (turn.view->topology().is_moving()) {
+    const auto& nodes = turn.view->topology().nodes();
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      if (nodes[i].is_leaving) leaving_ms_[turn.view->PeerOfNode(i)] = turn.now_ms;
+    }
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,63 @@
+// Makes jobs (routing/job.h) of what the clients of one loop, and peers, want of keys,
+// and gives each to who runs it:
+//
+//   what needs no other node and no disk    OwnCopy
+//   a read of one key                       KeyReader
+//   a write of one key, or of one slot      Router, to the primary
+//   several keys, each for itself           SplitRun, with the three above
+//   MULTI, scripts, several slots as one    GroupRun
+//   a script behind another on its key      PipelinedScripts
+//
+// Owned by its loop's Node.
+#ifndef KINDRED_COORDINATOR_COORDINATOR_H_
+#define KINDRED_COORDINATOR_COORDINATOR_H_
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "routing/job.h"
+#include "coordinator/pipelined_scripts.h"
+#include "request/request.h"
+#include "state/room.h"
+#include "coordinator/coordinator_parts.h"
+
+namespace kindred {
+
+class Coordinator {
+ public:
+  explicit Coordinator(const CoordinatorParts& parts);
+
+  // See Node::Submit; the command is on keys.
+  Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
+  // See Node::SubmitGroup.
+  Submitted SubmitGroup(const GroupRequest& request, const Turn& turn);
+  void Abandon(uint64_t id) { clients_.erase(id); }
+
+  void OnForward(Peer from, LinkId link, const Forward& forward, const Turn& turn);
+
+  void OnTick(const Turn& turn);
+
+ private:
+  Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
+  Job::Then ReplyToClient(uint64_t id);
+  bool WaitsForRoom(const Job& job, const Turn& turn);
+  void RunForward(Job job, const Forward& forward, const Turn& turn);
+  bool HasJustLeft(Peer peer, const Turn& turn) const;
+
+  const CoordinatorParts parts_;
+  PipelinedScripts pipelined_;
+  RoomWait room_wait_;
+  // A peer's write that waits for room under maxmemory, and those behind it, in their order.
+  std::deque<std::pair<Job, Forward>> for_room_;
+  absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
+  absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_COORDINATOR_H_

@@ -1,0 +1,148 @@
+#include "coordinator/key_discovery.h"
+
+#include <mutex>
+#include <utility>
+
+#include "base/bytes.h"
+#include "command/run_command.h"
+#include "routing/fan_out.h"
+#include "request/locate.h"
+#include "coordinator/query_run.h"
+#include "resp/errors.h"
+#include "store/keys.h"
+
+namespace kindred {
+
+KeyDiscovery::KeyDiscovery(const CoordinatorParts& parts, const Job& job,
+                           std::shared_ptr<ScriptQueries> queries, bool checks_own, Then then)
+    : parts_(parts),
+      job_(job.Part(job.commands, nullptr)),
+      queries_(std::move(queries)),
+      checks_own_(checks_own),
+      then_(std::move(then)) {
+  job_.caller = job.caller;
+}
+
+void KeyDiscovery::Run(const Turn& turn) {
+  if (running_ == nullptr) running_ = parts_.slow_scripts.Begin(turn.now_ms, true, {});
+  view_ = parts_.cluster.view();
+  unchecked_ = std::make_shared<Commands>();
+  auto run = [self = shared_from_this(), call = parts_.calls.Make(0, nullptr, turn)] {
+    self->DryRun(call);
+  };
+  auto end = [self = shared_from_this()](const Turn& then) { self->OnDryRun(then); };
+  parts_.waits.UntilComputed(std::move(run), std::move(end), turn);
+}
+
+// Unlike a real run it goes on to the next command when a script lacks something.
+void KeyDiscovery::DryRun(Call call) {
+  ScriptContext context;
+  context.scripts = &parts_.scripts;
+  context.stop = &running_->stop;
+  context.queries = queries_.get();
+  context.guess = [this](std::string_view key, uint8_t db) { return &RecordOf(key, db); };
+  call.topology = &view_->topology();
+  call.script = &context;
+  const Commands& commands = *job_.commands;
+  std::vector<Draft*> drafts;
+  for (const std::string& record_key : commands.keys) {
+    const auto key = SplitRecordKey(record_key);
+    drafts.push_back(context.Guess(key->key, key->db, call.now_ms).draft);
+  }
+  wants_.clear();
+  for (size_t i = 0; i < commands.list.size(); ++i) {
+    const Commands::Command& command = commands.list[i];
+    std::vector<Draft*> keys;
+    for (size_t key : command.keys) keys.push_back(drafts[key]);
+    std::string unused;
+    ReplyWriter reply(&unused, commands.protocol);
+    call.db = command.db;
+    RunCommand(*command.row, command.args.args(), keys, call, reply);
+    ScriptWants wants = std::exchange(context.wants, {});
+    if (!wants.keys.empty()) wants_.push_back({.command = i, .keys = std::move(wants.keys)});
+  }
+}
+
+const Record& KeyDiscovery::RecordOf(std::string_view key, uint8_t db) {
+  std::string record_key;
+  const uint32_t vnode = LocateKey(view_->topology(), key, db, &record_key);
+  const auto [place, is_new] = records_.try_emplace(record_key);
+  Record& record = place->second;
+  if (!is_new || bytes_ > kScriptValueBytesMax) return record;
+  const bool is_held = view_->IsReplica(vnode);
+  if (is_held) record = OwnCopyOf(record_key, vnode);
+  bytes_ += KeptBytesOf(record_key, record);
+  if (!is_held || checks_own_) unchecked_->keys.push_back(std::move(record_key));
+  return record;
+}
+
+Record KeyDiscovery::OwnCopyOf(const std::string& record_key, uint32_t vnode) {
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  {
+    std::lock_guard lock(stripe.mutex());
+    if (const CachedRecord* entry = stripe.Find(record_key)) return stripe.Latest(*entry);
+  }
+  std::string bytes;
+  Record record;
+  if (parts_.store.Load(Column::kRecords, record_key, &bytes) != Found::kFound) return {};
+  ByteReader in(bytes);
+  if (!Record::Decode(in, &record)) return {};  // the real run meets the damage
+  return DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
+}
+
+void KeyDiscovery::OnDryRun(const Turn& turn) {
+  if (running_->stop.load(std::memory_order_relaxed)) return End(kScriptKilled, turn);
+  if (bytes_ > kScriptValueBytesMax || records_.size() > kScriptKeysMax) {
+    return End(kScriptTooLarge, turn);
+  }
+  const bool asks = !queries_->open_ranges.empty() || !queries_->open_commands.empty();
+  if (!asks && unchecked_->keys.empty()) return End({}, turn);
+  const auto go_on = [self = shared_from_this()](std::string_view error, const Turn& then) {
+    error.empty() ? self->ReadUnchecked(then) : self->End(error, then);
+  };
+  std::make_shared<QueryRun>(parts_, job_, queries_, go_on)->Run(turn);
+}
+
+void KeyDiscovery::ReadUnchecked(const Turn& turn) {
+  if (unchecked_->keys.empty()) return Run(turn);
+  split_ = TransactionParts(unchecked_, turn.topology());
+  read_.assign(unchecked_->keys.size(), {});
+  open_ = split_.size();
+  const auto self = shared_from_this();
+  FanOut::Plan plan{
+      .jobs = open_,
+      .keys = read_.size(),
+      .job_ms = parts_.settings.request_timeout_ms,
+      .commands_of = [self](size_t part,
+                            const Turn& then) { return self->split_.HoldOf(part, {}, then); },
+      .on_answer = [self](size_t part, JobResult&& result,
+                          const Turn& then) { return self->OnRead(part, result, then); }};
+  std::make_shared<FanOut>(parts_.router, job_, std::move(plan))->Start(turn);
+}
+
+bool KeyDiscovery::OnRead(size_t part, const JobResult& result, const Turn& turn) {
+  if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, read_)) {
+    ReplyNode error;
+    const bool is_error =
+        ParseReply(result.reply, &error).ok() && error.type == ReplyNode::Type::kError;
+    End(is_error ? error.text : NoQuorumRead(0, job_.ReadNeed(*turn.view)), turn);
+    return false;
+  }
+  if (!checks_own_) bytes_ += result.reply.size();
+  if (bytes_ > kScriptValueBytesMax) {
+    End(kScriptTooLarge, turn);
+    return false;
+  }
+  if (--open_ > 0) return true;
+  for (size_t i = 0; i < read_.size(); ++i) records_[unchecked_->keys[i]] = std::move(read_[i]);
+  Run(turn);
+  return false;
+}
+
+void KeyDiscovery::End(std::string_view error, const Turn& turn) {
+  running_.reset();
+  records_.clear();
+  then_(error, std::move(wants_), turn);
+}
+
+}  // namespace kindred

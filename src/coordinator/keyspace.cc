@@ -1,0 +1,255 @@
+#include "coordinator/keyspace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "coordinator/far_counts.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kFlushRoomMs = 10;   // so far ahead of the cluster's time a flush is at first;
+constexpr uint32_t kFlushTimesMax = 5;  // each further one has four times as much room
+constexpr uint64_t kSuspendedAfterMs = 1000;
+// Clocks may differ in how fast they run.
+constexpr uint64_t kLeasesEndUs = Leases::kMsMax / 2 * 3 * 1000;
+
+bool MajorityEverywhere(const std::set<Peer>& peers, const ClusterView& view) {
+  const std::vector<Peer> who(peers.begin(), peers.end());
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    if (!view.ReplicasOf(vnode).IsMajority(who)) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) {
+  const uint64_t id = NewNumber();
+  Job& job = jobs_[id];
+  job.id = id;
+  job.then = std::move(then);
+  job.db = request.db;
+  job.protocol = request.protocol;
+  job.begun_ms = turn.now_ms;
+  job.cluster_face = request.cluster_face;
+  job.extra_vnodes = request.extra_vnodes;
+  job.step_ms = request.deadline_ms - std::min(request.deadline_ms, turn.now_ms);
+  const std::string_view name = request.row->name;
+  if (name == "dbsize") {
+    job.what = Job::What::kCount;
+  } else if (name == "flushdb" || name == "flushall") {
+    job.what = Job::What::kFlush;
+    job.dbs = name == "flushall" ? UINT16_MAX : static_cast<uint16_t>(1u << request.db);
+    const bool leases = parts_.settings.lease_ms != 0 && turn.view->members().size() > 1;
+    job.times = leases ? 0 : 1;
+  }
+  if (job.what == Job::What::kKeys && !ReadArguments(request, &job)) {
+    Finish(job, turn);  // with the error
+  } else {
+    Next(job, turn);
+  }
+  return {false, 0, id};
+}
+
+// Nobody waits for the answer any more. What a flush has begun it ends.
+void Keyspace::Abandon(uint64_t id) {
+  const auto found = jobs_.find(id);
+  if (found != jobs_.end() && found->second.what != Job::What::kFlush) jobs_.erase(found);
+}
+
+// --- steps
+
+void Keyspace::Next(Job& job, const Turn& turn) {
+  job.deadline_ms = turn.now_ms + job.step_ms;
+  Begin(job, turn);
+}
+
+void Keyspace::Begin(Job& job, const Turn& turn) {
+  job.step = NewNumber();
+  job.open.clear();
+  if (job.what == Job::What::kCount) return Count(job, turn);
+  if (job.what == Job::What::kFlush) return TellFlush(job, turn);
+  Scan(job, turn);
+}
+
+// The job that waits for this answer; null if none does any more.
+Keyspace::Job* Keyspace::TakeAnswer(Peer from, uint64_t step) {
+  for (auto& [id, job] : jobs_) {
+    if (job.step == step) return job.open.erase(from) != 0 ? &job : nullptr;
+  }
+  return nullptr;
+}
+
+// `act` may end the job.
+template <typename Act>
+void Keyspace::ForJobs(const Act& act) {
+  for (auto it = jobs_.begin(); it != jobs_.end();) act((it++)->second);
+}
+
+void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
+  ForJobs([&](Job& job) {
+    if (job.open.contains(peer)) Begin(job, turn);
+  });
+}
+
+void Keyspace::OnTick(const Turn& turn) {
+  for (const auto& [link, ask] : std::exchange(asked_counts_, {})) OnCountAsk(link, ask, turn);
+  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  ForJobs([&](Job& job) {
+    if (job.deadline_ms <= over_ms) return Fail(job, turn);
+    if (job.what == Job::What::kFlush) GoOnWithFlush(job, turn);
+  });
+}
+
+void Keyspace::Finish(Job& job, const Turn& turn) {
+  Job ended = std::move(job);
+  jobs_.erase(ended.id);
+  if (ended.then != nullptr) return ended.then(std::move(ended.reply), turn);
+  turn.out->replies.push_back({ended.id, ended.after, std::move(ended.reply)});
+}
+
+void Keyspace::Refuse(Job& job, std::string_view error, const Turn& turn) {
+  job.after = 0;
+  job.Reply().Error(error);
+  Finish(job, turn);
+}
+
+void Keyspace::Fail(Job& job, const Turn& turn) {
+  const int need = static_cast<int>(turn.view->ReplicasOf(0).Majority());
+  const int got = std::min(need - 1, static_cast<int>(job.answered.size()));
+  Refuse(job,
+         job.what != Job::What::kFlush ? NoQuorumRead(got, need)
+         : job.flush_time != 0         ? NoQuorumUnknown(got, need)
+                                       : NoQuorumRefused(got, need),
+         turn);
+}
+
+// --- counts
+
+void Keyspace::Count(Job& job, const Turn& turn) {
+  auto vnodes = VnodesByCounter(*turn.view);
+  if (!vnodes.has_value()) return Fail(job, turn);
+  job.total = 0;
+  for (auto& [peer, list] : *vnodes) {
+    if (peer == kSelf) continue;
+    if (job.cluster_face) std::erase_if(list, [&](uint32_t vnode) { return !job.IsExtra(vnode); });
+    if (list.empty()) continue;
+    job.open.insert(peer);
+    turn.out->sends.push_back({peer, turn.loop, CountAsk{job.step, std::move(list)}});
+  }
+  job.open.insert(kSelf);
+  OnCountAsk(kOwnJob, {job.step, (*vnodes)[kSelf]}, turn);
+}
+
+void Keyspace::OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn) {
+  if (parts_.concluder.is_showing_transaction()) {
+    asked_counts_.emplace_back(link, ask);
+    return;
+  }
+  CountTell tell{ask.id, {}};
+  for (const Counts::Number& number : parts_.stripes.CountKeys(turn.topology(), ask.vnodes)) {
+    tell.by_db.push_back({number.keys, number.with_expiry, static_cast<uint64_t>(number.untimed),
+                          number.MeanExpiryMs()});
+  }
+  if (link == kOwnJob) return OnCountTell(kSelf, tell, turn);
+  turn.out->answers.push_back({link, 0, std::move(tell)});
+}
+
+void Keyspace::OnCountTell(Peer from, const CountTell& tell, const Turn& turn) {
+  Job* job = TakeAnswer(from, tell.id);
+  if (job == nullptr) return;
+  if (job->db < tell.by_db.size()) job->total += tell.by_db[job->db].keys;
+  if (!job->open.empty()) return;
+  job->Reply().Integer(job->total);
+  Finish(*job, turn);
+}
+
+// --- flushes
+
+// At first without a time: so that nobody goes on to read what others do not show any more, no
+// leases are used or given until the flush is over, or has failed. Then with one.
+void Keyspace::TellFlush(Job& job, const Turn& turn) {
+  for (Peer peer : turn.view->members()) {
+    if (turn.view->link_up(peer)) job.open.insert(peer);
+  }
+  if (!MajorityEverywhere(job.open, *turn.view)) return Fail(job, turn);
+  if (job.times > 0) {
+    const uint64_t time = FlushTime(job, turn);
+    if (turn.view->members().size() > 1 && !parts_.clock.MayHear(time, turn.now_ms)) {
+      // Nobody would believe it, and this node's own clock would stay below it.
+      if (job.flush_time != 0) return Fail(job, turn);
+      return Refuse(job, "TRYAGAIN times are too far ahead; nothing was done", turn);
+    }
+    job.flush_time = time;
+  }
+  job.answered.clear();
+  job.latest = 0;
+  const Flush flush{job.step, job.dbs, job.flush_time};
+  // From now on this node names later times than the flush's. Whoever heard one of them before the
+  // flush would not be before it any more, so it travels on the links of all loops.
+  const uint32_t lanes = job.flush_time == 0 ? 1 : parts_.settings.loops;
+  for (Peer peer : job.open) {
+    for (uint32_t lane = 0; lane < lanes && peer != kSelf; ++lane) {
+      turn.out->sends.push_back({peer, (turn.loop + lane) % parts_.settings.loops, flush});
+    }
+  }
+  OnFlush(kOwnJob, flush, turn);
+}
+
+// A node that is alone names it, as the dot of a write: it may be ahead of a wall clock that was
+// set back, and what is written later has to be above it.
+//
+// Else at first ahead of the cluster's time, which everybody's clock follows, and a little of what
+// was named and heard: were it more, flushes that follow each other at once would drive the clocks
+// further and further ahead, until nobody believes them.
+uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
+  if (turn.view->members().size() == 1) return parts_.clock.Name(turn.now_ms);
+  const uint64_t next = parts_.clock.Peek(turn.now_ms);
+  if (job.times > 1) return next + TimeOfMs(kFlushRoomMs << (2 * (job.times - 1)));
+  return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + kFlushRoomMs));
+}
+
+void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
+  const uint64_t suspended_ms = parts_.settings.request_timeout_ms + kSuspendedAfterMs;
+  parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
+  const bool may = !parts_.disk.failed() && parts_.clock.MayHear(flush.time, turn.now_ms);
+  if (link != kOwnJob && !may) return;
+  const auto here =
+      flush.time == 0 ? FlushWatermarks::FlushedUpTo() : parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
+  parts_.events.ForgetCopies(turn);
+  if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
+  turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});
+}
+
+void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
+  Job* job = TakeAnswer(from, flushed.id);
+  if (job == nullptr) return;
+  if (from == kSelf) job->after = parts_.store.last_sequence();
+  job->answered.insert(from);
+  job->latest = std::max(job->latest, flushed.clock);
+  job->leases_end_us = turn.steady_us + kLeasesEndUs;
+  parts_.clock.Hear(flushed.clock, turn.now_ms);
+  GoOnWithFlush(*job, turn);
+}
+
+// Who does not say that he has suspended his leases has one for so long at most, and cannot have
+// another from who has. Then everybody who can be reached is waited for: a flush that one of them
+// has not heard of would show old values there.
+void Keyspace::GoOnWithFlush(Job& job, const Turn& turn) {
+  const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
+  const bool waits = job.times == 0 ? job.answered.size() < turn.view->members().size() &&
+                                          turn.steady_us < job.leases_end_us
+                                    : std::ranges::any_of(job.open, is_alive);
+  if (waits || !MajorityEverywhere(job.answered, *turn.view)) return;
+  if (job.times > 0 && job.latest <= job.flush_time) {
+    job.Reply().Simple("OK");
+    return Finish(job, turn);
+  }
+  if (job.times == kFlushTimesMax) return Fail(job, turn);
+  ++job.times;
+  Next(job, turn);
+}
+
+}  // namespace kindred

@@ -1,0 +1,172 @@
+// The commands over many keys: SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB and FLUSHALL, for the whole
+// cluster; and this node's part in those of other nodes.
+//
+// All go on in steps: a step asks some nodes, this one among them, and waits for all their answers.
+// If one of them is lost meanwhile the step begins again with those who are left.
+//
+// A scan reads each range of slots at a majority of its replicas and merges what they tell, so that
+// a replica that has missed something hides no key and revives none. Its cursor is a place,
+// [slot][place hash], and may be taken to another node.
+//
+// A flush raises a database's watermark: versions named up to that time are dead everywhere. It is
+// above all that any quorum has acknowledged: a node whose clock was further already when it heard
+// of it may have taken what was computed from something dead, so then a later time is named. Who
+// missed it learns it from heartbeats and answers; a replica refuses a guarded write whose writer
+// did not know its watermark. If a write was overtaken on its way its primary waits for all answers
+// before it says what became of it (Primary::NobodySaw).
+//
+// Owned by its loop's Node.
+#ifndef KINDRED_COORDINATOR_KEYSPACE_H_
+#define KINDRED_COORDINATOR_KEYSPACE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/random.h"
+#include "request/operation.h"
+#include "request/request.h"
+#include "replica/undecided_groups.h"
+#include "store/store.h"
+#include "request/settings.h"
+#include "state/stripes.h"
+#include "state/dot_clock.h"
+#include "state/disk_health.h"
+#include "state/patience.h"
+#include "replica/leases.h"
+#include "state/flush_watermarks.h"
+#include "state/event_feed.h"
+#include "loop/waits.h"
+#include "coordinator/concluder.h"
+
+namespace kindred {
+
+class Keyspace {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    DotClock& clock;
+    const DiskHealth& disk;
+    const Patience& patience;
+    Leases& leases;
+    FlushWatermarks& flushes;
+    EventFeed& events;
+    Waits& waits;
+    Concluder& concluder;
+  };
+  Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
+
+  // `then`: gets the reply in the place of a client.
+  using Then = std::function<void(std::string reply, const Turn& turn)>;
+  Submitted Submit(const Request& request, const Turn& turn, Then then = nullptr);
+  void Abandon(uint64_t id);
+
+  void OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn);
+  void OnScanTell(Peer from, ScanTell tell, const Turn& turn);
+  void OnCountAsk(LinkId link, const CountAsk& ask, const Turn& turn);
+  void OnCountTell(Peer from, const CountTell& tell, const Turn& turn);
+  void OnFlush(LinkId link, const Flush& flush, const Turn& turn);
+  void OnFlushed(Peer from, const Flushed& flushed, const Turn& turn);
+  void OnLinkDown(Peer peer, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+ private:
+  // A command that is not answered yet.
+  struct Job {
+    enum class What : uint8_t { kScan, kKeys, kRandom, kCount, kFlush };
+    What what = What::kKeys;
+    uint64_t id = 0;
+    Then then;
+    uint8_t db = 0;
+    int protocol = 2;
+    bool cluster_face = false;  // only of slots whose first live replica is this node
+    uint64_t step = 0;          // what the answers to the present step name
+    std::set<Peer> open;        // who has not answered it
+    uint64_t begun_ms = 0;
+    uint64_t step_ms = 0;  // so long a step may take: the whole ring takes as it takes
+    uint64_t deadline_ms = 0;
+    std::string reply;
+    uint64_t after = 0;  // the sequence that the reply waits for
+
+    // Scans. Positions in the ring are record keys.
+    std::string pattern = "*";
+    std::string type;                     // empty: any
+    std::string from, end;                // what is left to be read
+    std::string until;                    // how far this step asks for it,
+    std::string known;                    // and how far the shortest page reaches
+    std::map<std::string, Record> items;  // what the pages tell
+    std::vector<std::string> keys;
+    uint32_t keys_max = UINT32_MAX;  // so many are enough,
+    uint32_t look_max = UINT32_MAX;  // and so is it to have looked at so many entries,
+    size_t looked_at = 0;            // also those that do not match
+    uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
+    bool wrapped = false;            // RANDOMKEY came to the end and began again
+
+    // Counts and flushes.
+    int64_t total = 0;
+    uint16_t dbs = 0;
+    uint32_t times = 0;       // how many the flush has named; 0: leases are being suspended
+    uint64_t flush_time = 0;  // the last of them
+    std::set<Peer> answered;
+    uint64_t latest = 0;  // of the clocks of those who heard it
+    // By then, on the steady clock, no lease is left that was given before somebody answered.
+    uint64_t leases_end_us = 0;
+
+    std::vector<bool> extra_vnodes;  // see Request
+    bool IsExtra(uint32_t vnode) const {
+      return vnode < extra_vnodes.size() && extra_vnodes[vnode];
+    }
+
+    ReplyWriter Reply() { return {&reply, protocol}; }
+  };
+  // A page that is being read from the store.
+  struct AskedPage {
+    LinkId link = 0;
+    ScanAsk ask;
+    std::vector<UndecidedGroup> undecided;  // with keys in its range, when it was asked for
+  };
+  static constexpr LinkId kOwnJob = 0;  // who asks, in the place of a peer's link
+
+  uint64_t NewNumber() { return ++last_number_ | (1ull << 63); }  // apart from the coordinator's
+  void Next(Job& job, const Turn& turn);
+  void Begin(Job& job, const Turn& turn);
+  Job* TakeAnswer(Peer from, uint64_t step);
+  template <typename Act>
+  void ForJobs(const Act& act);
+  void Finish(Job& job, const Turn& turn);
+  void Refuse(Job& job, std::string_view error, const Turn& turn);
+  void Fail(Job& job, const Turn& turn);
+  // --- counts and flushes (keyspace.cc)
+  void Count(Job& job, const Turn& turn);
+  void TellFlush(Job& job, const Turn& turn);
+  uint64_t FlushTime(const Job& job, const Turn& turn);
+  void GoOnWithFlush(Job& job, const Turn& turn);
+  // --- scans (keyspace_scan.cc)
+  bool ReadArguments(const Request& request, Job* job);
+  void Scan(Job& job, const Turn& turn);
+  static bool PickRange(Job& job, const Turn& turn);
+  static ScanTell PageOf(const AskedPage& asked, Page read);
+  // A page of our own store: for a job of ours, or for a peer that asked.
+  void OnScanned(const AskedPage& asked, Page read, const Turn& turn);
+  void GoOnWithScan(Job& job, const Turn& turn);
+  std::string TakeKeys(Job& job, const Turn& turn);
+  void FinishScan(Job& job, const Turn& turn);
+
+  const Parts parts_;
+  Random random_;
+  uint64_t last_number_ = 0;
+  std::map<uint64_t, Job> jobs_;
+  std::vector<std::pair<LinkId, CountAsk>>
+      asked_counts_;  // wait until a transaction is shown whole
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_KEYSPACE_H_

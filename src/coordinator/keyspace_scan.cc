@@ -1,0 +1,259 @@
+// SCAN, KEYS, CLUSTER GETKEYSINSLOT and RANDOMKEY: ranges of the ring, read at a majority of their
+// replicas, page by page.
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/glob.h"
+#include "base/number.h"
+#include "command/handler_tools.h"
+#include "command/scan_options.h"
+#include "coordinator/keyspace.h"
+#include "replica/stored_entries.h"
+#include "store/keys.h"
+#include "topology/slot.h"
+#include "value/type.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kPageEntriesMin = 32;  // the first page's; each further one is twice as long
+constexpr uint32_t kPageEntries = 500;    // until they are that long
+constexpr uint32_t kPageEntriesMax = 10000;
+constexpr uint64_t kScanMs = 10;  // so long a SCAN looks for as many keys as it was asked for
+constexpr uint32_t kSample = 64;  // so many keys RANDOMKEY draws from, if it can
+
+// A cursor is a place: the slot and, below it, the 32 bits of the place hash.
+constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
+
+std::string PositionOf(uint64_t cursor) {
+  return RecordKeyOf({static_cast<uint16_t>(cursor >> 32), static_cast<uint32_t>(cursor), 0, {}});
+}
+
+// Where a page ends may be any text: a peer has told it, or it is the key of an entry not read yet.
+uint64_t CursorOf(std::string_view position) {
+  std::string prefix(position.substr(0, kRecordKeyPrefixBytes));
+  prefix.resize(kRecordKeyPrefixBytes);
+  const auto parts = SplitRecordKey(prefix);
+  return CursorAt(parts->slot) | parts->place;
+}
+
+// Where the place of a key begins.
+std::string PlaceOf(std::string_view record_key) { return PositionOf(CursorOf(record_key)); }
+
+ScanTell::Item ItemOfPage(std::string key, Record record) {
+  for (Version& version : record.versions) version.payload = {};
+  return {std::move(key), std::move(record)};
+}
+
+bool TypeFits(Kind kind, std::string_view type) {
+  const ValueType* known = TypeOf(kind);
+  return type.empty() || (known != nullptr && SameWord(type, known->name));
+}
+
+}  // namespace
+
+bool Keyspace::ReadArguments(const Request& request, Job* job) {
+  const std::string_view name = request.row->name;
+  job->end = PositionOf(CursorAt(kSlots));
+  ScanOptions options;
+  if (name == "scan") {
+    ReplyWriter reply = job->Reply();
+    if (!ParseScan(request.args, &options, reply)) return false;
+    job->what = Job::What::kScan;
+    // COUNT is how much work a call may be, whatever then matches; but some is little anyway.
+    job->keys_max = static_cast<uint32_t>(std::min<int64_t>(options.count, kPageEntriesMax));
+    job->look_max = std::max(job->keys_max, kPageEntries);
+  } else if (name == "cluster|getkeysinslot") {
+    // The row has seen that these are numbers, and the first one a slot.
+    const auto slot = static_cast<uint64_t>(*ParseInt64(request.args[2]));
+    options.cursor = CursorAt(slot);
+    options.count = std::clamp<int64_t>(*ParseInt64(request.args[3]), 0, UINT32_MAX);
+    job->end = PositionOf(CursorAt(slot + 1));
+    job->keys_max = static_cast<uint32_t>(options.count);
+    job->cluster_face = false;  // whoever holds it
+  } else if (name == "keys") {
+    options.pattern = request.args[1];
+  } else {
+    job->what = Job::What::kRandom;
+    options.cursor = random_.Below(CursorAt(kSlots));
+    options.count = kSample;
+  }
+  job->from = PositionOf(options.cursor % CursorAt(kSlots));
+  job->pattern = std::string(options.pattern);
+  job->type = std::string(options.type);
+  // Twice what is wanted, because some entries may be deleted, or of other databases.
+  job->page_entries = 2 * static_cast<uint32_t>(std::clamp<int64_t>(
+                              options.count, kPageEntriesMin / 2, kPageEntriesMax / 2));
+  return true;
+}
+
+// Whom to ask, and how far the same can be asked: the range of neighbouring slots that all of them
+// hold. False if too few can be reached.
+bool Keyspace::PickRange(Job& job, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const uint32_t vnodes = view.topology().vnode_count();
+  const auto end_of = [&](uint32_t vnode) {
+    return PositionOf(CursorAt(view.topology().SlotsOf(vnode).second + 1u));
+  };
+  const auto ours = [&](uint32_t vnode) {
+    return !job.cluster_face || view.PrimaryOf(vnode) == kSelf || job.IsExtra(vnode);
+  };
+  uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
+  for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
+  if (vnode == vnodes) return true;  // nothing is left
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  for (const bool alive : {true, false}) {
+    for (Peer peer : replicas) {
+      const bool fits = replicas.Counts(peer) && view.link_up(peer) && view.alive(peer) == alive;
+      if (fits && job.open.size() < replicas.Majority()) job.open.insert(peer);
+    }
+  }
+  const auto all_hold = [&](uint32_t other) {
+    return std::ranges::all_of(job.open,
+                               [&](Peer peer) { return view.ReplicasOf(other).Counts(peer); });
+  };
+  while (vnode + 1 < vnodes && ours(vnode + 1) && all_hold(vnode + 1)) ++vnode;
+  job.until = std::min(end_of(vnode), job.end);
+  return job.open.size() == replicas.Majority();
+}
+
+void Keyspace::Scan(Job& job, const Turn& turn) {
+  job.items.clear();
+  if (!PickRange(job, turn)) return Fail(job, turn);
+  if (job.open.empty()) return FinishScan(job, turn);
+  job.known = job.until;
+  const ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
+  for (Peer peer : job.open) {
+    if (peer == kSelf) {
+      OnScanAsk(kOwnJob, ask, turn);
+    } else {
+      turn.out->sends.push_back({peer, turn.loop, ask});
+    }
+  }
+}
+
+// --- a page, at each of those who are asked
+
+void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
+  ask.entries_max = std::clamp(ask.entries_max, 1u, kPageEntriesMax);
+  // Before the page is read: a group that is shown in between is then in one of the two.
+  std::vector<UndecidedGroup> undecided;
+  absl::flat_hash_set<const Guarded*> seen;
+  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
+    Stripe& stripe = parts_.stripes[i];
+    std::lock_guard lock(stripe.mutex());
+    stripe.undecided().ForRange(ask.from, ask.until, [&](const std::string&, const auto& groups) {
+      for (const UndecidedGroup& group : groups) {
+        if (seen.insert(group.get()).second) undecided.push_back(group);
+      }
+    });
+  }
+  Outbox::Scan scan{.after = parts_.store.last_sequence(), .from = ask.from, .until = ask.until, .entries_max = ask.entries_max};
+  auto on_page = [this, asked = AskedPage{link, std::move(ask), std::move(undecided)}](Page&& read, const Turn& then) {
+    OnScanned(asked, std::move(read), then);
+  };
+  parts_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
+}
+
+void Keyspace::OnScanned(const AskedPage& asked, Page read, const Turn& turn) {
+  const LinkId link = asked.link;
+  ScanTell page = PageOf(asked, std::move(read));
+  if (link == kOwnJob) return OnScanTell(kSelf, std::move(page), turn);
+  turn.out->answers.push_back({link, 0, std::move(page)});
+}
+
+ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
+  const ScanAsk& ask = asked.ask;
+  ScanTell page{ask.id, {}, {}};
+  if (!read.next.empty()) {
+    // Pages end between two places, because that is what a cursor can say; a place with a page's
+    // worth of keys is cut.
+    page.next = PlaceOf(read.next);
+    if (!read.empty() && page.next <= read.front().key) page.next = read.next;
+  }
+  const std::string& until = page.next.empty() ? ask.until : page.next;
+  for (Entry& entry : read) {
+    if (entry.key >= until) break;
+    if (DbOf(entry.key) != ask.db) continue;
+    Record record = RecordOfEntry(entry);
+    page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
+  }
+  // What this replica keeps without showing it may be decided already. Who puts the pages of
+  // several replicas together tells which version is the newest.
+  for (const UndecidedGroup& group : asked.undecided) {
+    for (const Guarded::Item& item : group->items) {
+      const bool is_in_page = item.key >= ask.from && item.key < until && DbOf(item.key) == ask.db;
+      if (is_in_page) page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
+    }
+  }
+  return page;
+}
+
+// --- pages, put together
+
+void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
+  Job* job = TakeAnswer(from, tell.id);
+  if (job == nullptr) return;
+  for (ScanTell::Item& item : tell.items) {
+    Record& record = job->items[item.key];
+    record = record.empty() ? std::move(item.record) : Merge(record, item.record);
+  }
+  if (!tell.next.empty()) job->known = std::min(job->known, tell.next);
+  if (job->open.empty()) GoOnWithScan(*job, turn);
+}
+
+void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
+  job.looked_at += job.known == job.until ? job.items.size() : job.page_entries;
+  job.page_entries = std::max(job.page_entries, std::min(2 * job.page_entries, kPageEntries));
+  job.from = TakeKeys(job, turn);
+  const bool random = job.what == Job::What::kRandom;
+  // Many a program takes an empty page for the end.
+  const bool looked_enough = job.looked_at >= job.look_max && turn.now_ms >= job.begun_ms + kScanMs;
+  const bool enough = random ? !job.keys.empty() : job.keys.size() >= job.keys_max || looked_enough;
+  if (random && !enough && job.from >= job.end && !job.wrapped) {
+    job.wrapped = true;
+    job.from = PositionOf(0);
+  }
+  // A place that was cut is read to its end, as no cursor says how far in it we are.
+  const bool may_end = enough && job.from == PlaceOf(job.from);
+  if (job.from < job.end && !may_end) return Next(job, turn);
+  FinishScan(job, turn);
+}
+
+// Takes the keys that live, as far as all have told of them, and returns where that is; or a place
+// before it, as soon as there are as many as were asked for.
+std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
+  const uint64_t flushed = parts_.flushes.flushed(job.db);
+  std::string_view last = job.from;
+  for (auto& [key, record] : job.items) {
+    if (key >= job.known) break;
+    if (job.keys.size() >= job.keys_max && PlaceOf(key) != PlaceOf(last)) return PlaceOf(key);
+    last = key;
+    const std::string_view name = std::string_view(key).substr(kRecordKeyPrefixBytes);
+    const Record rest = DropUpTo(std::move(record), flushed);
+    const Version* newest = NewestLive(rest, turn.time_ms);
+    if (newest == nullptr || !TypeFits(newest->kind, job.type)) continue;
+    if (GlobMatch(job.pattern, name)) job.keys.emplace_back(name);
+  }
+  return job.known;
+}
+
+void Keyspace::FinishScan(Job& job, const Turn& turn) {
+  ReplyWriter reply = job.Reply();
+  if (job.what == Job::What::kRandom) {
+    job.keys.empty() ? reply.Nil() : reply.Bulk(job.keys[random_.Below(job.keys.size())]);
+    return Finish(job, turn);
+  }
+  if (job.what == Job::What::kScan) {
+    reply.Array(2);
+    reply.Bulk(std::to_string(job.from < job.end ? CursorOf(job.from) : 0));
+  } else {
+    job.keys.resize(std::min<size_t>(job.keys.size(), job.keys_max));  // a place may have more
+  }
+  reply.Array(job.keys.size());
+  for (const std::string& key : job.keys) reply.Bulk(key);
+  Finish(job, turn);
+}
+
+}  // namespace kindred

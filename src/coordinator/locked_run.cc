@@ -1,0 +1,138 @@
+#include "coordinator/locked_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "primary/replier.h"
+#include "resp/errors.h"
+
+namespace kindred {
+
+LockedRun::LockedRun(const CoordinatorParts& parts, Job job, Computation::Terms terms)
+    : parts_(parts),
+      job_(std::move(job)),
+      terms_(std::move(terms)) {}
+
+void LockedRun::Run(const Turn& turn) {
+  awaits_ = Awaits::kNothing;
+  if (computation_ != nullptr && computation_->was_killed()) {
+    return job_.then(computation_->End(0, turn.loop, turn), turn);
+  }
+  if (!turn.view->is_alone()) return job_.then({Outcome::kNotHere}, turn);
+  if (turn.view->paused()) return Await(Awaits::kKeys);
+  std::optional<JobResult> result = RunLocked(turn);
+  if (!result.has_value()) return;
+  if (result->outcome == Outcome::kDone) {
+    result = computation_->End(result->after, turn.loop, turn);
+    parts_.events.TellEvents(computation_->events(), job_.writer, turn.loop, turn.out);
+  }
+  job_.then(*std::move(result), turn);
+}
+
+std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
+  StripeLocks::Indexes stripes;
+  for (const std::string& key : job_.commands->keys) {
+    stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
+  }
+  const StripeLocks locks(parts_.stripes, stripes);
+  const std::optional<HeldRecords> held = TakeAll(stripes);
+  if (!held.has_value()) return {};
+  const CachedRecords& entries = held->entries();
+  if (!terms_.is_slow) {
+    computation_ =
+        std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
+    computation_->Run(entries);
+  }
+  if (computation_ != nullptr && !computation_->wants().empty()) {
+    return JobResult{Outcome::kWants, 0, computation_->wants().Encode()};
+  }
+  const bool is_current =
+      !terms_.is_slow ||
+      (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
+  if (is_current) return Write(stripes, entries, turn);
+  if (++tries_ > Computation::kTriesMax) {
+    return job_.Error(Outcome::kRefused, Computation::kRestless);
+  }
+  ComputeBeside(entries, turn);
+  return {};
+}
+
+std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripes) {
+  const auto& keys = job_.commands->keys;
+  HeldRecords held;
+  bool loads = false, in_flight = false;
+  // The first that has to be loaded brings the commands back here; the others come beside it.
+  const auto later = [&]() -> RecordLoader::Deferred {
+    if (std::exchange(loads, true)) return [](const Turn&) {};
+    return [self = shared_from_this()](const Turn& then) {
+      if (self->awaits_ == Awaits::kDisk) self->Run(then);
+    };
+  };
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (loads && parts_.loader.IsLoading(keys[i])) continue;
+    Stripe& stripe = parts_.stripes[stripes[i]];
+    CachedRecord* entry = parts_.loader.FindOrDefer(stripe, keys[i], later);
+    if (entry == nullptr) continue;
+    in_flight = in_flight || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty();
+    held.Add(entry);
+  }
+  if (!loads && !in_flight) return held;
+  if (loads && awaited_.empty()) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      awaited_.Add(parts_.stripes[stripes[i]].awaited(), keys[i]);
+    }
+  }
+  Await(loads ? Awaits::kDisk : Awaits::kKeys);
+  return {};
+}
+
+void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
+  seen_.clear();
+  for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
+  const auto go_on = [self = shared_from_this()](const Turn& then) {
+    self->job_.deadline_ms = then.now_ms + self->parts_.settings.request_timeout_ms;
+    self->Run(then);
+  };
+  computation_ = std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
+  computation_->RunBeside(seen_, parts_.waits, go_on, turn);
+}
+
+JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
+                           const Turn& turn) {
+  uint64_t read = 0;
+  for (const CachedRecord* entry : entries) read = std::max(read, entry->sequence);
+  if (!computation_->writes()) return {.after = read};
+  const std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
+  if (!error.empty()) return job_.Error(Outcome::kRefused, error);
+  std::vector<Stripe::Writing> all_next;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    Change& change = computation_->changes()[i];
+    if (change.what == Change::What::kNone) continue;
+    all_next.push_back({&parts_.stripes[stripes[i]], entries[i],
+                        Primary::NextAlone(parts_.clock, entries[i]->record, std::move(change), turn)});
+  }
+  return {.after = Stripe::WriteAll(std::move(all_next))};
+}
+
+void LockedRun::Await(Awaits what) {
+  awaits_ = what;
+  if (std::exchange(has_tick_, true)) return;
+  parts_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->OnTick(then); });
+}
+
+void LockedRun::OnTick(const Turn& turn) {
+  has_tick_ = false;
+  if (awaits_ == Awaits::kNothing) return;
+  constexpr size_t kLoadedKeysPerMs = 10;
+  const uint64_t deadline_ms = job_.deadline_ms + job_.commands->keys.size() / kLoadedKeysPerMs;
+  if (deadline_ms > turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
+    return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
+  }
+  awaits_ = Awaits::kNothing;
+  const Commands::Command* single = job_.commands->single();
+  const bool reads = single != nullptr && single->row->kind == RowKind::kRead;
+  job_.then(job_.Error(Outcome::kRefused, reads ? NoQuorumRead(0, 1) : NoQuorumRefused(0, 1)),
+            turn);
+}
+
+}  // namespace kindred

@@ -1,0 +1,56 @@
+// Commands on keys of several slots where this node is alone, and so has all of them. They run
+// under the locks of all stripes that their keys are of, and what they write is one batch: nobody
+// sees a part of it, not even after a crash. Scripts that take long run without locks, on what the
+// keys were, and anew if these have changed meanwhile.
+//
+// The job ends as kNotHere if the node is not alone any more, and as kWants if a script does.
+//
+// Kept alive by what it waits for; of one loop.
+#ifndef KINDRED_COORDINATOR_LOCKED_RUN_H_
+#define KINDRED_COORDINATOR_LOCKED_RUN_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "coordinator/computation.h"
+#include "loop/held_records.h"
+#include "state/stripe_locks.h"
+#include "replica/awaited_keys.h"
+#include "coordinator/coordinator_parts.h"
+
+namespace kindred {
+
+class LockedRun : public std::enable_shared_from_this<LockedRun> {
+ public:
+  LockedRun(const CoordinatorParts& parts, Job job, Computation::Terms terms);
+
+  void Run(const Turn& turn);
+
+ private:
+  enum class Awaits : uint8_t { kNothing, kDisk, kKeys };
+
+  // Nothing: it goes on later.
+  std::optional<JobResult> RunLocked(const Turn& turn);
+  std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
+  void ComputeBeside(const CachedRecords& entries, const Turn& turn);
+  JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
+                  const Turn& turn);
+  void Await(Awaits what);
+  void OnTick(const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  Job job_;
+  const Computation::Terms terms_;
+  Awaits awaits_ = Awaits::kNothing;
+  bool has_tick_ = false;  // that is to come
+  uint32_t tries_ = 0;
+  std::shared_ptr<Computation> computation_;
+  std::vector<Record> seen_;   // by it, if it is slow
+  AwaitedKeys::Hold awaited_;  // all keys, once one of them has had to be loaded
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_LOCKED_RUN_H_

@@ -1,0 +1,124 @@
+#include "coordinator/query_run.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/number.h"
+#include "script/script_context.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kListingStepMin = 1000;  // keys that are examined to extend a listing,
+constexpr uint64_t kListingPageMax = 4000;  // and by one SCAN
+
+size_t ListedKeysOf(const ScriptQueries& queries) {
+  size_t keys = 0;
+  for (const auto& [filter, listing] : queries.listings) keys += listing.keys().size();
+  return keys;
+}
+
+}  // namespace
+
+QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries, Then then)
+    : parts_(parts),
+      consistency_(job.consistency),
+      caller_(job.caller),
+      queries_(std::move(queries)),
+      then_(std::move(then)) {
+  if (queries_->size() > ScriptQueries::kQueriesMax) error_ = kScriptTooLarge;
+}
+
+// A loop rather than a chain of calls, as replies may come at once.
+void QueryRun::Run(const Turn& turn) {
+  if (is_stepping_) return;
+  while (!waits_) {
+    const bool is_done =
+        range_.examine == 0 && queries_->open_ranges.empty() && queries_->open_commands.empty();
+    if (is_done || !error_.empty()) return then_(error_, turn);
+    is_stepping_ = true;
+    Step(turn);
+    is_stepping_ = false;
+  }
+}
+
+void QueryRun::Step(const Turn& turn) {
+  if (range_.examine > 0) return ReadPage(turn);
+  queries_->open_ranges.empty() ? RunCommand(turn) : BeginRange();
+}
+
+void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
+  const Request request{.row = parts_.commands.Find(args[0]),
+                        .args = args,
+                        .db = db,
+                        .consistency = &consistency_,
+                        .cluster_face = queries_->cluster_face,
+                        .deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms};
+  const auto hear = [self = shared_from_this(), on_reply](const std::string& bytes,
+                                                          const Turn& then) {
+    ReplyNode reply;
+    const bool is_reply = ParseReply(bytes, &reply).ok();
+    if (!is_reply || reply.type == ReplyNode::Type::kError) {
+      self->error_ = is_reply ? reply.text : std::string(kScriptTooLarge);
+    } else {
+      ((*self).*on_reply)(reply, bytes, then);
+    }
+    self->waits_ = false;
+    self->Run(then);
+  };
+  waits_ = true;
+  parts_.keyspace.Submit(request, turn, hear);
+}
+
+void QueryRun::BeginRange() {
+  range_ = std::move(queries_->open_ranges.extract(queries_->open_ranges.begin()).value());
+  const KeyListing& listing = queries_->listings[range_.filter];
+  // An earlier query of the same run may have covered it.
+  const bool is_known = listing.KnownUntil(range_.from) > range_.from;
+  range_.examine =
+      is_known ? 0 : std::max({range_.examine, kListingStepMin, 3 * listing.examined()});
+}
+
+void QueryRun::ReadPage(const Turn& turn) {
+  const std::string cursor = std::to_string(range_.from);
+  const std::string count = std::to_string(std::min(range_.examine, kListingPageMax));
+  const KeyFilter& filter = range_.filter;
+  std::vector<std::string_view> args = {"scan", cursor, "count", count, "match", filter.pattern};
+  if (!filter.type.empty()) args.insert(args.end(), {"type", filter.type});
+  Ask(args, filter.db, &QueryRun::OnPage, turn);
+}
+
+void QueryRun::OnPage(const ReplyNode& page, std::string_view, const Turn& turn) {
+  KeyListing& listing = queries_->listings[range_.filter];
+  for (const ReplyNode& key : page.items.at(1).items) {
+    listing.AddKey(CursorOfKey(turn.topology(), key.text), key.text);
+  }
+  const auto next = static_cast<uint64_t>(ParseInt64(page.items.at(0).text).value_or(0));
+  const uint64_t examined = std::min(range_.examine, kListingPageMax);
+  listing.AddRange(range_.from, next == 0 ? kCursorEnd : next, examined);
+  range_.from = listing.KnownUntil(range_.from);
+  range_.examine = range_.from == kCursorEnd ? 0 : range_.examine - examined;
+  if (ListedKeysOf(*queries_) > kScriptKeysMax) error_ = kScriptTooLarge;
+}
+
+void QueryRun::RunCommand(const Turn& turn) {
+  const ScriptQueries::Command& command = *queries_->open_commands.begin();
+  const std::vector<std::string_view> args(command.args.begin(), command.args.end());
+  if (args[0] == "dbsize") return Ask(args, command.db, &QueryRun::OnCommand, turn);
+  if (caller_ == nullptr || caller_->run == nullptr) {
+    error_ = "ERR the script needs its client, which has gone; nothing was done";
+    return;
+  }
+  std::string bytes;
+  ReplyWriter reply(&bytes, command.protocol);
+  parts_.view.WithinTurn([&] { caller_->run(args, reply, turn.now_ms); });
+  OnCommand({}, bytes, turn);
+}
+
+void QueryRun::OnCommand(const ReplyNode&, std::string_view bytes, const Turn&) {
+  auto command = queries_->open_commands.extract(queries_->open_commands.begin());
+  queries_->replies.emplace(std::move(command.value()), bytes);
+}
+
+}  // namespace kindred

@@ -1,0 +1,58 @@
+// Answers the open queries of a script (script/script_queries.h), one after the other: listings by
+// SCAN, the number of keys by DBSIZE, and all other commands by the client's session.
+//
+// A listing grows fourfold each time that a script reaches its end. So one SCAN in a script reads
+// little of a large keyspace, and a loop over all of it needs few runs.
+//
+// Kept alive by what it waits for; of one loop.
+#ifndef KINDRED_COORDINATOR_QUERY_RUN_H_
+#define KINDRED_COORDINATOR_QUERY_RUN_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "routing/job.h"
+#include "script/script_queries.h"
+#include "coordinator/coordinator_parts.h"
+
+namespace kindred {
+
+class QueryRun : public std::enable_shared_from_this<QueryRun> {
+ public:
+  // `error` has its code word; empty: all queries are answered.
+  using Then = std::function<void(std::string_view error, const Turn&)>;
+
+  // `job` is that of the script.
+  QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries, Then then);
+
+  // May end at once.
+  void Run(const Turn& turn);
+
+ private:
+  using OnReply = void (QueryRun::*)(const ReplyNode& reply, std::string_view bytes, const Turn& turn);
+
+  void Step(const Turn& turn);
+  void Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn);
+  void BeginRange();
+  void ReadPage(const Turn& turn);
+  void OnPage(const ReplyNode& page, std::string_view bytes, const Turn& turn);
+  void RunCommand(const Turn& turn);
+  void OnCommand(const ReplyNode& reply, std::string_view bytes, const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  const Consistency consistency_;
+  const std::shared_ptr<const ScriptCaller> caller_;
+  const std::shared_ptr<ScriptQueries> queries_;
+  const Then then_;
+  ScriptQueries::Range range_{.filter = {}, .examine = 0};  // what is left of the one being read
+  bool waits_ = false;                                      // for a reply
+  bool is_stepping_ = false;                                // Run is on the stack
+  std::string error_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_QUERY_RUN_H_

@@ -1,0 +1,117 @@
+#include "coordinator/script_requests.h"
+
+#include <deque>
+#include <vector>
+
+#include "base/hash.h"
+#include "request/locate.h"
+#include "state/room.h"
+#include "resp/errors.h"
+#include "script/eval_commands.h"
+#include "script/script_call.h"
+#include "script/script_row.h"
+
+namespace kindred {
+namespace {
+
+bool IsBySha(const CommandRow& row) { return row.name.starts_with("evalsha"); }
+bool IsFunction(const CommandRow& row) { return row.name.starts_with("fcall"); }
+bool IsReadOnly(const CommandRow& row) { return row.name.ends_with("_ro"); }
+bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "eval_ro"; }
+
+// The text that is to run, where the command has one.
+std::string_view TextOf(const CommandRow& row, Args args) {
+  return IsEval(row) ? args[1] : ScriptOf(row);
+}
+
+std::string ErrorOfFlags(const CoordinatorParts& parts, const Request& request, const Script& script,
+                         const Turn& turn) {
+  const bool may_write = script.has_flags && !script.no_writes;
+  if (may_write && !script.allow_oom && RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone) {
+    return std::string(kOutOfMemory);
+  }
+  if (may_write && parts.min_replicas.AreLacking(*turn.view, *request.row, request.args)) {
+    return std::string(kNoReplicas);
+  }
+  if (script.no_cluster && request.cluster_face) {
+    return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
+  }
+  if (IsReadOnly(*request.row) && may_write) {
+    return "ERR Can not execute a script with write flag using *_ro command.";
+  }
+  return {};
+}
+
+struct OwnedCall {
+  std::unique_ptr<const std::string> sha;  // the words see it, also after a move
+  std::unique_ptr<ScriptWords> words;
+};
+
+OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Command& command,
+                       const GroupRequest& request, uint64_t id, const Turn& turn) {
+  const Args args = command.args;
+  OwnedCall owned;
+  ScriptCall call;
+  call.is_function = IsFunction(*command.row);
+  const std::string_view text = TextOf(*command.row, args);
+  const bool is_named = text.empty() && !IsEval(*command.row);
+  owned.sha = std::make_unique<const std::string>(is_named ? std::string(args[1]) : Sha1Hex(text));
+  call.sha = *owned.sha;
+  // While it waits for another its text may be forgotten.
+  if (request.follows != 0 || parts.scripts.Find(call.sha) == nullptr) call.source = text;
+  call.read_only = IsReadOnly(*command.row);
+  call.is_full = RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone;
+  call.lacks_replicas = parts.min_replicas.AreLacking(*turn.view, *command.row, args);
+  call.db = command.db;
+  const KeyRange keys = KeysOf(*command.row, args);
+  call.declared = static_cast<uint32_t>(keys.count);
+  call.seed = Hash64(std::to_string(id), parts.clock.actor() ^ turn.time_ms);
+  call.time_us = (turn.time_ms - parts.time.set_back_ms()) * 1000;
+  call.user = request.user;
+  for (size_t i = 0; i < keys.count; ++i) call.keys.push_back({args[keys.At(i)], command.db});
+  const bool is_own = !ScriptOf(*command.row).empty();
+  call.arguments = args.subspan((is_own ? 1 : 3) + keys.count);
+  owned.words = std::make_unique<ScriptWords>(call);
+  return owned;
+}
+
+}  // namespace
+
+std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn) {
+  Scripts& scripts = parts.scripts;
+  std::string error;
+  std::shared_ptr<const Script> script;
+  if (request.cluster_face && !InOneSlot(*request.row, request.args, turn.view->topology())) {
+    error = kCrossSlot;
+  } else if (IsFunction(*request.row)) {
+    script = scripts.libraries()->Find(request.args[1]);
+    if (script == nullptr) error = kNoFunction;
+  } else if (IsBySha(*request.row)) {
+    script = scripts.Find(request.args[1]);
+    if (script == nullptr) error = kNoScript;
+  } else if (request.cluster_face && !ScriptOf(*request.row).empty()) {
+    error = kNotInCluster;
+  } else if (const auto added = scripts.Add(TextOf(*request.row, request.args), false);
+             added.ok()) {
+    script = *added;
+  } else {
+    error = std::string(added.status().message());
+  }
+  return script == nullptr ? error : ErrorOfFlags(parts, request, *script, turn);
+}
+
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const GroupRequest& request,
+                                            uint64_t id, const Turn& turn) {
+  std::vector<GroupRequest::Command> commands = request.commands;
+  std::deque<OwnedCall> calls;
+  for (GroupRequest::Command& command : commands) {
+    if (command.row->kind != RowKind::kScript) continue;
+    calls.push_back(CallOfScript(parts, command, request, id, turn));
+    command.row = &ScriptRow();
+    command.args = calls.back().words->args();
+  }
+  return LocateCommands(turn.view->topology(), commands, request.watches, request.multi,
+                        request.protocol);
+}
+
+}  // namespace kindred

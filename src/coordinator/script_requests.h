@@ -1,0 +1,26 @@
+// EVAL, FCALL and their like, from the form in which clients send them to the one in which nodes
+// give them to each other (script/script_call.h). Any loop.
+#ifndef KINDRED_COORDINATOR_SCRIPT_REQUESTS_H_
+#define KINDRED_COORDINATOR_SCRIPT_REQUESTS_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "request/operation.h"
+#include "request/request.h"
+#include "coordinator/coordinator_parts.h"
+
+namespace kindred {
+
+// What is wrong with a script that comes by itself; empty: nothing. A new one is known afterwards.
+std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn);
+
+// `id`: of the request, by which its scripts have other random numbers than all others.
+// REQUIRES: the arguments have passed their rows' checks.
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const GroupRequest& request,
+                                            uint64_t id, const Turn& turn);
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_SCRIPT_REQUESTS_H_

@@ -1,0 +1,79 @@
+#include "coordinator/transaction_parts.h"
+
+#include <array>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "resp/reply_parser.h"
+#include "store/keys.h"
+
+namespace kindred {
+
+TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology)
+    : whole_(std::move(whole)) {
+  std::map<uint32_t, std::vector<size_t>> by_vnode;
+  for (size_t i = 0; i < whole_->keys.size(); ++i) {
+    by_vnode[topology.VnodeOf(SplitRecordKey(whole_->keys[i])->slot)].push_back(i);
+  }
+  for (const auto& [vnode, keys] : by_vnode) {
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (i % kKeysMax == 0) parts_.emplace_back();
+      parts_.back().push_back(keys[i]);
+    }
+  }
+}
+
+std::shared_ptr<const Commands> TransactionParts::HoldOf(size_t part, const std::string& decision,
+                                                         const Turn& turn) const {
+  std::deque<std::array<std::string_view, 2>> args;
+  std::vector<GroupRequest::Command> reads;
+  for (size_t i : parts_[part]) {
+    const auto key = SplitRecordKey(whole_->keys[i]);
+    args.push_back({RecordRow().name, key->key});
+    reads.push_back({&RecordRow(), args.back(), key->db});
+  }
+  return LocateCommands(turn.view->topology(), reads, {}, true, whole_->protocol, decision);
+}
+
+bool TransactionParts::ReadHeld(size_t part, std::string_view reply, std::span<Record> seen) const {
+  ReplyNode records;
+  const auto used = ParseReply(reply, &records);
+  const std::vector<size_t>& keys = parts_[part];
+  if (!used.ok() || !used->has_value() || records.items.size() != keys.size()) return false;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!RecordOfReply(records.items[i], &seen[keys[i]])) return false;
+  }
+  return true;
+}
+
+std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std::string& decision,
+                                                          std::span<const Record> seen,
+                                                          std::span<const Change> changes,
+                                                          const Rules& rules,
+                                                          const Turn& turn) const {
+  const std::vector<size_t>& keys = parts_[part];
+  std::vector<std::string> encoded(keys.size());
+  std::vector<std::array<std::string_view, 3>> args(keys.size());
+  std::vector<GroupRequest::Command> writes;
+  std::vector<GroupRequest::Watch> watches;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const auto key = SplitRecordKey(whole_->keys[keys[i]]);
+    const Record& record = seen[keys[i]];
+    const bool existed = NewestLive(record, turn.time_ms) != nullptr;
+    watches.push_back({key->key, key->db, record.context, existed});
+    const Change& change = changes[keys[i]];
+    if (change.what == Change::What::kNone) continue;
+    if (change.what == Change::What::kDelete && !existed) continue;
+    ByteWriter out(&encoded[i]);
+    change.Encode(out);
+    args[i] = {ChangeRow().name, key->key, encoded[i]};
+    writes.push_back({&ChangeRow(), args[i], key->db});
+  }
+  if (!writes.empty() && !rules.keep_unchanged) watches.clear();
+  return LocateCommands(turn.view->topology(), writes, watches, true, whole_->protocol, decision);
+}
+
+}  // namespace kindred

@@ -1,0 +1,100 @@
+#include "loop/held_leases.h"
+
+#include <algorithm>
+#include <utility>
+
+
+namespace kindred {
+namespace {
+
+// A node is asked for a lease no sooner again than this; than that, if it gave none.
+constexpr uint64_t kPauseUs = 5000;
+constexpr uint64_t kNonePauseUs = 50'000;
+
+}  // namespace
+
+// The step first: if it is the record's, then it is one of the view that is looked at afterwards.
+bool HeldLeases::Cover(CachedRecord& entry, uint32_t vnode, const Turn& turn) {
+  return entry.in_step != 0 && entry.in_step == parts_.steps.Of(vnode) &&
+         parts_.steps.view_version() == turn.view->version() && IsSettled(entry) &&
+         Covers(vnode, turn);
+}
+
+// A version that is not decided may yet be overtaken by one that a majority has, and this node not.
+bool HeldLeases::IsSettled(CachedRecord& entry) const {
+  if (entry.settled || !parts_.settings.rules.confirm_undecided) return true;
+  const Version* newest = Newest(entry.record);
+  entry.settled = newest == nullptr || !newest->guarded ||
+                  parts_.clock.IsDecided(newest->dot, parts_.store.durable());
+  return entry.settled;
+}
+
+// Where more than one vouches there are none: what a majority of others has would have to wait for
+// all readers, too.
+bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
+  const auto vouchers = turn.view->VouchersOf(vnode);
+  if (parts_.settings.lease_ms == 0 || vouchers.size() != 1) return false;
+  Held& held = Of(vouchers.front());
+  const bool is_closed = std::ranges::binary_search(held.closed, vnode);
+  if (turn.steady_us >= held.ask_again_us && (is_closed || EndsSoon(held, turn))) {
+    held.wanted = wanted_ = true;
+  }
+  const bool lasts = turn.steady_us < held.until_us || !parts_.settings.rules.leases_end;
+  return held.until_us != 0 && lasts && !is_closed && !parts_.leases.IsSuspended(turn.steady_us);
+}
+
+bool HeldLeases::EndsSoon(const Held& held, const Turn& turn) const {
+  return held.until_us < turn.steady_us + parts_.settings.lease_ms * 1000 / 4;
+}
+
+HeldLeases::Held& HeldLeases::Of(Peer peer) {
+  const auto found = std::ranges::find(held_, peer, &Held::peer);
+  if (found != held_.end()) return *found;
+  held_.emplace_back().peer = peer;
+  return held_.back();
+}
+
+bool HeldLeases::WantsEndTurn() const { return wanted_ || parts_.steps.WantsToHear(); }
+
+// Whose log is slow asks for none: it could not say in time that it has taken a write.
+void HeldLeases::EndTurn(const Turn& turn) {
+  for (Peer peer : parts_.steps.TakeToHear()) Of(peer).wanted = true;
+  wanted_ = false;
+  const bool lease = parts_.settings.lease_ms != 0 && !parts_.disk.log_is_slow(turn.now_ms);
+  for (Held& held : held_) {
+    if (!std::exchange(held.wanted, false) || !turn.view->link_up(held.peer)) continue;
+    held.question = ++last_question_;
+    held.asked_us = turn.steady_us;
+    held.ask_again_us = turn.steady_us + kNonePauseUs;
+    turn.out->sends.push_back(
+        {held.peer, turn.loop,
+         LeaseAsk{held.question, parts_.steps.Known(held.peer), lease, turn.view->epoch()}});
+  }
+}
+
+std::optional<uint64_t> HeldLeases::OnLease(Peer from, Lease&& lease, const Turn& turn) {
+  parts_.clock.Learn(lease.decided);
+  if (!parts_.settings.rules.heed_changes) {
+    lease.all = false;
+    lease.changed.clear();
+  }
+  if (!parts_.settings.rules.heed_closed) lease.closed.clear();
+  if (!parts_.steps.Hear(from, lease)) return {};
+  Held& held = Of(from);
+  if (held.question != lease.id) return {};
+  const uint64_t begin_us =
+      parts_.settings.rules.lease_from_asking ? held.asked_us : turn.steady_us;
+  if (lease.lease_us != 0) {
+    held.until_us = begin_us + Leases::ReaderPart(lease.lease_us);
+    held.ask_again_us = held.asked_us + kPauseUs;
+    held.closed = std::move(lease.closed);
+    std::ranges::sort(held.closed);
+  }
+  return (turn.steady_us - held.asked_us) / 1000;
+}
+
+void HeldLeases::OnLinkDown(Peer peer) {
+  std::erase_if(held_, [peer](const Held& held) { return held.peer == peer; });
+}
+
+}  // namespace kindred

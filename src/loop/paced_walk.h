@@ -1,0 +1,49 @@
+// Reads the store in the background, one page at a time. After each page it rests in proportion to
+// the page, so that clients have the disk and the loop, too. Its owner says where each page begins.
+//
+// Owned by a part of one loop.
+#ifndef KINDRED_LOOP_PACED_WALK_H_
+#define KINDRED_LOOP_PACED_WALK_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "loop/waits.h"
+
+namespace kindred {
+
+class PacedWalk {
+ public:
+  struct Pace {
+    size_t bytes_per_ms = SIZE_MAX;    // that are read of the disk
+    size_t entries_per_ms = SIZE_MAX;  // that the loop looks at
+  };
+
+  PacedWalk(Waits& waits, Pace pace, Waits::ThenWithPage on_page)
+      : waits_(waits), pace_(pace), on_page_(std::move(on_page)) {}
+  PacedWalk(const PacedWalk&) = delete;
+
+  bool is_reading() const { return is_reading_; }
+  bool MayRead(const Turn& turn) const { return !is_reading_ && turn.now_ms >= read_at_ms_; }
+  // REQUIRES: !is_reading()
+  void Read(Outbox::Scan scan, const Turn& turn);
+  // In the place of the rest that the last page has asked for.
+  void RestUntil(uint64_t at_ms) { read_at_ms_ = at_ms; }
+  // The page that is being read, if any, is of no use any more: the owner does not get it.
+  void Discard() { is_discarded_ = is_reading_; }
+
+ private:
+  void OnPage(Page&& page, const Turn& turn);
+
+  Waits& waits_;
+  const Pace pace_;
+  const Waits::ThenWithPage on_page_;
+  bool is_reading_ = false;
+  bool is_discarded_ = false;
+  uint64_t read_at_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_LOOP_PACED_WALK_H_

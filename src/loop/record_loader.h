@@ -1,0 +1,89 @@
+// Finds records for one loop, and keeps what waits for those that have to come from the disk.
+//
+// Owned by its loop.
+#ifndef KINDRED_LOOP_RECORD_LOADER_H_
+#define KINDRED_LOOP_RECORD_LOADER_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "loop/held_records.h"
+#include "replica/awaited_keys.h"
+#include "replica/replica.h"
+#include "request/turn.h"
+#include "state/dot_clock.h"
+#include "state/lease_keeper.h"
+#include "state/stripes.h"
+
+namespace kindred {
+
+class RecordLoader {
+ public:
+  using Deferred = std::function<void(const Turn&)>;
+
+  // All of them outlive it. `out` is the loop's.
+  RecordLoader(Stripes& stripes, DotClock& clock, LeaseKeeper& lease_keeper, Outbox& out)
+      : stripes_(stripes), clock_(clock), lease_keeper_(lease_keeper), out_(out) {}
+
+  // The key's entry; null if its record has to come from the disk, or others wait for that: then
+  // what `later()` gives, a Deferred, runs when it is there, in turn. Only then is it asked for, so
+  // that nothing is copied for a record that is here. REQUIRES: the stripe's lock.
+  template <typename Later>
+  CachedRecord* FindOrDefer(Stripe& stripe, const std::string& key, const Later& later) {
+    CachedRecord* entry = FindUnlessLoading(stripe, key);
+    if (entry != nullptr) return entry;
+    std::string to_load = key;  // what comes later may take the key with it
+    DeferUntilLoaded(stripe, std::move(to_load), later());
+    return nullptr;
+  }
+  // The same for several keys; the entries stay where they are as long as they are held on to.
+  template <typename Later>
+  std::optional<HeldRecords> FindAllOrDefer(Stripe& stripe, std::span<const std::string> keys,
+                                            const Later& later) {
+    const auto later_with_all = [&]() -> Deferred {
+      if (keys.size() == 1) return later();
+      auto awaited = std::make_shared<AwaitedKeys::Hold>();
+      for (const std::string& key : keys) awaited->Add(stripe.awaited(), key);
+      return [awaited, again = later()](const Turn& turn) { again(turn); };
+    };
+    HeldRecords held;
+    for (const std::string& key : keys) {
+      CachedRecord* entry = FindOrDefer(stripe, key, later_with_all);
+      if (entry == nullptr) return {};
+      held.Add(entry);
+    }
+    return held;
+  }
+  bool IsLoading(std::string_view key) const { return !loading_.empty() && loading_.contains(key); }
+  void OnLoaded(const std::string& key, Found found, std::string_view value, const Turn& turn);
+
+  // Merges a copy into an entry, whose stripe's lock is held.
+  Answered TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate, const Turn& turn);
+
+ private:
+  struct Loading {
+    uint64_t ticket = 0;  // replica/loads.h
+    std::vector<Deferred> waiting;
+  };
+
+  CachedRecord* FindUnlessLoading(Stripe& stripe, const std::string& key);
+  void DeferUntilLoaded(Stripe& stripe, std::string key, Deferred again);
+
+  Stripes& stripes_;
+  DotClock& clock_;
+  LeaseKeeper& lease_keeper_;
+  Outbox& out_;
+  std::map<std::string, Loading, std::less<>> loading_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_LOOP_RECORD_LOADER_H_

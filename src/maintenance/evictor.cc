@@ -1,0 +1,251 @@
+#include "maintenance/evictor.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "store/keys.h"
+#include "command/run_command.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kPerMs = 100;  // keys that are evicted,
+constexpr size_t kPerTickMin = 500;
+constexpr size_t kPerTickMax = 2000;
+constexpr size_t kGoingMax = 1000;  // on their way
+constexpr size_t kAskedMore = 20;   // keys than are to go
+constexpr uint64_t kUseAnswerMs = 100;
+constexpr uint64_t kUsesMs = 100;       // the clock of uses is as fine as that
+constexpr uint64_t kAskedMs = 600'000;  // so long others' interest lasts
+constexpr uint64_t kFirstLookMs = 100;  // a limit is new, and the data not counted yet
+constexpr uint64_t kStuckMs = 1000;     // without any key that goes
+constexpr uint64_t kQuietMs = 1000;     // then the disk may tidy up
+constexpr uint64_t kWorthFreeing = 1 << 20;
+constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, above it
+
+}  // namespace
+
+Evictor::Evictor(const Parts& parts)
+    : parts_(parts), counter_({parts.store, parts.stripes, parts.flushes, parts.waits}), victims_({parts.store, parts.stripes, parts.flushes, parts.waits}, [this](const Turn& turn) { OnVictimsFound(turn); }) {}
+
+void Evictor::OnTick(const Turn& turn) {
+  if (turn.loop != 0) return;
+  may_evict_ = std::clamp<size_t>(kPerMs * (turn.now_ms - now_ms_), kPerTickMin, kPerTickMax);
+  now_ms_ = turn.now_ms;
+  Eviction& eviction = parts_.eviction;
+  Heed(eviction.settings(), turn);
+  CountUses(turn);
+  counter_.OnTick(settings_.bytes_max != 0, turn);
+  eviction.set_kept_bytes(parts_.stripes.KeptBytes());
+  if (settings_.bytes_max == 0) return;
+  if (Excess() == 0) {
+    room_ms_ = turn.now_ms;
+    victims_.LookAgain();
+  }
+  if (gone_bytes_ >= kWorthFreeing && turn.now_ms >= gone_ms_ + kQuietMs) {
+    parts_.store.FreeDeleted();
+    gone_bytes_ = 0;
+  }
+  if (!asked_.empty() && turn.now_ms >= ask_until_ms_) Evict(turn);
+  while (Go(turn)) {
+  }
+  const bool refuses = settings_.by == By::kNothing && !turn.view->IsFilling(kSelf);
+  eviction.set_recount(!counter_.is_counted() ? Eviction::Recount::kNot
+                       : refuses              ? Eviction::Recount::kAlways
+                                              : Eviction::Recount::kWhenFull);
+  eviction.set_room(FindRoom(turn));
+}
+
+void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
+  if (settings == settings_) return;
+  settings_ = settings;
+  heeded_ms_ = room_ms_ = turn.now_ms;
+  count_uses_ms_ = 0;
+  asked_.clear();
+  victims_.Set(settings);
+  if (settings.bytes_max != 0) return;
+  // The last tick under the old limit may have set these after the limit was removed.
+  parts_.eviction.set_recount(Eviction::Recount::kNot);
+  parts_.eviction.set_room(Eviction::Room::kSome);
+}
+
+// --- how keys are used
+
+void Evictor::CountUses(const Turn& turn) {
+  if (turn.now_ms < count_uses_ms_) return;
+  count_uses_ms_ = turn.now_ms + kUsesMs;
+  if (const By by = parts_.eviction.TakeAsked(); by != By::kNothing) {
+    asked_by_ = by;
+    asked_until_ms_ = turn.now_ms + kAskedMs;
+  }
+  KeyUses::By by = CountedBy(settings_.by);
+  if (by == KeyUses::By::kNothing && settings_.bytes_max != 0) by = KeyUses::By::kTime;
+  if (by == KeyUses::By::kNothing && turn.now_ms < asked_until_ms_) by = CountedBy(asked_by_);
+  if (by == KeyUses::By::kNothing && counted_by_ == by) return;
+  counted_by_ = by;
+  const KeyUses::Rules rules{by, settings_.lfu_log_factor, settings_.lfu_decay_minutes};
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    Stripe& stripe = parts_.stripes[index];
+    std::lock_guard lock(stripe.mutex());
+    stripe.uses().Set(rules, turn.now_ms);
+  }
+}
+
+void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
+  const By by = ask.by_frequency ? By::kFrequency : By::kTime;
+  parts_.eviction.NoteAsked(by);
+  UseTell tell{ask.id, {}};
+  for (const std::string& key : ask.keys) {
+    tell.worth.push_back(victims_.WorthOf(key, by, turn));
+  }
+  turn.out->answers.push_back({link, 0, std::move(tell)});
+}
+
+// --- how much there is
+
+uint64_t Evictor::Excess() const {
+  const uint64_t kept = parts_.eviction.kept_bytes() + Eviction::kLeastRecordBytes;
+  return kept - std::min(kept, settings_.bytes_max);
+}
+
+// Others with the same limit see the same.
+uint64_t Evictor::Wanted(const Turn& turn) const {
+  const uint64_t excess = Excess();
+  const uint64_t share = excess / turn.view->replicas() + (excess == 0 ? 0 : 1);
+  return share - std::min(share, going_bytes_);
+}
+
+Eviction::Room Evictor::FindRoom(const Turn& turn) const {
+  using Room = Eviction::Room;
+  const uint64_t excess = Excess();
+  const bool is_new = !counter_.is_counted() && turn.now_ms < heeded_ms_ + kFirstLookMs;
+  if (is_new) return Room::kScarce;
+  if (excess == 0 || turn.view->IsFilling(kSelf)) return Room::kSome;
+  if (settings_.by == By::kNothing || victims_.finds_nothing()) return Room::kNone;
+  if (excess <= settings_.bytes_max / 20 + kScarceBytes) return Room::kSome;
+  const bool is_stuck = turn.now_ms >= std::max(room_ms_, gone_ms_) + kStuckMs;
+  return is_stuck ? Room::kNone : Room::kScarce;
+}
+
+// --- what goes
+
+void Evictor::OnVictimsFound(const Turn& turn) {
+  // There is no key, and yet there are bytes: then these were counted wrongly.
+  if (victims_.finds_nothing() && !settings_.only_volatile) counter_.CountAnew();
+  while (Go(turn)) {
+  }
+}
+
+// True: some went at once, and more may.
+bool Evictor::Go(const Turn& turn) {
+  const bool may = settings_.by != By::kNothing && may_evict_ > 0 && asked_.empty() &&
+                   going_.size() < kGoingMax && !parts_.disk.failed() &&
+                   !turn.view->IsFilling(kSelf);
+  const uint64_t wanted = may ? Wanted(turn) : 0;
+  if (wanted == 0) return false;
+  to_go_ = std::min(wanted / victims_.mean_bytes() + 1, may_evict_);
+  if (!victims_.Find(to_go_, turn)) return false;
+  const bool asks = victims_.GoesByUse() && turn.view->replicas() > 1;
+  chosen_ = victims_.Take(asks ? 2 * to_go_ + kAskedMore : to_go_, turn);
+  std::erase_if(chosen_, [this](const auto& key) { return going_.contains(key.record_key); });
+  if (asks && Ask(turn)) return false;
+  return Evict(turn);
+}
+
+// As they may know better. False: there is nobody.
+bool Evictor::Ask(const Turn& turn) {
+  for (uint32_t i = 0; i < chosen_.size(); ++i) {
+    for (Peer peer : turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(chosen_[i].record_key))) {
+      if (peer != kSelf && turn.view->alive(peer)) asked_[peer].push_back(i);
+    }
+  }
+  spared_above_ = 0;
+  for (const Victims::Key& key : chosen_) spared_above_ = std::max(spared_above_, key.worth);
+  ask_until_ms_ = turn.now_ms + kUseAnswerMs;
+  ++last_ask_;
+  for (const auto& [peer, indexes] : asked_) {
+    UseAsk ask{last_ask_, settings_.by == By::kFrequency, {}};
+    for (uint32_t i : indexes) ask.keys.push_back(chosen_[i].record_key);
+    turn.out->sends.push_back({peer, turn.loop, std::move(ask)});
+  }
+  return !asked_.empty();
+}
+
+void Evictor::OnUseTell(Peer from, const UseTell& tell, const Turn& turn) {
+  const auto found = asked_.find(from);
+  if (tell.id != last_ask_ || found == asked_.end()) return;
+  if (tell.worth.size() != found->second.size()) return;
+  for (size_t i = 0; i < tell.worth.size(); ++i) {
+    uint32_t& worth = chosen_[found->second[i]].worth;
+    worth = std::max(worth, tell.worth[i]);
+  }
+  asked_.erase(found);
+  if (!asked_.empty()) return;
+  Spare(turn);
+  Evict(turn);
+  Go(turn);
+}
+
+// What others use more than this node any of those that it has chosen; but for a few, so that there
+// is an end to it.
+void Evictor::Spare(const Turn& turn) {
+  std::ranges::stable_sort(chosen_, {}, &Victims::Key::worth);
+  const size_t go_anyway = chosen_.size() / 16 + 1;
+  while (chosen_.size() > go_anyway && chosen_.back().worth > spared_above_) {
+    victims_.Heed(chosen_.back().record_key, chosen_.back().worth, turn);
+    chosen_.pop_back();
+  }
+}
+
+// False: there was none.
+bool Evictor::Evict(const Turn& turn) {
+  asked_.clear();
+  std::ranges::stable_sort(chosen_, {}, &Victims::Key::worth);
+  const size_t count = std::min(to_go_, chosen_.size());
+  may_evict_ -= std::min(may_evict_, count);
+  for (size_t i = 0; i < count; ++i) {
+    const Victims::Key& key = chosen_[i];
+    going_.emplace(key.record_key, key.bytes);
+    going_bytes_ += key.bytes;
+    EvictKey(key.record_key, turn);
+  }
+  parts_.eviction.set_kept_bytes(parts_.stripes.KeptBytes());
+  return count > 0;
+}
+
+void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
+  const auto parts = SplitRecordKey(record_key);
+  CHECK(parts.has_value());
+  const std::string_view args[] = {EvictRow().name, parts->key, settings_.only_volatile ? "volatile" : "any"};
+  const Consistency consistency;
+  const Request request{
+      .row = &EvictRow(), .args = args, .db = parts->db, .consistency = &consistency};
+  std::string reply;
+  Submitted at_once;
+  if (parts_.own_copy.Answer(request, KeysOf(*request.row, args), &reply, &at_once, turn)) {
+    return OnEvicted(record_key, reply.starts_with(":1"));
+  }
+  const auto hear = [this, record_key](JobResult&& result, const Turn&) {
+    OnEvicted(record_key, result.outcome == Outcome::kDone && result.reply.starts_with(":1"));
+  };
+  parts_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear, turn);
+}
+
+void Evictor::OnEvicted(const std::string& record_key, bool is_gone) {
+  const auto found = going_.find(record_key);
+  if (found == going_.end()) return;
+  going_bytes_ -= found->second;
+  if (is_gone) {
+    gone_bytes_ += found->second;
+    gone_ms_ = now_ms_;
+    parts_.eviction.NoteEvicted();
+  }
+  going_.erase(found);
+}
+
+}  // namespace kindred

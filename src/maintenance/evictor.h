@@ -1,0 +1,107 @@
+// Makes room where this node keeps more data than it may (state/eviction.h): evicts the keys that
+// are worth least (maintenance/victims.h), with each tick as many as are too many.
+//
+// Clients read from all replicas, so these are asked about the keys that are to go. Then a key goes
+// as if a client deleted it, through its primary: replicas agree, and forget it (maintenance/settler.h).
+//
+//     this node                          each other replica
+//       |--- UseAsk keys ------------------->|
+//       |<-- UseTell what they are worth ----|
+//       |
+//       |--- _evict key ---> its primary, which may be this node
+//
+// Every node with a limit sees to what it holds itself, whoever is the primary. So the smallest
+// limit of a key's replicas holds for all of them.
+//
+// Each loop's Node has one, which answers others; that of loop 0 evicts.
+#ifndef KINDRED_MAINTENANCE_EVICTOR_H_
+#define KINDRED_MAINTENANCE_EVICTOR_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "state/eviction.h"
+#include "maintenance/kept_counter.h"
+#include "request/operation.h"
+#include "maintenance/victims.h"
+#include "replica/key_uses.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "state/disk_health.h"
+#include "state/flush_watermarks.h"
+#include "loop/waits.h"
+#include "routing/own_copy.h"
+#include "routing/router.h"
+
+namespace kindred {
+
+class Evictor {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    Store& store;
+    Stripes& stripes;
+    const DiskHealth& disk;
+    FlushWatermarks& flushes;
+    Eviction& eviction;
+    Waits& waits;
+    OwnCopy& own_copy;
+    Router& router;
+  };
+  explicit Evictor(const Parts& parts);
+
+  void OnTick(const Turn& turn);
+  void OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn);
+  void OnUseTell(Peer from, const UseTell& tell, const Turn& turn);
+
+ private:
+  using By = EvictionSettings::By;
+
+  void Heed(const EvictionSettings& settings, const Turn& turn);
+  void CountUses(const Turn& turn);
+  Eviction::Room FindRoom(const Turn& turn) const;
+  uint64_t Excess() const;
+  uint64_t Wanted(const Turn& turn) const;
+
+  void OnVictimsFound(const Turn& turn);
+  bool Go(const Turn& turn);
+  bool Ask(const Turn& turn);
+  void Spare(const Turn& turn);
+  bool Evict(const Turn& turn);
+  // Has the key's primary delete it. OnEvicted hears what has come of it, maybe at once.
+  void EvictKey(const std::string& record_key, const Turn& turn);
+  void OnEvicted(const std::string& record_key, bool is_gone);
+
+  const Parts parts_;
+  KeptCounter counter_;
+  Victims victims_;
+  EvictionSettings settings_;
+  uint64_t heeded_ms_ = 0;  // since when they hold
+
+  KeyUses::By counted_by_ = KeyUses::By::kNothing;
+  By asked_by_ = By::kNothing;  // another node counts on it
+  uint64_t asked_until_ms_ = 0;
+  uint64_t count_uses_ms_ = 0;
+
+  size_t may_evict_ = 0;              // until the next tick, so that no client waits long for it
+  std::vector<Victims::Key> chosen_;  // some more than are to go
+  size_t to_go_ = 0;
+  uint32_t spared_above_ = 0;  // this worth
+  uint64_t last_ask_ = 0;
+  std::map<Peer, std::vector<uint32_t>> asked_;  // who has not answered yet, of which of them
+  uint64_t ask_until_ms_ = 0;
+
+  absl::flat_hash_map<std::string, size_t> going_;  // bytes, by record key
+  uint64_t going_bytes_ = 0;
+  uint64_t now_ms_ = 0;
+  uint64_t room_ms_ = 0;     // when there was some,
+  uint64_t gone_ms_ = 0;     // and when a key went
+  uint64_t gone_bytes_ = 0;  // that the disk has not been told to free
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_EVICTOR_H_

@@ -1,0 +1,69 @@
+#include "maintenance/filler.h"
+
+#include <algorithm>
+#include <vector>
+
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kFillerAgainMs = 50;
+
+}  // namespace
+
+void Filler::OnMended(const std::string& key, bool is_filled, uint64_t now_ms) {
+  if (is_filled) return parts_.counters.NoteFilled();
+  again_.emplace_back(now_ms + kFillerAgainMs, key);
+}
+
+void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
+  while (!again_.empty() && now_ms >= again_.front().first) {
+    keys->push_back(std::move(again_.front().second));
+    again_.pop_front();
+  }
+}
+
+void Filler::Charge(size_t bytes, uint64_t now_ms) {
+  charged_until_us_ = std::max(charged_until_us_, now_ms * 1000) +
+                      bytes * 1'000'000 / parts_.settings.move_rate_bytes;
+}
+
+void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
+  const Rules& rules = parts_.settings.rules;
+  const bool waits = turn.view->topology().is_moving() ? rules.fill_moved : rules.fill_first;
+  if (!waits) return parts_.cluster.EndFilling(turn.view->epoch());
+  if (turn.view->epoch() != epoch_) {
+    epoch_ = turn.view->epoch();
+    compared_.clear();
+    filled_from_.clear();
+    complete_.reset();
+  }
+  if (parts_.cluster.filled_epoch() == epoch_) return;
+  if (is_idle) filled_from_.merge(compared_);
+  const bool is_at_rest = anti_entropy.IsAtRest();
+  bool is_open = false;
+  for (Peer peer : turn.view->members()) {
+    const bool is_source =
+        peer != kSelf && turn.view->link_up(peer) && !filled_from_.contains(peer);
+    if (!is_source) continue;
+    is_open = true;
+    if (is_at_rest && !compared_.contains(peer)) anti_entropy.CompareWith(peer);
+  }
+  if (is_open || !is_idle || !HasEnough(*turn.view)) return;
+  if (!complete_.has_value()) complete_ = parts_.store.last_sequence();
+  if (parts_.store.durable() >= *complete_) parts_.cluster.EndFilling(turn.view->epoch());
+}
+
+// What a majority has acknowledged, with this node's earlier life or without this node, one of
+// those has that it was filled from.
+bool Filler::HasEnough(const ClusterView& view) const {
+  std::vector<Peer> sources(filled_from_.begin(), filled_from_.end());
+  sources.push_back(kSelf);
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    const bool lacks = view.HasToFill(vnode) && !view.ReplicasOf(vnode).MeetsEachMajority(sources);
+    if (lacks) return false;
+  }
+  return true;
+}
+
+}  // namespace kindred

@@ -1,0 +1,361 @@
+#include "maintenance/healer.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+#include <functional>
+
+#include "replica/stored_entries.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kHealerPageEntries = 1000;
+// Who is asked about a page, and holds some more, is to answer with one.
+constexpr uint32_t kAnswerEntries = 1500;
+// A tenth of the loop's time.
+constexpr PacedWalk::Pace kHealerPace{.bytes_per_ms = 64u << 10, .entries_per_ms = 100};
+constexpr size_t kMendedMax = 64;                // keys at a time
+constexpr size_t kCountedAhead = 64;             // vnodes, beside what is asked for
+constexpr size_t kToMendMax = 1000;              // that wait for it
+
+// Of a stored record, as it is after its database's flushes.
+SlotDigests::Item DigestItemOf(const Entry& entry, const FlushWatermarks& flushes) {
+  Record record = RecordOfEntry(entry);
+  return DigestItemOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
+}
+
+// What has died while a replica was away could not go (maintenance/settler.h). Who counts these slots for
+// the comparison finds it.
+void ForgetSlotsWithDead(Stripes& stripes) {
+  for (uint32_t index = 0; index < stripes.size(); ++index) {
+    Stripe& stripe = stripes[index];
+    std::lock_guard lock(stripe.mutex());
+    stripe.digests().ForgetDead();
+  }
+}
+
+}  // namespace
+
+Healer::Healer(const Parts& parts, uint32_t loop)
+    : parts_(parts), loop_(loop), anti_entropy_(*this), filler_({parts.settings, parts.store, parts.cluster, parts.counters}), pages_(parts.waits, kHealerPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+
+void Healer::OnLinkUp(Peer peer) {
+  if (parts_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
+  ForgetSlotsWithDead(parts_.stripes);
+  anti_entropy_.CompareWith(peer);
+}
+
+// Who has not counted for a while has missed what was written then, though its links were up. Who
+// has lost its disk sees to itself until it is filled. With each view keys may have another
+// primary, which has not kept in mind what of them is dead.
+void Healer::NoteReturns(const ClusterView& view) {
+  if (view.version() == view_version_) return;
+  view_version_ = view.version();
+  for (Peer peer : view.members()) {
+    if (peer == kSelf) continue;
+    if (!view.alive(peer) || view.IsFilling(peer)) {
+      passed_over_.insert(peer);
+    } else if (passed_over_.erase(peer) > 0) {
+      ForgetSlotsWithDead(parts_.stripes);
+      anti_entropy_.CompareWith(peer);
+    }
+  }
+  std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
+  if (passed_over_.empty()) ForgetSlotsWithDead(parts_.stripes);
+}
+
+void Healer::OnTick(const Turn& turn) {
+  if (loop_ == 0 && walks_.empty()) CountUntimed();
+  if (loop_ == 0 && walks_.empty()) CountFlushed();
+  ReadPage(turn);
+  if (loop_ != 0) return;
+  const uint64_t every_ms = parts_.settings.anti_entropy_ms;
+  if (every_ms != 0) NoteReturns(*turn.view);
+  if (every_ms != 0 && turn.now_ms >= compare_at_ms_) {
+    if (compare_at_ms_ != 0) {
+      for (Peer peer : turn.view->members()) {
+        if (peer != kSelf && turn.view->link_up(peer)) anti_entropy_.CompareWith(peer);
+      }
+    }
+    compare_at_ms_ = turn.now_ms + every_ms;
+  }
+  const bool fills = turn.view->has_to_fill();
+  // Also when all has moved meanwhile: no comparison begins while a key is left.
+  filler_.TakeDue(turn.now_ms, &to_mend_);
+  if (fills) filler_.OnTick(anti_entropy_, IsIdle(), turn);
+  anti_entropy_.OnTick(turn.now_ms);
+  parts_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
+  const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
+  while (may_go_on && !to_mend_.empty() &&
+         mending_ < (fills ? filler_.pace().at_once() : kMendedMax)) {
+    const std::string key = std::move(to_mend_.front());
+    to_mend_.pop_front();
+    filler_.pace().OnBegun(key, turn.steady_us);
+    ++mending_;
+    parts_.reader.Mend(key, std::bind_front(&Healer::OnMended, this), turn);
+  }
+  TickRequested(turn);
+}
+
+// --- what clients ask for
+
+void Healer::TickRequested(const Turn& turn) {
+  if (const auto report = parts_.requested_repair.TakeNew()) BeginRequested(*report, turn);
+  if (!requested_.has_value()) return;
+  RepairReport& report = requested_->report;
+  report.vnodes_left = anti_entropy_.vnodes_left();
+  report.vnodes = std::max(report.vnodes, report.vnodes_left);
+  report.healed = std::min(report.differing, parts_.counters.healed_keys() - requested_->healed_before);
+  report.is_running = !anti_entropy_.IsAtRest() || !IsIdle();
+  if (!report.is_running) return EndRequested();
+  parts_.requested_repair.Tell(report);
+}
+
+void Healer::BeginRequested(const RepairReport& report, const Turn& turn) {
+  requested_ = Requested{};
+  requested_->report = report;
+  requested_->healed_before = parts_.counters.healed_keys();
+  for (Peer peer : turn.view->members()) {
+    if (peer == kSelf || VnodesSharedWith(peer).empty()) continue;
+    requested_->open.insert(peer);
+    if (IsReachable(peer)) anti_entropy_.CompareWith(peer);
+  }
+}
+
+void Healer::EndRequested() {
+  RepairReport& report = requested_->report;
+  report.nodes_away = requested_->open.size();
+  const std::vector<uint32_t> vnodes(requested_->vnodes.begin(), requested_->vnodes.end());
+  for (const Counts::Number& number : parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) {
+    report.keys += static_cast<uint64_t>(number.keys);
+  }
+  parts_.requested_repair.Tell(report);
+  requested_.reset();
+}
+
+// Before this node took another's place it held nothing with anybody, and that was soon compared.
+void Healer::OnCompared(Peer peer) {
+  if (parts_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
+  if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
+  ++requested_->report.nodes;
+  const std::vector<uint32_t> shared = VnodesSharedWith(peer);
+  requested_->vnodes.insert(shared.begin(), shared.end());
+}
+
+// --- what the comparison needs
+
+// What follows looks at the latest view, and not the loop's: that one may be replaced only
+// between turns, as the turn refers to it.
+
+// Who is only silent may be busy, and is waited for; his link ends if that takes too long.
+bool Healer::IsReachable(Peer peer) const { return parts_.cluster.view()->link_up(peer); }
+
+std::vector<uint32_t> Healer::VnodesSharedWith(Peer peer) {
+  const auto view = parts_.cluster.view();
+  std::vector<uint32_t> shared;
+  for (uint32_t vnode = 0; vnode < view->topology().vnode_count(); ++vnode) {
+    const ReplicaSet& replicas = view->ReplicasOf(vnode);
+    if (replicas.Has(kSelf) && replicas.Counts(peer)) shared.push_back(vnode);
+  }
+  return shared;
+}
+
+std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
+  const auto [first, last] = parts_.cluster.view()->topology().SlotsOf(vnode);
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  if (auto sums = stripe.digests().Of(first, last)) return VnodeDigests{first, *std::move(sums)};
+  Walk walk{SlotStart(first), SlotStart(last + 1u), 0, {}, 0, {}};
+  for (uint32_t slot = first; slot <= last; ++slot) {
+    const uint64_t count = stripe.digests().BeginCount(static_cast<uint16_t>(slot));
+    if (count != 0) walk.counts.emplace_back(static_cast<uint16_t>(slot), count);
+  }
+  if (!walk.counts.empty()) Start(std::move(walk));
+  return std::nullopt;
+}
+
+// What an older version has written lacks the times at which keys expire. Where that is so a vnode
+// is counted anew, one after the other.
+void Healer::CountUntimed() {
+  for (; timed_stripes_ < parts_.stripes.size(); ++timed_stripes_) {
+    std::optional<uint16_t> slot;
+    {
+      Stripe& stripe = parts_.stripes[timed_stripes_];
+      std::lock_guard lock(stripe.mutex());
+      for (const auto& [where, number] : stripe.counts().all()) {
+        if (number.untimed != 0) slot = std::min(slot.value_or(where.first), where.first);
+      }
+    }
+    if (!slot.has_value()) continue;
+    DigestsOf(parts_.cluster.view()->topology().VnodeOf(*slot));
+    return;
+  }
+}
+
+// What a flush has ended is still on the disk. Who counts a vnode frees it.
+void Healer::CountFlushed() {
+  if (const uint32_t flushes = parts_.flushes.count(); flushes != flushes_) {
+    flushes_ = flushes;
+    to_free_ = 0;
+  }
+  const uint32_t vnodes = parts_.cluster.view()->topology().vnode_count();
+  if (to_free_ > vnodes) return;
+  while (to_free_ < vnodes && walks_.size() < kCountedAhead) DigestsOf(to_free_++);
+  if (to_free_ < vnodes || !walks_.empty()) return;
+  parts_.store.FreeDeleted();
+  ++to_free_;
+}
+
+void Healer::Read(uint64_t id, const std::string& from, const std::string& until) {
+  Start({from, until, 0, {}, 0, {}, id});
+}
+
+// If it has been written since the page was read it is in memory, and looked at again. What the
+// peer lacks it finds itself.
+void Healer::Mend(const RangeTell::Item& theirs) {
+  if (theirs.hash == 0 && !requested_.has_value()) return;
+  Stripe& stripe = parts_.stripes.OfVnode(parts_.cluster.view()->VnodeOfRecordKey(theirs.key));
+  std::lock_guard lock(stripe.mutex());
+  const CachedRecord* entry = stripe.Find(theirs.key);
+  const bool is_same = entry != nullptr && HashOf(theirs.key, entry->record) == theirs.hash;
+  if (is_same || !parts_.settings.rules.mend_differences) return;
+  to_mend_.push_back(theirs.key);
+  if (requested_.has_value()) ++requested_->report.differing;
+}
+
+bool Healer::IsBusy() const { return to_mend_.size() >= kToMendMax; }
+
+bool Healer::IsIdle() const { return to_mend_.empty() && mending_ == 0 && filler_.IsIdle(); }
+
+void Healer::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
+  const auto view = parts_.cluster.view();
+  if (!view->HasToFill(vnode)) return;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  if (!view->ReplicasOf(vnode).Counts(kSelf)) stripe.Heed(vnode, promises);
+  to_mend_.insert(to_mend_.end(), promises.kept.begin(), promises.kept.end());
+}
+
+void Healer::OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn) {
+  --mending_;
+  if (mended.is_done) parts_.counters.NoteHealed();
+  filler_.pace().OnEnded(key, turn.steady_us);
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
+  if (!turn.view->HasToFill(vnode)) return;
+  filler_.OnMended(key, mended.is_filled, turn.now_ms);
+  if (!mended.is_filled) return;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  const CachedRecord* entry = stripe.Borrow(key);
+  if (entry != nullptr) filler_.Charge(key.size() + entry->record.MemoryBytes(), turn.now_ms);
+}
+
+void Healer::Send(Peer to, Message message) {
+  const auto view = parts_.cluster.view();
+  std::visit(
+      [&view](auto& m) {
+        if constexpr (requires { m.at_epoch; }) m.at_epoch = view->epoch();
+        if constexpr (requires { m.fills; }) m.fills = view->has_to_fill();
+      },
+      message);
+  parts_.out.sends.push_back({to, loop_, std::move(message)});
+}
+
+// --- what peers ask
+
+void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
+  if (ask.vnode >= turn.view->topology().vnode_count()) return;
+  const auto digests = DigestsOf(ask.vnode);
+  DigestTell tell{ask.id, !digests.has_value(), {}, {}};
+  if (digests.has_value() && digests->Sum() != ask.digest) tell.slots = digests->slots;
+  if (digests.has_value() && ask.fills) {
+    Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
+    std::lock_guard lock(stripe.mutex());
+    tell.promises = stripe.PromisesOf(ask.vnode, turn.view->topology());
+  }
+  turn.out->answers.push_back({link, 0, std::move(tell)});
+}
+
+void Healer::OnRangeAsk(LinkId link, const RangeAsk& ask, const Turn& turn) {
+  if (ask.ranges.empty()) return;
+  Start({ask.ranges.front().from, ask.until, 0, {}, link, ask});
+  ReadPage(turn);
+}
+
+// What a flush has ended must not be taken from others who have missed it.
+void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
+  // Behind a fence that is far ahead this node would take no write.
+  if (tell.promises && !parts_.clock.MayHear(tell.promises->fence, turn.now_ms)) return;
+  const size_t dbs = tell.promises.has_value() ? tell.promises->flushed.size() : 0;
+  for (size_t db = 0; db < std::min(dbs, Stripe::kDatabases); ++db) {
+    parts_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
+  }
+  anti_entropy_.OnDigestTell(from, tell, turn.now_ms);
+}
+
+// --- reading
+
+void Healer::Start(Walk walk) {
+  walk.after = parts_.store.last_sequence();
+  // Behind the one that is under way, if a peer waits for it.
+  const bool next = walk.counts.empty() && !walks_.empty();
+  walks_.insert(next ? walks_.begin() + 1 : walks_.end(), std::move(walk));
+}
+
+void Healer::ReadPage(const Turn& turn) {
+  if (walks_.empty() || !pages_.MayRead(turn)) return;
+  const Walk& walk = walks_.front();
+  const uint32_t entries = walk.ask.has_value() ? kAnswerEntries : kHealerPageEntries;
+  pages_.Read({.after = walk.after, .from = walk.from, .until = walk.until, .entries_max = entries}, turn);
+}
+
+void Healer::OnScanned(const Page& page, const Turn& turn) {
+  if (walks_.front().counts.empty()) {
+    const Walk walk = std::move(walks_.front());
+    walks_.pop_front();
+    if (walk.ask.has_value()) {
+      turn.out->answers.push_back({walk.link, 0, TellRanges(*walk.ask, HashesOf(page), page.next)});
+    } else {
+      anti_entropy_.OnRead(walk.id, HashesOf(page), page.next, turn.now_ms);
+    }
+  } else {
+    Count(walks_.front(), page);
+    walks_.front().from = page.next;
+    if (page.next.empty()) walks_.pop_front();
+  }
+  ReadPage(turn);
+}
+
+KeyHashes Healer::HashesOf(const Page& page) const {
+  KeyHashes hashes;
+  for (const Entry& entry : page) {
+    const uint64_t hash = DigestItemOf(entry, parts_.flushes).hash;
+    if (hash != 0) hashes.push_back({entry.key, hash});
+  }
+  return hashes;
+}
+
+void Healer::Count(const Walk& walk, const Page& page) {
+  const uint32_t vnode = parts_.cluster.view()->topology().VnodeOf(walk.counts.front().first);
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::vector<SlotDigests::Item> items;  // before others have to wait for the lock
+  for (const Entry& entry : page) items.push_back(DigestItemOf(entry, parts_.flushes));
+  std::vector<const Entry*> flushed;
+  std::lock_guard lock(stripe.mutex());
+  for (size_t i = 0; i < page.size(); ++i) {
+    const uint16_t slot = SplitRecordKey(page[i].key)->slot;
+    const auto count =
+        std::ranges::lower_bound(walk.counts, slot, {}, &std::pair<uint16_t, uint64_t>::first);
+    if (count == walk.counts.end() || count->first != slot) continue;
+    if (items[i].hash == 0) flushed.push_back(&page[i]);
+    stripe.digests().Count(count->second, slot, page[i].key, items[i]);
+  }
+  stripe.DropFlushed(walk.after, flushed);
+  for (const auto& [slot, count] : walk.counts) {
+    if (page.next.empty()) stripe.EndCount(count, slot);
+  }
+}
+
+}  // namespace kindred

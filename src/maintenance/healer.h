@@ -1,0 +1,133 @@
+// This node's part in anti-entropy (repair/anti_entropy.h): counts what its vnodes hold, tells
+// peers who compare with it, and mends keys of which replicas hold different records. A count also
+// brings what older versions have not kept: when keys expire, on average.
+//
+// Each loop's Node has one, which answers; that of loop 0 also looks for what is to be mended:
+// whenever a peer can be reached again or counts again, every `anti_entropy_ms`, and when a client
+// asks for it (repair/requested_repair.h). Then this node also mends what it finds the peers to
+// lack; else each sees to itself, so that no key is mended twice. A node that has lost its disk
+// gets all that it is to hold in the same way (maintenance/filler.h).
+#ifndef KINDRED_MAINTENANCE_HEALER_H_
+#define KINDRED_MAINTENANCE_HEALER_H_
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "maintenance/filler.h"
+#include "request/operation.h"
+#include "repair/anti_entropy.h"
+#include "repair/requested_repair.h"
+#include "loop/paced_walk.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "state/dot_clock.h"
+#include "state/cluster_state.h"
+#include "state/flush_watermarks.h"
+#include "state/info_counters.h"
+#include "message/outbox.h"
+#include "loop/waits.h"
+#include "routing/key_reader.h"
+
+namespace kindred {
+
+class Healer : private AntiEntropy::Host {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    DotClock& clock;
+    ClusterState& cluster;
+    FlushWatermarks& flushes;
+    InfoCounters& counters;
+    RequestedRepair& requested_repair;
+    Outbox& out;
+    Waits& waits;
+    KeyReader& reader;
+  };
+  Healer(const Parts& parts, uint32_t loop);
+
+  void OnLinkUp(Peer peer);
+  void OnLinkDown(Peer peer) {
+    anti_entropy_.OnLinkDown(peer);
+    filler_.OnLinkDown(peer);
+  }
+  void OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn);
+  void OnRangeAsk(LinkId link, const RangeAsk& ask, const Turn& turn);
+  void OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn);
+  void OnRangeTell(Peer from, const RangeTell& tell, const Turn& turn) {
+    anti_entropy_.OnRangeTell(from, tell, turn.now_ms);
+  }
+  void OnTick(const Turn& turn);
+
+ private:
+  // A walk over stored records, page by page.
+  struct Walk {
+    std::string from, until;
+    uint64_t after = 0;  // this sequence has to be seen
+    // Of a vnode that is counted: the counts of its slots.
+    std::vector<std::pair<uint16_t, uint64_t>> counts;
+    // Of one page: who has asked about it. No question: anti_entropy_ wants it, by this number.
+    LinkId link = 0;
+    std::optional<RangeAsk> ask;
+    uint64_t id = 0;
+  };
+  // What a client has asked for.
+  struct Requested {
+    RepairReport report;
+    std::set<Peer> open;        // with whom all is still to be compared
+    std::set<uint32_t> vnodes;  // that were compared
+    uint64_t healed_before = 0;
+  };
+
+  bool IsReachable(Peer peer) const override;
+  std::vector<uint32_t> VnodesSharedWith(Peer peer) override;
+  std::optional<VnodeDigests> DigestsOf(uint32_t vnode) override;
+  void Read(uint64_t id, const std::string& from, const std::string& until) override;
+  void Mend(const RangeTell::Item& theirs) override;
+  void Heed(uint32_t vnode, const DigestTell::Promises& promises) override;
+  bool IsBusy() const override;
+  bool IsIdle() const override;
+  void OnCompared(Peer peer) override;
+  void Send(Peer to, Message message) override;
+
+  void OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn);
+  void TickRequested(const Turn& turn);
+  void BeginRequested(const RepairReport& report, const Turn& turn);
+  void EndRequested();
+  void CountUntimed();
+  void CountFlushed();
+  KeyHashes HashesOf(const Page& page) const;
+  void Count(const Walk& walk, const Page& page);
+  void NoteReturns(const ClusterView& view);
+  void Start(Walk walk);
+  void ReadPage(const Turn& turn);
+  void OnScanned(const Page& page, const Turn& turn);
+
+  const Parts parts_;
+  const uint32_t loop_;
+  AntiEntropy anti_entropy_;
+  Filler filler_;
+  std::deque<Walk> walks_;  // the first one is under way
+  PacedWalk pages_;
+  std::deque<std::string> to_mend_;  // record keys
+  size_t mending_ = 0;  // keys that are being read
+  std::optional<Requested> requested_;
+  uint64_t compare_at_ms_ = 0;     // with everybody
+  uint32_t flushes_ = 0;           // that this node has heard of,
+  uint32_t to_free_ = UINT32_MAX;  // and the first vnode that may still have what they ended
+  uint32_t timed_stripes_ = 0;     // whose numbers of live keys lack nothing
+  std::set<Peer> passed_over_;     // by writers, when the view was this version
+  uint64_t view_version_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_HEALER_H_

@@ -1,0 +1,129 @@
+#include "maintenance/hint_keeper.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kIdBytes = 40;  // of a node
+constexpr uint64_t kGiveUpEveryMs = 10'000;
+constexpr size_t kLookedAtMax = 1000;  // hints for one node at a time
+// The numbers of a primary's rounds, which are answered likewise, have a bit below this.
+constexpr int kNumberShift = 13;
+
+bool IsWellFormed(const Hint& hint) {
+  const auto parts = SplitRecordKey(hint.key);
+  return parts.has_value() && parts->db < Stripe::kDatabases && !hint.targets.empty() &&
+         !hint.record.versions.empty() &&
+         std::ranges::all_of(hint.targets,
+                             [](const std::string& id) { return id.size() == kIdBytes; });
+}
+
+}  // namespace
+
+HintKeeper::HintKeeper(const Parts& parts)
+    : parts_(parts), delivery_(parts.settings.hint_rate_bytes) {}
+
+void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
+  if (!IsWellFormed(hint) || !parts_.clock.HearRecord(hint.record, turn.now_ms)) return;
+  const Version& newest = hint.record.versions.front();
+  const bool is_dead = newest.dot.time <= parts_.flushes.flushed(DbOf(hint.key));
+  std::optional<uint64_t> after;
+  if (!is_dead && !parts_.disk.failed() && !parts_.disk.full()) {
+    const uint32_t stripe = parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(hint.key));
+    std::lock_guard lock(parts_.stripes[stripe].mutex());
+    if (parts_.cluster.IsDisplaced(hint.key)) return;
+    after =
+        parts_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
+  }
+  if (after.has_value()) {
+    turn.out->answers.push_back({link, *after, Ack{hint.id}});
+    return;
+  }
+  Nack nack;
+  nack.id = hint.id;
+  nack.clock = parts_.clock.last();
+  nack.db = DbOf(hint.key);
+  nack.flushed = parts_.flushes.flushed(nack.db);
+  turn.out->answers.push_back({link, 0, std::move(nack)});
+}
+
+void HintKeeper::OnAck(uint64_t id) {
+  const auto sent = delivery_.OnAnswer(id >> kNumberShift);
+  if (sent.has_value()) parts_.hints.Drop(sent->target, sent->key, sent->number);
+}
+
+void HintKeeper::OnNack(const Nack& nack, const Turn& turn) {
+  delivery_.OnAnswer(nack.id >> kNumberShift);
+  parts_.clock.Hear(nack.clock, turn.now_ms);
+}
+
+void HintKeeper::OnTick(const Turn& turn) {
+  if (turn.loop != 0 || parts_.hints.IsEmpty()) return;
+  delivery_.OnTick(turn.now_ms);
+  for (const std::string& target : parts_.hints.Targets()) Deliver(target, turn);
+  if (turn.now_ms < give_up_at_ms_) return;
+  give_up_at_ms_ = turn.now_ms + kGiveUpEveryMs;
+  parts_.hints.GiveUpLate(turn.time_ms);
+}
+
+void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
+  for (size_t i = 0; i < kLookedAtMax; ++i) {
+    const auto behind = delivery_.NextAfter(target, turn.now_ms);
+    if (!behind.has_value()) return;
+    auto due = parts_.hints.Next(target, *behind);
+    if (!due.has_value()) return delivery_.OnEnd(target, turn.now_ms);
+    const auto to = AddresseeOf(target, due->key, turn);
+    if (to == kSelf) DeliverHere(*due, turn);
+    if (to.value_or(kSelf) == kSelf) {
+      delivery_.PassOver(target, std::move(due->key));
+      continue;
+    }
+    // All that was let go of is younger than it, as whoever lets go asks for hints first
+    // (maintenance/settler.h): so it is as good as if it was gathered now.
+    const uint64_t as_of = parts_.clock.Peek(turn.now_ms);
+    if (!parts_.settings.rules.hints_until_ack) {
+      parts_.hints.Drop(target, due->key, due->number);
+    }
+    const uint64_t id = delivery_.OnSent({target, due->key, due->number}, due->bytes, turn.now_ms);
+    turn.out->sends.push_back({*to, turn.loop,
+                               Replicate{id << kNumberShift, std::move(due->key),
+                                         std::move(due->record), as_of, turn.view->dealt_epoch()}});
+  }
+}
+
+// Nothing: it cannot be delivered now.
+std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std::string& key,
+                                            const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  std::vector<std::string> ids;
+  for (uint16_t node : view.topology().NextReplicasOf(turn.view->VnodeOfRecordKey(key))) {
+    ids.push_back(view.topology().nodes()[node].id);
+    if (ids.back() != target) continue;
+    const Peer peer = view.PeerOfNode(node);
+    return view.alive(peer) && !view.refuses_writes(peer) ? std::optional(peer) : std::nullopt;
+  }
+  if (!parts_.settings.rules.hints_for_all) ids.resize(1);
+  parts_.hints.Readdress(target, key, ids);
+  return std::nullopt;
+}
+
+// The hint goes from the same log that the record has come into before.
+void HintKeeper::DeliverHere(Hints::Due due, const Turn& turn) {
+  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(due.key));
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = parts_.loader.FindOrDefer(
+      stripe, due.key, [&] { return [this, due](const Turn& then) { DeliverHere(due, then); }; });
+  const bool stays = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(due.key)).Stays(kSelf);
+  if (entry == nullptr || !stays || !parts_.hints.Has(due.key)) return;
+  const Replicate copy{0, due.key, std::move(due.record), parts_.clock.Peek(turn.now_ms)};
+  if (std::holds_alternative<Ack>(parts_.loader.TakeCopy(stripe, *entry, copy, turn).message)) {
+    parts_.hints.Drop(parts_.cluster.self_id(), due.key, due.number);
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,72 @@
+// This node as a stand-in: takes hints for replicas that are away (replica/hints.h), and delivers
+// them when these are back, as copies that are merged. Each is kept until its replica has it
+// durably.
+//
+//     primary              stand-in                        replica
+//        |--- Hint key --------->| logs and syncs             :  is away
+//        |<-------------- Ack ---|                            :
+//                                |--- Replicate key --------->|  is back
+//                                |<-------------------- Ack --|  has it on its disk
+//                                | drops the hint
+//
+// A hint is one of its write's W copies, and must not end at a node that has another one, or lets
+// the key go. So where its replica has been replaced, or is not to hold the key any more, it is for
+// all that are.
+//
+// Each loop's Node has one, which takes hints; that of loop 0 also delivers them.
+#ifndef KINDRED_MAINTENANCE_HINT_KEEPER_H_
+#define KINDRED_MAINTENANCE_HINT_KEEPER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "request/operation.h"
+#include "repair/hint_delivery.h"
+#include "replica/hints.h"
+#include "request/settings.h"
+#include "state/stripes.h"
+#include "state/dot_clock.h"
+#include "state/cluster_state.h"
+#include "state/disk_health.h"
+#include "state/flush_watermarks.h"
+#include "loop/record_loader.h"
+
+namespace kindred {
+
+class HintKeeper {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Stripes& stripes;
+    DotClock& clock;
+    ClusterState& cluster;
+    const DiskHealth& disk;
+    Hints& hints;
+    FlushWatermarks& flushes;
+    RecordLoader& loader;
+  };
+  explicit HintKeeper(const Parts& parts);
+
+  void OnHint(LinkId link, const Hint& hint, const Turn& turn);
+  // Of what was delivered. Refused is what a flush has killed, which then goes by itself, or what
+  // comes from a clock that is a little behind, which is tried again.
+  void OnAck(uint64_t id);
+  void OnNack(const Nack& nack, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+ private:
+  void Deliver(const std::string& target, const Turn& turn);
+  std::optional<Peer> AddresseeOf(const std::string& target, const std::string& key,
+                                  const Turn& turn);
+  void DeliverHere(Hints::Due due, const Turn& turn);
+
+  const Parts parts_;
+  HintDelivery delivery_;
+  uint64_t give_up_at_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_HINT_KEEPER_H_

@@ -1,0 +1,62 @@
+#include "maintenance/kept_counter.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "replica/stored_entries.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kCountPageEntries = 1000;
+// A fifth of the loop's time.
+constexpr PacedWalk::Pace kCountPace{.bytes_per_ms = 256u << 10, .entries_per_ms = 300};
+
+size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
+  Record record = RecordOfEntry(entry);
+  return KeptBytesOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
+}
+
+}  // namespace
+
+KeptCounter::KeptCounter(const Parts& parts) : parts_(parts), pages_(parts.waits, kCountPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+
+void KeptCounter::OnTick(bool wanted, const Turn& turn) {
+  if (pages_.is_reading()) return;  // what is read is of no use to another walk
+  if (is_begun_ != wanted) {
+    for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+      Stripe& stripe = parts_.stripes[index];
+      std::lock_guard lock(stripe.mutex());
+      wanted ? stripe.kept().Begin() : stripe.kept().Stop();
+    }
+    is_begun_ = wanted;
+    is_counted_ = false;
+    next_key_.clear();
+    pages_.RestUntil(0);
+  }
+  if (!is_begun_ || is_counted_ || !pages_.MayRead(turn)) return;
+  pages_.Read({.after = parts_.store.last_sequence(), .from = next_key_, .entries_max = kCountPageEntries}, turn);
+}
+
+void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
+  if (!is_begun_) return;
+  std::vector<std::vector<std::pair<uint8_t, size_t>>> by_stripe(parts_.stripes.size());
+  for (const Entry& entry : page) {
+    if (DbOf(entry.key) == kOwnDatabase) continue;
+    const uint32_t vnode = turn.view->topology().VnodeOf(SplitRecordKey(entry.key)->slot);
+    by_stripe[parts_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key), BytesOf(entry, parts_.flushes));
+  }
+  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
+    Stripe& stripe = parts_.stripes[index];
+    std::lock_guard lock(stripe.mutex());
+    for (const auto& [db, of_record] : by_stripe[index]) stripe.kept().Count(db, of_record);
+    stripe.kept().Pass(page.next);
+  }
+  is_counted_ = page.next.empty();
+  next_key_ = page.next;
+}
+
+}  // namespace kindred

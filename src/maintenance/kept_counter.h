@@ -1,0 +1,51 @@
+// Counts how much data this node keeps, once there is a limit to it: a walk over all records, page
+// by page, so that clients have the disk, too. Behind it each stripe knows of its own changes
+// (replica/kept_bytes.h).
+//
+// Owned by loop 0's Evictor.
+#ifndef KINDRED_MAINTENANCE_KEPT_COUNTER_H_
+#define KINDRED_MAINTENANCE_KEPT_COUNTER_H_
+
+#include <cstdint>
+#include <string>
+
+#include "request/operation.h"
+#include "loop/paced_walk.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "state/flush_watermarks.h"
+#include "loop/waits.h"
+
+namespace kindred {
+
+class KeptCounter {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    Store& store;
+    Stripes& stripes;
+    FlushWatermarks& flushes;
+    Waits& waits;
+  };
+  explicit KeptCounter(const Parts& parts);
+
+  // `wanted`: somebody has to know.
+  void OnTick(bool wanted, const Turn& turn);
+  // The estimate has turned out to be wrong.
+  void CountAnew() { is_begun_ = false; }
+
+  bool is_counted() const { return is_begun_ && is_counted_; }
+
+ private:
+  void OnScanned(const Page& page, const Turn& turn);
+
+  const Parts parts_;
+  bool is_begun_ = false;
+  bool is_counted_ = false;
+  PacedWalk pages_;
+  std::string next_key_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_KEPT_COUNTER_H_

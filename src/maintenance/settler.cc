@@ -1,0 +1,262 @@
+#include "maintenance/settler.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kSettleTriesMax = 5;
+constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
+constexpr uint64_t kSettleAnswerMs = 1000;
+
+}  // namespace
+
+Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
+  return parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+}
+
+CachedRecord* Settler::Find(Stripe& stripe, const std::string& key) {
+  return parts_.loader.FindOrDefer(stripe, key, [] { return [](const Turn&) {}; });
+}
+
+void Settler::Take(Stripe& stripe, const Turn& turn) {
+  std::vector<std::string> keys = stripe.TakeToSettle();
+  if (parts_.settings.settle_after_ms != 0 && !keys.empty()) Wait(std::move(keys), 0, turn);
+}
+
+void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
+  if (keys.empty()) return;
+  const uint64_t at_ms = turn.now_ms + parts_.settings.settle_after_ms;
+  Waiting* last = waiting_.empty() ? nullptr : &waiting_.back();
+  if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
+    last = &waiting_.emplace_back(Waiting{at_ms, tries, {}});
+  }
+  std::ranges::move(keys, std::back_inserter(last->keys));
+}
+
+// When keys were dead that are looked at now for the last of so many tries, and one more.
+uint64_t Settler::NoticedMs(uint32_t tries, const Turn& turn) const {
+  return turn.now_ms - std::min(turn.now_ms, (tries + 1) * parts_.settings.settle_after_ms);
+}
+
+// The keys are tried once more, unless this was the last time.
+void Settler::OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn) {
+  for (const std::string& key : keys) {
+    if (tries + 1 < kSettleTriesMax) break;
+    parts_.floors.Hold(turn.view->VnodeOfRecordKey(key), NoticedMs(tries, turn), by);
+  }
+  Wait(std::move(keys), tries + 1, turn);
+}
+
+// It is found again when the slot is counted for the next comparison.
+void Settler::Postpone(const std::string& key, const Turn& turn) {
+  Stripe& stripe = StripeOf(key, turn);
+  std::lock_guard lock(stripe.mutex());
+  stripe.digests().Forget(SplitRecordKey(key)->slot);
+}
+
+void Settler::OnTick(const Turn& turn) {
+  if (parts_.disk.failed()) return;
+  while (!waiting_.empty() && turn.now_ms >= waiting_.front().at_ms) {
+    const Waiting waiting = std::move(waiting_.front());
+    waiting_.pop_front();
+    Begin(waiting, turn);
+  }
+  for (auto each = rounds_.begin(); each != rounds_.end();) {
+    const bool is_over = turn.now_ms >= each->second.until_ms;
+    if (is_over) End(each->second, turn);
+    each = is_over ? rounds_.erase(each) : std::next(each);
+  }
+}
+
+// Who may keep hints of what these replicas hold.
+std::vector<Peer> Settler::OthersThan(const ReplicaSet& replicas, const ClusterView& view) const {
+  std::vector<Peer> others;
+  if (!parts_.settings.rules.hints_hold_floors) return others;
+  std::ranges::copy_if(view.members(), std::back_inserter(others),
+                       [&](Peer peer) { return peer != kSelf && !replicas.Has(peer); });
+  return others;
+}
+
+void Settler::Begin(const Waiting& waiting, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const bool takes_all = parts_.settings.rules.settle_with_all;
+  std::vector<std::string> keys = waiting.keys, again;
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::vector<Round> rounds;
+  for (std::string& key : keys) {
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
+    const ReplicaSet& replicas = view.ReplicasOf(vnode);
+    if (replicas.size() == 1) continue;
+    const PeerList alive = view.AliveOf(replicas);
+    const bool enough = takes_all ? alive.size() == replicas.size() : replicas.IsMajority(alive);
+    if (!enough) {  // until who is away comes back (Healer)
+      parts_.floors.Hold(vnode, NoticedMs(waiting.tries, turn));
+      continue;
+    }
+    const std::vector<Peer> others = OthersThan(replicas, view);
+    const auto away = std::ranges::find_if_not(others, [&](Peer p) { return view.link_up(p); });
+    if (away != others.end()) {
+      parts_.floors.Hold(vnode, NoticedMs(waiting.tries, turn), *away);
+      continue;
+    }
+    if (view.PrimaryOf(vnode) != kSelf) continue;
+    if (waiting.tries == kSettleTriesMax) {
+      Postpone(key, turn);
+      continue;
+    }
+    std::optional<uint64_t> digest;
+    {
+      Stripe& stripe = StripeOf(key, turn);
+      std::lock_guard lock(stripe.mutex());
+      const CachedRecord* entry = Find(stripe, key);
+      if (entry != nullptr) {
+        digest = stripe.DigestToSettle(*entry);
+        if (!digest.has_value() && !Stripe::HoldsTooMuch(entry->record)) continue;
+      }
+    }
+    if (!digest.has_value()) {
+      again.push_back(std::move(key));
+      continue;
+    }
+    const auto fits = [&](const Round& round) {
+      return round.replicas == replicas && round.items.size() < kRoundItems;
+    };
+    auto round = std::ranges::find_if(rounds, fits);
+    if (round == rounds.end()) {
+      round = rounds.insert(rounds.end(), Round{replicas, {}, {}, others, 0, 0, waiting.tries});
+    }
+    round->items.push_back({std::move(key), *digest});
+  }
+  Wait(std::move(again), waiting.tries + 1, turn);
+  for (Round& round : rounds) {
+    round.fence = parts_.clock.Name(turn.now_ms) + 1;
+    round.until_ms = turn.now_ms + kSettleAnswerMs;
+    const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
+    for (Peer peer : round.replicas) {
+      if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
+    }
+    for (Peer peer : round.silent) turn.out->sends.push_back({peer, turn.loop, ask});
+    rounds_.emplace(ask.id, std::move(round));
+  }
+}
+
+// Who holds all of it says so when it is durable already, and forgets nothing of it by a crash.
+// Hints that are still on their way here come from before the key was buried, and are refused from
+// now on; those that were dropped must not come back.
+void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
+  if (!parts_.clock.Hear(ask.clock, turn.now_ms)) return;
+  parts_.hints.RefuseBefore(parts_.clock.Name(turn.now_ms));
+  const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
+  for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
+  SendIfWhole(*answer, turn);
+}
+
+// A record that has to be loaded is waited for: by the next try it may have left the memory again.
+void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
+                     const std::shared_ptr<Answer>& answer, const Turn& turn) {
+  bool may_go = !parts_.hints.Has(item.key);
+  if (may_go && turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(item.key)).Has(kSelf)) {
+    Stripe& stripe = StripeOf(item.key, turn);
+    std::lock_guard lock(stripe.mutex());
+    const CachedRecord* entry = parts_.loader.FindOrDefer(stripe, item.key, [&] {
+      return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {
+        if (then.view->dealt_epoch() == epoch) LookAt(item, index, answer, then);
+      };
+    });
+    if (entry == nullptr) return;
+    may_go = stripe.DigestToSettle(*entry) == item.digest;
+  }
+  if (!may_go) answer->tell.others.push_back(index);
+  SendIfWhole(*answer, turn);
+}
+
+void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
+  if (--answer.open > 0) return;
+  answer.tell.clock = parts_.clock.Name(turn.now_ms);
+  turn.out->answers.push_back({answer.link, parts_.hints.sequence(), std::move(answer.tell)});
+}
+
+bool Settler::HasAll(const Round& round) const {
+  const size_t others = round.replicas.size() - 1;
+  const size_t need =
+      parts_.settings.rules.settle_with_all ? others : round.replicas.Majority() - 1;
+  return round.told.size() >= need && round.silent.empty();
+}
+
+void Settler::OnSettleTell(Peer from, const SettleTell& tell, const Turn& turn) {
+  const auto found = rounds_.find(tell.id);
+  if (found == rounds_.end()) return;
+  Round& round = found->second;
+  if (round.told.Has(from) || HasAll(round) || !parts_.clock.Hear(tell.clock, turn.now_ms)) {
+    return;
+  }
+  std::vector<std::string> again;
+  for (uint32_t i : tell.others) {
+    if (i >= round.items.size() || round.items[i].digest == 0) continue;
+    again.push_back(round.items[i].key);
+    round.items[i].digest = 0;  // another has refused it, too
+  }
+  OnRefused(std::move(again), from, round.tries, turn);
+  const bool is_other = std::erase(round.silent, from) > 0;
+  if (!is_other) round.told.push_back(from);
+  round.fence = std::max(round.fence, tell.clock + 1);
+  // Copies that are under way now are not to be refused, so the fence stays behind.
+  if (HasAll(round)) round.until_ms = turn.now_ms + parts_.settings.settle_rest_ms;
+}
+
+void Settler::End(Round& round, const Turn& turn) {
+  std::erase_if(round.items, [](const SettleAsk::Item& item) { return item.digest == 0; });
+  if (round.items.empty()) return;
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(round.items.front().key);
+  if (!HasAll(round) || !round.replicas.IsSameAs(turn.view->ReplicasOf(vnode))) {
+    std::vector<std::string> again;
+    for (SettleAsk::Item& item : round.items) again.push_back(std::move(item.key));
+    const auto has_told = [&](Peer peer) { return peer == kSelf || round.told.Has(peer); };
+    const Peer* silent = std::ranges::find_if_not(round.replicas, has_told);
+    if (silent == round.replicas.end() && !round.silent.empty()) silent = round.silent.data();
+    if (silent == round.replicas.end()) return Wait(std::move(again), round.tries + 1, turn);
+    return OnRefused(std::move(again), *silent, round.tries, turn);
+  }
+  const Settle settle{std::move(round.items), round.fence, round.replicas.epoch()};
+  for (Peer peer : round.replicas) {
+    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, settle});
+  }
+  OnSettle(settle, turn);
+}
+
+void Settler::OnSettle(const Settle& settle, const Turn& turn) {
+  if (settle.of_epoch != turn.view->dealt_epoch()) return;  // it has waited for a record
+  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms)) return;
+  std::map<uint32_t, std::vector<const SettleAsk::Item*>> by_vnode;
+  for (const SettleAsk::Item& item : settle.items) {
+    by_vnode[turn.view->VnodeOfRecordKey(item.key)].push_back(&item);
+  }
+  for (const auto& [vnode, items] : by_vnode) {
+    Stripe& stripe = parts_.stripes.OfVnode(vnode);
+    std::lock_guard lock(stripe.mutex());
+    CachedRecords entries;
+    for (const SettleAsk::Item* item : items) {
+      CachedRecord* entry = parts_.loader.FindOrDefer(stripe, item->key, [&] {
+        return [this, one = Settle{{*item}, settle.fence, settle.of_epoch}](const Turn& t) {
+          OnSettle(one, t);
+        };
+      });
+      if (entry == nullptr || stripe.DigestToSettle(*entry) != item->digest) continue;
+      ++entry->pins;  // as the next one may take its place in the cache
+      entries.push_back(entry);
+    }
+    for (CachedRecord* entry : entries) --entry->pins;
+    if (entries.empty()) continue;
+    stripe.Settle(entries, vnode, settle.fence);
+    parts_.floors.Release(vnode);
+    parts_.counters.NoteSettled(entries.size());
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,190 @@
+#include "maintenance/sweeper.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "request/locate.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+constexpr uint64_t kIdleMs = 100;      // between two passes
+constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client waits long for it
+constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
+constexpr uint64_t kSweepFromStartMs = 60'000;
+constexpr uint64_t kDecisionsMs = 1000;
+constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
+constexpr uint64_t kAfterStartMs = 250;      // until all loops of all members have told who listens
+}  // namespace
+
+Sweeper::Sweeper(const Parts& parts) : parts_(parts), pages_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+
+void Sweeper::OnTick(const Turn& turn) {
+  // A node that starts or stops may not reach the subscribers.
+  if (parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr) {
+    next_ms_ = turn.now_ms + kAfterStartMs;
+  }
+  if (scanning_) return;
+  if (parts_.eviction.TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
+  if (turn.now_ms >= decisions_ms_ && !turn.view->is_alone()) BeginDecisions(turn);
+}
+
+void Sweeper::BeginDecisions(const Turn& turn) {
+  decisions_ms_ = turn.now_ms + kDecisionsMs;
+  const bool keeps = parts_.settings.rules.keep_decisions;
+  const uint64_t needed_ms =
+      keeps ? parts_.decisions.PartsFromMs(turn.view->members()) : turn.time_ms;
+  if (needed_ms == 0) return;
+  from_ = ExpiryKey(kExpiryOfDone, {});
+  until_ms_ = kExpiryOfDone + needed_ms - 1;
+  NextPage(turn);
+}
+
+void Sweeper::BeginExpired(const Turn& turn) {
+  CheckDoubted(turn);
+  began_ms_ = turn.now_ms;
+  next_ms_ = turn.now_ms + kIdleMs;
+  const uint64_t left_ms = std::exchange(left_ms_, UINT64_MAX);
+  if (turn.now_ms >= from_start_ms_) {
+    from_start_ms_ = turn.now_ms + kSweepFromStartMs;
+    from_.clear();
+  } else {
+    const uint64_t late_ms = std::max(std::min(pass_ms_, turn.time_ms), kLateMs) - kLateMs;
+    from_ = ExpiryKey(std::min(late_ms, left_ms), {});
+  }
+  until_ms_ = pass_ms_ = turn.time_ms;
+  NextPage(turn);
+}
+
+// A pass goes as far as keys had expired when it began, so that it ends, however many expire
+// meanwhile.
+void Sweeper::NextPage(const Turn& turn) {
+  const bool pauses = parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr;
+  scanning_ = parts_.eviction.active_expiry() && !parts_.disk.failed() && !pauses;
+  if (scanning_) {
+    // It need not wait for what has been written last, least of all by the page before.
+    page_sequence_ = parts_.store.durable();
+    pages_.Read({.after = page_sequence_, .expiry = true, .from = from_, .until = ExpiryKey(until_ms_ + 1, {}), .entries_max = kEntriesMax}, turn);
+  } else {
+    from_start_ms_ = 0;
+  }
+}
+
+void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
+  if (entries.empty()) {
+    scanning_ = false;
+    // The next pass may find all of it again, so it rests as long as this one took.
+    if (std::exchange(lacks_majority_, false)) {
+      next_ms_ = std::max(next_ms_, 2 * turn.now_ms - began_ms_);
+    }
+    return parts_.eviction.set_swept_ms(began_ms_);
+  }
+  from_ = entries.back().key + '\0';  // behind it
+  ++open_;
+  awaits_page_ = true;
+  for (const Entry& entry : entries) Sweep(entry, page_sequence_, false, turn);
+  OnOneDone(turn);
+}
+
+void Sweeper::OnOneDone(const Turn& turn) {
+  if (--open_ == 0 && std::exchange(awaits_page_, false)) NextPage(turn);
+}
+
+bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
+  if ((parts_.channels.wished() & EventBit('x')) == 0) return false;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key));
+  return parts_.settings.rules.expire_by_write && parts_.events.DeliveryIn(*turn.view) != nullptr &&
+         DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
+}
+
+void Sweeper::Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+  if (!BuryHere(expired, as_of, is_told, turn)) AskPrimary(expired.key, turn);
+}
+
+// False: it has to be written.
+bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+  const auto parts = SplitExpiryKey(expired.key);
+  if (!parts.has_value()) return true;
+  const std::string key(parts->record_key);
+  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = is_told ? nullptr : stripe.FindAsOf(as_of, key, expired.value);
+  if (entry == nullptr) {
+    entry = parts_.loader.FindOrDefer(stripe, key, [&] {
+      return [this, expired, is_told](const Turn& later) { Sweep(expired, 0, is_told, later); };
+    });
+  }
+  if (entry == nullptr) return true;
+  const uint64_t ms = parts->expires_ms;
+  const bool by_write = ExpiresByWrite(key, turn);
+  // The entry may be that of a write in flight, which does not show yet.
+  if (by_write && entry->logged != nullptr) {
+    left_ms_ = std::min(left_ms_, ms);
+    return true;
+  }
+  const bool has_it = std::ranges::count(entry->record.versions, ms, &Version::expires_ms) > 0;
+  if (by_write && has_it && !is_told) return false;
+  const Version* newest = Newest(entry->record);
+  const bool ends =
+      newest != nullptr && newest->expires_ms != kNever && newest->DeadAt(turn.time_ms);
+  const uint64_t version = ends ? newest->WrittenAt() : 0;
+  if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms)) {
+    stripe.DropExpiryEntry(expired.key);
+  } else if (DbOf(key) != kOwnDatabase) {
+    parts_.counters.NoteExpired();
+    if (ends && !by_write) TellExpired(key, version, turn);
+  }
+  return true;
+}
+
+void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
+  const auto parts = SplitExpiryKey(expiry_key);
+  const uint64_t ms = parts->expires_ms;
+  left_ms_ = std::min(left_ms_, ms);
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(parts->record_key);
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  if (!replicas.IsMajority(turn.view->AliveOf(replicas))) {
+    lacks_majority_ = true;
+    return;
+  }
+  const bool is_primary = turn.view->PrimaryOf(vnode) == kSelf;
+  if (!is_primary && ms + kLeftToPrimaryMs > pass_ms_) return;
+  const auto hear = [this, expiry_key, is_primary](JobResult&& result, const Turn& then) {
+    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, 0, true, then);
+    if (result.reply == ":1\r\n" && is_primary) parts_.counters.NoteExpired();
+    OnOneDone(then);
+  };
+  ++open_;
+  parts_.router.SendOwn(
+      CommandOnRecord(turn.topology(), ExpireRow(), parts->record_key, std::to_string(ms)), {},
+      hear, turn);
+}
+
+// Each replica buries it; the primary tells.
+void Sweeper::TellExpired(std::string_view record_key, uint64_t version, const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
+  KeyEvents events;
+  if (parts_.events.ListenTo(&events) == nullptr || turn.view->PrimaryOf(vnode) != kSelf) return;
+  const auto parts = SplitRecordKey(record_key);
+  events.push_back({std::string(parts->key), parts->db, 'x', "expired", version});
+  parts_.events.TellEvents(events, 0, parts_.stripes.LaneOfVnode(vnode), turn.out);
+}
+
+// An eviction whose outcome was unknown is told if the key is gone.
+void Sweeper::CheckDoubted(const Turn& turn) {
+  for (const KeyEvent& event : parts_.events.delivery().TakeDoubted()) {
+    const std::string_view args[] = {RecordRow().name, event.key};
+    const auto read = LocateCommand(turn.topology(), {&RecordRow(), args, event.db});
+    const auto hear = [this, event, vnode = read->vnode](JobResult&& result, const Turn& then) {
+      Record record;
+      if (!RecordOfReply(result.reply, &record)) return parts_.events.delivery().AddDoubted(event);
+      const Version* newest = Newest(record);
+      if (newest != nullptr && newest->kind != Kind::kTombstone) return;
+      parts_.events.TellEvents({event}, 0, parts_.stripes.LaneOfVnode(vnode), then.out);
+    };
+    parts_.router.SendOwn(read, {.writes = false, .confirm = true}, hear, turn);
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,102 @@
+// Buries what has expired: walks the `expiry` column up to now, a bounded number of entries at a
+// time, and turns expired versions into tombstones of the same dot. Every replica does this for
+// itself; nothing is sent, because expired and buried count as equal everywhere.
+//
+// While somebody wants `expired` events that will not do: replicas do not agree on who the primary
+// is at that moment, and one that has missed a write would tell of a key that lives. Then the
+// primary deletes the key by a guarded write (_expire), and the write that replaces an expired
+// value, this one or a client's, tells the event. The other replicas leave the key alone, and ask
+// the primary if it is still there after a while. Without a majority the event waits. A key with a
+// live sibling is not deleted: each replica buries it when the primary has told.
+//
+// RocksDB passes over what was deleted one by one, so each pass begins where the last one ended,
+// and a bit earlier, for what has come in late. What comes later still waits for the pass from the
+// column's start that there is once a minute, and after a pause.
+//
+// The same is done with decisions that nobody needs any more (state/decisions.h), which end by what
+// the members tell, and not by the clock.
+//
+// Owned by loop 0's Node.
+#ifndef KINDRED_MAINTENANCE_SWEEPER_H_
+#define KINDRED_MAINTENANCE_SWEEPER_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "request/operation.h"
+#include "loop/paced_walk.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "state/cluster_state.h"
+#include "state/disk_health.h"
+#include "state/decisions.h"
+#include "state/eviction.h"
+#include "channels/channel_directory.h"
+#include "state/event_feed.h"
+#include "state/info_counters.h"
+#include "loop/waits.h"
+#include "loop/record_loader.h"
+#include "routing/router.h"
+
+namespace kindred {
+
+class Sweeper {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    ClusterState& cluster;
+    const DiskHealth& disk;
+    Decisions& decisions;
+    Eviction& eviction;
+    ChannelDirectory& channels;
+    EventFeed& events;
+    InfoCounters& counters;
+    Waits& waits;
+    RecordLoader& loader;
+    Router& router;
+  };
+  explicit Sweeper(const Parts& parts);
+
+  void OnTick(const Turn& turn);
+
+ private:
+  void BeginExpired(const Turn& turn);
+  void BeginDecisions(const Turn& turn);
+  void NextPage(const Turn& turn);
+  void OnOneDone(const Turn& turn);
+  bool ExpiresByWrite(std::string_view record_key, const Turn& turn);
+  // `expired` has the record as it was when `as_of` was durable. `is_told`: the primary has said
+  // that there is nothing to write or to tell of it.
+  void Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
+  bool BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
+  void AskPrimary(const std::string& expiry_key, const Turn& turn);
+  void TellExpired(std::string_view record_key, uint64_t version, const Turn& turn);
+  void CheckDoubted(const Turn& turn);
+  void OnScanned(const Page& entries, const Turn& turn);
+
+  const Parts parts_;
+  PacedWalk pages_;
+  bool scanning_ = false;
+  uint64_t page_sequence_ = 0;  // was durable when the page was asked for
+  std::string from_;            // where the next page begins
+  uint64_t until_ms_ = 0;       // what ends by then is buried in this pass
+  uint64_t pass_ms_ = 0;        // the cluster's time when the last pass began
+  uint64_t next_ms_ = 0;        // when the next one does,
+  uint64_t from_start_ms_ = 0;  // and from when on that is one from the start
+  uint64_t decisions_ms_ = 0;   // when it is the decisions' turn
+  uint64_t began_ms_ = 0;       // when this pass began
+  uint64_t left_ms_ = UINT64_MAX;  // the earliest expiry that it has left for the next one
+  bool lacks_majority_ = false;    // for some of these
+  size_t open_ = 0;                // commands in flight
+  bool awaits_page_ = false;       // the next page is asked for when they have ended
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_SWEEPER_H_

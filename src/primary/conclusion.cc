@@ -1,0 +1,79 @@
+#include "primary/conclusion.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "replica/stripe.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+const Dot& NameOf(const Guarded& group) { return group.items.front().dot; }
+
+// The newest first: what it was computed from tells of the earlier ones.
+void SortByTime(std::vector<Guarded>* groups) {
+  std::ranges::sort(*groups, [](const Guarded& a, const Guarded& b) {
+    const Dot &x = NameOf(a), &y = NameOf(b);
+    return x.time != y.time ? x.time > y.time : x.actor > y.actor;
+  });
+}
+
+bool IsOvertaken(const Record& record, const Dot& dot) {
+  return !record.context.Covers(dot) &&
+         std::ranges::any_of(record.versions, [&](const Version& version) {
+           return version.guarded && version.dot.time > dot.time;
+         });
+}
+
+}  // namespace
+
+std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
+                             std::vector<Guarded> groups,
+                             const std::function<uint64_t(uint8_t db)>& flushed) {
+  CHECK(keys.size() == shown.size());
+  std::vector<Record> records = std::move(shown);
+  const auto record_of = [&](const Guarded::Item& item) -> Record& {
+    const auto found = std::ranges::find(keys, item.key);
+    CHECK(found != keys.end());
+    return records[static_cast<size_t>(found - keys.begin())];
+  };
+  SortByTime(&groups);
+  for (const Guarded& group : groups) {
+    bool decided = false, dropped = false;
+    for (const Guarded::Item& item : group.items) {
+      const Dot& dot = item.dot;
+      decided = decided || record_of(item).context.Covers(dot);
+      dropped = dropped || dot.time <= flushed(DbOf(item.key)) || IsOvertaken(record_of(item), dot);
+    }
+    if (!group.decision.empty() || (dropped && !decided)) continue;
+    for (const Guarded::Item& item : group.items) {
+      record_of(item) = Merge(record_of(item), RecordOf(item));
+    }
+  }
+  for (size_t i = 0; i < keys.size(); ++i) {
+    records[i] = DropUpTo(std::move(records[i]), flushed(DbOf(keys[i])));
+  }
+  return records;
+}
+
+void AddGroups(const std::vector<Guarded>& more, std::vector<Guarded>* groups) {
+  for (const Guarded& each : more) {
+    const bool there = std::ranges::any_of(
+        *groups, [&](const Guarded& group) { return NameOf(group) == NameOf(each); });
+    if (!there) groups->push_back(each);
+  }
+}
+
+absl::InlinedVector<std::string, 1> KeysOf(const std::vector<Guarded>& groups) {
+  absl::InlinedVector<std::string, 1> keys;
+  for (const Guarded& group : groups) {
+    for (const Guarded::Item& item : group.items) {
+      if (std::ranges::find(keys, item.key) == keys.end()) keys.push_back(item.key);
+    }
+  }
+  return keys;
+}
+
+}  // namespace kindred

@@ -1,0 +1,356 @@
+#include "primary/held_grants.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/check.h"
+#include "primary/round.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kAskedAgainMax = 4;  // a question whose answer nobody waits for
+constexpr uint64_t kInUseMs = 30000;    // grants that were wanted so recently are renewed
+constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a grant's time
+// Two nodes that ask for a vnode at the same moment refuse each other. Each asks again up to so
+// much later, so that it is seldom the same moment again.
+constexpr uint64_t kApartMs = 61;
+// So long after this node has stood aside others may still be writing in its place.
+constexpr uint64_t kHandOverMs = 1000;
+
+}  // namespace
+
+bool HeldGrants::Held::HasAnswered(Peer peer) const {
+  return refused_by.Has(peer) ||
+         std::ranges::any_of(granted_by, [peer](const auto& each) { return each.second == peer; });
+}
+
+HeldGrants::Held* HeldGrants::Find(uint32_t vnode) const {
+  const size_t place = vnode / parts_.stripes.size();
+  Held* const held = place < held_.size() ? held_[place].get() : nullptr;
+  return held != nullptr && held->vnode == vnode ? held : nullptr;
+}
+
+HeldGrants::Held& HeldGrants::Of(uint32_t vnode) {
+  CHECK(parts_.stripes.IndexOf(vnode) == index_);
+  const size_t place = vnode / parts_.stripes.size();
+  if (place >= held_.size()) held_.resize(place + 1);
+  if (held_[place] == nullptr) {
+    held_[place] = std::make_unique<Held>();
+    held_[place]->vnode = vnode;
+  }
+  return *held_[place];
+}
+
+bool HeldGrants::Has(uint32_t vnode, const Turn& turn) const {
+  Held* const held = Find(vnode);
+  return held != nullptr && held->until > parts_.clock.Peek(turn.now_ms) + 2 &&
+         held->replicas.IsSameAs(turn.view->ReplicasOf(vnode));
+}
+
+uint64_t HeldGrants::SinceOf(uint32_t vnode) const {
+  if (!parts_.settings.rules.grants) return 1;
+  Held* const held = Find(vnode);
+  return held == nullptr ? 0 : held->since;
+}
+
+uint64_t HeldGrants::UntilOf(uint32_t vnode) const {
+  Held* const held = Find(vnode);
+  return held == nullptr ? 0 : held->until;
+}
+
+bool HeldGrants::IsFresh(uint32_t vnode) const {
+  Held* const held = Find(vnode);
+  return held != nullptr && held->fresh_since != 0 && held->fresh_since == held->since;
+}
+
+void HeldGrants::Doubt(uint32_t vnode) {
+  Held* const held = Find(vnode);
+  if (held == nullptr) return;
+  held->fresh_since = 0;
+  held->same = {};
+}
+
+std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, const Turn& turn) {
+  held.same = {};
+  if (held.until == 0) held.fresh_since = 0;
+  if (IsFresh(vnode) || parts_.settings.anti_entropy_ms == 0) return {};
+  const auto root = stripe_.RootOf(turn.view->topology().SlotsOf(vnode));
+  if (root.has_value()) held.same.push_back(kSelf);
+  return root;
+}
+
+bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
+  Held& held = Of(vnode);
+  held.used_ms = turn.now_ms;
+  if (Has(vnode, turn)) {
+    due_ms_ = std::min(due_ms_, RenewalMs(held, turn));
+    return true;
+  }
+  held.waiting.push_back(work);
+  due_ms_ = 0;  // if it may not be asked for yet
+  if (held.round == 0 && MayAsk(vnode, held, turn)) {
+    held.asked_again = 0;
+    Ask({vnode}, turn);
+  }
+  return false;
+}
+
+void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
+  if (!parts_.settings.rules.grants || !IsPrimary(vnode, turn)) return;
+  Held& held = Of(vnode);
+  const bool lately = turn.now_ms < held.asked_ms + parts_.settings.grant_tenure_ms;
+  if (held.round == 0 && !lately && MayAsk(vnode, held, turn)) Ask({vnode}, turn);
+}
+
+// When a grant that is in use is to be renewed: while it grows, as soon as half of it is over.
+// Those of full length are renewed all together, twice in their time, so that one message and one
+// sync serve them. So do some stripes, whose messages then leave in one frame; but not all of a
+// node's, as that would keep its clients waiting.
+uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
+  const Settings& settings = parts_.settings;
+  const uint64_t now = parts_.clock.Peek(turn.now_ms);
+  const uint64_t length_ms = LengthMs(held, now);
+  const uint64_t ends_ms = turn.now_ms + (held.until > now ? MsOfTime(held.until - now) : 0);
+  const uint64_t apart_ms = length_ms / 2;
+  if (length_ms < settings.grant_ms || apart_ms == 0) return ends_ms - apart_ms;
+  const uint64_t quarter_over_ms = ends_ms - length_ms / 4 * 3;
+  const uint64_t first_ms = apart_ms * (index_ % kMoments) / kMoments;
+  return (quarter_over_ms - first_ms + apart_ms - 1) / apart_ms * apart_ms + first_ms;
+}
+
+// Once: whoever has it now may renew it as often as it likes.
+void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
+  Held* const held = Find(vnode);
+  if (held == nullptr || held->until == 0) return;
+  held->until = 0;
+  held->lost_ms = turn.now_ms;
+}
+
+// Who has lost a vnode leaves it to the other for a moment: taking it back at once would only go
+// back and forth, and each time the dots would have to be later than all that was granted. Nor may
+// this node's own replica have it granted to another who reads under a lease.
+bool HeldGrants::MayAsk(uint32_t vnode, const Held& held, const Turn& turn) {
+  if (held.lost_ms != 0 && turn.now_ms < held.lost_ms + parts_.settings.grant_tenure_ms) {
+    return false;
+  }
+  return !IsAnothers(stripe_.grants().Of(vnode), turn) ||
+         !parts_.lease_keeper.IsLeased(stripe_, vnode, kSelf, turn);
+}
+
+bool HeldGrants::IsAnothers(const Grant& grant, const Turn& turn) const {
+  return grant.holder == 0 ? parts_.leases.IsYoung(turn.steady_us)
+                           : grant.holder != parts_.clock.actor();
+}
+
+// Whoever is not the primary any more lets its grants run out: the one who is asks for them.
+bool HeldGrants::IsPrimary(uint32_t vnode, const Turn& turn) const {
+  return turn.view->PrimaryOf(vnode) == kSelf || !parts_.settings.rules.first_alive_is_primary;
+}
+
+bool HeldGrants::IsWaitedFor(const Held& held) const {
+  return std::ranges::any_of(held.waiting,
+                             [this](uint64_t work) { return owner_.WaitsForGrant(work); });
+}
+
+// How far ahead times are asked for: as long as the vnode has been ours without a break. Whoever
+// takes over names times above those, so two nodes that take a vnode from each other again and
+// again would push all clocks ahead of the time.
+uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now) const {
+  const uint64_t longest = parts_.settings.grant_ms;
+  const uint64_t held_ms = held.until == 0 || now < held.since ? 0 : MsOfTime(now - held.since);
+  return std::clamp(held_ms, std::min(parts_.settings.grant_first_ms, longest), longest);
+}
+
+// When a vnode changes hands in order, as a node stops or has started, all live replicas are waited
+// for and not just a majority, until the question is repeated. The holder answers when its writes
+// in flight are over: an earlier write of this node would force it to withdraw them, and their
+// outcome would be unknown. And a majority must not rest on a node that is about to end.
+PeerList HeldGrants::AwaitedFor(uint32_t vnode, const Turn& turn) const {
+  const bool is_held = stripe_.grants().Of(vnode).until > parts_.clock.Peek(turn.now_ms);
+  const std::optional<Peer> holder = stripe_.grants().HolderOf(vnode);
+  const bool holder_stands_aside = is_held && holder.value_or(kSelf) != kSelf &&
+                                   turn.view->alive(*holder) && turn.view->refuses_writes(*holder);
+  const bool changes_hands = holder_stands_aside || turn.now_ms < hands_over_until_ms_;
+  if (!changes_hands || Has(vnode, turn)) return {};
+  return turn.view->AliveOf(turn.view->ReplicasOf(vnode));
+}
+
+// Asks for these vnodes' times in one message a replica. This node's own replica grants at once:
+// its grant is logged before any write under it, so that what is durable is always a beginning of
+// that order.
+void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
+  DotClock& clock = parts_.clock;
+  const uint64_t round = RoundOf(index_, ++last_round_);
+  due_ms_ = 0;
+  std::map<Peer, Prepare> asks;
+  for (uint32_t vnode : vnodes) {
+    Held& held = Of(vnode);
+    const Grant& own = stripe_.grants().Of(vnode);
+    uint64_t from = clock.Peek(turn.now_ms);
+    if (own.holder != parts_.clock.actor()) from = std::max(from, own.until + 1);
+    if (held.round == 0) held.awaited = AwaitedFor(vnode, turn);
+    if (held.asked_again > 0) held.awaited = {};
+    held.round = round;
+    held.asked_ms = turn.now_ms;
+    held.asked_until = from + TimeOfMs(LengthMs(held, from));
+    if (!held.replicas.IsSameAs(turn.view->ReplicasOf(vnode))) held.until = 0;
+    held.replicas = turn.view->ReplicasOf(vnode);
+    held.refused_by = {};
+    held.granted_by.clear();
+    // Too far ahead, or leased: the question is given up when it is due again.
+    if (!clock.Hear(from, turn.now_ms)) continue;
+    if (IsAnothers(own, turn) && !parts_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn)) continue;
+    const Grants::Answer answer = stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked_until);
+    if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
+    stripe_.grants().HeldBy(vnode, kSelf);
+    if (answer.taken_over) parts_.lease_keeper.NoteChange(vnode);
+    held.granted_by.emplace_back(answer.since, kSelf);
+    const auto root = RootToCompare(vnode, held, turn);
+    for (Peer peer : held.replicas) {
+      if (peer == kSelf) continue;
+      if (turn.view->link_up(peer)) {
+        asks[peer].items.push_back({vnode, from, held.asked_until, root});
+      } else {
+        held.refused_by.push_back(peer);  // nothing is to be waited for
+      }
+    }
+  }
+  for (auto& [peer, prepare] : asks) {
+    prepare.id = round;
+    prepare.actor = parts_.clock.actor();
+    prepare.of_epoch = turn.view->dealt_epoch();
+    turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), std::move(prepare)});
+  }
+}
+
+void HeldGrants::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
+  for (const Prepared::Item& item : prepared.items) {
+    Held* const asked = Find(item.vnode);
+    if (asked == nullptr || asked->round != prepared.id) continue;
+    Held& held = *asked;
+    if (held.HasAnswered(from) || !held.replicas.Has(from)) continue;
+    if (item.since != 0) {
+      held.granted_by.emplace_back(item.since, from);
+      if (item.same) held.same.push_back(from);
+    } else {
+      held.refused_by.push_back(from);
+      parts_.clock.Hear(item.refused_below, turn.now_ms);
+    }
+    OnAnswered(item.vnode, turn);
+  }
+}
+
+void HeldGrants::OnAnswered(uint32_t vnode, const Turn& turn) {
+  Held& held = Of(vnode);
+  // In the order in which they granted it: the one that makes a majority says since when one is
+  // ours.
+  std::ranges::sort(held.granted_by);
+  PeerList granters;
+  uint64_t since = 0;
+  for (const auto& [granted_since, peer] : held.granted_by) {
+    if (held.replicas.IsMajority(granters)) break;
+    granters.push_back(peer);
+    since = granted_since;
+  }
+  if (held.replicas.IsMajority(granters)) {
+    const auto has_answered = [&](Peer peer) { return held.HasAnswered(peer); };
+    if (!std::ranges::all_of(held.awaited, has_answered)) return;
+    const auto has_refused = [&](Peer peer) { return held.refused_by.Has(peer); };
+    if (std::ranges::any_of(held.awaited, has_refused) && held.refused++ == 0) {
+      return Ask({vnode}, turn);  // for a later time, which it has named
+    }
+    const bool careless = !parts_.settings.rules.notice_broken_grant && held.since != 0;
+    if (since > held.since && !careless) held.since = since;
+    if (held.same.Has(kSelf) && held.replicas.IsMajority(held.same)) held.fresh_since = held.since;
+    held.until = held.asked_until;
+    due_ms_ = 0;
+    return EndAsking(vnode, true, turn);
+  }
+  PeerList may_grant;
+  for (Peer peer : held.replicas) {
+    if (!held.refused_by.Has(peer)) may_grant.push_back(peer);
+  }
+  if (held.replicas.IsMajority(may_grant)) return;
+  // Somebody else has it, and now we know from when on we may have it. Nothing is taken back that
+  // nobody waits for; who waits does so until his time is over.
+  held.until = 0;
+  if (!IsWaitedFor(held)) return EndAsking(vnode, false, turn);
+  if (held.refused++ == 0) Ask({vnode}, turn);
+}
+
+void HeldGrants::EndAsking(uint32_t vnode, bool granted, const Turn& turn) {
+  Held& held = Of(vnode);
+  held.round = 0;
+  held.takes_over = false;
+  held.refused = 0;
+  held.asked_again = 0;
+  for (uint64_t work : std::exchange(held.waiting, {})) {
+    if (owner_.WaitsForGrant(work)) owner_.OnGrantEnded(work, granted, turn);
+  }
+}
+
+void HeldGrants::OnLinkUp() {
+  due_ms_ = 0;
+  for (const auto& held : held_) {
+    if (held == nullptr) continue;
+    held->asked_ms = 0;
+    held->asked_again = 0;
+  }
+}
+
+// The data has been dealt anew, and this node has become the primary of vnodes that are in use. It
+// asks for all of them together: the leases of their readers run out at the same time then, not one
+// after the other as the vnodes are written.
+void HeldGrants::TakeOver(const Turn& turn) {
+  dealt_epoch_ = turn.view->dealt_epoch();
+  const uint64_t now = parts_.clock.Peek(turn.now_ms);
+  // Some clock is, or was, ahead: who has a vnode then keeps it from others until that time.
+  if (MsOfTime(now) > turn.time_ms + parts_.settings.grant_ms) return;
+  for (uint32_t vnode = index_; vnode < turn.view->topology().vnode_count();
+       vnode += parts_.stripes.size()) {
+    const Grant& grant = stripe_.grants().Of(vnode);
+    const bool is_anothers = grant.holder != 0 && grant.holder != parts_.clock.actor();
+    if (is_anothers && grant.until > now && IsPrimary(vnode, turn) && turn.view->IsReplica(vnode)) {
+      Of(vnode).takes_over = true;
+      due_ms_ = 0;
+    }
+  }
+}
+
+// Looks at all vnodes only when one of them may be due: there are many, and ticks are frequent.
+void HeldGrants::OnTick(const Turn& turn) {
+  if (parts_.cluster.stands_down()) hands_over_until_ms_ = turn.now_ms + kHandOverMs;
+  if (dealt_epoch_ != turn.view->dealt_epoch()) TakeOver(turn);
+  if (turn.now_ms < due_ms_) return;
+  due_ms_ = UINT64_MAX;
+  std::vector<uint32_t> renewals, failed;
+  for (const auto& each : held_) {
+    if (each == nullptr) continue;
+    Held& held = *each;
+    const uint32_t vnode = held.vnode;
+    if (held.round != 0) {
+      const uint64_t apart_ms = parts_.clock.actor() % kApartMs;
+      const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again) + apart_ms;
+      due_ms_ = std::min(due_ms_, again_ms);
+      if (turn.now_ms < again_ms) continue;
+      const bool go_on = ++held.asked_again < kAskedAgainMax || IsWaitedFor(held);
+      (go_on ? renewals : failed).push_back(vnode);
+    } else if (IsWaitedFor(held) || (held.takes_over && IsPrimary(vnode, turn))) {
+      due_ms_ = 0;
+      if (MayAsk(vnode, held, turn)) renewals.push_back(vnode);
+    } else if (held.until != 0 && turn.now_ms < held.used_ms + kInUseMs && IsPrimary(vnode, turn)) {
+      const uint64_t renewal_ms = RenewalMs(held, turn);
+      if (turn.now_ms >= renewal_ms) {
+        renewals.push_back(vnode);
+      } else {
+        due_ms_ = std::min(due_ms_, renewal_ms);
+      }
+    }  // else it is looked at again when it is wanted
+  }
+  for (uint32_t vnode : failed) EndAsking(vnode, false, turn);
+  if (!renewals.empty()) Ask(renewals, turn);
+}
+
+}  // namespace kindred

@@ -1,0 +1,65 @@
+#include "primary/named_changes.h"
+
+#include <utility>
+
+#include "base/check.h"
+
+namespace kindred {
+namespace {
+
+// The newest version again, under a new name, but as old as it was; the siblings that clients made
+// stay. Of the other guarded versions only the newest may: the rest are writes that nobody has
+// acknowledged, and that it has overtaken.
+void TakeAsItIs(const Record& base, Guarded::Item* item) {
+  item->change = Change::Delete();
+  const Version* newest = Newest(base);
+  if (newest == nullptr) return;
+  item->change = ChangeOf(*newest);
+  item->renamed = newest->IsClients();
+  item->written = newest->WrittenAt();
+  bool is_overtaken = false;
+  for (const Version& version : base.versions) {
+    const bool stays = version.IsClients() || !std::exchange(is_overtaken, true);
+    if (stays && &version != newest) item->kept.push_back(version);
+  }
+}
+
+}  // namespace
+
+bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes, bool alone,
+                 uint64_t until, uint64_t now_ms, NamedChanges* named) {
+  DotClock& clock = parts.clock;
+  auto& [message, entries, patches] = *named;
+  // Who lacks something is sent the whole.
+  const auto travels_in_part = [&](size_t i) {
+    return changes[i].what == Change::What::kPart && !base.Differs(i);
+  };
+  bool in_parts = false;
+  for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
+  for (size_t i = 0; i < base.size(); ++i) {
+    const bool changed = !changes.empty() && changes[i].what != Change::What::kNone;
+    if (alone && !changed && !changes.empty()) continue;
+    Guarded::Item item;
+    if (!changed) TakeAsItIs(base[i], &item);
+    item.guarded = !alone;
+    if (in_parts) patches.push_back(changed ? changes[i] : item.change);
+    if (changed) item.change = std::move(changes[i]);
+    const bool fits = item.change.Complete(Newest(base[i]));
+    CHECK(fits);
+    if (in_parts && base.Differs(i)) patches.back() = item.change;
+    item.key = base.entries()[i]->key();
+    item.base = base[i].context;
+    item.flushed = base.FlushedOf(i);
+    const bool heard = clock.HearRecord(base[i], now_ms);
+    item.dot = {parts.clock.actor(), heard ? clock.NameGuarded(until, now_ms) : 0};
+    if (item.dot.time == 0) {
+      for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
+      return false;
+    }
+    message.items.push_back(std::move(item));
+    entries.push_back(base.entries()[i]);
+  }
+  return true;
+}
+
+}  // namespace kindred

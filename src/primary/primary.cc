@@ -1,0 +1,407 @@
+#include "primary/primary.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "command/run_command.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+// Replicas that have to take what an operation writes. What reads before it writes needs a
+// majority, whatever was asked for.
+uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
+  const uint32_t need = std::min(operation.need, replicas.n());
+  const bool as_asked =
+      operation.context.has_value() || (operation.commands->IsBlind() && !operation.confirm);
+  return as_asked ? need : std::max(need, replicas.Majority());
+}
+
+bool TellsExpiry(const Operations& batch) {
+  return std::ranges::any_of(batch, [](const OperationPtr& operation) {
+    return std::ranges::count(operation->events, 'x', &KeyEvent::letter) > 0;
+  });
+}
+
+}  // namespace
+
+Primary::Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index)
+    : stripe_(stripe),
+      parts_(parts),
+      index_(index),
+      grants_(stripe, parts, index, *this),
+      queues_(parts.settings.waiting_ops_max),
+      replier_(parts, index) {
+  CHECK(index < kRoundBit);
+}
+
+Primary::~Primary() = default;
+
+void Primary::Run(OperationPtr operation, const Turn& turn) {
+  const Commands& commands = *operation->commands;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(commands.vnode);
+  operation->need = NeedOf(*operation, replicas);
+  operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
+  const bool is_part = !commands.decision.empty();
+  if (is_part && EndHeld(*operation)) {
+    queues_.AddFirst(operation);
+  } else if (is_part && GivesWay(*operation)) {
+    replier_.AnswerNil(*operation, turn);
+  } else if (!queues_.Add(operation)) {
+    replier_.Refuse(*operation, "TRYAGAIN too many commands wait for this key; nothing was done",
+                    turn);
+  }
+  Drain(turn);
+}
+
+bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, const Call& call,
+                       const Turn& turn, ReplyWriter& reply, uint64_t* after) {
+  const bool disk_takes_all = !parts_.disk.failed() && !parts_.disk.full();
+  const ClusterView& view = *turn.view;
+  const bool may_write =
+      view.has_single_copies() && !view.paused() && !parts_.cluster.IsDisplaced(entry.key());
+  if (!may_write || !disk_takes_all || entry.pins > 0) return false;
+  Draft draft(entry.record, call.now_ms);
+  RunOnKey(row, args, draft, call, false, reply);
+  if (draft.changed()) {
+    stripe_.Write(entry, NextAlone(parts_.clock, entry.record, draft.TakeChange(), turn));
+  }
+  *after = entry.sequence;
+  return true;
+}
+
+Record Primary::NextAlone(DotClock& clock, const Record& record, Change change, const Turn& turn) {
+  clock.HearRecord(record, turn.now_ms);
+  const Dot dot = {clock.actor(), clock.Name(turn.now_ms)};
+  change.Complete(Newest(record));
+  Version version = VersionOf(dot, std::move(change), /*guarded=*/false);
+  // It names a time of this actor that is too far ahead to be heard. Nobody else has a copy.
+  if (record.context.Covers(dot)) return Put({}, {}, std::move(version));
+  return Put(record, record.context, std::move(version));
+}
+
+void Primary::Drain(const Turn& turn) {
+  // The next tick finds what waits. Who has left does nothing of it any more.
+  if (turn.view->paused() && !parts_.cluster.is_replaced()) return;
+  while (const OperationPtr next = queues_.Next()) Begin(next, turn);
+}
+
+// Guarded operations on one key run together, as many as wait one behind the other.
+void Primary::Begin(const OperationPtr& first, const Turn& turn) {
+  auto& slot = works_[++last_work_];
+  slot = std::make_unique<Work>(stripe_, first->entries);
+  Work& work = *slot;
+  work.number = last_work_;
+  work.vnode = first->commands->vnode;
+  work.replicas = turn.view->ReplicasOf(work.vnode);
+  if (replier_.MayStart(*first, turn)) work.batch.push_back(first);
+  const auto joins = [&](const Operation* next) {
+    if (next == nullptr || next->entries.size() != 1 || !next->is_guarded) return false;
+    const size_t most =
+        next->commands->HasScripts() ? kScriptsTogetherMax : parts_.settings.batch_ops_max;
+    return next->commands->MayFollow() && work.batch.size() < most;
+  };
+  const CachedRecord* key = first->entries.front();
+  if (joins(first.get()) && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
+    while (joins(queues_.FirstOf(key))) {
+      OperationPtr next = queues_.TakeFirstOf(key);
+      if (replier_.MayStart(*next, turn)) work.batch.push_back(std::move(next));
+    }
+  }
+  if (work.batch.empty()) return End(work);
+  if (parts_.cluster.is_replaced()) return PassOn(work, turn);
+  for (const OperationPtr& operation : work.batch) LookAt(operation->deadline_ms);
+  Start(work, turn);
+}
+
+// There may be more or fewer of them than when the operations came.
+void Primary::TakeReplicas(Work& work, const Turn& turn) {
+  work.replicas = turn.view->ReplicasOf(work.vnode);
+  for (const OperationPtr& operation : work.batch) {
+    const uint32_t least = operation->is_guarded ? work.replicas.Majority() : 1;
+    operation->need = std::clamp(operation->need, least, work.replicas.n());
+  }
+}
+
+void Primary::Start(Work& work, const Turn& turn) {
+  TakeReplicas(work, turn);
+  if (!work.batch.front()->is_guarded) return StartUnguarded(work, turn);
+  if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
+    return LetStandIn(work, turn);
+  }
+  NeedGrant(work, turn);
+}
+
+// This node holds the vnode no longer: who does is asked instead. A peer hears that when a crash
+// cannot bring back what was tried here.
+void Primary::PassOn(Work& work, const Turn& turn) {
+  const std::string epoch = std::to_string(work.replicas.epoch());
+  for (const OperationPtr& operation : work.batch) {
+    if (operation->answered) continue;
+    replier_.Answer(*operation, Outcome::kNotHere, epoch, operation->undone, turn);
+  }
+  End(work);
+}
+
+void Primary::NeedGrant(Work& work, const Turn& turn) {
+  TakeReplicas(work, turn);
+  if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
+  // A node that stands aside does not take the vnode back for commands that came late, unless their
+  // coordinator may be of version 22, which sends them again only once.
+  const bool is_anothers = parts_.cluster.stands_down() && turn.view->peer_version() >= 23 &&
+                           turn.view->PrimaryOf(work.vnode) != kSelf;
+  if (is_anothers && !grants_.Has(work.vnode, turn)) return PassOn(work, turn);
+  const bool is_free = work.replicas.size() == 1 || !parts_.settings.rules.grants;
+  if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);
+  work.state = State::kGrant;
+}
+
+bool Primary::WaitsForGrant(uint64_t work) const {
+  const auto found = works_.find(work);
+  return found != works_.end() && found->second->state == State::kGrant;
+}
+
+void Primary::OnGrantEnded(uint64_t number, bool granted, const Turn& turn) {
+  Work& work = *works_.at(number);
+  const bool has_moved = !work.replicas.IsSameAs(turn.view->ReplicasOf(work.vnode));
+  if (!granted && has_moved) return NeedGrant(work, turn);
+  granted ? NeedBase(work, turn) : EndWithoutQuorum(work, Outcome::kRefused, turn);
+}
+
+void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) {
+  grants_.OnPrepared(from, prepared, turn);
+  Drain(turn);
+}
+
+void Primary::Compute(Work& work, bool validated, const Turn& turn) {
+  if (work.confirming) {
+    const bool unknown = unknown_.contains(work.key());
+    const bool decided = !unknown && (validated || !work.base.AnyDiffers());
+    return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
+  }
+  if (const std::vector<Guarded>& groups = work.batch.front()->concludes; !groups.empty()) {
+    work.base.Conclude(groups);
+    return Write(work, {}, turn);
+  }
+  const bool is_located = work.batch.front()->commands->IsLocatedBy(turn.view->topology());
+  if (!is_located) return EndWithoutQuorum(work, Outcome::kRefused, turn);
+  // The work may have begun before its keys were displaced. No replica would answer its write.
+  const auto is_displaced = [this](const CachedRecord* entry) {
+    return parts_.cluster.IsDisplaced(entry->key());
+  };
+  if (std::ranges::any_of(work.base.entries(), is_displaced)) {
+    for (const OperationPtr& operation : work.batch) {
+      if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);
+    }
+    return End(work);
+  }
+  Drafts drafts;
+  for (size_t i = 0; i < work.base.size(); ++i) drafts.emplace_back(work.base[i], turn.time_ms);
+  const bool leaves_trace = RunBatch(work, drafts, turn);
+  if (work.answered()) return End(work);
+  const bool changed =
+      std::any_of(drafts.begin(), drafts.end(), [](const Draft& draft) { return draft.changed(); });
+  if (changed) {
+    // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
+    // that no other primary has given the key more time.
+    const bool is_heard = (parts_.channels.wished() & EventBit('x')) != 0;
+    if (is_heard && !work.has_asked && TellsExpiry(work.batch))
+      return AskOthers(work, State::kCheck, turn);
+    std::vector<Change> changes;
+    for (Draft& draft : drafts) changes.push_back(draft.TakeChange());
+    return Write(work, std::move(changes), turn);
+  }
+  // What is only read is written as it is, so that it stays so until all is decided.
+  const Operation& first = *work.batch.front();
+  const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
+  const bool holds = first.commands->HoldsKeys();
+  if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
+  if (validated && !leaves_trace) {
+    uint64_t after = 0;
+    for (const CachedRecord* entry : work.base.entries()) after = std::max(after, entry->sequence);
+    for (const OperationPtr& operation : work.batch) {
+      if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
+    }
+    if (!holds || parts_.decisions.Find(first.commands->decision).has_value()) return End(work);
+    EndRound(work);
+    work.state = State::kHeld;
+    return;
+  }
+  // What the commands saw has to be what a quorum has.
+  if (!work.base.AnyDiffers() && !leaves_trace) return AskOthers(work, State::kCheck, turn);
+  Write(work, {}, turn);
+}
+
+// True: another node has one of them, too. That is written also if it changes nothing, so that the
+// other one finds out that it has been run.
+bool Primary::RunBatch(Work& work, Drafts& drafts, const Turn& turn) {
+  const Rules& rules = parts_.settings.rules;
+  bool is_second = false;
+  for (const OperationPtr& operation : work.batch) {
+    if (operation->answered) continue;
+    const Once& once = operation->once;
+    // Nothing counts of a script that wants more than it was given.
+    const bool may_be_undone = work.batch.size() > 1 && operation->commands->HasScripts();
+    Drafts before = may_be_undone ? drafts : Drafts();
+    if (once.sent != 0 && rules.run_once && !work.base.MayRun(once.sent, parts_.clock.actor())) {
+      replier_.Answer(*operation, Outcome::kNotHere, {}, 0, turn);
+    } else if (!replier_.Prepare(*operation, drafts, false, turn) && rules.widen_scripts) {
+      drafts = std::move(before);
+      replier_.Answer(*operation, Outcome::kWants, operation->script->wants.Encode(), 0, turn);
+    } else {
+      is_second = is_second || once.second;
+    }
+  }
+  return is_second;
+}
+
+void Primary::End(Work& work) {
+  EndRound(work);
+  queues_.Release(work.base.entries());
+  works_.erase(work.number);
+}
+
+// Those that have not been answered hear that too few replicas have taken it.
+void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
+  for (const OperationPtr& operation : work.batch) {
+    if (!operation->answered) replier_.AnswerNoQuorum(*operation, outcome, work.got(), turn);
+  }
+  End(work);
+}
+
+// Whether it would wait for an earlier transaction (state/decisions.h).
+bool Primary::GivesWay(const Operation& part) const {
+  const auto is_earlier = [&](const Operation& other) {
+    return other.commands != nullptr && !other.commands->decision.empty() &&
+           IsEarlier(other.commands->decision, part.commands->decision);
+  };
+  return std::ranges::any_of(works_,
+                             [&](const auto& each) {
+                               const Work& work = *each.second;
+                               return is_earlier(*work.batch.front()) &&
+                                      work.base.SharesKeyWith(part.entries);
+                             }) ||
+         std::ranges::any_of(part.entries, [&](const CachedRecord* entry) {
+           return queues_.AnyWaits(entry, is_earlier);
+         });
+}
+
+bool Primary::EndHeld(const Operation& part) {
+  const auto found = std::ranges::find_if(works_, [&](const auto& each) {
+    const Work& work = *each.second;
+    return work.state == State::kHeld && work.vnode == part.commands->vnode &&
+           work.batch.front()->commands->decision == part.commands->decision &&
+           work.base.SharesKeyWith(part.entries);
+  });
+  if (found == works_.end()) return false;
+  End(*found->second);
+  return true;
+}
+
+void Primary::OnTick(const Turn& turn) {
+  grants_.OnTick(turn);
+  const bool looks = turn.now_ms >= look_at_ms_ || parts_.cluster.is_replaced();
+  if (looks) look_at_ms_ = UINT64_MAX;
+  for (auto each = works_.begin(); looks && each != works_.end();) {
+    const uint64_t number = each->first;
+    Tick(*each->second, turn);  // it may end, and others with it
+    each = works_.upper_bound(number);
+  }
+  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
+    replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
+  }
+  Drain(turn);
+}
+
+void Primary::Tick(Work& work, const Turn& turn) {
+  const uint64_t number = work.number;
+  if (work.state == State::kWrite) Evaluate(work, turn);
+  if (works_.contains(number) && work.state == State::kUnguarded) EvaluateUnguarded(work, turn);
+  if (!works_.contains(number)) return;
+  const bool writes =
+      (work.state == State::kWrite && !work.confirming) || work.state == State::kUnguarded;
+  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  const bool is_kept = work.state == State::kWrite && work.write->kept();
+  for (const OperationPtr& operation : work.batch) {
+    if (operation->answered) continue;
+    LookAt(operation->deadline_ms);
+    if (operation->deadline_ms > over_ms) continue;
+    replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(),
+                            turn);
+  }
+  if (is_kept) return;
+  const uint64_t until_ms = work.batch.front()->deadline_ms;
+  if (work.state == State::kHeld && until_ms > over_ms) return LookAt(until_ms);
+  if (work.answered()) {
+    GiveUpWrite(work, true);
+    return End(work);
+  }
+  const bool asks = work.state == State::kBase || work.state == State::kCheck;
+  // The members do not answer a node that has left.
+  if ((asks || work.state == State::kGrant) && parts_.cluster.is_replaced()) return PassOn(work, turn);
+  if (work.state == State::kAwaitsReplicas) {
+    LookAt(turn.now_ms);
+    return Start(work, turn);
+  }
+  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again);
+  if (asks) LookAt(ask_at_ms);
+  if (!asks || turn.now_ms < ask_at_ms) return;
+  ++work.asked_again;
+  EndRound(work);
+  if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts
+  work.state == State::kBase ? NeedBase(work, turn) : AskOthers(work, State::kCheck, turn);
+}
+
+// What only waits, or is kept until its decision is known, may take longer than anybody pauses.
+bool Primary::IsAtRest() const {
+  return std::ranges::all_of(works_, [](const auto& each) {
+    const Work& work = *each.second;
+    const bool waits = work.state == State::kAwaitsConclusion || work.state == State::kHeld ||
+                       work.state == State::kAwaitsReplicas;
+    return waits || (work.state == State::kWrite && work.write->kept());
+  });
+}
+
+std::vector<std::string> Primary::KeysInWork() const {
+  std::vector<std::string> keys;
+  for (const auto& [number, work] : works_) {
+    for (const CachedRecord* entry : work->base.entries()) keys.emplace_back(entry->key());
+  }
+  return keys;
+}
+
+void Primary::OnLinkUp() {
+  grants_.OnLinkUp();
+  for (auto& [number, work] : works_) work->round_ms = 0;
+  look_at_ms_ = 0;
+}
+
+void Primary::OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn) {
+  if (actor != parts_.clock.actor()) grants_.GiveUp(vnode, turn);
+}
+
+Primary::Work* Primary::WorkOf(uint64_t round, State state) {
+  const auto found = rounds_.find(round);
+  return found == rounds_.end() || found->second->state != state ? nullptr : found->second;
+}
+
+void Primary::BeginRound(Work& work, State state, const Turn& turn) {
+  EndRound(work);
+  work.state = state;
+  work.round = RoundOf(index_, ++last_round_);
+  work.round_ms = turn.now_ms;
+  rounds_[work.round] = &work;
+  if (state == State::kBase || state == State::kCheck) {
+    LookAt(turn.now_ms + AskAgainMs(work.asked_again));
+  }
+}
+
+void Primary::EndRound(Work& work) {
+  if (work.round != 0) rounds_.erase(work.round);
+  work.round = 0;
+}
+
+}  // namespace kindred

@@ -1,0 +1,195 @@
+// Runs the writes of one stripe's keys when this node is their primary: guarded writes under
+// grants, the unguarded ones that a client asked for, and the confirmation of reads. See
+// docs/architecture.md, "The way of a SET".
+//
+// A write that needs a majority and has no client's context is *guarded*. Six rules make plain
+// commands linearizable per key as long as a majority of its replicas can be reached, though no
+// node is the leader. Where two take themselves for the primary, one wins; the other reads what it
+// has missed and runs its command again.
+//
+//   1. Grant. Guarded dots are named only below a time that a majority of the vnode's replicas has
+//      granted, and a grant begins where another's ends: whoever takes over names later dots than
+//      all before (replica/grants.h, held_grants.h).
+//   2. Base. The first write to a key under an unbroken grant reads a majority of those who gave
+//      it. From then on this node's own record is fresh (base_records.h). Equal roots show that
+//      for all keys of a vnode at once (held_grants.h).
+//   3. Guard. A replica takes a version only if it has granted the writer its dot, and knows
+//      nothing beyond the context that it was computed from (MayTake in replica/replica.h).
+//   4. Own copy last. It is logged at once, but shows and counts only when it makes a majority with
+//      the others' acks (guarded_write.h). Before the vnode is granted to another it is taken back
+//      for good, as a crash would show it, and the new primary has not heard of it (Withdraw).
+//      "Nothing was done" is said only when that is durable.
+//   5. Links. They deliver in order and at most once, and all about a stripe's writes takes the
+//      same ones (Stripes::LaneOf, state/streams.h, network/accepted_link.h).
+//   6. Decided. Only what a majority has durably is copied by others. A read that meets anything
+//      else has the primary confirm the key (state/dot_clock.h, key_reader.h).
+//
+// An unguarded write is put beside what its context has not seen, and travels as the whole record,
+// to be merged. After a guarded write of unknown outcome the key is first written anew, as the next
+// name of this actor would cover that write, which others may have, with what it had replaced
+// there. Whatever W says, a command that reads what it changes is guarded, unless it comes with a
+// context: an INCR on one replica could not be told from a lost one.
+//
+// A *work* is what runs at a time on a key, or on several as one: an operation, and on one key
+// those behind it too, which run one after the other on a draft and travel as one version. Its way:
+//
+//   keys (key_queues.h) -> grant? -> base? -> compute -> write                        -> answer
+//                                                     \-> check (a quorum has the same) -> answer
+//
+// The primary only leads works along it. Each step is an object's, which has its state: KeyQueues,
+// HeldGrants, BaseRecords, GuardedWrite or UnguardedWrite, Replier.
+//
+// Who meets a write of several keys whose outcome is unknown waits until it is concluded
+// (AwaitsConclusion).
+//
+// Guarded by its stripe's lock, which the caller holds in every method.
+#ifndef KINDRED_PRIMARY_PRIMARY_H_
+#define KINDRED_PRIMARY_PRIMARY_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
+#include "primary/guarded_write.h"
+#include "primary/held_grants.h"
+#include "primary/key_queues.h"
+#include "request/operation.h"
+#include "primary/replier.h"
+#include "replica/changes.h"
+#include "replica/stripe.h"
+#include "primary/primary_work.h"
+#include "primary/round.h"
+#include "primary/primary_parts.h"
+
+namespace kindred {
+
+class Primary final : private HeldGrants::Owner {
+ public:
+  Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index);
+  ~Primary();
+
+  // Takes an operation, with its keys' entries. Its outcome comes as a Handover, maybe at once.
+  void Run(OperationPtr operation, const Turn& turn);
+  // Takes the conclusion of undecided groups, which comes before all that waits for these keys.
+  void Conclude(const OperationPtr& operation, const Turn& turn);
+
+  // The short way where this node is the key's only replica and nothing is in flight on it: runs
+  // the command and writes its reply at once. False: it has to go the long way.
+  bool TryAlone(CachedRecord& entry, const CommandRow& row, Args args, const Call& call,
+                const Turn& turn, ReplyWriter& reply, uint64_t* after);
+  // What a change makes of a key of which this node is the only replica.
+  static Record NextAlone(DotClock& clock, const Record& record, Change change, const Turn& turn);
+
+  // Answers to its rounds, which their numbers name.
+  void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
+  void OnTell(Peer from, Tell tell, const Turn& turn);
+  void OnAck(Peer from, const Ack& ack, const Turn& turn);
+  void OnNack(Peer from, const Nack& nack, const Turn& turn);
+  // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
+  // as `keys_left`, which counts down, is above 0. False: some are left for another call.
+  bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
+  // The own log has got to where a round asked to hear of it.
+  void OnSynced(uint64_t round, const Turn& turn);
+
+  // Some peer can be reached again: what was asked into its absence is asked anew with the next
+  // tick.
+  void OnLinkUp();
+
+  // Deadlines, lost rounds, and renewal of the grants that are in use.
+  void OnTick(const Turn& turn);
+
+  // Another asks for the vnode: no write is begun under our grant any more. True when none is in
+  // flight either.
+  bool Yield(uint32_t vnode, const Turn& turn);
+  // As a replica, this node is about to grant it: takes back the own copies of what is in flight.
+  // Whoever is granted the vnode is told nothing of that, and with the copies of others it could
+  // make a majority of which the new primary, who had asked one, does not know.
+  void Withdraw(uint32_t vnode);
+  void WantGrantForReads(uint32_t vnode, const Turn& turn) { grants_.WantForReads(vnode, turn); }
+  // As a replica, this node has granted the vnode to `actor`.
+  void OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn);
+
+  bool idle() const { return queues_.empty(); }
+  // Nothing is being written.
+  bool IsAtRest() const;
+  // Record keys of all that has begun and is not over.
+  std::vector<std::string> KeysInWork() const;
+  // Others may have writes of this life that do not show here: its actor must not go on after a
+  // restart, as its next write would cover them.
+  bool has_unknown() const { return !unknown_.empty(); }
+ private:
+  using Work = PrimaryWork;
+  using State = WorkState;
+
+  // --- a work's way (primary.cc)
+  void Drain(const Turn& turn);  // begins what can
+  void Begin(const OperationPtr& first, const Turn& turn);
+  void Start(Work& work, const Turn& turn);
+  static void TakeReplicas(Work& work, const Turn& turn);
+  void PassOn(Work& work, const Turn& turn);
+  void NeedGrant(Work& work, const Turn& turn);
+  bool WaitsForGrant(uint64_t work) const override;
+  void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) override;
+  // `validated`: a majority had the same records after the work had begun.
+  void Compute(Work& work, bool validated, const Turn& turn);
+  bool RunBatch(Work& work, Drafts& drafts, const Turn& turn);
+  void End(Work& work);
+  void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
+  bool EndHeld(const Operation& part);  // true: its keys were held
+  bool GivesWay(const Operation& part) const;
+  void Tick(Work& work, const Turn& turn);
+  void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }
+
+  // --- writing (primary_write.cc)
+  void Write(Work& work, std::vector<Change> changes, const Turn& turn);
+  void Evaluate(Work& work, const Turn& turn);
+  void RunAgain(Work& work, const Turn& turn);
+  void GiveUpWrite(Work& work, bool taken);
+  void AwaitDecision(Work& work, const Turn& turn);
+  void JoinStep(const Changes::Write::Key& written, Peer from, const Standing& standing,
+                const Turn& turn);
+
+  // --- what it may compute from (primary_base.cc)
+  void NeedBase(Work& work, const Turn& turn);
+  void DoubtBase(Work& work);
+  void AskOthers(Work& work, State state, const Turn& turn);
+  bool AwaitsConclusion(Work& work, const Turn& turn);
+
+  // --- unguarded writes (primary_unguarded.cc)
+  void StartUnguarded(Work& work, const Turn& turn);
+  void LetStandIn(Work& work, const Turn& turn);
+  UnguardedWrite& BeginUnguarded(Work& work, const Turn& turn);
+  void WriteUnguarded(Work& work, bool spread, const Turn& turn);
+  void EvaluateUnguarded(Work& work, const Turn& turn);
+
+  // --- rounds
+  Work* WorkOf(uint64_t round, State state);
+  void BeginRound(Work& work, State state, const Turn& turn);
+  void EndRound(Work& work);
+
+  Stripe& stripe_;
+  const PrimaryParts& parts_;
+  const uint32_t index_;
+  HeldGrants grants_;
+  KeyQueues queues_;
+  Replier replier_;
+  // Keys of which a guarded write has come to an unknown end, until a later one is decided.
+  std::set<std::string, std::less<>> unknown_;
+  uint64_t last_work_ = 0, last_round_ = 0;
+  // By number: the order of what is done with many can be seen from outside.
+  absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
+  absl::flat_hash_map<uint64_t, Work*> rounds_;
+  uint64_t look_at_ms_ = 0;  // before that no tick has anything to do with a work
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_PRIMARY_H_

@@ -1,0 +1,108 @@
+// When a primary asks others for its base (primary/base_records.h), and what it does about the
+// undecided groups that it meets there.
+#include <algorithm>
+#include <utility>
+
+#include "primary/primary.h"
+
+namespace kindred {
+
+// The first touch of a key under an unbroken grant reads a quorum; from then on our own record is
+// known to be fresh.
+void Primary::NeedBase(Work& work, const Turn& turn) {
+  const bool alone = work.replicas.size() == 1;
+  const uint64_t since = grants_.SinceOf(work.vnode);
+  const bool fresh = since != 0 && (work.base.AreFresh(since) || grants_.IsFresh(work.vnode));
+  work.base.ForgetOthers();
+  work.has_asked = alone;
+  if (AwaitsConclusion(work, turn)) return;
+  const bool asks = !alone && !fresh && parts_.settings.rules.quorum_base;
+  asks ? AskOthers(work, State::kBase, turn) : Compute(work, alone, turn);
+}
+
+void Primary::DoubtBase(Work& work) {
+  work.base.MarkDoubtful();
+  grants_.Doubt(work.vnode);
+}
+
+// A majority's records are enough; but where a read has found that replicas differ, all who can be
+// reached are asked first, because the one that differs may be the one that the majority leaves
+// out.
+void Primary::AskOthers(Work& work, State state, const Turn& turn) {
+  BeginRound(work, state, turn);
+  const PeerList reachable = turn.view->ReachableOf(work.replicas);
+  const bool confirms = std::any_of(work.batch.begin(), work.batch.end(),
+                                    [](const auto& operation) { return operation->confirm; });
+  const uint32_t need = confirms && work.asked_again == 0
+                            ? std::max(work.replicas.Majority(), work.replicas.Count(reachable))
+                            : work.replicas.Majority();
+  Ask ask;
+  ask.id = work.round;
+  ask.primary = parts_.clock.actor();
+  ask.of_epoch = work.replicas.epoch();
+  work.base.BeginAsking(work.replicas, need, &ask);
+  for (Peer peer : reachable) {
+    const bool votes = work.replicas.Votes(peer);
+    if (peer != kSelf && votes) turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), ask});
+  }
+}
+
+void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
+  Work* work = WorkOf(tell.id, State::kBase);
+  if (work == nullptr) work = WorkOf(tell.id, State::kCheck);
+  if (work == nullptr) return;
+  for (const Tell::Item& item : tell.items) {
+    if (!item.same && !parts_.clock.HearRecord(item.record, turn.now_ms)) return;
+  }
+  if (!work->base.OnTell(from, std::move(tell))) return;
+  EndRound(*work);
+  work->has_asked = true;
+  if (!AwaitsConclusion(*work, turn)) {
+    const bool is_fresh = work->state == State::kBase && grants_.Has(work->vnode, turn);
+    if (is_fresh) work->base.MarkFresh(grants_.SinceOf(work->vnode));
+    Compute(*work, !work->base.AnyDiffers(), turn);
+  }
+  Drain(turn);
+}
+
+// Whether one of the keys is written by a group of which nobody knows whether it is decided: one
+// that is kept here, or that others told of in the last round. Then nothing is done before all keys
+// of that group have been written as one, with the group or without it. A primary meets each group
+// that may be decided, since it asks a majority before it touches a key. What was told is not
+// remembered here, so whatever comes to a key before the conclusion has to ask again. If this is a
+// conclusion, a larger one takes its place.
+bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
+  if (!parts_.settings.rules.conclude_groups) return false;
+  std::vector<Guarded> groups = work.batch.front()->concludes;
+  const size_t known = groups.size();
+  work.base.TakeUndecided(&groups);
+  if (groups.size() == known) return false;
+  DoubtBase(work);
+  EndRound(work);
+  work.state = State::kAwaitsConclusion;
+  turn.out->conclusions.push_back({std::move(groups)});
+  if (known > 0) End(work);
+  return true;
+}
+
+// What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
+// Those that go back keep their order among each other, so none waits for another in a circle here
+// either.
+void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
+  grants_.Doubt(operation->commands->vnode);
+  std::vector<Work*> waiting;
+  for (auto& [number, work] : works_) {
+    const bool waits = work->state == State::kAwaitsConclusion;
+    if (waits && work->base.SharesKeyWith(operation->entries)) waiting.push_back(work.get());
+  }
+  for (Work* work : waiting) {
+    for (auto each = work->batch.rbegin(); each != work->batch.rend(); ++each) {
+      if (!(*each)->answered) queues_.AddFirst(*each);
+    }
+    End(*work);
+  }
+  queues_.AddFirst(operation);
+  Drain(turn);
+}
+
+}  // namespace kindred

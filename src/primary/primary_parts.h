@@ -1,0 +1,47 @@
+// What a primary and the objects of its works use of the node. All of it outlives them.
+#ifndef KINDRED_PRIMARY_PRIMARY_PARTS_H_
+#define KINDRED_PRIMARY_PRIMARY_PARTS_H_
+
+#include "channels/channel_directory.h"
+#include "replica/changes.h"
+#include "replica/hints.h"
+#include "replica/leases.h"
+#include "request/settings.h"
+#include "script/scripts.h"
+#include "state/call_maker.h"
+#include "state/cluster_state.h"
+#include "state/decisions.h"
+#include "state/disk_health.h"
+#include "state/dot_clock.h"
+#include "state/event_feed.h"
+#include "state/lease_keeper.h"
+#include "state/patience.h"
+#include "state/steps.h"
+#include "state/stripes.h"
+#include "store/store.h"
+
+namespace kindred {
+
+struct PrimaryParts {
+  const Settings& settings;
+  Store& store;
+  Stripes& stripes;
+  DotClock& clock;
+  ClusterState& cluster;
+  const DiskHealth& disk;
+  const Patience& patience;
+  Changes& changes;
+  Steps& steps;
+  Leases& leases;
+  LeaseKeeper& lease_keeper;
+  Hints& hints;
+  Decisions& decisions;
+  const CallMaker& calls;
+  Scripts& scripts;
+  ChannelDirectory& channels;
+  EventFeed& events;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_PRIMARY_PARTS_H_

@@ -1,0 +1,63 @@
+// When a primary writes unguarded (primary/unguarded_write.h), and what has to come before.
+#include <memory>
+
+#include "primary/primary.h"
+
+namespace kindred {
+
+void Primary::StartUnguarded(Work& work, const Turn& turn) {
+  Operation& operation = *work.batch.front();
+  const Record& own = operation.entries.front()->record;
+  const Context& seen = operation.context.has_value() ? *operation.context : own.context;
+  if (!parts_.clock.Hear(seen, turn.now_ms) || !parts_.clock.HearRecord(own, turn.now_ms)) {
+    replier_.Refuse(operation,
+                    "ERR the context names a time that is too far ahead; nothing was done", turn);
+    return End(work);
+  }
+  const PeerList reachable = turn.view->ReachableOf(work.replicas);
+  if (!work.replicas.SufficeToKeep(reachable, operation.need)) return LetStandIn(work, turn);
+  if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
+  const bool unknown = unknown_.contains(work.key());
+  if (!unknown && !UnguardedWrite::LeavesUndecided(parts_, own, seen))
+    return WriteUnguarded(work, true, turn);
+  // What would come along, or be covered unseen, is not decided yet.
+  work.confirming = work.replicas.IsMajority(reachable);
+  if (work.confirming) return NeedGrant(work, turn);
+  operation.need == 1 ? WriteUnguarded(work, false, turn)
+                      : EndWithoutQuorum(work, Outcome::kRefused, turn);
+}
+
+void Primary::LetStandIn(Work& work, const Turn& turn) {
+  const StandIns with = StandIns::Of(*turn.view, work.vnode, true);
+  // Links come up in a moment if a node has just joined, or this one has just started.
+  const bool waits =
+      (turn.view->topology().is_moving() || parts_.cluster.stands_down()) && !with.is_lasting;
+  if (!waits && !UnguardedWrite::MayUseStandIns(parts_, *work.batch.front(), work.replicas, with))
+    return EndWithoutQuorum(work, Outcome::kRefused, turn);
+  if (with.is_lasting) {
+    BeginUnguarded(work, turn).SendWithStandIns(with, unknown_.contains(work.key()), turn);
+    return EvaluateUnguarded(work, turn);
+  }
+  work.state = State::kAwaitsReplicas;
+  LookAt(turn.now_ms);
+}
+
+UnguardedWrite& Primary::BeginUnguarded(Work& work, const Turn& turn) {
+  work.confirming = false;
+  BeginRound(work, State::kUnguarded, turn);
+  work.unguarded = std::make_unique<UnguardedWrite>(stripe_, parts_, replier_, work.batch.front(),
+                                                    work.replicas, work.round);
+  return *work.unguarded;
+}
+
+void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
+  BeginUnguarded(work, turn).Send(spread, turn);
+  EvaluateUnguarded(work, turn);
+}
+
+void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
+  work.unguarded->Evaluate(turn);
+  work.answered() ? End(work) : LookAt(turn.now_ms);
+}
+
+}  // namespace kindred

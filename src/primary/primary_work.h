@@ -1,0 +1,67 @@
+// What a primary works on; private to primary*.cc.
+#ifndef KINDRED_PRIMARY_PRIMARY_WORK_H_
+#define KINDRED_PRIMARY_PRIMARY_WORK_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "primary/base_records.h"
+#include "primary/guarded_write.h"
+#include "primary/unguarded_write.h"
+
+namespace kindred {
+
+  // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
+  // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
+  // again, or others stand in for it; or for a tick, as nobody has taken many tries.
+  enum class WorkState : uint8_t {
+    kGrant,
+    kBase,
+    kCheck,
+    kWrite,
+    kUnguarded,
+    kAwaitsConclusion,
+    kHeld,
+    kAwaitsReplicas
+  };
+
+struct PrimaryWork {
+  PrimaryWork(const Stripe& stripe, CachedRecords entries) : base(stripe, std::move(entries)) {}
+
+  uint64_t number = 0;
+  uint32_t vnode = 0;
+  ReplicaSet replicas;
+  BaseRecords base;
+  Operations batch;
+
+  WorkState state = WorkState::kGrant;
+  uint64_t round = 0;  // what answers have to name; 0: none is out
+  uint64_t round_ms = 0;
+  uint32_t asked_again = 0;  // times; after the first a majority has to do
+  uint32_t tries = 0;        // that nobody took
+  bool has_asked = false;    // its base is what a majority has told it
+
+  std::optional<GuardedWrite> write;  // kWrite
+  uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part
+  std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
+  // What the record holds is made decided, before an unguarded write that spreads it.
+  bool confirming = false;
+
+  std::string_view key() const { return base.entries().front()->key(); }
+  // How many replicas have taken what is written.
+  uint32_t got() const {
+    if (state == WorkState::kUnguarded) return unguarded->tally().total();
+    return state == WorkState::kWrite ? write->tally().total() : 0;
+  }
+  bool answered() const {
+    return std::all_of(batch.begin(), batch.end(), [](const auto& each) { return each->answered; });
+  }
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_PRIMARY_WORK_H_

@@ -1,0 +1,204 @@
+// How a primary writes what its commands have made, and what follows from the answers.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "primary/named_changes.h"
+#include "primary/primary.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
+
+}  // namespace
+
+void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
+  const bool alone = work.replicas.size() == 1;
+  const uint64_t until =
+      alone || !parts_.settings.rules.grants ? UINT64_MAX : grants_.UntilOf(work.vnode);
+  NamedChanges named;
+  if (!NameChanges(parts_, work.base, std::move(changes), alone, until, turn.now_ms, &named)) {
+    return RunAgain(work, turn);  // the grant has run out meanwhile
+  }
+  auto& [message, entries, patches] = named;
+  for (const Guarded& each : work.batch.front()->concludes) {
+    message.concluded.push_back(each.items.front().dot);
+  }
+  const Commands* commands = work.batch.front()->commands.get();
+  if (commands != nullptr && !commands->HoldsKeys() && !work.confirming) {
+    message.decision = commands->decision;
+  }
+  BeginRound(work, State::kWrite, turn);
+  message.id = work.round;
+  message.of_epoch = work.replicas.epoch();
+  work.write.emplace(stripe_, parts_, grants_, work.replicas, work.vnode, std::move(entries),
+                     std::move(message));
+  work.write->Send(std::move(patches), turn);
+  Evaluate(work, turn);
+}
+
+void Primary::Evaluate(Work& work, const Turn& turn) {
+  switch (work.write->Evaluate(turn)) {
+    case GuardedWrite::Outcome::kOpen:
+      // Enough have taken it: it waits for a lease to end, or for the disk.
+      if (work.write->tally().OwnWouldDo()) LookAt(turn.now_ms);
+      return;
+    case GuardedWrite::Outcome::kKept:
+      replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
+      return AwaitDecision(work, turn);
+    case GuardedWrite::Outcome::kNobodyTook:
+      return RunAgain(work, turn);
+    case GuardedWrite::Outcome::kUnknown:
+      // What only confirms has written nothing of the operation's.
+      if (work.confirming && !work.answered()) {
+        replier_.AnswerNoQuorum(*work.batch.front(), Outcome::kRefused, work.got(), turn);
+      }
+      GiveUpWrite(work, true);
+      return EndWithoutQuorum(work, Outcome::kUnknown, turn);
+    case GuardedWrite::Outcome::kDecided:
+      break;
+  }
+  if (!unknown_.empty()) {
+    for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
+  }
+  if (work.confirming) return WriteUnguarded(work, true, turn);
+  replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
+  // More replicas may have been asked for than there are to be had.
+  if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(turn.now_ms);
+  EndWithoutQuorum(work, Outcome::kUnknown, turn);
+}
+
+// The keys are its own until then.
+void Primary::AwaitDecision(Work& work, const Turn& turn) {
+  if (work.doubt_ms == 0) {
+    const bool is_known = parts_.decisions.Find(work.write->message().decision).has_value();
+    work.doubt_ms = turn.now_ms + (is_known ? 0 : parts_.settings.doubt_ms);
+  } else if (turn.now_ms >= work.doubt_ms) {
+    work.doubt_ms = turn.now_ms + parts_.settings.doubt_ms;
+    turn.out->doubts.push_back({work.write->message().decision});
+  }
+  LookAt(work.doubt_ms);
+}
+
+bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
+  std::vector<uint64_t> waiting, held;
+  bool is_whole = true;
+  for (const auto& [number, work] : works_) {
+    const bool holds =
+        work->state == State::kHeld && work->batch.front()->commands->decision == verdict.decision;
+    if (holds) held.push_back(number);
+    const bool waits = work->state == State::kWrite && work->write->kept() &&
+                       work->write->message().decision == verdict.decision;
+    if (waits && verdict.done && *keys_left == 0) {
+      is_whole = false;
+    } else if (waits) {
+      *keys_left -= std::min(*keys_left, work->base.size());
+      waiting.push_back(number);
+    }
+  }
+  for (uint64_t number : held) End(*works_.at(number));
+  for (uint64_t number : waiting) {
+    Work& work = *works_.at(number);
+    work.write->Conclude(verdict.done, turn);
+    for (const CachedRecord* entry : work.base.entries()) {
+      std::string key(entry->key());
+      verdict.done ? static_cast<void>(unknown_.erase(key))
+                   : static_cast<void>(unknown_.insert(std::move(key)));
+    }
+    EndWithoutQuorum(work, Outcome::kUnknown, turn);
+  }
+  Drain(turn);
+  return is_whole;
+}
+
+void Primary::GiveUpWrite(Work& work, bool taken) {
+  if (work.state != State::kWrite || work.write->decided()) return;
+  const uint64_t undone = work.write->Abandon(taken);
+  for (const OperationPtr& operation : work.batch) operation->undone = undone;
+  if (!taken) return;
+  for (const CachedRecord* entry : work.base.entries()) unknown_.emplace(entry->key());
+}
+
+// Nobody has taken it.
+void Primary::RunAgain(Work& work, const Turn& turn) {
+  GiveUpWrite(work, false);
+  EndRound(work);
+  DoubtBase(work);
+  if (++work.tries < kTriesMax) return NeedGrant(work, turn);
+  work.state = State::kAwaitsReplicas;
+  LookAt(turn.now_ms);
+}
+
+void Primary::OnAck(Peer from, const Ack& ack, const Turn& turn) {
+  Changes::Keys written;
+  if (!ack.heard) written = parts_.changes.OnAck(from, ack.id);
+  if (Work* work = WorkOf(ack.id, State::kWrite); work != nullptr) {
+    ack.heard ? work->write->OnHeard(from) : work->write->OnAck(from);
+    Evaluate(*work, turn);
+  } else if (work = WorkOf(ack.id, State::kUnguarded); work != nullptr) {
+    work->unguarded->OnAck(from);
+    EvaluateUnguarded(*work, turn);
+  }
+  if (ack.standing.has_value()) {
+    for (const Changes::Write::Key& each : written) JoinStep(each, from, *ack.standing, turn);
+  }
+  Drain(turn);
+}
+
+// A replica has taken a write, so what it has of the key is what is shown here, if no other write
+// has come since.
+void Primary::JoinStep(const Changes::Write::Key& written, Peer from, const Standing& standing,
+                       const Turn& turn) {
+  CachedRecord* entry = stripe_.Find(written.key);
+  if (entry == nullptr || parts_.changes.HasUndecided(written.key)) return;
+  const Version* newest = Newest(entry->record);
+  const auto parts = SplitRecordKey(written.key);
+  if (newest == nullptr || newest->dot != written.dot || !parts.has_value()) return;
+  parts_.lease_keeper.JoinStepAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot), *turn.view, from,
+                             standing);
+}
+
+void Primary::OnNack(Peer from, const Nack& nack, const Turn& turn) {
+  parts_.clock.Hear(nack.clock, turn.now_ms);
+  parts_.clock.HearRecord(nack.record, turn.now_ms);
+  Work* work = WorkOf(nack.id, State::kWrite);
+  if (nack.lacks_base && work != nullptr && work->write->SendWhole(from, turn)) return;
+  parts_.changes.OnNack(from, nack.id);
+  if (!nack.undecided.empty() && parts_.settings.rules.conclude_groups) {
+    turn.out->conclusions.push_back({nack.undecided});
+  }
+  if (work != nullptr) {
+    const bool counts = work->replicas.Counts(from);
+    if (nack.holder_is_another && counts) grants_.GiveUp(work->vnode, turn);
+    work->write->OnNack(from);
+    Evaluate(*work, turn);
+  } else if (work = WorkOf(nack.id, State::kUnguarded); work != nullptr) {
+    work->unguarded->OnNack(from);
+    EvaluateUnguarded(*work, turn);
+  }
+  Drain(turn);
+}
+
+void Primary::OnSynced(uint64_t round, const Turn& turn) {
+  if (Work* work = WorkOf(round, State::kWrite); work != nullptr) Evaluate(*work, turn);
+  Drain(turn);
+}
+
+bool Primary::Yield(uint32_t vnode, const Turn& turn) {
+  grants_.GiveUp(vnode, turn);
+  return std::none_of(works_.begin(), works_.end(), [&](const auto& each) {
+    const Work& work = *each.second;
+    return work.vnode == vnode && work.state == State::kWrite && !work.write->decided() &&
+           !work.write->kept();
+  });
+}
+
+void Primary::Withdraw(uint32_t vnode) {
+  for (auto& [number, work] : works_) {
+    if (work->vnode == vnode && work->state == State::kWrite) work->write->Withdraw();
+  }
+}
+
+}  // namespace kindred

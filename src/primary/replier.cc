@@ -1,0 +1,131 @@
+#include "primary/replier.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "channels/change_feed.h"
+#include "request/error_reply.h"
+#include "resp/errors.h"
+
+namespace kindred {
+namespace {
+
+// Whether they write anything but deletions.
+bool TakesRoom(const Commands& commands) {
+  return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
+    const CommandRow& row = *command.row;
+    if ((row.flags & kFlagWrite) == 0 && row.kind != RowKind::kScript) return false;
+    const uint32_t use = row.key_use | row.rest_use;
+    return (use & kKeyDelete) == 0 || (use & (kKeyUpdate | kKeyInsert | kKeyOverwrite)) != 0;
+  });
+}
+
+}  // namespace
+
+bool Replier::MayStart(Operation& operation, const Turn& turn) {
+  if (operation.deadline_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms) {
+    AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
+  } else if (const std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
+             !error.empty()) {
+    Refuse(operation, error, turn);
+  } else if (const std::string& decision = operation.commands->decision;
+             !decision.empty() && parts_.decisions.Find(decision).has_value()) {
+    // The part comes too late: others of its transaction have failed.
+    AnswerNil(operation, turn);
+  }
+  return !operation.answered;
+}
+
+bool Replier::Prepare(Operation& operation, Drafts& drafts, bool buries, const Turn& turn) {
+  operation.reply.clear();
+  operation.lookups = {};
+  operation.events.clear();
+  Call call = parts_.calls.Make(0, &operation.lookups, turn);
+  call.events = parts_.events.ListenTo(&operation.events);
+  if (operation.commands->HasScripts()) {
+    operation.script = std::make_unique<ScriptContext>();
+    operation.script->scripts = &parts_.scripts;
+  }
+  call.script = operation.script.get();
+  return RunCommands(*operation.commands, drafts, call, buries, &operation.reply);
+}
+
+void Replier::AnswerNil(Operation& operation, const Turn& turn) {
+  std::string reply;
+  ReplyWriter(&reply, operation.commands->protocol).NilArray();
+  Answer(operation, Outcome::kDone, std::move(reply), 0, turn);
+}
+
+std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk, const Commands& commands, const Turn& turn) {
+  const auto is_displaced = [&](const std::string& key) { return cluster.IsDisplaced(key); };
+  const bool is_located = commands.IsLocatedBy(turn.view->topology());
+  if (!is_located || std::ranges::any_of(commands.keys, is_displaced)) return kClusterChanges;
+  if (disk.failed()) return "MISCONF the disk refuses writes; nothing was done";
+  if (disk.full() && TakesRoom(commands)) {
+    return "MISCONF the disk is full and takes only deletions; nothing was done";
+  }
+  return {};
+}
+
+// Where the own log is slow, another replica's ack may come sooner than its sync.
+void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
+                          const Turn& turn) {
+  for (const OperationPtr& operation : batch) {
+    if (operation->answered || !tally.Suffices(operation->need)) continue;
+    const uint64_t after = tally.OthersSuffice(operation->need) ? 0 : sequence;
+    const bool may_come_sooner = after > parts_.store.durable() &&
+                                 parts_.disk.log_is_slow(turn.now_ms) && !tally.AllAnswered();
+    if (may_come_sooner) continue;
+    AnswerDone(*operation, after, turn);
+  }
+}
+
+void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn) {
+  Answer(operation, Outcome::kDone, std::move(operation.reply), after, turn);
+}
+
+void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+                     const Turn& turn) {
+  operation.answered = true;
+  if (!operation.concludes.empty()) return;
+  if (operation.script != nullptr && outcome == Outcome::kDone) {
+    parts_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
+  }
+  TellEvents(operation, outcome, turn);
+  turn.out->handovers.push_back(
+      {operation.loop, operation.request, outcome, after, std::move(bytes), operation.lookups});
+}
+
+// What may still take effect is no event yet, but nobody should keep a copy of what was there.
+void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn& turn) {
+  const uint32_t lane = parts_.stripes.LaneOf(stripe_);
+  if (outcome == Outcome::kDone) {
+    parts_.events.TellEvents(operation.events, operation.writer, lane, turn.out);
+  } else if (outcome == Outcome::kUnknown) {
+    TellChangedKeys(parts_.channels, operation.events, operation.writer, lane, turn.out);
+    parts_.events.TellEventsOfUnknown(operation.events, lane, turn);
+  }
+}
+
+// What nobody has taken is undone in the own log, too; but that may lose the end of it in a crash,
+// and keep what was to be undone. It would be adopted like any other that is not decided.
+bool Replier::MayComeBack(uint64_t undone) const { return undone > parts_.store.durable(); }
+
+void Replier::Refuse(Operation& operation, std::string_view error, const Turn& turn) {
+  if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
+  Answer(operation, Outcome::kRefused, ErrorReply(error, operation.commands->protocol), 0, turn);
+}
+
+void Replier::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got,
+                             const Turn& turn) {
+  CHECK(outcome != Outcome::kDone);
+  if (outcome == Outcome::kRefused && MayComeBack(operation.undone)) outcome = Outcome::kUnknown;
+  const int had = static_cast<int>(got), need = static_cast<int>(operation.need);
+  const std::string error = operation.confirm              ? NoQuorumRead(had, need)
+                            : outcome == Outcome::kRefused ? NoQuorumRefused(had, need)
+                                                           : NoQuorumUnknown(had, need);
+  Answer(operation, outcome, ErrorReply(error, operation.commands->protocol), 0, turn);
+}
+
+}  // namespace kindred

@@ -1,0 +1,53 @@
+// The replies of a primary's operations: what they say, and when they may go out. Each operation
+// gets one, as a Handover to the loop that has asked.
+//
+// Part of a Primary, under its lock.
+#ifndef KINDRED_PRIMARY_REPLIER_H_
+#define KINDRED_PRIMARY_REPLIER_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "request/operation.h"
+#include "quorum/write_tally.h"
+#include "primary/primary_parts.h"
+
+namespace kindred {
+
+// What commands are answered that may not write now; empty: they may.
+// REQUIRES: the locks of their keys' stripes.
+std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk, const Commands& commands, const Turn& turn);
+
+class Replier {
+ public:
+  Replier(const PrimaryParts& parts, uint32_t stripe) : parts_(parts), stripe_(stripe) {}
+
+  // False: it has been refused. A conclusion may start whenever a write may.
+  bool MayStart(Operation& operation, const Turn& turn);
+  // Runs its commands, and keeps their reply for when it is done. See RunCommands.
+  bool Prepare(Operation& operation, Drafts& drafts, bool buries, const Turn& turn);
+
+  // With that reply, which leaves when `after` is durable.
+  void AnswerDone(Operation& operation, uint64_t after, const Turn& turn);
+  // The same for those of which enough replicas have what they wrote; `sequence` has the own copy.
+  void AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
+                   const Turn& turn);
+  // As if a watched key had changed.
+  void AnswerNil(Operation& operation, const Turn& turn);
+  void AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got, const Turn& turn);
+  void Refuse(Operation& operation, std::string_view error, const Turn& turn);
+  void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+              const Turn& turn);
+
+ private:
+  void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
+  bool MayComeBack(uint64_t undone) const;
+
+  const PrimaryParts& parts_;
+  const uint32_t stripe_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_REPLIER_H_

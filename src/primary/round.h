@@ -1,0 +1,17 @@
+// The numbers of a primary's rounds. Answers name them, and so find the primary that has asked.
+#ifndef KINDRED_PRIMARY_ROUND_H_
+#define KINDRED_PRIMARY_ROUND_H_
+
+#include <cstdint>
+
+namespace kindred {
+
+// Tells a primary's rounds from a coordinator's; the stripe's index is below it.
+inline constexpr uint64_t kRoundBit = uint64_t{1} << 12;
+
+constexpr uint64_t RoundOf(uint32_t stripe, uint64_t number) { return (number << 13) | kRoundBit | stripe; }
+constexpr uint32_t StripeOfRound(uint64_t round) { return static_cast<uint32_t>(round & (kRoundBit - 1)); }
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_ROUND_H_

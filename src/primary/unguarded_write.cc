@@ -1,0 +1,171 @@
+#include "primary/unguarded_write.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+
+namespace kindred {
+namespace {
+
+// For each stand-in, whose place it takes.
+std::vector<Hint> AddressHints(const StandIns& with, const ClusterView& view) {
+  std::vector<Hint> hints(with.others.size());
+  for (size_t i = 0; i < with.away.size() && !hints.empty(); ++i) {
+    const size_t node = view.NodeIndexOf(with.away.begin()[i]);
+    hints[i % hints.size()].targets.push_back(view.topology().nodes()[node].id);
+  }
+  return hints;
+}
+
+// Whose acks count.
+ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
+  PeerList all = with.replicas;
+  for (Peer peer : with.others) all.push_back(peer);
+  // The copies of who gives the vnode up go with him, and who gets it may have been filled already.
+  // Who is only to get it may not, if the next change wants it elsewhere.
+  PeerList going;
+  for (Peer peer : with.replicas) {
+    if (!replicas.Stays(peer) || !replicas.Counts(peer)) going.push_back(peer);
+  }
+  return {replicas.epoch(), all, going};
+}
+
+}  // namespace
+
+UnguardedWrite::UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier,
+                               OperationPtr operation, const ReplicaSet& replicas, uint64_t round)
+    : stripe_(stripe),
+      parts_(parts),
+      replier_(replier),
+      operation_(std::move(operation)),
+      entry_(*operation_->entries.front()),
+      replicas_(replicas),
+      round_(round) {}
+
+bool UnguardedWrite::LeavesUndecided(const PrimaryParts& parts, const Record& record, const Context& seen) {
+  return std::any_of(record.versions.begin(), record.versions.end(), [&](const Version& version) {
+    return !seen.Covers(version.dot) && !MaySpread(version, parts.settings.rules, parts.clock, parts.store);
+  });
+}
+
+bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& operation,
+                                    const ReplicaSet& replicas, const StandIns& with) {
+  if (parts.settings.hint_bytes_max == 0 || operation.strict || operation.confirm ||
+      !operation.concludes.empty()) {
+    return false;
+  }
+  const Commands& commands = *operation.commands;
+  const bool is_plain = commands.single() != nullptr && commands.keys.size() == 1 &&
+                        commands.watches.empty() && !commands.HasScripts();
+  const bool needs_no_base = commands.IsBlind() || operation.context.has_value();
+  // A stand-in has not kept what it wrote before, and its next name covers that. A plain write
+  // comes after it all the same; what a client's context has not seen has to stay.
+  const bool may_lead = with.others.Has(kSelf) && !operation.context.has_value();
+  const bool takes_part = replicas.Counts(kSelf) || may_lead;
+  return is_plain && needs_no_base && takes_part && operation.need <= replicas.Majority() &&
+         operation.need <= with.size();
+}
+
+void UnguardedWrite::Send(bool spread, const Turn& turn) {
+  const bool buries = operation_->context.has_value() && !entry_.record.versions.empty();
+  auto next = Compute(entry_.record, buries, entry_.sequence, turn);
+  if (!next.has_value()) return;
+  WriteOwn(*std::move(next));
+  SendToReplicas(replicas_, entry_.record, spread, turn);
+}
+
+void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown,
+                                      const Turn& turn) {
+  Operation& operation = *operation_;
+  const auto refuse = [&] { replier_.AnswerNoQuorum(operation, Outcome::kRefused, 0, turn); };
+  const std::string key(entry_.key());
+  const bool is_replica = replicas_.Counts(kSelf);
+  const Hints::Told kept = is_replica ? Hints::Told() : parts_.hints.Of(key);
+  const Record& base = is_replica ? entry_.record : kept.record;
+  const Context seen = operation.context.has_value() ? *operation.context : base.context;
+  // Whatever this node has written itself a plain write comes after; a client's context may not
+  // have seen it.
+  const bool hides =
+      operation.context.has_value() && (follows_unknown || LeavesUndecided(parts_, base, seen));
+  if (hides || !parts_.clock.Hear(seen, turn.now_ms) ||
+      !parts_.clock.HearRecord(base, turn.now_ms)) {
+    return refuse();
+  }
+  // Nothing would keep a second node from running it, too.
+  if (operation.once.sent != 0) return replier_.Answer(operation, Outcome::kNotHere, {}, 0, turn);
+  // Who holds nothing of the key cannot say that there is nothing to delete.
+  const bool buries = !is_replica || (operation.context.has_value() && !base.versions.empty());
+  const auto next = Compute(base, buries, std::max(entry_.sequence, kept.after), turn);
+  if (!next.has_value()) return;
+
+  std::vector<Hint> hints = AddressHints(with, *turn.view);
+  if (is_replica) {
+    WriteOwn(*next);
+  } else {
+    const auto after = parts_.hints.Keep(hints.front().targets, key, *next, true, turn.time_ms);
+    if (!after.has_value()) return refuse();
+    hinted_ = *after;
+  }
+  SendToReplicas(CountedOf(with, replicas_), *next, true, turn);
+  for (size_t i = 0; i < hints.size(); ++i) {
+    const Peer peer = with.others.begin()[i];
+    if (peer == kSelf) continue;
+    turn.out->sends.push_back(
+        {peer, parts_.stripes.LaneOfVnode(operation.commands->vnode),
+         Hint{round_, std::move(hints[i].targets), key, *next, !is_replica, replicas_.epoch()}});
+  }
+}
+
+// What the command makes of the key's record. Nothing: it changes nothing, and is answered when
+// `after` is durable.
+std::optional<Record> UnguardedWrite::Compute(const Record& base, bool buries, uint64_t after,
+                                              const Turn& turn) {
+  Drafts drafts;
+  drafts.emplace_back(base, turn.time_ms);
+  replier_.Prepare(*operation_, drafts, buries, turn);
+  if (!drafts.front().changed()) {
+    replier_.AnswerDone(*operation_, after, turn);
+    return {};
+  }
+  Change change = drafts.front().TakeChange();
+  change.Complete(Newest(base));
+  const Context& seen = operation_->context.has_value() ? *operation_->context : base.context;
+  const Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  return Put(base, seen, VersionOf(dot, std::move(change), false));
+}
+
+void UnguardedWrite::WriteOwn(Record record) {
+  stripe_.Write(entry_, std::move(record));
+  parts_.lease_keeper.NoteChange(operation_->commands->vnode);
+}
+
+void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
+                                    const Turn& turn) {
+  tally_ = WriteTally(counted);
+  tally_.AddOwn();
+  parts_.lease_keeper.AddReaders(replicas_, turn, &tally_);
+  for (Peer peer : replicas_) {
+    if (peer == kSelf) continue;
+    if (spread && turn.view->link_up(peer)) {
+      turn.out->sends.push_back({peer, parts_.stripes.LaneOfVnode(operation_->commands->vnode),
+                                 Replicate{round_, std::string(entry_.key()), record,
+                                           parts_.clock.Peek(turn.now_ms), replicas_.epoch()}});
+    } else {
+      tally_.AddNack(peer);
+    }
+  }
+}
+
+void UnguardedWrite::Evaluate(const Turn& turn) {
+  // Readers of a majority may count on it only if it was written to as many.
+  const bool holds_for_readers =
+      operation_->need >= replicas_.Majority() && parts_.settings.rules.leases_hold_writes;
+  if (holds_for_readers && tally_.MayBeReadStale(turn.steady_us)) return;
+  replier_.AnswerReady({operation_}, tally_, std::max(entry_.sequence, hinted_), turn);
+  if (operation_->answered || !tally_.AllAnswered()) return;
+  replier_.AnswerNoQuorum(*operation_, Outcome::kUnknown, tally_.total(), turn);
+}
+
+}  // namespace kindred

@@ -1,0 +1,66 @@
+// A write of one key that is not guarded: with a client's context, or blind and content with fewer
+// replicas than a majority. It replaces just what the context has seen, or what this node knows;
+// what else there is stays beside it, as a sibling. The others get the whole record: a context that
+// names our own time covers all that we wrote before, so what of that still lives has to come
+// along.
+//
+// Where no majority can be reached stand-ins take the place of those that are away
+// (request/stand_ins.h). If no replica is there either, the first stand-in is the primary, and what it
+// keeps for them is all that it knows.
+//
+// Part of a primary's work, under its stripe's lock. It is over when its operation is answered,
+// which each of the Send methods and Evaluate may do.
+#ifndef KINDRED_PRIMARY_UNGUARDED_WRITE_H_
+#define KINDRED_PRIMARY_UNGUARDED_WRITE_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "primary/replier.h"
+#include "request/stand_ins.h"
+#include "replica/stripe.h"
+#include "primary/primary_parts.h"
+
+namespace kindred {
+
+class UnguardedWrite {
+ public:
+  // `round`: what answers are to name.
+  UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier, OperationPtr operation,
+                 const ReplicaSet& replicas, uint64_t round);
+
+  // Whether versions would come along with such a write that are not decided yet.
+  static bool LeavesUndecided(const PrimaryParts& parts, const Record& record, const Context& seen);
+  static bool MayUseStandIns(const PrimaryParts& parts, const Operation& operation,
+                             const ReplicaSet& replicas, const StandIns& with);
+
+  // `spread`: to all replicas; otherwise to this node's own only.
+  void Send(bool spread, const Turn& turn);
+  // `follows_unknown`: a guarded write of the key has come to an unknown end.
+  void SendWithStandIns(const StandIns& with, bool follows_unknown, const Turn& turn);
+
+  void OnAck(Peer from) { tally_.AddAck(from); }
+  void OnNack(Peer from) { tally_.AddNack(from); }
+  void Evaluate(const Turn& turn);
+  const WriteTally& tally() const { return tally_; }
+
+ private:
+  std::optional<Record> Compute(const Record& base, bool buries, uint64_t after, const Turn& turn);
+  void WriteOwn(Record record);
+  void SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
+                      const Turn& turn);
+
+  Stripe& stripe_;
+  const PrimaryParts& parts_;
+  Replier& replier_;
+  const OperationPtr operation_;
+  CachedRecord& entry_;
+  const ReplicaSet replicas_;
+  const uint64_t round_;
+  WriteTally tally_;
+  uint64_t hinted_ = 0;  // sequence of this node's own hint, if it stands in
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_UNGUARDED_WRITE_H_

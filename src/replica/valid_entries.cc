@@ -1,0 +1,25 @@
+#include "replica/valid_entries.h"
+
+#include "replica/hints.h"
+#include "replica/stored_entries.h"
+#include "store/keys.h"
+
+namespace kindred {
+
+bool IsValidEntry(Column column, std::string_view key, std::string_view value) {
+  switch (column) {
+    case Column::kRecords:
+      return IsRecordKey(key) && DecodeStoredRecord(value).has_value();
+    case Column::kExpiry: {
+      const auto parts = SplitExpiryKey(key);
+      return parts.has_value() && IsRecordKey(parts->record_key);
+    }
+    case Column::kHints:
+      return Hints::IsValidEntry(key, value);
+    case Column::kMeta:
+      break;
+  }
+  return true;
+}
+
+}  // namespace kindred

@@ -1,0 +1,154 @@
+#include "request/cluster_view.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "base/check.h"
+#include "store/keys.h"
+#include "topology/slot.h"
+
+namespace kindred {
+
+ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
+                         const std::function<Peer(const NodeInfo&)>& peer_of,
+                         std::vector<PeerState> states, uint64_t version, bool paused,
+                         uint8_t peer_version)
+    : topology_(std::move(topology)),
+      addresses_(topology_->AddressDigest()),
+      states_(std::move(states)),
+      version_(version),
+      peer_version_(peer_version),
+      paused_(paused) {
+  for (const NodeInfo& node : topology_->nodes()) {
+    members_.push_back(peer_of(node));
+    if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
+  }
+  for (uint32_t number = 0; number < topology_->vnode_count(); ++number) {
+    Vnode& vnode = vnodes_.emplace_back();
+    const auto nodes = topology_->ReplicasOf(number);
+    PeerList replicas, next;
+    for (uint16_t node : nodes) replicas.push_back(members_[node]);
+    if (topology_->is_moving()) {
+      for (uint16_t node : topology_->NextReplicasOf(number)) next.push_back(members_[node]);
+    }
+    vnode.replicas = ReplicaSet(dealt_epoch(), replicas, filling_, next);
+    if (nodes.empty()) continue;
+    has_single_copies_ = has_single_copies_ && vnode.replicas.size() == 1;
+    has_to_fill_ = has_to_fill_ || vnode.replicas.HasToFill(kSelf);
+    vnode.primary = FindPrimary(number, vnode.replicas);
+    vnode.asked = OrderToAsk(number);
+    vnode.vouchers = FindVouchers(vnode);
+  }
+}
+
+Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const {
+  PeerList writers;
+  for (Peer peer : replicas) {
+    if (alive(peer) && !refuses_writes(peer)) writers.push_back(peer);
+  }
+  const bool passes_over = replicas.IsMajority(writers);
+  const auto leads = [&](uint16_t node) {
+    const Peer peer = members_[node];
+    if (!replicas.Has(peer) && IsLeaving(peer)) return false;  // it stands in for nobody
+    const bool has_to_write = passes_over || !replicas.Has(peer);
+    return alive(peer) && !IsFilling(peer) && (!has_to_write || !refuses_writes(peer));
+  };
+  // Most often it is a replica, and who comes behind them takes long to find.
+  const auto holders = topology_->ReplicasOf(number);
+  const auto holder = std::ranges::find_if(holders, leads);
+  if (holder != holders.end()) return members_[*holder];
+  const std::vector<uint16_t> others = topology_->PreferenceList(number);
+  const auto other = std::ranges::find_if(others, leads);
+  if (other != others.end()) return members_[*other];
+  return members_[holders.front()];
+}
+
+PeerList ClusterView::OrderToAsk(uint32_t vnode) const {
+  const size_t self =
+      static_cast<size_t>(std::find(members_.begin(), members_.end(), kSelf) - members_.begin());
+  const auto now = topology_->ReplicasOf(vnode), next = topology_->NextReplicasOf(vnode);
+  absl::InlinedVector<uint16_t, 8> order(now.begin(), now.end());
+  std::ranges::copy_if(next, std::back_inserter(order),
+                       [&](uint16_t node) { return std::ranges::count(now, node) == 0; });
+  // While data moves those come first who count twice, and last those who have little yet.
+  const auto rank = [&](uint16_t node) {
+    const bool holds = std::ranges::count(now, node) > 0,
+               stays = std::ranges::count(next, node) > 0;
+    return std::pair(holds && stays ? 0
+                     : holds        ? 1
+                                    : 2,
+                     (node + members_.size() - self) % members_.size());
+  };
+  std::ranges::sort(order, {}, rank);
+  PeerList asked;
+  for (uint16_t node : order) {
+    if (members_[node] != kSelf && !IsFilling(members_[node])) asked.push_back(members_[node]);
+  }
+  return asked;
+}
+
+PeerList ClusterView::FindVouchers(const Vnode& vnode) const {
+  PeerList with_self, vouchers;
+  with_self.push_back(kSelf);
+  const auto take = [&](Peer peer) {
+    const bool may_vouch = alive(peer) && link_up(peer) && !IsFilling(peer);
+    if (!may_vouch || with_self.Has(peer) || vnode.replicas.IsMajority(with_self)) return;
+    with_self.push_back(peer);
+    vouchers.push_back(peer);
+  };
+  // A replica that is alive, as this node is, comes before all that are none.
+  take(vnode.primary);
+  const bool primary_vouches = with_self.Has(vnode.primary);
+  for (Peer peer : vnode.asked) take(peer);
+  const bool holds = vnode.replicas.Counts(kSelf);
+  return holds && primary_vouches && vnode.replicas.IsMajority(with_self) ? vouchers : PeerList();
+}
+
+uint32_t ClusterView::VnodeOfRecordKey(std::string_view record_key) const {
+  const auto parts = SplitRecordKey(record_key);
+  CHECK(parts.has_value());
+  return topology_->VnodeOf(parts->slot & (kSlots - 1));
+}
+
+std::optional<uint32_t> ClusterView::CommonVnode(std::span<const std::string> record_keys) const {
+  std::optional<uint32_t> common;
+  for (const std::string& key : record_keys) {
+    const auto parts = SplitRecordKey(key);
+    if (!parts.has_value() || parts->db > kOwnDatabase) return {};
+    const uint32_t vnode = VnodeOfRecordKey(key);
+    if (common.value_or(vnode) != vnode) return {};
+    common = vnode;
+  }
+  return common;
+}
+
+bool ClusterView::IsMember(Peer peer) const {
+  return std::find(members_.begin(), members_.end(), peer) != members_.end();
+}
+
+size_t ClusterView::NodeIndexOf(Peer peer) const {
+  const auto found = std::find(members_.begin(), members_.end(), peer);
+  CHECK(found != members_.end());
+  return static_cast<size_t>(found - members_.begin());
+}
+
+PeerList ClusterView::AliveOf(const ReplicaSet& replicas) const {
+  PeerList alive_ones;
+  std::ranges::copy_if(replicas, std::back_inserter(alive_ones), [&](Peer p) { return alive(p); });
+  return alive_ones;
+}
+
+PeerList ClusterView::ReachableOf(const ReplicaSet& replicas) const {
+  PeerList reachable;
+  std::ranges::copy_if(replicas, std::back_inserter(reachable), [&](Peer p) { return link_up(p); });
+  return reachable;
+}
+
+std::optional<Peer> ClusterView::FirstAliveOf(uint32_t vnode) const {
+  const PeerList alive_ones = AliveOf(ReplicasOf(vnode));
+  return alive_ones.empty() ? std::nullopt : std::optional(alive_ones.front());
+}
+
+}  // namespace kindred

@@ -1,0 +1,129 @@
+// Who is a member and who is alive, as this process sees it: an immutable snapshot of the topology
+// and of liveness, replaced as a whole when either changes. Loops look at one snapshot a turn.
+#ifndef KINDRED_REQUEST_CLUSTER_VIEW_H_
+#define KINDRED_REQUEST_CLUSTER_VIEW_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+#include <string>
+#include <string_view>
+
+#include "message/message_version.h"
+#include "quorum/replica_set.h"
+#include "topology/topology.h"
+
+namespace kindred {
+
+class ClusterView {
+ public:
+  struct PeerState {
+    bool alive = false;
+    bool link_up = false;
+    bool refuses_writes = false;  // its disk does
+    bool gone = false;            // its link has been down for a while
+  };
+  // `peer_of` numbers a node; `states` are by Peer; `version` grows from view to view.
+  ClusterView(std::shared_ptr<const Topology> topology,
+              const std::function<Peer(const NodeInfo&)>& peer_of, std::vector<PeerState> states,
+              uint64_t version = 0, bool paused = false, uint8_t peer_version = kMessageVersion);
+
+  uint64_t version() const { return version_; }
+  // The version of the peer protocol that all members have (message/message_version.h).
+  uint8_t peer_version() const { return peer_version_; }
+
+  const Topology& topology() const { return *topology_; }
+  uint64_t epoch() const { return topology_->epoch(); }
+  uint64_t dealt_epoch() const { return topology_->dealt_epoch(); }  // of all replica sets
+  uint64_t addresses() const { return addresses_; }                  // Topology::AddressDigest
+  // Of this node, too: whether it may count on itself (ClusterState::OnClocks).
+  bool alive(Peer peer) const { return peer < states_.size() && states_[peer].alive; }
+  bool link_up(Peer peer) const {
+    return peer == kSelf || (peer < states_.size() && states_[peer].link_up);
+  }
+  bool gone(Peer peer) const { return peer < states_.size() && states_[peer].gone; }
+  bool refuses_writes(Peer peer) const {
+    return peer < states_.size() && states_[peer].refuses_writes;
+  }
+
+  // There is no other member.
+  bool is_alone() const { return members_.size() == 1; }
+  std::span<const Peer> members() const { return members_; }  // in the order of topology().nodes()
+  Peer PeerOfNode(size_t node_index) const { return members_[node_index]; }
+  bool IsMember(Peer peer) const;
+  size_t NodeIndexOf(Peer peer) const;  // REQUIRES: IsMember(peer)
+  // A member that has taken another's place and does not count yet.
+  bool IsFilling(Peer peer) const { return filling_.Has(peer); }
+  // REQUIRES: IsMember(peer)
+  bool IsLeaving(Peer peer) const { return topology_->nodes()[NodeIndexOf(peer)].is_leaving; }
+
+  // REQUIRES: it is a record key
+  uint32_t VnodeOfRecordKey(std::string_view record_key) const;
+  // The vnode of all these record keys; nothing if one is none, or they are of several.
+  std::optional<uint32_t> CommonVnode(std::span<const std::string> record_keys) const;
+
+  const ReplicaSet& ReplicasOf(uint32_t vnode) const { return vnodes_[vnode].replicas; }
+  uint32_t replicas() const { return vnodes_.front().replicas.n(); }  // of each vnode
+  // Each vnode has one replica, and is to have no other.
+  bool has_single_copies() const { return has_single_copies_; }
+  // This node gets what others hold of a vnode, or of some, before it counts there.
+  bool HasToFill(uint32_t vnode) const { return ReplicasOf(vnode).HasToFill(kSelf); }
+  bool has_to_fill() const { return has_to_fill_; }
+  // One that counts, here and in what follows but for AliveOf and ReachableOf.
+  bool IsReplica(uint32_t vnode) const { return ReplicasOf(vnode).Counts(kSelf); }
+  // Those of a set that are alive, or that can be reached, in its order.
+  PeerList AliveOf(const ReplicaSet& replicas) const;
+  PeerList ReachableOf(const ReplicaSet& replicas) const;
+  std::optional<Peer> FirstAliveOf(uint32_t vnode) const;  // of its replicas
+
+  // The replicas but for this node, in the order in which it asks them for a record: whoever comes
+  // next after it among the members first. So a node asks few others, its questions and their
+  // answers travel together, and where clients are spread no node is asked much more than another.
+  const PeerList& AskedFor(uint32_t vnode) const { return vnodes_[vnode].asked; }
+  // Who vouches for this node's records of the vnode: with this node a majority of its replicas,
+  // the primary first unless that is this node. Empty: not all that it takes are alive, or this
+  // node holds none.
+  const PeerList& VouchersOf(uint32_t vnode) const { return vnodes_[vnode].vouchers; }
+  // The first live node of the preference list; whose disk refuses writes is passed over, as long
+  // as a majority of the replicas can take them.
+  Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
+
+  // Where all that is said of a vnode lies, for who wants to have it at hand.
+  std::span<const std::byte> MemoryOf(uint32_t vnode) const {
+    return std::as_bytes(std::span(&vnodes_[vnode], 1));
+  }
+
+  // Writes wait for a moment: for the next epoch, or until this node knows the cluster's time.
+  bool paused() const { return paused_; }
+
+ private:
+  struct Vnode {
+    ReplicaSet replicas;
+    Peer primary = kSelf;
+    PeerList asked;
+    PeerList vouchers;
+  };
+  Peer FindPrimary(uint32_t number, const ReplicaSet& replicas) const;
+  PeerList OrderToAsk(uint32_t vnode) const;
+  PeerList FindVouchers(const Vnode& vnode) const;
+
+  std::shared_ptr<const Topology> topology_;
+  const uint64_t addresses_;
+  std::vector<PeerState> states_;  // by Peer
+  std::vector<Peer> members_;
+  PeerList filling_;  // most often nobody
+  std::vector<Vnode> vnodes_;
+  const uint64_t version_;
+  const uint8_t peer_version_;
+  bool paused_ = false;
+  bool has_single_copies_ = true;
+  bool has_to_fill_ = false;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_CLUSTER_VIEW_H_

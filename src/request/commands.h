@@ -1,0 +1,94 @@
+// Commands on keys of one slot that run as one: all of them see the keys as they are at one moment,
+// and what they change changes at that moment, or not at all. Most often it is one command on one
+// key; a command on several keys is one as well, and MULTI ... EXEC is many.
+//
+// Immutable once it is made; whoever is on the way of a request shares it.
+#ifndef KINDRED_REQUEST_COMMANDS_H_
+#define KINDRED_REQUEST_COMMANDS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "causal/context.h"
+#include "command/row.h"
+
+namespace kindred {
+
+// Arguments that outlive the bytes they came in. Moving it keeps its views.
+class OwnedArgs {
+ public:
+  OwnedArgs() = default;
+  explicit OwnedArgs(Args args);
+  OwnedArgs(OwnedArgs&&) = default;
+  OwnedArgs& operator=(OwnedArgs&&) = default;
+
+  Args args() const { return {views_.data(), views_.size()}; }
+  bool empty() const { return views_.empty(); }
+
+ private:
+  std::unique_ptr<char[]> bytes_;
+  absl::InlinedVector<std::string_view, 6> views_;
+};
+
+// That come of one version without being a transaction: each may hold up the loop for a
+// millisecond.
+inline constexpr size_t kScriptsTogetherMax = 64;
+
+struct Commands {
+  struct Command {
+    const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
+    OwnedArgs args;
+    uint8_t db = 0;
+    absl::InlinedVector<size_t, 1> keys;  // which of the keys below, in the order of KeysOf
+  };
+  // Nothing is done if the key has been written since, or is gone.
+  struct Watch {
+    size_t key = 0;
+    Context seen;
+    bool existed = false;
+  };
+  absl::InlinedVector<Command, 1> list;
+  std::vector<Watch> watches;
+  absl::InlinedVector<std::string, 1> keys;  // record keys, each once
+  uint32_t vnode = 0;                        // of all of them
+  bool multi = false;                        // the reply is an array of the commands' replies
+  int protocol = 2;
+  // Not empty: a part of a transaction, whose primary keeps it until it learns what becomes of all
+  // (state/decisions.h). If it only reads records, the keys are held for the next part until then.
+  std::string decision = {};
+  uint64_t located_by = 0;  // digest of the Colocation that the keys' slots are by; 0: of any
+
+  // The command, where it is one that came by itself.
+  const Command* single() const { return list.size() == 1 && !multi ? &list.front() : nullptr; }
+  bool Has(std::string_view record_key) const;
+  bool HasScripts() const;
+  bool HoldsKeys() const;
+  // Whether the keys are looked for where a topology has them.
+  bool IsLocatedBy(const Topology& topology) const;
+  // Others on the same key may run right before them, so that both come of one version.
+  bool MayFollow() const {
+    if (single() == nullptr || !watches.empty() || keys.size() != 1) return false;
+    const RowKind kind = single()->row->kind;
+    return kind == RowKind::kRead || kind == RowKind::kWrite || kind == RowKind::kScript;
+  }
+  // Whatever the keys hold, the same comes of it.
+  bool IsBlind() const;
+};
+
+// What the keys hold, in their order, while commands run.
+using Drafts = absl::InlinedVector<Draft, 1>;
+
+// Runs them one after the other, and writes the reply. `buries`: to delete what is dead counts, as
+// it has siblings. False: a script wants more than it was given (`call.script` says what), and
+// nothing of this counts.
+bool RunCommands(const Commands& commands, Drafts& drafts, Call call, bool buries,
+                 std::string* reply);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_COMMANDS_H_

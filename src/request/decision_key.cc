@@ -1,0 +1,58 @@
+#include "request/decision_key.h"
+
+#include <array>
+#include <optional>
+#include <utility>
+#include <charconv>
+
+#include "fmt/format.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+// Those of a name: until when, since when and whose, and how much later it was named.
+std::optional<std::array<uint64_t, 4>> NumbersOf(std::string_view name) {
+  std::array<uint64_t, 4> numbers{};
+  const char *at = name.data(), *const end = name.data() + name.size();
+  for (uint64_t& number : numbers) {
+    const bool is_first = &number == &numbers.front();
+    if (!is_first && (at == end || *at++ != '.')) return {};
+    const auto [stop, error] = std::from_chars(at, end, number, 16);
+    if (error != std::errc()) return {};
+    at = stop;
+  }
+  return at == end ? std::optional(numbers) : std::nullopt;
+}
+
+}  // namespace
+
+std::string NameOfDecision(uint64_t until_ms, Dot since, uint64_t time) {
+  return fmt::format("{:x}.{:x}.{:x}.{:x}", until_ms, since.time, since.actor, time - since.time);
+}
+
+uint64_t DecideUntilMs(std::string_view name) {
+  const auto numbers = NumbersOf(name);
+  return numbers.has_value() && numbers->front() < kExpiryOfDone ? numbers->front() : 0;
+}
+
+bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms) {
+  const auto key = SplitRecordKey(decision);
+  return key.has_value() &&
+         DecideUntilMs(key->key) > time_ms + settings.decide_ms + settings.doubt_ms;
+}
+
+bool IsEarlier(std::string_view decision, std::string_view other) {
+  const auto mine = SplitRecordKey(decision), its = SplitRecordKey(other);
+  const auto a = mine.has_value() ? NumbersOf(mine->key) : std::nullopt;
+  const auto b = its.has_value() ? NumbersOf(its->key) : std::nullopt;
+  return a.has_value() && b.has_value() &&
+         std::pair((*a)[1], (*a)[2]) < std::pair((*b)[1], (*b)[2]);
+}
+
+uint64_t ExpiryOfDecision(uint64_t until_ms, bool done) {
+  constexpr uint64_t kDroppedMs = 3'600'000;  // far longer than clocks can differ
+  return until_ms + (done ? kExpiryOfDone : kDroppedMs);
+}
+
+}  // namespace kindred

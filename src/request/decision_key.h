@@ -1,0 +1,32 @@
+// The key under which a transaction's decision is stored (state/decisions.h). Pure functions.
+#ifndef KINDRED_REQUEST_DECISION_KEY_H_
+#define KINDRED_REQUEST_DECISION_KEY_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "causal/dot.h"
+#include "request/settings.h"
+
+namespace kindred {
+
+// A decision's key is unlike any other. It tells until when "done" can be written there, by the
+// cluster's time, and when the transaction began: `since` is a time that the actor has named, which
+// stays the same when it begins anew; `time` is a later one.
+std::string NameOfDecision(uint64_t until_ms, Dot since, uint64_t time);
+uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
+// A large transaction names a later time than usual. Until only the usual time is left its parts
+// may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
+bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
+// Of two decisions' record keys: whether the first one's transaction began before the other's.
+bool IsEarlier(std::string_view decision, std::string_view other);
+
+// A decision's expiry lists it in the column `expiry`. "Done" has a time there that no clock
+// reaches: it ends when nobody needs it any more (maintenance/sweeper.h).
+uint64_t ExpiryOfDecision(uint64_t until_ms, bool done);
+inline constexpr uint64_t kExpiryOfDone = uint64_t{1} << 47;  // and more
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_DECISION_KEY_H_

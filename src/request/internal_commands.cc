@@ -1,0 +1,188 @@
+#include "request/internal_commands.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/number.h"
+#include "families/families.h"
+#include "command/key_events.h"
+#include "request/decision_key.h"
+#include "request/roster_key.h"
+#include "resp/errors.h"
+#include "script/eval_commands.h"
+#include "script/script_call.h"
+#include "topology/topology.h"
+#include "script/script_row.h"
+
+namespace kindred {
+namespace {
+
+void TellRecord(const Record& record, Args, const Call&, ReplyWriter& reply) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  record.Encode(out);
+  reply.Bulk(bytes);
+}
+
+// Whether a change of a part was made for a value like this one.
+bool FitsValue(Change change, const ValueView* value) {
+  if (change.what != Change::What::kPart) return true;
+  if (value == nullptr) return false;
+  Version version;
+  version.kind = value->kind;
+  if (!change.bytes.empty()) version.payload.Assign(value->payload);
+  return change.Complete(&version);
+}
+
+Change DoChange(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
+  Change change;
+  ByteReader in(args[2]);
+  if (!Change::Decode(in, &change) || !in.AtEnd() || !FitsValue(change, value)) {
+    reply.Error(kSyntax);
+    return Change::None();
+  }
+  reply.Simple("OK");
+  return change;
+}
+
+// What was looked at a moment ago may have lost its expiry since.
+Change Evict(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
+  const bool goes = value != nullptr && (args[2] != "volatile" || value->expires_ms != kNever);
+  reply.Integer(goes ? 1 : 0);
+  return goes ? Change::Delete() : Change::None();
+}
+
+// Only where it does not come by itself; see RunExpire.
+Change ExpireNothing(const ValueView*, Args, const Call&, ReplyWriter& reply) {
+  reply.Integer(-1);
+  return Change::None();
+}
+
+Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
+  const uint64_t until_ms = DecideUntilMs(args[1]);
+  const bool done = args[2] == "done" && call.now_ms < until_ms;
+  const std::string_view stands = value != nullptr ? value->payload : done ? "done" : "dropped";
+  reply.Bulk(stands);
+  if (value != nullptr) return Change::None();
+  return Change::Put({Kind::kString, ExpiryOfDecision(until_ms, done), std::string(stands)});
+}
+
+Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
+  const auto next = Topology::Decode(args[2]);
+  const auto stands = Topology::Decode(value != nullptr ? value->payload : std::string_view());
+  if (!next.ok()) {
+    reply.Error(kSyntax);
+    return Change::None();
+  }
+  // What was agreed on before the cluster held keys may have been forgotten since.
+  const bool stays = stands.ok() && stands->epoch() >= next->epoch();
+  reply.Bulk(stays ? value->payload : args[2]);
+  if (stays || next->epoch() == 0) return Change::None();
+  return Change::Put({Kind::kString, kNever, std::string(args[2])});
+}
+
+constexpr CommandRow kRows[] = {
+    {.name = "_record",
+     .arity = 2,
+     .flags = kFlagReadonly,
+     .keys = kFirstKey,
+     .key_use = kKeyReadOnly | kKeyAccess,
+     .kind = RowKind::kRecordRead,
+     .read_record = TellRecord},
+    {.name = "_change",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyOverwrite | kKeyUpdate,
+     .kind = RowKind::kWrite,
+     .write = DoChange},
+    {.name = "_evict",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,
+     .kind = RowKind::kWrite,
+     .write = Evict,
+     .event = "evicted"},
+    {.name = "_decide",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,  // also where the disk is full
+     .kind = RowKind::kWrite,
+     .write = Decide},
+    {.name = "_succeed",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,  // likewise
+     .kind = RowKind::kWrite,
+     .write = Succeed},
+    {.name = "_roster",
+     .arity = 4,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,  // likewise
+     .kind = RowKind::kWrite,
+     .write = SwapRoster},
+    {.name = "_expire",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,
+     .kind = RowKind::kWrite,
+     .write = ExpireNothing},
+};
+
+}  // namespace
+
+std::span<const CommandRow> InternalCommands() { return kRows; }
+const CommandRow& RecordRow() { return kRows[0]; }
+const CommandRow& ChangeRow() { return kRows[1]; }
+const CommandRow& EvictRow() { return kRows[2]; }
+const CommandRow& DecideRow() { return kRows[3]; }
+const CommandRow& SucceedRow() { return kRows[4]; }
+const CommandRow& RosterRow() { return kRows[5]; }
+const CommandRow& ExpireRow() { return kRows[6]; }
+
+void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply) {
+  if (ParseInt64(args[2]).value_or(INT64_MAX) > static_cast<int64_t>(call.now_ms)) {
+    return reply.Integer(-1);
+  }
+  if (call.events != nullptr) NoteExpired(args[1], call.db, draft, call.events);
+  const auto& versions = draft.record().versions;
+  const auto is_dead = [&](const Version& version) { return version.DeadAt(call.now_ms); };
+  const auto is_buried = [](const Version& version) { return version.kind == Kind::kTombstone; };
+  const bool deletes = !draft.changed() && std::ranges::all_of(versions, is_dead) &&
+                       !std::ranges::all_of(versions, is_buried);
+  if (deletes) draft.Take(Change::Delete(), /*buries=*/true);
+  reply.Integer(deletes ? 1 : 0);
+}
+
+const CommandTable& NodeCommands() {
+  static const CommandTable table([] {
+    std::vector<std::span<const CommandRow>> families = DataCommandFamilies();
+    families.push_back(UnlistedCommands());
+    families.push_back(InternalCommands());
+    families.push_back({&ScriptRow(), 1});
+    families.push_back(EvalCommands());
+    return families;
+  }());
+  return table;
+}
+
+bool RecordOfReply(std::string_view reply, Record* record) {
+  ReplyNode node;
+  const auto used = ParseReply(reply, &node);
+  return used.ok() && used->has_value() && RecordOfReply(node, record);
+}
+
+bool RecordOfReply(const ReplyNode& reply, Record* record) {
+  if (reply.type != ReplyNode::Type::kBulk) return false;
+  ByteReader in(reply.text);
+  return Record::Decode(in, record);
+}
+
+}  // namespace kindred

@@ -1,0 +1,50 @@
+// Commands that only nodes give each other: no client finds them.
+//
+//   _record key          the record of the key, as a bulk string of its bytes
+//   _change key change   the bytes of a Change (value/change.h): does just that
+//   _evict key which     deletes the key, which may be "any" or has to be "volatile": :1 or :0
+//   _expire key ms       deletes the key if its value has expired, and tells `expired`: :1. :0 if
+//                        there is nothing to delete, or siblings live; :-1 if it is not `ms` yet
+//                        (maintenance/sweeper.h)
+//   _decide key what     writes "done", while it can be, or "dropped" if nothing stands there;
+//                        tells what stands (state/decisions.h)
+//   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
+//                        tells what stands (cluster/members_change.cc)
+//   _roster key proposal next  a compare-and-set of the roster (request/roster_key.h)
+//   _script ...          runs a script (script/script_call.h)
+//
+// The rows live as long as the process. Any thread.
+#ifndef KINDRED_REQUEST_INTERNAL_COMMANDS_H_
+#define KINDRED_REQUEST_INTERNAL_COMMANDS_H_
+
+#include <span>
+#include <string_view>
+
+#include "causal/record.h"
+#include "command/table.h"
+#include "resp/reply_parser.h"
+
+namespace kindred {
+
+std::span<const CommandRow> InternalCommands();
+const CommandRow& RecordRow();
+const CommandRow& ChangeRow();
+const CommandRow& EvictRow();
+const CommandRow& ExpireRow();
+const CommandRow& DecideRow();
+const CommandRow& SucceedRow();
+const CommandRow& RosterRow();
+
+// Runs _expire, which has to see the expired value that a handler is not shown.
+void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply);
+
+// All commands on keys that a node may be asked to run by another.
+const CommandTable& NodeCommands();
+
+// The record of a reply to _record. False if it is none, but an error.
+bool RecordOfReply(std::string_view reply, Record* record);
+bool RecordOfReply(const ReplyNode& reply, Record* record);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_INTERNAL_COMMANDS_H_

@@ -1,0 +1,63 @@
+// Commands on their way through their keys' primary.
+#ifndef KINDRED_REQUEST_OPERATION_H_
+#define KINDRED_REQUEST_OPERATION_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "message/message.h"
+#include "request/commands.h"
+#include "replica/record_cache.h"
+#include "script/script_context.h"
+#include "request/turn.h"
+
+namespace kindred {
+
+struct Operation {
+  // Who asked: a request of a loop.
+  uint32_t loop = 0;
+  uint64_t request = 0;
+
+  std::shared_ptr<const Commands> commands;
+  uint32_t need = 1;               // replicas that have to take what it writes
+  bool confirm = false;            // a read: its value has to be decided before it is answered
+  bool strict = false;             // no stand-ins
+  std::optional<Context> context;  // the client's token: the write replaces just what it has seen
+  uint64_t deadline_ms = 0;
+  Once once;
+  uint64_t writer = 0;  // see Forward
+  // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
+  // with these groups, or without them (primary/conclusion.h).
+  std::vector<Guarded> concludes = {};
+
+  // While it is at its primary: its keys' records, in their order, and when it came there.
+  CachedRecords entries = {};
+  uint64_t number = 0;
+  // While it runs.
+  std::string reply = {};
+  Lookups lookups = {};
+  KeyEvents events = {};
+  std::unique_ptr<ScriptContext> script = {};  // of a script: what is to be told when it has ended
+  bool answered = false;
+  uint64_t undone = 0;  // sequence: until it is durable what has been written may come back
+
+  // A client's context asks to keep both sides, and fewer replicas than a majority are its choice
+  // of speed: nothing keeps two nodes from running it.
+  // It stays as it began, also where the key comes to have more replicas meanwhile.
+  bool is_guarded = true;
+};
+using OperationPtr = std::shared_ptr<Operation>;
+// That run together, one after the other; several only on one key.
+using Operations = absl::InlinedVector<OperationPtr, 1>;
+
+// How long a question waits for answers before it is asked again, which makes late answers to it
+// worthless: longer each time, or peers that are slower than that would never be heard.
+constexpr uint64_t AskAgainMs(uint32_t times) { return uint64_t{100} << std::min(times, 3u); }
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_OPERATION_H_

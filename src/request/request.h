@@ -1,0 +1,97 @@
+// A client's command on its way into the core, and how its answer comes out.
+#ifndef KINDRED_REQUEST_REQUEST_H_
+#define KINDRED_REQUEST_REQUEST_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "command/consistency.h"
+#include "command/row.h"
+#include "membership/roster.h"
+
+namespace kindred {
+
+// The client of a script, for the commands that only its session can answer (INFO, COMMAND, ...).
+struct ScriptCaller {
+  bool cluster_face = false;
+  // Writes one reply. Null once the session has ended. Called on the session's loop.
+  std::function<void(Args args, ReplyWriter& reply, uint64_t now_ms)> run;
+};
+
+struct Request {
+  const CommandRow* row = nullptr;  // of any kind but kSession and kContainer
+  Args args;                        // views; the core copies what it needs beyond the call
+  uint8_t db = 0;
+  int protocol = 2;  // RESP version of the reply
+  const Consistency* consistency = nullptr;
+  bool cluster_face =
+      false;  // SCAN, DBSIZE, KEYS, RANDOMKEY: only slots whose first replica is this node
+  uint64_t deadline_ms = 0;    // absolute, on the core's clock
+  std::string_view user = {};  // whose permissions a script has; empty: all
+  uint64_t writer = 0;         // see Forward
+  // A script on one key: the last such request of its connection on that key, if that is in flight
+  // (coordinator/pipelined_scripts.h).
+  uint64_t follows = 0;
+  // With cluster_face, by vnode: those that such a command covers as well. May be empty.
+  std::vector<bool> extra_vnodes = {};
+  std::shared_ptr<const ScriptCaller> caller = {};  // of a script
+  // The client's id. Writes of one connection to one key take effect in their order, also when
+  // they are retried (routing/returned_jobs.h).
+  uint64_t connection = 0;
+};
+
+// Commands of a client that are to run as one (node/group.h).
+struct GroupRequest {
+  struct Command {
+    const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
+    Args args;                        // whose number fits the row; views, as those of a Request
+    uint8_t db = 0;
+  };
+  struct Watch {
+    std::string_view key;
+    uint8_t db = 0;
+    Context seen;
+    bool existed = false;
+    std::optional<uint8_t> seen_in = {};  // the stored number that the database had then
+  };
+  std::vector<Command> commands;
+  std::vector<Watch> watches;
+  bool multi = false;  // the reply is an array of the commands' replies
+  int protocol = 2;
+  const Consistency* consistency = nullptr;
+  uint64_t deadline_ms = 0;
+  std::string_view user = {};  // as above
+  uint64_t writer = 0;
+  uint64_t follows = 0;
+  std::shared_ptr<const ScriptCaller> caller = {};
+  uint64_t connection = 0;
+};
+
+// A change of the users or of the functions (cluster/roster_changes.h).
+struct RosterChange {
+  // Edits the parts and writes the reply. False: the reply is an error, and the parts are as they
+  // were. It runs again if others have changed the roster meanwhile, so it owns what it needs.
+  std::function<bool(RosterParts* parts, ReplyWriter& reply)> edit;
+  // The change has taken effect. It may replace the reply, and may be null.
+  std::function<void(std::string* reply)> on_done;
+  int protocol = 2;
+  uint64_t deadline_ms = 0;
+};
+
+// What Submit says: the reply was written at once and may leave when `after` is durable, or it
+// comes later as Outbox::Reply with this id.
+struct Submitted {
+  bool done = false;
+  uint64_t after = 0;    // if done
+  uint64_t id = 0;       // if not done
+  Lookups lookups = {};  // if done
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_REQUEST_H_

@@ -1,0 +1,114 @@
+// The numbers that the core works with. The server's configuration table sets them; the simulator
+// draws some of them.
+#ifndef KINDRED_REQUEST_SETTINGS_H_
+#define KINDRED_REQUEST_SETTINGS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "message/message_version.h"
+
+namespace kindred {
+
+// The rules that keep a key in one piece; the numbers are those of primary/primary.h. All hold in
+// every server; the simulator leaves them out one at a time to show that its checkers notice. See
+// docs/architecture.md, "Where to add something".
+struct Rules {
+  bool ack_after_sync = true;  // an ack leaves only when what it depends on is durable
+  bool new_actor_after_crash = true;
+  bool grants = true;               // 1: guarded dots only below a granted time
+  bool quorum_base = true;          // 2: the first touch of a key reads a quorum
+  bool granters_base = true;        // 2: only those count that have granted to who reads
+  bool equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
+  bool notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
+  bool guard = true;                // 3: replicas refuse what was computed from less than they know
+  bool own_copy_last = true;        // 4
+  bool links_once = true;           // 5: in order and at most once
+  bool confirm_undecided = true;    // 6: a read never answers an undecided version as it is
+  bool spread_decided_only = true;  // 6: repair copies only decided versions
+  bool whole_groups = true;         // the writes of a group travel in one message
+  bool conclude_groups = true;      // a group of unknown outcome is concluded as a whole
+  // Transactions on keys of several vnodes (state/decisions.h).
+  bool keep_unchanged = true;     // a part is kept only if its keys are as they were read
+  bool heed_decision = true;      // what its coordinator has asked for counts only if it stands
+  bool drop_before_asked = true;  // he says "dropped" only if he has not asked for "done"
+  bool ask_decisions = true;      // who doubts writes "dropped", and heeds what stands;
+  bool ask_decided = true;        // then he asks a majority again
+  bool keep_decisions = true;     // "done" stays until nobody keeps a part
+  bool look_twice = true;         // what is only read is read again, until nothing has changed
+  bool run_once = true;           // of two nodes that were sent a command one runs it
+  bool keep_order = true;         // a command that was not run does not take its turn too late
+  bool scripts_wait = true;       // for those before them (coordinator/pipelined_scripts.h)
+  // Leases (state/steps.h, replica/leases.h).
+  bool step_under_grant = true;    // records join a step only where all have granted to the primary
+  bool heed_changes = true;        // a change at who has given the lease ends the step
+  bool heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
+  bool leases_end = true;          // a reader uses a lease only as long as it lasts,
+  bool lease_from_asking = true;   // counted from when it was asked for
+  bool leases_hold_writes = true;  // a write waits for who may read what was before it
+  bool leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
+  bool leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
+  bool mend_differences = true;    // what anti-entropy finds is mended
+  bool settle_with_all = true;     // only of what all replicas hold is let go (maintenance/settler.h)
+  bool widen_scripts = true;       // a run of a script that lacked a key counts for nothing
+  bool fill_first = true;          // who has lost its disk counts when it is filled (maintenance/filler.h)
+  // Moving data (cluster/members_change.cc).
+  bool fill_moved = true;          // the old replicas go when the new ones are filled
+  bool clean_first = true;         // nobody gets a vnode back as long as he has something of it
+  bool hold_displaced = true;      // nobody writes a key while it may get another slot
+  bool hints_until_ack = true;     // a hint is kept until its replica has it durably
+  bool hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  bool hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
+  bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
+  bool roster_told_first = true;   // and answered when the nodes that can be reached have them
+  bool share_time = true;          // keys expire by the cluster's time, not by each node's clock
+  // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
+  bool expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
+  bool tell_unknown = true;     // it is told also if the outcome of that write is unknown
+  bool resend_events = true;    // until the subscribers' node has answered,
+  bool drop_repeats = true;     // which delivers each once
+  // Not a rule that anything depends on: without it every replica runs what it is asked, so that
+  // several are primary all the time.
+  bool first_alive_is_primary = true;
+};
+
+struct Settings {
+  uint32_t stripes = 32;  // a flush holds all their locks, of which ThreadSanitizer follows 64
+  uint32_t loops = 1;
+  size_t cache_bytes = 256u << 20;  // for all stripes together
+  size_t value_bytes_max = 512u << 20;
+  uint32_t databases = 16;
+  uint64_t request_timeout_ms = 1000;
+  // So long a transaction on keys of several vnodes can be done, and is left to its coordinator.
+  uint64_t decide_ms = 60'000;
+  uint64_t doubt_ms = 300;
+  uint64_t hedge_ms_min = 10;   // a hedge is never sent sooner
+  uint64_t hedge_ms_max = 100;  // nor later
+  uint64_t heartbeat_ms = 250;
+  uint64_t suspect_after_ms = 600;  // without a word on a link
+  uint64_t grant_ms = 2000;         // how far ahead guarded times are asked for, at most,
+  uint64_t grant_first_ms = 100;    // and after a take-over
+  uint64_t grant_tenure_ms = 100;   // so long a vnode is left to who has taken it from us
+  uint64_t lease_ms = 0;            // that readers' leases last; 0: there are none
+  uint64_t anti_entropy_ms = 0;     // how often replicas are compared; 0: never
+  // So long a record has been dead before it goes; 0: it stays. Longer than any request takes.
+  uint64_t settle_after_ms = 0;
+  uint64_t settle_rest_ms = 1000;  // so far its fence stays behind, for copies that are under way
+  // What this node keeps for replicas that are away (replica/hints.h): so much, 0: no node stands
+  // in for another; so long, if a replica has it as well; and so fast it is delivered.
+  uint64_t hint_bytes_max = 0;
+  uint64_t hint_window_ms = 3 * 3600 * 1000;
+  uint64_t hint_rate_bytes = 10u << 20;
+  uint64_t move_rate_bytes = 50u << 20;  // that a node takes over in a second (maintenance/filler.h)
+  uint64_t max_clock_drift_ms = 60000;
+  uint32_t batch_ops_max = 512;      // operations on one key that travel as one version
+  uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
+  bool active_expiry = true;         // the sweeper runs
+  // What a member is taken to speak until a link has told. Nodes in one process need not tell.
+  uint8_t unknown_peer_version = kMessageVersion;
+  Rules rules;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_SETTINGS_H_

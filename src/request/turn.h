@@ -1,0 +1,30 @@
+// What an input is handled with: the time, the loop's snapshot of the cluster, and where the
+// consequences go.
+//
+// A value on the stack of one loop.
+#ifndef KINDRED_REQUEST_TURN_H_
+#define KINDRED_REQUEST_TURN_H_
+
+#include <cstdint>
+
+#include "message/outbox.h"
+#include "request/cluster_view.h"
+
+namespace kindred {
+
+struct Turn {
+  uint64_t now_ms = 0;   // steady, for deadlines
+  uint64_t time_ms = 0;  // the cluster's, by which keys expire
+  // A clock of this process that cannot be set; read after what is being handled has arrived.
+  uint64_t steady_us = 0;
+  const ClusterView* view = nullptr;
+  Outbox* out = nullptr;
+  uint32_t loop = 0;
+
+  // By which keys are located.
+  const Topology& topology() const { return view->topology(); }
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_TURN_H_

@@ -1,0 +1,50 @@
+// Sends many jobs through the router, a bounded number at a time, so that a transaction on very
+// many keys does not keep the primaries from their other clients.
+//
+// Kept alive by the jobs that are under way; of one loop.
+#ifndef KINDRED_ROUTING_FAN_OUT_H_
+#define KINDRED_ROUTING_FAN_OUT_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "routing/job.h"
+#include "routing/router.h"
+
+namespace kindred {
+
+class FanOut : public std::enable_shared_from_this<FanOut> {
+ public:
+  using CommandsOf = std::function<std::shared_ptr<const Commands>(size_t index, const Turn&)>;
+  struct Plan {
+    size_t jobs = 0;
+    size_t keys = 0;  // of all jobs together
+    Router::How how = {};
+    uint64_t job_ms = 0;  // each job has at least so long from when it is sent
+    CommandsOf commands_of;
+    // False: no further job is sent, and no further answer is passed on.
+    std::function<bool(size_t index, JobResult&&, const Turn&)> on_answer;
+  };
+
+  // The jobs run on the terms of `whole`.
+  FanOut(Router& router, const Job& whole, Plan plan)
+      : router_(router), terms_(whole.Part(nullptr, nullptr)), plan_(std::move(plan)) {}
+
+  void Start(const Turn& turn);
+
+ private:
+  void SendNext(const Turn& turn);
+
+  Router& router_;
+  const Job terms_;
+  const Plan plan_;
+  size_t next_ = 0;
+  bool is_over_ = false;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_FAN_OUT_H_

@@ -1,0 +1,127 @@
+#include "routing/forward.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "replica/stripe.h"
+#include "resp/reply_parser.h"
+#include "script/script_context.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+bool MayBeForwarded(const GroupRequest::Command& command) {
+  const CommandRow* row = command.row;
+  if (row == nullptr || !row->ArityFits(command.args.size()) || command.db > kOwnDatabase) {
+    return false;
+  }
+  if (row->kind == RowKind::kScript) return row->script != nullptr;
+  return row->kind < RowKind::kScript && KeysOf(*row, command.args).count > 0;
+}
+
+// The handler of a command that comes by itself relies on the check of its row (RunCommands).
+bool PassesCheck(const GroupRequest::Command& command) {
+  if (command.row->check == nullptr || command.row->kind >= RowKind::kManyKeys) return true;
+  std::string unused;
+  ReplyWriter writer(&unused, 2);
+  return command.row->check(command.args, writer);
+}
+
+bool AreWantsOf(const Commands& commands, std::string_view bytes) {
+  ScriptWants wants;
+  if (!ScriptWants::Decode(bytes, &wants) || wants.command >= commands.list.size()) return false;
+  const auto has_db = [](const ScriptWants::Key& key) { return key.db < kDatabases; };
+  return commands.list[wants.command].row->kind == RowKind::kScript &&
+         std::ranges::all_of(wants.keys, has_db);
+}
+
+// Of the replies that are not just passed on to a client. REQUIRES: it is one reply
+bool IsReplyOf(const Commands::Command& command, std::string_view reply) {
+  if (command.row == &RecordRow()) {
+    Record record;
+    return RecordOfReply(reply, &record);
+  }
+  return command.row->join != Join::kSum || reply.starts_with(':') || reply.starts_with('-');
+}
+
+// REQUIRES: it is one reply
+bool IsReplyOf(const Commands& commands, std::string_view reply) {
+  if (reply.starts_with('-')) return true;
+  const bool may_be_nil = !commands.watches.empty() || !commands.decision.empty();
+  const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
+  if (is_nil && may_be_nil) return true;
+  if (!commands.multi) return commands.list.empty() || IsReplyOf(commands.list.front(), reply);
+  if (is_nil || !reply.starts_with('*')) return false;
+  const auto fits = [](const auto& command, auto element) { return IsReplyOf(command, element); };
+  return std::ranges::equal(commands.list, ReplyElements(reply), fits);
+}
+
+}  // namespace
+
+Forward ForwardOf(const Job& job, uint64_t now_ms) {
+  const Commands& commands = *job.commands;
+  Forward forward;
+  forward.deadline_in_ms = job.deadline_ms - std::min(job.deadline_ms, now_ms);
+  forward.writer = job.writer;
+  forward.protocol = static_cast<uint8_t>(commands.protocol);
+  forward.multi = commands.multi;
+  forward.write_level = job.consistency.write.ToString();
+  forward.strict = job.consistency.strict;
+  forward.context = job.consistency.context;
+  forward.decision = commands.decision;
+  for (const Commands::Command& command : commands.list) {
+    Forward::Command& into = forward.commands.emplace_back();
+    into.db = command.db;
+    for (std::string_view arg : command.args.args()) into.args.emplace_back(arg);
+  }
+  for (const Commands::Watch& watch : commands.watches) {
+    forward.watches.push_back({commands.keys[watch.key], watch.seen, watch.existed});
+  }
+  return forward;
+}
+
+std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
+                         const Topology& topology, uint64_t now_ms) {
+  const std::optional<Level> level = Level::Parse(forward.write_level, false);
+  const bool is_empty = forward.commands.empty() && forward.watches.empty();
+  if (!level.has_value() || is_empty || forward.protocol < 2 || forward.protocol > 3) return {};
+  absl::InlinedVector<absl::InlinedVector<std::string_view, 6>, 1> words(forward.commands.size());
+  absl::InlinedVector<GroupRequest::Command, 1> list;
+  for (const Forward::Command& command : forward.commands) {
+    auto& args = words[list.size()];
+    args.assign(command.args.begin(), command.args.end());
+    list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
+    if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
+  }
+  std::vector<GroupRequest::Watch> watches;
+  for (const Forward::Watch& watch : forward.watches) {
+    const auto parts = SplitRecordKey(watch.key);
+    if (!parts.has_value() || parts->db >= Stripe::kDatabases) return {};
+    watches.push_back({parts->key, parts->db, watch.seen, watch.existed});
+  }
+  Job job{
+      LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};
+  // Only a single key is ever written unguarded.
+  const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();
+  if (may_be_unguarded && job.commands->keys.size() > 1) return {};
+  job.consistency.write = *level;
+  job.consistency.strict = forward.strict;
+  job.consistency.context = forward.context;
+  job.deadline_ms = now_ms + forward.deadline_in_ms;
+  job.writer = forward.writer;
+  return job;
+}
+
+bool IsAnswerTo(const Job& job, const Forwarded& answer) {
+  if (answer.outcome == Outcome::kNotHere) return true;
+  if (answer.outcome == Outcome::kWants) return AreWantsOf(*job.commands, answer.reply);
+  const auto length = ReplyLength(answer.reply);
+  if (!length.ok() || *length != answer.reply.size()) return false;
+  return answer.outcome == Outcome::kDone ? IsReplyOf(*job.commands, answer.reply)
+                                          : answer.reply.starts_with('-');
+}
+
+}  // namespace kindred

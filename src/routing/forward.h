@@ -1,0 +1,25 @@
+// A job as the message that takes it to another node, and back. Pure functions.
+#ifndef KINDRED_ROUTING_FORWARD_H_
+#define KINDRED_ROUTING_FORWARD_H_
+
+#include <cstdint>
+#include <optional>
+
+#include "command/table.h"
+#include "message/message.h"
+#include "routing/job.h"
+
+namespace kindred {
+
+Forward ForwardOf(const Job& job, uint64_t now_ms);
+
+// Nothing: there is something in it that this node cannot run.
+std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
+                         const Topology& topology, uint64_t now_ms);
+
+// Whether the answer has the form that the job's commands give. Those who take it rely on that.
+bool IsAnswerTo(const Job& job, const Forwarded& answer);
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_FORWARD_H_

@@ -1,0 +1,69 @@
+// Commands that a coordinator has taken on, and who is to hear of their end: a client, a peer, or a
+// larger job of which they are a part. Whoever is given a job ends it, once, and maybe at once.
+#ifndef KINDRED_ROUTING_JOB_H_
+#define KINDRED_ROUTING_JOB_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "command/consistency.h"
+#include "request/error_reply.h"
+#include "request/operation.h"
+#include "request/request.h"
+#include "resp/reply_parser.h"
+
+namespace kindred {
+
+struct JobResult {
+  Outcome outcome = Outcome::kDone;
+  uint64_t after = 0;  // sequence: the reply may leave when that is durable
+  std::string reply = {};
+  Lookups lookups = {};
+
+  // Nothing unless it is done, and the reply a bulk string.
+  std::optional<std::string> Text() const {
+    ReplyNode node;
+    const auto used = ParseReply(reply, &node);
+    const bool is_text = used.ok() && used->has_value() && node.type == ReplyNode::Type::kBulk;
+    if (outcome != Outcome::kDone || !is_text) return {};
+    return std::string(node.text);
+  }
+};
+
+struct Job {
+  // No stripe's lock is held.
+  using Then = std::function<void(JobResult&&, const Turn&)>;
+
+  std::shared_ptr<const Commands> commands;
+  Consistency consistency = {};
+  uint64_t deadline_ms = 0;
+  uint64_t writer = 0;  // see Forward
+  Then then = {};
+  std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
+  uint64_t connection = 0;                          // see Request
+
+  // Other commands on the same terms.
+  Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {
+    return {std::move(its_commands), consistency, deadline_ms, writer,
+            std::move(its_then),     {},          connection};
+  }
+  JobResult Error(Outcome outcome, std::string_view error) const {
+    return {outcome, 0, ErrorReply(error, commands->protocol)};
+  }
+  // How many replicas are asked for.
+  int ReadNeed(const ClusterView& view) const {
+    return static_cast<int>(consistency.read.Of(view.replicas()));
+  }
+  int WriteNeed(const ClusterView& view) const {
+    return static_cast<int>(consistency.write.Of(view.replicas()));
+  }
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_JOB_H_

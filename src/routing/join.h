@@ -1,0 +1,51 @@
+// Collects the replies to a command's parts, one for each key, until all are there.
+#ifndef KINDRED_ROUTING_JOIN_H_
+#define KINDRED_ROUTING_JOIN_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "command/parts.h"
+#include "message/message.h"
+
+namespace kindred {
+
+class JoinState {
+ public:
+  JoinState(Join join, size_t parts) : join_(join), replies_(parts), left_(parts) {}
+
+  // The reply of part `index`, RESP bytes. REQUIRES: each part once.
+  void Add(size_t index, Outcome outcome, uint64_t after, std::string bytes) {
+    replies_[index] = std::move(bytes);
+    after_ = std::max(after_, after);
+    outcome_ = std::max(outcome_, outcome);
+    --left_;
+  }
+  // So many have no reply, as another part's is an error.
+  void Skip(size_t parts) { left_ -= parts; }
+  bool Complete() const { return left_ == 0; }
+  uint64_t after() const { return after_; }
+  Outcome outcome() const { return outcome_; }  // the worst of the parts'
+
+  // The first error, where there is one. REQUIRES: Complete()
+  std::string Reply(int protocol) const {
+    CHECK(Complete());
+    return JoinReplies(join_, replies_, protocol);
+  }
+
+ private:
+  Join join_;
+  std::vector<std::string> replies_;
+  size_t left_;
+  uint64_t after_ = 0;
+  Outcome outcome_ = Outcome::kDone;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_JOIN_H_

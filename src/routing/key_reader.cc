@@ -1,0 +1,270 @@
+#include "routing/key_reader.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "routing/hinted_read.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "routing/quorum_read.h"
+#include "routing/read_repair.h"
+#include "resp/errors.h"
+
+namespace kindred {
+
+enum class Awaits : uint8_t {
+  kDisk,
+  kQuorum,
+  kPrimary,   // the router keeps its deadline
+  kReplicas,  // too few can be reached: they may be back in a moment, or others stand in
+  kHints,
+};
+
+struct KeyReader::Reading {
+  Reading(uint64_t its_id, Job&& its_job, For its_for)
+      : id(its_id), job(std::move(its_job)), what_for(its_for) {}
+
+  uint64_t question() const { return JobIds::Question(id, attempt); }
+  const std::string& key() const { return job.commands->keys.front(); }
+  uint32_t vnode() const { return job.commands->vnode; }
+  uint8_t db() const { return job.commands->list.front().db; }
+
+  const uint64_t id;
+  const Job job;
+  const For what_for;
+  Awaits awaits = Awaits::kDisk;
+  uint8_t attempt = 0;
+  std::optional<QuorumRead> read;
+  uint64_t hedge_at_ms = 0;
+  std::unique_ptr<HintedRead> hinted;
+  uint64_t hinted_after = 0;  // sequence of this node's part in it
+  // kMending.
+  OnMended on_mended;
+  bool is_filled = false;
+};
+
+KeyReader::KeyReader(const ReadParts& parts) : parts_(parts), readings_(parts.ids) {}
+KeyReader::~KeyReader() = default;
+
+void KeyReader::Read(Job&& job, const Turn& turn) { Begin(readings_.Add(std::move(job), For::kJob), turn); }
+
+void KeyReader::Confirm(const std::string& record_key, const Turn& turn) {
+  const auto read = CommandOnRecord(turn.topology(), RecordRow(), record_key);
+  AskPrimary(readings_.Add(OwnJob(read, turn), For::kNobody), turn);
+}
+
+void KeyReader::Mend(const std::string& record_key, OnMended then, const Turn& turn) {
+  const auto read = CommandOnRecord(turn.topology(), RecordRow(), record_key);
+  Reading& reading = readings_.Add(OwnJob(read, turn), For::kMending);
+  reading.on_mended = std::move(then);
+  Begin(reading, turn);
+}
+
+Job KeyReader::OwnJob(std::shared_ptr<const Commands> commands, const Turn& turn) const {
+  return {std::move(commands), {}, turn.now_ms + parts_.settings.request_timeout_ms};
+}
+
+void KeyReader::Begin(Reading& reading, const Turn& turn) {
+  const Commands& commands = *reading.job.commands;
+  const Level& level = reading.job.consistency.read;
+  // The members answer no question of a node that has left, but they run its clients' commands.
+  if (reading.what_for == For::kJob && !level.IsLocal() && parts_.cluster.has_left()) {
+    return AskPrimary(reading, turn);
+  }
+  ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
+  // Whatever this node has of it, even if it is no replica.
+  if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
+  const bool mends = reading.what_for == For::kMending;
+  uint32_t need = mends ? std::max(replicas.Count(turn.view->ReachableOf(replicas)), 1u)
+                        : level.Of(replicas.n());
+  const bool leased =
+      parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
+  reading.awaits = Awaits::kDisk;
+  reading.read.reset();
+  ++reading.attempt;
+  if (replicas.Votes(kSelf)) {
+    Stripe& stripe = parts_.stripes.OfVnode(commands.vnode);
+    std::lock_guard lock(stripe.mutex());
+    CachedRecord* entry = parts_.loader.FindOrDefer(stripe, reading.key(), [&] {
+      return [this, id = reading.id](const Turn& then) {
+        if (Reading* loaded = readings_.Find(id)) Begin(*loaded, then);
+      };
+    });
+    if (entry == nullptr) return;
+    const bool covered = leased && parts_.own_copy.IsCovered(*entry, commands.vnode, turn);
+    if (covered) need = 1;
+    reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
+    if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
+      reading.read->AddOwn(stripe, *entry, turn);
+    }
+  } else {
+    reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, false);
+  }
+  const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
+  if (can_suffice || !AskStandIns(reading, need, turn)) AskQuorum(reading, need, turn);
+}
+
+void KeyReader::AskQuorum(Reading& reading, uint32_t need, const Turn& turn) {
+  reading.awaits = Awaits::kQuorum;
+  if (reading.read->Enough()) return OnEnough(reading, turn);
+  AskMore(reading, need - std::min(need, reading.read->tally().answers()), turn);
+  // While data moves it may take one more to be a majority.
+  for (bool more = true; more && !reading.read->MayBeEnough();) {
+    const uint32_t before = reading.read->expected();
+    AskMore(reading, 1, turn);
+    more = reading.read->expected() > before;
+  }
+  if (reading.read->MayBeEnough()) return;
+  Refuse(reading, std::min(reading.read->expected(), need - 1), turn);
+}
+
+void KeyReader::AskMore(Reading& reading, uint32_t count, const Turn& turn) {
+  reading.read->AskMore(count, reading.question(), turn.loop, turn);
+  reading.hedge_at_ms = turn.now_ms + parts_.timings.HedgeMs(reading.read->last_asked());
+}
+
+void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
+  Reading* reading = readings_.Find(JobIds::OfQuestion(tell.id));
+  if (reading == nullptr || tell.id != reading->question() || tell.items.size() != 1) return;
+  if (reading->awaits != Awaits::kQuorum && reading->awaits != Awaits::kHints) return;
+  const Tell::Item& item = tell.items.front();
+  if (!item.same && !parts_.clock.HearRecord(item.record, turn.now_ms)) return;
+  if (reading->awaits == Awaits::kHints) {
+    reading->hinted->Add(from, item.record);
+    return EvaluateHints(*reading, turn);
+  }
+  parts_.timings.NoteLatency(from, turn.now_ms - reading->read->asked_ms());
+  reading->read->OnTell(from, std::move(tell));
+  if (reading->read->Enough()) OnEnough(*reading, turn);
+}
+
+void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
+  QuorumRead& read = *reading.read;
+  if (read.IsOutdated()) return Begin(reading, turn);
+  ReadRepair repair(parts_, *reading.job.commands, read);
+  const bool mends = reading.what_for == For::kMending;
+  const bool fills = mends && turn.view->HasToFill(reading.vnode());
+  reading.is_filled = fills && repair.HasAllThatWasTold();
+  if (reading.is_filled) return End(reading, {}, turn);
+  if (read.HasToBeConfirmed()) return AskPrimary(reading, turn);
+  read.JoinStep(turn);
+  const bool differ = !read.tally().Agree() && read.tally().IsQuorum();
+  const Record record = DropUpTo(differ ? read.tally().merged() : read.tally().TakeMerged(),
+                                 parts_.flushes.flushed(reading.db()));
+  if (differ && repair.MaySpread(record)) {
+    repair.Spread(record, turn);
+  } else if (differ) {
+    if (mends) return AskPrimary(reading, turn);
+    AskPrimary(readings_.Add(OwnJob(reading.job.commands, turn), For::kNobody), turn);
+  }
+  if (fills) reading.is_filled = repair.Fill(record, turn);
+  if (reading.what_for != For::kJob) return End(reading, {}, turn);
+  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, read.own_after(), turn), turn);
+}
+
+void KeyReader::AskPrimary(Reading& reading, const Turn& turn) {
+  reading.awaits = Awaits::kPrimary;
+  const auto on_confirmed = [this, id = reading.id](JobResult&& result, const Turn& then) {
+    if (result.outcome == Outcome::kNotHere) return Begin(readings_.At(id), then);
+    End(readings_.At(id), std::move(result), then);
+  };
+  parts_.router.Send(reading.job.Part(reading.job.commands, on_confirmed),
+               {.writes = false, .confirm = true}, turn);
+}
+
+bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
+  const Settings& settings = parts_.settings;
+  if (settings.hint_bytes_max == 0 || reading.job.consistency.strict ||
+      reading.what_for != For::kJob || need > turn.view->ReplicasOf(reading.vnode()).Majority()) {
+    return false;
+  }
+  const StandIns with = StandIns::Of(*turn.view, reading.vnode(), false);
+  if (with.size() < need) return false;
+  reading.awaits = with.is_lasting ? Awaits::kHints : Awaits::kReplicas;
+  if (!with.is_lasting) return true;
+  reading.hinted = std::make_unique<HintedRead>(with, need, turn.now_ms + settings.hedge_ms_max);
+  Ask ask;
+  ask.id = reading.question();
+  ask.hints = true;
+  ask.of_epoch = turn.view->dealt_epoch();
+  ask.items.push_back({reading.key(), {}});
+  for (Peer peer : reading.hinted->asked()) {
+    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
+  }
+  if (reading.hinted->asked().Has(kSelf)) {
+    const Hints::Told own = parts_.hints.Of(reading.key());
+    const bool has_record = reading.read->tally().Has(kSelf);
+    reading.hinted_after = std::max(own.after, has_record ? reading.read->own_after() : 0);
+    reading.hinted->Add(
+        kSelf, has_record ? Merge(own.record, reading.read->tally().merged()) : own.record);
+  }
+  EvaluateHints(reading, turn);
+  return true;
+}
+
+void KeyReader::EvaluateHints(Reading& reading, const Turn& turn) {
+  if (!reading.hinted->Enough(turn.now_ms)) return;
+  if (!reading.hinted->is_known()) return Refuse(reading, 0, turn);
+  const Record record = DropUpTo(reading.hinted->merged(), parts_.flushes.flushed(reading.db()));
+  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, reading.hinted_after, turn),
+      turn);
+}
+
+void KeyReader::OnLinkDown(Peer peer, const Turn& turn) {
+  std::vector<uint64_t> asked;
+  for (const auto& [id, reading] : readings_) {
+    if (reading->awaits == Awaits::kQuorum && reading->read->IsWaitingFor(peer)) {
+      asked.push_back(id);
+    }
+  }
+  for (uint64_t id : asked) {
+    if (Reading* reading = readings_.Find(id)) Begin(*reading, turn);
+  }
+}
+
+void KeyReader::OnTick(const Turn& turn) {
+  std::vector<uint64_t> ids;
+  for (const auto& [id, reading] : readings_) {
+    if (reading->awaits != Awaits::kPrimary) ids.push_back(id);
+  }
+  for (uint64_t id : ids) {
+    if (Reading* reading = readings_.Find(id)) Tick(*reading, turn);
+  }
+}
+
+void KeyReader::Tick(Reading& reading, const Turn& turn) {
+  if (reading.job.deadline_ms <= turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
+    return Refuse(reading, reading.read.has_value() ? reading.read->tally().answers() : 0, turn);
+  }
+  if (reading.awaits == Awaits::kHints) return EvaluateHints(reading, turn);
+  if (reading.awaits == Awaits::kReplicas) return Begin(reading, turn);
+  if (reading.awaits != Awaits::kQuorum) return;
+  const QuorumRead& read = *reading.read;
+  const bool has_left = reading.what_for == For::kJob && parts_.cluster.has_left();
+  if (read.epoch() != turn.view->dealt_epoch() || has_left) return Begin(reading, turn);
+  if (turn.now_ms < reading.hedge_at_ms) return;
+  const uint32_t expected = read.expected();
+  AskMore(reading, 1, turn);
+  // Who has just joined may not have known of it when he was asked. Answers to the first question
+  // are worth nothing then, so it waits longer each time.
+  const uint64_t again_ms = read.asked_ms() + AskAgainMs(reading.attempt);
+  const bool is_to_ask_again =
+      turn.view->topology().is_moving() && read.expected() == expected && turn.now_ms >= again_ms;
+  if (is_to_ask_again) Begin(reading, turn);
+}
+
+void KeyReader::Refuse(Reading& reading, uint32_t got, const Turn& turn) {
+  const std::string error = NoQuorumRead(static_cast<int>(got), reading.job.ReadNeed(*turn.view));
+  End(reading, reading.job.Error(Outcome::kRefused, error), turn);
+}
+
+void KeyReader::End(Reading& reading, JobResult&& result, const Turn& turn) {
+  const auto ended = readings_.Take(reading.id);
+  if (reading.what_for == For::kJob) return reading.job.then(std::move(result), turn);
+  if (reading.what_for != For::kMending) return;
+  reading.on_mended(reading.key(), {result.outcome == Outcome::kDone, reading.is_filled}, turn);
+}
+
+}  // namespace kindred

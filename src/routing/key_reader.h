@@ -1,0 +1,68 @@
+// Reads keys that this node cannot answer at once: by a quorum (routing/quorum_read.h), or with
+// stand-ins (routing/hinted_read.h). What is not known to be decided it has the primary confirm, and
+// replicas that differ it makes equal (routing/read_repair.h).
+//
+// Owned by its loop.
+#ifndef KINDRED_ROUTING_KEY_READER_H_
+#define KINDRED_ROUTING_KEY_READER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <functional>
+
+#include "routing/job_table.h"
+#include "routing/job.h"
+#include "routing/own_copy.h"
+#include "routing/router.h"
+#include "routing/read_parts.h"
+
+namespace kindred {
+
+class KeyReader {
+ public:
+  explicit KeyReader(const ReadParts& parts);
+  ~KeyReader();
+
+  // REQUIRES: it is one command that reads one key.
+  void Read(Job&& job, const Turn& turn);
+  // Has the key's primary make sure that what is read of it is decided. Nobody waits for it.
+  void Confirm(const std::string& record_key, const Turn& turn);
+  // Reads a key at all replicas that can be reached, so that they are equal afterwards.
+  // `then` hears of it, maybe at once.
+  struct Mended {
+    bool is_done = false;
+    bool is_filled = false;  // this node is being filled, and has what the others told
+  };
+  using OnMended = std::function<void(const std::string& record_key, Mended mended, const Turn&)>;
+  void Mend(const std::string& record_key, OnMended then, const Turn& turn);
+
+  void OnTell(Peer from, Tell&& tell, const Turn& turn);
+  void OnLinkDown(Peer peer, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+  size_t size() const { return readings_.size(); }
+
+ private:
+  enum class For : uint8_t { kJob, kMending, kNobody };
+  struct Reading;
+
+  Job OwnJob(std::shared_ptr<const Commands> commands, const Turn& turn) const;
+  void Begin(Reading& reading, const Turn& turn);
+  void AskQuorum(Reading& reading, uint32_t need, const Turn& turn);
+  void AskMore(Reading& reading, uint32_t count, const Turn& turn);
+  void OnEnough(Reading& reading, const Turn& turn);
+  void AskPrimary(Reading& reading, const Turn& turn);
+  bool AskStandIns(Reading& reading, uint32_t need, const Turn& turn);  // false: there are none
+  void EvaluateHints(Reading& reading, const Turn& turn);
+  void Tick(Reading& reading, const Turn& turn);
+  void Refuse(Reading& reading, uint32_t got, const Turn& turn);
+  void End(Reading& reading, JobResult&& result, const Turn& turn);
+
+  const ReadParts parts_;
+  JobTable<Reading> readings_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_KEY_READER_H_

@@ -1,0 +1,189 @@
+#include "routing/own_copy.h"
+
+#include <algorithm>
+
+#include "command/run_command.h"
+#include "state/stripe_locks.h"
+#include "request/locate.h"
+
+namespace kindred {
+namespace {
+
+// How the key is used through this node. REQUIRES: the stripe's lock.
+void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
+  const KeyUses& uses = stripe.uses();
+  const uint32_t use = stripe.cache().UseOf(record_key).value_or(uses.First());
+  if (uses.by() == KeyUses::By::kTime) call->idle_s = static_cast<int64_t>(uses.IdleMs(use) / 1000);
+  if (uses.by() == KeyUses::By::kFrequency) {
+    call->frequency = static_cast<int>(uses.FrequencyOf(use));
+  }
+}
+
+}  // namespace
+
+OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
+                                    const Turn& turn) const {
+  const uint32_t replicas = turn.view->replicas();
+  const bool single = turn.view->has_single_copies();
+  const bool alone = row.kind == RowKind::kWrite
+                         ? single && !consistency.context.has_value()
+                         : (single || replicas > 1) && consistency.read.Of(replicas) == 1;
+  if (alone) return Covered::kByOneCopy;
+  return MayBeLeased(row, consistency, turn) ? Covered::kByLease : Covered::kNot;
+}
+
+bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
+                     Submitted* submitted, const Turn& turn) {
+  const CommandRow& row = *request.row;
+  const bool writes = row.kind == RowKind::kWrite;
+  const bool several = !writes && (row.join == Join::kOneKey || row.join == Join::kArray);
+  if (row.kind == RowKind::kManyKeys || row.kind == RowKind::kScript ||
+      (keys.count != 1 && !several)) {
+    return false;
+  }
+  const Covered covered = CoveredBy(row, *request.consistency, turn);
+  if (covered == Covered::kNot) return false;
+  if (row.join == Join::kArray && keys.count > 1 && turn.view->is_alone()) {
+    return ReadTogether(request, keys, reply, submitted, turn);
+  }
+  ReplyWriter writer(reply, request.protocol);
+  KeyEvents misses;
+  if (row.join == Join::kArray) writer.Array(keys.count);
+  for (size_t i = 0; i < keys.count; ++i) {
+    const std::string_view key = request.args[keys.At(i)];
+    const std::string_view part[] = {request.args[0], key};
+    const Args args = row.join == Join::kArray ? Args(part) : request.args;
+    if (!AnswerKey(request, args, key, covered, writer, submitted, &misses, turn)) {
+      return false;
+    }
+  }
+  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  return true;
+}
+
+std::optional<JobResult> OwnCopy::AnswerPart(const Request& part, const Turn& turn) {
+  const Covered covered = CoveredBy(*part.row, *part.consistency, turn);
+  if (covered == Covered::kNot || parts_.disk.log_is_slow(turn.now_ms)) return {};
+  std::string reply;
+  ReplyWriter writer(&reply, part.protocol);
+  Submitted at_once;
+  KeyEvents misses;
+  if (!AnswerKey(part, part.args, part.args[1], covered, writer, &at_once, &misses, turn)) {
+    return {};
+  }
+  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  return JobResult{Outcome::kDone, at_once.after, std::move(reply), at_once.lookups};
+}
+
+bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key, Covered covered,
+                        ReplyWriter& writer, Submitted* submitted, KeyEvents* misses,
+                        const Turn& turn) {
+  const uint32_t vnode = LocateKey(turn.topology(), key, request.db, &record_key_);
+  if (!turn.view->IsReplica(vnode) && !request.consistency->read.IsLocal()) return false;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
+  std::lock_guard lock(stripe.mutex());
+  if (parts_.loader.IsLoading(record_key_)) return false;
+  const bool touches = (request.row->flags & kFlagNoTouch) == 0;
+  if (!touches) TellUse(stripe, record_key_, &call);
+  const auto use = touches ? std::nullopt : stripe.cache().UseOf(record_key_);
+  const bool writes = request.row->kind == RowKind::kWrite;
+  CachedRecord* entry = writes ? nullptr : stripe.Borrow(record_key_);
+  // If it has to be loaded that begins now, or who goes on with the command would look in vain
+  // again.
+  if (entry == nullptr) {
+    entry = parts_.loader.FindOrDefer(stripe, record_key_, [] { return [](const Turn&) {}; });
+  }
+  if (entry == nullptr) return false;
+  if (use.has_value()) entry->use = *use;
+  const bool is_covered = covered == Covered::kByLease ? IsCovered(*entry, vnode, turn)
+                                                       : stripe.UndecidedOf(*entry).empty();
+  if (!is_covered) return false;
+  if (writes) {
+    KeyEvents events;
+    call.events = parts_.events.ListenTo(&events);
+    const bool is_done =
+        parts_.primaries.OfVnode(vnode).TryAlone(*entry, *request.row, args, call, turn, writer, &submitted->after);
+    if (is_done) parts_.events.TellEvents(events, request.writer, turn.loop, turn.out);
+    return is_done;
+  }
+  submitted->after = std::max(submitted->after, entry->sequence);
+  RunRead(*request.row, entry->record, args, call, writer, misses);
+  return true;
+}
+
+// MGET on a node that is alone sees all keys at one moment.
+bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, std::string* reply,
+                           Submitted* submitted, const Turn& turn) {
+  if (keys.count > StripeLocks::kKeysMax) return false;
+  StripeLocks::Indexes stripes;
+  for (size_t i = 0; i < keys.count; ++i) {
+    const uint32_t vnode = LocateKey(turn.topology(), request.args[keys.At(i)], request.db, &record_key_);
+    stripes.push_back(parts_.stripes.IndexOf(vnode));
+  }
+  const StripeLocks locks(parts_.stripes, stripes);
+  ReplyWriter writer(reply, request.protocol);
+  writer.Array(keys.count);
+  const Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
+  KeyEvents misses;
+  for (size_t i = 0; i < keys.count; ++i) {
+    const std::string_view part[] = {request.args[0], request.args[keys.At(i)]};
+    LocateKey(turn.topology(), part[1], request.db, &record_key_);
+    if (parts_.loader.IsLoading(record_key_)) return false;
+    Stripe& stripe = parts_.stripes[stripes[i]];
+    const CachedRecord* entry = stripe.Borrow(record_key_);
+    if (entry == nullptr) entry = stripe.Find(record_key_);
+    if (entry == nullptr || !stripe.UndecidedOf(*entry).empty()) return false;
+    submitted->after = std::max(submitted->after, entry->sequence);
+    RunRead(*request.row, entry->record, part, call, writer, &misses);
+  }
+  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  return true;
+}
+
+void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Call call,
+                      ReplyWriter& writer, KeyEvents* misses) const {
+  if (row.kind == RowKind::kRecordRead) return row.read_record(record, args, call, writer);
+  const Version* newest = NewestLive(record, call.now_ms);
+  const ValueView view = newest == nullptr ? ValueView() : ViewOf(*newest);
+  call.events = parts_.events.ListenTo(misses);
+  ReadKey(row, newest == nullptr ? nullptr : &view, args, call, writer);
+}
+
+bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
+                          const Turn& turn) const {
+  const uint32_t replicas = turn.view->replicas();
+  return parts_.settings.lease_ms != 0 && row.kind == RowKind::kRead &&
+         !consistency.read.IsLocal() && consistency.read.Of(replicas) == replicas / 2 + 1;
+}
+
+bool OwnCopy::IsCovered(CachedRecord& entry, uint32_t vnode, const Turn& turn) const {
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  return parts_.held_leases.Cover(entry, vnode, turn) &&
+         !LeavesToOthers(entry.sequence, replicas, replicas.Majority(), turn);
+}
+
+bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
+                             const Turn& turn) const {
+  if (!parts_.disk.log_is_slow(turn.now_ms) || sequence <= parts_.store.durable()) return false;
+  return turn.view->AliveOf(replicas).size() > need;
+}
+
+JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after,
+                              const Turn& turn) {
+  const Commands::Command& command = read.list.front();
+  JobResult result{.after = after};
+  Call call = parts_.calls.Make(command.db, &result.lookups, turn);
+  if ((command.row->flags & kFlagNoTouch) != 0) {
+    Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
+    std::lock_guard lock(stripe.mutex());
+    TellUse(stripe, read.keys.front(), &call);
+  }
+  ReplyWriter writer(&result.reply, read.protocol);
+  KeyEvents misses;
+  RunRead(*command.row, record, command.args.args(), call, writer, &misses);
+  parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
+  return result;
+}
+
+}  // namespace kindred

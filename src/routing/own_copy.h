@@ -1,0 +1,83 @@
+// Answers what needs no other node and no disk, from this node's copy in memory: a read that a
+// lease covers or that asks for one replica, and a write where there is no other replica.
+//
+// Owned by its loop.
+#ifndef KINDRED_ROUTING_OWN_COPY_H_
+#define KINDRED_ROUTING_OWN_COPY_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "routing/job.h"
+#include "request/request.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "primary/primaries.h"
+#include "state/disk_health.h"
+#include "state/call_maker.h"
+#include "state/event_feed.h"
+#include "loop/record_loader.h"
+#include "loop/held_leases.h"
+
+namespace kindred {
+
+class OwnCopy {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    Primaries& primaries;
+    const DiskHealth& disk;
+    const CallMaker& calls;
+    EventFeed& events;
+    RecordLoader& loader;
+    HeldLeases& held_leases;
+  };
+  explicit OwnCopy(const Parts& parts) : parts_(parts) {}
+
+  // False: it has to go a longer way, and what was added to `reply` is void.
+  bool Answer(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
+              const Turn& turn);
+
+  // The same for a part of a command on several keys, which has only its own.
+  std::optional<JobResult> AnswerPart(const Request& part, const Turn& turn);
+
+  // A read of a majority: who asks for more, or for less, is answered by so many.
+  bool MayBeLeased(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
+  // Whether a lease covers it. REQUIRES: the stripe's lock.
+  bool IsCovered(CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
+  // Whether a read does without this node's copy: its log is slow and has not come to it yet, and
+  // there are enough others.
+  bool LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
+                      const Turn& turn) const;
+
+  // Runs a read on a record that others have told, in place of this node's.
+  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after,
+                       const Turn& turn);
+
+ private:
+  // What an answer rests on.
+  enum class Covered : uint8_t { kNot, kByOneCopy, kByLease };
+
+  Covered CoveredBy(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
+  bool AnswerKey(const Request& request, Args args, std::string_view key, Covered covered,
+                 ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
+  bool ReadTogether(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
+                    const Turn& turn);
+  // `misses`: keys that are not there; they are told when the command has been answered, as it may
+  // have to begin anew for another key of it.
+  void RunRead(const CommandRow& row, const Record& record, Args args, Call call,
+               ReplyWriter& writer, KeyEvents* misses) const;
+
+  const Parts parts_;
+  std::string record_key_;  // of the key at hand; it keeps its memory
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_OWN_COPY_H_

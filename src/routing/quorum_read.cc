@@ -1,0 +1,128 @@
+#include "routing/quorum_read.h"
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "store/keys.h"
+
+namespace kindred {
+
+QuorumRead::QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode,
+                       const ReplicaSet& replicas, uint32_t need, bool leased)
+    : parts_(parts),
+      key_(key),
+      vnode_(vnode),
+      replicas_(replicas),
+      leased_(leased),
+      tally_(replicas, need) {}
+
+// Who is content with less than a majority sees also what this node has only heard of.
+void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn) {
+  NoteTime(parts_.clock.Peek(turn.now_ms), stripe.fence());
+  tally_.Add(kSelf, IsQuorum() ? entry.record : stripe.Latest(entry));
+  own_after_ = entry.sequence;
+  for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
+    NoteUndecided(*group);
+    own_after_ = std::max(own_after_, stripe.groups_sequence());
+  }
+}
+
+void QuorumRead::NoteTime(uint64_t clock, uint64_t fence) {
+  as_of_ = std::min(as_of_, clock);
+  fence_ = std::max(fence_, fence);
+}
+
+void QuorumRead::NoteUndecided(const Guarded& kept) {
+  if (const Guarded::Item* item = ItemOf(kept, key_)) undecided_.Add(item->dot);
+}
+
+void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn) {
+  Ask ask;
+  ask.id = question;
+  ask.of_epoch = replicas_.epoch();
+  ask.items.push_back({std::string(key_), {}});
+  if (tally_.Has(kSelf)) {
+    ask.items.front().digest = tally_.first_digest();
+    // A write of this node that others have not answered may be at all of them while it is not
+    // here.
+    ask.step =
+        leased_ && !turn.view->VouchersOf(vnode_).empty() && !parts_.changes.HasUndecided(key_);
+  }
+  step_ = ask.step ? parts_.steps.Of(vnode_) : 0;
+  const auto send = [&](Peer peer) {
+    if (count == 0 || asked_.Has(peer) || !replicas_.Has(peer) || !turn.view->link_up(peer)) return;
+    --count;
+    asked_.push_back(peer);
+    asked_ms_ = turn.now_ms;
+    turn.out->sends.push_back({peer, lane, ask});
+  };
+  if (ask.step) std::ranges::for_each(turn.view->VouchersOf(vnode_), send);
+  for (const bool suspects : {false, true}) {
+    for (Peer peer : turn.view->AskedFor(vnode_)) {
+      if (turn.view->alive(peer) != suspects) send(peer);
+    }
+  }
+}
+
+bool QuorumRead::MayBeEnough() const {
+  PeerList with_self = asked_;
+  if (tally_.Has(kSelf)) with_self.push_back(kSelf);
+  return replicas_.Suffice(with_self, tally_.need());
+}
+
+void QuorumRead::OnTell(Peer from, Tell&& tell) {
+  Tell::Item& item = tell.items.front();
+  if (item.same && !tally_.Has(kSelf)) return;  // it was sent no digest to compare with
+  NoteTime(tell.clock, tell.fence);
+  for (const Guarded& group : tell.undecided) NoteUndecided(group);
+  if (item.same) {
+    if (tell.step.has_value()) told_.emplace_back(from, *tell.step);
+    tally_.AddSame(from);
+  } else {
+    tally_.Add(from, std::move(item.record));
+  }
+}
+
+// That goes for versions of groups, too, which replicas keep but do not show.
+bool QuorumRead::HasToBeConfirmed() const {
+  if (!IsQuorum() || !parts_.settings.rules.confirm_undecided) return false;
+  const Record& merged = tally_.merged();
+  const Version* newest = Newest(merged);
+  const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
+  const bool decided = tally_.Agree() || newest == nullptr || flushed || MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
+  return !decided || !merged.context.CoversAll(undecided_);
+}
+
+// The own record is the same as those of all who vouch for its vnode. It is in step if all of them,
+// and this node, have granted the vnode to its primary: then only the primary's own writes can
+// change it, or something that one of them will tell. A group that is kept here is no change that
+// is to be told: its writer knows that this node has it, and it shows when it is decided.
+void QuorumRead::JoinStep(const Turn& turn) {
+  if (step_ == 0 || told_.empty() || !tally_.Agree()) return;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode_);
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = stripe.Find(key_);
+  const bool as_asked = entry != nullptr && entry->record.Digest() == tally_.first_digest();
+  if (!as_asked || parts_.changes.HasUndecided(key_)) return;
+  if (!stripe.UndecidedOf(*entry).empty()) return;
+  const Peer primary = turn.view->PrimaryOf(vnode_);
+  const uint64_t holder = stripe.grants().Of(vnode_).holder;
+  bool granted = holder != 0 && (primary != kSelf || holder == parts_.clock.actor());
+  absl::InlinedVector<std::pair<Peer, Standing>, 2> standings;
+  for (Peer peer : turn.view->VouchersOf(vnode_)) {
+    const auto told = std::ranges::find(told_, peer, &std::pair<Peer, Step>::first);
+    if (told == told_.end()) return;
+    standings.emplace_back(peer, told->second.standing);
+    granted = granted && told->second.holder == holder && (peer != primary || told->second.holds);
+  }
+  if (!granted) parts_.primaries.OfVnode(vnode_).WantGrantForReads(vnode_, turn);
+  if (!granted && parts_.settings.rules.step_under_grant) return;
+  const auto step = parts_.steps.Join(vnode_, turn.view->version(), standings);
+  if (!step.has_value() || *step != step_) return;
+  entry->in_step = *step;
+  entry->settled = true;
+}
+
+}  // namespace kindred

@@ -1,0 +1,86 @@
+// A read of one key by a quorum of its replicas: this node's own copy first, one record and
+// otherwise digests. Who is slow is hedged by the next one. It also puts the own record into step,
+// where all who vouch for it have the same (state/steps.h).
+//
+// Owned by its coordinator's request.
+#ifndef KINDRED_ROUTING_QUORUM_READ_H_
+#define KINDRED_ROUTING_QUORUM_READ_H_
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "message/message.h"
+#include "request/operation.h"
+#include "quorum/read_tally.h"
+#include "replica/stripe.h"
+#include "routing/read_parts.h"
+
+namespace kindred {
+
+class QuorumRead {
+ public:
+  // `need` of the replicas are to answer. `leased`: a lease may cover the key from then on.
+  QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode, const ReplicaSet& replicas,
+             uint32_t need, bool leased);
+
+  // Counts this node's record. REQUIRES: nobody has been asked; the stripe's lock.
+  void AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn);
+  // Asks up to `count` further replicas: those whose word would do from now on, those that are
+  // alive, then suspects that may still answer.
+  void AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn);
+  void OnTell(Peer from, Tell&& tell);
+
+  bool Enough() const { return tally_.Enough(); }
+  // It would be if all answer that were asked.
+  bool MayBeEnough() const;
+  uint64_t epoch() const { return replicas_.epoch(); }
+  // How many answers there are, with those that may come of the first question.
+  uint32_t expected() const { return tally_.answers() + static_cast<uint32_t>(asked_.size()); }
+  // The key's primary has to decide its newest version first, or a later read could go back in
+  // time.
+  bool HasToBeConfirmed() const;
+  // Whoever holds this record has seen all that was told.
+  bool IsCoveredBy(const Record& record) const {
+    return record.context.CoversAll(tally_.merged().context) &&
+           record.context.CoversAll(undecided_);
+  }
+  // Somebody has let go of the key since another has told of it: what that one told may be dead.
+  bool IsOutdated() const { return as_of_ < fence_; }
+  uint64_t as_of() const { return as_of_; }  // the lowest clock of those who have told
+  // REQUIRES: Enough().
+  void JoinStep(const Turn& turn);
+
+  ReadTally& tally() { return tally_; }
+  const ReadTally& tally() const { return tally_; }
+  bool IsWaitingFor(Peer peer) const { return asked_.Has(peer) && !tally_.Has(peer); }
+  Peer last_asked() const { return asked_.empty() ? kSelf : *(asked_.end() - 1); }
+  uint64_t asked_ms() const { return asked_ms_; }
+  uint64_t own_after() const { return own_after_; }  // the sequence of our own record
+
+ private:
+  // It sees all that is decided. Who reads one copy alone does not ask for that.
+  bool IsQuorum() const { return replicas_.size() > 1 && tally_.IsQuorum(); }
+  void NoteUndecided(const Guarded& kept);
+  void NoteTime(uint64_t clock, uint64_t fence);
+
+  const ReadParts& parts_;
+  const std::string_view key_;
+  const uint32_t vnode_;
+  const ReplicaSet replicas_;
+  const bool leased_;
+  ReadTally tally_;
+  PeerList asked_;
+  uint64_t asked_ms_ = 0;
+  uint64_t own_after_ = 0;
+  uint64_t as_of_ = UINT64_MAX;
+  uint64_t fence_ = 0;
+  Context undecided_;  // dots of the key in groups that are kept without being known to be decided
+  uint64_t step_ = 0;  // the vnode's at the question; 0: none is wanted
+  absl::InlinedVector<std::pair<Peer, Step>, 2> told_;  // by those who may vouch
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_QUORUM_READ_H_

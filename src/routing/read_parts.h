@@ -1,0 +1,45 @@
+// What the KeyReader and its reads use of the node. All of it outlives them.
+#ifndef KINDRED_ROUTING_READ_PARTS_H_
+#define KINDRED_ROUTING_READ_PARTS_H_
+
+#include "loop/job_ids.h"
+#include "loop/peer_timings.h"
+#include "loop/record_loader.h"
+#include "primary/primaries.h"
+#include "replica/changes.h"
+#include "replica/hints.h"
+#include "request/settings.h"
+#include "routing/own_copy.h"
+#include "routing/router.h"
+#include "state/cluster_state.h"
+#include "state/dot_clock.h"
+#include "state/flush_watermarks.h"
+#include "state/patience.h"
+#include "state/steps.h"
+#include "state/stripes.h"
+#include "store/store.h"
+
+namespace kindred {
+
+struct ReadParts {
+  const Settings& settings;
+  Store& store;
+  Stripes& stripes;
+  Primaries& primaries;
+  DotClock& clock;
+  ClusterState& cluster;
+  const Patience& patience;
+  Changes& changes;
+  Steps& steps;
+  Hints& hints;
+  FlushWatermarks& flushes;
+  JobIds& ids;
+  RecordLoader& loader;
+  PeerTimings& timings;
+  OwnCopy& own_copy;
+  Router& router;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_READ_PARTS_H_

@@ -1,0 +1,54 @@
+#include "routing/read_repair.h"
+
+#include <algorithm>
+
+
+namespace kindred {
+
+ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read)
+    : parts_(parts),
+      key_(commands.keys.front()),
+      vnode_(commands.vnode),
+      stripe_(parts.stripes.OfVnode(vnode_)),
+      read_(read) {}
+
+bool ReadRepair::MaySpread(const Record& merged) const {
+  return std::ranges::all_of(merged.versions,
+                             [this](const Version& v) { return kindred::MaySpread(v, parts_.settings.rules, parts_.clock, parts_.store); });
+}
+
+void ReadRepair::Spread(const Record& merged, const Turn& turn) {
+  const Replicate copy = CopyOf(merged, turn);
+  for (Peer peer : read_.tally().Behind()) {
+    if (peer != kSelf) {
+      turn.out->sends.push_back({peer, parts_.stripes.LaneOfVnode(vnode_), copy});
+      continue;
+    }
+    std::lock_guard lock(stripe_.mutex());
+    CachedRecord* entry = stripe_.Find(key_);
+    if (entry != nullptr) parts_.loader.TakeCopy(stripe_, *entry, copy, turn);
+  }
+}
+
+// A key that is written all the time differs at the others whenever it is read, and this node is
+// sent what is written.
+bool ReadRepair::HasAllThatWasTold() const {
+  std::lock_guard lock(stripe_.mutex());
+  const CachedRecord* entry = stripe_.Find(key_);
+  return entry != nullptr && read_.IsCoveredBy(entry->record);
+}
+
+// What is not known to be decided, and not the same at all, is first confirmed by the primary.
+bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
+  const ReadTally& tally = read_.tally();
+  const bool is_all = tally.answers() + 1 == turn.view->replicas();
+  const bool may_spread = (tally.Agree() && (tally.IsQuorum() || is_all)) || MaySpread(merged);
+  if (!may_spread) return false;
+  std::lock_guard lock(stripe_.mutex());
+  // If it has to be loaded the next try finds it.
+  CachedRecord* entry = parts_.loader.FindOrDefer(stripe_, key_, [] { return [](const Turn&) {}; });
+  if (entry == nullptr) return false;
+  return std::holds_alternative<Ack>(parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message);
+}
+
+}  // namespace kindred

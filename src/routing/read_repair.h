@@ -1,0 +1,43 @@
+// Copies what a quorum has told of a key to those who lack it. Nobody waits for that.
+//
+// Lives for a moment, in the turn of a loop that holds no stripe's lock.
+#ifndef KINDRED_ROUTING_READ_REPAIR_H_
+#define KINDRED_ROUTING_READ_REPAIR_H_
+
+#include <string>
+
+#include "request/commands.h"
+#include "routing/quorum_read.h"
+#include "routing/read_parts.h"
+
+namespace kindred {
+
+class ReadRepair {
+ public:
+  // REQUIRES: read.Enough().
+  ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read);
+
+  // If not, the primary has to confirm it first.
+  bool MaySpread(const Record& merged) const;
+  // To those of the asked replicas that are behind. REQUIRES: MaySpread(merged).
+  void Spread(const Record& merged, const Turn& turn);
+
+  // For a node that is being filled, and so is none of those that were read.
+  bool HasAllThatWasTold() const;
+  bool Fill(const Record& merged, const Turn& turn);  // false: it has to be read again
+
+ private:
+  Replicate CopyOf(const Record& merged, const Turn& turn) const {
+    return {0, key_, merged, read_.as_of(), turn.view->dealt_epoch()};
+  }
+
+  const ReadParts& parts_;
+  const std::string& key_;
+  const uint32_t vnode_;
+  Stripe& stripe_;
+  const QuorumRead& read_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_READ_REPAIR_H_

@@ -1,0 +1,42 @@
+#include "routing/returned_jobs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+
+namespace kindred {
+
+std::vector<uint64_t> ReturnedJobs::Before(uint64_t id, const Job& job) const {
+  std::vector<uint64_t> before;
+  const auto is_shared = [&](const std::string& key) { return job.commands->Has(key); };
+  for (const auto& [its_id, returned] : jobs_) {
+    if (its_id >= id || !keeps_order_) break;
+    if (returned.job->connection != job.connection) continue;
+    if (std::ranges::any_of(returned.job->commands->keys, is_shared)) before.push_back(its_id);
+  }
+  return before;
+}
+
+std::vector<uint64_t> ReturnedJobs::Ready(std::span<const Job* const> on_their_way, uint64_t epoch,
+                                          uint64_t now_ms) const {
+  absl::flat_hash_set<std::pair<uint64_t, std::string_view>> taken;  // by connection and key
+  const auto take = [&](const Job& job) {
+    if (!keeps_order_) return;
+    for (std::string_view key : job.commands->keys) taken.insert({job.connection, key});
+  };
+  for (const Job* job : on_their_way) take(*job);
+  std::vector<uint64_t> ready;
+  for (const auto& [id, returned] : jobs_) {
+    const Job& job = *returned.job;
+    const auto is_taken = [&](std::string_view key) {
+      return taken.contains(std::pair(job.connection, key));
+    };
+    const bool waits = returned.outdated_epoch == epoch || now_ms < returned.due_ms ||
+                       std::ranges::any_of(job.commands->keys, is_taken);
+    waits ? take(job) : ready.push_back(id);
+  }
+  return ready;
+}
+
+}  // namespace kindred

@@ -1,0 +1,119 @@
+// Takes jobs to the primary of their keys, here or at another node, and brings back what came of
+// them.
+//
+// A primary that is gone. When the node that was sent a write falls silent, the next live replica
+// gets it as well: at once if the link breaks, else after 200 ms. At most one of the two runs it,
+// and nobody remembers requests for that. `Once` carries a time from before the write was sent;
+// whoever hears it names only later dots. Of two guarded writes of a key the later one was computed
+// from a record that has the earlier one's dot, so a look at the base tells whether the other may
+// have run it (BaseRecords::MayRun). If there is nothing to change, the second one writes the key
+// as it is, for the first one to find. All this rests on contexts: no entry of one may be dropped
+// that is younger than the longest deadline.
+//
+// Retries. A command that is known not to have been done is sent again until its deadline, in the
+// order of its connection (routing/returned_jobs.h): when the node was not the one to run it, and when
+// it had no quorum though this node reaches one. Commands of a connection that are in flight on one
+// key carry the same `Once` time, so that a primary that returns one of them returns the later
+// ones, too.
+//
+// Owned by its loop.
+#ifndef KINDRED_ROUTING_ROUTER_H_
+#define KINDRED_ROUTING_ROUTER_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "routing/job_table.h"
+#include "absl/container/flat_hash_map.h"
+#include "routing/job.h"
+#include "routing/returned_jobs.h"
+#include "loop/waits.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "state/stripes.h"
+#include "primary/primaries.h"
+#include "state/dot_clock.h"
+#include "state/cluster_state.h"
+#include "state/patience.h"
+#include "loop/job_ids.h"
+#include "loop/record_loader.h"
+#include "loop/peer_timings.h"
+
+namespace kindred {
+
+class Router {
+ public:
+  struct How {
+    // If not, any number of nodes may run it, and it ends as kNotHere when its link breaks.
+    bool writes = true;
+    bool confirm = false;       // see Operation
+    bool when_durable = false;  // it ends only then, as others are told of it at once
+  };
+
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    Primaries& primaries;
+    DotClock& clock;
+    ClusterState& cluster;
+    const Patience& patience;
+    JobIds& ids;
+    Waits& waits;
+    RecordLoader& loader;
+    PeerTimings& timings;
+  };
+  explicit Router(const Parts& parts);
+  ~Router();
+
+  // REQUIRES: its keys are of one vnode.
+  void Send(Job&& job, How how, const Turn& turn);
+  // The same for commands of this node's own, which have a request timeout.
+  void SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then, const Turn& turn);
+  // A peer takes this node for the primary, and hears whatever that says.
+  void RunForPeer(Job&& job, const Forward& forward, const Turn& turn);
+
+  void OnForwarded(Forwarded forwarded, const Turn& turn);
+  void OnHandover(Outbox::Handover handover, const Turn& turn);
+  void OnLinkDown(Peer peer, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+  // Where a command goes. A node that has left the cluster sends it to the vnode's new replicas.
+  Peer PrimaryOf(uint32_t vnode, const ClusterView& view) const;
+
+  size_t size() const { return routed_.size(); }
+
+ private:
+  struct Routed;
+  // The guarded writes of one connection that are in flight on one key.
+  struct Pipeline {
+    uint64_t sent = 0;  // see Once
+    uint32_t jobs = 0;
+  };
+
+  void Route(Routed& routed, const Turn& turn);
+  void NameOnce(Routed& routed, bool is_local, const Turn& turn);
+  void LeavePipeline(Routed& routed);
+  void RunHere(Routed& routed, const Turn& turn);
+  void SendTo(Peer peer, Routed& routed, const Turn& turn);
+  bool HasFallenSilent(const Routed& routed, const Turn& turn);
+  void SendToNext(Routed& routed, const Turn& turn);
+  void OnRan(Routed& routed, JobResult&& result, const Turn& turn);
+  bool MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const;
+  void Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn);
+  void SendReturned(const Turn& turn);
+  void RefuseReturnedBefore(const Routed& done, const Turn& turn);
+  void Refuse(Routed& routed, const Turn& turn);
+  void GiveUp(Routed& routed, const Turn& turn);  // its time is over, or who had it is gone
+  void End(Routed& routed, JobResult&& result, const Turn& turn);
+
+  const Parts parts_;
+  JobTable<Routed> routed_;
+  ReturnedJobs returned_;
+  absl::flat_hash_map<uint64_t, Pipeline> pipelines_;  // by a hash of connection and key
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_ROUTER_H_

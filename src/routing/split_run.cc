@@ -1,0 +1,76 @@
+#include "routing/split_run.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "command/parts.h"
+#include "request/locate.h"
+
+namespace kindred {
+
+SplitRun::SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request,
+                   Job::Then then, uint64_t now_ms)
+    : store_(store),
+      waits_(waits),
+      runners_(runners),
+      row_(*request.row),
+      args_(request.args),
+      keys_(KeysOf(row_, request.args)),
+      db_(request.db),
+      protocol_(request.protocol),
+      consistency_(*request.consistency),
+      writer_(request.writer),
+      connection_(request.connection),
+      timeout_ms_(request.deadline_ms - std::min(request.deadline_ms, now_ms)),
+      then_(std::move(then)),
+      join_(row_.join, keys_.count) {}
+
+void SplitRun::GoOn(const Turn& turn) {
+  if (begins_ || !then_) return;  // a part may end at once
+  begins_ = true;
+  const uint64_t before = store_.last_sequence();
+  for (size_t begun = 0; next_ < keys_.count && running_ < kAtOnceMax; ++begun) {
+    if (begun == kAtOnceMax) {  // the disk may be so many behind
+      const auto go_on = [self = shared_from_this()](const Turn& then) { self->GoOn(then); };
+      waits_.UntilDurable(before, go_on, turn);
+      break;
+    }
+    BeginPart(next_++, turn);
+  }
+  begins_ = false;
+  if (!join_.Complete()) return;
+  std::exchange(then_, {})({join_.outcome(), join_.after(), join_.Reply(protocol_), lookups_},
+                           turn);
+}
+
+void SplitRun::BeginPart(size_t index, const Turn& turn) {
+  const std::vector<std::string_view> args = PartArgs(args_.args(), keys_, index);
+  const Request part{.row = &row_,
+                     .args = args,
+                     .db = db_,
+                     .protocol = protocol_,
+                     .consistency = &consistency_,
+                     .writer = writer_};
+  if (auto result = runners_.own_copy.AnswerPart(part, turn)) return Add(index, *std::move(result));
+  Job job{LocateCommand(turn.view->topology(), {&row_, args, db_}, protocol_), consistency_,
+          turn.now_ms + timeout_ms_, writer_};
+  job.connection = connection_;
+  job.then = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
+    --self->running_;
+    self->Add(index, std::move(result));
+    self->GoOn(then);
+  };
+  ++running_;
+  if (row_.kind == RowKind::kWrite) return runners_.router.Send(std::move(job), {}, turn);
+  runners_.reader.Read(std::move(job), turn);
+}
+
+void SplitRun::Add(size_t index, JobResult&& result) {
+  join_.Add(index, result.outcome, result.after, std::move(result.reply));
+  lookups_.Add(result.lookups);
+  // The others would fail as well, each after its time.
+  if (result.outcome != Outcome::kDone) join_.Skip(keys_.count - std::exchange(next_, keys_.count));
+}
+
+}  // namespace kindred

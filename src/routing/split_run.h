@@ -1,0 +1,63 @@
+// Commands on several keys that run key by key, each for itself, like MGET and MSET of a cluster.
+// However many there are, only some are on their way at a time: that bounds their memory, lets
+// others have their turn while the disk takes what they write, and keeps them from filling a key's
+// queue if all are on the same.
+//
+// Kept alive by its parts; of one loop.
+#ifndef KINDRED_ROUTING_SPLIT_RUN_H_
+#define KINDRED_ROUTING_SPLIT_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "routing/job.h"
+#include "routing/join.h"
+#include "routing/key_reader.h"
+
+namespace kindred {
+
+class SplitRun : public std::enable_shared_from_this<SplitRun> {
+ public:
+  static constexpr size_t kAtOnceMax = 5000;  // parts
+
+  // Who runs the parts.
+  struct Runners {
+    OwnCopy& own_copy;
+    KeyReader& reader;
+    Router& router;
+  };
+  SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request, Job::Then then,
+           uint64_t now_ms);
+
+  // Begins as many parts as may be on their way.
+  void GoOn(const Turn& turn);
+
+ private:
+  void BeginPart(size_t index, const Turn& turn);
+  void Add(size_t index, JobResult&& result);
+
+  const Store& store_;
+  Waits& waits_;
+  const Runners runners_;
+  const CommandRow& row_;
+  const OwnedArgs args_;
+  const KeyRange keys_;
+  const uint8_t db_;
+  const int protocol_;
+  const Consistency consistency_;
+  const uint64_t writer_;
+  const uint64_t connection_;
+  const uint64_t timeout_ms_;  // of each part, from when it begins
+  Job::Then then_;             // empty: it has ended
+
+  JoinState join_;
+  Lookups lookups_;
+  size_t next_ = 0;      // the first part that has not begun
+  size_t running_ = 0;   // that have, and are not answered
+  bool begins_ = false;  // GoOn is at work
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_SPLIT_RUN_H_

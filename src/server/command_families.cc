@@ -1,0 +1,17 @@
+#include "server/command_families.h"
+
+namespace kindred {
+
+SessionFamilies SessionCommandFamilies() {
+  return {ConnectionCommands(),     ClientCommands(),      ClientControlCommands(),
+          ClientTrackingCommands(), ConfigCommands(),      ServerCommands(),
+          DurabilityCommands(),     ReplicationCommands(), ModuleCommands(),
+          MemoryCommands(),         DebugCommands(),       SlowLogCommands(),
+          LatencyCommands(),        CommandCommands(),     ClusterCommands(),
+          ClusterAdminCommands(),   ConsistencyCommands(), AclCommands(),
+          TransactionCommands(),    AclLogCommands(),      ObjectSessionCommands(),
+          RepairCommands(),         PubsubCommands(),      ScriptCommands(),
+          MemberCommands(),         FunctionCommands(),    HotKeyCommands()};
+}
+
+}  // namespace kindred

@@ -1,0 +1,310 @@
+#ifndef KINDRED_SESSION_SESSION_H_
+#define KINDRED_SESSION_SESSION_H_
+
+// One client's conversation: bytes in, replies out in the order of the commands. Parses, answers
+// what needs no keys itself, submits the rest to the loop's Node, and keeps the replies of commands
+// that finish out of order until their turn has come (session/reply_chain.h).
+//
+// Commands of one connection take effect in their order: a command waits (and with it those behind
+// it) while an earlier one in flight touches one of its keys and either of them writes, except that
+// writes to one key on the same route follow each other at once. Commands over the whole keyspace
+// wait for all before them (session/keys_in_flight.h). What waits stays in the input, unparsed.
+//
+// Owned by the loop that owns the connection. No sockets in it: network/connection feeds it and
+// takes its output.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/node.h"
+#include "state/room.h"
+#include "resp/command_parser.h"
+#include "clients/clients.h"
+#include "session/command_timer.h"
+#include "stats/hot_keys.h"
+#include "session/keys_in_flight.h"
+#include "session/reply_chain.h"
+#include "session/reply_window.h"
+#include "session/session_user.h"
+#include "stats/statistics.h"
+#include "clients/tracking.h"
+
+namespace kindred {
+
+class ClusterClient;
+class Server;  // session/server.h: configuration, clients, statistics of the process
+class Transaction;
+struct AclVerdict;
+struct SessionCommand;
+
+// Bounds of one session, beside that of its ReplyWindow. At the first, and while the window is
+// full, no command is run and reading pauses until replies have been taken: by its connection,
+// which needs no help of the client for that, but perhaps of the disk or of other nodes. At the
+// second, reading pauses until the command that waits has run.
+inline constexpr size_t kOutputWaitingBytesMax = size_t{1} << 20;
+inline constexpr size_t kInputWaitingBytesMax = size_t{1} << 20;
+// So many commands are run in one turn of the loop; then it is the turn of others.
+inline constexpr size_t kCommandsPerTurn = 128;
+
+class Session {
+ public:
+  struct Peername {
+    std::string client;  // "127.0.0.1:50312"
+    std::string local;   // "127.0.0.1:7001"
+    int fd = -1;
+    bool tls = false;
+    std::function<void()> wake = {};  // Client::wake
+  };
+  // `server` and `node` outlive the session.
+  Session(Server& server, Node& node, Face face, Peername names, uint64_t now_ms);
+  ~Session();  // Abandons what is in flight.
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  // More bytes from the client; they need not outlive the call. Runs what can run now.
+  void OnBytes(std::string_view bytes, uint64_t now_ms);
+
+  // The reply of a request of this session (one of TakeNewRequests).
+  void OnReply(const Outbox::Reply& reply, uint64_t now_ms);
+
+  // Ids of requests that became pending since the last call: the loop routes their replies here.
+  std::vector<uint64_t> TakeNewRequests();
+
+  // Appends to `out` all reply bytes that may leave when `durable` is durable.
+  void TakeOutput(uint64_t durable, std::string* out);
+  // The sequence that the first reply held back waits for; 0 when nothing waits for the disk.
+  uint64_t WaitsFor() const { return chain_.WaitsFor(); }
+
+  // The disk has not moved for as long as a request may take: what waits for it is unknown.
+  void GiveUpOnDisk(uint64_t durable);
+
+  // Commands have arrived that did not run because too much output waited, and now they could: the
+  // loop calls OnBytes with nothing once it has sent what it took.
+  bool WantsToRun() const { return stalled_ && CanRun(); }
+
+  // A turn of the loop begins: as many commands as a turn may have can run.
+  void BeginTurn() { commands_left_ = kCommandsPerTurn; }
+  // Commands wait for the next turn: the loop calls BeginTurn and OnBytes with nothing in it.
+  bool WaitsForTurn() const { return stalled_ && commands_left_ == 0; }
+
+  // Something waits for time to pass: a pause, or a sleep. The loop calls OnTick now and then.
+  bool WantsTicks() const { return sleeps_until_ms_ != 0 || is_paused(); }
+  void OnTick(uint64_t now_ms);
+
+  // Too much is in flight or waiting to be sent: stop reading until it shrinks.
+  bool ReadingPaused() const;
+  // QUIT, a protocol error, CLIENT KILL: close when the output that was taken has been sent.
+  bool CloseAfterOutput() const;
+  // Of commands that have arrived and have not been run; and of replies that are known and have not
+  // been taken.
+  size_t input_bytes() const { return input_.size() - input_begin_; }
+  size_t output_bytes() const { return chain_.bytes(); }
+  // It closes because of that: some browser was made to come here.
+  bool heard_http() const { return heard_http_; }
+  bool Killed() const { return client_.kill.load(std::memory_order_relaxed); }
+  // Nothing is in flight, and nothing waits to be sent: for a clean shutdown.
+  bool Idle() const { return chain_.empty(); }
+  // That, and every command that has arrived has been run.
+  bool Done() const { return Idle() && !WantsTicks() && !stalled_; }
+
+  // For the handlers of session commands.
+  Server& server() { return server_; }
+  Node& node() { return node_; }
+  Face face() const { return client_.face; }
+  Client& client() { return client_; }
+  ClusterClient* cluster_client() { return cluster_client_.get(); }  // Null on the plain face.
+  int protocol() const { return protocol_; }
+  void set_protocol(int protocol);
+  uint8_t db() const { return db_; }
+  void set_db(uint8_t db);
+  Consistency& consistency() { return consistency_; }
+  Transaction& transaction() { return *transaction_; }
+  void OpenTransaction();  // MULTI
+  void EndTransaction();   // However it ends; also what is watched is forgotten.
+  SessionUser& user() { return user_; }
+  // AUTH, and HELLO with it: false if the name or the password is wrong; that is in ACL LOG then.
+  // `command` is how the client wrote it.
+  bool LogIn(std::string_view name, std::string_view password, std::string_view command,
+             uint64_t now_ms);
+  void CloseWhenAnswered() { closing_ = true; }
+  // What the handler writes may leave when `sequence` is durable.
+  void HoldReplyUntil(uint64_t sequence) { reply_after_ = sequence; }
+  // The handler writes no reply: that comes from the change, for which the next command waits.
+  void ChangeRoster(RosterChange change) {
+    roster_change_ = std::make_unique<RosterChange>(std::move(change));
+  }
+  // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
+  // client only; others go on.
+  void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }
+  // What the handler writes may leave when the other nodes know to what this client subscribes.
+  void HoldReplyUntilHeard() { reply_when_heard_ = true; }
+  // Also what was published for it before, and has not left, is dropped.
+  void UnsubscribeFromAll();
+  // CLIENT TRACKING. False: there is no client to redirect to, and nothing has changed.
+  const TrackingOptions& tracking() const { return tracking_; }
+  bool SetTracking(TrackingOptions options);
+  // CLIENT CACHING: what it says holds for the next command, or transaction.
+  void HeedCaching() { cached_commands_ = 2; }
+  bool heeds_caching() const { return cached_commands_ > 0; }
+  // MONITOR: from now on it is told of all clients' commands.
+  void Monitor();
+  // CLIENT REPLY. kSkip: the next command's reply is not wanted.
+  enum class Replies : uint8_t { kOn, kOff, kSkipNext, kSkip };
+  void set_replies(Replies replies);
+  Replies replies() const { return replies_; }
+  void ResetState();  // As for a new connection, but it keeps its id and what is in flight.
+
+ private:
+  // Stands for a request that time answers: the end of a sleep. Requests have smaller numbers.
+  static constexpr uint64_t kSleepRequest = UINT64_MAX;
+
+  // Whether a command has run, or waits for a reply and is to be tried again.
+  enum class Ran { kYes, kWaits };
+
+  bool CanRun() const;
+  size_t Run(std::string_view input, uint64_t now_ms);
+  void LookAhead(std::string_view input);
+  void MakeRoom();
+  void RunInput(uint64_t now_ms);
+  void DropRunInput();
+  void NextReply();
+  void NoteInput();
+  void NoteOutput();
+  Ran Execute(Args args, const Consistency& consistency, bool within_with, uint64_t now_ms);
+  Ran ExecuteHere(const CommandRow& row, Args args, uint64_t now_ms);
+  // What becomes of a command that the node takes from nobody just now; nothing if it does.
+  std::optional<Ran> HoldBack(const CommandRow& row, Args args, uint64_t now_ms);
+  // The same under maxmemory and min-replicas-to-write. `row` and `args` are refused if `writes`
+  // may not run: the command itself, or one that EXEC has queued.
+  std::optional<Ran> HoldBackWrite(const CommandRow& writes, Args its_args, const CommandRow& row,
+                                   Args args, uint64_t now_ms);
+  const CommandRow* RowAtNode(const SessionCommand& command, Args args);
+  bool IsDisabled(const SessionCommand& command) const;
+  Ran ExecuteWith(Args args, uint64_t now_ms);
+  // `called` is the command as COMMAND and ACL know it, `row` what the node runs of it: mostly the
+  // same.
+  Ran Submit(const CommandRow& called, const CommandRow& row, Args args,
+             const Consistency& consistency, uint64_t now_ms);
+
+  // For clients with an old slot map (session_cluster.cc). True: it was answered with MOVED.
+  bool IsRedirected(const CommandRow& row, Args args, bool within_with, uint64_t now_ms);
+  std::vector<bool> ExtraVnodes(const CommandRow& row, Args args, uint64_t now_ms);
+
+  // Transactions and what runs in several steps (session_transaction.cc).
+  Ran Queue(const CommandRow& called, const CommandRow& row, const SessionCommand* command,
+            Args args);
+  bool IsCrossSlot(const CommandRow& row, Args args) const;
+  Ran BeginSteps(const CommandRow& row, Args args, uint64_t now_ms);
+  bool Watch(const CommandRow& row, Args args);
+  void RunSteps(uint64_t now_ms);
+  void RunSessionStep(size_t index, uint64_t now_ms);
+  Submitted SubmitStep(std::string* reply, uint64_t now_ms);
+  void TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms);
+  void CountStep(uint64_t after);
+  void EndSteps();
+  void TellExec();
+  void NoteTransaction();
+  bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
+
+  KeysInFlight::Touch TouchOf(const CommandRow& row, Args args);
+  bool MayTouchAnyKey(const CommandRow& row, Args args);
+  // Whose permissions a script has; empty: all.
+  std::string_view ScriptUser() {
+    return user_.MayDoAnything() ? std::string_view() : user_.user().name;
+  }
+  // By which a script has this session answer INFO and its like (session_script.cc).
+  std::shared_ptr<const ScriptCaller> AsScriptCaller();
+  void RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms);
+  bool HasToWait(const KeysInFlight::Touch& touch);
+  bool IsPaused(const CommandRow& row, uint64_t now_ms);
+  bool is_paused() const { return client_.blocked.load(std::memory_order_relaxed); }
+  void BeginCommand(const CommandRow& row, Args args);
+  // That without MONITOR; and only MONITOR.
+  void BeginUntold(const CommandRow& row, Args args);
+  void CountCommand(const CommandRow& row, Args args, uint8_t db);
+  void Tell(const CommandRow& row, Args args, uint8_t db);
+  void TakeMonitored();
+  bool HasMessages() const { return client_.message_bytes.load(std::memory_order_relaxed) > 0; }
+  void TakeMessages();
+  // The client keeps copies of what the command reads.
+  void RememberReads(const CommandRow& row, Args args);
+  uint64_t writer() const;
+  void AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms);
+  Submitted SubmitRosterChange(std::string* reply, uint64_t now_ms);
+  void EndRosterChange();
+  // An error instead of the command; and one of a command that is known.
+  Ran Refuse(std::string_view error);
+  Ran HangUp();
+  Ran Reject(const CommandRow& row, Args args, std::string_view error);
+  // A command has run, and this is all that has come of it.
+  Ran Fail(const CommandRow& row, Args args, std::string_view error);
+  // A client of RESP2 that has subscribed to something could not tell replies from messages.
+  bool IsOutOfContext(const CommandRow& row, Args args);
+  // The user may not run the command, and was told so; or is gone.
+  bool IsDenied(const CommandRow& row, Args args, uint64_t now_ms);
+  // The rules may have changed since the command at `index` was queued: whether `user` may not run
+  // it any more. Then its reply says so, and LogDenials will.
+  bool IsDeniedAtExec(SessionUser& user, size_t index, uint64_t now_ms);
+  // That for all of a transaction that runs in groups.
+  void CheckGroups(uint64_t now_ms);
+  AclLogEntry Denial(const AclVerdict& verdict, const AclUser& user, const CommandRow& row,
+                     Args args, uint64_t now_ms) const;
+  AclLogEntry Denial(AclReason reason, std::string_view object, std::string_view user,
+                     uint64_t now_ms) const;
+  void LogDenied(AclLogEntry denial, uint64_t now_ms);
+  void LogDenials(uint64_t now_ms);  // those of the transaction
+  void Answered(std::string_view reply, uint64_t after);
+  void CountReply(std::string_view reply);
+  void CountLookups(const Lookups& lookups);
+
+  Server& server_;
+  Node& node_;
+  LoopStatistics& statistics_;
+  LoopHotKeys& hot_keys_;
+  Client client_;
+  SessionUser user_;
+  CommandTimer timer_;
+  ReplyWindow window_;
+
+  CommandParser parser_;
+  std::string input_;       // What has arrived; whole commands that wait may be in it.
+  size_t input_begin_ = 0;  // Before it, everything has been run.
+  ReplyChain chain_;
+  KeysInFlight flight_;
+  std::vector<uint64_t> new_requests_;
+  size_t looked_ahead_ = 0;                   // So many of the next commands' keys are at hand.
+  std::vector<std::string_view> keys_ahead_;  // LookAhead's; kept for their memory.
+
+  uint64_t waits_for_ = 0;  // The request that the next command waits for; 0: none.
+  bool stalled_ = false;    // Run has stopped at a bound.
+  size_t commands_left_ = kCommandsPerTurn;  // In this turn.
+  bool closing_ = false;                     // No further command is run.
+  bool heard_http_ = false;
+  bool input_follows_ = false;  // Behind the command that runs.
+  Replies replies_ = Replies::kOn;
+  uint64_t sleeps_until_ms_ = 0;                 // 0: it does not sleep.
+  uint64_t reply_after_ = 0;                     // Of the handler that runs.
+  bool reply_when_heard_ = false;                // Likewise.
+  std::unique_ptr<RosterChange> roster_change_;  // Likewise.
+  uint64_t roster_request_ = 0;                  // Of such a change that is in flight; 0: none.
+
+  TrackingOptions tracking_;
+  int cached_commands_ = 0;  // For which CLIENT CACHING holds, with itself.
+
+  int protocol_ = 2;
+  uint8_t db_ = 0;
+  Consistency consistency_;
+  std::unique_ptr<Transaction> transaction_;
+  std::unique_ptr<ClusterClient> cluster_client_;
+  std::shared_ptr<ScriptCaller> script_caller_;  // Null until the first script.
+  RoomWait room_wait_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_SESSION_SESSION_H_

@@ -1,0 +1,136 @@
+// What a session's user may do, and who he is.
+#include <optional>
+#include <utility>
+
+#include "acl/acl_check.h"
+#include "resp/errors.h"
+#include "session/login.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "clients/session_errors.h"
+#include "session/transaction.h"
+
+namespace kindred {
+
+bool Session::IsDenied(const CommandRow& row, Args args, uint64_t now_ms) {
+  if (user_.MayDoAnything()) return false;
+  if (!user_.Refresh()) {
+    closing_ = true;
+    return true;
+  }
+  if (user_.login_needed() && (row.flags & kFlagNoAuth) == 0) {
+    Reject(row, args, kNoAuth);
+    return true;
+  }
+  const AclVerdict verdict = CheckAcl(user_.user(), row, args);
+  if (verdict.denied == AclDenied::kNothing) return false;
+  client_.command.store(&row, std::memory_order_relaxed);
+  LogDenied(Denial(verdict, user_.user(), row, args, now_ms), now_ms);
+  Reject(row, args, DeniedText(verdict, user_.user(), row));
+  return true;
+}
+
+bool Session::IsOutOfContext(const CommandRow& row, Args args) {
+  if (protocol_ != 2 || !client_.is_subscriber()) return false;
+  const bool fits = row.name.ends_with("subscribe") || row.name == "ping" || row.name == "quit" ||
+                    row.name == "reset";
+  if (!fits) Reject(row, args, NotWhileSubscribed(row.name));
+  return !fits;
+}
+
+bool Session::IsDeniedAtExec(SessionUser& user, size_t index, uint64_t now_ms) {
+  if (user.MayDoAnything()) return false;
+  Transaction::Queued& queued = transaction_->queue[index];
+  std::optional<AclVerdict> verdict;  // None: the user is gone, and with him soon the connection.
+  if (user.Refresh()) {
+    verdict = CheckAcl(user.user(), *queued.called, queued.args.args());
+    if (verdict->denied == AclDenied::kNothing) return false;
+    transaction_->denials.push_back(
+        Denial(*verdict, user.user(), *queued.called, queued.args.args(), now_ms));
+  }
+  queued.denied = true;
+  queued.reply.clear();
+  ReplyWriter(&queued.reply, protocol_).Error(DeniedAtExecText(verdict));
+  return true;
+}
+
+// A group runs before what the session answers. So who each of its commands belongs to has to be
+// known beforehand, which depends on nothing but names and passwords; and whether a SELECT is
+// denied, as what follows it then stays where it is.
+void Session::CheckGroups(uint64_t now_ms) {
+  SessionUser user = user_;
+  for (size_t i = 0; i < transaction_->queue.size(); ++i) {
+    const Transaction::Queued& queued = transaction_->queue[i];
+    if (IsDeniedAtExec(user, i, now_ms)) continue;
+    const std::optional<Login> login = LoginOf(*queued.row, queued.args.args(), server_.acl());
+    if (login) user.LogIn(login->user, login->password);
+  }
+}
+
+bool Session::LogIn(std::string_view name, std::string_view password, std::string_view command,
+                    uint64_t now_ms) {
+  if (!user_.LogIn(name, password)) {
+    LogDenied(Denial(AclReason::kAuth, command, name, now_ms), now_ms);
+    return false;
+  }
+  server_.clients().ChangeWords(client_, [name](ClientWords& words) { words.user = name; });
+  return true;
+}
+
+AclLogEntry Session::Denial(const AclVerdict& verdict, const AclUser& user, const CommandRow& row,
+                            Args args, uint64_t now_ms) const {
+  if (verdict.denied == AclDenied::kCommand) {
+    return Denial(AclReason::kCommand, row.name, user.name, now_ms);
+  }
+  const bool is_key = verdict.denied == AclDenied::kKey;
+  return Denial(is_key ? AclReason::kKey : AclReason::kChannel, args[verdict.argument], user.name,
+                now_ms);
+}
+
+AclLogEntry Session::Denial(AclReason reason, std::string_view object, std::string_view user,
+                            uint64_t now_ms) const {
+  AclLogEntry denied;
+  denied.reason = reason;
+  denied.context = in_transaction() ? "multi" : "toplevel";
+  denied.object = object;
+  denied.user = user;
+  denied.client = server_.clients().Line(client_, now_ms);
+  if (denied.client.ends_with('\n')) denied.client.pop_back();
+  return denied;
+}
+
+void Session::LogDenied(AclLogEntry denial, uint64_t now_ms) {
+  server_.acl().log().Add(std::move(denial), now_ms, server_.acl_log_entries_max());
+}
+
+void Session::LogDenials(uint64_t now_ms) {
+  for (AclLogEntry& denial : transaction_->denials) LogDenied(std::move(denial), now_ms);
+  transaction_->denials.clear();
+}
+
+Submitted Session::SubmitRosterChange(std::string* reply, uint64_t now_ms) {
+  RosterChange change = std::move(*std::exchange(roster_change_, nullptr));
+  change.protocol = protocol_;
+  change.deadline_ms = now_ms + server_.request_timeout_ms();
+  client_.changes_users = true;
+  const Submitted submitted = node_.ChangeRoster(std::move(change), reply, now_ms);
+  if (submitted.done) {
+    EndRosterChange();
+  } else {
+    roster_request_ = submitted.id;
+  }
+  return submitted;
+}
+
+// A client that has deleted its own user hears that it is done, and is closed then. The first look
+// at the users ends that user's other connections while this one is still spared; the second finds
+// a deletion that came in between.
+void Session::EndRosterChange() {
+  roster_request_ = 0;
+  user_.Refresh();
+  client_.changes_users = false;
+  if (!user_.Refresh()) CloseWhenAnswered();
+  node_.announcer().Tell(&node_.outbox());  // CONFIG SET may have set events beside the password.
+}
+
+}  // namespace kindred

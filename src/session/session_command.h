@@ -1,0 +1,39 @@
+#ifndef KINDRED_SESSION_SESSION_COMMAND_H_
+#define KINDRED_SESSION_SESSION_COMMAND_H_
+
+// The commands that are answered where the client is connected, without looking at keys: each has
+// the same row as every other command, and a handler that sees the session. They stand family by
+// family in server/ (server/command_families.h).
+//
+// Constant data; any thread.
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "command/row.h"
+
+namespace kindred {
+
+class Session;
+
+// Writes exactly one reply.
+using SessionHandler = void (*)(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms);
+
+struct SessionCommand {
+  CommandRow row;  // Of kind kSession, or kKeyspace: the node's work, without `run`.
+  // Null for a mere container, and for what the session itself runs: WITH, WATCH, EXEC.
+  SessionHandler run = nullptr;
+  bool has_subcommands = false;
+  bool after_all = false;     // Waits for all commands before it, whose effect it shows.
+  bool cluster_only = false;  // On the plain face it says that cluster support is disabled.
+  bool not_queued = false;    // Runs at once also between MULTI and EXEC.
+  // The row by which the node runs these arguments; null: `run` does it.
+  const CommandRow* (*at_node)(Session& session, Args args) = nullptr;
+};
+
+using SessionFamilies = std::vector<std::span<const SessionCommand>>;
+
+}  // namespace kindred
+
+#endif  // KINDRED_SESSION_SESSION_COMMAND_H_

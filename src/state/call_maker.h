@@ -1,0 +1,44 @@
+// What a handler is told of the node that it runs on.
+//
+// Any thread; it has no state of its own.
+#ifndef KINDRED_STATE_CALL_MAKER_H_
+#define KINDRED_STATE_CALL_MAKER_H_
+
+#include <cstdint>
+
+#include "command/row.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "state/cluster_time.h"
+#include "state/room.h"
+
+namespace kindred {
+
+class CallMaker {
+ public:
+  // All of them outlive it.
+  CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction, Stripes& stripes)
+      : settings_(settings), time_(time), eviction_(eviction), stripes_(stripes) {}
+
+  Call Make(uint8_t db, Lookups* lookups, const Turn& turn) const {
+    Call call;
+    call.now_ms = turn.time_ms;
+    call.db = db;
+    call.value_bytes_max = settings_.value_bytes_max;
+    call.topology = &turn.topology();
+    call.lookups = lookups;
+    call.epoch_ms = time_.set_back_ms();
+    call.is_full = eviction_.room() == Eviction::Room::kNone && RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
+    return call;
+  }
+
+ private:
+  const Settings& settings_;
+  const ClusterTime& time_;
+  const Eviction& eviction_;
+  Stripes& stripes_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_CALL_MAKER_H_

@@ -1,0 +1,245 @@
+#include "state/cluster_state.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "state/boot.h"
+#include "store/keys.h"
+#include "topology/planner.h"
+
+namespace kindred {
+
+ClusterState::ClusterState(const Parts& parts, const Identity& identity)
+    : parts_(parts),
+      self_(identity.self),
+      replaces_(identity.replaces),
+      topology_(std::make_shared<const Topology>(identity.topology)),
+      peer_ids_({identity.self.id}),
+      peer_versions_(identity.peer_versions),
+      liveness_(parts.settings.loops, parts.settings.suspect_after_ms) {
+  RebuildViewLocked();  // no other thread knows of it yet
+  parts_.stripes.SetAlone(view_->has_single_copies());
+}
+
+std::shared_ptr<const ClusterView> ClusterState::view() const {
+  std::lock_guard lock(mutex_);
+  return view_;
+}
+
+Peer ClusterState::PeerOf(std::string_view node_id) {
+  std::lock_guard lock(mutex_);
+  return PeerOfLocked(node_id);
+}
+
+Peer ClusterState::PeerOfLocked(std::string_view node_id) {
+  const auto found = std::find(peer_ids_.begin(), peer_ids_.end(), node_id);
+  if (found != peer_ids_.end()) return static_cast<Peer>(found - peer_ids_.begin());
+  peer_ids_.emplace_back(node_id);
+  return static_cast<Peer>(peer_ids_.size() - 1);
+}
+
+std::optional<std::string> ClusterState::IdOf(Peer peer) const {
+  std::lock_guard lock(mutex_);
+  if (peer >= peer_ids_.size()) return std::nullopt;
+  return peer_ids_[peer];
+}
+
+void ClusterState::RebuildViewLocked() {
+  const auto peer_of = [this](const NodeInfo& node) { return PeerOfLocked(node.id); };
+  for (const NodeInfo& node : topology_->nodes()) peer_of(node);
+  liveness_.Expect(peer_ids_.size());
+  std::vector<ClusterView::PeerState> states(peer_ids_.size());
+  aside_ = parts_.time.Aside(peer_ids_.size());
+  bool others = false;
+  for (size_t i = 1; i < states.size(); ++i) {
+    const auto peer = static_cast<Peer>(i);
+    states[peer] = {liveness_.alive(peer) && !aside_[peer], liveness_.link_up(peer),
+                    refuse_writes_.contains(peer), liveness_.gone(peer)};
+    others = others || states[peer].alive;
+  }
+  // If nobody else is there it does what it can.
+  states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
+  const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
+  displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
+  view_ = std::make_shared<const ClusterView>(
+      topology_, peer_of, std::move(states), version, IsPausedLocked(),
+      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version));
+  parts_.steps.OnView(view_);
+  view_version_.store(version, std::memory_order_release);
+}
+
+void ClusterState::OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  if (liveness_.OnUp(peer, lane, now_ms)) RebuildViewLocked();
+}
+
+void ClusterState::OnPeerVersion(std::string_view node_id, uint8_t version) {
+  std::lock_guard lock(mutex_);
+  // That of a node that joins is stored with the topology that has it.
+  if (!peer_versions_.Set(node_id, version) || !topology_->IndexOf(node_id).has_value()) return;
+  parts_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
+  RebuildViewLocked();
+}
+
+void ClusterState::OnLinkDown(Peer peer, uint32_t lane) {
+  std::lock_guard lock(mutex_);
+  if (liveness_.OnDown(peer, lane)) RebuildViewLocked();
+}
+
+std::vector<ClusterState::PeerLink> ClusterState::links() const {
+  std::lock_guard lock(mutex_);
+  std::vector<PeerLink> links;
+  for (Peer peer : view_->members()) {
+    if (peer != kSelf && liveness_.link_up(peer)) {
+      links.push_back({peer, liveness_.link_up_since_ms(peer)});
+    }
+  }
+  return links;
+}
+
+void ClusterState::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  if (liveness_.OnHeard(peer, lane, now_ms)) RebuildViewLocked();
+}
+
+void ClusterState::OnLivenessTick(uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  const bool is_silent = liveness_.OnTick(now_ms - parts_.patience.MoreMs(now_ms));
+  const bool is_new = NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
+  if (is_silent || is_new) RebuildViewLocked();
+}
+
+void ClusterState::SetStandsDown(bool stands_down) {
+  stands_down_.store(stands_down, std::memory_order_relaxed);
+  OnRefusesWrites(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down);
+}
+
+bool ClusterState::NoteRefusesWritesLocked(Peer peer, bool refuses) {
+  return refuses ? refuse_writes_.insert(peer).second : refuse_writes_.erase(peer) != 0;
+}
+
+void ClusterState::OnRefusesWrites(Peer peer, bool refuses) {
+  std::lock_guard lock(mutex_);
+  if (NoteRefusesWritesLocked(peer, refuses)) RebuildViewLocked();
+}
+
+void ClusterState::OnWallClock(uint64_t wall_ms, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  parts_.time.OnWallClock(wall_ms, topology_->nodes().size(), now_ms);
+  FollowClocksLocked();
+}
+
+void ClusterState::OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms) {
+  if (!parts_.settings.rules.share_time) return;
+  std::lock_guard lock(mutex_);
+  if (!view_->is_alone() && !view_->IsMember(from)) return;
+  parts_.time.OnClocks(from, told, named, topology_->nodes().size(), now_ms);
+  FollowClocksLocked();
+}
+
+void ClusterState::FollowClocksLocked() {
+  if (view_->paused() != IsPausedLocked() || parts_.time.Aside(aside_.size()) != aside_) {
+    RebuildViewLocked();
+  }
+}
+
+uint64_t ClusterState::Install(const Topology& topology) {
+  // Who runs the change by which he leaves is told by nobody else.
+  if (!topology.IndexOf(self_.id).has_value()) {
+    if (topology.epoch() > view()->epoch()) NoteReplaced();
+    return 0;
+  }
+  // No change of a cluster gives it other vnodes.
+  if (!view()->is_alone() && topology.vnode_count() != view()->topology().vnode_count()) return 0;
+  if (topology.nodes().size() > 1 && view()->members().size() == 1) {
+    parts_.stripes.KnowThatAllIsEmpty(topology);
+  }
+  uint64_t sequence = 0;
+  {
+    std::lock_guard lock(mutex_);
+    const bool is_newer = topology.epoch() > topology_->epoch();
+    Topology next = WithOwnAddress(is_newer ? PlanLaterAddresses(topology, *topology_)
+                                            : PlanLaterAddresses(*topology_, topology));
+    if (next == *topology_ || (is_newer && GetsVnodesBack(next))) return 0;
+    if (is_newer) paused_ = false;
+    sequence = InstallLocked(std::move(next));
+  }
+  parts_.stripes.SetAlone(view()->has_single_copies());
+  return sequence;
+}
+
+// As long as it has something of vnodes that it held before, it must not get any back. It learns of
+// the next epoch again.
+bool ClusterState::GetsVnodesBack(const Topology& next) const {
+  const auto self = next.IndexOf(self_.id), before = topology_->IndexOf(self_.id);
+  if (!next.is_moving() || !self.has_value() || topology_->nodes().size() == 1) return false;
+  if (clean_epoch() == topology_->epoch() || !parts_.settings.rules.clean_first) return false;
+  const auto holds = [](const Topology& topology, uint32_t vnode, std::optional<size_t> node) {
+    const auto is_it = [&](uint16_t index) { return node == size_t{index}; };
+    return std::ranges::any_of(topology.ReplicasOf(vnode), is_it) ||
+           std::ranges::any_of(topology.NextReplicasOf(vnode), is_it);
+  };
+  for (uint32_t vnode = 0; vnode < next.vnode_count(); ++vnode) {
+    if (holds(next, vnode, self) && !holds(*topology_, vnode, before)) return true;
+  }
+  return false;
+}
+
+bool ClusterState::has_left() const {
+  if (!is_replaced()) return false;
+  std::lock_guard lock(mutex_);
+  const auto self = topology_->IndexOf(self_.id);
+  return self.has_value() && topology_->nodes()[*self].is_leaving;
+}
+
+// Nobody knows better than this node where it is. If others have heard of a later address, as they
+// have when it was started on an older copy of its directory, this one becomes the latest.
+Topology ClusterState::WithOwnAddress(const Topology& topology) const {
+  const auto index = topology.IndexOf(self_.id);
+  if (!index.has_value()) return topology;
+  const NodeInfo& known = topology.nodes()[*index];
+  if (HasSameAddress(known, self_)) return topology;
+  NodeInfo self = self_;
+  self.address_ms = std::max(self_.address_ms, known.address_ms + 1);
+  return PlanAddress(topology, self);
+}
+
+// Whoever goes by it finds it in the log: what he does later is not durable without it.
+uint64_t ClusterState::InstallLocked(Topology topology) {
+  for (size_t peer = 1; peer < peer_ids_.size(); ++peer) {
+    if (!topology.IndexOf(peer_ids_[peer])) parts_.time.Forget(static_cast<Peer>(peer));
+  }
+  topology_ = std::make_shared<const Topology>(std::move(topology));
+  Batch batch = PeerVersionsBatch(peer_versions_, *topology_);
+  std::ranges::move(TopologyBatch(*topology_).changes, std::back_inserter(batch.changes));
+  const uint64_t sequence = parts_.store.Commit(std::move(batch));
+  RebuildViewLocked();
+  return sequence;
+}
+
+void ClusterState::OnAddress(const NodeInfo& node) {
+  std::lock_guard lock(mutex_);
+  Topology next = PlanAddress(*topology_, node);
+  if (next != *topology_) InstallLocked(std::move(next));
+}
+
+void ClusterState::SetPaused(bool paused) {
+  std::lock_guard lock(mutex_);
+  if (std::exchange(paused_, paused) != paused) RebuildViewLocked();
+}
+
+void ClusterState::EndFilling(uint64_t epoch) {
+  filled_epoch_.store(epoch, std::memory_order_relaxed);
+  std::lock_guard lock(mutex_);
+  Topology next = PlanFilled(*topology_, self_.id);
+  if (next != *topology_) InstallLocked(std::move(next));
+}
+
+bool ClusterState::IsDisplacedNow(std::string_view record_key) const {
+  const auto parts = SplitRecordKey(record_key);
+  return parts_.settings.rules.hold_displaced && parts.has_value() && parts->db != kOwnDatabase &&
+         view()->topology().Displaces(parts->key);
+}
+
+}  // namespace kindred

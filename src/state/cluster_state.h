@@ -1,0 +1,145 @@
+// The topology, who is alive, and this node's own place among the members. Loops read it through the
+// view, an immutable snapshot that is replaced whenever any of it changes.
+//
+// Any thread; one lock. Which may be taken under which: docs/architecture.md, "Threads".
+#ifndef KINDRED_STATE_CLUSTER_STATE_H_
+#define KINDRED_STATE_CLUSTER_STATE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "membership/liveness.h"
+#include "membership/peer_versions.h"
+#include "request/cluster_view.h"
+#include "request/settings.h"
+#include "state/cluster_time.h"
+#include "state/disk_health.h"
+#include "state/identity.h"
+#include "state/patience.h"
+#include "state/steps.h"
+#include "state/stripes.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class ClusterState {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    Stripes& stripes;
+    ClusterTime& time;
+    Steps& steps;
+    const DiskHealth& disk;
+    const Patience& patience;
+  };
+  ClusterState(const Parts& parts, const Identity& identity);
+
+  const std::string& self_id() const { return self_.id; }
+
+  // The latest snapshot; `version` is cheap to compare first.
+  std::shared_ptr<const ClusterView> view() const;
+  uint64_t view_version() const { return view_version_.load(std::memory_order_acquire); }
+
+  // Numbers a node: by its id once that is known.
+  Peer PeerOf(std::string_view node_id);
+  std::optional<std::string> IdOf(Peer peer) const;
+
+  // Liveness, as links tell it.
+  void OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms);
+  void OnLinkDown(Peer peer, uint32_t lane);
+  void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
+  void OnLivenessTick(uint64_t now_ms);
+  // A node has told, on a link, which version of the peer protocol it speaks.
+  void OnPeerVersion(std::string_view node_id, uint8_t version);
+
+  // The members' clocks. Whose is off, or waits, counts as little as who is suspect.
+  void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
+  void OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms);
+
+  // The members to which all of our links are up, and since when they are.
+  struct PeerLink {
+    Peer peer = kSelf;
+    uint64_t since_ms = 0;
+  };
+  std::vector<PeerLink> links() const;
+
+  // Installs a topology with a larger epoch, and takes from any what nodes have told of themselves
+  // later than what is known here; stored in the same step. Returns the batch's sequence, 0 if
+  // there is nothing new. REQUIRES: no stripe's lock is held.
+  uint64_t Install(const Topology& topology);
+  // A node has said, on a link, at which address it is. If it is a member all others are to know;
+  // it takes no new epoch for that.
+  void OnAddress(const NodeInfo& node);
+  void SetPaused(bool paused);  // see ClusterView
+  // Whether the key gets, or has just got, another slot (Topology::Displaces): then nobody writes
+  // it. Who is about to asks under the lock of its stripe. So who has seen such a topology, and has
+  // had all of these locks since, knows that no such write begins here any more.
+  bool IsDisplaced(std::string_view record_key) const {
+    return displaces_.load(std::memory_order_acquire) && IsDisplacedNow(record_key);
+  }
+  // This node has all that it is to hold by this epoch (maintenance/filler.h). In the place of a lost disk
+  // it counts from now on.
+  void EndFilling(uint64_t epoch);
+  uint64_t filled_epoch() const { return filled_epoch_.load(std::memory_order_relaxed); }
+  // It has nothing of vnodes that it does not hold by this epoch (maintenance/cleaner.h).
+  void set_clean_epoch(uint64_t epoch) { clean_epoch_.store(epoch, std::memory_order_relaxed); }
+  uint64_t clean_epoch() const { return clean_epoch_.load(std::memory_order_relaxed); }
+  bool is_clean() const { return clean_epoch() == view()->epoch(); }
+  const std::string& replaces() const { return replaces_; }
+  // Another node has taken the place of this one, which is no member any more.
+  void NoteReplaced() { is_replaced_.store(true, std::memory_order_relaxed); }
+  bool is_replaced() const { return is_replaced_.load(std::memory_order_relaxed); }
+  // Or it has left the cluster, and handed over all that it held.
+  bool has_left() const;
+
+  // The process is about to end, or has just started: others are to be the primaries, while this
+  // node takes what they write. It is told like a disk that refuses writes.
+  void SetStandsDown(bool stands_down);
+  bool stands_down() const { return stands_down_.load(std::memory_order_relaxed); }
+  // Any of it at a peer, as that tells.
+  void OnRefusesWrites(Peer peer, bool refuses);
+
+ private:
+  Peer PeerOfLocked(std::string_view node_id);
+  void RebuildViewLocked();
+  void FollowClocksLocked();
+  bool NoteRefusesWritesLocked(Peer peer, bool refuses);  // whether that is new
+  bool IsPausedLocked() const { return paused_ || parts_.time.is_meeting(); }
+  Topology WithOwnAddress(const Topology& topology) const;
+  uint64_t InstallLocked(Topology topology);
+  bool GetsVnodesBack(const Topology& next) const;
+  bool IsDisplacedNow(std::string_view record_key) const;
+
+  const Parts parts_;
+  const NodeInfo self_;
+  const std::string replaces_;
+  std::atomic<bool> stands_down_{false};
+  std::atomic<bool> is_replaced_{false};
+  std::atomic<uint64_t> filled_epoch_{0};
+  std::atomic<uint64_t> clean_epoch_{0};
+  std::atomic<bool> displaces_{false};  // the topology may
+  std::atomic<uint64_t> view_version_{0};
+
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Topology> topology_;  // guarded by mutex_, as all below
+  std::shared_ptr<const ClusterView> view_;
+  std::vector<std::string> peer_ids_;  // by Peer
+  PeerVersions peer_versions_;
+  Liveness liveness_;
+  std::vector<bool> aside_;       // by Peer: for its clock, when the view was made
+  std::set<Peer> refuse_writes_;  // their disks do
+  bool paused_ = false;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_CLUSTER_STATE_H_

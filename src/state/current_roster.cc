@@ -1,0 +1,63 @@
+#include "state/current_roster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "state/boot.h"
+
+namespace kindred {
+
+CurrentRoster::CurrentRoster(const Parts& parts, const Roster& stored)
+    : parts_(parts), roster_(std::make_shared<const Roster>(stored)) {}
+
+CurrentRoster::Snapshot CurrentRoster::snapshot() const {
+  std::lock_guard lock(mutex_);
+  return {roster_, generation_.load(std::memory_order_relaxed)};
+}
+
+std::optional<RosterVersion> CurrentRoster::told() const {
+  if (parts_.cluster.view()->is_alone()) return std::nullopt;
+  std::lock_guard lock(mutex_);
+  if (roster_->time() == 0) return std::nullopt;
+  return roster_->version();
+}
+
+uint64_t CurrentRoster::StoreLocked(Roster roster) {
+  roster_ = std::make_shared<const Roster>(std::move(roster));
+  parts_.scripts.set_libraries(roster_->functions());
+  generation_.fetch_add(1, std::memory_order_release);
+  return parts_.store.Commit(RosterBatch(*roster_));
+}
+
+std::optional<uint64_t> CurrentRoster::Change(uint64_t generation, std::string text,
+                                             uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  if (generation != generation_.load(std::memory_order_relaxed)) return std::nullopt;
+  const uint64_t time = std::max(parts_.clock.Name(now_ms), roster_->time() + 1);
+  return StoreLocked(Roster(time, std::move(text)));
+}
+
+void CurrentRoster::Note(const RosterVersion& version) {
+  std::lock_guard lock(mutex_);
+  noted_ = std::max(noted_, version);
+}
+
+bool CurrentRoster::is_behind() const {
+  std::lock_guard lock(mutex_);
+  return noted_ > roster_->version();
+}
+
+void CurrentRoster::Take(Roster roster) {
+  std::lock_guard lock(mutex_);
+  if (roster.version() > roster_->version()) StoreLocked(std::move(roster));
+}
+
+void CurrentRoster::Adopt(Roster roster) {
+  const bool alone = parts_.cluster.view()->is_alone();
+  std::lock_guard lock(mutex_);
+  if (alone ? roster != *roster_ : roster.version() > roster_->version()) {
+    StoreLocked(std::move(roster));
+  }
+}
+
+}  // namespace kindred

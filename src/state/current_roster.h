@@ -1,0 +1,66 @@
+// The users and functions that are in force at this node (membership/roster.h). Each version is stored
+// in the step that takes it. How the cluster agrees on the next: cluster/roster_changes.h.
+//
+// Any thread; one lock.
+#ifndef KINDRED_STATE_CURRENT_ROSTER_H_
+#define KINDRED_STATE_CURRENT_ROSTER_H_
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "membership/roster.h"
+#include "script/scripts.h"
+#include "state/cluster_state.h"
+#include "state/dot_clock.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class CurrentRoster {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    Store& store;
+    DotClock& clock;
+    const ClusterState& cluster;
+    Scripts& scripts;
+  };
+  CurrentRoster(const Parts& parts, const Roster& stored);
+
+  // The roster, and a number that grows with each change of it and is cheap to compare first.
+  struct Snapshot {
+    std::shared_ptr<const Roster> roster;
+    uint64_t generation = 0;
+  };
+  Snapshot snapshot() const;
+  uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
+  // What others are told of it. Nothing while this node is alone: whom it joins keeps his own.
+  std::optional<RosterVersion> told() const;
+  // Makes the next version, stored in the same step, unless the roster has changed since
+  // `generation`. Returns the batch's sequence.
+  std::optional<uint64_t> Change(uint64_t generation, std::string text, uint64_t now_ms);
+  // Takes another's version if it is later than ours.
+  void Take(Roster roster);
+  // As a node that joins: takes the cluster's in the place of our own, even if that is later.
+  void Adopt(Roster roster);
+  // A member has this version; and whether one has a later one than this node.
+  void Note(const RosterVersion& version);
+  bool is_behind() const;
+
+ private:
+  uint64_t StoreLocked(Roster roster);
+
+  const Parts parts_;
+  std::atomic<uint64_t> generation_{1};
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Roster> roster_;  // guarded by mutex_, as all below
+  RosterVersion noted_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_CURRENT_ROSTER_H_

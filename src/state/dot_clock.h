@@ -1,0 +1,125 @@
+// Names the times of dots for the whole node, and knows which guarded versions are decided: our
+// own, because each guarded dot is in flight from when it is named until its write is settled, and
+// others', because they tell: with heartbeats, leases, and soon after each write (DecidedNews).
+//
+// Dots are named after the cluster's time (membership/cluster_clock.h), and keys expire by it. All
+// methods take the node's steady time, now_ms, and the clock knows how far the other one is ahead
+// of that. A member that has just started does not, and its own clock may be wrong: until it is
+// told it names times that just follow those that it knows.
+//
+// Threads: has its own lock; every loop may call every method.
+#ifndef KINDRED_STATE_DOT_CLOCK_H_
+#define KINDRED_STATE_DOT_CLOCK_H_
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/hybrid_clock.h"
+#include "causal/dot.h"
+#include "message/message.h"
+#include "request/settings.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class DotClock {
+ public:
+  // Dots of `actor` are named after `start`.
+  DotClock(uint64_t actor, uint64_t start, uint64_t max_drift_ms, bool knows_time = true);
+
+  // The cluster's time.
+  uint64_t TimeMs(uint64_t now_ms) const {
+    return now_ms + ahead_ms_.load(std::memory_order_relaxed);
+  }
+  bool knows_time() const { return knows_time_.load(std::memory_order_relaxed); }
+  void SetTime(int64_t ahead_ms) {
+    ahead_ms_.store(static_cast<uint64_t>(ahead_ms), std::memory_order_relaxed);
+    knows_time_.store(true, std::memory_order_relaxed);
+  }
+
+  uint64_t actor() const { return actor_; }
+
+  // A time for an unguarded dot.
+  uint64_t Name(uint64_t now_ms) {
+    std::lock_guard lock(mutex_);
+    return clock_.Next(NamedAfterMs(now_ms));
+  }
+  // A time below `until` for a guarded dot, in flight from now on; 0 if there is none.
+  uint64_t NameGuarded(uint64_t until, uint64_t now_ms);
+  // The guarded write with this time is over. If a majority has taken it, it is decided as soon as
+  // `after`, the sequence of this node's own copy, is durable: a copy that a crash could still take
+  // back does not count.
+  void Settle(uint64_t time, bool decided, uint64_t after);
+
+  // Whether `time` can be heard; one too far ahead of the cluster's is not, and nothing changes.
+  bool Hear(uint64_t time, uint64_t now_ms);
+  bool MayHear(uint64_t time, uint64_t now_ms) const {
+    std::lock_guard lock(mutex_);
+    return !IsTooFarAhead(time, now_ms);
+  }
+  bool Hear(const Context& context, uint64_t now_ms);
+  bool HearRecord(const Record& record, uint64_t now_ms) { return Hear(record.context, now_ms); }
+
+  uint64_t Peek(uint64_t now_ms) const {
+    std::lock_guard lock(mutex_);
+    return clock_.Peek(NamedAfterMs(now_ms));
+  }
+  uint64_t last() const {
+    std::lock_guard lock(mutex_);
+    return clock_.last();
+  }
+
+  // Of our own dots, when `durable` is durable.
+  Decided decided(uint64_t durable);
+  void Learn(const Decided& decided);  // of another's
+  bool IsDecided(const Dot& dot, uint64_t durable);
+
+  // Guarded writes have been sent: the others want to hear which are decided, sooner than by the
+  // next heartbeat.
+  void NoteGuardedSent() { guarded_sent_.store(true, std::memory_order_relaxed); }
+  bool TakeGuardedSent() { return guarded_sent_.exchange(false, std::memory_order_relaxed); }
+
+ private:
+  // Who does not know the time yet takes what others name after it.
+  bool IsTooFarAhead(uint64_t time, uint64_t now_ms) const {
+    return knows_time_.load(std::memory_order_relaxed) && clock_.TooFarAhead(time, TimeMs(now_ms));
+  }
+  uint64_t NamedAfterMs(uint64_t now_ms) const {
+    return knows_time_.load(std::memory_order_relaxed) ? TimeMs(now_ms) : 0;
+  }
+
+  // Exceptions are rare (a write whose outcome nobody knows); when there are more than this, all
+  // that is older than the oldest forgotten one counts as undecided.
+  static constexpr size_t kExceptionsMax = 128;
+  // Other actors' knowledge: each restart of a node brings one.
+  static constexpr size_t kActorsMax = 4096;
+
+  struct InFlight {
+    uint64_t time;
+    bool over;
+    uint64_t after;
+  };
+
+  const uint64_t actor_;
+  std::atomic<uint64_t> ahead_ms_{0};  // of now_ms, which it may be behind: then it wraps around
+  std::atomic<bool> knows_time_;
+  std::atomic<bool> guarded_sent_{false};
+  mutable std::mutex mutex_;
+  HybridClock clock_;
+  std::deque<InFlight> in_flight_;  // by time
+  Decided own_;                     // `below` is worked out when asked for
+  absl::flat_hash_map<uint64_t, Decided> others_;
+};
+
+// Whether copies of a version may go anywhere: of one that is not decided they could let a dead
+// write overtake a living one.
+inline bool MaySpread(const Version& version, const Rules& rules, DotClock& clock, const Store& store) {
+  return !version.guarded || !rules.spread_decided_only || clock.IsDecided(version.dot, store.durable());
+}
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_DOT_CLOCK_H_

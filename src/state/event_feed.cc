@@ -1,0 +1,52 @@
+#include "state/event_feed.h"
+
+#include <string_view>
+
+#include "channels/change_feed.h"
+#include "channels/publisher.h"
+
+namespace kindred {
+
+EventFeed::EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels, Scripts& scripts)
+    : rules_(rules), cluster_(cluster), channels_(channels), scripts_(scripts), delivery_(channels, rules.resend_events, rules.drop_repeats) {
+  scripts.set_audience([&channels](bool shard, std::string_view channel) {
+    uint64_t clients = 0;
+    for (const auto& [peer, at_peer] : channels.Reached(shard, channel)) clients += at_peer;
+    return clients;
+  });
+}
+
+void EventFeed::OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* out) {
+  for (const auto& [level, text] : script.log) scripts_.Log(level, text);
+  scripts_.Count(script.tally);
+  for (const ScriptMessage& each : script.messages) {
+    Publisher::Send(channels_, loop, {0, each.shard, each.channel, each.message}, out);
+  }
+}
+
+void EventFeed::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out) {
+  if (events.empty()) return;
+  const auto now = cluster_.view();
+  TellNotifications(channels_, events, now->topology().databases(), lane, out, DeliveryIn(*now));
+  TellChangedKeys(channels_, events, writer, lane, out);
+}
+
+// A key has expired whatever becomes of the write; if that is lost, the next one tells it again.
+void EventFeed::TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn) {
+  EventDelivery* const delivery = DeliveryIn(*turn.view);
+  if (delivery == nullptr || !rules_.tell_unknown) return;
+  KeyEvents expired;
+  for (const KeyEvent& event : events) {
+    if (event.letter == 'x') expired.push_back(event);
+    if (event.letter == 'e') delivery->AddDoubted(event);
+  }
+  TellNotifications(channels_, expired, turn.view->topology().databases(), lane, turn.out,
+                    delivery);
+}
+
+void EventFeed::ForgetCopies(const Turn& turn) {
+  if ((channels_.own_wishes().events & kWantsChanges) == 0) return;
+  turn.out->changed.push_back({.all = true});
+}
+
+}  // namespace kindred

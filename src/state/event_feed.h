@@ -1,0 +1,54 @@
+// Where the core reports what clients may want to hear of: keyspace events, changed keys for client
+// tracking, and what scripts have published.
+//
+// Any thread. Its EventDelivery has its own lock.
+#ifndef KINDRED_STATE_EVENT_FEED_H_
+#define KINDRED_STATE_EVENT_FEED_H_
+
+#include <cstdint>
+
+#include "channels/channel_directory.h"
+#include "channels/event_delivery.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "script/script_context.h"
+#include "script/scripts.h"
+#include "state/cluster_state.h"
+
+namespace kindred {
+
+class EventFeed {
+ public:
+  // All of them outlive it.
+  EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels, Scripts& scripts);
+
+  // A script has ended: who has subscribed gets what it has published, and the log what it has
+  // said.
+  void OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* out);
+  // Where a command is to write down what becomes of keys; null: nobody wants to hear of it.
+  KeyEvents* ListenTo(KeyEvents* events) const {
+    return channels_.wished() == 0 ? nullptr : events;
+  }
+  // It has taken effect (channels/change_feed.h).
+  void TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out);
+  // A write with these events may or may not have taken effect: tells those that hold either way.
+  void TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn);
+  EventDelivery& delivery() { return delivery_; }
+  // The same; null if no event can be told twice, or if some member would not drop the repeat.
+  EventDelivery* DeliveryIn(const ClusterView& view) {
+    return view.is_alone() || view.peer_version() < 23 ? nullptr : &delivery_;
+  }
+  // Whatever clients of this node keep may be out of date.
+  void ForgetCopies(const Turn& turn);
+
+ private:
+  const Rules& rules_;
+  const ClusterState& cluster_;
+  ChannelDirectory& channels_;
+  Scripts& scripts_;
+  EventDelivery delivery_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_EVENT_FEED_H_

@@ -1,0 +1,59 @@
+// Up to when vnodes have let go of what is dead (maintenance/settler.h): their *floors*. One that moves
+// with the time is not told here. One that stands still is held by a replica that is away, or does
+// not count, or says again and again that it has not the same as the others; tombstones pile up
+// above it.
+//
+// Any thread.
+#ifndef KINDRED_STATE_FLOORS_H_
+#define KINDRED_STATE_FLOORS_H_
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+
+#include "message/outbox.h"
+#include "state/stripes.h"
+#include "request/cluster_view.h"
+
+namespace kindred {
+
+class Floors {
+ public:
+  struct Floor {
+    uint64_t at_ms = 0;
+    std::optional<Peer> refused_by;  // though it could be asked
+  };
+
+  // What has died since `at_ms` cannot go yet.
+  void Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by = {}) {
+    std::lock_guard lock(mutex_);
+    Floor& floor = held_.try_emplace(vnode, Floor{at_ms, {}}).first->second;
+    if (refused_by.has_value()) floor.refused_by = refused_by;
+  }
+  void Release(uint32_t vnode) {
+    std::lock_guard lock(mutex_);
+    held_.erase(vnode);
+  }
+  std::map<uint32_t, Floor> held() const {
+    std::lock_guard lock(mutex_);
+    return held_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<uint32_t, Floor> held_;  // by vnode; guarded by mutex_
+};
+
+struct HeldFloor {
+  uint64_t at_ms = 0;
+  std::optional<Peer> by;  // nobody: all can be asked again, and soon it goes on
+};
+
+// The oldest one that is held, of the vnodes that this node holds. Those that have nothing dead any
+// more are released. REQUIRES: no stripe's lock is held.
+std::optional<HeldFloor> OldestFloor(Floors& floors, Stripes& stripes, const ClusterView& view);
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_FLOORS_H_

@@ -1,0 +1,38 @@
+// What a node is after its start: read from its directory or drawn (state/boot.h). A plain value.
+#ifndef KINDRED_STATE_IDENTITY_H_
+#define KINDRED_STATE_IDENTITY_H_
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "membership/peer_versions.h"
+#include "membership/roster.h"
+#include "merkle/saved_digests.h"
+#include "replica/stripe.h"
+#include "topology/topology.h"
+
+namespace kindred {
+
+struct Identity {
+  NodeInfo self;
+  Topology topology;
+  uint64_t actor = 0;
+  uint64_t clock = 0;         // no time up to this is named again; the wall clock has no part in it
+  uint64_t life = 0;          // larger than that of the node's life before
+  bool lived_before = false;  // this is not its first start
+  std::string replaces;       // whose place it wants to take when it joins (Members::JoinAsk)
+  std::array<uint64_t, Stripe::kDatabases> flushed{};
+  std::vector<std::pair<uint32_t, Grant>> grants;     // by vnode
+  std::vector<std::pair<uint32_t, uint64_t>> fences;  // likewise
+  std::vector<UndecidedGroup> groups;
+  Roster roster;
+  PeerVersions peer_versions;
+  SavedDigests digests;  // that still hold
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_IDENTITY_H_

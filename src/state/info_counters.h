@@ -1,0 +1,58 @@
+// What the background work of this node has done, for INFO.
+//
+// Any thread.
+#ifndef KINDRED_STATE_INFO_COUNTERS_H_
+#define KINDRED_STATE_INFO_COUNTERS_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <vector>
+
+#include "replica/stripe.h"
+#include "store/counts.h"
+
+namespace kindred {
+
+class InfoCounters {
+ public:
+  // Expired keys that were buried here (maintenance/sweeper.h).
+  void NoteExpired() { expired_keys_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t expired_keys() const { return expired_keys_.load(std::memory_order_relaxed); }
+  // Keys that this node has found to differ between replicas, and mended; and how many vnodes it
+  // has still to compare (maintenance/healer.h).
+  void NoteHealed() { healed_keys_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t healed_keys() const { return healed_keys_.load(std::memory_order_relaxed); }
+  void set_vnodes_to_compare(size_t n) { to_compare_.store(n, std::memory_order_relaxed); }
+  size_t vnodes_to_compare() const { return to_compare_.load(std::memory_order_relaxed); }
+  // Keys that were taken over from other nodes (maintenance/filler.h).
+  void NoteFilled() { filled_keys_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t filled_keys() const { return filled_keys_.load(std::memory_order_relaxed); }
+  // Keys that were let go of here (maintenance/settler.h).
+  void NoteSettled(size_t n) { settled_keys_.fetch_add(n, std::memory_order_relaxed); }
+  uint64_t settled_keys() const { return settled_keys_.load(std::memory_order_relaxed); }
+
+  // Live keys of all vnodes that this node does not hold, by database (coordinator/far_counts.h).
+  void set_far_keys(const std::vector<Counts::Number>& by_db) {
+    std::lock_guard lock(mutex_);
+    far_keys_ = by_db;
+  }
+  std::vector<Counts::Number> far_keys() const {
+    std::lock_guard lock(mutex_);
+    return far_keys_;
+  }
+
+ private:
+  std::atomic<uint64_t> expired_keys_{0};
+  std::atomic<uint64_t> healed_keys_{0};
+  std::atomic<uint64_t> filled_keys_{0};
+  std::atomic<uint64_t> settled_keys_{0};
+  std::atomic<size_t> to_compare_{0};
+  mutable std::mutex mutex_;  // guards far_keys_
+  std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_INFO_COUNTERS_H_

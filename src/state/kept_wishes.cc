@@ -1,0 +1,52 @@
+#include "state/kept_wishes.h"
+
+#include <string>
+#include <utility>
+
+#include "base/bytes.h"
+#include "value/key_event.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint8_t kWishesFormat = 1;
+
+std::string KeyOfWishes(std::string_view node_id) { return "wishes/" + std::string(node_id); }
+
+// Client tracking ends with the connections of the node that wants it.
+uint64_t LastingWishesOf(const ChannelDirectory& channels, Peer peer) {
+  return channels.WishesOf(peer).events & ~uint64_t{kWantsChanges};
+}
+
+}  // namespace
+
+void RestoreWishes(ChannelDirectory& channels, ClusterState& cluster, Store& store) {
+  const auto view = cluster.view();
+  for (const NodeInfo& node : view->topology().nodes()) {
+    std::string bytes;
+    if (store.Load(Column::kMeta, KeyOfWishes(node.id), &bytes) != Found::kFound) continue;
+    ByteReader in(bytes);
+    const bool is_known = in.U8() == kWishesFormat;
+    // Of life 0, so that any news of the member replaces it.
+    const Audience kept{.wishes = {.version = 1, .events = in.U64()}};
+    if (is_known && in.AtEnd()) channels.OnNews(cluster.PeerOf(node.id), kept);
+  }
+}
+
+void TakeAudience(ChannelDirectory& channels, ClusterState& cluster, Store& store, Peer from, const Audience& news) {
+  const uint64_t before = LastingWishesOf(channels, from);
+  channels.OnNews(from, news);
+  // Another loop may store older wishes at this moment: who commits looks once more afterwards.
+  for (uint64_t stored = before, now = 0; (now = LastingWishesOf(channels, from)) != stored;
+       stored = now) {
+    std::string bytes;
+    ByteWriter out(&bytes);
+    out.U8(kWishesFormat);
+    out.U64(now);
+    Batch batch;
+    batch.Put(Column::kMeta, KeyOfWishes(cluster.IdOf(from).value_or("")), std::move(bytes));
+    store.Commit(std::move(batch));
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,44 @@
+// Redis's min-replicas-to-write: so many replicas of a key have to be alive besides its primary, or
+// this node takes no write of it from its clients. It is a look beforehand; how many a write waits
+// for is its W.
+//
+// Threads: any.
+#ifndef KINDRED_STATE_MIN_REPLICAS_H_
+#define KINDRED_STATE_MIN_REPLICAS_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+#include "command/run_command.h"
+#include "request/cluster_view.h"
+
+namespace kindred {
+
+class MinReplicas {
+ public:
+  void Set(uint32_t others) { others_.store(others, std::memory_order_relaxed); }
+
+  // A command that names no key may write any.
+  bool AreLacking(const ClusterView& view, const CommandRow& row, Args args) const {
+    const uint32_t others = others_.load(std::memory_order_relaxed);
+    if (others == 0) return false;
+    const Topology& topology = view.topology();
+    const KeyRange keys = KeysOf(row, args);
+    const size_t count = keys.count != 0 ? keys.count : topology.vnode_count();
+    for (size_t i = 0; i < count; ++i) {
+      const uint32_t vnode = keys.count != 0 ? topology.VnodeOf(topology.SlotOf(args[keys.At(i)]))
+                                             : static_cast<uint32_t>(i);
+      const ReplicaSet& replicas = view.ReplicasOf(vnode);
+      if (replicas.Count(view.AliveOf(replicas)) <= others) return true;
+    }
+    return false;
+  }
+
+ private:
+  std::atomic<uint32_t> others_{0};
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_MIN_REPLICAS_H_

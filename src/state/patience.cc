@@ -1,0 +1,32 @@
+#include "state/patience.h"
+
+#include <algorithm>
+
+namespace kindred {
+namespace {
+
+// So fast at least a node stores what has arrived, and answers.
+constexpr uint64_t kBytesPerMs = 4096;
+constexpr uint64_t kStoodStillMs = 200;
+
+}  // namespace
+
+void Patience::OnLargeMoved(size_t bytes, uint64_t now_ms) {
+  if (bytes < kLargeBytes) return;
+  const uint64_t more = std::max<uint64_t>(bytes / kBytesPerMs, MoreMs(now_ms));
+  more_ms_.store(more, std::memory_order_relaxed);
+  until_ms_.store(now_ms + more, std::memory_order_relaxed);
+}
+
+void Patience::OnLook(uint64_t before_ms, uint64_t now_ms) {
+  const bool was_patient = before_ms < until_ms_.load(std::memory_order_relaxed);
+  if (before_ms == 0 || !was_patient || now_ms < before_ms + kStoodStillMs) return;
+  until_ms_.store(now_ms + more_ms_.load(std::memory_order_relaxed), std::memory_order_relaxed);
+}
+
+uint64_t Patience::MoreMs(uint64_t now_ms) const {
+  if (now_ms >= until_ms_.load(std::memory_order_relaxed)) return 0;
+  return std::min(now_ms, more_ms_.load(std::memory_order_relaxed));
+}
+
+}  // namespace kindred

@@ -1,0 +1,88 @@
+#include "state/stripes.h"
+
+#include <mutex>
+
+#include "store/keys.h"
+#include "topology/slot.h"
+
+namespace kindred {
+namespace {
+
+// Whether there is no record on the disk at all.
+bool HasNoRecords(Store& store) {
+  const Page page = store.Scan({Column::kRecords, {}, {}});
+  return page.empty() && page.next.empty();
+}
+
+}  // namespace
+
+Stripes::Stripes(const Settings& settings, Store& store, const Identity& identity)
+    : size_(settings.stripes),
+      loops_(settings.loops),
+      store_(store),
+      cache_budget_(settings.cache_bytes, settings.stripes) {
+  for (uint32_t i = 0; i < size_; ++i) {
+    Stripe& stripe = *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_));
+    for (uint8_t db = 0; db < Stripe::kDatabases; ++db) stripe.RestoreFlushed(db, identity.flushed[db]);
+  }
+  const auto of_slot = [&](uint16_t slot) -> Stripe& { return OfVnode(identity.topology.VnodeOf(slot)); };
+  for (const auto& [vnode, fence] : identity.fences) OfVnode(vnode).RestoreFence(fence);
+  for (const auto& [vnode, grant] : identity.grants) OfVnode(vnode).grants().Restore(vnode, grant);
+  for (const UndecidedGroup& group : identity.groups) {
+    of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreGroup(group);
+  }
+  for (const auto& [slot, digest] : identity.digests.slots) {
+    of_slot(slot).digests().Restore(slot, digest);
+  }
+  const Counts counts = store.LoadCounts();
+  for (const auto& [where, number] : counts.all()) {
+    if (where.second == kOwnDatabase) continue;  // an earlier `kindred salvage` has counted these
+    of_slot(where.first).RestoreCounts(CountChangeOf(where.first, where.second, number));
+  }
+}
+
+uint64_t Stripes::KeptBytes() const {
+  uint64_t total = 0;
+  for (const auto& stripe : stripes_) total += stripe->kept().total();
+  return total;
+}
+
+std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,
+                                               const std::vector<uint32_t>& vnodes) {
+  std::vector<Counts::Number> totals(Stripe::kDatabases);
+  std::vector<bool> wanted(topology.vnode_count());
+  for (uint32_t vnode : vnodes) {
+    if (vnode < wanted.size()) wanted[vnode] = true;
+  }
+  // Until all are counted, as a transaction writes in several at once.
+  std::vector<std::unique_lock<std::mutex>> locks;
+  locks.reserve(size_);
+  for (auto& stripe : stripes_) {
+    locks.emplace_back(stripe->mutex());
+    for (const auto& [where, number] : stripe->counts().all()) {
+      if (wanted[topology.VnodeOf(where.first)]) totals[where.second].AddSlot(number);
+    }
+  }
+  return totals;
+}
+
+void Stripes::SetAlone(bool is_alone) {
+  for (auto& stripe : stripes_) {
+    std::lock_guard lock(stripe->mutex());
+    stripe->SetAlone(is_alone);
+  }
+}
+
+void Stripes::KnowThatAllIsEmpty(const Topology& topology) {
+  const uint64_t sequence = store_.last_sequence();
+  if (store_.durable() < sequence || !HasNoRecords(store_)) return;
+  for (uint32_t i = 0; i < kSlots; ++i) {
+    const auto slot = static_cast<uint16_t>(i);
+    Stripe& stripe = OfVnode(topology.VnodeOf(slot));
+    std::lock_guard lock(stripe.mutex());
+    if (store_.last_sequence() != sequence) return;  // a client has written something
+    stripe.digests().Restore(slot, 0);
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,59 @@
+// This node's records, divided into stripes by vnode, and the memory that their caches share.
+//
+// Any thread. The set is constant; each stripe has its own lock.
+#ifndef KINDRED_STATE_STRIPES_H_
+#define KINDRED_STATE_STRIPES_H_
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "replica/stripe.h"
+#include "request/settings.h"
+#include "state/identity.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class Stripes {
+ public:
+  // Restores what `identity` has of them. `store` outlives it.
+  Stripes(const Settings& settings, Store& store, const Identity& identity);
+
+  uint32_t size() const { return size_; }
+  uint32_t IndexOf(uint32_t vnode) const { return vnode % size_; }
+  Stripe& operator[](uint32_t index) { return *stripes_[index]; }
+  Stripe& OfVnode(uint32_t vnode) { return *stripes_[IndexOf(vnode)]; }
+  CacheBudget& cache_budget() { return cache_budget_; }
+
+  // Which loop's links carry the writes of a stripe, its grants and its repairs. Writes to a key
+  // may come from any loop, and would overtake each other on the links of several.
+  uint32_t LaneOf(uint32_t stripe) const { return stripe % loops_; }
+  uint32_t LaneOfVnode(uint32_t vnode) const { return LaneOf(IndexOf(vnode)); }
+  uint32_t lanes() const { return loops_; }
+
+  // The data of all of them, as far as it has been counted (maintenance/kept_counter.h).
+  uint64_t KeptBytes() const;
+
+  // What follows REQUIRES: no stripe's lock is held.
+
+  // Live keys of these vnodes, by database.
+  std::vector<Counts::Number> CountKeys(const Topology& topology,
+                                        const std::vector<uint32_t>& vnodes);
+  // Whether this node has the only copy of each record.
+  void SetAlone(bool is_alone);
+  // Soon others compare what they hold with this node. If it has no records it need not count its
+  // slots for that one after the other.
+  void KnowThatAllIsEmpty(const Topology& topology);
+
+ private:
+  const uint32_t size_;
+  const uint32_t loops_;
+  Store& store_;
+  CacheBudget cache_budget_;
+  std::vector<std::unique_ptr<Stripe>> stripes_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_STRIPES_H_

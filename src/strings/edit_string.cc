@@ -1,0 +1,36 @@
+#include "strings/edit_string.h"
+
+#include <algorithm>
+
+#include "base/edits.h"
+
+namespace kindred {
+namespace {
+
+// What is shorter travels whole, which also a replica can take that has missed the write before.
+constexpr size_t kInPartsBytesMin = 256;
+
+}  // namespace
+
+Change EditString(const ValueView* value, size_t offset, std::string_view bytes) {
+  const ValueView old = value != nullptr ? *value : ValueView{};
+  if (old.payload.size() >= kInPartsBytesMin) {
+    std::string edits;
+    AddEdit(offset, bytes, &edits);
+    return Change::Elements(old, std::move(edits));
+  }
+  std::string next(std::max(old.payload.size(), offset + bytes.size()), '\0');
+  std::ranges::copy(old.payload, next.data());
+  std::ranges::copy(bytes, next.data() + offset);
+  return Change::Put({Kind::kString, old.expires_ms, std::move(next)});
+}
+
+Change EditString(const ValueView& old, Value next) {
+  if (next.payload == old.payload) return Change::None();
+  if (old.payload.size() < kInPartsBytesMin) return Change::Put(std::move(next));
+  auto edits = EditsBetween(old.payload, next.payload, next.payload.size() / 2);
+  return edits.has_value() ? Change::Elements(old, *std::move(edits))
+                           : Change::Put(std::move(next));
+}
+
+}  // namespace kindred

@@ -1,0 +1,32 @@
+#ifndef KINDRED_WAL_LOG_FILE_SYSTEM_H_
+#define KINDRED_WAL_LOG_FILE_SYSTEM_H_
+
+// RocksDB's own file system, but for its write-ahead logs: behind what is written they are filled
+// with zeros, so that what comes next overwrites blocks that are there. The sync of a file that has
+// grown has to write the file's inode as well, one more trip to the disk, and to reserve the blocks
+// by fallocate does not spare it that. On ext4, 4 KiB and fdatasync, medians of 1500 (2026-11-22):
+//
+//   appended 209 us    reserved by fallocate 201-210 us    overwriting zeros 133 us
+//
+// The zeros are nothing new to RocksDB's reader: it takes a header of zeros for the end of what was
+// written to its block, and goes on to the next, so that a log that was not closed ends there. A
+// log that is closed is cut to what was written.
+//
+// Threads: as RocksDB's.
+
+#include <rocksdb/env.h>
+
+#include <cstddef>
+
+namespace kindred {
+
+// Zeros are written up to the next multiple of this. A log's size is one, too, so that it never
+// ends within a block of RocksDB's (32 KiB).
+inline constexpr size_t kLogAheadBytes = size_t{256} << 10;
+
+// Lives as long as the process.
+rocksdb::Env* LogAheadEnv();
+
+}  // namespace kindred
+
+#endif  // KINDRED_WAL_LOG_FILE_SYSTEM_H_

@@ -1,0 +1,46 @@
+#include "wal/log_writer.h"
+
+#include <cstdint>
+
+#include "wal/log_format.h"
+
+namespace kindred {
+
+namespace {
+
+void AppendLittleEndian(uint32_t number, size_t bytes, std::string* out) {
+  for (size_t i = 0; i < bytes; ++i) out->push_back(static_cast<char>(number >> (8 * i)));
+}
+
+FragmentType TypeOf(bool first, bool last) {
+  if (first) return last ? FragmentType::kFull : FragmentType::kFirst;
+  return last ? FragmentType::kLast : FragmentType::kMiddle;
+}
+
+}  // namespace
+
+std::string LogWriter::Append(std::string_view group) {
+  std::string out;
+  bool first = true;
+  bool last = false;
+  while (!last) {
+    if (position_ + kFragmentHeaderBytes > kLogBlockBytes) {
+      out.append(kLogBlockBytes - position_, '\0');
+      position_ = 0;
+    }
+    const size_t room = kLogBlockBytes - position_ - kFragmentHeaderBytes;
+    const std::string_view data = group.substr(0, room);
+    group.remove_prefix(data.size());
+    last = group.empty();
+    const FragmentType type = TypeOf(first, last);
+    AppendLittleEndian(FragmentChecksum(type, data), 4, &out);
+    AppendLittleEndian(static_cast<uint32_t>(data.size()), 2, &out);
+    out.push_back(static_cast<char>(type));
+    out.append(data);
+    position_ += kFragmentHeaderBytes + data.size();
+    first = false;
+  }
+  return out;
+}
+
+}  // namespace kindred

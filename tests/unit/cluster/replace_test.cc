@@ -1,0 +1,116 @@
+// How members take a node in the place of one that is gone (cluster/members_join.cc).
+#include <string>
+
+#include "tests/fixtures/node_fixture.h"
+
+namespace kindred {
+namespace {
+
+constexpr Peer kOther = 1, kGone = 2;
+
+class ReplaceTest : public NodeFixture {
+ protected:
+  // With a third peer, who wants to join. This node has the lowest id: it runs joins.
+  void StartWithout(Peer gone) {
+    before_peer_ids_ = 'c';
+    Start(3);
+    ASSERT_LT(shared_->cluster().self_id(), peer_ids_[0]);
+    node_->OnLinkDown(gone, now_ms_);
+    node_->outbox() = {};
+    fresh_ = InfoAt(7050);
+    fresh_.id = std::string(40, 'f');
+    joiner_ = shared_->cluster().PeerOf(fresh_.id);
+  }
+  void Ask(const std::string& replaces) {
+    node_->OnMessage(joiner_, 99, JoinAsk{5, fresh_, replaces}, now_ms_);
+  }
+  std::string Told() {
+    for (const Outbox::Answer& answer : ServeDisk().answers) {
+      const auto* tell = std::get_if<JoinTell>(&answer.message);
+      if (tell != nullptr && answer.link == 99) return tell->error.empty() ? "ok" : tell->error;
+    }
+    return "nothing";
+  }
+  // The members hear of who takes its place before anybody goes by that.
+  void Agree() {
+    const auto forwards = Sent<Forward>();
+    ASSERT_EQ(forwards.size(), 1u);
+    const std::string& next = forwards[0].second.commands.at(0).args.at(2);
+    const std::string reply = "$" + std::to_string(next.size()) + "\r\n" + next + "\r\n";
+    Answer(forwards[0].first, Forwarded{forwards[0].second.id, Outcome::kDone, reply});
+  }
+  void Pass(uint64_t ms) {
+    for (; ms > 0; ms -= 10) node_->OnTick(now_ms_ += 10);
+  }
+
+  NodeInfo fresh_;
+  Peer joiner_ = 0;
+};
+
+TEST_F(ReplaceTest, OnlyWhoIsGoneCanBeReplaced) {
+  StartWithout(kGone);
+  Ask(peer_ids_[0]);
+  EXPECT_NE(Told().find("is alive"), std::string::npos);
+  Ask("0123");
+  EXPECT_EQ(Told(), "it has no node 0123");
+  Ask("");
+  EXPECT_EQ(Told(), "nothing") << "it is at no member's address, and joins as one more";
+  EXPECT_TRUE(Sent<Freeze>().empty()) << "the members agree on that first";
+}
+
+TEST_F(ReplaceTest, WhoStillReachesItHasAWord) {
+  StartWithout(kGone);
+  Ask(peer_ids_[1].substr(0, 8));
+  const auto freezes = Sent<Freeze>();
+  ASSERT_EQ(freezes.size(), 1u);
+  EXPECT_EQ(freezes[0].first, kOther);
+  EXPECT_EQ(freezes[0].second.gone, peer_ids_[1]);
+  Answer(kOther, Frozen{freezes[0].second.id, 3, true});
+  EXPECT_NE(Told().find("may not be gone yet; try again"), std::string::npos);
+}
+
+TEST_F(ReplaceTest, TakesItsPlaceWhenItsLeasesHaveEnded) {
+  StartWithout(kGone);
+  const ReplicaSet before = shared_->cluster().view()->ReplicasOf(0);
+  Ask(peer_ids_[1]);
+  Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3, false});
+  Pass(140);
+  EXPECT_TRUE(Sent<Forward>().empty());
+  Pass(20);
+  Agree();
+  const auto installs = Sent<Install>();
+  ASSERT_EQ(installs.size(), 1u);
+  Answer(kOther, Installed{installs[0].second.id, 4});
+  EXPECT_EQ(Told(), "ok");
+  const auto view = shared_->cluster().view();
+  EXPECT_FALSE(view->IsMember(kGone));
+  EXPECT_TRUE(view->IsFilling(joiner_));
+  EXPECT_EQ(view->ReplicasOf(0).epoch(), before.epoch()) << "what is on its way goes on";
+}
+
+TEST_F(ReplaceTest, WhoHasTheAddressOfTheGoneOneIsTakenForIt) {
+  StartWithout(kGone);
+  fresh_.peer_port = InfoAt(7003).peer_port;
+  Ask("");
+  const auto freezes = Sent<Freeze>();
+  ASSERT_EQ(freezes.size(), 1u);
+  EXPECT_EQ(freezes[0].second.gone, peer_ids_[1]);
+}
+
+// It does not know yet that it is no member any more.
+TEST_F(ReplaceTest, NobodyHeedsTheOldNode) {
+  StartWithout(kGone);
+  Ask(peer_ids_[1]);
+  Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3, false});
+  Pass(160);
+  Agree();
+  ServeDisk();
+  DigestAsk ask;
+  Receive(kGone, ask);
+  EXPECT_TRUE(ServeDisk().answers.empty());
+  Receive(kOther, ask);
+  EXPECT_FALSE(ServeDisk().answers.empty());
+}
+
+}  // namespace
+}  // namespace kindred

@@ -1,0 +1,218 @@
+#include "maintenance/evictor.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "state/room.h"
+#include "store/keys.h"
+#include "tests/fixtures/node_fixture.h"
+
+namespace kindred {
+namespace {
+
+using By = EvictionSettings::By;
+using Room = Eviction::Room;
+
+class EvictorTest : public NodeFixture {
+ protected:
+  static constexpr size_t kValueBytes = 930;
+  static constexpr size_t kKeyBytes = 1000;  // about what one counts for
+
+  void Pass(uint64_t ms) {
+    for (const uint64_t until_ms = now_ms_ + ms; now_ms_ < until_ms;) {
+      now_ms_ += 5;
+      node_->OnTick(now_ms_);
+      while (!ServeDisk().scans.empty()) {
+      }
+    }
+  }
+  void Limit(size_t keys, By by, bool only_volatile = false) {
+    EvictionSettings settings;
+    settings.bytes_max = keys * kKeyBytes;
+    settings.by = by;
+    settings.only_volatile = only_volatile;
+    shared_->eviction().Set(settings);
+  }
+  void Fill(const std::string& prefix, size_t count, const Words& options = {}) {
+    for (size_t i = 0; i < count; ++i) {
+      Words words{"set", prefix + std::to_string(i), std::string(kValueBytes, 'v')};
+      words.insert(words.end(), options.begin(), options.end());
+      Run(words);
+    }
+  }
+  size_t CountOf(const std::string& prefix, size_t count) {
+    size_t found = 0;
+    for (size_t i = 0; i < count; ++i) {
+      found += Run({"exists", prefix + std::to_string(i)}).integer == 1 ? 1 : 0;
+    }
+    return found;
+  }
+  Eviction& eviction() { return shared_->eviction(); }
+};
+
+TEST_F(EvictorTest, AsManyKeysGoAsAreTooMany) {
+  Start(1);
+  Fill("k", 1000);
+  Limit(500, By::kTime);
+  Pass(1000);
+  EXPECT_LE(eviction().kept_bytes(), 500 * kKeyBytes);
+  EXPECT_GE(eviction().kept_bytes(), 495 * kKeyBytes);
+  EXPECT_EQ(CountOf("k", 1000) + eviction().evicted_keys(), 1000u);
+  EXPECT_EQ(eviction().room(), Room::kSome);
+}
+
+TEST_F(EvictorTest, KeysThatWereUsedLatelyStay) {
+  Start(1);
+  Limit(1000, By::kTime);
+  Pass(100);
+  Fill("old", 400);
+  Fill("hot", 100);
+  for (int i = 0; i < 20; ++i) {
+    Pass(200);
+    EXPECT_EQ(CountOf("hot", 100), 100u);  // which is no use of them
+    for (int j = 0; j < 100; ++j) Run({"get", "hot" + std::to_string(j)});
+    Fill("new" + std::to_string(i) + ".", 100);
+  }
+  EXPECT_EQ(CountOf("old", 400), 0u);
+  EXPECT_GE(CountOf("new19.", 100), 95u);
+}
+
+TEST_F(EvictorTest, KeysThatAreUsedOftenStay) {
+  Start(1);
+  Limit(1000, By::kFrequency);
+  Pass(100);
+  Fill("often", 100);
+  for (int i = 0; i < 300; ++i) {
+    for (int j = 0; j < 100; ++j) Run({"get", "often" + std::to_string(j)});
+  }
+  Fill("once", 3000);
+  Pass(1000);
+  EXPECT_EQ(CountOf("often", 100), 100u);
+  EXPECT_LE(CountOf("once", 3000), 900u);
+}
+
+TEST_F(EvictorTest, OfVolatileKeysThoseThatExpireNextGoFirst) {
+  Start(1);
+  Fill("stays", 100);
+  Fill("soon", 100, {"ex", "1000"});
+  Fill("late", 100, {"ex", "2000"});
+  Limit(250, By::kExpiry, true);
+  Pass(500);
+  EXPECT_EQ(CountOf("stays", 100), 100u);
+  EXPECT_EQ(CountOf("late", 100), 100u);
+  EXPECT_GE(CountOf("soon", 100), 40u);
+  EXPECT_LE(CountOf("soon", 100), 50u);
+}
+
+TEST_F(EvictorTest, WithoutVolatileKeysNothingGoesAndThereIsNoRoom) {
+  Start(1);
+  Fill("stays", 100);
+  for (By by : {By::kTime, By::kFrequency, By::kRandom, By::kExpiry}) {
+    Limit(50, by, true);
+    Pass(300);
+    EXPECT_EQ(eviction().room(), Room::kNone);
+    EXPECT_EQ(CountOf("stays", 100), 100u);
+  }
+  // One that expires is found though none was there before.
+  for (int i = 0; i < 60; ++i) Run({"expire", "stays" + std::to_string(i), "1000"});
+  Pass(300);
+  EXPECT_EQ(eviction().room(), Room::kSome);
+  EXPECT_LE(CountOf("stays", 100), 50u);
+}
+
+TEST_F(EvictorTest, WithoutEvictionThereIsRoomAgainWhenSomethingWasDeleted) {
+  Start(1);
+  Fill("k", 100);
+  Limit(99, By::kNothing);
+  Pass(200);
+  EXPECT_EQ(eviction().room(), Room::kNone);
+  Run({"del", "k1"});
+  Run({"del", "k2"});
+  Pass(10);
+  EXPECT_EQ(eviction().room(), Room::kSome);
+  Limit(0, By::kNothing);
+  Fill("more", 100);
+  Pass(10);
+  EXPECT_EQ(eviction().room(), Room::kSome);
+  EXPECT_EQ(eviction().evicted_keys(), 0u);
+}
+
+TEST_F(EvictorTest, WithoutEvictionRoomComesAndGoesBetweenTicks) {
+  Start(1);
+  Limit(100, By::kNothing);
+  Pass(200);
+  Fill("k", 101);
+  EXPECT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kNone);
+  Pass(10);
+  Run({"del", "k1", "k2", "k3"});
+  EXPECT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kSome);
+  Fill("k", 101);
+  Limit(200, By::kNothing);
+  EXPECT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kSome);
+}
+
+TEST_F(EvictorTest, AWriteWithoutRoomWaitsForTheSweepOfExpiredKeys) {
+  Start(1);
+  Limit(100, By::kNothing);
+  Pass(205);  // a sweep has just been
+  Fill("k", 101, {"px", "10"});
+  Pass(20);
+  ASSERT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kNone);
+  EXPECT_TRUE(RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
+  Pass(5);
+  EXPECT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kSome);
+}
+
+TEST_F(EvictorTest, AReplicaWaitsForDeletionsBeforeItRefusesButNotEachTime) {
+  Start(1);
+  Fill("k", 200);
+  Limit(100, By::kNothing);
+  Pass(200);
+  EXPECT_FALSE(RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
+  RoomWait wait;
+  EXPECT_TRUE(wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_));
+  Run({"del", "k1"});
+  EXPECT_TRUE(wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_ += 10)) << "more may be on their way";
+  int waits = 0;
+  for (int refusals = 0; refusals < 100; ++refusals) {
+    for (; wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_); now_ms_ += 10) ++waits;
+  }
+  EXPECT_EQ(waits, 4);
+}
+
+TEST_F(EvictorTest, ThePageThatWasAskedForUnderAnotherPolicyIsNotUsed) {
+  Start(1);
+  Fill("k", 100, {"ex", "1000"});
+  Limit(50, By::kExpiry, true);
+  while (node_->outbox().scans.empty() || !node_->outbox().scans.back().expiry) {
+    now_ms_ += 5;
+    node_->OnTick(now_ms_);
+    if (node_->outbox().scans.empty() || !node_->outbox().scans.back().expiry) ServeDisk();
+  }
+  Limit(50, By::kTime);
+  now_ms_ += 5;
+  node_->OnTick(now_ms_);
+  Pass(500);
+  EXPECT_GE(CountOf("k", 100), 45u);
+  EXPECT_LE(CountOf("k", 100), 50u);
+}
+
+TEST_F(EvictorTest, OthersAreToldHowAKeyIsUsedHere) {
+  Start(3);
+  const std::string key = RecordKeyOf({5, 1, 0, "k"});
+  Receive(1, UseAsk{7, false, {key}});
+  const Outbox first = ServeDisk();
+  ASSERT_EQ(first.answers.size(), 1u);
+  EXPECT_EQ(std::get<UseTell>(first.answers[0].message).worth, std::vector<uint32_t>{0});
+  Pass(200);  // now it counts
+  Stripe& stripe = shared_->stripes().OfVnode(node_->view().topology().VnodeOf(5));
+  ASSERT_NE(stripe.Find(key), nullptr);
+  Receive(1, UseAsk{8, false, {key}});
+  const Outbox second = ServeDisk();
+  ASSERT_EQ(second.answers.size(), 1u);
+  EXPECT_GT(std::get<UseTell>(second.answers[0].message).worth.front(), 0u);
+}
+
+}  // namespace
+}  // namespace kindred

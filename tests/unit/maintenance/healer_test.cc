@@ -1,0 +1,125 @@
+#include "maintenance/healer.h"
+
+#include <set>
+#include <string>
+
+#include "tests/fixtures/node_fixture.h"
+#include "request/locate.h"
+
+namespace kindred {
+namespace {
+
+class HealerTest : public NodeFixture {
+ protected:
+  Counts::Number Total() {
+    std::vector<uint32_t> vnodes;
+    for (uint32_t vnode = 0; vnode < shared_->cluster().view()->topology().vnode_count(); ++vnode) {
+      vnodes.push_back(vnode);
+    }
+    return shared_->stripes().CountKeys(shared_->cluster().view()->topology(), vnodes)[0];
+  }
+  // As if an older version had written the numbers of live keys, which did not keep when they
+  // expire.
+  void ForgetTimes() {
+    Batch batch;
+    const Counts counts = store_.LoadCounts();
+    for (const auto& [where, number] : counts.all()) {
+      const Counts::Number untimed{number.keys, number.with_expiry, number.with_expiry, 0};
+      batch.counts.push_back(CountChangeOf(where.first, where.second, untimed));
+      batch.counts.back().reset = true;
+    }
+    store_.Commit(std::move(batch));
+    store_.Sync();
+  }
+  void Pass(uint64_t ms) {
+    for (; ms > 0; --ms) {
+      node_->OnTick(++now_ms_);
+      ServeDisk();
+    }
+  }
+};
+
+TEST_F(HealerTest, WhenKeysExpireIsFoundOutWhereAnOlderVersionHasNotKeptIt) {
+  Start(1);
+  for (int i = 0; i < 50; ++i) {
+    Run({"set", "key:" + std::to_string(i), "v", "pxat", std::to_string(kStartMs + 90'000)});
+  }
+  Run({"set", "stays", "v"});
+  store_.Sync();
+  ForgetTimes();
+  Start(1);
+  ASSERT_EQ(Total().MeanExpiryMs(), 0u);
+  Run({"set", "key:0", "v", "pxat", std::to_string(kStartMs + 190'000)});
+  Pass(100);
+  EXPECT_EQ(Total().keys, 51);
+  EXPECT_EQ(Total().untimed, 0);
+  EXPECT_EQ(Total().MeanExpiryMs(), kStartMs + 92'000);
+}
+
+// The test is the peers, who hold what this node does, but for one key that they lack.
+class RequestedRepairTest : public HealerTest {
+ protected:
+  void AnswerAll() {
+    const Outbox out = ServeDisk();
+    for (const auto& [peer, ask] : SentIn<DigestAsk>(out)) {
+      asked_.insert(peer);
+      DigestTell tell{ask.id, false, {}};
+      if (ask.digest != 0) tell.slots = std::vector<uint64_t>(kSlots / 8);
+      Answer(peer, tell);
+    }
+    for (const auto& [peer, ask] : SentIn<RangeAsk>(out)) {
+      RangeTell tell{ask.id, ask.ranges.front().from, {}, ""};
+      for (uint64_t i = 0; i < ask.ranges.size(); ++i) tell.ranges.push_back({i, {}});
+      Answer(peer, tell);
+    }
+    for (const auto& [peer, ask] : SentIn<Ask>(out)) {
+      Tell tell;
+      tell.id = ask.id;
+      tell.items.resize(ask.items.size());
+      Answer(peer, tell);
+    }
+  }
+  RepairReport Finished() {
+    for (int i = 0; i < 1000 && shared_->requested_repair().report().is_running; ++i) {
+      node_->OnTick(++now_ms_);
+      AnswerAll();
+    }
+    return shared_->requested_repair().report();
+  }
+
+  std::set<Peer> asked_;
+};
+
+TEST_F(RequestedRepairTest, ComparesWithAllOthersAndMendsWhatTheyLack) {
+  Start(3);
+  std::string key;
+  const uint32_t vnode = LocateKey(node_->view().topology(), "k", 0, &key);
+  Stripe& stripe = shared_->stripes().OfVnode(vnode);
+  Version version;
+  version.dot = {7, 1};
+  version.kind = Kind::kString;
+  stripe.Write(*stripe.Find(key), Put(Record(), Context(), version));
+  shared_->requested_repair().Request();
+  const RepairReport report = Finished();
+  EXPECT_FALSE(report.is_running);
+  EXPECT_EQ(asked_.size(), 2u);
+  EXPECT_EQ(report.nodes, 2u);
+  EXPECT_EQ(report.nodes_away, 0u);
+  EXPECT_EQ(report.vnodes, 16u);
+  EXPECT_EQ(report.keys, 1u);
+  EXPECT_EQ(report.differing, 2u) << "at each of them";
+  EXPECT_EQ(report.healed, 2u);
+}
+
+TEST_F(RequestedRepairTest, TellsOfThoseWhoCannotBeReached) {
+  Start(3);
+  node_->OnLinkDown(shared_->cluster().PeerOf(peer_ids_[0]), now_ms_);
+  shared_->requested_repair().Request();
+  const RepairReport report = Finished();
+  EXPECT_FALSE(report.is_running);
+  EXPECT_EQ(report.nodes, 1u);
+  EXPECT_EQ(report.nodes_away, 1u);
+}
+
+}  // namespace
+}  // namespace kindred

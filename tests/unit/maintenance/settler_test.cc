@@ -1,0 +1,199 @@
+// Letting go of dead keys; the test plays the two other replicas of every key.
+#include "maintenance/settler.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "store/keys.h"
+#include "tests/fixtures/node_fixture.h"
+#include "request/locate.h"
+
+namespace kindred {
+namespace {
+
+class SettlerTest : public NodeFixture {
+ protected:
+  static constexpr uint64_t kAfterMs = 2000, kRestMs = 500;
+
+  void SetUp() override {
+    settings_.settle_after_ms = kAfterMs;
+    settings_.settle_rest_ms = kRestMs;
+    settings_.suspect_after_ms = 60'000;  // the others say nothing meanwhile
+    Start(3);
+    for (int i = 0; key_.empty(); ++i) {
+      const std::string key = "key" + std::to_string(i);
+      if (node_->RouteOf(key) == kSelf) key_ = key;
+    }
+    vnode_ = LocateKey(node_->view().topology(), key_, 0, &record_key_);
+  }
+
+  void Pass(uint64_t ms) {
+    now_ms_ += ms;
+    node_->OnTick(now_ms_);
+  }
+  size_t Stored() {
+    store_.Sync();
+    return store_.Scan({Column::kRecords, {}, {}}).size();
+  }
+  // The key has been deleted, as all replicas know: the copy comes from one of them.
+  void Bury(uint64_t time = 5) {
+    Version tombstone;
+    tombstone.dot = {9, TimeOfMs(kStartMs) + time};
+    Receive(1, Replicate{0, record_key_, Put({}, {}, tombstone), TimeOfMs(now_ms_)});
+    ServeDisk();
+    Pass(1);  // takes notice
+    Pass(kAfterMs);
+  }
+  SettleAsk Asked() {
+    const auto asks = Sent<SettleAsk>();
+    EXPECT_EQ(asks.size(), 2u);
+    return asks.empty() ? SettleAsk() : asks.front().second;
+  }
+  // Both others say what they have not.
+  void Tell(const SettleAsk& ask, std::vector<uint32_t> others, uint64_t clock = 0) {
+    Answer(1, SettleTell{ask.id, {}, std::max(clock, TimeOfMs(now_ms_))});
+    Answer(2, SettleTell{ask.id, std::move(others), TimeOfMs(now_ms_)});
+  }
+
+  std::string key_, record_key_;
+  uint32_t vnode_ = 0;
+};
+
+TEST_F(SettlerTest, WhatIsDeadGoesWhenAllReplicasHaveIt) {
+  Bury();
+  const SettleAsk ask = Asked();
+  ASSERT_EQ(ask.items.size(), 1u);
+  const uint64_t ahead = TimeOfMs(now_ms_ + 10);
+  Tell(ask, {}, ahead);
+  Pass(kRestMs - 1);
+  EXPECT_EQ(Stored(), 1u);
+  Pass(1);
+  const auto told = Sent<Settle>();
+  ASSERT_EQ(told.size(), 2u);
+  EXPECT_EQ(told[0].second.items.size(), 1u);
+  EXPECT_EQ(told[0].second.fence, ahead + 1) << "above all who have said so";
+  EXPECT_EQ(Stored(), 0u);
+  EXPECT_EQ(shared_->counters().settled_keys(), 1u);
+}
+
+TEST_F(SettlerTest, WhatOneOfThemHasNotStaysAndIsAskedForAgain) {
+  Bury();
+  Tell(Asked(), {0});
+  Pass(kRestMs);
+  EXPECT_TRUE(Sent<Settle>().empty());
+  EXPECT_EQ(Stored(), 1u);
+  Pass(kAfterMs);
+  Tell(Asked(), {});
+  Pass(kRestMs);
+  EXPECT_EQ(Stored(), 0u);
+}
+
+TEST_F(SettlerTest, WhatHasChangedSinceStays) {
+  Bury();
+  Tell(Asked(), {});
+  Version later;
+  later.dot = {9, TimeOfMs(kStartMs) + 6};
+  later.kind = Kind::kString;
+  Receive(1, Replicate{0, record_key_, Put({}, {}, later), TimeOfMs(now_ms_)});
+  store_.Sync();
+  Pass(kRestMs);
+  EXPECT_EQ(Stored(), 1u);
+}
+
+TEST_F(SettlerTest, WhileAReplicaIsAwayNobodyIsAsked) {
+  const auto slot = SplitRecordKey(record_key_)->slot;
+  Stripe& stripe = shared_->stripes().OfVnode(vnode_);
+  stripe.EndCount(stripe.digests().BeginCount(slot), slot);
+  node_->OnLinkDown(2, now_ms_);
+  Bury();
+  EXPECT_TRUE(Sent<SettleAsk>().empty());
+  EXPECT_EQ(Stored(), 1u);
+  EXPECT_TRUE(stripe.digests().Of(slot).has_value()) << "the others can go on comparing";
+}
+
+TEST_F(SettlerTest, WhoIsAwayHoldsTheFloorUntilItHasGotAll) {
+  EXPECT_FALSE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+  node_->OnLinkDown(2, now_ms_);
+  const uint64_t died_ms = now_ms_;
+  Bury();
+  auto floor = OldestFloor(shared_->floors(), shared_->stripes(), node_->view());
+  ASSERT_TRUE(floor.has_value());
+  EXPECT_EQ(floor->by, Peer{2});
+  EXPECT_NEAR(static_cast<double>(floor->at_ms), static_cast<double>(died_ms), 1);
+  for (uint32_t lane = 0; lane < settings_.loops; ++lane) node_->OnLinkUp(2, now_ms_);
+  floor = OldestFloor(shared_->floors(), shared_->stripes(), node_->view());
+  ASSERT_TRUE(floor.has_value());
+  EXPECT_FALSE(floor->by.has_value()) << "it is on its way";
+  Bury(6);
+  Tell(Asked(), {});
+  Pass(kRestMs);
+  EXPECT_FALSE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+}
+
+TEST_F(SettlerTest, WhereNothingDeadIsLeftNobodyHoldsAFloor) {
+  const auto slot = SplitRecordKey(record_key_)->slot;
+  SlotDigests& digests = shared_->stripes().OfVnode(vnode_).digests();
+  const auto [first, last] = shared_->cluster().view()->topology().SlotsOf(vnode_);
+  for (uint16_t each = first; each <= last; ++each)
+    digests.EndCount(digests.BeginCount(each), each);
+  node_->OnLinkDown(2, now_ms_);
+  Bury();
+  ASSERT_TRUE(digests.MayHaveDead(slot));
+  EXPECT_TRUE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+  Version later;
+  later.dot = {9, TimeOfMs(kStartMs) + 6};
+  later.kind = Kind::kString;
+  Context seen;
+  seen.Add({9, TimeOfMs(kStartMs) + 5});
+  const Record written = Put({}, seen, later);
+  Receive(1, Replicate{0, record_key_, written, TimeOfMs(now_ms_)});
+  EXPECT_FALSE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+}
+
+TEST_F(SettlerTest, WhoLacksItAgainAndAgainHoldsTheFloor) {
+  Bury();
+  for (int tries = 0; tries < 5; ++tries) {
+    EXPECT_FALSE(OldestFloor(shared_->floors(), shared_->stripes(), node_->view()).has_value());
+    Tell(Asked(), {0});
+    Pass(kRestMs);
+    Pass(kAfterMs);
+  }
+  const auto floor = OldestFloor(shared_->floors(), shared_->stripes(), node_->view());
+  ASSERT_TRUE(floor.has_value());
+  EXPECT_EQ(floor->by, Peer{2});
+}
+
+TEST_F(SettlerTest, AReplicaSaysWhatItHasNot) {
+  Receive(1, SettleAsk{7, {{record_key_, 123}}, TimeOfMs(now_ms_), 0});
+  const Outbox out = ServeDisk();
+  ASSERT_EQ(out.answers.size(), 1u);
+  const auto& tell = std::get<SettleTell>(out.answers[0].message);
+  EXPECT_EQ(tell.others, std::vector<uint32_t>{0});
+  EXPECT_GE(tell.clock, TimeOfMs(now_ms_));
+}
+
+// One has told of the key before another let go of it.
+TEST_F(SettlerTest, AReadLeavesOutWhatMayHaveBeenBuriedSince) {
+  consistency_.read = Level::All();
+  std::string reply;
+  Submit({"GET", key_}, &reply);
+  const auto asks = Sent<Ask>();
+  ASSERT_EQ(asks.size(), 2u);
+  Version dead;
+  dead.dot = {9, TimeOfMs(kStartMs) + 5};
+  dead.kind = Kind::kString;
+  kindred::Tell old = Same(asks[0].second.id), settled = Same(asks[0].second.id);
+  old.items[0].same = false;
+  old.items[0].record = Put({}, {}, dead);
+  old.clock = TimeOfMs(now_ms_);
+  settled.clock = TimeOfMs(now_ms_ + 1);
+  settled.fence = old.clock + 1;
+  Answer(asks[0].first, old);
+  Answer(asks[1].first, settled);
+  EXPECT_EQ(Sent<Ask>().size(), 2u) << "it begins anew";
+}
+
+}  // namespace
+}  // namespace kindred

@@ -1,0 +1,69 @@
+// Commands that go to another node, their keys' primary, and come back, as they have not been run
+// there: they are sent once more, and those on one key in their order.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/fixtures/group_fixture.h"
+
+namespace kindred {
+namespace {
+
+class ForwardedTwoOnOneKey : public ThreeNodesGroups {
+ protected:
+  void SetUp() override {
+    settings_.suspect_after_ms = 10'000;
+    StartWithTagOf(1);
+    std::string reply;
+    for (const char* command : {"INCR", "DECR"}) Submit({command, tag_ + "a"}, &reply);
+    for (const auto& [peer, forward] : Sent<Forward>()) sent_.push_back(forward.id);
+    ASSERT_EQ(sent_.size(), 2u);
+  }
+  // The primary has lost the key to another, and has not run the command. What follows: replies,
+  // and a word for each that is sent again.
+  std::string NotHere(uint64_t id) { return After(id, Outcome::kNotHere, ""); }
+  std::string After(uint64_t id, Outcome outcome, std::string reply) {
+    Forwarded answer;
+    answer.id = id;
+    answer.outcome = outcome;
+    answer.reply = std::move(reply);
+    answer.clock = TimeOfMs(now_ms_);
+    Answer(1, answer);
+    const Outbox out = ServeDisk();
+    std::string what;
+    for (const Outbox::Reply& each : out.replies) what += each.bytes;
+    for (const auto& [peer, forward] : SentIn<Forward>(out)) {
+      what += forward.commands.front().args.front() + " ";
+    }
+    return what;
+  }
+  std::vector<uint64_t> sent_;  // questions
+  const std::string refused_ = "-NOQUORUM 0 of 2 replicas answered; nothing was done\r\n";
+};
+
+TEST_F(ForwardedTwoOnOneKey, BothGoAgainOnceBothAreBack) {
+  EXPECT_EQ(NotHere(sent_[0]), "") << "the other one may have been run";
+  EXPECT_EQ(NotHere(sent_[1]), "INCR DECR ");
+}
+
+TEST_F(ForwardedTwoOnOneKey, TheyKeepTheirOrderWhicheverIsBackFirst) {
+  EXPECT_EQ(NotHere(sent_[1]), "");
+  EXPECT_EQ(NotHere(sent_[0]), "INCR DECR ");
+}
+
+TEST_F(ForwardedTwoOnOneKey, TheFirstComesTooLateIfTheOtherOneHasBeenRun) {
+  EXPECT_EQ(NotHere(sent_[0]), "");
+  EXPECT_EQ(After(sent_[1], Outcome::kDone, ":-1\r\n"), refused_ + ":-1\r\n");
+}
+
+TEST_F(ForwardedTwoOnOneKey, WhatIsNewGoesBehindThem) {
+  EXPECT_EQ(NotHere(sent_[0]), "");
+  std::string reply;
+  Submit({"APPEND", tag_ + "a", "0"}, &reply);
+  EXPECT_EQ(Sent<Forward>().size(), 0u);
+  EXPECT_EQ(NotHere(sent_[1]), "INCR DECR APPEND ");
+}
+
+}  // namespace
+}  // namespace kindred

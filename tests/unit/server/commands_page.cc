@@ -1,0 +1,218 @@
+#include "tests/unit/server/commands_page.h"
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "command/syntax.h"
+#include "fmt/format.h"
+#include "session/session_command.h"
+#include "server/command_families.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kHead = R"(# Commands
+
+<!-- Made from the command rows in src/: `KINDRED_WRITE=1 unit_server` writes it anew. -->
+
+Replies and error texts are those of Redis 7.2, in RESP2 and RESP3. Where Kindred does something else, the
+line says so after **Here:**. [Several keys at once](compatibility.md#transactions-and-multi-key-commands) and
+[what is missing](compatibility.md#differences-from-redis) have pages of their own.
+
+| face | what commands see |
+| --- | --- |
+| plain (`port`) | all keys of the cluster, from any node, in 16 databases |
+| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served; only a client with an [old slot map](compatibility.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
+
+What stands in `[]` may be left out, of what stands in `<>` one is needed, and `...` is more of the
+same. `HELP` behind a name that has subcommands explains them: `CLIENT HELP`, `DEBUG HELP`.
+)";
+
+constexpr std::string_view kOfThisNode = "Of the node that is asked, not of the cluster.";
+constexpr std::string_view kNothingToSwitch =
+    "Changes nothing, as every node answers for every slot.";
+constexpr std::string_view kReadsAnywhere =
+    "Reads are as consistent at a replica as at the master, with or without `READONLY`.";
+constexpr std::string_view kForAllNodes = "Holds for the whole cluster.";
+constexpr std::string_view kTimes =
+    "A command's time ends when its answer may leave, so other nodes and the disk are part of it.";
+constexpr std::string_view kNothingLeft =
+    "Does nothing: what was answered is on the disk already, unless `appendfsync` says otherwise.";
+
+constexpr CommandDifference kDifferences[] = {
+    {"acl|deluser", kForAllNodes},
+    {"acl|load", "Makes the file's users the whole cluster's."},
+    {"acl|setuser", kForAllNodes},
+    {"asking", kNothingToSwitch, true},
+    {"bgrewriteaof", kNothingLeft, true},
+    {"bgsave", kNothingLeft, true},
+    {"client|kill", kOfThisNode},
+    {"client|list", kOfThisNode},
+    {"client|unblock", "No command blocks, so there is nobody to unblock."},
+    {"client|no-touch",
+     "Shows in `CLIENT LIST`, but to eviction what is read is used all the same."},
+    {"cluster|count-failure-reports", "Nodes do not report each other, so there are none."},
+    {"cluster|meet", "Has this node, which runs alone and is empty, join the other's cluster.",
+     true},
+    {"config|set",
+     "Changes this node only, but `requirepass` and `colocate` the whole cluster. `colocate` "
+     "changes "
+     "while no key would get another slot by it."},
+    {"dbsize", "Asks one live replica of each range for its count."},
+    {"debug", "`OBJECT`, `SLEEP` and `SET-ACTIVE-EXPIRE`.", true},
+    {"del", "With several nodes keys are deleted one by one."},
+    {"dump", "The payload is that of Redis 7, so that keys can be carried over both ways."},
+    {"flushall", "Frees no space on the disk by itself."},
+    {"flushdb", "Frees no space on the disk by itself."},
+    {"info", kOfThisNode},
+    {"keys", "Reads a majority of each range, so it costs more."},
+    {"lastsave", "Returns the time, as whatever was answered is saved.", true},
+    {"latency|histogram", kTimes},
+    {"mget",
+     "Returns the string values of one or more keys. With several nodes these are no snapshot.",
+     true},
+    {"module|list", "There are none."},
+    {"monitor", kOfThisNode},
+    {"mset",
+     "Sets one or more keys. With several nodes these are several writes, not an atomic one.",
+     true},
+    {"object|encoding", "Says what Redis would say of the same bytes."},
+    {"object|freq", "As the node knows it that answers."},
+    {"object|idletime",
+     "As the node knows it that answers; 0 where there is neither a `maxmemory` nor a policy."},
+    {"readonly", kReadsAnywhere, true},
+    {"readwrite", kReadsAnywhere, true},
+    {"publish", "On the cluster face it returns how many of the node's own clients got it."},
+    {"restore", "Takes the payloads of Redis 7."},
+    {"swapdb", "All nodes have to be up, and no data may be moving."},
+    {"role", "Always a master without replicas."},
+    {"save", "Syncs what was written until now, whatever `appendfsync` says.", true},
+    {"scan", "Reads a majority of each range, so it costs more."},
+    {"set", "`IFEQ` is Valkey's: it writes if the value is the one to compare with."},
+    {"shutdown", "Ends this node in an orderly way. Nothing is lost by `NOSAVE`.", true},
+    {"slowlog|get", kTimes},
+    {"unlink", "The same as `DEL`.", true},
+    {"wait",
+     "Returns at once how many replicas beside one have every write that was answered: W - 1.",
+     true},
+    {"waitaof",
+     "Returns at once 1 and W - 1, as an answered write is synced on W nodes; with another "
+     "`appendfsync` than `always` 0 and 0.",
+     true},
+    {"watch", "On the cluster face all keys have to be of one slot."},
+};
+
+constexpr std::string_view kRefusedHead = R"(
+## Refused
+
+These are known, and answered with an error that says why: Kindred's nodes see to slots, primaries
+and replicas themselves, databases keep their numbers, and there are no modules.
+
+)";
+
+constexpr std::string_view kRefusedCommands[] = {"failover",      "module|load", "module|loadex",
+                                                 "module|unload", "replicaof",   "slaveof"};
+
+using Rows = std::vector<const CommandRow*>;
+
+// Redis's own versions begin with 1.0.
+bool IsKindredsOwn(const CommandRow& row) { return row.since.starts_with("0."); }
+
+// What cannot be run, as only its subcommands can, and what the page's head tells once for all.
+bool IsLeftOut(const CommandTable& commands, const CommandRow& row) {
+  const bool is_container = !commands.SubcommandsOf(row).empty() && !row.ArityFits(1);
+  return is_container || row.name.ends_with("|help");
+}
+
+std::string TitleOf(const CommandRow& row) {
+  if (IsKindredsOwn(row)) return "Kindred's own";
+  std::string title(row.group);
+  title[0] = absl::ascii_toupper(title[0]);
+  return title;
+}
+
+// Kindred's own commands come first, then one group after the other.
+bool StandsBefore(const CommandRow* a, const CommandRow* b) {
+  const auto place = [](const CommandRow* row) {
+    const bool is_own = IsKindredsOwn(*row);
+    return std::tuple(!is_own, is_own ? std::string_view() : row->group, row->name);
+  };
+  return place(a) < place(b);
+}
+
+// Of a table's cell, where a bar ends also what is code.
+std::string Code(const std::string& text) {
+  return "`" + absl::StrReplaceAll(text, {{"|", "\\|"}}) + "`";
+}
+
+// A sentence of Redis's, which mark with "!" what its own pages shall not link.
+std::string Sentence(std::string_view text) {
+  std::string sentence = absl::StrReplaceAll(
+      std::string(text), {{"|", "\\|"}, {"<", "\\<"}, {"*", "\\*"}, {"`!", "`"}});
+  if (!sentence.ends_with('.')) sentence += ".";
+  return sentence;
+}
+
+std::string WhatItDoes(const CommandRow& row) {
+  const auto* const difference =
+      std::find_if(std::begin(kDifferences), std::end(kDifferences),
+                   [&row](const CommandDifference& one) { return one.name == row.name; });
+  const bool differs = difference != std::end(kDifferences);
+  std::vector<std::string> sentences;
+  if (!row.summary.empty() && !(differs && difference->is_all)) {
+    sentences.push_back(Sentence(row.summary));
+  }
+  if (differs) sentences.push_back(fmt::format("**Here:** {}", difference->text));
+  if (!row.replaced_by.empty()) {
+    sentences.push_back("Deprecated: better " + Sentence(row.replaced_by));
+  }
+  return absl::StrJoin(sentences, " ");
+}
+
+std::string Tables(const Rows& rows) {
+  std::string tables, title;
+  for (const CommandRow* row : rows) {
+    if (title != TitleOf(*row)) {
+      title = TitleOf(*row);
+      tables += "\n## " + title + "\n\n| command | what it does |\n| --- | --- |\n";
+    }
+    tables += fmt::format("| {} | {} |\n", Code(SyntaxOf(*row)), WhatItDoes(*row));
+  }
+  return tables;
+}
+
+std::string Names(const Rows& rows) {
+  return absl::StrJoin(rows, ", ", [](std::string* out, const CommandRow* row) {
+    out->append(Code(TypedName(*row)));
+  });
+}
+
+}  // namespace
+
+std::span<const CommandDifference> CommandDifferences() { return kDifferences; }
+
+bool IsRefused(const CommandRow& row) {
+  const std::span<const SessionCommand> admin = ClusterAdminCommands();
+  return std::find(std::begin(kRefusedCommands), std::end(kRefusedCommands), row.name) !=
+             std::end(kRefusedCommands) ||
+         std::any_of(admin.begin(), admin.end(),
+                     [&row](const SessionCommand& one) { return one.row.name == row.name; });
+}
+
+std::string CommandsPage(const CommandTable& commands) {
+  Rows listed, refused;
+  for (const CommandRow* row : commands.rows()) {
+    if (!IsLeftOut(commands, *row)) (IsRefused(*row) ? refused : listed).push_back(row);
+  }
+  std::sort(listed.begin(), listed.end(), StandsBefore);
+  std::sort(refused.begin(), refused.end(), StandsBefore);
+  return fmt::format("{}{}{}{}\n", kHead, Tables(listed), kRefusedHead, Names(refused));
+}
+
+}  // namespace kindred

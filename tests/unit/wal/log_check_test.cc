@@ -1,0 +1,167 @@
+#include "wal/log_check.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <vector>
+
+#include "wal/log_reader.h"
+#include "wal/log_writer.h"
+#include "tests/fixtures/store_fixture.h"
+
+namespace kindred {
+namespace {
+
+std::string BytesOfFile(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+// A group with one change after its note, as the log has it.
+std::string Group(uint64_t sequence, bool synced_before, size_t bytes = 100) {
+  std::string group;
+  for (int i = 0; i < 8; ++i) group.push_back(static_cast<char>(sequence >> (8 * i)));
+  group += std::string("\1\0\0\0", 4) + "\3\1";
+  group += synced_before ? kAllSyncedBefore : kMaybeNotSyncedBefore;
+  return group + std::string(bytes, 'v');
+}
+
+class LogCheck : public testing::Test {
+ protected:
+  // Writes a log of groups; returns where each begins.
+  std::vector<size_t> Write(int number, const std::vector<std::string>& groups) {
+    std::ofstream file(PathOf(number), std::ios::binary);
+    std::vector<size_t> begins;
+    LogWriter writer;
+    for (const std::string& group : groups) {
+      begins.push_back(static_cast<size_t>(file.tellp()));
+      file << writer.Append(group);
+    }
+    return begins;
+  }
+  void Damage(int number, size_t offset) {
+    std::fstream file(PathOf(number), std::ios::binary | std::ios::in | std::ios::out);
+    file.seekp(static_cast<std::streamoff>(offset));
+    file.put('#');
+  }
+  std::string PathOf(int number) const {
+    return directory_ / ("00000" + std::to_string(number) + ".log");
+  }
+  std::vector<LogDamage> Find(uint64_t first_number = 0) {
+    auto damage = FindLogDamage(directory_.path(), first_number);
+    EXPECT_TRUE(damage.ok());
+    return *damage;
+  }
+
+  TemporaryDirectory directory_;
+};
+
+TEST_F(LogCheck, WholeLogsAreWhole) {
+  Write(1, {Group(10, true), Group(11, true, 100'000)});
+  Write(2, {Group(12, true)});
+  EXPECT_TRUE(Find().empty());
+}
+
+TEST_F(LogCheck, AGroupThatWasSyncedAndIsNotWholeIsDamage) {
+  const auto begins = Write(1, {Group(10, true), Group(11, true), Group(12, true)});
+  Damage(1, begins[1] + 50);
+  ASSERT_EQ(Find().size(), 1u);
+  EXPECT_EQ(Find()[0].path, PathOf(1));
+  EXPECT_EQ(Find()[0].offset, begins[1]);
+  EXPECT_EQ(Find()[0].changes, 1u);
+}
+
+TEST_F(LogCheck, TheFirstGroupIsNoExceptionNorIsALaterLog) {
+  Write(1, {Group(10, true), Group(11, true)});
+  const auto begins = Write(2, {Group(12, true), Group(13, true)});
+  Damage(1, 50);
+  Damage(2, begins[0] + 50);
+  ASSERT_EQ(Find().size(), 2u);
+  EXPECT_EQ(Find()[1].path, PathOf(2));
+  EXPECT_EQ(Find(2).size(), 1u);
+}
+
+TEST_F(LogCheck, TheLastGroupMayBeTorn) {
+  const auto begins = Write(1, {Group(10, true), Group(11, true, 100'000)});
+  for (const size_t offset : {begins[1] + 50, begins[1] + 40'000, begins[1] + 99'000}) {
+    Write(1, {Group(10, true), Group(11, true, 100'000)});
+    Damage(1, offset);
+    EXPECT_TRUE(Find().empty()) << offset;
+  }
+}
+
+TEST_F(LogCheck, WithoutASyncLaterGroupsMayHaveSurvivedEarlierOnes) {
+  auto begins = Write(1, {Group(10, true), Group(11, false), Group(12, false)});
+  Damage(1, begins[1] + 50);
+  EXPECT_TRUE(Find().empty());
+  begins = Write(1, {Group(10, true), Group(11, false), Group(12, false), Group(13, true)});
+  Damage(1, begins[1] + 50);
+  EXPECT_EQ(Find().size(), 1u);
+}
+
+TEST_F(LogCheck, ALogThatGoesOnWhereACrashHadCutTheLastIsWhole) {
+  const auto begins = Write(1, {Group(10, true), Group(11, true), Group(12, true)});
+  Damage(1, begins[2] + 50);
+  Write(2, {Group(12, true), Group(13, true)});
+  EXPECT_TRUE(Find().empty());
+}
+
+TEST_F(LogCheck, APageOfZerosIsDamage) {
+  Write(1, {Group(10, true, 30'000), Group(11, true, 30'000), Group(12, true, 30'000),
+            Group(13, true)});
+  std::fstream file(PathOf(1), std::ios::binary | std::ios::in | std::ios::out);
+  file.seekp(kLogBlockBytes);
+  file << std::string(kLogBlockBytes, '\0');
+  file.close();
+  ASSERT_EQ(Find().size(), 1u);
+  EXPECT_EQ(Find()[0].changes, 2u);
+}
+
+// Each with a value that lies on many kinds of places of the blocks.
+TEST_F(LogCheck, WhatRocksDbWritesIsReadAndWrittenAlike) {
+  const std::string data = directory_ / "data";
+  auto store = OpenAndStart(data);
+  for (size_t i = 0; i < 60; ++i) CommitNow(*store, PutBatch("k", std::string(i * i * 37, 'v')));
+  store = nullptr;
+  ASSERT_EQ(LogsIn(data).size(), 1u);
+  const std::string log = LogsIn(data)[0].path;
+  LogReader reader(log);
+  LogWriter writer;
+  LogGroup group;
+  std::string copy;
+  uint64_t next = 0;
+  while (reader.Next(&group)) {
+    EXPECT_FALSE(reader.hole().has_value());
+    EXPECT_TRUE(next == 0 || group.sequence == next);
+    next = group.sequence + group.count;
+    copy += writer.Append(group.bytes);
+  }
+  EXPECT_TRUE(reader.status().ok());
+  EXPECT_TRUE(copy == BytesOfFile(log));
+  EXPECT_GT(copy.size(), 1'000'000u);
+}
+
+// Both logs are there if the process is killed again before the old one is removed.
+TEST_F(LogCheck, WhatRocksDbWritesBehindATornTailGoesOnWhereThatWasCutOff) {
+  const std::string data = directory_ / "data";
+  auto store = OpenAndStart(data);
+  CommitNow(*store, PutBatch("first", "v"));
+  CommitNow(*store, PutBatch("torn", std::string(100'000, 'v')));
+  store = nullptr;
+  const std::string log = LogsIn(data)[0].path;
+  std::filesystem::resize_file(log, std::filesystem::file_size(log) - 50'000);
+  const std::string torn = BytesOfFile(log);
+  store = OpenAndStart(data);
+  CommitNow(*store, PutBatch("next", "v"));
+  std::ofstream(log, std::ios::binary) << torn;
+  ASSERT_EQ(LogsIn(data).size(), 2u);
+  const auto damage = FindLogDamage(data, 0);
+  ASSERT_TRUE(damage.ok());
+  EXPECT_TRUE(damage->empty()) << damage->front().path << " " << damage->front().offset;
+}
+
+}  // namespace
+}  // namespace kindred
