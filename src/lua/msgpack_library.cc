@@ -215,15 +215,10 @@ void UnpackMap(lua_State* lua, uint64_t count, ByteReader& in) {
   }
 }
 
-// Pushes one value, also where the reader has failed.
-void UnpackValue(lua_State* lua, ByteReader& in) {
-  luaL_checkstack(lua, 5, "the data is nested too deeply");
-  LuaMeter::Of(lua).Charge(lua, 1);
-  const uint8_t mark = in.U8();
+// Not inlined, so that the frames of the recursion stay small: it goes as deep as Lua's stack.
+[[gnu::noinline]] void UnpackScalar(lua_State* lua, uint8_t mark, ByteReader& in) {
   const auto number = [&](auto value) { lua_pushnumber(lua, static_cast<lua_Number>(value)); };
   if (mark < kFixMap) return number(mark);
-  if (mark < kFixArray) return UnpackMap(lua, mark & 0xf, in);
-  if (mark < kFixText) return UnpackArray(lua, mark & 0xf, in);
   if (mark < kNil) return PushText(lua, in.Raw(mark & 0x1f));
   if (mark >= kFixNegative) return number(static_cast<int8_t>(mark));
   switch (mark) {
@@ -261,18 +256,27 @@ void UnpackValue(lua_State* lua, ByteReader& in) {
     case kText32:
     case kBytes32:
       return PushText(lua, in.Raw(in.U32()));
-    case kArray16:
-      return UnpackArray(lua, in.U16(), in);
-    case kArray32:
-      return UnpackArray(lua, in.U32(), in);
-    case kMap16:
-      return UnpackMap(lua, in.U16(), in);
-    case kMap32:
-      return UnpackMap(lua, in.U32(), in);
     default:
       in.Fail();
       return lua_pushnil(lua);
   }
+}
+
+[[gnu::noinline]] uint64_t UnpackCount(uint8_t mark, ByteReader& in) {
+  if (mark < kFixText) return mark & 0xf;
+  return mark == kArray16 || mark == kMap16 ? in.U16() : in.U32();
+}
+
+// Pushes one value, also where the reader has failed.
+void UnpackValue(lua_State* lua, ByteReader& in) {
+  luaL_checkstack(lua, 5, "the data is nested too deeply");
+  LuaMeter::Of(lua).Charge(lua, 1);
+  const uint8_t mark = in.U8();
+  const bool is_map = (mark >= kFixMap && mark < kFixArray) || mark == kMap16 || mark == kMap32;
+  const bool is_array = (mark >= kFixArray && mark < kFixText) || mark == kArray16 || mark == kArray32;
+  if (!is_map && !is_array) return UnpackScalar(lua, mark, in);
+  const uint64_t count = UnpackCount(mark, in);
+  is_map ? UnpackMap(lua, count, in) : UnpackArray(lua, count, in);
 }
 
 // Up to `limit` values from `offset`. `tells_offset`: before them where the next one begins, or -1.
