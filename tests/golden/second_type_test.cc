@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include <memory>
 
 #include "families/families.h"
 #include "command/handler_tools.h"
@@ -100,10 +101,10 @@ class SecondType : public testing::Test {
     request.args = args;
     request.consistency = &consistency_;
     request.deadline_ms = cluster_.now_ms() + 1000;
-    std::string answer = "none";
-    cluster_.Submit(node, request, [&](const std::string& reply) { answer = reply; });
+    const auto answer = std::make_shared<std::string>("none");  // it may come after the return
+    cluster_.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
     cluster_.RunUntilQuiet();
-    return answer;
+    return *answer;
   }
   // The writes that have been sent since the last call.
   std::string Sent() { return std::exchange(sent_, {}); }
