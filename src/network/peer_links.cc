@@ -70,7 +70,9 @@ void PeerLinks::FitMembers(const ClusterView& view) {
   std::erase_if(dialed_, [&view, all_linked](const Dialed& dialed) {
     if (view.members().size() <= 1) return false;
     // Who is linked to everybody needs no other way into the cluster.
-    return dialed.peer == kSelf ? all_linked : !view.IsMember(dialed.peer);
+    if (dialed.peer == kSelf) return all_linked;
+    // A node that has left still answers the commands that it was sent, and then ends the link.
+    return !view.IsMember(dialed.peer) && !dialed.link->up();
   });
 }
 
