@@ -145,6 +145,14 @@ void Primary::PassOn(Work& work, const Turn& turn) {
   End(work);
 }
 
+// What they wait for may take long at a node that has left: a part that is kept gets no verdict.
+void Primary::PassOnWaiting(const Turn& turn) {
+  const std::string epoch = std::to_string(turn.view->dealt_epoch());
+  for (const OperationPtr& operation : queues_.TakeLate(UINT64_MAX)) {
+    replier_.Answer(*operation, Outcome::kNotHere, epoch, operation->undone, turn);
+  }
+}
+
 void Primary::NeedGrant(Work& work, const Turn& turn) {
   TakeReplicas(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
@@ -309,6 +317,7 @@ void Primary::OnTick(const Turn& turn) {
     Tick(*each->second, turn);  // it may end, and others with it
     each = works_.upper_bound(number);
   }
+  if (parts_.cluster.is_replaced()) PassOnWaiting(turn);
   const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
   for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
     replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
@@ -333,6 +342,9 @@ void Primary::Tick(Work& work, const Turn& turn) {
                             turn);
   }
   if (is_kept) return;
+  // The members do not answer a node that has left, and send it no verdicts.
+  const bool is_sent = work.state == State::kWrite || work.state == State::kUnguarded;
+  if (!is_sent && parts_.cluster.is_replaced()) return PassOn(work, turn);
   const uint64_t until_ms = work.batch.front()->deadline_ms;
   if (work.state == State::kHeld && until_ms > over_ms) return LookAt(until_ms);
   if (work.answered()) {
@@ -340,11 +352,10 @@ void Primary::Tick(Work& work, const Turn& turn) {
     return End(work);
   }
   const bool asks = work.state == State::kBase || work.state == State::kCheck;
-  // The members do not answer a node that has left.
-  if ((asks || work.state == State::kGrant) && parts_.cluster.is_replaced()) return PassOn(work, turn);
   if (work.state == State::kAwaitsReplicas) {
     LookAt(turn.now_ms);
-    return Start(work, turn);
+    if (!turn.view->paused()) Start(work, turn);
+    return;
   }
   const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again);
   if (asks) LookAt(ask_at_ms);

@@ -135,6 +135,7 @@ class Primary final : private HeldGrants::Owner {
   void Start(Work& work, const Turn& turn);
   static void TakeReplicas(Work& work, const Turn& turn);
   void PassOn(Work& work, const Turn& turn);
+  void PassOnWaiting(const Turn& turn);
   void NeedGrant(Work& work, const Turn& turn);
   bool WaitsForGrant(uint64_t work) const override;
   void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) override;
@@ -152,6 +153,7 @@ class Primary final : private HeldGrants::Owner {
   void Write(Work& work, std::vector<Change> changes, const Turn& turn);
   void Evaluate(Work& work, const Turn& turn);
   void RunAgain(Work& work, const Turn& turn);
+  void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
   void GiveUpWrite(Work& work, bool taken);
   void AwaitDecision(Work& work, const Turn& turn);
   void JoinStep(const Changes::Write::Key& written, Peer from, const Standing& standing,

@@ -38,8 +38,7 @@ void Primary::LetStandIn(Work& work, const Turn& turn) {
     BeginUnguarded(work, turn).SendWithStandIns(with, unknown_.contains(work.key()), turn);
     return EvaluateUnguarded(work, turn);
   }
-  work.state = State::kAwaitsReplicas;
-  LookAt(turn.now_ms);
+  AwaitReplicas(work, turn);
 }
 
 UnguardedWrite& Primary::BeginUnguarded(Work& work, const Turn& turn) {

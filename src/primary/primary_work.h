@@ -17,7 +17,8 @@ namespace kindred {
 
   // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
   // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
-  // again, or others stand in for it; or for a tick, as nobody has taken many tries.
+  // again, or others stand in for it; or until writes are paused no longer; or for a tick, as
+// nobody has taken many tries.
   enum class WorkState : uint8_t {
     kGrant,
     kBase,

@@ -15,6 +15,12 @@ constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it wa
 }  // namespace
 
 void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
+  // Replicas that have come to the next epoch would ignore it, and its outcome would be unknown.
+  // Whoever has replaced the view and then found this primary at rest is seen here, under the lock.
+  if (turn.view->paused() || turn.view->version() != parts_.cluster.view_version()) {
+    EndRound(work);
+    return AwaitReplicas(work, turn);
+  }
   const bool alone = work.replicas.size() == 1;
   const uint64_t until =
       alone || !parts_.settings.rules.grants ? UINT64_MAX : grants_.UntilOf(work.vnode);
@@ -127,6 +133,10 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
   EndRound(work);
   DoubtBase(work);
   if (++work.tries < kTriesMax) return NeedGrant(work, turn);
+  AwaitReplicas(work, turn);
+}
+
+void Primary::AwaitReplicas(Work& work, const Turn& turn) {
   work.state = State::kAwaitsReplicas;
   LookAt(turn.now_ms);
 }
