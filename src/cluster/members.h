@@ -92,6 +92,8 @@ class Members {
   void OnMessage(Peer from, LinkId link, Frozen message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Install message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Installed message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, CleanAsk message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, CleanTell message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Filled message, const Turn& turn);
   void OnLinkUp(Peer peer, const Turn& turn);
@@ -127,6 +129,7 @@ class Members {
     // There are keys, and they move (members_change.cc).
     enum class Step : uint8_t { kNone, kAgrees, kPauses, kInstalls };
     Step step = Step::kNone;
+    std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
     bool takes_all = false;  // each member has to answer
     // Clients see the difference: who asked is answered when all members have it, or is told.
     bool is_for_all = false;
@@ -159,6 +162,7 @@ class Members {
   // --- while there are keys (members_change.cc)
   void StartChange(const Joiner& asker, Topology next, const Turn& turn);
   void GoOnWithChange(const Turn& turn);
+  bool AskWhetherClean(const Turn& turn);  // true: somebody has to answer first
   // Has all nodes agree on the successor of their topology. OnAgreed hears which one stands, maybe
   // at once. The empty topology only asks, and OnToldAgreed hears of it.
   void AgreeOn(const Topology& next, const Turn& turn);

@@ -1,6 +1,8 @@
 // How a cluster that holds keys comes to its next epoch while clients read and write
 // (topology/moves.h). Whoever runs joins runs this, too:
 //
+//   0. A member refuses an epoch that gives it vnodes until it has freed those that it gave up
+//      before (maintenance/cleaner.h), and would take no writes meanwhile. So these are waited for.
 //   1. The nodes agree on the successor of their topology: a key of the own database has the latest
 //      one, and takes none but a later one (request/internal_commands.h). If two try it at the same
 //      time one wins, and the other installs that.
@@ -33,6 +35,22 @@ constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
 constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
 
+constexpr uint8_t kCleanAskVersion = 23;  // of the peer protocol
+
+// The other members that hold a vnode by `next` and do not hold it now.
+std::set<Peer> WhoGetsVnodes(const ClusterView& view, const Topology& next) {
+  std::set<Peer> getting;
+  for (uint32_t vnode = 0; next.is_moving() && vnode < next.vnode_count(); ++vnode) {
+    for (uint16_t node : next.NextReplicasOf(vnode)) {
+      const auto index = view.topology().IndexOf(next.nodes()[node].id);
+      if (!index.has_value()) continue;  // it joins
+      const Peer peer = view.PeerOfNode(*index);
+      if (peer != kSelf && !view.ReplicasOf(vnode).Has(peer)) getting.insert(peer);
+    }
+  }
+  return getting;
+}
+
 }  // namespace
 
 void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
@@ -41,6 +59,30 @@ void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) 
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
+  if (turn.view->peer_version() >= kCleanAskVersion && parts_.settings.rules.clean_first) {
+    running_->unclean = WhoGetsVnodes(*turn.view, running_->next);
+  }
+  GoOnWithChange(turn);
+}
+
+bool Members::AskWhetherClean(const Turn& turn) {
+  std::erase_if(running_->unclean, [&](Peer peer) { return !turn.view->alive(peer); });
+  for (Peer peer : running_->unclean) {
+    turn.out->sends.push_back({peer, turn.loop, CleanAsk{running_->id}});
+  }
+  return !running_->unclean.empty();
+}
+
+void Members::OnMessage(Peer, LinkId link, CleanAsk message, const Turn& turn) {
+  turn.out->answers.push_back({link, 0, CleanTell{message.id, parts_.cluster.clean_epoch()}});
+}
+
+void Members::OnMessage(Peer from, LinkId, CleanTell message, const Turn& turn) {
+  const bool is_awaited = running_.has_value() && running_->id == message.id &&
+                          running_->step == Running::Step::kAgrees;
+  if (!is_awaited || message.clean_epoch < turn.view->epoch()) return;
+  if (running_->unclean.erase(from) == 0 || !running_->unclean.empty()) return;
+  running_->install_at_ms = turn.now_ms;
   GoOnWithChange(turn);
 }
 
@@ -48,7 +90,8 @@ void Members::GoOnWithChange(const Turn& turn) {
   Running& change = *running_;
   if (change.step == Running::Step::kAgrees) {
     if (turn.now_ms < change.install_at_ms) return;
-    if (!parts_.cluster.is_clean()) {  // it could not install it (ClusterState::Install)
+    // Nor could this node install it (ClusterState::Install).
+    if (AskWhetherClean(turn) || !parts_.cluster.is_clean()) {
       change.install_at_ms = turn.now_ms + kAskAgainMs;
       return;
     }
@@ -220,6 +263,7 @@ void Members::TickMoves(const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool is_due = view.topology().is_moving() && turn.now_ms >= look_at_moves_ms_;
   if (turn.loop != 0 || !is_due || running_.has_value()) return;
+  if (parts_.cluster.is_replaced()) return;  // its view stays the last one that it was a member of
   look_at_moves_ms_ = turn.now_ms + kFilledMs;
   const bool leaves = view.IsLeaving(kSelf);
   const bool has_all = parts_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());

@@ -129,7 +129,9 @@ void Members::SuspendLeases(const Turn& turn) {
   parts_.leases.Suspend(turn.steady_us + kSuspendedMs * 1000);
 }
 
-void Members::OnMessage(Peer, LinkId link, Freeze message, const Turn& turn) {
+void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn) {
+  // No later epoch would end the pause that a node asks for after it has left.
+  if (message.pauses && !turn.view->IsMember(from) && !turn.view->is_alone()) return;
   if (message.pauses) return OnPause(link, message, turn);
   SuspendLeases(turn);
   const bool reaches = turn.view->link_up(parts_.cluster.PeerOf(message.gone));

@@ -547,6 +547,16 @@ struct Installed {
   uint64_t id = 0;
   uint64_t epoch = 0;  // the epoch that the node has now
 };
+
+// Before a change by which the node gets vnodes: whether it has freed those that it gave up earlier
+// (maintenance/cleaner.h). Since version 23.
+struct CleanAsk {
+  uint64_t id = 0;
+};
+struct CleanTell {
+  uint64_t id = 0;
+  uint64_t clean_epoch = 0;  // it has nothing of vnodes that it does not hold by this one
+};
 // Asks a member for its roster, which is later than ours; and the roster, which nodes of version 22
 // also send unasked.
 struct RosterAsk {
@@ -632,7 +642,7 @@ using AnyMessage =
                  DigestTell, RangeAsk, RangeTell, SettleAsk, SettleTell, Settle, Audience,
                  AudienceSeen, Publish, Published, ScriptNews, ScriptNewsHeard, KeysChanged, UseAsk,
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
-                 GossipTell>;
+                 GossipTell, CleanAsk, CleanTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

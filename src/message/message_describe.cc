@@ -34,7 +34,7 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
     "AudienceSeen", "Publish",      "Published",     "ScriptNews",  "ScriptNewsHeard",
     "KeysChanged",  "UseAsk",       "UseTell",       "FoundAsk",    "FoundTell",
     "Verdict",      "ChangeAsk",    "Filled",        "Hint",        "GossipAsk",
-    "GossipTell"};
+    "GossipTell",   "CleanAsk",     "CleanTell"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

@@ -503,6 +503,13 @@ void Fields(auto& io, Is<Installed> auto& installed) {
   io.Number("epoch", installed.epoch);
 }
 
+void Fields(auto& io, Is<CleanAsk> auto& ask) { io.Id(ask.id); }
+
+void Fields(auto& io, Is<CleanTell> auto& tell) {
+  io.Id(tell.id);
+  io.Number("clean-epoch", tell.clean_epoch);
+}
+
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }
 
 void Fields(auto& io, Is<RosterTell> auto& tell) {

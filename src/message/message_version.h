@@ -6,7 +6,8 @@
 // version (ClusterView::peer_version).
 //
 //   22  the oldest that is still spoken
-//   23  nodes tell their version when a link is opened; the command _roster
+//   23  nodes tell their version when a link is opened; the commands _roster and _expire; CleanAsk
+//       and CleanTell
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

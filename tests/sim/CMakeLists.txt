@@ -21,7 +21,8 @@ target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)
 kindred_use_precompiled_headers(kindred_headers gossip_table)
 
-add_executable(sim_test expiry_test.cc lincheck_test.cc restart_test.cc sabotage_test.cc swap_test.cc)
+add_executable(sim_test expiry_test.cc lincheck_test.cc rebalancing_test.cc restart_test.cc
+  sabotage_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 1200 sim_test)
 

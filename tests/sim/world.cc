@@ -524,10 +524,20 @@ void World::DrawMove() {
   nodes_[by]->shared().requested_change().Request(change);
 }
 
+// As a process that has left does before it ends. Its last answers need a while to arrive.
+bool World::HasDrained(size_t index) {
+  uint64_t& since_us = idle_since_us_[index];
+  if (since_us == 0 || nodes_[index]->node().pending() > 0) since_us = now_us_;
+  if (now_us_ < since_us + kStandDownUs) return false;
+  since_us = 0;
+  return true;
+}
+
 // Who has left starts anew, as another node.
 void World::EndLeft() {
   for (size_t i = 0; i < nodes_.size(); ++i) {
     if (!can_serve(i) || !nodes_[i]->shared().cluster().is_replaced()) continue;
+    if (options_.calm && !HasDrained(i)) continue;
     CrashNode(i);
     Trace("left " + std::to_string(i));
     nodes_[i]->LoseDisk(moves_.Next());

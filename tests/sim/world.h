@@ -213,6 +213,7 @@ class World {
   void DrawPatterns();
   void DrawRestart();
   void Cut(size_t from, size_t to, uint64_t for_us);
+  bool HasDrained(size_t index);
   void EndLeft();
   void CrashNode(size_t index);
   void StartNode(size_t index);
@@ -253,6 +254,7 @@ class World {
   std::vector<double> pace_;  // of the nodes' steady clocks
   std::vector<uint64_t> paused_until_us_;
   std::vector<uint64_t> crashed_us_;
+  std::map<size_t, uint64_t> idle_since_us_;  // of nodes that have left
   uint64_t lease_ms_ = 0;
   uint64_t grant_ms_ = 0;
   size_t members_min_ = 3;  // where nodes join and leave
