@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "config/server_flags.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
-#include "config/server_flags.h"
 #include "system/resource_limits.h"
 #include "tools/bash_completion.h"
 #include "tools/change.h"

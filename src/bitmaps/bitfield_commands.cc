@@ -3,10 +3,10 @@
 #include <vector>
 
 #include "bitmaps/bitfield.h"
-#include "bitmaps/bits.h"
-#include "strings/edit_string.h"
 #include "bitmaps/bitmap_families.h"
+#include "bitmaps/bits.h"
 #include "command/handler_tools.h"
+#include "strings/edit_string.h"
 
 namespace kindred {
 namespace {

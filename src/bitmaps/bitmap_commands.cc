@@ -1,9 +1,9 @@
 #include <string>
 
-#include "bitmaps/bits.h"
-#include "strings/edit_string.h"
 #include "bitmaps/bitmap_families.h"
+#include "bitmaps/bits.h"
 #include "command/handler_tools.h"
+#include "strings/edit_string.h"
 
 namespace kindred {
 namespace {

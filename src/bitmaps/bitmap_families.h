@@ -9,9 +9,9 @@
 
 namespace kindred {
 
-std::span<const CommandRow> BitmapCommands();       // SETBIT, BITCOUNT, BITPOS, ...
-std::span<const CommandRow> BitfieldCommands();     // BITFIELD, BITFIELD_RO
-std::span<const CommandRow> BitopCommands();        // BITOP
+std::span<const CommandRow> BitmapCommands();    // SETBIT, BITCOUNT, BITPOS, ...
+std::span<const CommandRow> BitfieldCommands();  // BITFIELD, BITFIELD_RO
+std::span<const CommandRow> BitopCommands();     // BITOP
 
 }  // namespace kindred
 

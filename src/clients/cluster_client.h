@@ -26,9 +26,9 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "command/row.h"
 #include "clients/recent_slots.h"
 #include "clients/slot_maps.h"
+#include "command/row.h"
 
 namespace kindred {
 

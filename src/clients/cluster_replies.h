@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "request/cluster_view.h"
-#include "state/cluster_state.h"
 #include "resp/reply_writer.h"
+#include "state/cluster_state.h"
 
 namespace kindred {
 

@@ -18,7 +18,8 @@ class Mailbox {
  public:
   // If more than `bytes_max` lie here already the client is disconnected instead; 0: there is no
   // limit. `gauge`, unless null, is told how much lies here.
-  void Post(Client& client, Item item, uint64_t bytes, uint64_t bytes_max, std::atomic<uint64_t>* gauge) {
+  void Post(Client& client, Item item, uint64_t bytes, uint64_t bytes_max,
+            std::atomic<uint64_t>* gauge) {
     const bool was_empty = items_.empty();
     const bool is_full = bytes_max > 0 && bytes_ > bytes_max;
     if (is_full) {

@@ -9,10 +9,10 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
-#include <memory>
 
 #include "clients/clients.h"
 #include "clients/mailbox.h"

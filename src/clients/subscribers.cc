@@ -148,7 +148,8 @@ void Subscribers::Post(Client* client, std::shared_ptr<const CopiesNotice> notic
 // while the client's loop is busy, so the hard limit is one here, too.
 void Subscribers::PostLocked(Client* client, Message message, uint64_t bytes_max) {
   const uint64_t bytes = message.bytes();
-  subscribers_[client].messages.Post(*client, std::move(message), bytes, bytes_max, &client->message_bytes);
+  subscribers_[client].messages.Post(*client, std::move(message), bytes, bytes_max,
+                                     &client->message_bytes);
 }
 
 void Subscribers::Take(Client* client, int protocol, std::string* out) {

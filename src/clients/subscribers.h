@@ -22,9 +22,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "channels/channel_directory.h"
-#include "message/message.h"
 #include "clients/clients.h"
 #include "clients/mailbox.h"
+#include "message/message.h"
 
 namespace kindred {
 

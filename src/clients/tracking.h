@@ -22,9 +22,9 @@
 #include <vector>
 
 #include "channels/channel_directory.h"
-#include "message/message.h"
 #include "clients/clients.h"
 #include "clients/subscribers.h"
+#include "message/message.h"
 
 namespace kindred {
 

@@ -23,7 +23,10 @@ bool HasLiveVersion(const Record& record, uint64_t now_ms) {
 
 }  // namespace
 
-DisplacedKeys::DisplacedKeys(const Parts& parts) : parts_(parts), pages_(parts.waits, kDisplacedPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+DisplacedKeys::DisplacedKeys(const Parts& parts)
+    : parts_(parts), pages_(parts.waits, kDisplacedPace, [this](Page&& page, const Turn& turn) {
+        OnScanned(page, turn);
+      }) {}
 
 void DisplacedKeys::OnTick(const Turn& turn) {
   if (!turn.view->topology().colocation_change().has_value()) {
@@ -80,7 +83,7 @@ std::string DisplacedKeys::FindInWork(const Turn& turn) {
   const auto is_displaced = [&](std::string_view key) { return IsDisplaced(key, turn); };
   for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
     Stripe& stripe = parts_.stripes[index];
-Primary& primary = parts_.primaries[index];
+    Primary& primary = parts_.primaries[index];
     std::lock_guard lock(stripe.mutex());
     std::vector<std::string> keys = primary.KeysInWork();
     for (const UndecidedGroup& group : stripe.undecided().All()) {

@@ -1,7 +1,7 @@
 // Looks whether this node has a *displaced* key: one that gets another slot as it is changed which
-// keys share one (cluster/members_colocation.cc). It waits until writes of such keys have ended that
-// had begun, then walks once over all that is stored. Workers read it page by page, and between two
-// pages clients have the disk and the loop.
+// keys share one (cluster/members_colocation.cc). It waits until writes of such keys have ended
+// that had begun, then walks once over all that is stored. Workers read it page by page, and
+// between two pages clients have the disk and the loop.
 //
 // When the new patterns hold, what is left of deleted keys at their old places goes: nobody would
 // look after it there. It takes another walk, and only where the first one has met some.
@@ -15,17 +15,17 @@
 #include <string>
 #include <string_view>
 
-#include "request/operation.h"
 #include "loop/paced_walk.h"
-#include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "primary/primaries.h"
-#include "state/disk_health.h"
-#include "replica/hints.h"
-#include "state/flush_watermarks.h"
-#include "loop/waits.h"
 #include "loop/record_loader.h"
+#include "loop/waits.h"
+#include "primary/primaries.h"
+#include "replica/hints.h"
+#include "request/operation.h"
+#include "request/settings.h"
+#include "state/disk_health.h"
+#include "state/flush_watermarks.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -69,8 +69,8 @@ class DisplacedKeys {
   std::string found_;
   bool has_walked_ = false;  // while the old patterns held,
   bool has_dead_ = false;    // and has met something that is to go
-  std::string from_;  // where the next page begins
-  uint64_t after_ = 0;  // a sequence: what it sees, or what has to be durable
+  std::string from_;         // where the next page begins
+  uint64_t after_ = 0;       // a sequence: what it sees, or what has to be durable
 };
 
 }  // namespace kindred

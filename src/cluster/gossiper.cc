@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-
 namespace kindred {
 
 Gossiper::Gossiper(const Parts& parts, uint64_t seed)
@@ -29,7 +28,8 @@ NodeDigest Gossiper::OwnDigest(const Turn& turn) const {
     if (view.PrimaryOf(vnode) == kSelf) vnodes.push_back(vnode);
   }
   int64_t keys = 0;
-  for (const Counts::Number& number : parts_.stripes.CountKeys(view.topology(), vnodes)) keys += number.keys;
+  for (const Counts::Number& number : parts_.stripes.CountKeys(view.topology(), vnodes))
+    keys += number.keys;
   NodeDigest own{.version = {},
                  .epoch = view.epoch(),
                  .keys = static_cast<uint64_t>(std::max<int64_t>(keys, 0)),
@@ -39,7 +39,8 @@ NodeDigest Gossiper::OwnDigest(const Turn& turn) const {
     const bool is_oldest = own.oldest_hint_ms == 0 || each.since_ms < own.oldest_hint_ms;
     if (is_oldest) own.oldest_hint_ms = each.since_ms;
   }
-  if (const auto floor = OldestFloor(parts_.floors, parts_.stripes, view)) {  // which goes by the steady clock
+  if (const auto floor =
+          OldestFloor(parts_.floors, parts_.stripes, view)) {  // which goes by the steady clock
     own.oldest_floor_ms = turn.time_ms - std::min(turn.now_ms - floor->at_ms, turn.time_ms);
   }
   return own;

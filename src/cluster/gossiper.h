@@ -8,14 +8,14 @@
 
 #include "base/random.h"
 #include "membership/gossip.h"
-#include "request/operation.h"
-#include "state/stripes.h"
-#include "state/cluster_state.h"
-#include "state/disk_health.h"
 #include "replica/changes.h"
 #include "replica/hints.h"
+#include "request/operation.h"
+#include "state/cluster_state.h"
+#include "state/disk_health.h"
 #include "state/floors.h"
 #include "state/known_nodes.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

@@ -129,7 +129,8 @@ void Members::OnMessage(Peer from, LinkId link, Install message, const Turn& tur
 
 void Members::OnMessage(Peer from, LinkId link, RosterAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
-  turn.out->answers.push_back({link, 0, RosterTell{message.id, parts_.roster.snapshot().roster->Encode()}});
+  turn.out->answers.push_back(
+      {link, 0, RosterTell{message.id, parts_.roster.snapshot().roster->Encode()}});
 }
 
 void Members::OnMessage(Peer from, LinkId, RosterTell message, const Turn& turn) {
@@ -145,7 +146,9 @@ uint64_t Members::KeysHere() const {
   std::vector<uint32_t> vnodes(parts_.cluster.view()->topology().vnode_count());
   std::iota(vnodes.begin(), vnodes.end(), 0);
   int64_t keys = 0;
-  for (const Counts::Number& number : parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) keys += number.keys;
+  for (const Counts::Number& number :
+       parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes))
+    keys += number.keys;
   return static_cast<uint64_t>(std::max<int64_t>(keys, 0));
 }
 

@@ -26,22 +26,22 @@
 #include <vector>
 
 #include "cluster/displaced_keys.h"
+#include "primary/primaries.h"
+#include "replica/hints.h"
+#include "replica/leases.h"
 #include "request/operation.h"
 #include "request/request.h"
 #include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "primary/primaries.h"
-#include "state/dot_clock.h"
+#include "routing/router.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
-#include "replica/leases.h"
-#include "replica/hints.h"
-#include "state/flush_watermarks.h"
-#include "state/decisions.h"
 #include "state/current_roster.h"
+#include "state/decisions.h"
+#include "state/dot_clock.h"
+#include "state/flush_watermarks.h"
 #include "state/requested_change.h"
-#include "routing/router.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -66,7 +66,8 @@ class Members {
     RequestedChange& requested_change;
     Router& router;
   };
-  Members(const Parts& parts, DisplacedKeys& displaced_keys) : parts_(parts), displaced_keys_(displaced_keys) {}
+  Members(const Parts& parts, DisplacedKeys& displaced_keys)
+      : parts_(parts), displaced_keys_(displaced_keys) {}
 
   // Asks the member when the link to it is up.
   void Join(Peer seed, const Turn& turn);
@@ -130,7 +131,7 @@ class Members {
     enum class Step : uint8_t { kNone, kAgrees, kPauses, kInstalls };
     Step step = Step::kNone;
     std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
-    bool takes_all = false;  // each member has to answer
+    bool takes_all = false;       // each member has to answer
     // Clients see the difference: who asked is answered when all members have it, or is told.
     bool is_for_all = false;
   };

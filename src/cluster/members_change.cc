@@ -11,17 +11,17 @@
 //      answer: what is written by one epoch is not taken by who goes by another.
 //   3. All install the next topology, and go on. Who has missed it hears of it by heartbeats.
 //
-// Who gets vnodes fills itself (maintenance/filler.h), and tells the runner when it has all of it. When
-// all have done so the second epoch comes in the same way. By then no lease is left that was given
-// by an older epoch than the first.
+// Who gets vnodes fills itself (maintenance/filler.h), and tells the runner when it has all of it.
+// When all have done so the second epoch comes in the same way. By then no lease is left that was
+// given by an older epoch than the first.
 #include <algorithm>
 #include <utility>
 
 #include "cluster/members.h"
-#include "topology/moves.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
+#include "topology/moves.h"
 
 namespace kindred {
 namespace {
@@ -148,7 +148,7 @@ void Members::AgreeOn(const Topology& next, const Turn& turn) {
     only_asks ? OnToldAgreed(known, then) : OnAgreed(known, then);
   };
   parts_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
-          {.confirm = only_asks, .when_durable = true}, hear, turn);
+                        {.confirm = only_asks, .when_durable = true}, hear, turn);
 }
 
 // `stands`: what the nodes have agreed on; nothing: that is not known.
@@ -219,7 +219,7 @@ void Members::OnPause(LinkId link, const Freeze& message, const Turn& turn) {
 bool Members::IsAtRest() {
   for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
     Stripe& stripe = parts_.stripes[index];
-Primary& primary = parts_.primaries[index];
+    Primary& primary = parts_.primaries[index];
     std::lock_guard lock(stripe.mutex());
     if (!primary.IsAtRest()) return false;
   }
@@ -266,7 +266,8 @@ void Members::TickMoves(const Turn& turn) {
   if (parts_.cluster.is_replaced()) return;  // its view stays the last one that it was a member of
   look_at_moves_ms_ = turn.now_ms + kFilledMs;
   const bool leaves = view.IsLeaving(kSelf);
-  const bool has_all = parts_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
+  const bool has_all =
+      parts_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
   const bool is_filled = has_all && (!leaves || parts_.hints.IsEmpty());
   const Peer runner = RunnerOf(view);
   if (is_filled && runner != kSelf) {

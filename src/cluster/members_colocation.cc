@@ -3,9 +3,9 @@
 // patterns. It takes three epochs, which come like all others (members_change.cc):
 //
 //   1. The old patterns hold, the new ones are known, and nobody writes a displaced key any more
-//      (ClusterState::IsDisplaced). Each member lets such writes end that had begun, looks through what
-//      it stores, and tells the runner (cluster/displaced_keys.h). If one has such a key, or cannot be
-//      reached, so that nobody knows what it has, the old patterns stay.
+//      (ClusterState::IsDisplaced). Each member lets such writes end that had begun, looks through
+//      what it stores, and tells the runner (cluster/displaced_keys.h). If one has such a key, or
+//      cannot be reached, so that nobody knows what it has, the old patterns stay.
 //   2. Nobody has one, and the new patterns hold. Nobody writes displaced keys yet: a majority may
 //      have missed this epoch, and would not find there what is written by it.
 //   3. There is no such majority. Only the new patterns are left.
@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "base/quoted.h"
-#include "fmt/format.h"
 #include "cluster/members.h"
+#include "fmt/format.h"
 #include "store/keys.h"
 #include "topology/planner.h"
 

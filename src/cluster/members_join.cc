@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "fmt/format.h"
 #include "cluster/members.h"
+#include "fmt/format.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/number.h"
-#include "fmt/format.h"
 #include "cluster/members.h"
+#include "fmt/format.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
 
@@ -124,8 +124,7 @@ void Members::AskToChange(std::vector<std::string> words, const Turn& turn) {
   client.passed_to = RunnerOf(*turn.view);
   if (client.passed_to == kSelf) return StartWanted(client, words, turn);
   passed_on_[++last_id_] = client;
-  turn.out->sends.push_back(
-      {client.passed_to, turn.loop, ChangeAsk{last_id_, std::move(words)}});
+  turn.out->sends.push_back({client.passed_to, turn.loop, ChangeAsk{last_id_, std::move(words)}});
 }
 
 void Members::EndOwnChange(std::string error) {

@@ -34,8 +34,8 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
   waiting_.push_back({0, std::move(change)});
   // The founder's users are a new cluster's first roster. It has to be there before any other node
   // is let in, or that would serve without a password for a moment.
-  const bool is_first =
-      parts_.seeker.state() == Seeker::State::kFounded && parts_.roster.snapshot().roster->time() == 0;
+  const bool is_first = parts_.seeker.state() == Seeker::State::kFounded &&
+                        parts_.roster.snapshot().roster->time() == 0;
   is_first ? ChangeHere(turn) : GoOn(turn);
 }
 
@@ -82,8 +82,7 @@ void RosterChanges::Propose(const Turn& turn) {
     next = std::make_shared<Roster>(time, std::move(text));
   }
   const std::string bytes = next == nullptr ? std::string() : next->Encode();
-  const uint64_t timeout_ms =
-      parts_.settings.request_timeout_ms + bytes.size() / kRosterBytesPerMs;
+  const uint64_t timeout_ms = parts_.settings.request_timeout_ms + bytes.size() / kRosterBytesPerMs;
   uint64_t ticket = kNoTicket;
   for (const Pending& pending : proposed_) {
     ticket = std::min(ticket, pending.ticket);

@@ -1,8 +1,8 @@
 // Changes of the roster (users, passwords and functions), with the promise that a key has.
 //
-// The latest roster is the value of one key of the own database (request/roster_key.h), and a change
-// is a compare-and-set on it. The node edits the roster that it has and proposes the result. The
-// key's primary takes it unless the key holds a later roster; then the node takes that one and
+// The latest roster is the value of one key of the own database (request/roster_key.h), and a
+// change is a compare-and-set on it. The node edits the roster that it has and proposes the result.
+// The key's primary takes it unless the key holds a later roster; then the node takes that one and
 // edits again. So a majority of the key's replicas orders all changes, and without a majority they
 // are refused. An edit that fails or changes nothing is checked against the key in the same way.
 //
@@ -21,19 +21,19 @@
 #include <string>
 #include <vector>
 
-#include "membership/roster.h"
-#include "routing/job.h"
 #include "cluster/news_broadcast.h"
+#include "cluster/seeker.h"
+#include "loop/record_loader.h"
+#include "membership/roster.h"
 #include "request/request.h"
 #include "request/roster_key.h"
 #include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/dot_clock.h"
-#include "state/current_roster.h"
-#include "loop/record_loader.h"
+#include "routing/job.h"
 #include "routing/router.h"
-#include "cluster/seeker.h"
+#include "state/current_roster.h"
+#include "state/dot_clock.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "keys/dump_payload.h"
 #include "command/handler_tools.h"
+#include "keys/dump_payload.h"
 #include "request/error_reply.h"
 #include "resp/errors.h"
 

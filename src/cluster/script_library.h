@@ -11,14 +11,14 @@
 #include <string>
 
 #include "cluster/news_broadcast.h"
+#include "cluster/roster_changes.h"
 #include "request/operation.h"
 #include "request/request.h"
-#include "cluster/roster_changes.h"
-#include "store/store.h"
-#include "state/dot_clock.h"
-#include "state/current_roster.h"
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
+#include "state/current_roster.h"
+#include "state/dot_clock.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -32,8 +32,7 @@ bool IsOpen(const std::string& trouble) {
 
 }  // namespace
 
-Seeker::Seeker(const Parts& parts, uint64_t seed)
-    : parts_(parts), random_(seed) {}
+Seeker::Seeker(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
 Seeker::~Seeker() = default;
 
 void Seeker::Begin(bool seeks) {
@@ -46,7 +45,8 @@ void Seeker::Begin(bool seeks) {
     Founding::Vote::Decode(bytes, &vote);
   }
   const Topology& alone = parts_.cluster.view()->topology();
-  founding_.emplace(alone.nodes()[*alone.IndexOf(parts_.cluster.self_id())], alone, std::move(vote));
+  founding_.emplace(alone.nodes()[*alone.IndexOf(parts_.cluster.self_id())], alone,
+                    std::move(vote));
 }
 
 // One that is to take another's place is for a cluster that there is. And a node that is in one,
@@ -113,8 +113,7 @@ void Seeker::OnSeedUp(Peer peer, const Turn& turn) {
 // Who founds tells the others, as one of them may have nobody to ask.
 void Seeker::OnMemberUp(Peer peer, const Turn& turn) {
   if (state_ == State::kFounded) {
-    turn.out->sends.push_back(
-        {peer, turn.loop, TopologyTell{0, turn.view->topology().Encode()}});
+    turn.out->sends.push_back({peer, turn.loop, TopologyTell{0, turn.view->topology().Encode()}});
   }
   OnSeedUp(peer, turn);
 }

@@ -21,11 +21,11 @@
 #include <string>
 
 #include "base/random.h"
+#include "cluster/members.h"
 #include "membership/founding.h"
 #include "request/operation.h"
-#include "store/store.h"
 #include "state/cluster_state.h"
-#include "cluster/members.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/str_split.h"
 #include "base/number.h"
 #include "command/handler_tools.h"
-#include "fmt/format.h"
 #include "config/byte_size.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {

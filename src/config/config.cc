@@ -7,10 +7,10 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/number.h"
-#include "fmt/format.h"
 #include "config/event_classes.h"
 #include "config/idle_options.h"
 #include "config/percentiles.h"
+#include "fmt/format.h"
 #include "topology/colocation.h"
 
 namespace kindred {

@@ -15,10 +15,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "command/consistency.h"
-#include "state/eviction.h"
-#include "request/settings.h"
 #include "config/buffer_limits.h"
 #include "config/options.h"
+#include "request/settings.h"
+#include "state/eviction.h"
 
 namespace kindred {
 
@@ -109,8 +109,8 @@ class Config {
   std::string advertised_host() const;
   // The list of `join`; an address without a port has this node's peer-port. Nothing if it is none.
   std::optional<std::vector<PeerAddress>> join() const;
-  std::string acl_file() const;         // aclfile, or the one in data_dir.
-  Consistency consistency() const;      // read-quorum and write-quorum.
+  std::string acl_file() const;     // aclfile, or the one in data_dir.
+  Consistency consistency() const;  // read-quorum and write-quorum.
   BufferLimits buffer_limits() const;
   // maxmemory-clients, where the process may have so much memory; 0: no limit.
   uint64_t client_memory_bytes_max(uint64_t memory_limit_bytes) const;

@@ -10,12 +10,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/number.h"
-#include "fmt/format.h"
 #include "config/config.h"
 #include "config/config_lines.h"
 #include "config/idle_options.h"
 #include "config/redis_file.h"
 #include "config/toml_line.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <set>
 
-#include "fmt/format.h"
 #include "config/config_lines.h"
 #include "config/redis_file.h"
 #include "config/toml_line.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {

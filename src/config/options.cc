@@ -11,12 +11,12 @@
 #include "base/check.h"
 #include "base/number.h"
 #include "command/consistency.h"
-#include "fmt/format.h"
 #include "config/buffer_limits.h"
+#include "config/byte_size.h"
 #include "config/event_classes.h"
 #include "config/idle_options.h"
 #include "config/percentiles.h"
-#include "config/byte_size.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {

@@ -7,10 +7,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "fmt/format.h"
-#include "resp/inline_arguments.h"
 #include "config/config.h"
 #include "config/config_lines.h"
+#include "fmt/format.h"
+#include "resp/inline_arguments.h"
 
 namespace kindred {
 namespace {

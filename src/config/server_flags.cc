@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "fmt/format.h"
 #include "config/redis_file.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {

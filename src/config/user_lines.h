@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "acl/secrets.h"
-#include "fmt/format.h"
 #include "config/config.h"
+#include "fmt/format.h"
 #include "store/files.h"
 
 namespace kindred {

@@ -53,8 +53,7 @@ void Computation::Run(const std::vector<Record>& records) {
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
                             const Turn& turn) {
-  running_ =
-      parts_.slow_scripts.Begin(turn.now_ms, !commands_->keys.empty(), FcallOf(*commands_));
+  running_ = parts_.slow_scripts.Begin(turn.now_ms, !commands_->keys.empty(), FcallOf(*commands_));
   script_.stop = &running_->stop;
   auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
   auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {

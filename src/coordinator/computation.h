@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
-#include "routing/job.h"
-#include "loop/waits.h"
-#include "script/script_context.h"
 #include "coordinator/coordinator_parts.h"
+#include "loop/waits.h"
+#include "routing/job.h"
+#include "script/script_context.h"
 
 namespace kindred {
 
@@ -31,8 +31,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   };
 
   // `queries` outlive it; they may be null.
-  Computation(const CoordinatorParts& parts, std::shared_ptr<const Commands> commands, ScriptQueries* queries,
-              const Turn& turn);
+  Computation(const CoordinatorParts& parts, std::shared_ptr<const Commands> commands,
+              ScriptQueries* queries, const Turn& turn);
 
   // On the records of the commands' keys, in their order.
   void Run(const CachedRecords& entries);

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "primary/conclusion.h"
-#include "store/keys.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -40,7 +40,7 @@ void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
   if (!vnode.has_value()) return;
   commands->vnode = *vnode;
   Stripe& stripe = parts_.stripes.OfVnode(*vnode);
-Primary& primary = parts_.primaries.OfVnode(*vnode);
+  Primary& primary = parts_.primaries.OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = parts_.loader.FindAllOrDefer(stripe, commands->keys, [&] {
     return [this, groups](const Turn& t) { Conclude(groups, t); };
@@ -80,7 +80,7 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
     if (const auto stands = result.Text()) OnVerdict({decision, *stands == "done"}, then);
   };
   parts_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
-          {.when_durable = true}, hear, turn);
+                        {.when_durable = true}, hear, turn);
 }
 
 void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
@@ -90,7 +90,7 @@ void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
   bool is_whole = true;
   for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
     Stripe& stripe = parts_.stripes[index];
-Primary& primary = parts_.primaries[index];
+    Primary& primary = parts_.primaries[index];
     std::lock_guard lock(stripe.mutex());
     is_whole = primary.OnVerdict(verdict, &keys_left, turn) && is_whole;
   }

@@ -11,16 +11,16 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "replica/undecided_groups.h"
-#include "request/turn.h"
-#include "request/settings.h"
-#include "state/stripes.h"
-#include "primary/primaries.h"
-#include "state/decisions.h"
 #include "loop/record_loader.h"
-#include "routing/router.h"
-#include "routing/key_reader.h"
 #include "loop/waits.h"
+#include "primary/primaries.h"
+#include "replica/undecided_groups.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "routing/key_reader.h"
+#include "routing/router.h"
+#include "state/decisions.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "command/run_command.h"
-#include "routing/forward.h"
 #include "coordinator/group_run.h"
-#include "request/locate.h"
 #include "coordinator/script_requests.h"
+#include "request/locate.h"
+#include "resp/errors.h"
+#include "routing/forward.h"
 #include "routing/split_run.h"
 #include "state/stripe_locks.h"
-#include "resp/errors.h"
 
 namespace kindred {
 namespace {
@@ -48,7 +48,8 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
                              keys.count <= StripeLocks::kKeysMax && !request.consistency->context;
   if (row.join != Join::kOneKey && !joined_as_one) {
     const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
-    std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, ReplyToClient(id), turn.now_ms)
+    std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, ReplyToClient(id),
+                               turn.now_ms)
         ->GoOn(turn);
     return {.id = id};
   }

@@ -20,11 +20,11 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "routing/job.h"
+#include "coordinator/coordinator_parts.h"
 #include "coordinator/pipelined_scripts.h"
 #include "request/request.h"
+#include "routing/job.h"
 #include "state/room.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 

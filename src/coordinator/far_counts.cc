@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-
 namespace kindred {
 namespace {
 constexpr uint64_t kEveryMs = 5000;

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "request/operation.h"
-#include "store/counts.h"
 #include "state/info_counters.h"
+#include "store/counts.h"
 
 namespace kindred {
 

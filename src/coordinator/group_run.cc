@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "coordinator/key_discovery.h"
-#include "request/locate.h"
 #include "coordinator/locked_run.h"
 #include "coordinator/optimistic_run.h"
 #include "coordinator/query_run.h"
+#include "request/locate.h"
 #include "resp/errors.h"
 #include "script/script_call.h"
 #include "store/keys.h"
@@ -30,8 +30,7 @@ size_t KeyBytesOf(const Commands& commands) {
 
 }  // namespace
 
-GroupRun::GroupRun(const CoordinatorParts& parts, Job job)
-    : parts_(parts), job_(std::move(job)) {}
+GroupRun::GroupRun(const CoordinatorParts& parts, Job job) : parts_(parts), job_(std::move(job)) {}
 
 void GroupRun::Run(const Turn& turn) {
   const bool has_primary =
@@ -64,7 +63,8 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
   is_slow_ = is_slow_ || wants.time;
-  if (const std::string_view error = Widen({&wants, 1}, turn); !error.empty()) return Refuse(error, turn);
+  if (const std::string_view error = Widen({&wants, 1}, turn); !error.empty())
+    return Refuse(error, turn);
   const bool discovers =
       (wants.queries || !wants.keys.empty()) &&
       (runs_ >= kDiscoverAfterRuns || job_.commands->keys.size() > kDiscoverAboveKeys);
@@ -100,8 +100,7 @@ void GroupRun::Discover(const Turn& turn) {
     self->RenewDeadline(then);
     self->Run(then);
   };
-  std::make_shared<KeyDiscovery>(parts_, job_, queries, checks_own, go_on)
-      ->Run(turn);
+  std::make_shared<KeyDiscovery>(parts_, job_, queries, checks_own, go_on)->Run(turn);
 }
 
 std::string_view GroupRun::Widen(std::span<const ScriptWants> all, const Turn& turn) {
@@ -133,8 +132,7 @@ std::string_view GroupRun::Widen(std::span<const ScriptWants> all, const Turn& t
     const auto key = SplitRecordKey(before.keys[watch.key]);
     watches.push_back({key->key, key->db, watch.seen, watch.existed});
   }
-  job_.commands =
-      LocateCommands(turn.topology(), commands, watches, before.multi, before.protocol);
+  job_.commands = LocateCommands(turn.topology(), commands, watches, before.multi, before.protocol);
   const bool is_too_large = job_.commands->keys.size() > kScriptKeysMax ||
                             KeyBytesOf(*job_.commands) > kScriptKeyBytesMax;
   return is_too_large ? kScriptTooLarge : std::string_view();

@@ -2,9 +2,10 @@
 // else here (coordinator/optimistic_run.h, coordinator/locked_run.h).
 //
 // A script among them says what it wants that it was not given (script/script_context.h): keys that
-// the call did not declare, answers to queries (coordinator/query_run.h), its text, time. Then nothing was
-// done, and all runs again with that. If it keeps wanting more, dry runs find the rest of its keys
-// (coordinator/key_discovery.h). A script with queries runs here, as their answers do not travel.
+// the call did not declare, answers to queries (coordinator/query_run.h), its text, time. Then
+// nothing was done, and all runs again with that. If it keeps wanting more, dry runs find the rest
+// of its keys (coordinator/key_discovery.h). A script with queries runs here, as their answers do
+// not travel.
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_GROUP_RUN_H_
@@ -15,10 +16,10 @@
 #include <span>
 #include <string_view>
 
+#include "coordinator/coordinator_parts.h"
 #include "routing/job.h"
 #include "routing/router.h"
 #include "script/script_context.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 

@@ -5,10 +5,10 @@
 
 #include "base/bytes.h"
 #include "command/run_command.h"
-#include "routing/fan_out.h"
-#include "request/locate.h"
 #include "coordinator/query_run.h"
+#include "request/locate.h"
 #include "resp/errors.h"
+#include "routing/fan_out.h"
 #include "store/keys.h"
 
 namespace kindred {

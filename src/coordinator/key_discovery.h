@@ -21,12 +21,12 @@
 #include <vector>
 
 #include "absl/container/node_hash_map.h"
+#include "coordinator/coordinator_parts.h"
+#include "coordinator/transaction_parts.h"
 #include "routing/job.h"
 #include "routing/router.h"
-#include "coordinator/transaction_parts.h"
 #include "script/script_context.h"
 #include "script/slow_scripts.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 

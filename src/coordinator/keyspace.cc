@@ -216,8 +216,8 @@ void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
   parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
   const bool may = !parts_.disk.failed() && parts_.clock.MayHear(flush.time, turn.now_ms);
   if (link != kOwnJob && !may) return;
-  const auto here =
-      flush.time == 0 ? FlushWatermarks::FlushedUpTo() : parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
+  const auto here = flush.time == 0 ? FlushWatermarks::FlushedUpTo()
+                                    : parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
   parts_.events.ForgetCopies(turn);
   if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
   turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});

@@ -28,20 +28,20 @@
 #include <vector>
 
 #include "base/random.h"
+#include "coordinator/concluder.h"
+#include "loop/waits.h"
+#include "replica/leases.h"
+#include "replica/undecided_groups.h"
 #include "request/operation.h"
 #include "request/request.h"
-#include "replica/undecided_groups.h"
-#include "store/store.h"
 #include "request/settings.h"
-#include "state/stripes.h"
-#include "state/dot_clock.h"
 #include "state/disk_health.h"
-#include "state/patience.h"
-#include "replica/leases.h"
-#include "state/flush_watermarks.h"
+#include "state/dot_clock.h"
 #include "state/event_feed.h"
-#include "loop/waits.h"
-#include "coordinator/concluder.h"
+#include "state/flush_watermarks.h"
+#include "state/patience.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

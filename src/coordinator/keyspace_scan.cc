@@ -149,10 +149,12 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
       }
     });
   }
-  Outbox::Scan scan{.after = parts_.store.last_sequence(), .from = ask.from, .until = ask.until, .entries_max = ask.entries_max};
-  auto on_page = [this, asked = AskedPage{link, std::move(ask), std::move(undecided)}](Page&& read, const Turn& then) {
-    OnScanned(asked, std::move(read), then);
-  };
+  Outbox::Scan scan{.after = parts_.store.last_sequence(),
+                    .from = ask.from,
+                    .until = ask.until,
+                    .entries_max = ask.entries_max};
+  auto on_page = [this, asked = AskedPage{link, std::move(ask), std::move(undecided)}](
+                     Page&& read, const Turn& then) { OnScanned(asked, std::move(read), then); };
   parts_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
 }
 

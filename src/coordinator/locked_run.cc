@@ -9,9 +9,7 @@
 namespace kindred {
 
 LockedRun::LockedRun(const CoordinatorParts& parts, Job job, Computation::Terms terms)
-    : parts_(parts),
-      job_(std::move(job)),
-      terms_(std::move(terms)) {}
+    : parts_(parts), job_(std::move(job)), terms_(std::move(terms)) {}
 
 void LockedRun::Run(const Turn& turn) {
   awaits_ = Awaits::kNothing;
@@ -39,8 +37,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
   if (!terms_.is_slow) {
-    computation_ =
-        std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
+    computation_ = std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
     computation_->Run(entries);
   }
   if (computation_ != nullptr && !computation_->wants().empty()) {
@@ -108,8 +105,9 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
   for (size_t i = 0; i < entries.size(); ++i) {
     Change& change = computation_->changes()[i];
     if (change.what == Change::What::kNone) continue;
-    all_next.push_back({&parts_.stripes[stripes[i]], entries[i],
-                        Primary::NextAlone(parts_.clock, entries[i]->record, std::move(change), turn)});
+    all_next.push_back(
+        {&parts_.stripes[stripes[i]], entries[i],
+         Primary::NextAlone(parts_.clock, entries[i]->record, std::move(change), turn)});
   }
   return {.after = Stripe::WriteAll(std::move(all_next))};
 }

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "coordinator/computation.h"
-#include "loop/held_records.h"
-#include "state/stripe_locks.h"
-#include "replica/awaited_keys.h"
 #include "coordinator/coordinator_parts.h"
+#include "loop/held_records.h"
+#include "replica/awaited_keys.h"
+#include "state/stripe_locks.h"
 
 namespace kindred {
 

@@ -25,7 +25,8 @@ bool IsOvertaken(const JobResult& result) {
 }
 
 // Of a vnode whose primary is this node, if that is found soon.
-std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra_ms, const Turn& turn) {
+std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra_ms,
+                        const Turn& turn) {
   const uint64_t until_ms = turn.time_ms + parts.settings.decide_ms + extra_ms;
   std::string record_key;
   for (int i = 0; i < 32; ++i) {
@@ -39,11 +40,8 @@ std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra
 
 }  // namespace
 
-OptimisticRun::OptimisticRun(const CoordinatorParts& parts, Job job,
-                             Computation::Terms terms)
-    : parts_(parts),
-      job_(std::move(job)),
-      terms_(std::move(terms)) {}
+OptimisticRun::OptimisticRun(const CoordinatorParts& parts, Job job, Computation::Terms terms)
+    : parts_(parts), job_(std::move(job)), terms_(std::move(terms)) {}
 
 void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how,
                            OnAnswer on_answer, const Turn& turn) {
@@ -220,8 +218,8 @@ void OptimisticRun::BeginAnew(const Turn& turn) {
 
 void OptimisticRun::EndDone(const Turn& turn) {
   JobResult result = computation_->End(after_, turn.loop, turn);
-  TellNotifications(parts_.channels, computation_->events(), turn.topology().databases(),
-                    turn.loop, turn.out, parts_.events.DeliveryIn(*turn.view));
+  TellNotifications(parts_.channels, computation_->events(), turn.topology().databases(), turn.loop,
+                    turn.out, parts_.events.DeliveryIn(*turn.view));
   End(std::move(result), turn);
 }
 

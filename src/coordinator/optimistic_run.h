@@ -20,10 +20,10 @@
 #include <vector>
 
 #include "coordinator/computation.h"
+#include "coordinator/coordinator_parts.h"
+#include "coordinator/transaction_parts.h"
 #include "routing/fan_out.h"
 #include "routing/router.h"
-#include "coordinator/transaction_parts.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 

@@ -12,17 +12,16 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "coordinator/coordinator_parts.h"
+#include "loop/waits.h"
 #include "routing/job.h"
 #include "routing/router.h"
-#include "loop/waits.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 
 class PipelinedScripts {
  public:
-  explicit PipelinedScripts(const CoordinatorParts& parts)
-      : parts_(parts) {}
+  explicit PipelinedScripts(const CoordinatorParts& parts) : parts_(parts) {}
 
   // The job of request `id` begins when request `before` has ended; until then its time stands
   // still. REQUIRES: that has not ended, and has no other behind it.

@@ -21,7 +21,8 @@ size_t ListedKeysOf(const ScriptQueries& queries) {
 
 }  // namespace
 
-QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries, Then then)
+QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job,
+                   std::shared_ptr<ScriptQueries> queries, Then then)
     : parts_(parts),
       consistency_(job.consistency),
       caller_(job.caller),

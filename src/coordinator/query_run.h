@@ -14,9 +14,9 @@
 #include <string>
 #include <string_view>
 
+#include "coordinator/coordinator_parts.h"
 #include "routing/job.h"
 #include "script/script_queries.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 
@@ -26,13 +26,15 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   using Then = std::function<void(std::string_view error, const Turn&)>;
 
   // `job` is that of the script.
-  QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries, Then then);
+  QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries,
+           Then then);
 
   // May end at once.
   void Run(const Turn& turn);
 
  private:
-  using OnReply = void (QueryRun::*)(const ReplyNode& reply, std::string_view bytes, const Turn& turn);
+  using OnReply = void (QueryRun::*)(const ReplyNode& reply, std::string_view bytes,
+                                     const Turn& turn);
 
   void Step(const Turn& turn);
   void Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn);

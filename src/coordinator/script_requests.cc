@@ -5,11 +5,11 @@
 
 #include "base/hash.h"
 #include "request/locate.h"
-#include "state/room.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
+#include "state/room.h"
 
 namespace kindred {
 namespace {
@@ -24,10 +24,11 @@ std::string_view TextOf(const CommandRow& row, Args args) {
   return IsEval(row) ? args[1] : ScriptOf(row);
 }
 
-std::string ErrorOfFlags(const CoordinatorParts& parts, const Request& request, const Script& script,
-                         const Turn& turn) {
+std::string ErrorOfFlags(const CoordinatorParts& parts, const Request& request,
+                         const Script& script, const Turn& turn) {
   const bool may_write = script.has_flags && !script.no_writes;
-  if (may_write && !script.allow_oom && RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone) {
+  if (may_write && !script.allow_oom &&
+      RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone) {
     return std::string(kOutOfMemory);
   }
   if (may_write && parts.min_replicas.AreLacking(*turn.view, *request.row, request.args)) {
@@ -100,8 +101,9 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
   return script == nullptr ? error : ErrorOfFlags(parts, request, *script, turn);
 }
 
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const GroupRequest& request,
-                                            uint64_t id, const Turn& turn) {
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
+                                            const GroupRequest& request, uint64_t id,
+                                            const Turn& turn) {
   std::vector<GroupRequest::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
   for (GroupRequest::Command& command : commands) {

@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
+#include "coordinator/coordinator_parts.h"
 #include "request/operation.h"
 #include "request/request.h"
-#include "coordinator/coordinator_parts.h"
 
 namespace kindred {
 
@@ -18,8 +18,9 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
 
 // `id`: of the request, by which its scripts have other random numbers than all others.
 // REQUIRES: the arguments have passed their rows' checks.
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const GroupRequest& request,
-                                            uint64_t id, const Turn& turn);
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
+                                            const GroupRequest& request, uint64_t id,
+                                            const Turn& turn);
 
 }  // namespace kindred
 

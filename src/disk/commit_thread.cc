@@ -9,10 +9,10 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "disk/disk_probe.h"
-#include "wal/log_format.h"
 #include "disk/reserve.h"
 #include "store/keys.h"
 #include "system/start_thread.h"
+#include "wal/log_format.h"
 
 namespace kindred {
 

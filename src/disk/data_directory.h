@@ -21,8 +21,8 @@
 #include "absl/status/statusor.h"
 #include "rocks/background_pace.h"
 #include "rocks/error_watch.h"
-#include "wal/log_check.h"
 #include "rocks/rocks_options.h"
+#include "wal/log_check.h"
 
 namespace kindred {
 

@@ -7,10 +7,10 @@
 #include <memory>
 #include <utility>
 
-#include "wal/log_check.h"
-#include "wal/log_reader.h"
 #include "rocks/rocks_options.h"
 #include "rocks/tables_alone.h"
+#include "wal/log_check.h"
+#include "wal/log_reader.h"
 
 namespace kindred {
 

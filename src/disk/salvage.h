@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "wal/log_check.h"
 #include "rocks/rocks_options.h"
+#include "wal/log_check.h"
 
 namespace kindred {
 

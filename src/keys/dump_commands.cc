@@ -2,9 +2,9 @@
 #include <optional>
 #include <string>
 
+#include "command/handler_tools.h"
 #include "keys/dump_payload.h"
 #include "keys/key_families.h"
-#include "command/handler_tools.h"
 
 namespace kindred {
 namespace {

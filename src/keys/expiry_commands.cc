@@ -1,8 +1,8 @@
 #include <limits>
 #include <string>
 
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
+#include "keys/key_families.h"
 
 namespace kindred {
 namespace {

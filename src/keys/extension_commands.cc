@@ -3,8 +3,8 @@
 #include "base/hex.h"
 #include "base/hybrid_clock.h"
 #include "causal/token.h"
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
+#include "keys/key_families.h"
 
 namespace kindred {
 namespace {

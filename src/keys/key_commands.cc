@@ -1,5 +1,5 @@
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
+#include "keys/key_families.h"
 #include "value/type.h"
 
 namespace kindred {

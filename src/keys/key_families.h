@@ -9,13 +9,13 @@
 
 namespace kindred {
 
-std::span<const CommandRow> KeyCommands();          // DEL, EXISTS, TYPE, ...
-std::span<const CommandRow> ExpiryCommands();       // EXPIRE, TTL, PERSIST, ...
-std::span<const CommandRow> RenameCommands();       // RENAME, RENAMENX, COPY
-std::span<const CommandRow> DumpCommands();         // DUMP, RESTORE
-std::span<const CommandRow> ObjectCommands();       // OBJECT, MEMORY USAGE
-std::span<const CommandRow> KeyspaceCommands();     // SCAN, KEYS, DBSIZE, FLUSHALL, ...
-std::span<const CommandRow> ExtensionCommands();    // SIBLINGS
+std::span<const CommandRow> KeyCommands();        // DEL, EXISTS, TYPE, ...
+std::span<const CommandRow> ExpiryCommands();     // EXPIRE, TTL, PERSIST, ...
+std::span<const CommandRow> RenameCommands();     // RENAME, RENAMENX, COPY
+std::span<const CommandRow> DumpCommands();       // DUMP, RESTORE
+std::span<const CommandRow> ObjectCommands();     // OBJECT, MEMORY USAGE
+std::span<const CommandRow> KeyspaceCommands();   // SCAN, KEYS, DBSIZE, FLUSHALL, ...
+std::span<const CommandRow> ExtensionCommands();  // SIBLINGS
 
 // Those that nodes find by their words, and clients by a command of the server's that they are a
 // part of: COMMAND tells that DEBUG has no keys, and DEBUG OBJECT has one.

@@ -1,6 +1,6 @@
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
 #include "command/scan_options.h"
+#include "keys/key_families.h"
 
 namespace kindred {
 namespace {

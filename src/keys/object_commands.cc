@@ -4,10 +4,10 @@
 
 #include "base/allocated_bytes.h"
 #include "base/hash.h"
-#include "keys/dump_payload.h"
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "keys/dump_payload.h"
+#include "keys/key_families.h"
 
 namespace kindred {
 namespace {

@@ -1,8 +1,8 @@
 // RENAME, RENAMENX and COPY: what one key holds goes to another, with its expiry.
 #include <string>
 
-#include "keys/key_families.h"
 #include "command/handler_tools.h"
+#include "keys/key_families.h"
 
 namespace kindred {
 namespace {

@@ -21,14 +21,14 @@
 
 #include "message/message.h"
 #include "message/outbox.h"
-#include "request/operation.h"
-#include "replica/record_cache.h"
-#include "request/settings.h"
-#include "store/store.h"
-#include "state/dot_clock.h"
-#include "state/disk_health.h"
-#include "state/steps.h"
 #include "replica/leases.h"
+#include "replica/record_cache.h"
+#include "request/operation.h"
+#include "request/settings.h"
+#include "state/disk_health.h"
+#include "state/dot_clock.h"
+#include "state/steps.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -18,7 +18,8 @@ void PacedWalk::OnPage(Page&& page, const Turn& turn) {
   if (std::exchange(is_discarded_, false)) return;
   size_t bytes = 0;
   for (const Entry& entry : page) bytes += entry.key.size() + entry.value.size();
-  read_at_ms_ = turn.now_ms + std::max(bytes / pace_.bytes_per_ms, page.size() / pace_.entries_per_ms);
+  read_at_ms_ =
+      turn.now_ms + std::max(bytes / pace_.bytes_per_ms, page.size() / pace_.entries_per_ms);
   on_page_(std::move(page), turn);
 }
 

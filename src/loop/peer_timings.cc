@@ -33,7 +33,8 @@ void PeerTimings::NoteLatency(Peer peer, uint64_t ms) {
 
 uint64_t PeerTimings::HedgeMs(Peer peer) const {
   const double slow = peer < slow_ms_.size() ? slow_ms_[peer] : 0;
-  return std::clamp(static_cast<uint64_t>(slow) + 1, settings_.hedge_ms_min, settings_.hedge_ms_max);
+  return std::clamp(static_cast<uint64_t>(slow) + 1, settings_.hedge_ms_min,
+                    settings_.hedge_ms_max);
 }
 
 }  // namespace kindred

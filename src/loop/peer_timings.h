@@ -37,7 +37,7 @@ class PeerTimings {
   const Settings& settings_;
   const SendHeartbeat send_heartbeat_;
   std::vector<uint64_t> heard_ms_, probed_ms_;  // by peer
-  std::vector<double> slow_ms_;  // by peer: about the 99th percentile of its answers
+  std::vector<double> slow_ms_;                 // by peer: about the 99th percentile of its answers
 };
 
 }  // namespace kindred

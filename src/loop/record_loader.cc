@@ -17,7 +17,8 @@ void RecordLoader::DeferUntilLoaded(Stripe& stripe, std::string key, Deferred ag
   waiting.push_back(std::move(again));
 }
 
-void RecordLoader::OnLoaded(const std::string& key, Found found, std::string_view value, const Turn& turn) {
+void RecordLoader::OnLoaded(const std::string& key, Found found, std::string_view value,
+                            const Turn& turn) {
   const auto loading = loading_.extract(key);
   if (loading.empty()) return;
   {
@@ -32,10 +33,12 @@ void RecordLoader::OnLoaded(const std::string& key, Found found, std::string_vie
 }
 
 // Others vouch for what they have written, and do not know of this.
-Answered RecordLoader::TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate, const Turn& turn) {
+Answered RecordLoader::TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,
+                                const Turn& turn) {
   const uint64_t before = entry.sequence;
   Answered answered = OnReplicate(stripe, entry, replicate, clock_.last());
-  if (entry.sequence != before) lease_keeper_.NoteChange(turn.view->VnodeOfRecordKey(replicate.key));
+  if (entry.sequence != before)
+    lease_keeper_.NoteChange(turn.view->VnodeOfRecordKey(replicate.key));
   return answered;
 }
 

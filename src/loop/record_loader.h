@@ -66,7 +66,8 @@ class RecordLoader {
   void OnLoaded(const std::string& key, Found found, std::string_view value, const Turn& turn);
 
   // Merges a copy into an entry, whose stripe's lock is held.
-  Answered TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate, const Turn& turn);
+  Answered TakeCopy(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,
+                    const Turn& turn);
 
  private:
   struct Loading {

@@ -273,7 +273,8 @@ void UnpackValue(lua_State* lua, ByteReader& in) {
   LuaMeter::Of(lua).Charge(lua, 1);
   const uint8_t mark = in.U8();
   const bool is_map = (mark >= kFixMap && mark < kFixArray) || mark == kMap16 || mark == kMap32;
-  const bool is_array = (mark >= kFixArray && mark < kFixText) || mark == kArray16 || mark == kArray32;
+  const bool is_array =
+      (mark >= kFixArray && mark < kFixText) || mark == kArray16 || mark == kArray32;
   if (!is_map && !is_array) return UnpackScalar(lua, mark, in);
   const uint64_t count = UnpackCount(mark, in);
   is_map ? UnpackMap(lua, count, in) : UnpackArray(lua, count, in);

@@ -4,8 +4,8 @@
 #include <mutex>
 #include <utility>
 
-#include "store/keys.h"
 #include "repair/anti_entropy.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -17,7 +17,10 @@ constexpr PacedWalk::Pace kCleanerPace{.entries_per_ms = 50};  // a part of the 
 
 }  // namespace
 
-Cleaner::Cleaner(const Parts& parts) : parts_(parts), pages_(parts.waits, kCleanerPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+Cleaner::Cleaner(const Parts& parts)
+    : parts_(parts), pages_(parts.waits, kCleanerPace, [this](Page&& page, const Turn& turn) {
+        OnScanned(page, turn);
+      }) {}
 
 // Where nothing is given up nothing has to be looked at.
 void Cleaner::OnEpoch(const Turn& turn) {
@@ -59,7 +62,8 @@ void Cleaner::OnTick(const Turn& turn) {
   if (from_.empty()) from_ = SlotStart(view.topology().SlotsOf(vnode_).first);
   as_of_ = parts_.store.last_sequence();
   const std::string until = SlotStart(view.topology().SlotsOf(end - 1).second + 1u);
-  pages_.Read({.after = as_of_, .from = from_, .until = until, .entries_max = kCleanerPageEntries}, turn);
+  pages_.Read({.after = as_of_, .from = from_, .until = until, .entries_max = kCleanerPageEntries},
+              turn);
 }
 
 void Cleaner::OnScanned(const Page& page, const Turn& turn) {

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "request/operation.h"
 #include "loop/paced_walk.h"
-#include "store/store.h"
-#include "state/stripes.h"
+#include "loop/waits.h"
+#include "request/operation.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
-#include "loop/waits.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -46,7 +46,7 @@ class Cleaner {
   std::vector<bool> holds_;  // by vnode
   uint32_t vnode_ = 0;       // the next one, and where in it
   std::string from_;
-  uint64_t as_of_ = 0;  // sequence of the page
+  uint64_t as_of_ = 0;        // sequence of the page
   bool leaves_some_ = false;  // somebody is working with it: it is looked at again
 };
 

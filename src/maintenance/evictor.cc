@@ -6,10 +6,10 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "store/keys.h"
 #include "command/run_command.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -31,7 +31,10 @@ constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, ab
 }  // namespace
 
 Evictor::Evictor(const Parts& parts)
-    : parts_(parts), counter_({parts.store, parts.stripes, parts.flushes, parts.waits}), victims_({parts.store, parts.stripes, parts.flushes, parts.waits}, [this](const Turn& turn) { OnVictimsFound(turn); }) {}
+    : parts_(parts),
+      counter_({parts.store, parts.stripes, parts.flushes, parts.waits}),
+      victims_({parts.store, parts.stripes, parts.flushes, parts.waits},
+               [this](const Turn& turn) { OnVictimsFound(turn); }) {}
 
 void Evictor::OnTick(const Turn& turn) {
   if (turn.loop != 0) return;
@@ -221,7 +224,8 @@ bool Evictor::Evict(const Turn& turn) {
 void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
   const auto parts = SplitRecordKey(record_key);
   CHECK(parts.has_value());
-  const std::string_view args[] = {EvictRow().name, parts->key, settings_.only_volatile ? "volatile" : "any"};
+  const std::string_view args[] = {EvictRow().name, parts->key,
+                                   settings_.only_volatile ? "volatile" : "any"};
   const Consistency consistency;
   const Request request{
       .row = &EvictRow(), .args = args, .db = parts->db, .consistency = &consistency};
@@ -233,7 +237,8 @@ void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
   const auto hear = [this, record_key](JobResult&& result, const Turn&) {
     OnEvicted(record_key, result.outcome == Outcome::kDone && result.reply.starts_with(":1"));
   };
-  parts_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear, turn);
+  parts_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear,
+                        turn);
 }
 
 void Evictor::OnEvicted(const std::string& record_key, bool is_gone) {

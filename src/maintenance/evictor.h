@@ -2,7 +2,8 @@
 // are worth least (maintenance/victims.h), with each tick as many as are too many.
 //
 // Clients read from all replicas, so these are asked about the keys that are to go. Then a key goes
-// as if a client deleted it, through its primary: replicas agree, and forget it (maintenance/settler.h).
+// as if a client deleted it, through its primary: replicas agree, and forget it
+// (maintenance/settler.h).
 //
 //     this node                          each other replica
 //       |--- UseAsk keys ------------------->|
@@ -23,18 +24,18 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "state/eviction.h"
+#include "loop/waits.h"
 #include "maintenance/kept_counter.h"
-#include "request/operation.h"
 #include "maintenance/victims.h"
 #include "replica/key_uses.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/disk_health.h"
-#include "state/flush_watermarks.h"
-#include "loop/waits.h"
+#include "request/operation.h"
 #include "routing/own_copy.h"
 #include "routing/router.h"
+#include "state/disk_health.h"
+#include "state/eviction.h"
+#include "state/flush_watermarks.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -28,13 +28,13 @@
 #include <string>
 #include <utility>
 
-#include "request/operation.h"
 #include "repair/anti_entropy.h"
 #include "repair/move_pace.h"
+#include "request/operation.h"
 #include "request/settings.h"
-#include "store/store.h"
 #include "state/cluster_state.h"
 #include "state/info_counters.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -1,9 +1,9 @@
 #include "maintenance/healer.h"
 
 #include <algorithm>
+#include <functional>
 #include <mutex>
 #include <utility>
-#include <functional>
 
 #include "replica/stored_entries.h"
 #include "store/keys.h"
@@ -16,9 +16,9 @@ constexpr uint32_t kHealerPageEntries = 1000;
 constexpr uint32_t kAnswerEntries = 1500;
 // A tenth of the loop's time.
 constexpr PacedWalk::Pace kHealerPace{.bytes_per_ms = 64u << 10, .entries_per_ms = 100};
-constexpr size_t kMendedMax = 64;                // keys at a time
-constexpr size_t kCountedAhead = 64;             // vnodes, beside what is asked for
-constexpr size_t kToMendMax = 1000;              // that wait for it
+constexpr size_t kMendedMax = 64;     // keys at a time
+constexpr size_t kCountedAhead = 64;  // vnodes, beside what is asked for
+constexpr size_t kToMendMax = 1000;   // that wait for it
 
 // Of a stored record, as it is after its database's flushes.
 SlotDigests::Item DigestItemOf(const Entry& entry, const FlushWatermarks& flushes) {
@@ -26,8 +26,8 @@ SlotDigests::Item DigestItemOf(const Entry& entry, const FlushWatermarks& flushe
   return DigestItemOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
 }
 
-// What has died while a replica was away could not go (maintenance/settler.h). Who counts these slots for
-// the comparison finds it.
+// What has died while a replica was away could not go (maintenance/settler.h). Who counts these
+// slots for the comparison finds it.
 void ForgetSlotsWithDead(Stripes& stripes) {
   for (uint32_t index = 0; index < stripes.size(); ++index) {
     Stripe& stripe = stripes[index];
@@ -39,7 +39,12 @@ void ForgetSlotsWithDead(Stripes& stripes) {
 }  // namespace
 
 Healer::Healer(const Parts& parts, uint32_t loop)
-    : parts_(parts), loop_(loop), anti_entropy_(*this), filler_({parts.settings, parts.store, parts.cluster, parts.counters}), pages_(parts.waits, kHealerPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+    : parts_(parts),
+      loop_(loop),
+      anti_entropy_(*this),
+      filler_({parts.settings, parts.store, parts.cluster, parts.counters}),
+      pages_(parts.waits, kHealerPace,
+             [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
 void Healer::OnLinkUp(Peer peer) {
   if (parts_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
@@ -107,7 +112,8 @@ void Healer::TickRequested(const Turn& turn) {
   RepairReport& report = requested_->report;
   report.vnodes_left = anti_entropy_.vnodes_left();
   report.vnodes = std::max(report.vnodes, report.vnodes_left);
-  report.healed = std::min(report.differing, parts_.counters.healed_keys() - requested_->healed_before);
+  report.healed =
+      std::min(report.differing, parts_.counters.healed_keys() - requested_->healed_before);
   report.is_running = !anti_entropy_.IsAtRest() || !IsIdle();
   if (!report.is_running) return EndRequested();
   parts_.requested_repair.Tell(report);
@@ -128,7 +134,8 @@ void Healer::EndRequested() {
   RepairReport& report = requested_->report;
   report.nodes_away = requested_->open.size();
   const std::vector<uint32_t> vnodes(requested_->vnodes.begin(), requested_->vnodes.end());
-  for (const Counts::Number& number : parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) {
+  for (const Counts::Number& number :
+       parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) {
     report.keys += static_cast<uint64_t>(number.keys);
   }
   parts_.requested_repair.Tell(report);
@@ -308,7 +315,8 @@ void Healer::ReadPage(const Turn& turn) {
   if (walks_.empty() || !pages_.MayRead(turn)) return;
   const Walk& walk = walks_.front();
   const uint32_t entries = walk.ask.has_value() ? kAnswerEntries : kHealerPageEntries;
-  pages_.Read({.after = walk.after, .from = walk.from, .until = walk.until, .entries_max = entries}, turn);
+  pages_.Read({.after = walk.after, .from = walk.from, .until = walk.until, .entries_max = entries},
+              turn);
 }
 
 void Healer::OnScanned(const Page& page, const Turn& turn) {

@@ -18,21 +18,21 @@
 #include <utility>
 #include <vector>
 
+#include "loop/paced_walk.h"
+#include "loop/waits.h"
 #include "maintenance/filler.h"
-#include "request/operation.h"
+#include "message/outbox.h"
 #include "repair/anti_entropy.h"
 #include "repair/requested_repair.h"
-#include "loop/paced_walk.h"
+#include "request/operation.h"
 #include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/dot_clock.h"
+#include "routing/key_reader.h"
 #include "state/cluster_state.h"
+#include "state/dot_clock.h"
 #include "state/flush_watermarks.h"
 #include "state/info_counters.h"
-#include "message/outbox.h"
-#include "loop/waits.h"
-#include "routing/key_reader.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -118,7 +118,7 @@ class Healer : private AntiEntropy::Host {
   std::deque<Walk> walks_;  // the first one is under way
   PacedWalk pages_;
   std::deque<std::string> to_mend_;  // record keys
-  size_t mending_ = 0;  // keys that are being read
+  size_t mending_ = 0;               // keys that are being read
   std::optional<Requested> requested_;
   uint64_t compare_at_ms_ = 0;     // with everybody
   uint32_t flushes_ = 0;           // that this node has heard of,

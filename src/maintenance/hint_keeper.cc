@@ -37,8 +37,7 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
     const uint32_t stripe = parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(hint.key));
     std::lock_guard lock(parts_.stripes[stripe].mutex());
     if (parts_.cluster.IsDisplaced(hint.key)) return;
-    after =
-        parts_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
+    after = parts_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
   }
   if (after.has_value()) {
     turn.out->answers.push_back({link, *after, Ack{hint.id}});

@@ -21,16 +21,16 @@
 #include <optional>
 #include <string>
 
-#include "request/operation.h"
+#include "loop/record_loader.h"
 #include "repair/hint_delivery.h"
 #include "replica/hints.h"
+#include "request/operation.h"
 #include "request/settings.h"
-#include "state/stripes.h"
-#include "state/dot_clock.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
+#include "state/dot_clock.h"
 #include "state/flush_watermarks.h"
-#include "loop/record_loader.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

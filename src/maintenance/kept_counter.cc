@@ -22,7 +22,10 @@ size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
 
 }  // namespace
 
-KeptCounter::KeptCounter(const Parts& parts) : parts_(parts), pages_(parts.waits, kCountPace, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+KeptCounter::KeptCounter(const Parts& parts)
+    : parts_(parts), pages_(parts.waits, kCountPace, [this](Page&& page, const Turn& turn) {
+        OnScanned(page, turn);
+      }) {}
 
 void KeptCounter::OnTick(bool wanted, const Turn& turn) {
   if (pages_.is_reading()) return;  // what is read is of no use to another walk
@@ -38,7 +41,9 @@ void KeptCounter::OnTick(bool wanted, const Turn& turn) {
     pages_.RestUntil(0);
   }
   if (!is_begun_ || is_counted_ || !pages_.MayRead(turn)) return;
-  pages_.Read({.after = parts_.store.last_sequence(), .from = next_key_, .entries_max = kCountPageEntries}, turn);
+  pages_.Read(
+      {.after = parts_.store.last_sequence(), .from = next_key_, .entries_max = kCountPageEntries},
+      turn);
 }
 
 void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
@@ -47,7 +52,8 @@ void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
   for (const Entry& entry : page) {
     if (DbOf(entry.key) == kOwnDatabase) continue;
     const uint32_t vnode = turn.view->topology().VnodeOf(SplitRecordKey(entry.key)->slot);
-    by_stripe[parts_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key), BytesOf(entry, parts_.flushes));
+    by_stripe[parts_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key),
+                                                          BytesOf(entry, parts_.flushes));
   }
   for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
     Stripe& stripe = parts_.stripes[index];

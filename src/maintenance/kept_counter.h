@@ -9,12 +9,12 @@
 #include <cstdint>
 #include <string>
 
-#include "request/operation.h"
 #include "loop/paced_walk.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/flush_watermarks.h"
 #include "loop/waits.h"
+#include "request/operation.h"
+#include "state/flush_watermarks.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

@@ -34,16 +34,16 @@
 #include <string>
 #include <vector>
 
-#include "request/operation.h"
-#include "replica/stripe.h"
-#include "request/settings.h"
-#include "state/stripes.h"
-#include "state/dot_clock.h"
-#include "state/disk_health.h"
+#include "loop/record_loader.h"
 #include "replica/hints.h"
+#include "replica/stripe.h"
+#include "request/operation.h"
+#include "request/settings.h"
+#include "state/disk_health.h"
+#include "state/dot_clock.h"
 #include "state/floors.h"
 #include "state/info_counters.h"
-#include "loop/record_loader.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

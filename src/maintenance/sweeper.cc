@@ -18,7 +18,9 @@ constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for th
 constexpr uint64_t kAfterStartMs = 250;      // until all loops of all members have told who listens
 }  // namespace
 
-Sweeper::Sweeper(const Parts& parts) : parts_(parts), pages_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+Sweeper::Sweeper(const Parts& parts)
+    : parts_(parts),
+      pages_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
 void Sweeper::OnTick(const Turn& turn) {
   // A node that starts or stops may not reach the subscribers.
@@ -60,12 +62,18 @@ void Sweeper::BeginExpired(const Turn& turn) {
 // A pass goes as far as keys had expired when it began, so that it ends, however many expire
 // meanwhile.
 void Sweeper::NextPage(const Turn& turn) {
-  const bool pauses = parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr;
+  const bool pauses =
+      parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr;
   scanning_ = parts_.eviction.active_expiry() && !parts_.disk.failed() && !pauses;
   if (scanning_) {
     // It need not wait for what has been written last, least of all by the page before.
     page_sequence_ = parts_.store.durable();
-    pages_.Read({.after = page_sequence_, .expiry = true, .from = from_, .until = ExpiryKey(until_ms_ + 1, {}), .entries_max = kEntriesMax}, turn);
+    pages_.Read({.after = page_sequence_,
+                 .expiry = true,
+                 .from = from_,
+                 .until = ExpiryKey(until_ms_ + 1, {}),
+                 .entries_max = kEntriesMax},
+                turn);
   } else {
     from_start_ms_ = 0;
   }

@@ -25,21 +25,21 @@
 #include <string_view>
 #include <vector>
 
-#include "request/operation.h"
-#include "loop/paced_walk.h"
-#include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/cluster_state.h"
-#include "state/disk_health.h"
-#include "state/decisions.h"
-#include "state/eviction.h"
 #include "channels/channel_directory.h"
-#include "state/event_feed.h"
-#include "state/info_counters.h"
-#include "loop/waits.h"
+#include "loop/paced_walk.h"
 #include "loop/record_loader.h"
+#include "loop/waits.h"
+#include "request/operation.h"
+#include "request/settings.h"
 #include "routing/router.h"
+#include "state/cluster_state.h"
+#include "state/decisions.h"
+#include "state/disk_health.h"
+#include "state/event_feed.h"
+#include "state/eviction.h"
+#include "state/info_counters.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -83,14 +83,14 @@ class Sweeper {
   const Parts parts_;
   PacedWalk pages_;
   bool scanning_ = false;
-  uint64_t page_sequence_ = 0;  // was durable when the page was asked for
-  std::string from_;            // where the next page begins
-  uint64_t until_ms_ = 0;       // what ends by then is buried in this pass
-  uint64_t pass_ms_ = 0;        // the cluster's time when the last pass began
-  uint64_t next_ms_ = 0;        // when the next one does,
-  uint64_t from_start_ms_ = 0;  // and from when on that is one from the start
-  uint64_t decisions_ms_ = 0;   // when it is the decisions' turn
-  uint64_t began_ms_ = 0;       // when this pass began
+  uint64_t page_sequence_ = 0;     // was durable when the page was asked for
+  std::string from_;               // where the next page begins
+  uint64_t until_ms_ = 0;          // what ends by then is buried in this pass
+  uint64_t pass_ms_ = 0;           // the cluster's time when the last pass began
+  uint64_t next_ms_ = 0;           // when the next one does,
+  uint64_t from_start_ms_ = 0;     // and from when on that is one from the start
+  uint64_t decisions_ms_ = 0;      // when it is the decisions' turn
+  uint64_t began_ms_ = 0;          // when this pass began
   uint64_t left_ms_ = UINT64_MAX;  // the earliest expiry that it has left for the next one
   bool lacks_majority_ = false;    // for some of these
   size_t open_ = 0;                // commands in flight

@@ -40,10 +40,11 @@ KeyUses::By CountedBy(EvictionSettings::By by) {
 }
 
 Victims::Victims(const Parts& parts, Waits::Then on_page)
-    : parts_(parts), pages_(parts.waits, {}, [this, on_page = std::move(on_page)](Page&& page, const Turn& turn) {
- OnScanned(page, turn);
- on_page(turn);
- }) {}
+    : parts_(parts),
+      pages_(parts.waits, {}, [this, on_page = std::move(on_page)](Page&& page, const Turn& turn) {
+        OnScanned(page, turn);
+        on_page(turn);
+      }) {}
 
 void Victims::Set(const EvictionSettings& settings) {
   settings_ = settings;
@@ -154,7 +155,12 @@ void Victims::ReadPage(size_t wanted, const Turn& turn) {
     if (settings_.only_volatile) next_key_ = ExpiryKey(turn.time_ms + 1, {});
   }
   const size_t entries = GoesByUse() ? wanted * settings_.samples : wanted;
-  pages_.Read({.after = parts_.store.durable(), .expiry = settings_.only_volatile, .from = next_key_, .entries_max = static_cast<uint32_t>(std::clamp<size_t>(entries, kPageMin, kPageMax))}, turn);
+  pages_.Read(
+      {.after = parts_.store.durable(),
+       .expiry = settings_.only_volatile,
+       .from = next_key_,
+       .entries_max = static_cast<uint32_t>(std::clamp<size_t>(entries, kPageMin, kPageMax))},
+      turn);
 }
 
 void Victims::OnScanned(const Page& page, const Turn& turn) {

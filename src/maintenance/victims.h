@@ -16,14 +16,14 @@
 #include <string_view>
 #include <vector>
 
-#include "state/eviction.h"
-#include "request/operation.h"
-#include "replica/key_uses.h"
 #include "loop/paced_walk.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "state/flush_watermarks.h"
 #include "loop/waits.h"
+#include "replica/key_uses.h"
+#include "request/operation.h"
+#include "state/eviction.h"
+#include "state/flush_watermarks.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 
@@ -88,7 +88,7 @@ class Victims {
   uint64_t from_start_ms_ = 0;
   uint64_t rest_until_ms_ = 0;
   PacedWalk pages_;
-  bool has_found_ = false;    // one, since the first page
+  bool has_found_ = false;  // one, since the first page
   bool finds_nothing_ = false;
 };
 

@@ -65,9 +65,9 @@ struct Outbox {
   struct Scan {  // a page of a column: comes back as OnScanned, read when `after` is durable
     uint64_t ticket = 0;
     uint64_t after = 0;
-    bool expiry = false;  // the column: expiry, with the records of its keys, or records
-    std::string from = {};  // inclusive
-    std::string until = {};    // exclusive; empty: to the end
+    bool expiry = false;     // the column: expiry, with the records of its keys, or records
+    std::string from = {};   // inclusive
+    std::string until = {};  // exclusive; empty: to the end
     uint32_t entries_max = 0;
   };
 

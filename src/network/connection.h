@@ -16,10 +16,10 @@
 #include <string>
 #include <string_view>
 
-#include "network/tcp_stream.h"
 #include "config/buffer_limits.h"
-#include "session/session.h"
 #include "network/loop_host.h"
+#include "network/tcp_stream.h"
+#include "session/session.h"
 
 namespace kindred {
 

@@ -19,10 +19,10 @@
 #include <variant>
 #include <vector>
 
+#include "clients/clients.h"
 #include "message/handshake_messages.h"
 #include "message/outbox.h"
 #include "network/tls_session.h"
-#include "clients/clients.h"
 #include "store/store.h"
 
 namespace kindred {

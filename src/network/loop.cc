@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "fmt/format.h"
-#include "state/patience.h"
 #include "session/server.h"
+#include "state/patience.h"
 #include "system/start_thread.h"
 #include "system/wall_clock.h"
 

@@ -30,6 +30,7 @@
 #include "network/connection.h"
 #include "network/gate.h"
 #include "network/inbox.h"
+#include "network/loop_host.h"
 #include "network/peer_links.h"
 #include "network/seeds.h"
 #include "network/short_inputs.h"
@@ -39,7 +40,6 @@
 #include "node/node.h"
 #include "system/wall_clock.h"
 #include "system/worker_pool.h"
-#include "network/loop_host.h"
 
 namespace kindred {
 

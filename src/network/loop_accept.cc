@@ -3,10 +3,10 @@
 
 #include <utility>
 
+#include "clients/session_errors.h"
 #include "fmt/format.h"
 #include "network/loop.h"
 #include "session/server.h"
-#include "clients/session_errors.h"
 #include "system/log.h"
 
 namespace kindred {

@@ -63,7 +63,8 @@ class LoopHost {
   virtual void DrainOutbox() = 0;
   virtual void OnLinkUp(Peer peer, const DialedLink::Target& target) = 0;
   // A link has failed, and the log was told if this has to do with the search.
-  virtual bool OnSeedDown(const DialedLink::Target& target, const std::string& why, bool refused) = 0;
+  virtual bool OnSeedDown(const DialedLink::Target& target, const std::string& why,
+                          bool refused) = 0;
   virtual void OnLinkDown(Peer peer) = 0;
 
  protected:

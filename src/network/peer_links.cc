@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "fmt/format.h"
+#include "session/server.h"
 #include "state/patience.h"
 #include "state/streams.h"
-#include "session/server.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -35,8 +35,8 @@ void Touch(std::vector<Name>& touched, Name name) {
 
 }  // namespace
 
-PeerLinks::PeerLinks(LoopHost& loop, const HandshakeSettings& settings, uint32_t lane, uint32_t lanes,
-                     uint64_t seed)
+PeerLinks::PeerLinks(LoopHost& loop, const HandshakeSettings& settings, uint32_t lane,
+                     uint32_t lanes, uint64_t seed)
     : loop_(loop), settings_(settings), lane_(lane), lanes_(lanes), random_(seed) {}
 
 PeerLinks::~PeerLinks() = default;
@@ -216,7 +216,8 @@ void PeerLinks::OnPeerEvent(PeerEvent event) {
   const uint32_t lane = event.peer.lane;
   if (IsElsewhere(peer, event.peer.node)) return Refuse(std::move(event), peer);
   loop_.shared().cluster().OnAddress(event.peer.node);
-  loop_.shared().cluster().OnPeerVersion(event.peer.node.id, MessageVersionOfNonce(event.peer.nonce));
+  loop_.shared().cluster().OnPeerVersion(event.peer.node.id,
+                                         MessageVersionOfNonce(event.peer.nonce));
   EndOlder(peer, lane);
   auto link = std::make_unique<AcceptedLink>(static_cast<AcceptedLink::Host&>(*this), loop_.uv(),
                                              loop_.read_buffer(), ++last_link_, peer, lane);
@@ -293,7 +294,8 @@ void PeerLinks::Send(Peer to, const Message& message) {
   Dialed* dialed = DialedTo(to);
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
   if (dialed->demand.Lets(message, uv_now(loop_.uv()))) {
-    dialed->link->Send(message, StreamOf(message, loop_.shared().commands(), loop_.shared().stripes(), loop_.node().view().topology()));
+    dialed->link->Send(message, StreamOf(message, loop_.shared().commands(),
+                                         loop_.shared().stripes(), loop_.node().view().topology()));
   }
   Touch(touched_peers_, to);
 }

@@ -16,8 +16,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "network/tls_session.h"
 #include "config/config.h"
+#include "network/tls_session.h"
 
 struct ssl_ctx_st;
 

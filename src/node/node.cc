@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "state/kept_wishes.h"
 #include "replica/valid_messages.h"
+#include "state/kept_wishes.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -191,7 +191,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                  [&](GroupDecided& m) { OnGroupDecided(m, turn); },
                  [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
                  [&](Tell& m) {
-                   for (const Tell::Item& item : m.items) shared_.flushes().Learn(item.db, item.flushed, turn);
+                   for (const Tell::Item& item : m.items)
+                     shared_.flushes().Learn(item.db, item.flushed, turn);
                    if ((m.id & kRoundBit) == 0) {
                      return reader_.OnTell(from, std::move(m), turn);
                    }

@@ -15,27 +15,27 @@
 
 #include "channels/announcer.h"
 #include "channels/publisher.h"
-#include "message/outbox.h"
-#include "coordinator/coordinator.h"
-#include "node/early_messages.h"
-#include "coordinator/far_counts.h"
-#include "maintenance/healer.h"
-#include "loop/held_leases.h"
-#include "coordinator/keyspace.h"
+#include "cluster/gossiper.h"
 #include "cluster/members.h"
 #include "cluster/news_broadcast.h"
-#include "request/request.h"
 #include "cluster/roster_changes.h"
 #include "cluster/script_library.h"
-#include "maintenance/settler.h"
-#include "node/shared.h"
-#include "maintenance/sweeper.h"
+#include "cluster/seeker.h"
 #include "coordinator/concluder.h"
+#include "coordinator/coordinator.h"
+#include "coordinator/far_counts.h"
+#include "coordinator/keyspace.h"
+#include "loop/held_leases.h"
 #include "maintenance/cleaner.h"
 #include "maintenance/evictor.h"
+#include "maintenance/healer.h"
 #include "maintenance/hint_keeper.h"
-#include "cluster/gossiper.h"
-#include "cluster/seeker.h"
+#include "maintenance/settler.h"
+#include "maintenance/sweeper.h"
+#include "message/outbox.h"
+#include "node/early_messages.h"
+#include "node/shared.h"
+#include "request/request.h"
 
 namespace kindred {
 
@@ -196,7 +196,7 @@ class Node {
   };
   EarlyMessages early_;
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
-  DatabaseMap databases_;                 // as of the last tick
+  DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;
   std::vector<DelayedPrepare> delayed_prepares_;  // at most kDelayedPreparesMax
   std::vector<DelayedWrite> delayed_writes_;      // in the order in which they came

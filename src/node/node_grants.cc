@@ -44,7 +44,7 @@ bool Node::MayGrantNow(Peer from, const Prepare& prepare, const Turn& turn) {
   bool may = true;
   for (const Prepare::Item& item : prepare.items) {
     Stripe& stripe = shared_.stripes().OfVnode(item.vnode);
-Primary& primary = shared_.primaries().OfVnode(item.vnode);
+    Primary& primary = shared_.primaries().OfVnode(item.vnode);
     std::lock_guard lock(stripe.mutex());
     const Grant& grant = stripe.grants().Of(item.vnode);
     if (Takes(prepare, item, grant, shared_.clock().actor())) {
@@ -79,7 +79,7 @@ bool Node::WaitsForPrepare(LinkId link, uint32_t vnode, const Turn& turn) {
     const auto item = std::ranges::find(each.prepare.items, vnode, &Prepare::Item::vnode);
     if (item == each.prepare.items.end()) return false;
     Stripe& stripe = shared_.stripes().OfVnode(vnode);
-Primary& primary = shared_.primaries().OfVnode(vnode);
+    Primary& primary = shared_.primaries().OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
     return Takes(each.prepare, *item, stripe.grants().Of(vnode), shared_.clock().actor()) &&
            !primary.Yield(vnode, turn);
@@ -122,7 +122,7 @@ void Node::AnswerPrepare(Peer from, LinkId link, const Prepare& prepare, const T
   const bool is_young = shared_.leases().IsYoung(turn.steady_us);
   for (const Prepare::Item& item : prepare.items) {
     Stripe& stripe = shared_.stripes().OfVnode(item.vnode);
-Primary& primary = shared_.primaries().OfVnode(item.vnode);
+    Primary& primary = shared_.primaries().OfVnode(item.vnode);
     std::lock_guard lock(stripe.mutex());
     const Grant& held = stripe.grants().Of(item.vnode);
     if (TakesOver(prepare, item, held, is_young) &&

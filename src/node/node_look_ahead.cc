@@ -8,8 +8,8 @@
 
 #include "absl/container/inlined_vector.h"
 #include "node/node.h"
-#include "store/keys.h"
 #include "request/locate.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {

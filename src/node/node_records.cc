@@ -42,7 +42,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
-Primary& primary = shared_.primaries().OfVnode(*vnode);
+  Primary& primary = shared_.primaries().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
     return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
@@ -62,7 +62,8 @@ Primary& primary = shared_.primaries().OfVnode(*vnode);
       ask.primary.has_value() && holder != *ask.primary && rules.grants && rules.granters_base;
   if (ask.step) {
     if (holder != shared_.clock().actor()) primary.WantGrantForReads(*vnode, turn);
-    tell.step = Step{shared_.changes().StandingFor(from), holder, holder == shared_.clock().actor()};
+    tell.step =
+        Step{shared_.changes().StandingFor(from), holder, holder == shared_.clock().actor()};
   }
   AnswerLink(link, std::move(answered), turn);
 }
@@ -117,13 +118,16 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
       Dispatch(from, link, Guarded(guarded), t);  // it may have become outdated
     };
   });
-  const auto is_displaced = [this](const std::string& key) { return shared_.cluster().IsDisplaced(key); };
+  const auto is_displaced = [this](const std::string& key) {
+    return shared_.cluster().IsDisplaced(key);
+  };
   if (!held.has_value() || std::ranges::any_of(keys, is_displaced)) return;
   const Rules& rules = shared_.settings().rules;
   const uint64_t id = guarded.id;
   const std::optional<Standing> standing = guarded.standing;
   const bool to_reader = guarded.to_reader, shows = !guarded.IsKeptAside();
-  // Where expiries are written (maintenance/sweeper.h) each replica counts them, as if it had buried them.
+  // Where expiries are written (maintenance/sweeper.h) each replica counts them, as if it had
+  // buried them.
   const bool expires = guarded.items.front().change.what == Change::What::kDelete &&
                        HasExpiredValue(held->entries().front()->record, turn.time_ms) &&
                        DbOf(keys.front()) != kOwnDatabase;
@@ -134,7 +138,8 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
     std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
     // What shows is the same here and at the writer.
     CachedRecord* entry = held->entries().front();
-    if (shows) shared_.lease_keeper().JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
+    if (shows)
+      shared_.lease_keeper().JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
   }
   // At once, while the ack waits for the disk.
   if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});

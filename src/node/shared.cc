@@ -29,7 +29,9 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       flushes_({store, stripes_, clock_, hints_, events_}, identity),
       roster_({store, clock_, cluster_, scripts_}, identity.roster),
       calls_(settings_, time_, eviction_, stripes_),
-      primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, patience_, changes_, steps_, leases_, lease_keeper_, hints_, decisions_, calls_, scripts_, channels_, events_}) {
+      primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, patience_, changes_, steps_,
+                  leases_, lease_keeper_, hints_, decisions_, calls_, scripts_, channels_,
+                  events_}) {
   eviction_.set_active_expiry(settings.active_expiry);
   scripts_.set_commands(commands_);
   scripts_.set_libraries(identity.roster.functions());

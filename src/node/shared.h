@@ -1,5 +1,6 @@
-// Owns what all loops of one process share. Made once, by the edge or the simulator, before the first
-// Node. The layers below node/ do not know it: each object there is handed the parts that it uses.
+// Owns what all loops of one process share. Made once, by the edge or the simulator, before the
+// first Node. The layers below node/ do not know it: each object there is handed the parts that it
+// uses.
 //
 // Any thread. Each part has its own lock; which may be taken under which: docs/architecture.md,
 // "Threads".

@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "request/operation.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
+#include "request/operation.h"
 #include "store/keys.h"
 
 namespace kindred {

@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "message/message.h"
-#include "request/operation.h"
+#include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "replica/replica.h"
-#include "primary/primary_parts.h"
+#include "request/operation.h"
 
 namespace kindred {
 
@@ -35,8 +35,8 @@ class GuardedWrite {
   };
 
   // `message`: with whole values, and numbered with the round. `entries` are those of its keys.
-  GuardedWrite(Stripe& stripe, const PrimaryParts& parts, HeldGrants& grants, const ReplicaSet& replicas,
-               uint32_t vnode, CachedRecords entries, Guarded message);
+  GuardedWrite(Stripe& stripe, const PrimaryParts& parts, HeldGrants& grants,
+               const ReplicaSet& replicas, uint32_t vnode, CachedRecords entries, Guarded message);
 
   // `patches`: what is sent in the place of the message's changes, if there are any.
   void Send(std::vector<Change> patches, const Turn& turn);

@@ -201,8 +201,10 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     held.granted_by.clear();
     // Too far ahead, or leased: the question is given up when it is due again.
     if (!clock.Hear(from, turn.now_ms)) continue;
-    if (IsAnothers(own, turn) && !parts_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn)) continue;
-    const Grants::Answer answer = stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked_until);
+    if (IsAnothers(own, turn) && !parts_.lease_keeper.EndLeases(stripe_, vnode, kSelf, turn))
+      continue;
+    const Grants::Answer answer =
+        stripe_.OnPrepare(vnode, parts_.clock.actor(), from, held.asked_until);
     if (!answer.granted) continue;  // another has it until the end of time: nothing lies beyond
     stripe_.grants().HeldBy(vnode, kSelf);
     if (answer.taken_over) parts_.lease_keeper.NoteChange(vnode);

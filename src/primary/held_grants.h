@@ -18,9 +18,9 @@
 
 #include "message/message.h"
 #include "message/outbox.h"
-#include "request/operation.h"
-#include "replica/stripe.h"
 #include "primary/primary_parts.h"
+#include "replica/stripe.h"
+#include "request/operation.h"
 
 namespace kindred {
 

@@ -26,8 +26,8 @@ void TakeAsItIs(const Record& base, Guarded::Item* item) {
 
 }  // namespace
 
-bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes, bool alone,
-                 uint64_t until, uint64_t now_ms, NamedChanges* named) {
+bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
+                 bool alone, uint64_t until, uint64_t now_ms, NamedChanges* named) {
   DotClock& clock = parts.clock;
   auto& [message, entries, patches] = *named;
   // Who lacks something is sent the whole.

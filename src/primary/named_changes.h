@@ -11,8 +11,8 @@
 namespace kindred {
 
 struct NamedChanges {
-  Guarded message;            // with whole values
-  CachedRecords entries;      // of its items
+  Guarded message;              // with whole values
+  CachedRecords entries;        // of its items
   std::vector<Change> patches;  // see GuardedWrite::Send
 };
 
@@ -23,8 +23,8 @@ struct NamedChanges {
 //
 // `alone`: there is no other replica. False: no dots are left before `until`, where the grant ends.
 // REQUIRES: the stripe's lock.
-bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes, bool alone,
-                 uint64_t until, uint64_t now_ms, NamedChanges* named);
+bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
+                 bool alone, uint64_t until, uint64_t now_ms, NamedChanges* named);
 
 }  // namespace kindred
 

@@ -61,13 +61,13 @@
 #include "primary/guarded_write.h"
 #include "primary/held_grants.h"
 #include "primary/key_queues.h"
-#include "request/operation.h"
+#include "primary/primary_parts.h"
+#include "primary/primary_work.h"
 #include "primary/replier.h"
+#include "primary/round.h"
 #include "replica/changes.h"
 #include "replica/stripe.h"
-#include "primary/primary_work.h"
-#include "primary/round.h"
-#include "primary/primary_parts.h"
+#include "request/operation.h"
 
 namespace kindred {
 
@@ -125,6 +125,7 @@ class Primary final : private HeldGrants::Owner {
   // Others may have writes of this life that do not show here: its actor must not go on after a
   // restart, as its next write would cover them.
   bool has_unknown() const { return !unknown_.empty(); }
+
  private:
   using Work = PrimaryWork;
   using State = WorkState;

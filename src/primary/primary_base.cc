@@ -43,7 +43,8 @@ void Primary::AskOthers(Work& work, State state, const Turn& turn) {
   work.base.BeginAsking(work.replicas, need, &ask);
   for (Peer peer : reachable) {
     const bool votes = work.replicas.Votes(peer);
-    if (peer != kSelf && votes) turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), ask});
+    if (peer != kSelf && votes)
+      turn.out->sends.push_back({peer, parts_.stripes.LaneOf(index_), ask});
   }
 }
 

@@ -15,20 +15,20 @@
 
 namespace kindred {
 
-  // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
-  // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
-  // again, or others stand in for it; or until writes are paused no longer; or for a tick, as
+// kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
+// else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
+// again, or others stand in for it; or until writes are paused no longer; or for a tick, as
 // nobody has taken many tries.
-  enum class WorkState : uint8_t {
-    kGrant,
-    kBase,
-    kCheck,
-    kWrite,
-    kUnguarded,
-    kAwaitsConclusion,
-    kHeld,
-    kAwaitsReplicas
-  };
+enum class WorkState : uint8_t {
+  kGrant,
+  kBase,
+  kCheck,
+  kWrite,
+  kUnguarded,
+  kAwaitsConclusion,
+  kHeld,
+  kAwaitsReplicas
+};
 
 struct PrimaryWork {
   PrimaryWork(const Stripe& stripe, CachedRecords entries) : base(stripe, std::move(entries)) {}

@@ -26,7 +26,8 @@ bool TakesRoom(const Commands& commands) {
 bool Replier::MayStart(Operation& operation, const Turn& turn) {
   if (operation.deadline_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
-  } else if (const std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
+  } else if (const std::string_view error =
+                 ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
              !error.empty()) {
     Refuse(operation, error, turn);
   } else if (const std::string& decision = operation.commands->decision;
@@ -57,7 +58,8 @@ void Replier::AnswerNil(Operation& operation, const Turn& turn) {
   Answer(operation, Outcome::kDone, std::move(reply), 0, turn);
 }
 
-std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk, const Commands& commands, const Turn& turn) {
+std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk,
+                                const Commands& commands, const Turn& turn) {
   const auto is_displaced = [&](const std::string& key) { return cluster.IsDisplaced(key); };
   const bool is_located = commands.IsLocatedBy(turn.view->topology());
   if (!is_located || std::ranges::any_of(commands.keys, is_displaced)) return kClusterChanges;

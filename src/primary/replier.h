@@ -9,15 +9,16 @@
 #include <string>
 #include <string_view>
 
-#include "request/operation.h"
-#include "quorum/write_tally.h"
 #include "primary/primary_parts.h"
+#include "quorum/write_tally.h"
+#include "request/operation.h"
 
 namespace kindred {
 
 // What commands are answered that may not write now; empty: they may.
 // REQUIRES: the locks of their keys' stripes.
-std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk, const Commands& commands, const Turn& turn);
+std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk,
+                                const Commands& commands, const Turn& turn);
 
 class Replier {
  public:

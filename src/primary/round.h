@@ -9,8 +9,12 @@ namespace kindred {
 // Tells a primary's rounds from a coordinator's; the stripe's index is below it.
 inline constexpr uint64_t kRoundBit = uint64_t{1} << 12;
 
-constexpr uint64_t RoundOf(uint32_t stripe, uint64_t number) { return (number << 13) | kRoundBit | stripe; }
-constexpr uint32_t StripeOfRound(uint64_t round) { return static_cast<uint32_t>(round & (kRoundBit - 1)); }
+constexpr uint64_t RoundOf(uint32_t stripe, uint64_t number) {
+  return (number << 13) | kRoundBit | stripe;
+}
+constexpr uint32_t StripeOfRound(uint64_t round) {
+  return static_cast<uint32_t>(round & (kRoundBit - 1));
+}
 
 }  // namespace kindred
 

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-
 namespace kindred {
 namespace {
 
@@ -44,9 +43,11 @@ UnguardedWrite::UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replie
       replicas_(replicas),
       round_(round) {}
 
-bool UnguardedWrite::LeavesUndecided(const PrimaryParts& parts, const Record& record, const Context& seen) {
+bool UnguardedWrite::LeavesUndecided(const PrimaryParts& parts, const Record& record,
+                                     const Context& seen) {
   return std::any_of(record.versions.begin(), record.versions.end(), [&](const Version& version) {
-    return !seen.Covers(version.dot) && !MaySpread(version, parts.settings.rules, parts.clock, parts.store);
+    return !seen.Covers(version.dot) &&
+           !MaySpread(version, parts.settings.rules, parts.clock, parts.store);
   });
 }
 

@@ -5,8 +5,8 @@
 // along.
 //
 // Where no majority can be reached stand-ins take the place of those that are away
-// (request/stand_ins.h). If no replica is there either, the first stand-in is the primary, and what it
-// keeps for them is all that it knows.
+// (request/stand_ins.h). If no replica is there either, the first stand-in is the primary, and what
+// it keeps for them is all that it knows.
 //
 // Part of a primary's work, under its stripe's lock. It is over when its operation is answered,
 // which each of the Send methods and Evaluate may do.
@@ -16,18 +16,18 @@
 #include <cstdint>
 #include <optional>
 
-#include "primary/replier.h"
-#include "request/stand_ins.h"
-#include "replica/stripe.h"
 #include "primary/primary_parts.h"
+#include "primary/replier.h"
+#include "replica/stripe.h"
+#include "request/stand_ins.h"
 
 namespace kindred {
 
 class UnguardedWrite {
  public:
   // `round`: what answers are to name.
-  UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier, OperationPtr operation,
-                 const ReplicaSet& replicas, uint64_t round);
+  UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier,
+                 OperationPtr operation, const ReplicaSet& replicas, uint64_t round);
 
   // Whether versions would come along with such a write that are not decided yet.
   static bool LeavesUndecided(const PrimaryParts& parts, const Record& record, const Context& seen);

@@ -8,9 +8,9 @@
 
 #include "absl/status/statusor.h"
 #include "base/random.h"
+#include "config/config.h"
 #include "disk/rocks_store.h"
 #include "state/boot.h"
-#include "config/config.h"
 
 namespace kindred {
 

@@ -129,8 +129,8 @@ bool ClusterSearch::HasFoundPeers() const {
 
 void ClusterSearch::LetOthersJoin() {
   first_.Call([&first = first_] { first.node().seeker().Open(); });
-  WaitUntil([this] { return shared_.cluster().view()->members().size() >= gather_; }, kJoinLookEvery,
-            kGatherMax);
+  WaitUntil([this] { return shared_.cluster().view()->members().size() >= gather_; },
+            kJoinLookEvery, kGatherMax);
 }
 
 void ClusterSearch::WaitUntil(const std::function<bool()>& is_so, milliseconds look_every,

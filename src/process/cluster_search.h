@@ -3,8 +3,8 @@
 
 // How a node that starts comes together with the others. One that has no cluster yet finds it
 // through the option join, or founds it with others that look for one; one that comes back finds
-// its peers; and others join this one. Loop 0 does it (cluster/seeker.h, network/seeds.h); here it is
-// waited for, and the log told of it.
+// its peers; and others join this one. Loop 0 does it (cluster/seeker.h, network/seeds.h); here it
+// is waited for, and the log told of it.
 //
 // The main thread.
 
@@ -15,10 +15,10 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "config/config.h"
 #include "network/loop.h"
 #include "node/shared.h"
 #include "process/signals.h"
-#include "config/config.h"
 
 namespace kindred {
 

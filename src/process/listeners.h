@@ -12,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "network/loop.h"
 #include "config/config.h"
+#include "network/loop.h"
 
 namespace kindred {
 

@@ -3,11 +3,11 @@
 
 // The process as its server sees it (config/host.h). Any thread.
 
+#include "config/host.h"
 #include "disk/rocks_store.h"
 #include "network/tls_context.h"
 #include "process/join_request.h"
 #include "process/memory_plan.h"
-#include "config/host.h"
 
 namespace kindred {
 

@@ -12,8 +12,8 @@
 #include "process/lives.h"
 #include "process/open_files.h"
 #include "process/process_facts.h"
-#include "system/log.h"
 #include "server/command_families.h"
+#include "system/log.h"
 
 namespace kindred {
 namespace {
@@ -34,7 +34,8 @@ ProcessIdentity IdentityOf(const std::string& config_file, const std::string& ve
 
 absl::Status RunServer(const Config& config, const std::string& config_file,
                        const std::string& version) {
-  if (const auto why = WhyNotServed(SessionCommandFamilies(), config)) return absl::InvalidArgumentError(*why);
+  if (const auto why = WhyNotServed(SessionCommandFamilies(), config))
+    return absl::InvalidArgumentError(*why);
   absl::Status status = CheckLeftByRedis(config);
   Background background;
   if (status.ok() && Background::IsWanted(config)) status = background.Enter();

@@ -10,8 +10,8 @@
 #include "disk/salvage.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
-#include "state/boot.h"
 #include "replica/stored_entries.h"
+#include "state/boot.h"
 #include "store/keys.h"
 #include "value/value.h"
 

@@ -27,10 +27,10 @@
 #include "process/service_manager.h"
 #include "process/succession.h"
 #include "replica/valid_entries.h"
+#include "server/command_families.h"
 #include "system/log.h"
 #include "system/resource_limits.h"
 #include "system/wall_clock.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {
@@ -217,7 +217,8 @@ void ServerProcess::MakeServer(uint32_t loops) {
   process.run_id = HexEncode(SecretRandomBytes(20));
   process.started_ms = SteadyTimeMs();
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
-  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_, std::move(process));
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
+                                     std::move(process));
 }
 
 void ServerProcess::StartLoops() {
@@ -355,8 +356,11 @@ void ServerProcess::Stop() {
   const auto deadline = Clock::now() + kDrainMax;
   const auto drained = [](const auto& loop) { return loop->drained(); };
   const auto is_at_rest = [&] {
-    const auto is_alive = [view = shared_->cluster().view()](Peer peer) { return view->alive(peer); };
-    return std::ranges::all_of(loops_, drained) && !shared_->events().delivery().IsWaiting(is_alive);
+    const auto is_alive = [view = shared_->cluster().view()](Peer peer) {
+      return view->alive(peer);
+    };
+    return std::ranges::all_of(loops_, drained) &&
+           !shared_->events().delivery().IsWaiting(is_alive);
   };
   while (!is_at_rest() && Clock::now() < deadline) std::this_thread::sleep_for(kDrainLookEvery);
   for (auto& loop : loops_) loop->BeginStop();

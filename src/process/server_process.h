@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "config/config.h"
 #include "disk/rocks_store.h"
 #include "network/loop.h"
 #include "network/tls_context.h"
@@ -29,7 +30,6 @@
 #include "process/node_watch.h"
 #include "process/process_host.h"
 #include "process/signals.h"
-#include "config/config.h"
 #include "session/server.h"
 #include "system/worker_pool.h"
 

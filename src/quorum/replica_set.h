@@ -2,9 +2,9 @@
 // when it begins, names that epoch in every message about it, and asks the set, and nobody else,
 // what a quorum is.
 //
-// A replica whose disk was lost does not *count* until it is filled (maintenance/filler.h): it is sent
-// what is written, but neither its word nor its copy helps a majority. With it two of three could
-// agree of whom one has forgotten what it had acknowledged.
+// A replica whose disk was lost does not *count* until it is filled (maintenance/filler.h): it is
+// sent what is written, but neither its word nor its copy helps a majority. With it two of three
+// could agree of whom one has forgotten what it had acknowledged.
 //
 // While data moves a vnode has two sets: those that hold it, and those that will
 // (topology/moves.h).

@@ -1,6 +1,7 @@
 // How much data a stripe keeps: a total that each change of a record moves. A walk over what is
-// stored begins it (maintenance/kept_counter.h); until that ends it knows only the keys that the walk has
-// passed. An estimate: what is written between the reading of a page and its counting is missed.
+// stored begins it (maintenance/kept_counter.h); until that ends it knows only the keys that the
+// walk has passed. An estimate: what is written between the reading of a page and its counting is
+// missed.
 //
 // Guarded by the stripe's lock, but for total().
 #ifndef KINDRED_REPLICA_KEPT_BYTES_H_

@@ -1,6 +1,6 @@
-// How lately, or how often, keys are used: by that eviction chooses (maintenance/evictor.h). A record in
-// memory has 24 bits for it, as objects have on Redis. They are one of these, and after a change
-// from one to the other they settle by and by:
+// How lately, or how often, keys are used: by that eviction chooses (maintenance/evictor.h). A
+// record in memory has 24 bits for it, as objects have on Redis. They are one of these, and after a
+// change from one to the other they settle by and by:
 //
 //   time       tenths of a second on a clock of this machine
 //   frequency  a counter up to 255 that grows the more slowly the larger it is; above it the minute

@@ -9,9 +9,9 @@
 #include <memory>
 #include <optional>
 #include <span>
-#include <vector>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "message/message_version.h"
 #include "quorum/replica_set.h"

@@ -1,9 +1,9 @@
 #include "request/decision_key.h"
 
 #include <array>
+#include <charconv>
 #include <optional>
 #include <utility>
-#include <charconv>
 
 #include "fmt/format.h"
 #include "store/keys.h"

@@ -6,15 +6,15 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
-#include "families/families.h"
 #include "command/key_events.h"
+#include "families/families.h"
 #include "request/decision_key.h"
 #include "request/roster_key.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
-#include "topology/topology.h"
 #include "script/script_row.h"
+#include "topology/topology.h"
 
 namespace kindred {
 namespace {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "message/message.h"
-#include "request/commands.h"
 #include "replica/record_cache.h"
-#include "script/script_context.h"
+#include "request/commands.h"
 #include "request/turn.h"
+#include "script/script_context.h"
 
 namespace kindred {
 

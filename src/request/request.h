@@ -45,7 +45,7 @@ struct Request {
   uint64_t connection = 0;
 };
 
-// Commands of a client that are to run as one (node/group.h).
+// Commands of a client that are to run as one (coordinator/group_run.h).
 struct GroupRequest {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript

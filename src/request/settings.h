@@ -49,9 +49,9 @@ struct Rules {
   bool leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
   bool leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
   bool mend_differences = true;    // what anti-entropy finds is mended
-  bool settle_with_all = true;     // only of what all replicas hold is let go (maintenance/settler.h)
-  bool widen_scripts = true;       // a run of a script that lacked a key counts for nothing
-  bool fill_first = true;          // who has lost its disk counts when it is filled (maintenance/filler.h)
+  bool settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
+  bool widen_scripts = true;    // a run of a script that lacked a key counts for nothing
+  bool fill_first = true;  // who has lost its disk counts when it is filled (maintenance/filler.h)
   // Moving data (cluster/members_change.cc).
   bool fill_moved = true;          // the old replicas go when the new ones are filled
   bool clean_first = true;         // nobody gets a vnode back as long as he has something of it
@@ -99,7 +99,8 @@ struct Settings {
   uint64_t hint_bytes_max = 0;
   uint64_t hint_window_ms = 3 * 3600 * 1000;
   uint64_t hint_rate_bytes = 10u << 20;
-  uint64_t move_rate_bytes = 50u << 20;  // that a node takes over in a second (maintenance/filler.h)
+  uint64_t move_rate_bytes =
+      50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
   uint32_t batch_ops_max = 512;      // operations on one key that travel as one version
   uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused

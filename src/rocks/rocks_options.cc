@@ -9,11 +9,11 @@
 #include <memory>
 
 #include "rocks/level_shape.h"
-#include "wal/log_file_system.h"
 #include "rocks/patch_merger.h"
 #include "rocks/ring_memtable.h"
 #include "rocks/rocks_log.h"
 #include "rocks/table_filters.h"
+#include "wal/log_file_system.h"
 
 namespace kindred {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "replica/stripe.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
-#include "replica/stripe.h"
 #include "resp/reply_parser.h"
 #include "script/script_context.h"
 #include "store/keys.h"

@@ -1,6 +1,6 @@
 // A read where fewer replicas can be reached than it asks for: whoever may keep hints counts, too
-// (request/stand_ins.h), and what all of them have together is answered. It may be older than what the
-// replicas have that are away, and is not copied anywhere.
+// (request/stand_ins.h), and what all of them have together is answered. It may be older than what
+// the replicas have that are away, and is not copied anywhere.
 //
 // A plain value.
 #ifndef KINDRED_ROUTING_HINTED_READ_H_

@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "routing/hinted_read.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "resp/errors.h"
+#include "routing/hinted_read.h"
 #include "routing/quorum_read.h"
 #include "routing/read_repair.h"
-#include "resp/errors.h"
 
 namespace kindred {
 
@@ -48,7 +48,9 @@ struct KeyReader::Reading {
 KeyReader::KeyReader(const ReadParts& parts) : parts_(parts), readings_(parts.ids) {}
 KeyReader::~KeyReader() = default;
 
-void KeyReader::Read(Job&& job, const Turn& turn) { Begin(readings_.Add(std::move(job), For::kJob), turn); }
+void KeyReader::Read(Job&& job, const Turn& turn) {
+  Begin(readings_.Add(std::move(job), For::kJob), turn);
+}
 
 void KeyReader::Confirm(const std::string& record_key, const Turn& turn) {
   const auto read = CommandOnRecord(turn.topology(), RecordRow(), record_key);
@@ -161,7 +163,8 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   }
   if (fills) reading.is_filled = repair.Fill(record, turn);
   if (reading.what_for != For::kJob) return End(reading, {}, turn);
-  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, read.own_after(), turn), turn);
+  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, read.own_after(), turn),
+      turn);
 }
 
 void KeyReader::AskPrimary(Reading& reading, const Turn& turn) {
@@ -171,7 +174,7 @@ void KeyReader::AskPrimary(Reading& reading, const Turn& turn) {
     End(readings_.At(id), std::move(result), then);
   };
   parts_.router.Send(reading.job.Part(reading.job.commands, on_confirmed),
-               {.writes = false, .confirm = true}, turn);
+                     {.writes = false, .confirm = true}, turn);
 }
 
 bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
@@ -208,8 +211,8 @@ void KeyReader::EvaluateHints(Reading& reading, const Turn& turn) {
   if (!reading.hinted->Enough(turn.now_ms)) return;
   if (!reading.hinted->is_known()) return Refuse(reading, 0, turn);
   const Record record = DropUpTo(reading.hinted->merged(), parts_.flushes.flushed(reading.db()));
-  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, reading.hinted_after, turn),
-      turn);
+  End(reading,
+      parts_.own_copy.AnswerWith(*reading.job.commands, record, reading.hinted_after, turn), turn);
 }
 
 void KeyReader::OnLinkDown(Peer peer, const Turn& turn) {

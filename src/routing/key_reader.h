@@ -1,21 +1,21 @@
 // Reads keys that this node cannot answer at once: by a quorum (routing/quorum_read.h), or with
-// stand-ins (routing/hinted_read.h). What is not known to be decided it has the primary confirm, and
-// replicas that differ it makes equal (routing/read_repair.h).
+// stand-ins (routing/hinted_read.h). What is not known to be decided it has the primary confirm,
+// and replicas that differ it makes equal (routing/read_repair.h).
 //
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_KEY_READER_H_
 #define KINDRED_ROUTING_KEY_READER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
-#include <functional>
 
-#include "routing/job_table.h"
 #include "routing/job.h"
+#include "routing/job_table.h"
 #include "routing/own_copy.h"
-#include "routing/router.h"
 #include "routing/read_parts.h"
+#include "routing/router.h"
 
 namespace kindred {
 

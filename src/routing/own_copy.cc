@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "command/run_command.h"
-#include "state/stripe_locks.h"
 #include "request/locate.h"
+#include "state/stripe_locks.h"
 
 namespace kindred {
 namespace {
@@ -102,8 +102,8 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   if (writes) {
     KeyEvents events;
     call.events = parts_.events.ListenTo(&events);
-    const bool is_done =
-        parts_.primaries.OfVnode(vnode).TryAlone(*entry, *request.row, args, call, turn, writer, &submitted->after);
+    const bool is_done = parts_.primaries.OfVnode(vnode).TryAlone(*entry, *request.row, args, call,
+                                                                  turn, writer, &submitted->after);
     if (is_done) parts_.events.TellEvents(events, request.writer, turn.loop, turn.out);
     return is_done;
   }
@@ -118,7 +118,8 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, std::string* r
   if (keys.count > StripeLocks::kKeysMax) return false;
   StripeLocks::Indexes stripes;
   for (size_t i = 0; i < keys.count; ++i) {
-    const uint32_t vnode = LocateKey(turn.topology(), request.args[keys.At(i)], request.db, &record_key_);
+    const uint32_t vnode =
+        LocateKey(turn.topology(), request.args[keys.At(i)], request.db, &record_key_);
     stripes.push_back(parts_.stripes.IndexOf(vnode));
   }
   const StripeLocks locks(parts_.stripes, stripes);

@@ -10,17 +10,17 @@
 #include <string>
 #include <string_view>
 
-#include "routing/job.h"
+#include "loop/held_leases.h"
+#include "loop/record_loader.h"
+#include "primary/primaries.h"
 #include "request/request.h"
 #include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "primary/primaries.h"
-#include "state/disk_health.h"
+#include "routing/job.h"
 #include "state/call_maker.h"
+#include "state/disk_health.h"
 #include "state/event_feed.h"
-#include "loop/record_loader.h"
-#include "loop/held_leases.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

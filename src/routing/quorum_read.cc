@@ -91,7 +91,8 @@ bool QuorumRead::HasToBeConfirmed() const {
   const Record& merged = tally_.merged();
   const Version* newest = Newest(merged);
   const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
-  const bool decided = tally_.Agree() || newest == nullptr || flushed || MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
+  const bool decided = tally_.Agree() || newest == nullptr || flushed ||
+                       MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
   return !decided || !merged.context.CoversAll(undecided_);
 }
 

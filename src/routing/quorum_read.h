@@ -12,9 +12,9 @@
 
 #include "absl/container/inlined_vector.h"
 #include "message/message.h"
-#include "request/operation.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
+#include "request/operation.h"
 #include "routing/read_parts.h"
 
 namespace kindred {
@@ -22,8 +22,8 @@ namespace kindred {
 class QuorumRead {
  public:
   // `need` of the replicas are to answer. `leased`: a lease may cover the key from then on.
-  QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode, const ReplicaSet& replicas,
-             uint32_t need, bool leased);
+  QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vnode,
+             const ReplicaSet& replicas, uint32_t need, bool leased);
 
   // Counts this node's record. REQUIRES: nobody has been asked; the stripe's lock.
   void AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn);

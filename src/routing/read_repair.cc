@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-
 namespace kindred {
 
 ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const QuorumRead& read)
@@ -13,8 +12,9 @@ ReadRepair::ReadRepair(const ReadParts& parts, const Commands& commands, const Q
       read_(read) {}
 
 bool ReadRepair::MaySpread(const Record& merged) const {
-  return std::ranges::all_of(merged.versions,
-                             [this](const Version& v) { return kindred::MaySpread(v, parts_.settings.rules, parts_.clock, parts_.store); });
+  return std::ranges::all_of(merged.versions, [this](const Version& v) {
+    return kindred::MaySpread(v, parts_.settings.rules, parts_.clock, parts_.store);
+  });
 }
 
 void ReadRepair::Spread(const Record& merged, const Turn& turn) {
@@ -48,7 +48,8 @@ bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
   // If it has to be loaded the next try finds it.
   CachedRecord* entry = parts_.loader.FindOrDefer(stripe_, key_, [] { return [](const Turn&) {}; });
   if (entry == nullptr) return false;
-  return std::holds_alternative<Ack>(parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message);
+  return std::holds_alternative<Ack>(
+      parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message);
 }
 
 }  // namespace kindred

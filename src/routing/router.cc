@@ -6,8 +6,8 @@
 
 #include "base/hash.h"
 #include "base/number.h"
-#include "routing/forward.h"
 #include "resp/errors.h"
+#include "routing/forward.h"
 
 namespace kindred {
 
@@ -67,19 +67,23 @@ struct Router::Routed {
   std::unique_ptr<JobResult> first_answer;
 };
 
-Router::Router(const Parts& parts) : parts_(parts), routed_(parts.ids), returned_(parts.settings.rules.keep_order) {}
+Router::Router(const Parts& parts)
+    : parts_(parts), routed_(parts.ids), returned_(parts.settings.rules.keep_order) {}
 Router::~Router() = default;
 
-void Router::Send(Job&& job, How how, const Turn& turn) { Route(routed_.Add(std::move(job), how), turn); }
+void Router::Send(Job&& job, How how, const Turn& turn) {
+  Route(routed_.Add(std::move(job), how), turn);
+}
 
 void Router::SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then,
-                          const Turn& turn) {
+                     const Turn& turn) {
   const uint64_t deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
   Send({std::move(commands), {}, deadline_ms, 0, std::move(then)}, how, turn);
 }
 
 void Router::RunForPeer(Job&& job, const Forward& forward, const Turn& turn) {
-  Routed& routed = routed_.Add(std::move(job), How{.writes = !forward.confirm, .confirm = forward.confirm});
+  Routed& routed =
+      routed_.Add(std::move(job), How{.writes = !forward.confirm, .confirm = forward.confirm});
   routed.is_for_peer = true;
   routed.once = forward.once;
   RunHere(routed, turn);
@@ -153,7 +157,7 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
   }
   routed.place = Place::kLoading;
   Stripe& stripe = parts_.stripes.OfVnode(job.commands->vnode);
-Primary& primary = parts_.primaries.OfVnode(job.commands->vnode);
+  Primary& primary = parts_.primaries.OfVnode(job.commands->vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = parts_.loader.FindAllOrDefer(stripe, job.commands->keys, [&] {
     return [this, id = routed.id](const Turn& then) {
@@ -270,8 +274,8 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
   if (routed.job.deadline_ms <= turn.now_ms) return Refuse(routed, turn);
   // Who was asked may go by a later epoch, of which this node hears in a moment.
   const uint64_t epoch = turn.view->dealt_epoch();
-  const bool is_behind =
-      ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) || parts_.cluster.is_replaced();
+  const bool is_behind = ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) ||
+                         parts_.cluster.is_replaced();
   Retry(routed, is_behind ? epoch : 0, turn);
 }
 

@@ -11,10 +11,10 @@
 // that is younger than the longest deadline.
 //
 // Retries. A command that is known not to have been done is sent again until its deadline, in the
-// order of its connection (routing/returned_jobs.h): when the node was not the one to run it, and when
-// it had no quorum though this node reaches one. Commands of a connection that are in flight on one
-// key carry the same `Once` time, so that a primary that returns one of them returns the later
-// ones, too.
+// order of its connection (routing/returned_jobs.h): when the node was not the one to run it, and
+// when it had no quorum though this node reaches one. Commands of a connection that are in flight
+// on one key carry the same `Once` time, so that a primary that returns one of them returns the
+// later ones, too.
 //
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_ROUTER_H_
@@ -23,21 +23,21 @@
 #include <cstdint>
 #include <memory>
 
-#include "routing/job_table.h"
 #include "absl/container/flat_hash_map.h"
-#include "routing/job.h"
-#include "routing/returned_jobs.h"
-#include "loop/waits.h"
-#include "request/settings.h"
-#include "store/store.h"
-#include "state/stripes.h"
-#include "primary/primaries.h"
-#include "state/dot_clock.h"
-#include "state/cluster_state.h"
-#include "state/patience.h"
 #include "loop/job_ids.h"
-#include "loop/record_loader.h"
 #include "loop/peer_timings.h"
+#include "loop/record_loader.h"
+#include "loop/waits.h"
+#include "primary/primaries.h"
+#include "request/settings.h"
+#include "routing/job.h"
+#include "routing/job_table.h"
+#include "routing/returned_jobs.h"
+#include "state/cluster_state.h"
+#include "state/dot_clock.h"
+#include "state/patience.h"
+#include "state/stripes.h"
+#include "store/store.h"
 
 namespace kindred {
 

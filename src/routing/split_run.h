@@ -27,8 +27,8 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
     KeyReader& reader;
     Router& router;
   };
-  SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request, Job::Then then,
-           uint64_t now_ms);
+  SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request,
+           Job::Then then, uint64_t now_ms);
 
   // Begins as many parts as may be on their way.
   void GoOn(const Turn& turn);

@@ -5,9 +5,9 @@
 
 #include "fmt/format.h"
 #include "lua/api.h"
-#include "script/script_host.h"
 #include "script/lua_redis.h"
 #include "script/lua_values.h"
+#include "script/script_host.h"
 
 namespace kindred {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "lua/api.h"
-#include "script/script_host.h"
 #include "script/lua_values.h"
+#include "script/script_host.h"
 
 namespace kindred {
 namespace {

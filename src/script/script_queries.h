@@ -3,8 +3,8 @@
 // session answers (DBSIZE, INFO, COMMAND, ...).
 //
 // A run that lacks an answer records the query here and does not count. The coordinator answers the
-// open queries (coordinator/query_run.h) and runs the script again. Answers are kept for all runs of the
-// call, and never leave the coordinator.
+// open queries (coordinator/query_run.h) and runs the script again. Answers are kept for all runs
+// of the call, and never leave the coordinator.
 //
 // Used by one thread at a time: the coordinator's loop, or the worker that runs the script.
 #ifndef KINDRED_SCRIPT_SCRIPT_QUERIES_H_

@@ -9,14 +9,14 @@
 #include "acl/acl_rules.h"
 #include "acl/secrets.h"
 #include "base/hex.h"
+#include "clients/session_errors.h"
 #include "command/acl_categories.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -1,11 +1,11 @@
 // ACL LOG.
 #include <algorithm>
 
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "server/command_families.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

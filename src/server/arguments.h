@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "base/number.h"
-#include "resp/reply_writer.h"
 #include "clients/session_errors.h"
+#include "resp/reply_writer.h"
 
 namespace kindred {
 

@@ -2,14 +2,14 @@
 #include <algorithm>
 
 #include "base/number.h"
+#include "clients/cluster_client.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "session/client_words.h"
-#include "clients/cluster_client.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 

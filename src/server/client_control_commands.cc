@@ -1,13 +1,13 @@
 // CLIENT: what changes how clients are served.
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/arguments.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -3,12 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

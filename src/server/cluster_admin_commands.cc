@@ -2,8 +2,8 @@
 // masters. Here the nodes do that themselves: none of them is taken, each says so. (CLUSTER MEET is
 // in member_commands.cc.)
 #include "absl/strings/ascii.h"
-#include "server/command_families.h"
 #include "clients/session_errors.h"
+#include "server/command_families.h"
 
 namespace kindred {
 namespace {

@@ -1,14 +1,14 @@
 // CLUSTER, READONLY, READWRITE, ASKING. On the plain face all of them say what a Redis without
 // cluster support says.
-#include "command/handler_tools.h"
-#include "resp/errors.h"
 #include "clients/cluster_client.h"
 #include "clients/cluster_replies.h"
+#include "clients/session_errors.h"
+#include "command/handler_tools.h"
+#include "resp/errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

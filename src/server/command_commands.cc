@@ -1,15 +1,15 @@
 // COMMAND.
 #include "base/glob.h"
+#include "clients/cluster_client.h"
 #include "command/acl_categories.h"
 #include "command/command_reply.h"
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
-#include "clients/cluster_client.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {

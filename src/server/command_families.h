@@ -1,5 +1,5 @@
-// The server's own commands (session/session_command.h), family by family; each family stands beside
-// its handlers in the file of its name.
+// The server's own commands (session/session_command.h), family by family; each family stands
+// beside its handlers in the file of its name.
 //
 // Constant data; any thread.
 #ifndef KINDRED_SERVER_COMMAND_FAMILIES_H_

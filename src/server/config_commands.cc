@@ -2,14 +2,14 @@
 #include <memory>
 #include <utility>
 
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "request/error_reply.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -1,12 +1,12 @@
 // HELLO, AUTH, PING, ECHO, SELECT, RESET, QUIT.
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "session/client_words.h"
 #include "session/login.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -1,8 +1,8 @@
 // WITH, CONSISTENCY, OWNERS.
-#include "command/with.h"
 #include "clients/cluster_replies.h"
-#include "session/session.h"
+#include "command/with.h"
 #include "server/command_families.h"
+#include "session/session.h"
 
 namespace kindred {
 namespace {

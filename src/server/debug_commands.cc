@@ -5,13 +5,13 @@
 
 #include "absl/strings/numbers.h"
 #include "base/number.h"
-#include "families/families.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "families/families.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -2,13 +2,13 @@
 // durable here before they are answered.
 #include "base/bytes.h"
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/arguments.h"
+#include "server/command_families.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "base/glob.h"
-#include "keys/dump_payload.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "keys/dump_payload.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -2,12 +2,12 @@
 #include <cmath>
 #include <string>
 
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "server/command_families.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

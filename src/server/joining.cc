@@ -16,7 +16,9 @@ int64_t CountKeys(Shared& shared) {
   std::vector<uint32_t> vnodes(shared.cluster().view()->topology().vnode_count());
   std::iota(vnodes.begin(), vnodes.end(), 0);
   int64_t keys = 0;
-  for (const Counts::Number& number : shared.stripes().CountKeys(shared.cluster().view()->topology(), vnodes)) keys += number.keys;
+  for (const Counts::Number& number :
+       shared.stripes().CountKeys(shared.cluster().view()->topology(), vnodes))
+    keys += number.keys;
   return keys;
 }
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <set>
 
+#include "clients/session_errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -8,13 +8,13 @@
 
 #include "absl/strings/ascii.h"
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "fmt/format.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "server/joining.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 #include "topology/moves.h"
 
 namespace kindred {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "fmt/format.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {

@@ -1,7 +1,7 @@
 // MODULE: there are none, and none can be loaded.
-#include "server/help.h"
-#include "server/command_families.h"
 #include "clients/session_errors.h"
+#include "server/command_families.h"
+#include "server/help.h"
 
 namespace kindred {
 namespace {

@@ -1,6 +1,6 @@
 // OBJECT HELP: the part of OBJECT that has no key.
-#include "server/help.h"
 #include "server/command_families.h"
+#include "server/help.h"
 
 namespace kindred {
 namespace {

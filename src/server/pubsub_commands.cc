@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "clients/session_errors.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 #include "topology/slot.h"
 

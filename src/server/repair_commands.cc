@@ -2,12 +2,12 @@
 #include <iterator>
 #include <utility>
 
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -1,11 +1,11 @@
 // ROLE, REPLICAOF, SLAVEOF, FAILOVER: what a Redis that is a master without replicas says. Which
 // nodes keep a key, and which of them is its primary, is nobody's to be told.
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
-#include "session/session.h"
 #include "server/command_families.h"
-#include "clients/session_errors.h"
+#include "session/session.h"
 
 namespace kindred {
 namespace {

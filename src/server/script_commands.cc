@@ -1,10 +1,10 @@
 // SCRIPT: the scripts that are known, by their digests. What all nodes have to hear of is the
 // node's work (cluster/script_library.h).
 #include "command/handler_tools.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {

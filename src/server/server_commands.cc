@@ -1,13 +1,13 @@
 // INFO, TIME, MONITOR, LOLWUT, SWAPDB.
 #include "acl/acl_check.h"
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
+#include "server/command_families.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 
 namespace kindred {

@@ -1,10 +1,10 @@
 // SLOWLOG.
 #include "base/number.h"
+#include "clients/session_errors.h"
+#include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "server/command_families.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {

@@ -1,9 +1,9 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH. WATCH and EXEC take several steps, which the session runs
 // (session_transaction.cc).
-#include "resp/errors.h"
-#include "session/session.h"
-#include "server/command_families.h"
 #include "clients/session_errors.h"
+#include "resp/errors.h"
+#include "server/command_families.h"
+#include "session/session.h"
 #include "session/transaction.h"
 
 namespace kindred {

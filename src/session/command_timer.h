@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "command/row.h"
 #include "clients/clients.h"
+#include "command/row.h"
 #include "stats/command_statistics.h"
 
 namespace kindred {

@@ -13,14 +13,14 @@
 #include <vector>
 
 #include "acl/acl_log.h"
-#include "request/settings.h"
 #include "clients/clients.h"
-#include "stats/command_statistics.h"
+#include "clients/tracking.h"
 #include "config/config.h"
 #include "config/host.h"
+#include "request/settings.h"
+#include "stats/command_statistics.h"
 #include "stats/hot_table.h"
 #include "stats/statistics.h"
-#include "clients/tracking.h"
 #include "store/counts.h"
 
 namespace kindred {
@@ -36,7 +36,7 @@ struct ProcessIdentity {
   uint64_t started_ms = 0;
   std::string executable;
   std::string config_file;
-  std::string os;  // "Linux 6.1.0 x86_64"
+  std::string os;               // "Linux 6.1.0 x86_64"
   uint64_t damaged_stores = 0;  // that it has set aside, to fetch their data anew
 };
 

@@ -5,10 +5,10 @@
 // flight touch, and whether the next command has to wait for one of them. It has to if they share a
 // key and either of them writes it, except that writes on the same route follow each other at once,
 // because they stay in order on the way; and a script follows another, as the node holds it back
-// (coordinator/pipelined_scripts.h). A command over the whole keyspace (or over very many keys) waits for
-// all before it, and those behind wait for it; so does a script that may touch keys which it does
-// not declare, but for scripts on its own key. PUBLISH waits for what writes: whoever
-// gets the message may look at what it is about.
+// (coordinator/pipelined_scripts.h). A command over the whole keyspace (or over very many keys)
+// waits for all before it, and those behind wait for it; so does a script that may touch keys which
+// it does not declare, but for scripts on its own key. PUBLISH waits for what writes: whoever gets
+// the message may look at what it is about.
 //
 // Owned by a session. Keys are known by a hash: two that share one just wait for each other.
 

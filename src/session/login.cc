@@ -3,10 +3,10 @@
 #include <string>
 
 #include "base/number.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "session/client_words.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 

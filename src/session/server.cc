@@ -6,15 +6,15 @@
 #include "acl/acl_check.h"
 #include "base/check.h"
 #include "base/glob.h"
-#include "families/families.h"
+#include "clients/cluster_events.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "config/config_rewrite.h"
+#include "config/event_classes.h"
+#include "families/families.h"
 #include "fmt/format.h"
 #include "node/node.h"
 #include "script/eval_commands.h"
-#include "clients/cluster_events.h"
-#include "config/config_rewrite.h"
-#include "config/event_classes.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 namespace {
@@ -173,7 +173,8 @@ std::optional<std::string> WhyNotServed(const SessionFamilies& families, const C
   return RenamedCommands::WhyNot(config.renamed_commands(), AllCommands(families));
 }
 
-Server::Server(const SessionFamilies& families, const Config& config, Shared& shared, Host& host, ProcessIdentity identity)
+Server::Server(const SessionFamilies& families, const Config& config, Shared& shared, Host& host,
+               ProcessIdentity identity)
     : shared_(shared),
       host_(host),
       identity_(std::move(identity)),
@@ -224,7 +225,8 @@ const SessionCommand* Server::SessionCommandOf(const CommandRow* row) const {
 std::vector<std::pair<std::string, std::string>> Server::ConfigGet(
     std::span<const std::string_view> patterns) const {
   Config now = config();
-  if (const uint32_t replicas = shared_.cluster().view()->topology().replicas_wanted(); replicas != 0) {
+  if (const uint32_t replicas = shared_.cluster().view()->topology().replicas_wanted();
+      replicas != 0) {
     now.Set("replicas", std::to_string(replicas)).IgnoreError();
   }
   std::vector<std::pair<std::string, std::string>> found;
@@ -241,8 +243,8 @@ std::optional<std::string> Server::WhyNotConfigSet(
     std::span<const std::string_view> names_and_values) const {
   std::lock_guard lock(mutex_);
   Config changed = config_;
-  return ApplyOptions(names_and_values, config_, shared_.cluster().view()->topology().replicas_wanted(),
-                      &changed);
+  return ApplyOptions(names_and_values, config_,
+                      shared_.cluster().view()->topology().replicas_wanted(), &changed);
 }
 
 std::optional<std::string> Server::ConfigSet(std::span<const std::string_view> names_and_values) {
@@ -375,7 +377,8 @@ void Server::TellChanged(std::vector<KeysChanged>* changed) {
 
 ChannelDirectory::Counts Server::SubscribersToldOn(Face face) const {
   if (face == Face::kCluster) return [](Peer peer) { return peer == kSelf; };
-  return [view = shared_.cluster().view()](Peer peer) { return peer == kSelf || view->alive(peer); };
+  return
+      [view = shared_.cluster().view()](Peer peer) { return peer == kSelf || view->alive(peer); };
 }
 
 // Who may not listen any more to what he has subscribed to is disconnected.
@@ -473,7 +476,8 @@ std::string Server::Info(Face face, std::span<const std::string_view> sections, 
   const auto libraries = shared_.scripts().libraries();
   facts.libraries = libraries->all().size();
   facts.functions = libraries->functions();
-  facts.expired_keys = shared_.counters().expired_keys() - expired_keys_base_.load(std::memory_order_relaxed);
+  facts.expired_keys =
+      shared_.counters().expired_keys() - expired_keys_base_.load(std::memory_order_relaxed);
   facts.evicted_keys =
       shared_.eviction().evicted_keys() - evicted_keys_base_.load(std::memory_order_relaxed);
   facts.kept_bytes = shared_.eviction().kept_bytes();
@@ -543,7 +547,8 @@ void Server::FillFilling(const ClusterView& view, InfoFacts* facts) {
   }
   const uint64_t since_ms = Load(filling_since_ms_);
   facts->filling_s = since_ms == 0 ? 0 : (std::max(facts->now_ms, since_ms) - since_ms) / 1000;
-  facts->filling_keys = SumOfKeys(shared_.stripes().CountKeys(shared_.cluster().view()->topology(), gets));
+  facts->filling_keys =
+      SumOfKeys(shared_.stripes().CountKeys(shared_.cluster().view()->topology(), gets));
   const uint64_t far_keys = SumOfKeys(shared_.counters().far_keys());
   if (lacks == 0 || far_keys == 0) return;
   facts->filling_keys_total = std::max(facts->filling_keys, far_keys * gets.size() / lacks);
@@ -557,7 +562,9 @@ std::vector<Counts::Number> Server::CountKeys(Face face) {
     bool counts = face == Face::kPlain ? view->IsReplica(vnode) : view->PrimaryOf(vnode) == kSelf;
     if (counts) vnodes.push_back(vnode);
   }
-  const std::vector<Counts::Number> here = shared_.stripes().CountKeys(shared_.cluster().view()->topology(), vnodes), far = shared_.counters().far_keys();
+  const std::vector<Counts::Number> here = shared_.stripes().CountKeys(
+                                        shared_.cluster().view()->topology(), vnodes),
+                                    far = shared_.counters().far_keys();
   std::vector<Counts::Number> by_name;
   for (uint8_t named = 0; named < kDatabases; ++named) {
     const uint8_t stored = view->topology().databases().Stored(named);

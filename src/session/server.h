@@ -20,27 +20,27 @@
 #include "absl/container/flat_hash_map.h"
 #include "acl/acl.h"
 #include "acl/acl_sources.h"
-#include "command/table.h"
-#include "node/shared.h"
 #include "clients/clients.h"
-#include "stats/command_statistics.h"
-#include "config/config.h"
-#include "stats/error_statistics.h"
-#include "config/host.h"
-#include "stats/hot_keys.h"
-#include "session/info.h"
-#include "config/kept_events.h"
-#include "stats/latency_events.h"
 #include "clients/monitors.h"
 #include "clients/pause.h"
-#include "config/renamed_commands.h"
-#include "session/session_command.h"
 #include "clients/slot_maps.h"
-#include "stats/slow_log.h"
-#include "stats/statistics.h"
 #include "clients/subscribers.h"
 #include "clients/tracking.h"
+#include "command/table.h"
+#include "config/config.h"
+#include "config/host.h"
+#include "config/kept_events.h"
+#include "config/renamed_commands.h"
 #include "config/user_lines.h"
+#include "node/shared.h"
+#include "session/info.h"
+#include "session/session_command.h"
+#include "stats/command_statistics.h"
+#include "stats/error_statistics.h"
+#include "stats/hot_keys.h"
+#include "stats/latency_events.h"
+#include "stats/slow_log.h"
+#include "stats/statistics.h"
 
 namespace kindred {
 
@@ -52,7 +52,8 @@ std::optional<std::string> WhyNotServed(const SessionFamilies& families, const C
 class Server {
  public:
   // `shared` and `host` outlive it. REQUIRES: !WhyNotServed(families, config)
-  Server(const SessionFamilies& families, const Config& config, Shared& shared, Host& host, ProcessIdentity identity);
+  Server(const SessionFamilies& families, const Config& config, Shared& shared, Host& host,
+         ProcessIdentity identity);
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "clients/cluster_client.h"
+#include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "resp/look_ahead.h"
-#include "clients/cluster_client.h"
 #include "session/server.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 
 namespace kindred {
@@ -47,8 +47,8 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
   client_.connected_ms = now_ms;
   client_.active_ms = now_ms;
   if (face == Face::kCluster) {
-    cluster_client_ = std::make_unique<ClusterClient>(server.slot_maps(), *server.shared().cluster().view(),
-                                                      client_.address);
+    cluster_client_ = std::make_unique<ClusterClient>(
+        server.slot_maps(), *server.shared().cluster().view(), client_.address);
   }
   server_.clients().Add(&client_);
   statistics_.Add(Counter::kConnections);

@@ -21,18 +21,18 @@
 #include <string_view>
 #include <vector>
 
-#include "node/node.h"
-#include "state/room.h"
-#include "resp/command_parser.h"
 #include "clients/clients.h"
+#include "clients/tracking.h"
+#include "node/node.h"
+#include "resp/command_parser.h"
 #include "session/command_timer.h"
-#include "stats/hot_keys.h"
 #include "session/keys_in_flight.h"
 #include "session/reply_chain.h"
 #include "session/reply_window.h"
 #include "session/session_user.h"
+#include "state/room.h"
+#include "stats/hot_keys.h"
 #include "stats/statistics.h"
-#include "clients/tracking.h"
 
 namespace kindred {
 

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "acl/acl_check.h"
+#include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "session/login.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 
 namespace kindred {

@@ -1,8 +1,8 @@
 // What a session on the cluster port does for a client with an old slot map
 // (clients/cluster_client.h).
+#include "clients/cluster_client.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
-#include "clients/cluster_client.h"
 #include "session/server.h"
 #include "session/session.h"
 #include "session/transaction.h"

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
@@ -10,7 +11,6 @@
 #include "script/eval_commands.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 
 namespace kindred {
@@ -188,7 +188,8 @@ std::optional<Session::Ran> Session::HoldBackWrite(const CommandRow& writes, Arg
   if (adds && RoomNow(shared.eviction(), shared.stripes()) == Eviction::Room::kNone) {
     // What this client has sent before may make room.
     if (HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
-    const bool waits = room_wait_.Waits(shared.eviction(), shared.stripes(), node_.is_alone(), now_ms);
+    const bool waits =
+        room_wait_.Waits(shared.eviction(), shared.stripes(), node_.is_alone(), now_ms);
     client_.blocked.store(waits, std::memory_order_relaxed);
     if (waits) return Ran::kWaits;
     if ((writes.flags & kFlagDenyOom) != 0) return Reject(row, args, kOutOfMemory);

@@ -1,10 +1,10 @@
 // How a session answers the commands of the server that its scripts call (coordinator/query_run.h).
 #include <memory>
 
+#include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "clients/session_errors.h"
 
 namespace kindred {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "session/server.h"
 #include "session/session.h"
-#include "clients/session_errors.h"
 #include "session/transaction.h"
 
 namespace kindred {

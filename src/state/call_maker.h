@@ -17,7 +17,8 @@ namespace kindred {
 class CallMaker {
  public:
   // All of them outlive it.
-  CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction, Stripes& stripes)
+  CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction,
+            Stripes& stripes)
       : settings_(settings), time_(time), eviction_(eviction), stripes_(stripes) {}
 
   Call Make(uint8_t db, Lookups* lookups, const Turn& turn) const {
@@ -28,7 +29,8 @@ class CallMaker {
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();
-    call.is_full = eviction_.room() == Eviction::Room::kNone && RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
+    call.is_full = eviction_.room() == Eviction::Room::kNone &&
+                   RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
     return call;
   }
 

@@ -106,7 +106,8 @@ void ClusterState::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
 void ClusterState::OnLivenessTick(uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   const bool is_silent = liveness_.OnTick(now_ms - parts_.patience.MoreMs(now_ms));
-  const bool is_new = NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
+  const bool is_new =
+      NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();
 }
 

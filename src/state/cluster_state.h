@@ -1,5 +1,5 @@
-// The topology, who is alive, and this node's own place among the members. Loops read it through the
-// view, an immutable snapshot that is replaced whenever any of it changes.
+// The topology, who is alive, and this node's own place among the members. Loops read it through
+// the view, an immutable snapshot that is replaced whenever any of it changes.
 //
 // Any thread; one lock. Which may be taken under which: docs/architecture.md, "Threads".
 #ifndef KINDRED_STATE_CLUSTER_STATE_H_
@@ -86,8 +86,8 @@ class ClusterState {
   bool IsDisplaced(std::string_view record_key) const {
     return displaces_.load(std::memory_order_acquire) && IsDisplacedNow(record_key);
   }
-  // This node has all that it is to hold by this epoch (maintenance/filler.h). In the place of a lost disk
-  // it counts from now on.
+  // This node has all that it is to hold by this epoch (maintenance/filler.h). In the place of a
+  // lost disk it counts from now on.
   void EndFilling(uint64_t epoch);
   uint64_t filled_epoch() const { return filled_epoch_.load(std::memory_order_relaxed); }
   // It has nothing of vnodes that it does not hold by this epoch (maintenance/cleaner.h).
@@ -105,7 +105,7 @@ class ClusterState {
   // node takes what they write. It is told like a disk that refuses writes.
   void SetStandsDown(bool stands_down);
   bool stands_down() const { return stands_down_.load(std::memory_order_relaxed); }
-  // Any of it at a peer, as that tells.
+  // Either of these at a peer, as that tells.
   void OnRefusesWrites(Peer peer, bool refuses);
 
  private:

@@ -31,7 +31,8 @@ void ClusterTime::OnWallClock(uint64_t wall_ms, size_t members, uint64_t now_ms)
   store_.Commit(TimeBatch(TimeOfMs(clock_.TimeMs(now_ms))));
 }
 
-void ClusterTime::OnClocks(Peer from, const Clocks& told, uint64_t named, size_t members, uint64_t now_ms) {
+void ClusterTime::OnClocks(Peer from, const Clocks& told, uint64_t named, size_t members,
+                           uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   cluster_clock_.OnAnswer(from, told, MsOfTime(named), now_ms);
   TakeTimeLocked(members);

@@ -30,7 +30,7 @@ uint64_t CurrentRoster::StoreLocked(Roster roster) {
 }
 
 std::optional<uint64_t> CurrentRoster::Change(uint64_t generation, std::string text,
-                                             uint64_t now_ms) {
+                                              uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   if (generation != generation_.load(std::memory_order_relaxed)) return std::nullopt;
   const uint64_t time = std::max(parts_.clock.Name(now_ms), roster_->time() + 1);

@@ -1,5 +1,5 @@
-// The users and functions that are in force at this node (membership/roster.h). Each version is stored
-// in the step that takes it. How the cluster agrees on the next: cluster/roster_changes.h.
+// The users and functions that are in force at this node (membership/roster.h). Each version is
+// stored in the step that takes it. How the cluster agrees on the next: cluster/roster_changes.h.
 //
 // Any thread; one lock.
 #ifndef KINDRED_STATE_CURRENT_ROSTER_H_

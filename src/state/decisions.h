@@ -4,9 +4,10 @@
 //
 //   1. The coordinator has read the keys and run the commands (coordinator/optimistic_run.h). It
 //      asks for all parts at once. One is kept only if its keys are as they were read. Who has lost
-//      to others three times has the keys held before he reads them (coordinator/transaction_parts.h).
-//      No transaction waits for an earlier one while it has keys, or they could wait for each other
-//      in a circle: it lets go of them, and begins anew when that one is over.
+//      to others three times has the keys held before he reads them
+//      (coordinator/transaction_parts.h). No transaction waits for an earlier one while it has
+//      keys, or they could wait for each other in a circle: it lets go of them, and begins anew
+//      when that one is over.
 //   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.
 //   3. Who meets a part and hears nothing writes "dropped", if nothing stands there, and heeds what
 //      does. Then he asks a majority again, and concludes the part like any group of which nobody

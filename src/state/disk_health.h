@@ -40,7 +40,8 @@ class DiskHealth {
   }
 
  private:
-  static constexpr uint64_t kLogSlowMs = 2000;  // so long a log is taken to be slow after it has been
+  static constexpr uint64_t kLogSlowMs =
+      2000;  // so long a log is taken to be slow after it has been
 
   const Store& store_;
   const uint64_t sync_ms_max_;

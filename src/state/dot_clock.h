@@ -116,8 +116,10 @@ class DotClock {
 
 // Whether copies of a version may go anywhere: of one that is not decided they could let a dead
 // write overtake a living one.
-inline bool MaySpread(const Version& version, const Rules& rules, DotClock& clock, const Store& store) {
-  return !version.guarded || !rules.spread_decided_only || clock.IsDecided(version.dot, store.durable());
+inline bool MaySpread(const Version& version, const Rules& rules, DotClock& clock,
+                      const Store& store) {
+  return !version.guarded || !rules.spread_decided_only ||
+         clock.IsDecided(version.dot, store.durable());
 }
 
 }  // namespace kindred

@@ -7,8 +7,13 @@
 
 namespace kindred {
 
-EventFeed::EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels, Scripts& scripts)
-    : rules_(rules), cluster_(cluster), channels_(channels), scripts_(scripts), delivery_(channels, rules.resend_events, rules.drop_repeats) {
+EventFeed::EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels,
+                     Scripts& scripts)
+    : rules_(rules),
+      cluster_(cluster),
+      channels_(channels),
+      scripts_(scripts),
+      delivery_(channels, rules.resend_events, rules.drop_repeats) {
   scripts.set_audience([&channels](bool shard, std::string_view channel) {
     uint64_t clients = 0;
     for (const auto& [peer, at_peer] : channels.Reached(shard, channel)) clients += at_peer;

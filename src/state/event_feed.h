@@ -20,7 +20,8 @@ namespace kindred {
 class EventFeed {
  public:
   // All of them outlive it.
-  EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels, Scripts& scripts);
+  EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels,
+            Scripts& scripts);
 
   // A script has ended: who has subscribed gets what it has published, and the log what it has
   // said.

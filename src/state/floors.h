@@ -1,7 +1,7 @@
-// Up to when vnodes have let go of what is dead (maintenance/settler.h): their *floors*. One that moves
-// with the time is not told here. One that stands still is held by a replica that is away, or does
-// not count, or says again and again that it has not the same as the others; tombstones pile up
-// above it.
+// Up to when vnodes have let go of what is dead (maintenance/settler.h): their *floors*. One that
+// moves with the time is not told here. One that stands still is held by a replica that is away, or
+// does not count, or says again and again that it has not the same as the others; tombstones pile
+// up above it.
 //
 // Any thread.
 #ifndef KINDRED_STATE_FLOORS_H_
@@ -13,8 +13,8 @@
 #include <optional>
 
 #include "message/outbox.h"
-#include "state/stripes.h"
 #include "request/cluster_view.h"
+#include "state/stripes.h"
 
 namespace kindred {
 

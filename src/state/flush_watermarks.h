@@ -45,7 +45,7 @@ class FlushWatermarks {
   void Learn(uint8_t db, uint64_t time, const Turn& turn);
 
   uint64_t flushed(uint8_t db) const { return flushed_[db].load(std::memory_order_acquire); }
-  std::vector<uint64_t> flushed() const;  // by database
+  std::vector<uint64_t> flushed() const;                                       // by database
   uint32_t count() const { return flushes_.load(std::memory_order_acquire); }  // in this life
 
  private:

@@ -33,7 +33,8 @@ void RestoreWishes(ChannelDirectory& channels, ClusterState& cluster, Store& sto
   }
 }
 
-void TakeAudience(ChannelDirectory& channels, ClusterState& cluster, Store& store, Peer from, const Audience& news) {
+void TakeAudience(ChannelDirectory& channels, ClusterState& cluster, Store& store, Peer from,
+                  const Audience& news) {
   const uint64_t before = LastingWishesOf(channels, from);
   channels.OnNews(from, news);
   // Another loop may store older wishes at this moment: who commits looks once more afterwards.

@@ -7,8 +7,8 @@
 #ifndef KINDRED_STATE_KEPT_WISHES_H_
 #define KINDRED_STATE_KEPT_WISHES_H_
 
-#include "message/message.h"
 #include "channels/channel_directory.h"
+#include "message/message.h"
 #include "state/cluster_state.h"
 
 namespace kindred {
@@ -17,7 +17,8 @@ namespace kindred {
 void RestoreWishes(ChannelDirectory& channels, ClusterState& cluster, Store& store);
 
 // Gives the news to the channel directory, and stores the peer's wishes if they have changed.
-void TakeAudience(ChannelDirectory& channels, ClusterState& cluster, Store& store, Peer from, const Audience& news);
+void TakeAudience(ChannelDirectory& channels, ClusterState& cluster, Store& store, Peer from,
+                  const Audience& news);
 
 }  // namespace kindred
 

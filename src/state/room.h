@@ -1,10 +1,11 @@
 // Whether a write finds room under maxmemory at this moment, and how long one that finds none waits
 // before it is refused.
 //
-// The evictor looks once a tick (state/eviction.h), which is too late for a client that deletes keys
-// and writes at once. So the stripes' totals are added up for each write that could be refused.
-// Even these lag in two ways, which RoomWait covers: a DEL is answered when a majority has it, and
-// this node may be the replica that gets it last; and an expired key counts until it is swept.
+// The evictor looks once a tick (state/eviction.h), which is too late for a client that deletes
+// keys and writes at once. So the stripes' totals are added up for each write that could be
+// refused. Even these lag in two ways, which RoomWait covers: a DEL is answered when a majority has
+// it, and this node may be the replica that gets it last; and an expired key counts until it is
+// swept.
 //
 // RoomNow: any thread. A RoomWait is owned by whoever runs one stream of commands.
 #ifndef KINDRED_STATE_ROOM_H_

@@ -1,7 +1,7 @@
 #include "state/streams.h"
 
-#include "store/keys.h"
 #include "command/run_command.h"
+#include "store/keys.h"
 #include "topology/slot.h"
 
 namespace kindred {
@@ -16,7 +16,8 @@ uint32_t VnodeOf(std::string_view record_key, const Topology& topology) {
 }
 
 // All of its keys are of one vnode.
-Stream StreamOfCommands(const Forward& forward, const CommandTable& commands, const Topology& topology) {
+Stream StreamOfCommands(const Forward& forward, const CommandTable& commands,
+                        const Topology& topology) {
   for (const Forward::Command& command : forward.commands) {
     const absl::InlinedVector<std::string_view, 6> args(command.args.begin(), command.args.end());
     const KeyRange keys = KeysOf(*commands.FindFor(args), args);
@@ -28,7 +29,8 @@ Stream StreamOfCommands(const Forward& forward, const CommandTable& commands, co
 
 }  // namespace
 
-Stream StreamOf(const Message& request, const CommandTable& commands, const Stripes& stripes, const Topology& topology) {
+Stream StreamOf(const Message& request, const CommandTable& commands, const Stripes& stripes,
+                const Topology& topology) {
   const Ask* ask = std::get_if<Ask>(&request);
   if (ask != nullptr && !ask->primary.has_value()) return kAnyOrder;
   return std::visit(

@@ -9,14 +9,15 @@
 #ifndef KINDRED_STATE_STREAMS_H_
 #define KINDRED_STATE_STREAMS_H_
 
+#include "command/table.h"
 #include "message/message.h"
 #include "message/pieces.h"
 #include "state/stripes.h"
-#include "command/table.h"
 
 namespace kindred {
 
-Stream StreamOf(const Message& request, const CommandTable& commands, const Stripes& stripes, const Topology& topology);
+Stream StreamOf(const Message& request, const CommandTable& commands, const Stripes& stripes,
+                const Topology& topology);
 
 }  // namespace kindred
 

@@ -23,9 +23,12 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
       cache_budget_(settings.cache_bytes, settings.stripes) {
   for (uint32_t i = 0; i < size_; ++i) {
     Stripe& stripe = *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_));
-    for (uint8_t db = 0; db < Stripe::kDatabases; ++db) stripe.RestoreFlushed(db, identity.flushed[db]);
+    for (uint8_t db = 0; db < Stripe::kDatabases; ++db)
+      stripe.RestoreFlushed(db, identity.flushed[db]);
   }
-  const auto of_slot = [&](uint16_t slot) -> Stripe& { return OfVnode(identity.topology.VnodeOf(slot)); };
+  const auto of_slot = [&](uint16_t slot) -> Stripe& {
+    return OfVnode(identity.topology.VnodeOf(slot));
+  };
   for (const auto& [vnode, fence] : identity.fences) OfVnode(vnode).RestoreFence(fence);
   for (const auto& [vnode, grant] : identity.grants) OfVnode(vnode).grants().Restore(vnode, grant);
   for (const UndecidedGroup& group : identity.groups) {

@@ -61,6 +61,7 @@ void LoopCommandStatistics::AddTo(TableTotals* totals) const {
   for (CommandTotals& each : totals->rows) counters_.at(each.row)->AddTo(&each);
 }
 
-CommandStatistics::CommandStatistics(const CommandTable& table) : table_(table), loops_(NoCallsOf(table)) {}
+CommandStatistics::CommandStatistics(const CommandTable& table)
+    : table_(table), loops_(NoCallsOf(table)) {}
 
 }  // namespace kindred

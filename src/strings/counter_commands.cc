@@ -2,8 +2,8 @@
 #include <limits>
 #include <string>
 
-#include "strings/string_families.h"
 #include "command/handler_tools.h"
+#include "strings/string_families.h"
 
 namespace kindred {
 namespace {

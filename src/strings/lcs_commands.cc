@@ -1,6 +1,6 @@
-#include "strings/string_families.h"
 #include "command/handler_tools.h"
 #include "strings/lcs.h"
+#include "strings/string_families.h"
 
 namespace kindred {
 namespace {

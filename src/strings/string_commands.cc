@@ -1,9 +1,9 @@
 #include <string>
 
-#include "strings/edit_string.h"
-#include "strings/string_families.h"
 #include "command/handler_tools.h"
+#include "strings/edit_string.h"
 #include "strings/set_options.h"
+#include "strings/string_families.h"
 
 namespace kindred {
 namespace {

@@ -1,8 +1,8 @@
 #include <string>
 
-#include "strings/string_families.h"
 #include "command/handler_tools.h"
 #include "strings/set_options.h"
+#include "strings/string_families.h"
 
 namespace kindred {
 namespace {

@@ -1,9 +1,9 @@
 // How a cluster that holds keys changes: a node joins or leaves, or gets another weight or zone, or
 // keys get another number of replicas. It takes two epochs. In the first one each vnode has, beside
-// its replicas, those that it is to have. These are filled meanwhile (maintenance/filler.h), and what is
-// written goes to all; a quorum is one among those that the vnode has and one among those that it
-// will have, so that whoever still goes by the one or the other meets it. When all of it is there
-// the second epoch does without those that go.
+// its replicas, those that it is to have. These are filled meanwhile (maintenance/filler.h), and
+// what is written goes to all; a quorum is one among those that the vnode has and one among those
+// that it will have, so that whoever still goes by the one or the other meets it. When all of it is
+// there the second epoch does without those that go.
 //
 // What is wanted may change in between: those that a vnode has stay until the second epoch.
 //

@@ -46,10 +46,10 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
                                      NodeInfo node);
 
 // The next epochs on the way to other patterns of which keys share a slot
-// (cluster/members_colocation.cc): these are known, but do not hold yet; they hold, and the old ones
-// are known; or only those that hold are, whichever they are. Replicas stay, but whatever is on its
-// way may have looked for a key at another place, and counts as if they did not.
-// REQUIRES: nothing moves; the last two: topology.colocation_change()
+// (cluster/members_colocation.cc): these are known, but do not hold yet; they hold, and the old
+// ones are known; or only those that hold are, whichever they are. Replicas stay, but whatever is
+// on its way may have looked for a key at another place, and counts as if they did not. REQUIRES:
+// nothing moves; the last two: topology.colocation_change()
 Topology PlanColocation(const Topology& topology, Colocation colocation);
 Topology PlanColocated(const Topology& topology);
 Topology PlanColocationEnd(const Topology& topology);

@@ -13,7 +13,8 @@ namespace kindred {
 
 // Databases are numbered from 0, as in Redis; SELECT refuses others.
 inline constexpr size_t kDatabases = 16;
-// What nodes keep for themselves, and no command of a client reaches: decisions (state/decisions.h).
+// What nodes keep for themselves, and no command of a client reaches: decisions
+// (state/decisions.h).
 inline constexpr uint8_t kOwnDatabase = kDatabases;
 
 // A live value that somebody else owns; valid as long as its record is not changed.

@@ -28,11 +28,11 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
-#include "rocks/background_pace.h"
-#include "rocks/rocks_options.h"
 #include "process/memory_plan.h"
 #include "resp/command_parser.h"
 #include "resp/reply_writer.h"
+#include "rocks/background_pace.h"
+#include "rocks/rocks_options.h"
 
 namespace kindred {
 namespace {

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/random.h"
-#include "state/boot.h"
 #include "node/node.h"
+#include "state/boot.h"
 #include "store/memory_store.h"
 
 namespace kindred {

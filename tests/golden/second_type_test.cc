@@ -4,13 +4,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
-#include <memory>
 
-#include "families/families.h"
 #include "command/handler_tools.h"
+#include "families/families.h"
 #include "message/message_codec.h"
 #include "tests/golden/small_cluster.h"
 #include "value/type.h"

@@ -75,7 +75,8 @@ class ExpiringKeys {
 
   void Command(std::vector<std::string> args, std::function<void(const std::string&)> done) {
     const size_t node = world_.random().Below(world_.size());
-    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().stands_down()) return;
+    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().stands_down())
+      return;
     world_.Command(node, std::move(args), {}, kExpiryTimeoutMs, std::move(done));
   }
 

@@ -34,15 +34,16 @@ class CountingClient {
     }
     is_idle_ = false;
     count_ = ":" + std::to_string(++rounds_) + "\r\n";
-    world_.Command(node_, {"incr", key_}, {}, kRebalancingTimeoutMs, [this](const std::string& reply) {
-      Expect(reply, count_);
-      world_.After(1, [this] { Transact(); });
-    });
+    world_.Command(node_, {"incr", key_}, {}, kRebalancingTimeoutMs,
+                   [this](const std::string& reply) {
+                     Expect(reply, count_);
+                     world_.After(1, [this] { Transact(); });
+                   });
   }
 
   void Transact() {
-    world_.CommandGroup(node_, {{"incr", key_ + "a"}, {"incr", key_ + "b"}}, {}, kRebalancingTimeoutMs,
-                        [this](const std::string& reply) {
+    world_.CommandGroup(node_, {{"incr", key_ + "a"}, {"incr", key_ + "b"}}, {},
+                        kRebalancingTimeoutMs, [this](const std::string& reply) {
                           Expect(reply, "*2\r\n" + count_ + count_);
                           world_.After(1, [this] { Begin(); });
                         });

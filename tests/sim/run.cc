@@ -7,9 +7,9 @@
 
 #include "base/bytes.h"
 #include "causal/record.h"
+#include "request/locate.h"
 #include "tests/sim/lincheck.h"
 #include "tests/sim/workload.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {
@@ -28,7 +28,8 @@ std::string Differs(World& world, const std::string& name, std::string* bytes) {
   while (!world.can_serve_clients(member)) ++member;
   const ClusterView& view = world.node(member).node().view();
   std::string record_key;
-  const uint32_t vnode = LocateKey(world.node(member).node().view().topology(), key, 0, &record_key);
+  const uint32_t vnode =
+      LocateKey(world.node(member).node().view().topology(), key, 0, &record_key);
   std::vector<std::string> stored;
   for (uint16_t node : view.topology().ReplicasOf(vnode)) {
     const std::string& id = view.topology().nodes()[node].id;

@@ -30,7 +30,8 @@ void UserChanges::Run(size_t node) {
     return text.empty() ? users : text;
   };
   const auto done = [this, index, node, base_time,
-                     links = world_.node(node).shared().cluster().links()](const std::string& reply) {
+                     links =
+                         world_.node(node).shared().cluster().links()](const std::string& reply) {
     OnReply(index, reply);
     CheckInForce(index, node, links, *base_time);
   };
@@ -63,11 +64,13 @@ void UserChanges::CheckInForce(size_t index, size_t node,
   if (!is_changed || !is_in_time || world_.clocks()) return;
   Shared& asked = world_.node(node).shared();
   for (const ClusterState::PeerLink& link : asked.cluster().links()) {
-    const bool was_linked = std::ranges::any_of(links_before, [&](const ClusterState::PeerLink& before) {
-      return before.peer == link.peer && before.since_ms == link.since_ms;
-    });
+    const bool was_linked =
+        std::ranges::any_of(links_before, [&](const ClusterState::PeerLink& before) {
+          return before.peer == link.peer && before.since_ms == link.since_ms;
+        });
     for (size_t other = 0; was_linked && other < world_.size(); ++other) {
-      if (!world_.node(other).up() || asked.cluster().IdOf(link.peer) != world_.node(other).id()) continue;
+      if (!world_.node(other).up() || asked.cluster().IdOf(link.peer) != world_.node(other).id())
+        continue;
       if (world_.node(other).shared().roster().snapshot().roster->time() > base_time) continue;
       wrong_ = op.arg + " was answered before node " + std::to_string(other) + " had it";
     }
@@ -78,7 +81,8 @@ std::string UserChanges::Wrong() const {
   if (!wrong_.empty() || history_.empty() || world_.has_nodes_aside()) return wrong_;
   std::optional<RosterVersion> first;
   for (size_t node = 0; node < world_.size(); ++node) {
-    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().is_replaced()) continue;
+    if (!world_.can_serve_clients(node) || world_.node(node).shared().cluster().is_replaced())
+      continue;
     const RosterVersion version = world_.node(node).shared().roster().snapshot().roster->version();
     if (first.value_or(version) != version) return "the nodes' users did not converge";
     first = version;

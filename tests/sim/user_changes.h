@@ -27,8 +27,8 @@ class UserChanges {
 
  private:
   void OnReply(size_t index, const std::string& reply);
-  void CheckInForce(size_t index, size_t node, const std::vector<ClusterState::PeerLink>& links_before,
-                    uint64_t base_time);
+  void CheckInForce(size_t index, size_t node,
+                    const std::vector<ClusterState::PeerLink>& links_before, uint64_t base_time);
 
   World& world_;
   const uint64_t timeout_ms_;

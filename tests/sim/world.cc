@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 #include "message/message_codec.h"
 #include "state/streams.h"
 #include "tests/cluster/info_at.h"
@@ -315,7 +315,9 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
 uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& message,
                          uint64_t at_us) {
   Shared& shared = nodes_[from]->shared();
-  const Stream stream = answer ? kAnyOrder : StreamOf(message, shared.commands(), shared.stripes(), shared.cluster().view()->topology());
+  const Stream stream = answer ? kAnyOrder
+                               : StreamOf(message, shared.commands(), shared.stripes(),
+                                          shared.cluster().view()->topology());
   if (stream == kNeverPassed) return at_us;
   // That a command was not run takes few words.
   const auto* ran = std::get_if<Forwarded>(&message);

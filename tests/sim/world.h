@@ -132,7 +132,8 @@ class World {
   // No client is served before the node is a member, and has compared its clock.
   bool can_serve_clients(size_t index) const {
     return can_serve(index) && nodes_[index]->node().view().members().size() > 1 &&
-           (!options_.clocks || nodes_[index]->shared().time().TellClocks(0, NowMs(index)).time_ms != 0);
+           (!options_.clocks ||
+            nodes_[index]->shared().time().TellClocks(0, NowMs(index)).time_ms != 0);
   }
 
   // Runs `what` so much later. Whoever schedules it is still there then.

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "acl/acl_rules.h"
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 
 namespace kindred {
 

@@ -1,5 +1,5 @@
-// How it changes which keys share a slot, at one node (cluster/members_colocation.cc). What three say
-// to each other is in tests/golden/colocate.txt.
+// How it changes which keys share a slot, at one node (cluster/members_colocation.cc). What three
+// say to each other is in tests/golden/colocate.txt.
 #include <algorithm>
 #include <memory>
 #include <optional>

@@ -14,7 +14,8 @@ class RosterExchangeTest : public NodeFixture {
   Roster Later(std::string text) const { return Roster(TimeOfMs(now_ms_) + 5, std::move(text)); }
   std::string Known() const { return shared_->roster().snapshot().roster->text(); }
   void Change(const std::string& text) {
-    ASSERT_TRUE(shared_->roster().Change(shared_->roster().generation(), text, now_ms_).has_value());
+    ASSERT_TRUE(
+        shared_->roster().Change(shared_->roster().generation(), text, now_ms_).has_value());
   }
   RosterChange SettingUsers(const std::string& text) const {
     RosterChange change;

@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "base/random.h"
-#include "fmt/format.h"
-#include "resp/inline_arguments.h"
 #include "config/config.h"
 #include "config/idle_options.h"
+#include "fmt/format.h"
+#include "resp/inline_arguments.h"
 
 namespace kindred {
 namespace {

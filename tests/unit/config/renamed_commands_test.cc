@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/fixtures/session_world.h"
 #include "server/command_families.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {
@@ -15,7 +15,8 @@ class RenamedCommandsTest : public testing::Test, protected World {
     ASSERT_TRUE(config_.LoadText(lines, "redis.conf").ok());
     ASSERT_EQ(WhyNotServed(SessionCommandFamilies(), config_), std::nullopt);
     session_.reset();
-    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
+    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_,
+                                       ProcessIdentity());
     Open(Face::kPlain);
   }
   static std::optional<std::string> WhyNot(const std::string& lines) {
@@ -52,7 +53,8 @@ TEST_F(RenamedCommandsTest, UsersOfTheFileAreThoseOfTheServer) {
   ASSERT_TRUE(
       config_.LoadText("requirepass pw\nuser alice on >secret ~* +get\n", "redis.conf").ok());
   session_.reset();
-  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_,
+                                     ProcessIdentity());
   ASSERT_TRUE(server_->SettleUsers(/*joined=*/false).ok());
   Open(Face::kPlain);
   EXPECT_TRUE(Say("GET k\r\n").starts_with("-NOAUTH"));

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/fixtures/node_fixture.h"
 #include "request/locate.h"
+#include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
 namespace {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/check.h"
+#include "request/locate.h"
 #include "state/decisions.h"
 #include "store/keys.h"
 #include "tests/fixtures/group_fixture.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {
@@ -142,7 +142,8 @@ TEST_F(ThreeNodesGroups, GroupsThatNameADecisionAreConcludedOnlyWhenAMajorityIsA
   Answer(1, Ack{written[0].second.id});  // now this node need not ask for the keys' records
   Guarded part = written[0].second;
   for (Guarded::Item& item : part.items) item.dot = {99, item.dot.time + 1};
-  LocateKey(node_->view().topology(), NameOfDecision(now_ms_ + 1000, {99, 1}, 2), kOwnDatabase, &part.decision);
+  LocateKey(node_->view().topology(), NameOfDecision(now_ms_ + 1000, {99, 1}, 2), kOwnDatabase,
+            &part.decision);
   node_->outbox().conclusions.push_back({{part}});
   node_->OnTick(++now_ms_);
   EXPECT_TRUE(Sent<Guarded>().empty()) << "before it is known what stands there";

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "tests/unit/disk/child_test.h"
 #include "tests/fixtures/store_fixture.h"
+#include "tests/unit/disk/child_test.h"
 
 namespace kindred {
 namespace {

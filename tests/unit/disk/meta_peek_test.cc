@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "wal/log_check.h"
 #include "tests/fixtures/store_fixture.h"
+#include "wal/log_check.h"
 
 namespace kindred {
 namespace {

@@ -11,8 +11,8 @@
 #include <thread>
 
 #include "disk/rocks_store.h"
-#include "tests/unit/disk/child_test.h"
 #include "tests/fixtures/store_fixture.h"
+#include "tests/unit/disk/child_test.h"
 
 namespace kindred {
 namespace {

@@ -7,8 +7,8 @@
 #include <new>
 #include <string>
 
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 
 namespace {
 thread_local int allocations = 0;

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/number.h"
-#include "families/families.h"
 #include "command/run_command.h"
 #include "command/table.h"
+#include "families/families.h"
 
 namespace kindred {
 namespace {

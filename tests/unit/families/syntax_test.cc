@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 
 namespace kindred {
 namespace {

@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
-#include "keys/dump_payload.h"
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
+#include "keys/dump_payload.h"
 #include "tests/fixtures/fake_keyspace.h"
 
 namespace kindred {

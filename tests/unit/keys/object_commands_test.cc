@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 #include "tests/fixtures/fake_keyspace.h"
 
 namespace kindred {

@@ -214,8 +214,8 @@ TEST_F(HeldLease, OfWhoseLinkIsDownIsGone) {
 class GivenLease : public LeaseFixture {
  protected:
   Lease LeaseFor(Peer from, bool wanted) {
-    Receive(from,
-            LeaseAsk{7, shared_->changes().StandingFor(from), wanted, shared_->cluster().view()->epoch()});
+    Receive(from, LeaseAsk{7, shared_->changes().StandingFor(from), wanted,
+                           shared_->cluster().view()->epoch()});
     return Sent<Lease>().at(0).second;
   }
   size_t AnswersAfter(uint64_t ms) {

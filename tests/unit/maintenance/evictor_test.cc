@@ -159,7 +159,8 @@ TEST_F(EvictorTest, AWriteWithoutRoomWaitsForTheSweepOfExpiredKeys) {
   Fill("k", 101, {"px", "10"});
   Pass(20);
   ASSERT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kNone);
-  EXPECT_TRUE(RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
+  EXPECT_TRUE(
+      RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
   Pass(5);
   EXPECT_EQ(RoomNow(shared_->eviction(), shared_->stripes()), Room::kSome);
 }
@@ -169,14 +170,17 @@ TEST_F(EvictorTest, AReplicaWaitsForDeletionsBeforeItRefusesButNotEachTime) {
   Fill("k", 200);
   Limit(100, By::kNothing);
   Pass(200);
-  EXPECT_FALSE(RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
+  EXPECT_FALSE(
+      RoomWait().Waits(shared_->eviction(), shared_->stripes(), /*is_alone=*/true, now_ms_));
   RoomWait wait;
   EXPECT_TRUE(wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_));
   Run({"del", "k1"});
-  EXPECT_TRUE(wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_ += 10)) << "more may be on their way";
+  EXPECT_TRUE(wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_ += 10))
+      << "more may be on their way";
   int waits = 0;
   for (int refusals = 0; refusals < 100; ++refusals) {
-    for (; wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_); now_ms_ += 10) ++waits;
+    for (; wait.Waits(shared_->eviction(), shared_->stripes(), false, now_ms_); now_ms_ += 10)
+      ++waits;
   }
   EXPECT_EQ(waits, 4);
 }

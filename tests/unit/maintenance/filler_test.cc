@@ -3,9 +3,9 @@
 #include <set>
 #include <string>
 
+#include "request/locate.h"
 #include "tests/fixtures/node_fixture.h"
 #include "topology/planner.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {

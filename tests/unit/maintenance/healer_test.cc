@@ -3,8 +3,8 @@
 #include <set>
 #include <string>
 
-#include "tests/fixtures/node_fixture.h"
 #include "request/locate.h"
+#include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {

@@ -2,8 +2,8 @@
 #include <functional>
 #include <memory>
 
-#include "families/families.h"
 #include "command/table.h"
+#include "families/families.h"
 #include "tests/fixtures/node_fixture.h"
 
 namespace kindred {

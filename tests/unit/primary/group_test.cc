@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "request/commands.h"
-#include "tests/fixtures/group_fixture.h"
 #include "request/locate.h"
+#include "tests/fixtures/group_fixture.h"
 
 namespace kindred {
 namespace {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "repair/hint_delivery.h"
+#include "request/locate.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {

@@ -12,16 +12,16 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "families/families.h"
 #include "command/run_command.h"
 #include "command/table.h"
+#include "families/families.h"
 #include "resp/reply_parser.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
+#include "script/script_row.h"
 #include "script/scripts.h"
 #include "tests/cluster/info_at.h"
 #include "topology/planner.h"
-#include "script/script_row.h"
 
 namespace kindred {
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "command/syntax.h"
 #include "fmt/format.h"
-#include "session/session_command.h"
 #include "server/command_families.h"
+#include "session/session_command.h"
 
 namespace kindred {
 namespace {

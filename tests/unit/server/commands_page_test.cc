@@ -8,12 +8,12 @@
 #include <sstream>
 #include <string>
 
-#include "families/families.h"
 #include "command/syntax.h"
 #include "command/table.h"
+#include "families/families.h"
+#include "server/command_families.h"
 #include "session/session_command.h"
 #include "tests/fixtures/session_world.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {

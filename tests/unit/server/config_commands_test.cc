@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "tests/fixtures/session_world.h"
 #include "server/command_families.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {
@@ -89,7 +89,8 @@ class ConfigCommandsTlsTest : public ConfigCommandsTest {
   ConfigCommandsTlsTest() {
     EXPECT_TRUE(config_.Set("tls-port", "7401").ok());
     session_.reset();
-    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
+    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_,
+                                       ProcessIdentity());
     Open(Face::kPlain);
   }
 };
@@ -150,7 +151,8 @@ TEST_F(ConfigCommandsTest, RewriteBringsTheFileUpToDateOrSaysWhyNot) {
 
 TEST_F(ConfigCommandsTest, WithoutAFileThereIsNothingToRewrite) {
   session_.reset();
-  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_,
+                                     ProcessIdentity());
   Open(Face::kPlain);
   EXPECT_EQ(Say("CONFIG REWRITE\r\n"), "-ERR The server is running without a config file\r\n");
 }

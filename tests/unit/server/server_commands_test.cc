@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
-#include "tests/fixtures/session_world.h"
 #include "server/command_families.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {
@@ -194,7 +194,8 @@ TEST_F(ServerCommandsTest, DebugIsForThisMachineUnlessAnOptionSaysOtherwise) {
   far.reset();
   session_.reset();
   ASSERT_TRUE(config_.Set("enable-debug-command", "no").ok());
-  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_, ProcessIdentity());
+  server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, shared_, host_,
+                                     ProcessIdentity());
   Open(Face::kPlain);
   EXPECT_TRUE(Say("DEBUG SLEEP 0\r\n").starts_with("-ERR DEBUG command not allowed. If "));
 }

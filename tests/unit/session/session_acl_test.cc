@@ -2,8 +2,8 @@
 
 #include <map>
 
-#include "tests/fixtures/session_world.h"
 #include "server/command_families.h"
+#include "tests/fixtures/session_world.h"
 
 namespace kindred {
 namespace {
@@ -45,7 +45,8 @@ class SessionAclTest : public testing::Test {
     ASSERT_TRUE(booted.ok()) << booted.status();
     shared_ = std::make_unique<Shared>(config_.settings(1), store_, booted->identity);
     node_ = std::make_unique<Node>(*shared_, 0, 1);
-    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, host_, ProcessIdentity());
+    server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, host_,
+                                       ProcessIdentity());
     admin_ = Connect();
   }
   std::string Settle(bool joined = false) {
@@ -401,7 +402,8 @@ TEST_F(SessionAclTest, AnotherNodesUsersHold) {
   Say("ACL SETUSER alice on nopass +@all ~*");
   auto client = Connect();
   Say(*client, "AUTH alice x");
-  shared_->roster().Take(Roster(shared_->roster().snapshot().roster->time() + 1, "user bob on nopass +@all ~*"));
+  shared_->roster().Take(
+      Roster(shared_->roster().snapshot().roster->time() + 1, "user bob on nopass +@all ~*"));
   EXPECT_EQ(Say("AUTH bob x"), "+OK\r\n");
   EXPECT_TRUE(client->Killed()) << "alice is gone";
   EXPECT_EQ(Say("ACL USERS"), "*2\r\n$3\r\nbob\r\n$7\r\ndefault\r\n");

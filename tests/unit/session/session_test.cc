@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "server/command_families.h"
 #include "tests/fixtures/session_world.h"
 #include "topology/planner.h"
-#include "server/command_families.h"
 
 namespace kindred {
 namespace {

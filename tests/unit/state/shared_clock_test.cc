@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "request/locate.h"
 #include "state/boot.h"
 #include "tests/fixtures/node_fixture.h"
-#include "request/locate.h"
 
 namespace kindred {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "tests/fixtures/store_fixture.h"
 #include "wal/log_reader.h"
 #include "wal/log_writer.h"
-#include "tests/fixtures/store_fixture.h"
 
 namespace kindred {
 namespace {
