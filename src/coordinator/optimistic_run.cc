@@ -147,6 +147,9 @@ void OptimisticRun::OnKept(size_t, JobResult&& result, const Turn& turn) {
   if (IsOvertaken(result)) return BeginAnew(turn);
   if (result.outcome != Outcome::kDone) {
     if (decision_.empty()) return End({result.outcome, after_, std::move(result.reply)}, turn);
+    // Its primary may have changed. Whatever has become of the part, it is dropped with the others.
+    const bool has_time = turn.now_ms + parts_.settings.hedge_ms_max < job_.deadline_ms;
+    if (result.outcome == Outcome::kUnknown && has_time) return BeginAnew(turn);
     return End(job_.Error(Outcome::kRefused, NoQuorumRefused(0, job_.WriteNeed(*turn.view))), turn);
   }
   if (result.reply.starts_with('-')) {

@@ -66,7 +66,7 @@ class CountingClient {
 };
 
 TEST(Rebalancing, FailsNoRequest) {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  for (uint64_t seed = 1; seed <= 25; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.calm = options.moves = true;

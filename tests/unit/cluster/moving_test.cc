@@ -16,17 +16,29 @@ namespace {
 class Moving : public NodeFixture {
  protected:
   // This node is one of four, and so holds a part of the vnodes.
-  Topology OneOfFour() {
+  Topology OneOfFour(char first_peer_id = '1') {
     Start(1);
     NodeInfo self = InfoAt(7001);
     self.id = shared_->cluster().self_id();
     Topology topology = PlanFirst(self, 3, 64);
     for (const uint16_t port : {7002, 7003, 7004}) {
       NodeInfo peer = InfoAt(port);
-      peer.id = std::string(40, static_cast<char>('1' + port - 7002));
+      peer.id = std::string(40, static_cast<char>(first_peer_id + port - 7002));
       topology = *PlanJoin(topology, peer);
     }
     return topology;
+  }
+  // It has the lowest id, and so runs changes.
+  void RunFour() {
+    const Topology topology = OneOfFour('d');
+    ASSERT_NE(shared_->cluster().Install(topology), 0u);
+    shared_->cluster().set_clean_epoch(topology.epoch());
+    for (const Peer peer : {1, 2, 3}) node_->OnLinkUp(peer, now_ms_);
+    ServeDisk();
+  }
+  Outbox Tick() {
+    node_->OnTick(now_ms_ += 60);
+    return ServeDisk();
   }
 };
 
@@ -47,6 +59,32 @@ TEST_F(Moving, WhoGetsNoVnodeNeedNotWaitForThat) {
   NodeInfo joiner = InfoAt(7005);
   joiner.id = std::string(40, 'f');
   EXPECT_NE(shared_->cluster().Install(PlanMoves(before, *PlanJoin(before, joiner))), 0u);
+}
+
+TEST_F(Moving, AChangeWaitsUntilThoseWhoGetVnodesCouldInstallIt) {
+  RunFour();
+  const uint64_t epoch = node_->view().epoch();
+  const auto agrees = [](const Outbox& out) {
+    return !SentIn<Forward>(out).empty() || !SentIn<Prepare>(out).empty();
+  };
+  shared_->requested_change().Request({"leave", std::string(40, 'f')});
+  Outbox out = Tick();
+  for (const uint64_t clean_epoch : {epoch - 1, epoch}) {
+    EXPECT_FALSE(agrees(out));
+    const auto asked = SentIn<CleanAsk>(out);
+    ASSERT_EQ(asked.size(), 2u) << "those who stay";
+    for (const auto& [peer, ask] : asked) Answer(peer, CleanTell{ask.id, clean_epoch});
+    out = Tick();
+  }
+  EXPECT_TRUE(agrees(out));
+}
+
+TEST_F(Moving, OnlyAMemberPausesWrites) {
+  RunFour();
+  Receive(shared_->cluster().PeerOf(std::string(40, '9')), Freeze{1, {}, true});
+  EXPECT_FALSE(node_->view().paused());
+  Receive(1, Freeze{1, {}, true});
+  EXPECT_TRUE(node_->view().paused());
 }
 
 TEST_F(Moving, WhoHasFreedAVnodeKeepsNoUndecidedGroupOfIt) {
