@@ -18,7 +18,7 @@ configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 
 .DEFAULT_GOAL := help
-.PHONY: run build test check lint install uninstall installable package bench format asan tsan sim \
+.PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
   upgrade-test clean help deps
 
 help:  ## Show this list
@@ -38,7 +38,7 @@ build: deps-build  ## Build build/kindred
 run: build  ## Start a cluster of three nodes on ports 7001 to 7003 (NODES=, PORT=, DIR=)
 	build/kindred local --nodes $(NODES) --port $(PORT) --dir $(DIR)
 
-test: deps-build-package-test  ## Build everything and run every test
+test: deps-build-package-test  ## Build everything and run the tests
 	$(configure_tests)
 	$(build)
 	ctest --preset release -j $(JOBS)
@@ -47,6 +47,11 @@ check: deps-build-test  ## Build what changed and run the quick tests, in under 
 	$(configure_tests)
 	$(build) --target checked
 	ctest --preset release -j $(JOBS) -L check
+
+soak: deps-build-package-test  ## Run many more simulator seeds, and the fuzzers for longer
+	$(configure_tests)
+	$(build)
+	ctest --preset soak -j $(JOBS)
 
 lint: deps-build-lint-test  ## Look for faults in the sources without running them
 	tests/lint.sh $(JOBS)

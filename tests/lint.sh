@@ -3,9 +3,10 @@
 # the commit $first, committed or not: clang-format at each line of C++, clang-tidy (.clang-tidy says
 # for what) and pyflakes at each file. A renamed file is as old as it was.
 #
-# clang-tidy takes half a minute for a file, so it looks only at those that have changed since $clean,
-# a commit at which it had found nothing in any. CLEAN=274757f has it look at all; then $clean may be
-# moved on.
+# clang-tidy takes a quarter of a minute for a file, so the C++ tools look only at files that have
+# changed since $clean, a commit at which they had found nothing in any; clang-tidy not at those in
+# which only comments and includes have. CLEAN=274757f has them look at all; then $clean may be moved
+# on.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${1:-$(nproc)}
@@ -39,11 +40,12 @@ check() {
 }
 
 is_formatted() {
-  xargs -a "$work/files" git diff --no-color --no-ext-diff -U0 "$first" -- |
-    clang-format-diff -p1 > "$work/formatted"
+  git diff --no-color --no-ext-diff --find-renames -l0 -U0 "$first" -- '*.h' '*.cc' |
+    awk 'NR == FNR { wanted["b/" $0]; next } /^diff --git/ { keep = $4 in wanted } keep' \
+      "$work/files" - | clang-format-diff -p1 > "$work/formatted"
   [[ ! -s $work/formatted ]] || { cat "$work/formatted"; return 1; }
 }
-git diff --diff-filter=d --name-only "$first" -- '*.h' '*.cc' > "$work/files"
+git diff --diff-filter=d --name-only "$clean" -- '*.h' '*.cc' > "$work/files"
 check clang-format is_formatted
 
 new_files '*.py' > "$work/files"
@@ -51,7 +53,9 @@ check pyflakes xargs -a "$work/files" pyflakes3
 
 # A header is looked at in a source that includes it: the one of its own name, if there is one.
 new_files 'src/*.cc' 'tests/*.cc' > "$work/sources"
-git diff --diff-filter=d --name-only "$clean" -- 'src/*.h' 'src/*.cc' 'tests/*.h' 'tests/*.cc' |
+git diff --no-color --no-ext-diff --find-renames -l0 -U0 "$clean" -- '*.h' '*.cc' |
+  awk '/^\+\+\+ / { file = substr($2, 3); next } /^--- / { next }
+    /^[-+]/ && !/^.[ ]*(\/\/.*|#include.*|#(ifndef|define|endif).*_H_)?$/ { print file }' | uniq |
   while read -r file; do
     if [[ $file == *.h ]]; then
       { grep -xF "${file%.h}.cc" "$work/sources" ||

@@ -1,6 +1,6 @@
 # Fuzzers of what reads bytes from outside: libFuzzer, which is part of clang, so that they and what
-# they are made of are compiled by clang whatever the rest is compiled by. Each runs for 30 seconds,
-# beginning with the inputs that are kept in corpus/.
+# they are made of are compiled by clang whatever the rest is compiled by. Each runs for 15 seconds,
+# and for a minute in `make soak`, beginning with the inputs that are kept in corpus/.
 find_program(CLANGXX NAMES clang++ clang++-14)
 if(NOT CLANGXX OR KINDRED_SANITIZER)
   return()
@@ -33,9 +33,11 @@ function(kindred_fuzzer name)
   add_custom_target(fuzzer_${name} ALL DEPENDS ${binary})
   # New inputs go to the build directory; those worth keeping are copied to corpus/ by hand.
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_found)
-  kindred_test(fuzz_${name} fuzz 120 ${binary} -max_total_time=30 -max_len=4096 -print_final_stats=1
+  set(arguments -max_len=4096 -print_final_stats=1
     -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/${name}_
     ${CMAKE_CURRENT_BINARY_DIR}/${name}_found ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  kindred_test(fuzz_${name} fuzz 120 ${binary} -max_total_time=15 ${arguments})
+  kindred_test(soak_${name}_fuzzer soak 300 ${binary} -max_total_time=60 ${arguments})
 endfunction()
 
 kindred_fuzzer(resp base resp)
