@@ -5,13 +5,16 @@ Each has a temporary folder of its own, and only what was started here is ever s
 
 import contextlib
 import os
-import random
+import pathlib
 import shutil
 import signal
-import socket
 import subprocess
+import sys
 import tempfile
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "process"))
+from ports import free_port  # noqa: E402  (the path has to be set first)
 
 START_SECONDS = 60
 STOP_SECONDS = 20
@@ -42,11 +45,11 @@ def info(host, port):
 @contextlib.contextmanager
 def redis_server(cluster=False):
     """A private redis-server; with `cluster` a cluster of one node that has all slots."""
-    port, bus_port = _free_ports([0, 1])
+    port = free_port()
     command = ["redis-server", "--port", str(port), "--bind", LOOPBACK, "--save", "",
                "--appendonly", "no", "--enable-debug-command", "local"]
     if cluster:
-        command += ["--cluster-enabled", "yes", "--cluster-port", str(bus_port),
+        command += ["--cluster-enabled", "yes", "--cluster-port", str(port + 100),
                     "--cluster-announce-ip", LOOPBACK]
     with _running("redis-server", command) as server:
         server.wait_until("PING answers", lambda: ask(LOOPBACK, port, "PING") == "PONG")
@@ -61,8 +64,7 @@ def redis_server(cluster=False):
 def kindred_cluster(binary, base_port=None):
     """Three nodes of Kindred; gives their plain ports (the cluster face is at port + 100)."""
     if base_port is None:
-        faces = [face + node for face in (0, 100, 200, 300) for node in range(NODES)]
-        base_port = _free_ports(faces)[0]
+        base_port = free_port(NODES)
     ports = [base_port + node for node in range(NODES)]
 
     # What is compared is what a client is told, not how soon: Redis waits for as long as it takes.
@@ -141,22 +143,3 @@ def _succeeds(command):
         return subprocess.run(command, capture_output=True, timeout=10).returncode == 0
     except subprocess.TimeoutExpired:
         return False
-
-
-def _free_ports(offsets):
-    """Ports base + offset, all free, below the range that outgoing connections draw from."""
-    for _ in range(200):
-        base = random.randrange(15000, 31000)
-        if all(_is_free(base + offset) for offset in offsets):
-            return [base + offset for offset in offsets]
-    raise ServerError("no free ports on the loopback address")
-
-
-def _is_free(port):
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            probe.bind((LOOPBACK, port))
-        except OSError:
-            return False
-    return True

@@ -15,7 +15,7 @@ FOLDER = pathlib.Path(__file__).resolve().parent.parent
 # Each family of scripts is a folder, and its files end alike.
 FAMILIES = {"cli": "rc", "kindred": "rc", "python": "py", "node": "js", "ruby": "rb", "php": "php",
             "hiredis": "cc"}
-HELPERS = ("compat", "wire")
+HELPERS = ("compat", "hiredis", "wire")
 SCRIPT_SECONDS = 120
 INSTALL_SECONDS = 300
 

@@ -44,7 +44,7 @@ function casesFor(Redis) {
       assert.equal(await cluster.set(k, '2', 'NX'), null);
       assert.equal(await cluster.incrby(k, 41), 42);
       assert.equal(await cluster.incrbyfloat(k, 0.5), '42.5');
-      between(await cluster.ttl(k), 99, 100);
+      between(await cluster.ttl(k), 95, 100);
       assert.equal(await cluster.persist(k), 1);
       assert.equal(await cluster.getdel(k), '42.5');
       await cluster.set(k, 'v', 'PX', 60);

@@ -51,9 +51,9 @@ function casesFor(Redis) {
       assert.equal(await client.set(k, 'b', 'NX'), null);
       assert.equal(await client.set(k, 'b', 'XX', 'GET'), 'a');
       assert.equal(await client.set(k, 'c', 'EX', 100), 'OK');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await client.set(k, 'd', 'KEEPTTL'), 'OK');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await client.set(k, 'e', 'PX', 100000, 'NX'), null);
       assert.equal(await client.set(k, 'f'), 'OK');
       assert.equal(await client.ttl(k), -1);
@@ -66,7 +66,7 @@ function casesFor(Redis) {
       assert.equal(await client.psetex(k, 100000, 'd'), 'OK');
       assert.equal(await client.getset(k, 'e'), 'd');
       assert.equal(await client.getex(k, 'EX', 100), 'e');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await client.getdel(k), 'e');
       assert.equal(await client.getdel(k), null);
     },

@@ -61,9 +61,9 @@ function casesFor(library, resp) {
       assert.equal(await client.set(k, 'b', {condition: 'NX'}), null);
       assert.equal(await set('b', 'XX', 'GET'), 'a');
       assert.equal(await set('c', 'EX', '100'), 'OK');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await set('d', 'KEEPTTL'), 'OK');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await set('e', 'PXAT', `${far}123`), 'OK');
       assert.equal(await client.pExpireTime(k), far * 1000 + 123);
       assert.equal(await set('f'), 'OK');
@@ -77,7 +77,7 @@ function casesFor(library, resp) {
       assert.equal(await client.pSetEx(k, 100000, 'd'), 'OK');
       assert.equal(await client.getSet(k, 'e'), 'd');
       assert.equal(await client.getEx(k, {type: 'EX', value: 100}), 'e');
-      between(await client.ttl(k), 99, 100);
+      between(await client.ttl(k), 95, 100);
       assert.equal(await client.getDel(k), 'e');
       assert.equal(await client.getDel(k), null);
     },

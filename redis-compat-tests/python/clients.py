@@ -83,8 +83,8 @@ def reply():
 @case("a pause of writes holds up writes only")
 def pause_writes():
     client, other = fresh(), fresh()
-    other.execute_command("CLIENT", "PAUSE", "300", "WRITE")
     begun = time.monotonic()
+    other.execute_command("CLIENT", "PAUSE", "300", "WRITE")
     equal(client.get(key("none")), None)
     equal(client.set(key("paused"), 1), True)
     if not 0.2 < time.monotonic() - begun < 5:
@@ -105,8 +105,8 @@ def unpause():
 def pause_all():
     client, other = fresh(), fresh()
     client.ping()
-    other.client_pause(300)
     begun = time.monotonic()
+    other.client_pause(300)
     equal(client.ping(), True)
     if not 0.2 < time.monotonic() - begun < 5:
         raise AssertionError(f"PING took {time.monotonic() - begun:.2f} s")

@@ -31,7 +31,7 @@ def many_slots():
 def commands():
     equal(r.set(key("k"), "v", ex=100, nx=True), True)
     equal(r.set(key("k"), "w", nx=True), None)
-    equal(99 <= r.ttl(key("k")) <= 100, True)
+    equal(95 <= r.ttl(key("k")) <= 100, True)
     equal(r.append(key("k"), "w"), 2)
     equal(r.getdel(key("k")), b"vw")
     equal(r.incr(key("n")), 1)

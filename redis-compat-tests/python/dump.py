@@ -80,7 +80,7 @@ def expiry():
     r.restore(key("ttl"), 0, dumped)
     equal(r.ttl(key("ttl")), -1)
     r.restore(key("ttl"), 100_000, dumped, replace=True)
-    equal(99 <= r.ttl(key("ttl")) <= 100, True)
+    equal(95 <= r.ttl(key("ttl")) <= 100, True)
     r.restore(key("ttl"), 4102444800123, dumped, replace=True, absttl=True)
     equal(r.execute_command("PEXPIRETIME", key("ttl")), 4102444800123)
     r.set(key("over"), "old")

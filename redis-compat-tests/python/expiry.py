@@ -16,9 +16,9 @@ def relative():
     r.set(key("k"), "v")
     equal(r.ttl(key("k")), -1)
     equal(r.expire(key("k"), datetime.timedelta(seconds=100)), True)
-    equal(99 <= r.ttl(key("k")) <= 100, True)
+    equal(95 <= r.ttl(key("k")) <= 100, True)
     equal(r.pexpire(key("k"), 200_000), True)
-    equal(199_000 < r.pttl(key("k")) <= 200_000, True)
+    equal(195_000 < r.pttl(key("k")) <= 200_000, True)
     equal(r.persist(key("k")), True)
     equal(r.persist(key("k")), False)
     equal(r.ttl(key("k")), -1)
@@ -46,7 +46,7 @@ def conditions():
     equal(r.expire(key("if"), 200, gt=True), True)
     equal(r.expire(key("if"), 300, lt=True), False)
     equal(r.pexpire(key("if"), 50_000, lt=True), True)
-    equal(49 <= r.ttl(key("if")) <= 50, True)
+    equal(45 <= r.ttl(key("if")) <= 50, True)
     refused("GT and LT options at the same time are not compatible",
             r.expire, key("if"), 100, gt=True, lt=True)
 

@@ -1,7 +1,6 @@
 """EVAL, EVALSHA and SCRIPT: what scripts may do, what they answer, and what libraries do with them."""
 
 import threading
-import time
 
 import redis
 
@@ -213,7 +212,6 @@ def killed():
     r.config_set("busy-reply-threshold", 50)
     thread = threading.Thread(target=run)
     thread.start()
-    time.sleep(0.3)
     eventually(lambda: raw(r, "PING"), "(error) BUSY Redis is busy running a script. "
                                        "You can only call SCRIPT KILL or SHUTDOWN NOSAVE.")
     eventually(lambda: raw(connect(1), "SCRIPT", "KILL"), b"OK")

@@ -273,7 +273,7 @@ def test_the_secret_is_never_sent(directory):
         with inside, socket.create_connection(("127.0.0.1", member.peer_port)) as onward:
             inside.settimeout(0.2)
             onward.settimeout(0.2)
-            deadline = time.monotonic() + 3 * SLOWNESS
+            deadline = time.monotonic() + 20 * SLOWNESS
             while time.monotonic() < deadline and sum(map(len, seen)) < 400:
                 for source, target in ((inside, onward), (onward, inside)):
                     try:

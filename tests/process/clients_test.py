@@ -3,7 +3,7 @@
 import os
 import time
 
-from kindred import Client, Server, free_port, run, wait_until
+from kindred import Client, Server, check_time, free_port, run, wait_until
 
 LOOPS = 3
 
@@ -37,8 +37,9 @@ def test_clients_of_all_loops_are_killed_at_once(directory):
         begun = time.monotonic()
         assert [other("client", "kill", "id", number) for number in ids[:-1]] == [1] * len(ids[:-1])
         assert all(is_closed(victim) for victim in victims[:-1])
-        print(f"    all closed after {(time.monotonic() - begun) * 1000:.0f} ms")
-        assert time.monotonic() - begun < 0.9, "nobody may have to wait for a second to be over"
+        took = time.monotonic() - begun
+        print(f"    all closed after {took * 1000:.0f} ms")
+        check_time(took, 0.9, "closing them")  # Nobody may have to wait for a second to be over.
         assert victims[-1]("ping") == "PONG"
         assert other("client", "kill", "type", "normal") == 1
         assert is_closed(victims[-1])

@@ -25,8 +25,10 @@ class ServerWithClock(Server):
         os.rename(self.clock + ".new", self.clock)
 
     def command(self, *more):
+        # AddressSanitizer otherwise refuses to start with a library that is loaded before its own.
+        asan = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
         return ["env", f"LD_PRELOAD={self.library}", f"KINDRED_CLOCK={self.clock}",
-                *super().command(*more)]
+                f"ASAN_OPTIONS={asan}", *super().command(*more)]
 
 
 class ClusterWithClocks(Cluster):

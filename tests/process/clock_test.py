@@ -5,7 +5,7 @@ import os
 import time
 
 from clock_faults import ClusterWithClocks, ServerWithClock
-from kindred import ReplyError, free_port, info, run, run_binary, wait_until
+from kindred import ReplyError, check_time, free_port, info, run, run_binary, wait_until
 
 HOUR = 3600
 KEYS = [f"key-{i}" for i in range(60)]  # each node is the primary of some
@@ -41,16 +41,17 @@ def check_writes(cluster, value):
 def test_a_clock_that_is_set_back_changes_no_ttl(directory):
     server = one_node(directory)
     with server.client() as client:
-        client("set", "short", "v", "px", 2500)
         client("set", "long", "v", "ex", 100)
         begun = time.monotonic()
+        client("set", "short", "v", "px", 2500)
         server.ahead(-HOUR)
         time.sleep(1.0)
         assert client("get", "short") == b"v"
         assert 97 <= client("ttl", "long") <= 99, client("ttl", "long")
         wait_until(lambda: client("get", "short") is None, 5.0, "the key expires")
         took = time.monotonic() - begun
-        assert 2.4 < took < 3.0, took
+        assert took > 2.4, took
+        check_time(took, 3.0, "the expiry")
 
 
 def test_time_is_that_of_the_wall_clock_at_once(directory):
@@ -58,9 +59,10 @@ def test_time_is_that_of_the_wall_clock_at_once(directory):
     with server.client() as client:
         for ahead in (-HOUR, HOUR, 0):
             server.ahead(ahead)
-            told = int(client("time")[0])
-            assert abs(told - (time.time() + ahead)) <= 1, (told, ahead)
-            assert abs(client("lastsave") - (time.time() + ahead)) <= 1
+            before = time.time() + ahead
+            told = int(client("time")[0]), client("lastsave")
+            after = time.time() + ahead
+            assert all(before - 1 <= second <= after + 1 for second in told), (told, before, after)
 
 
 def test_absolute_times_are_those_of_a_clock_that_was_set_back(directory):
@@ -74,7 +76,8 @@ def test_absolute_times_are_those_of_a_clock_that_was_set_back(directory):
         client("expireat", "b", end)
         for key in ("a", "b"):
             assert client("get", key) == b"v"
-            assert 48 <= client("ttl", key) <= 50, client("ttl", key)
+            ttl = client("ttl", key)
+            assert end - int(client("time")[0]) - 1 <= ttl <= 50, ttl
             assert client("expiretime", key) == end
     for end in (server.stop, server.kill):
         end()

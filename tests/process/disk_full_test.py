@@ -8,7 +8,8 @@ import sys
 import tempfile
 import time
 
-from kindred import SLOWNESS, Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until
+from kindred import (SLOWNESS, Cluster, ReplyError, Server, check_time, free_port, info, run,
+                     run_binary, wait_until)
 
 MIB = 1 << 20
 DISK_MIB = 200
@@ -97,12 +98,12 @@ def timed(client, *command):
 def assert_refused(reply, seconds):
     assert isinstance(reply, ReplyError), reply
     assert str(reply).startswith(("MISCONF", "NOQUORUM")), reply
-    assert seconds < TIMEOUT + MARGIN, f"{reply} took {seconds:.2f} s"
+    check_time(seconds, TIMEOUT + MARGIN, reply)
 
 
 def is_refused(client):
     reply, seconds = timed(client, "set", "probe", "x")
-    assert seconds < TIMEOUT + MARGIN, f"{reply} took {seconds:.2f} s"
+    check_time(seconds, TIMEOUT + MARGIN, reply)
     return isinstance(reply, ReplyError)
 
 
@@ -271,7 +272,7 @@ def test_writes_in_flight_when_the_disk_fills_up_do_not_hang(directory):
                 filled = True
             replies = [client.read() for client in clients]
             took = time.monotonic() - begun
-            assert took < TIMEOUT + MARGIN, f"replies took {took:.2f} s"
+            check_time(took, TIMEOUT + MARGIN, "the replies")
             for thread, reply in enumerate(replies):
                 outcomes[f"key:{thread}:{number}"] = (number, reply)
             if filled and all(isinstance(reply, ReplyError) for reply in replies):
@@ -321,7 +322,8 @@ def serve_while_one_disk_is_full(cluster, disk):
         for name, client in (("full", full), ("second", second), ("third", third)):
             for key in keys:
                 reply, seconds = timed(client, "set", key, f"{name} meanwhile")
-                assert reply == "OK" and seconds < TIMEOUT, (reply, seconds)
+                check_time(seconds, TIMEOUT, reply)
+                assert reply == "OK", reply
             for reader in (full, second, third):
                 assert set(reader("mget", *keys)) == {f"{name} meanwhile".encode()}
         assert full("del", *keys[:50]) == 50

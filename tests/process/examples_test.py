@@ -7,7 +7,8 @@ import re
 import socket
 
 import pages
-from kindred import OFFSETS, run, wait_until
+from kindred import run, wait_until
+from ports import OFFSETS
 from terminal import OTHER_ADDRESSES, Terminal, enter_own_network
 
 # What differs from run to run, and the word that stands for it when a line is compared.

@@ -3,7 +3,7 @@ The node stays up, serves other clients meanwhile, and keeps nothing of one call
 
 import time
 
-from kindred import SLOWNESS, Cluster, ReplyError, run, wait_until
+from kindred import SLOWNESS, Cluster, ReplyError, check_time, run, wait_until
 
 MANY_REFERENCES = "local s, t = ('x'):rep(2^20), {} for i = 1, 2500 do t[i] = s end "
 
@@ -79,7 +79,7 @@ def assert_serves_until_killed(server, what):
             began = time.monotonic()
             with server.client() as other:
                 assert other("ping") == "PONG"
-            assert time.monotonic() - began < SLOWNESS, what
+            check_time(time.monotonic() - began, SLOWNESS, f"a PING beside {what}")
         with server.client() as other:
             return reply_to(other, "script", "kill") == "OK"
 

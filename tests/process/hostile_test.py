@@ -10,7 +10,8 @@ import struct
 import threading
 import time
 
-from kindred import SLOWNESS, Client, ReplyError, Server, free_port, info, run, wait_until
+from kindred import (SLOWNESS, Client, ReplyError, Server, check_time, free_port, info, run,
+                     wait_until)
 
 MIB = 1 << 20
 # A sanitizer copies hundreds of MiB so slowly that the limit can only tell an answer from none.
@@ -45,7 +46,7 @@ def answer_seconds(port):
 def is_well(server):
     """Another client is answered at once, on both faces. Gives the longer of their times."""
     took = max(answer_seconds(port) for port in faces(server))
-    assert took < ANSWER_SECONDS, f"another client waited {took:.2f} s"
+    check_time(took, ANSWER_SECONDS, "answering another client")
     return took
 
 
@@ -289,10 +290,11 @@ def test_a_client_that_asks_for_much_and_takes_nothing(directory):
                 grown = peak_bytes(server) - before
                 print(f"    {grown / MIB:.0f} MiB more in memory, another client was answered "
                       f"after {took[len(took) // 2] * 1000:.1f} ms, {took[-1] * 1000:.1f} at most")
-                # While a reply of ten values is made, its loop does nothing else.
-                assert took[len(took) * 9 // 10] < ANSWER_SECONDS and took[-1] < 10 * ANSWER_SECONDS
                 assert grown < 256 * MIB
                 assert ends(slow)
+                # While a reply of ten values is made, its loop does nothing else.
+                check_time(took[len(took) * 9 // 10], ANSWER_SECONDS, "the 90th percentile")
+                check_time(took[-1], 10 * ANSWER_SECONDS, "the slowest answer")
 
 
 def test_many_slow_readers(directory):

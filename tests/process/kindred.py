@@ -20,53 +20,42 @@ import tempfile
 import time
 import traceback
 
+from ports import free_port
+
 BINARY = os.environ.get("KINDRED_BINARY", os.path.join(os.getcwd(), "build", "kindred"))
 # Under a sanitizer everything takes its time.
 SLOWNESS = 4.0 if os.environ.get("KINDRED_SANITIZER") else 1.0
-# Distances of a node's other ports from its plain one; the last two are those of TLS in tests.
-OFFSETS = (0, 100, 200, 300, 400, 500)
+# How often a test is run before a missed time limit counts as a failure.
+ATTEMPTS = 3
 
 
 class ReplyError(Exception):
     """An error reply; its text begins with the code, as in "ERR ..."."""
 
 
+class TooSlow(AssertionError):
+    """A time limit of check_time() was missed."""
+
+
 def wait_until(condition, seconds=10.0, what=None):
     """Waits until `condition()` is true and returns what it returned; raises when it never is."""
     deadline = time.monotonic() + seconds * SLOWNESS
     while True:
+        # The clock is read first, so that the condition is tried once more after a stall.
+        is_last_try = time.monotonic() > deadline
         result = condition()
         if result:
             return result
-        if time.monotonic() > deadline:
+        if is_last_try:
             raise AssertionError(f"not within {seconds} s: {what or condition}")
         time.sleep(0.02)
 
 
-def _is_free(port):
-    with contextlib.closing(socket.socket()) as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            probe.bind(("127.0.0.1", port))
-            return True
-        except OSError:
-            return False
-
-
-_next_port = 20000 + os.getpid() % 97 * 20
-
-
-def free_port(nodes=1):
-    """A plain port from which `nodes` nodes find all their ports free."""
-    global _next_port
-    for _ in range(2000):
-        port = _next_port
-        _next_port += nodes
-        if _next_port > 32000:
-            _next_port = 20000
-        if all(_is_free(port + i + offset) for i in range(nodes) for offset in OFFSETS):
-            return port
-    raise AssertionError("no free ports")
+def check_time(seconds, limit, what):
+    """For a promise that can only be timed. A stall of the machine breaks it once and a fault every
+    time, so run() repeats a test that fails here. Check what must always hold before this."""
+    if seconds >= limit:
+        raise TooSlow(f"{what} took {seconds:.3f} s, the limit is {limit:.3f} s")
 
 
 def outside_address():
@@ -365,27 +354,43 @@ def sanitizer_complaint(directory):
     return None
 
 
-def run(names):
-    """Runs the tests among `names`, each with its own temporary folder as its argument."""
-    tests = [(name, test) for name, test in names.items() if name.startswith("test_")]
-    chosen = sys.argv[1:]
-    passed = failed = 0
-    for name, test in tests:
-        if chosen and name not in chosen:
-            continue
-        with temporary_directory() as directory:
-            begun = time.monotonic()
+def _attempt(name, test, is_last):
+    """Runs a test once: "ok", "failed", or "slow" if it is to be run again."""
+    with temporary_directory() as directory:
+        begun = time.monotonic()
+        try:
             try:
                 test(directory)
-                complaint = sanitizer_complaint(directory)
-                if complaint:
-                    raise AssertionError(complaint)
-                passed += 1
-                print(f"ok   {name} ({time.monotonic() - begun:.1f} s)", flush=True)
-            except Exception:  # pylint: disable=broad-except
-                failed += 1
-                print(f"FAIL {name}", flush=True)
-                traceback.print_exc(file=sys.stdout)
-                _logs_of(directory)
+            except TooSlow as error:
+                if is_last or sanitizer_complaint(directory):
+                    raise
+                print(f"slow {name}: {error}; it is run again", flush=True)
+                return "slow"
+            complaint = sanitizer_complaint(directory)
+            if complaint:
+                raise AssertionError(complaint)
+            print(f"ok   {name} ({time.monotonic() - begun:.1f} s)", flush=True)
+            return "ok"
+        except Exception:  # pylint: disable=broad-except
+            print(f"FAIL {name}", flush=True)
+            traceback.print_exc(file=sys.stdout)
+            _logs_of(directory)
+            return "failed"
+
+
+def _passes(name, test):
+    for attempt in range(1, ATTEMPTS + 1):
+        outcome = _attempt(name, test, is_last=attempt == ATTEMPTS)
+        if outcome != "slow":
+            break
+    return outcome == "ok"
+
+
+def run(names):
+    """Runs the tests among `names`, each with its own temporary folder as its argument."""
+    chosen = sys.argv[1:]
+    results = [_passes(name, test) for name, test in list(names.items())
+               if name.startswith("test_") and (not chosen or name in chosen)]
+    passed, failed = results.count(True), results.count(False)
     print(f"{passed} passed, {failed} failed")
     sys.exit(1 if failed or not passed else 0)

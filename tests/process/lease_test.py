@@ -4,7 +4,7 @@ lease that has ended meanwhile, and a write waits for such a node no longer than
 import select
 import time
 
-from kindred import SLOWNESS, Cluster, run
+from kindred import SLOWNESS, Cluster, check_time, run
 
 LEASE = 0.06
 # For the way to the client, on a machine that does other things, too.
@@ -53,7 +53,7 @@ def test_a_node_that_stood_still_does_not_answer_what_was_before(directory):
     print("    writes while a reader stood still: "
           f"{', '.join(f'{1000 * seconds:.0f}' for seconds in took)} ms")
     assert max(took) >= LEASE / 4, "no lease was in use"
-    assert max(took) <= LEASE + MARGIN, took
+    check_time(max(took), LEASE + MARGIN, "the slowest write")
 
 
 def test_a_write_waits_for_a_dead_reader_as_long_as_a_lease_lasts(directory):
@@ -71,7 +71,7 @@ def test_a_write_waits_for_a_dead_reader_as_long_as_a_lease_lasts(directory):
         assert write("set", key, "newer") == "OK"
         second = time.monotonic() - began
     print(f"    after kill -9 of a reader: {1000 * first:.0f} ms, then {1000 * second:.0f} ms")
-    assert first <= LEASE + MARGIN
+    check_time(first, LEASE + MARGIN, "the first write")
 
 
 def test_without_leases_every_read_asks(directory):

@@ -7,7 +7,7 @@ import socket
 import threading
 import time
 
-from kindred import SLOWNESS, Client, Cluster, Server, free_port, info, run, wait_until
+from kindred import SLOWNESS, Client, Cluster, Server, check_time, free_port, info, run, wait_until
 
 MIB = 1 << 20
 ANSWER_SECONDS = 1.0 * SLOWNESS
@@ -60,11 +60,12 @@ class Bystander:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure, *_):
         self.stop.set()
         self.thread.join()
         print(f"    somebody else waited {self.slowest * 1000:.0f} ms at most")
-        assert self.slowest < ANSWER_SECONDS
+        if failure is None:
+            check_time(self.slowest, ANSWER_SECONDS, "answering somebody else")
 
 
 def test_whoever_passes_the_hard_output_limit_is_disconnected(directory):

@@ -6,7 +6,6 @@ import shutil
 import signal
 import socket
 import subprocess
-import time
 
 from kindred import BINARY, SLOWNESS, Client, Server, free_port, run, run_binary, wait_until
 
@@ -192,7 +191,6 @@ def test_the_nodes_do_not_outlive_it(directory):
         local.process.wait()
         # Nobody collects them any more but the system.
         wait_until(lambda: not any(answers(local.port + node) for node in range(3)))
-        time.sleep(0.1)
         for pid in pids:
             wait_until(lambda p=pid: not alive(p), what="the node is gone")
 

@@ -20,6 +20,13 @@ def is_filled(server):
     return info(server, "kindred").get("filling") == "0"
 
 
+def reaches_all_replicas(server):
+    """Reads keys that nobody has written, so that nothing is repaired by it."""
+    with server.client(timeout=20.0) as client:
+        replies = client.pipeline([("with", "r", "all", "get", f"none:{n}") for n in range(100)])
+    return set(replies) == {None}
+
+
 def read_all(server, keys):
     """At all replicas. A node that has just come back may have to be asked again."""
     with server.client(timeout=20.0) as client:
@@ -66,7 +73,7 @@ def test_nothing_is_lost_with_one_disk_after_the_other(directory):
     wait_until(lambda: is_filled(next_gone), 30.0, "it is filled, too")
     cluster.wait_ready()
     wait_until(lambda: all(is_filled(server) for server in cluster), 5.0, "all count")
-    time.sleep(0.3)  # until the others have heard that it counts
+    wait_until(lambda: all(map(reaches_all_replicas, cluster)), what="all know that it counts")
     assert read_all(next_gone, load.acked) == [value.encode() for value in load.acked.values()]
     assert set(read_all(fresh, deleted)) == {None}
     code, out, _ = run_binary("status", f"127.0.0.1:{fresh.port}")

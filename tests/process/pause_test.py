@@ -7,7 +7,7 @@ import signal
 import threading
 import time
 
-from kindred import SLOWNESS, Cluster, ReplyError, run, wait_until
+from kindred import SLOWNESS, Cluster, ReplyError, check_time, run, wait_until
 
 # What the nodes are started with, in seconds. Under a sanitizer they are given more time.
 TIMEOUT = 1.0 * SLOWNESS
@@ -82,6 +82,11 @@ class Prober:
         self.requests.append((began, time.monotonic() - began, key, command[0], error))
         return error
 
+    def check_reads(self):
+        """No read was stale, however long it took."""
+        stale = [r for r in self.requests if r[4] is not None and r[4].startswith("GET tells")]
+        assert not stale, stale[0]
+
     def may_hold(self, key, value):
         return value == self.acked.get(key) or value in self.unknown.get(key, ())
 
@@ -134,10 +139,11 @@ def pause_one(cluster, paused):
         paused.resume()
         cluster.wait_ready()
         prober.wait_for_requests(100)
+    prober.check_reads()
+    check_data(cluster, prober)
     check_requests(prober.requests, before, stopped, resumed, {
         key: port == paused.port
         for key, port in first_replicas(others[0], sorted({r[2] for r in prober.requests})).items()})
-    check_data(cluster, prober)
 
 
 def check_requests(requests, paused, stopped, resumed, is_first_of):
@@ -151,14 +157,14 @@ def check_requests(requests, paused, stopped, resumed, is_first_of):
                   figures("it is another replica", by_place[False]),
                   figures("once it is suspect", late),
                   figures("after the pause", [r for r in requests if r[0] > resumed]))
+    # Times come first: a stall of the machine also makes requests fail by their timeout.
+    check_time(longest, TIMEOUT + MARGIN, "a request")
+    check_time(max(r[1] for r in during), SILENCE + MARGIN, "a request while the node was silent")
     assert by_place[True] and by_place[False], "keys of both kinds were meant"
-    assert longest < TIMEOUT + MARGIN, f"a request took {longest:.3f} s"
     begun = [r for r in requests if r[0] < stopped and r[4] is not None]
     assert all("may still take effect" in r[4] for r in begun), begun
     failed = [r for r in during if r[4] is not None]
     assert not failed, f"failed {failed[0][0] - stopped:.3f} s after the pause: {failed[0]}"
-    slow = max(r[1] for r in during)
-    assert slow < SILENCE + MARGIN, f"a request took {slow:.3f} s while the node was silent"
     assert len(late) > 100, f"only {len(late)} requests ran once the node was suspect"
     afterwards = [r for r in requests if r[0] > resumed and r[4] is not None]
     assert not afterwards, f"failed after the pause: {afterwards[0]}"

@@ -6,7 +6,7 @@ import signal
 import threading
 import time
 
-from kindred import SLOWNESS, Cluster, Server, free_port, info, run, wait_until
+from kindred import SLOWNESS, Cluster, Server, check_time, free_port, info, run, wait_until
 
 
 def stop_all(cluster):
@@ -33,7 +33,7 @@ def test_a_single_server_on_an_empty_directory_serves_at_once(directory):
         assert client("get", "k") == b"v"
     took = time.monotonic() - begun
     print(f"    the first SET and GET were answered {took:.2f} s after the start")
-    assert took < 3.0 * SLOWNESS
+    check_time(took, 3.0 * SLOWNESS, "the start")
 
 
 def test_a_cluster_restarts_with_its_data_and_identities(directory):
@@ -99,8 +99,9 @@ def test_times_to_live_count_down_over_restarts(directory):
         assert client("set", "touched", "v", "ex", 100) == "OK"
         assert client("persist", "touched") == 1
         at = client("pexpiretime", "long")
+    written = time.time() * 1000
     stop_all(cluster)
-    wait_until(lambda: time.time() * 1000 > begun + 1600, what="the short one has expired")
+    wait_until(lambda: time.time() * 1000 > written + 1600, what="the short one has expired")
     cluster.restart()
     for server in cluster:
         with server.client() as client:
@@ -165,7 +166,11 @@ def write_expiring(client, seconds):
             [("set", f"expiring:{number}", "v", "pxat", second * 1000 + number % 1000)
              for number in range(begin, begin + PORTION)])
         assert set(replies) == {"OK"}, next(reply for reply in replies if reply != "OK")
-    return second if time.time() < second else None
+    size = client("dbsize")
+    if time.time() >= second:
+        return None
+    assert size == EXPIRING + 1, size
+    return second
 
 
 def test_keys_that_expire_together_are_gone_soon(directory):
@@ -174,7 +179,6 @@ def test_keys_that_expire_together_are_gone_soon(directory):
         assert client("set", "stays", "v") == "OK"
         second = write_expiring(client, 4) or write_expiring(client, 15 * SLOWNESS)
         assert second, "writing took too long"
-        assert client("dbsize") == EXPIRING + 1
         wait_until(lambda: time.time() > second, 20.0)
         with Latencies(server) as latencies:
             wait_until(lambda: time.time() > second + 1)  # now all have expired
@@ -185,7 +189,7 @@ def test_keys_that_expire_together_are_gone_soon(directory):
     print(f"    {EXPIRING} keys were gone {took:.1f} s after the last had expired; meanwhile "
           f"{len(latencies.seconds)} requests: p50 {latencies.milliseconds(0.5):.2f} ms, "
           f"p99 {latencies.milliseconds(0.99):.2f} ms, longest {latencies.milliseconds(1):.1f} ms")
-    assert latencies.milliseconds(0.99) < 100 * SLOWNESS
+    check_time(latencies.milliseconds(0.99) / 1000, 0.1 * SLOWNESS, "the 99th percentile")
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 how its threads are scheduled."""
 
 import os
+import select
 import time
 
 from kindred import Client, Cluster, Server, free_port, info, run, wait_until
@@ -87,14 +88,15 @@ def test_slow_commands_are_logged_with_what_the_client_had_to_wait(directory):
 def test_a_sleeping_client_keeps_nobody_else_waiting(directory):
     server = Server(os.path.join(directory, "node"), free_port(), "--threads", 1)
     server.start().wait_ready()
-    with server.client() as sleeper, server.client() as other:
-        sleeper.send("debug", "sleep", "1")
-        time.sleep(0.05)
-        begun = time.monotonic()
+    with server.client() as sleeper, server.client() as napper, server.client() as other:
+        sleeper.send("debug", "sleep", "60")
+        napper.send("debug", "sleep", "0.2")
+        wait_until(lambda: other("client", "list").count(b"cmd=debug") == 2, what="both have begun")
         for number in range(100):
             assert other("set", "k", number) == "OK"
-        assert time.monotonic() - begun < 0.9
-        assert sleeper.read() == "OK"
+        assert napper.read() == "OK"
+        answered, _, _ = select.select([sleeper.socket], [], [], 0)
+        assert not answered, "the others were served only after the sleep"
 
 
 def test_statistics_of_commands_are_those_of_all_loops(directory):

@@ -11,8 +11,8 @@ import subprocess
 import sys
 import time
 
-from kindred import (SLOWNESS, Client, Cluster, ReplyError, Server, free_port, info, nodes_alive,
-                     outside_address, run, run_binary, wait_until)
+from kindred import (SLOWNESS, Client, Cluster, ReplyError, Server, check_time, free_port, info,
+                     nodes_alive, outside_address, run, run_binary, wait_until)
 
 try:
     import redis
@@ -270,7 +270,7 @@ def test_a_slow_reader_waits_and_nobody_notices(directory):
             for _ in range(20):
                 begun = time.monotonic()
                 assert other("ping") == "PONG"
-                assert time.monotonic() - begun < 0.5 * SLOWNESS
+                check_time(time.monotonic() - begun, 0.5 * SLOWNESS, "a PING of another client")
             waiting = int(info(server, "clients")["client_recent_max_output_buffer"])
             assert waiting < 16 << 20, waiting
         slow.socket.settimeout(60.0 * SLOWNESS)
@@ -328,7 +328,7 @@ def test_whoever_does_not_finish_the_handshake_is_closed(directory):
     begun = time.monotonic()
     with TlsClient(port, context) as client:
         assert client("ping") == "PONG"
-        assert time.monotonic() - begun < 2.0 * SLOWNESS
+        check_time(time.monotonic() - begun, 2.0 * SLOWNESS, "the handshake of another client")
         for connection in silent:
             with contextlib.suppress(ConnectionResetError):
                 while connection.recv(4096):
@@ -532,7 +532,8 @@ def test_a_node_of_another_ca_can_neither_join_nor_speak(directory):
     cluster[2].options += other.options("stranger")
     cluster[2].start()
     wait_until(lambda: "no link to" in cluster[2].log_text(), 10.0)
-    time.sleep(1.0)
+    wait_until(lambda: nodes_alive(cluster[0]) == 2, what="it is seen to be away")
+    time.sleep(1.0)  # It keeps dialing, and is not let in.
     assert nodes_alive(cluster[0]) == 2
     with cluster[0].client() as client:
         assert client("set", "k", "v") == "OK"

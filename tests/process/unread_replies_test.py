@@ -7,7 +7,8 @@ import os
 import threading
 import time
 
-from kindred import SLOWNESS, Client, Cluster, ReplyError, Server, free_port, info, run, wait_until
+from kindred import (SLOWNESS, Client, Cluster, ReplyError, Server, check_time, free_port, info,
+                     run, wait_until)
 from tls_test import TLS, Authority, TlsClient
 
 MIB = 1 << 20
@@ -137,9 +138,9 @@ def test_who_never_reads_is_disconnected_at_the_limit_and_nobody_else(directory)
             print(f"    {grown / MIB:.0f} MiB more in memory, another client waited "
                   f"{slowest * 1000:.0f} ms at most")
             assert grown < limit + BEYOND_BYTES
-            assert slowest < ANSWER_SECONDS
             assert evicted(server) == 1
             assert all(modest.read() == VALUE for _ in range(30))
+            check_time(slowest, ANSWER_SECONDS, "answering another client")
         log = server.log_text()
         assert "more memory than maxmemory-clients allows" in log and "cmd=echo" in log
 
@@ -156,8 +157,8 @@ def test_nobody_waits_for_who_never_reads(directory):
         print(f"    {waiting / MIB:.0f} MiB wait for it, another client waited "
               f"{slowest * 1000:.0f} ms at most")
         assert waiting > 256 * MIB
-        assert slowest < ANSWER_SECONDS
         assert evicted(server) == 0
+        check_time(slowest, ANSWER_SECONDS, "answering another client")
 
 
 def test_a_slow_reader_of_much_more_than_the_limit_is_not_disconnected(directory):
