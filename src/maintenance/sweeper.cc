@@ -6,6 +6,7 @@
 
 #include "request/locate.h"
 #include "store/keys.h"
+#include "request/internal_commands.h"
 
 namespace kindred {
 namespace {

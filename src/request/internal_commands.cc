@@ -71,14 +71,15 @@ Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& 
 
 Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& reply) {
   const auto next = Topology::Decode(args[2]);
-  const auto stands = Topology::Decode(value != nullptr ? value->payload : std::string_view());
+  const std::string_view stored = value != nullptr ? value->payload : std::string_view();
+  const auto stands = Topology::Decode(stored);
   if (!next.ok()) {
     reply.Error(kSyntax);
     return Change::None();
   }
   // What was agreed on before the cluster held keys may have been forgotten since.
   const bool stays = stands.ok() && stands->epoch() >= next->epoch();
-  reply.Bulk(stays ? value->payload : args[2]);
+  reply.Bulk(stays ? stored : args[2]);
   if (stays || next->epoch() == 0) return Change::None();
   return Change::Put({Kind::kString, kNever, std::string(args[2])});
 }

@@ -25,7 +25,7 @@ CommandTable AllCommands(const SessionFamilies& own) {
   for (std::span<const SessionCommand> family : own) {
     for (const SessionCommand& command : family) families.emplace_back(&command.row, 1);
   }
-  return CommandTable(std::move(families));
+  return CommandTable(families);
 }
 
 constexpr size_t kHotKeysOfInfo = 10;
