@@ -39,7 +39,9 @@ void Monitors::Remove(Client* client) {
 
 void Monitors::Feed(const CommandRow& row, Args args, const Client& from, uint8_t db,
                     uint64_t wall_us) {
-  if ((row.flags & (kFlagAdmin | kFlagSkipMonitor)) != 0) return;
+  // Redis flags its script commands to be skipped only because it shows them earlier by itself.
+  const bool is_skipped = (row.flags & kFlagSkipMonitor) != 0 && row.kind != RowKind::kScript;
+  if (is_skipped || (row.flags & kFlagAdmin) != 0) return;
   const auto line = std::make_shared<const std::string>(MonitorLine(row, args, from, db, wall_us));
   std::lock_guard lock(mutex_);
   const size_t room = kMonitorBytesMax - std::min(line->size(), kMonitorBytesMax - 1);  // beside it

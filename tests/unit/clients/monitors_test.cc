@@ -39,6 +39,12 @@ TEST_F(MonitorTest, TellsTheCommandsOfAllClients) {
             "+PONG\r\n+1700000000.000007 [0 127.0.0.1:6] \"PING\"\r\n");
 }
 
+TEST_F(MonitorTest, TellsOfScripts) {
+  Say(*listener_, "MONITOR\r\n");
+  Say("EVAL \"return 1\" 1 k\r\n");
+  EXPECT_EQ(Told(), "[0] \"EVAL\" \"return 1\" \"1\" \"k\"\r\n");
+}
+
 TEST_F(MonitorTest, TellsNothingOfAdministratorsAndOfWhatDidNotRun) {
   Say(*listener_, "MONITOR\r\n");
   Say("CONFIG GET timeout\r\nCLIENT LIST\r\nnosuch\r\nGET\r\n");
