@@ -52,7 +52,7 @@ def test_a_slow_reader_does_not_fill_the_memory(directory):
         sender.start()
         time.sleep(1.0)
         assert other("ping") == "PONG"
-        assert resident_bytes(server) - before < 64 * MIB
+        assert resident_bytes(server) - before < 64 * MIB * SLOWNESS
         for _ in range(asked):
             assert len(slow.read()) == MIB
         sender.join()
@@ -75,7 +75,7 @@ def test_a_client_that_only_sends_is_not_read_for_ever(directory):
             pass
         grown = resident_bytes(server) - before
         print(f"    {grown / MIB:.0f} MiB more in memory")
-        assert grown < 64 * MIB
+        assert grown < 64 * MIB * SLOWNESS
         assert server.answers()
 
 

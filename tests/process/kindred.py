@@ -25,6 +25,8 @@ from ports import free_port
 BINARY = os.environ.get("KINDRED_BINARY", os.path.join(os.getcwd(), "build", "kindred"))
 # Under a sanitizer everything takes its time.
 SLOWNESS = 4.0 if os.environ.get("KINDRED_SANITIZER") else 1.0
+# So a cluster gets these times SLOWNESS, unless its test sets them.
+DEFAULT_TIMEOUTS_MS = {"--request-timeout-ms": 1000, "--suspect-after-ms": 600}
 # How often a test is run before a missed time limit counts as a failure.
 ATTEMPTS = 3
 
@@ -238,6 +240,10 @@ class Cluster:
 
     def __init__(self, directory, nodes=3, options=()):
         port = free_port(nodes)
+        if SLOWNESS != 1:
+            for option, default in DEFAULT_TIMEOUTS_MS.items():
+                if option not in options:
+                    options = (*options, option, int(default * SLOWNESS))
         self.servers = [Server(os.path.join(directory, f"node-{i + 1}"), port + i, *options)
                         for i in range(nodes)]
 

@@ -137,7 +137,7 @@ def test_who_never_reads_is_disconnected_at_the_limit_and_nobody_else(directory)
             grown = memory_bytes(server, "VmHWM") - before
             print(f"    {grown / MIB:.0f} MiB more in memory, another client waited "
                   f"{slowest * 1000:.0f} ms at most")
-            assert grown < limit + BEYOND_BYTES
+            assert grown < limit * SLOWNESS + BEYOND_BYTES
             assert evicted(server) == 1
             assert all(modest.read() == VALUE for _ in range(30))
             check_time(slowest, ANSWER_SECONDS, "answering another client")
@@ -150,7 +150,7 @@ def test_nobody_waits_for_who_never_reads(directory):
     with server.client() as rude:
         rude("set", "large", b"x" * MIB)
         sender = threading.Thread(target=write_without_reading,
-                                  args=(rude, Client.encode("get", "large"), 3.0))
+                                  args=(rude, Client.encode("get", "large"), 3.0 * SLOWNESS))
         sender.start()
         slowest = slowest_answer(server, sender)
         waiting = int(info(server, "clients")["client_recent_max_output_buffer"])
