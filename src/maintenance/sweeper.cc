@@ -4,9 +4,9 @@
 #include <mutex>
 #include <utility>
 
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
-#include "request/internal_commands.h"
 
 namespace kindred {
 namespace {
