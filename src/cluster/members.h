@@ -102,6 +102,12 @@ class Members {
   void OnTick(const Turn& turn);
   void OnSecond(const Turn& turn);
   void SendHeartbeat(Peer peer, const Turn& turn);
+  // The member that runs joins: of those that can be reached the one with the lowest id, and
+  // without a broken link if there is such a one.
+  static Peer RunnerOf(const ClusterView& view);
+  // Has a member leave, unless another change is running. REQUIRES: this node is the runner.
+  void Remove(const std::string& node_id, const Turn& turn);
+
   // CONFIG SET colocate PATTERNS, KINDRED LEAVE and the like.
   static bool Runs(const CommandRow& row);
   Submitted SubmitChange(const Request& request, std::string* reply, const Turn& turn);
@@ -187,8 +193,6 @@ class Members {
   void EndColocation(const Turn& turn);
   void AnswerColocation(const Turn& turn);
 
-  // The member that runs joins: of those that can be reached the one with the lowest id.
-  static Peer RunnerOf(const ClusterView& view);
   static constexpr std::string_view kMemberIsDown =
       "a member is down, and all of them have to be up for this; try again";
 

@@ -56,6 +56,9 @@ absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const Clu
 
 // Nodes are sorted by id.
 Peer Members::RunnerOf(const ClusterView& view) {
+  for (Peer peer : view.members()) {
+    if (view.link_up(peer) && !view.IsEndOfCut(peer)) return peer;
+  }
   return *std::ranges::find_if(view.members(), [&](Peer peer) { return view.link_up(peer); });
 }
 

@@ -168,6 +168,12 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   StartChange(asker, std::move(next), turn);
 }
 
+void Members::Remove(const std::string& node_id, const Turn& turn) {
+  Joiner nobody;
+  nobody.is_nobody = true;
+  StartWanted(nobody, {"leave", node_id}, turn);
+}
+
 // A member that had not heard of it would serve its clients from the other database.
 void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& words,
                         const Turn& turn) {

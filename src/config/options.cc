@@ -246,8 +246,11 @@ constexpr std::array kRows = {
             "How long a replica promises another one that nothing changes without its knowing, so that "
             "reads need not ask; takes clocks to run about equally fast. 0: each read asks."),
     Integer("anti-entropy-interval", "600", {0, 31536000}, kCluster, kAtStart,
-            "Seconds between two times that nodes compare all they hold and mend what differs. They also "
-            "do it as soon as a node is back. 0: never."),
+            "Seconds between two times that nodes compare all they hold and mend what differs. Known "
+            "misses are repaired at once, as when a node is back. 0: neither is done."),
+    Integer("remove-dead-after", "0", {0, 31536000}, kCluster, kRunTime,
+            "Seconds after which this node votes to remove a dead member, so that its keys get all their "
+            "copies again. It takes a majority of the members, and all others must be up. 0: never."),
     Bytes("hint-max-bytes", "", "128mb", {0, kNoMax}, kCluster, kAtStart,
           "Memory, and room on the disk, for plain writes that this node keeps in the place of "
           "replicas that are away, if no majority of a key's replicas can be reached. What does not "

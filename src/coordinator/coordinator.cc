@@ -18,6 +18,13 @@ namespace {
 // A node that has left answers its clients' last commands within this time, and ends.
 constexpr uint64_t kLeftServedMs = 10'000;
 
+bool IsReadOfOneKey(const Commands& commands) {
+  const bool is_plain = !commands.multi && commands.watches.empty() && commands.decision.empty();
+  if (!is_plain || commands.list.size() != 1 || commands.keys.size() != 1) return false;
+  const RowKind kind = commands.list.front().row->kind;
+  return kind == RowKind::kRead || kind == RowKind::kRecordRead;
+}
+
 bool AddsData(const Commands& commands) {
   return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
     return (command.row->flags & kFlagDenyOom) != 0;
@@ -120,7 +127,8 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 
 // Of two nodes that go by different topologies one may have been restarted before the cluster that
 // it had joined was on its disk: it is no member yet, and has none of the keys.
-void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward, const Turn& turn) {
+void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
+                            std::optional<uint64_t> relay_to, const Turn& turn) {
   const auto answer = [this, link, id = forward.id](JobResult&& result, const Turn& then) {
     const uint64_t clock = result.outcome == Outcome::kNotHere ? parts_.clock.last() : 0;
     then.out->answers.push_back(
@@ -143,9 +151,22 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward, cons
     return answer({Outcome::kRefused, 0, ErrorReply(kError, 2)}, turn);
   }
   job->then = answer;
+  if (relay_to.has_value()) return Relay(*std::move(job), forward, *relay_to, turn);
   if (for_room_.empty() && !WaitsForRoom(*job, turn))
     return RunForward(*std::move(job), forward, turn);
   for_room_.emplace_back(*std::move(job), forward);
+}
+
+void Coordinator::Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn) {
+  const std::optional<Peer> peer = turn.view->PeerNumbered(to);
+  if (peer.value_or(kSelf) != kSelf)
+    return parts_.router.RelayForPeer(std::move(job), forward, *peer, turn);
+  // Each node takes some time off, so that a read cannot go round for ever.
+  job.deadline_ms -= parts_.settings.request_timeout_ms / 10;
+  const bool may_read =
+      peer.has_value() && IsReadOfOneKey(*job.commands) && job.deadline_ms > turn.now_ms;
+  if (!may_read) return job.then({Outcome::kNotHere}, turn);
+  parts_.reader.Read(std::move(job), turn);
 }
 
 bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {

@@ -38,13 +38,16 @@ class Coordinator {
   Submitted SubmitGroup(const GroupRequest& request, const Turn& turn);
   void Abandon(uint64_t id) { clients_.erase(id); }
 
-  void OnForward(Peer from, LinkId link, const Forward& forward, const Turn& turn);
+  // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.
+  void OnForward(Peer from, LinkId link, const Forward& forward, std::optional<uint64_t> relay_to,
+                 const Turn& turn);
 
   void OnTick(const Turn& turn);
 
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
+  void Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn);
   bool WaitsForRoom(const Job& job, const Turn& turn);
   void RunForward(Job job, const Forward& forward, const Turn& turn);
   bool HasJustLeft(Peer peer, const Turn& turn) const;

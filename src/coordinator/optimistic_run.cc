@@ -207,8 +207,11 @@ void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
   if (decision_.empty()) return;
   const Verdict verdict{std::exchange(decision_, {}), done};
   for (Peer peer : turn.view->members()) {
-    if (peer == kSelf || !turn.view->link_up(peer)) continue;
-    turn.out->sends.push_back({peer, turn.loop, verdict});
+    const Peer hop = turn.view->FirstHopTo(peer);
+    if (peer == kSelf || !turn.view->link_up(hop)) continue;
+    Message message = verdict;
+    if (hop != peer) message = Relayed<Verdict>{turn.view->NumberOf(peer), verdict};
+    turn.out->sends.push_back({hop, turn.loop, std::move(message)});
   }
   parts_.concluder.OnVerdict(verdict, turn);
 }

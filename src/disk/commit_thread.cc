@@ -84,11 +84,11 @@ rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
 
 }  // namespace
 
-CommitThread::CommitThread(Database& database, const RocksSettings& settings, CountLog counts)
+CommitThread::CommitThread(Database& database, const RocksSettings& settings, SummaryLogs logs)
     : database_(database),
       settings_(settings),
       queue_(settings.queue_bytes_max),
-      counts_(std::move(counts)) {}
+      logs_(std::move(logs)) {}
 
 void CommitThread::Start(CommitListeners listeners) {
   CHECK(!thread_.joinable());
@@ -157,10 +157,13 @@ void CommitThread::BuildBatch(const CommitGroup& group) {
     CHECK(status.ok());
   }
   std::vector<CountChange> counts;
+  std::vector<DigestChange> digests;
   for (const Batch& batch : group.batches) {
     counts.insert(counts.end(), batch.counts.begin(), batch.counts.end());
+    digests.insert(digests.end(), batch.digests.begin(), batch.digests.end());
   }
-  counts_.Append(counts, database_.HandleOf(Column::kMeta), &batch_);
+  logs_.counts.Append(counts, database_.HandleOf(Column::kMeta), &batch_);
+  logs_.digests.Append(digests, database_.HandleOf(Column::kMeta), &batch_);
 }
 
 bool CommitThread::WriteBatchToDisk(bool sync) {
@@ -246,7 +249,8 @@ rocksdb::Status CommitThread::WriteUnsynced() {
 
 void CommitThread::Finish() {
   batch_.Clear();
-  counts_.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
+  logs_.counts.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
+  logs_.digests.AppendSnapshot(database_.HandleOf(Column::kMeta), &batch_);
   WriteBatchToDisk(true);
 }
 

@@ -37,10 +37,10 @@
 #include <vector>
 
 #include "disk/commit_queue.h"
-#include "disk/count_log.h"
 #include "disk/database.h"
 #include "disk/gathering.h"
 #include "disk/mending.h"
+#include "disk/summary_log.h"
 #include "rocks/rocks_options.h"
 #include "store/store.h"
 
@@ -57,7 +57,7 @@ struct CommitListeners {
 class CommitThread {
  public:
   // `database` outlives the thread.
-  CommitThread(Database& database, const RocksSettings& settings, CountLog counts);
+  CommitThread(Database& database, const RocksSettings& settings, SummaryLogs logs);
   ~CommitThread() { Stop(); }
 
   void Start(CommitListeners listeners);
@@ -106,7 +106,7 @@ class CommitThread {
 
   // Of the commit thread.
   CommitListeners listeners_;
-  CountLog counts_;
+  SummaryLogs logs_;
   rocksdb::WriteBatch batch_;
   Gathering gathering_;                    // how long the next group gathers,
   TimePoint gathering_since_{};            // counted from here

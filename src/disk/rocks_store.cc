@@ -101,23 +101,26 @@ absl::StatusOr<std::unique_ptr<RocksStore>> RocksStore::Open(const std::string& 
                                                              const RocksSettings& settings) {
   auto database = Database::Open(dir, settings);
   if (!database.ok()) return database.status();
-  CountLog counts;
-  absl::Status status = counts.Load((*database)->db(), (*database)->HandleOf(Column::kMeta));
+  SummaryLogs logs;
+  rocksdb::ColumnFamilyHandle* meta = (*database)->HandleOf(Column::kMeta);
+  absl::Status status = logs.counts.Load((*database)->db(), meta);
+  if (status.ok()) status = logs.digests.Load((*database)->db(), meta);
   if (status.ok()) status = CheckColumnsOfStart(**database, settings);
   if (!status.ok()) {
     return absl::DataLossError(fmt::format("the data directory {} cannot be read: {}", dir,
                                            std::string(status.message())));
   }
   return std::unique_ptr<RocksStore>(
-      new RocksStore(*std::move(database), settings, std::move(counts)));
+      new RocksStore(*std::move(database), settings, std::move(logs)));
 }
 
 RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings,
-                       CountLog counts)
+                       SummaryLogs logs)
     : settings_(settings),
       database_(std::move(database)),
-      counts_at_open_(counts.counts()),
-      commit_thread_(std::make_unique<CommitThread>(*database_, settings, std::move(counts))) {}
+      counts_at_open_(logs.counts.summary()),
+      digests_at_open_(logs.digests.summary().Known()),
+      commit_thread_(std::make_unique<CommitThread>(*database_, settings, std::move(logs))) {}
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);

@@ -5,8 +5,7 @@
 // the promises of store/store.h; disk/commit_thread.h says what durable means and what happens when
 // the disk fails. Sequences start at 1 in each life of the process.
 //
-// In the column `meta` the names "format", "counts" and those that start with "counts-log/" are
-// the store's own.
+// In the column `meta` the name "format" and those of disk/summary_log.h are the store's own.
 //
 // A read that RocksDB cannot answer (a bad block, a wrong checksum) is tried again each second, and
 // never answered "missing": that would be a lie that spreads to the other replicas. Who asked is
@@ -66,6 +65,7 @@ class RocksStore : public Store {
   void FreeDeleted() override;
   // As they were when the store was opened.
   Counts LoadCounts() override { return counts_at_open_; }
+  std::vector<DigestChange> LoadDigests() override { return digests_at_open_; }
 
   const std::string& dir() const { return database_->dir(); }
   uint64_t last_sequence() const override { return commit_thread_->last_sequence(); }
@@ -103,7 +103,7 @@ class RocksStore : public Store {
   std::string Property(const std::string& name) const;
 
  private:
-  RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings, CountLog counts);
+  RocksStore(std::unique_ptr<Database> database, const RocksSettings& settings, SummaryLogs logs);
 
   // Calls `read` as Database::Read does, until the disk has an answer. False: there is nothing.
   template <typename Function>
@@ -117,6 +117,7 @@ class RocksStore : public Store {
   const RocksSettings settings_;
   const std::unique_ptr<Database> database_;
   const Counts counts_at_open_;
+  const std::vector<DigestChange> digests_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;
   std::atomic<bool> started_{false};
   MemoryOdds odds_;

@@ -33,6 +33,7 @@ void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
   if (!waits) return parts_.cluster.EndFilling(turn.view->epoch());
   if (turn.view->epoch() != epoch_) {
     epoch_ = turn.view->epoch();
+    anti_entropy.Restart();  // a walk of the last epoch leaves out what this node is to get
     compared_.clear();
     filled_from_.clear();
     complete_.reset();

@@ -16,7 +16,7 @@ constexpr uint32_t kHealerPageEntries = 1000;
 constexpr uint32_t kAnswerEntries = 1500;
 // A tenth of the loop's time.
 constexpr PacedWalk::Pace kHealerPace{.bytes_per_ms = 64u << 10, .entries_per_ms = 100};
-constexpr size_t kMendedMax = 64;     // keys at a time
+constexpr size_t kMendedMax = 128;    // keys at a time
 constexpr size_t kCountedAhead = 64;  // vnodes, beside what is asked for
 constexpr size_t kToMendMax = 1000;   // that wait for it
 
@@ -43,6 +43,7 @@ Healer::Healer(const Parts& parts, uint32_t loop)
       loop_(loop),
       anti_entropy_(*this),
       filler_({parts.settings, parts.store, parts.cluster, parts.counters}),
+      catch_up_(parts.settings, parts.changes),
       pages_(parts.waits, kHealerPace,
              [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
@@ -71,25 +72,43 @@ void Healer::NoteReturns(const ClusterView& view) {
   if (passed_over_.empty()) ForgetSlotsWithDead(parts_.stripes);
 }
 
+bool Healer::IsFilling(const ClusterView& view) const {
+  return view.has_to_fill() && parts_.cluster.filled_epoch() != view.epoch();
+}
+
+// A node that is being filled compares everything anyway, and needs a moment in which nothing is
+// left to mend. So no other comparison is begun until it has all.
+void Healer::TickComparisons(const Turn& turn) {
+  catch_up_.OnTick(turn);
+  const uint64_t every_ms = parts_.settings.anti_entropy_ms;
+  if (every_ms == 0) return;
+  NoteReturns(*turn.view);
+
+  const size_t room = kMendedMax - std::min(kMendedMax, to_mend_.size());
+  for (std::string& key : catch_up_.TakeKeys(room, turn)) {
+    if (parts_.settings.rules.mend_differences) to_mend_.push_back(std::move(key));
+  }
+  if (IsFilling(*turn.view)) return;
+  // A repair that a client waits for has to come to its end, too.
+  if (!requested_.has_value()) catch_up_.StartComparisons(anti_entropy_, turn);
+  if (turn.now_ms < compare_at_ms_) return;
+  for (Peer peer : turn.view->members()) {
+    const bool is_due = compare_at_ms_ != 0 && peer != kSelf;
+    if (is_due && turn.view->link_up(peer)) anti_entropy_.CompareWith(peer);
+  }
+  compare_at_ms_ = turn.now_ms + every_ms;
+}
+
 void Healer::OnTick(const Turn& turn) {
   if (loop_ == 0 && walks_.empty()) CountUntimed();
   if (loop_ == 0 && walks_.empty()) CountFlushed();
   ReadPage(turn);
   if (loop_ != 0) return;
-  const uint64_t every_ms = parts_.settings.anti_entropy_ms;
-  if (every_ms != 0) NoteReturns(*turn.view);
-  if (every_ms != 0 && turn.now_ms >= compare_at_ms_) {
-    if (compare_at_ms_ != 0) {
-      for (Peer peer : turn.view->members()) {
-        if (peer != kSelf && turn.view->link_up(peer)) anti_entropy_.CompareWith(peer);
-      }
-    }
-    compare_at_ms_ = turn.now_ms + every_ms;
-  }
-  const bool fills = turn.view->has_to_fill();
-  // Also when all has moved meanwhile: no comparison begins while a key is left.
+  TickComparisons(turn);
+  const bool fills = IsFilling(*turn.view);
+  // Also when all has moved meanwhile.
   filler_.TakeDue(turn.now_ms, &to_mend_);
-  if (fills) filler_.OnTick(anti_entropy_, IsIdle(), turn);
+  if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle(), turn);
   anti_entropy_.OnTick(turn.now_ms);
   parts_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
   const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
@@ -114,7 +133,7 @@ void Healer::TickRequested(const Turn& turn) {
   report.vnodes = std::max(report.vnodes, report.vnodes_left);
   report.healed =
       std::min(report.differing, parts_.counters.healed_keys() - requested_->healed_before);
-  report.is_running = !anti_entropy_.IsAtRest() || !IsIdle();
+  report.is_running = !anti_entropy_.IsAtRest() || !IsIdle() || !filler_.IsIdle();
   if (!report.is_running) return EndRequested();
   parts_.requested_repair.Tell(report);
 }
@@ -157,7 +176,10 @@ void Healer::OnCompared(Peer peer) {
 // between turns, as the turn refers to it.
 
 // Who is only silent may be busy, and is waited for; his link ends if that takes too long.
-bool Healer::IsReachable(Peer peer) const { return parts_.cluster.view()->link_up(peer); }
+bool Healer::IsReachable(Peer peer) const {
+  const auto view = parts_.cluster.view();
+  return view->link_up(peer) && (!view->IsCutOff(peer) || IsFilling(*view));
+}
 
 std::vector<uint32_t> Healer::VnodesSharedWith(Peer peer) {
   const auto view = parts_.cluster.view();
@@ -220,10 +242,12 @@ void Healer::Read(uint64_t id, const std::string& from, const std::string& until
 }
 
 // If it has been written since the page was read it is in memory, and looked at again. What the
-// peer lacks it finds itself.
+// peer lacks it finds itself, if it compares as well; if it has not, the next look mends it.
 void Healer::Mend(const RangeTell::Item& theirs) {
-  if (theirs.hash == 0 && !requested_.has_value()) return;
-  Stripe& stripe = parts_.stripes.OfVnode(parts_.cluster.view()->VnodeOfRecordKey(theirs.key));
+  const uint32_t vnode = parts_.cluster.view()->VnodeOfRecordKey(theirs.key);
+  catch_up_.OnDifference(anti_entropy_.peer(), vnode);
+  if (theirs.hash == 0 && !requested_.has_value() && !anti_entropy_.IsNamed(vnode)) return;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Find(theirs.key);
   const bool is_same = entry != nullptr && HashOf(theirs.key, entry->record) == theirs.hash;
@@ -232,9 +256,13 @@ void Healer::Mend(const RangeTell::Item& theirs) {
   if (requested_.has_value()) ++requested_->report.differing;
 }
 
-bool Healer::IsBusy() const { return to_mend_.size() >= kToMendMax; }
+bool Healer::IsBusy() const {
+  const bool waits = catch_up_.is_being_mended() && !IsFilling(*parts_.cluster.view());
+  return waits || to_mend_.size() >= kToMendMax;
+}
 
-bool Healer::IsIdle() const { return to_mend_.empty() && mending_ == 0 && filler_.IsIdle(); }
+// Keys that are to be read again do not count: one that is busy would hold up all others.
+bool Healer::IsIdle() const { return to_mend_.empty() && mending_ == 0; }
 
 void Healer::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
   const auto view = parts_.cluster.view();
@@ -274,7 +302,8 @@ void Healer::Send(Peer to, Message message) {
 
 void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
   if (ask.vnode >= turn.view->topology().vnode_count()) return;
-  const auto digests = DigestsOf(ask.vnode);
+  const bool waits = catch_up_.is_being_mended() && !ask.fills;
+  const auto digests = waits ? std::nullopt : DigestsOf(ask.vnode);
   DigestTell tell{ask.id, !digests.has_value(), {}, {}};
   if (digests.has_value() && digests->Sum() != ask.digest) tell.slots = digests->slots;
   if (digests.has_value() && ask.fills) {
@@ -320,6 +349,7 @@ void Healer::ReadPage(const Turn& turn) {
 }
 
 void Healer::OnScanned(const Page& page, const Turn& turn) {
+  parts_.counters.NoteCompared(page.size());
   if (walks_.front().counts.empty()) {
     const Walk walk = std::move(walks_.front());
     walks_.pop_front();

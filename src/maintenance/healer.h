@@ -6,7 +6,8 @@
 // whenever a peer can be reached again or counts again, every `anti_entropy_ms`, and when a client
 // asks for it (repair/requested_repair.h). Then this node also mends what it finds the peers to
 // lack; else each sees to itself, so that no key is mended twice. A node that has lost its disk
-// gets all that it is to hold in the same way (maintenance/filler.h).
+// gets all that it is to hold in the same way (maintenance/filler.h). Known misses are repaired
+// without waiting for any of this (maintenance/catch_up.h).
 #ifndef KINDRED_MAINTENANCE_HEALER_H_
 #define KINDRED_MAINTENANCE_HEALER_H_
 
@@ -20,6 +21,7 @@
 
 #include "loop/paced_walk.h"
 #include "loop/waits.h"
+#include "maintenance/catch_up.h"
 #include "maintenance/filler.h"
 #include "message/outbox.h"
 #include "repair/anti_entropy.h"
@@ -45,6 +47,7 @@ class Healer : private AntiEntropy::Host {
     Stripes& stripes;
     DotClock& clock;
     ClusterState& cluster;
+    Changes& changes;
     FlushWatermarks& flushes;
     InfoCounters& counters;
     RequestedRepair& requested_repair;
@@ -58,12 +61,16 @@ class Healer : private AntiEntropy::Host {
   void OnLinkDown(Peer peer) {
     anti_entropy_.OnLinkDown(peer);
     filler_.OnLinkDown(peer);
+    if (loop_ == 0) catch_up_.OnLinkDown(peer);
   }
   void OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn);
   void OnRangeAsk(LinkId link, const RangeAsk& ask, const Turn& turn);
   void OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn);
   void OnRangeTell(Peer from, const RangeTell& tell, const Turn& turn) {
     anti_entropy_.OnRangeTell(from, tell, turn.now_ms);
+  }
+  void OnCatchingUp(const Turn& turn) {
+    if (loop_ == 0) catch_up_.OnCatchingUp(turn.now_ms);
   }
   void OnTick(const Turn& turn);
 
@@ -99,6 +106,8 @@ class Healer : private AntiEntropy::Host {
   void Send(Peer to, Message message) override;
 
   void OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn);
+  bool IsFilling(const ClusterView& view) const;
+  void TickComparisons(const Turn& turn);
   void TickRequested(const Turn& turn);
   void BeginRequested(const RepairReport& report, const Turn& turn);
   void EndRequested();
@@ -115,6 +124,7 @@ class Healer : private AntiEntropy::Host {
   const uint32_t loop_;
   AntiEntropy anti_entropy_;
   Filler filler_;
+  CatchUp catch_up_;
   std::deque<Walk> walks_;  // the first one is under way
   PacedWalk pages_;
   std::deque<std::string> to_mend_;  // record keys

@@ -64,19 +64,11 @@ bool SlotDigests::MayHaveDead(uint16_t slot) {
   return !Of(slot).has_value() || runs_[slot / kRunSlots]->dead[slot % kRunSlots] != 0;
 }
 
-std::vector<std::pair<uint16_t, uint64_t>> SlotDigests::Counted() {
-  std::vector<std::pair<uint16_t, uint64_t>> counted;
-  for (size_t i = 0; i < kSlots; ++i) {
-    const auto slot = static_cast<uint16_t>(i);
-    if (!MayHaveDead(slot)) counted.emplace_back(slot, *Of(slot));
-  }
-  return counted;
-}
-
-void SlotDigests::Restore(uint16_t slot, uint64_t digest) {
+void SlotDigests::Restore(uint16_t slot, uint64_t digest, uint32_t dead) {
   if (counting_ != 0) Forget(slot);
   follows_ = true;
   RunOf(slot).sums[slot % kRunSlots] = digest;
+  RunOf(slot).dead[slot % kRunSlots] = dead;
   RunOf(slot).states[slot % kRunSlots] = State::kCounted;
 }
 

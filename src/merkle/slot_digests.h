@@ -48,10 +48,8 @@ class SlotDigests {
   std::optional<uint64_t> Of(uint16_t slot);
   // Of all from `first` to `last`. Nothing: not all have been counted.
   std::optional<std::vector<uint64_t>> Of(uint16_t first, uint16_t last);
-  // All that have been and hold nothing dead, which is found by counting; and one that was counted
-  // in an earlier life, and has not changed since.
-  std::vector<std::pair<uint16_t, uint64_t>> Counted();
-  void Restore(uint16_t slot, uint64_t digest);
+  // One that was counted in an earlier life (store/stored_digests.h), or is known to be empty.
+  void Restore(uint16_t slot, uint64_t digest, uint32_t dead = 0);
   // False: it has been counted, and holds nothing dead.
   bool MayHaveDead(uint16_t slot);
 

@@ -634,6 +634,54 @@ struct KeysChanged {
   std::vector<std::string> keys = {};
 };
 
+// --- partial partitions (membership/broken_links.h); since version 24
+
+// The link that `from` dials to `to` is down, or far slower than the way through a third node.
+// Nodes are named by NumberOfNode.
+struct BrokenLink {
+  uint64_t from = 0;
+  uint64_t to = 0;
+  bool refuses_writes = false;  // `to` does, which `from` cannot hear itself
+
+  auto operator<=>(const BrokenLink&) const = default;
+};
+
+// What a node knows of links. It replaces the node's last report.
+struct LinkReport {
+  struct SlowPeer {
+    uint64_t node = 0;
+    uint64_t round_trip_ms = 0;
+
+    bool operator==(const SlowPeer&) const = default;
+  };
+  std::vector<SlowPeer> slow;       // members that the sender reaches slowly, or not at all
+  std::vector<BrokenLink> bridged;  // the sender reaches both ends of these
+  std::vector<BrokenLink> heard;    // its peers do
+
+  bool empty() const { return slow.empty() && bridged.empty() && heard.empty(); }
+  bool operator==(const LinkReport&) const = default;
+};
+
+// To be passed on to the node `to`, to which the sender's link is broken. So is the answer, back.
+// A read whose `to` is the receiver itself is run by that node as if a client had sent it.
+template <typename Inner>
+struct Relayed {
+  uint64_t to = 0;  // NumberOfNode
+  Inner message;
+};
+
+// --- repair and removal; since version 24
+
+// The sender has many keys left that the receiver has missed, and is mending them. A comparison
+// would only find the same keys, at the cost of reading their slots (maintenance/catch_up.h).
+struct CatchingUp {};
+
+// By the sender's `remove-dead-after` this member is to be removed (cluster/dead_node_remover.h).
+struct RemovalVote {
+  std::string node;  // its id
+  uint64_t epoch = 0;
+};
+
 using AnyMessage =
     std::variant<Ask, Tell, Prepare, Prepared, Guarded, Replicate, Ack, Nack, Forward, Forwarded,
                  ScanAsk, ScanTell, CountAsk, CountTell, Flush, Flushed, Heartbeat, HeartbeatSeen,
@@ -642,7 +690,8 @@ using AnyMessage =
                  DigestTell, RangeAsk, RangeTell, SettleAsk, SettleTell, Settle, Audience,
                  AudienceSeen, Publish, Published, ScriptNews, ScriptNewsHeard, KeysChanged, UseAsk,
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
-                 GossipTell, CleanAsk, CleanTell>;
+                 GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
+                 CatchingUp, RemovalVote>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

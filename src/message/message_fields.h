@@ -510,6 +510,40 @@ void Fields(auto& io, Is<CleanTell> auto& tell) {
   io.Number("clean-epoch", tell.clean_epoch);
 }
 
+void Fields(auto& io, Is<BrokenLink> auto& link) {
+  io.Word("from", link.from);
+  io.Word("to", link.to);
+  io.Flag("refuses-writes", link.refuses_writes);
+}
+
+void Fields(auto& io, Is<LinkReport::SlowPeer> auto& peer) {
+  io.Word("node", peer.node);
+  io.Number("round-trip", peer.round_trip_ms);
+}
+
+void Fields(auto& io, Is<LinkReport> auto& report) {
+  io.List("slow", report.slow, kAsFields);
+  io.List("bridged", report.bridged, kAsFields);
+  io.List("heard", report.heard, kAsFields);
+}
+
+void Fields(auto& io, Is<Relayed<Forward>> auto& relayed) {
+  io.Word("to", relayed.to);
+  io.Group("", relayed.message);
+}
+
+void Fields(auto& io, Is<Relayed<Verdict>> auto& relayed) {
+  io.Word("to", relayed.to);
+  io.Group("", relayed.message);
+}
+
+void Fields(auto& /*io*/, Is<CatchingUp> auto& /*message*/) {}
+
+void Fields(auto& io, Is<RemovalVote> auto& vote) {
+  io.Text("node", vote.node);
+  io.Number("epoch", vote.epoch);
+}
+
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }
 
 void Fields(auto& io, Is<RosterTell> auto& tell) {

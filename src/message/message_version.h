@@ -8,6 +8,7 @@
 //   22  the oldest that is still spoken
 //   23  nodes tell their version when a link is opened; the commands _roster and _expire; CleanAsk
 //       and CleanTell
+//   24  LinkReport, Relayed, CatchingUp and RemovalVote
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -15,7 +16,7 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 23;
+inline constexpr uint8_t kMessageVersion = 24;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 

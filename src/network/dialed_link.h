@@ -27,7 +27,7 @@
 namespace kindred {
 
 inline constexpr uint64_t kDialPauseMsMin = 50;
-inline constexpr uint64_t kDialPauseMsMax = 2000;
+inline constexpr uint64_t kDialPauseMsMax = 500;
 // For name, connection and handshake together.
 inline constexpr uint64_t kDialDeadlineMs = 2000;
 inline constexpr uint64_t kLinkSilenceMsMax = 5000;

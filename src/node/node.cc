@@ -34,6 +34,7 @@ void Node::OnSecond(uint64_t now_ms) {
   far_counts_.OnSecond(turn);
   gossiper_.OnSecond(turn);
   members_.OnSecond(turn);
+  remover_.OnSecond(turn);
   roster_changes_.OnSecond(turn);
   SettleHandovers(turn);
 }
@@ -131,6 +132,11 @@ Peer Node::RouteOf(std::string_view key) {
   return router_.PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)), now);
 }
 
+uint32_t Node::PathOf(std::string_view key) {
+  const Peer primary = RouteOf(key);
+  return uint32_t{view().FirstHopTo(primary)} << 16 | primary;
+}
+
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
   if (!IsValidMessage(message)) return;
   if (link == 0) {
@@ -181,82 +187,94 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
     early_.Keep({from, link, until_ms, std::move(message)}, turn.view->epoch());
   }
   if (!is_of_epoch) return timings_.Probe(from, turn);
-  std::visit(Overloaded{
-                 [&](Ask& m) { OnAskMessage(from, link, m, turn); },
-                 [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
-                 [&](Lease& m) { OnLease(from, std::move(m), turn); },
-                 [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
-                 [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
-                 [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
-                 [&](GroupDecided& m) { OnGroupDecided(m, turn); },
-                 [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
-                 [&](Tell& m) {
-                   for (const Tell::Item& item : m.items)
-                     shared_.flushes().Learn(item.db, item.flushed, turn);
-                   if ((m.id & kRoundBit) == 0) {
-                     return reader_.OnTell(from, std::move(m), turn);
-                   }
-                   WithPrimary(m.id,
-                               [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
-                 },
-                 [&](Prepared& m) {
-                   WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
-                 },
-                 [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-                 [&](Ack& m) {
-                   if ((m.id & kRoundBit) == 0) return hint_keeper_.OnAck(m.id);
-                   WithPrimary(m.id, [&](Primary& primary) { primary.OnAck(from, m, turn); });
-                 },
-                 [&](Nack& m) {
-                   shared_.flushes().Learn(m.db, m.flushed, turn);
-                   if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
-                   WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
-                 },
-                 [&](Forward& m) { coordinator_.OnForward(from, link, m, turn); },
-                 [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
-                 [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
-                 [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
-                 [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
-                 [&](CountTell& m) {
-                   keyspace_.OnCountTell(from, m, turn);
-                   far_counts_.OnCountTell(from, m);
-                 },
-                 [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
-                 [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
-                 [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
-                 [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
-                 [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
-                 [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
-                 [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
-                 [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
-                 [&](Settle& m) { settler_.OnSettle(m, turn); },
-                 [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
-                 [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
-                 [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
-                 [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
-                 [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
-                 [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
-                 [&](Flush& m) {
-                   // Without a link it would pass for this node's own, whose time is not checked.
-                   if (link != 0) keyspace_.OnFlush(link, m, turn);
-                 },
-                 [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
-                 [&](Audience& m) {
-                   TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
-                   if (m.anew) shared_.events().ForgetCopies(turn);
-                   if (m.IsNothing()) return;
-                   turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
-                 },
-                 [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
-                 [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
-                 [&](Published& m) {
-                   EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
-                                             : publisher_.OnPublished(from, m, turn.out);
-                 },
-                 [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
-                 [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
-             },
-             message);
+  std::visit(
+      Overloaded{
+          [&](Ask& m) { OnAskMessage(from, link, m, turn); },
+          [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
+          [&](Lease& m) { OnLease(from, std::move(m), turn); },
+          [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
+          [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
+          [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
+          [&](GroupDecided& m) { OnGroupDecided(m, turn); },
+          [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
+          [&](Tell& m) {
+            for (const Tell::Item& item : m.items)
+              shared_.flushes().Learn(item.db, item.flushed, turn);
+            if ((m.id & kRoundBit) == 0) {
+              return reader_.OnTell(from, std::move(m), turn);
+            }
+            WithPrimary(m.id, [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
+          },
+          [&](Prepared& m) {
+            WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
+          },
+          [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
+          [&](Ack& m) {
+            if ((m.id & kRoundBit) == 0) return hint_keeper_.OnAck(m.id);
+            WithPrimary(m.id, [&](Primary& primary) { primary.OnAck(from, m, turn); });
+          },
+          [&](Nack& m) {
+            shared_.flushes().Learn(m.db, m.flushed, turn);
+            if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
+            WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
+          },
+          [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
+          [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
+          [&](Relayed<Verdict>& m) {
+            const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
+            if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
+          },
+          [&](LinkReport& m) { link_watcher_.OnReport(from, link, std::move(m), turn); },
+          [&](HeartbeatSeen& m) {
+            link_watcher_.OnHeartbeatSeen(from, m, turn);
+            members_.OnMessage(from, link, std::move(m), turn);
+          },
+          [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
+          [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
+          [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
+          [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
+          [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
+          [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
+          [&](CountTell& m) {
+            keyspace_.OnCountTell(from, m, turn);
+            far_counts_.OnCountTell(from, m);
+          },
+          [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
+          [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
+          [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
+          [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
+          [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
+          [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
+          [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
+          [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
+          [&](Settle& m) { settler_.OnSettle(m, turn); },
+          [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
+          [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
+          [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
+          [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
+          [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
+          [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
+          [&](Flush& m) {
+            // Without a link it would pass for this node's own, whose time is not checked.
+            if (link != 0) keyspace_.OnFlush(link, m, turn);
+          },
+          [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
+          [&](Audience& m) {
+            TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
+            if (m.anew) shared_.events().ForgetCopies(turn);
+            if (m.IsNothing()) return;
+            turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
+          },
+          [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
+          [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
+          [&](Published& m) {
+            EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
+                                      : publisher_.OnPublished(from, m, turn.out);
+          },
+          [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
+          [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
+      },
+      message);
 }
 
 template <typename Act>
@@ -385,6 +403,7 @@ void Node::OnTick(uint64_t now_ms) {
   roster_changes_.OnTick(turn);
   members_.OnTick(turn);
   if (loop_ == 0) seeker_.OnTick(turn);
+  if (loop_ == 0) link_watcher_.OnTick(turn);
   // With a clock that is ahead it would bury what is still alive, for all.
   if (loop_ == 0 && shared_.clock().knows_time()) sweeper_.OnTick(turn);
   evictor_.OnTick(turn);

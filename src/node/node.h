@@ -15,7 +15,9 @@
 
 #include "channels/announcer.h"
 #include "channels/publisher.h"
+#include "cluster/dead_node_remover.h"
 #include "cluster/gossiper.h"
+#include "cluster/link_watcher.h"
 #include "cluster/members.h"
 #include "cluster/news_broadcast.h"
 #include "cluster/roster_changes.h"
@@ -70,6 +72,8 @@ class Node {
   // Where a write to this key would run now. Writes of one connection to one key stay in order as
   // long as it is the same peer.
   Peer RouteOf(std::string_view key);
+  // The same with the relay, if there is one: it is the route that has to stay the same then.
+  uint32_t PathOf(std::string_view key);
 
   // No other node holds keys: commands on keys of several slots run as one here.
   bool is_alone() { return view().is_alone(); }
@@ -175,6 +179,8 @@ class Node {
   Members members_;
   Seeker seeker_;
   Gossiper gossiper_;
+  LinkWatcher link_watcher_;
+  DeadNodeRemover remover_;
   NewsBroadcast broadcast_;
   RosterChanges roster_changes_;
   ScriptLibrary script_library_;

@@ -39,14 +39,13 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
 
 Batch LastBatch(Shared& shared) {
   bool has_unknown = false;
-  SavedDigests digests;
+
   for (uint32_t index = 0; index < shared.stripes().size(); ++index) {
     Stripe& stripe = shared.stripes()[index];
     std::lock_guard lock(stripe.mutex());
     has_unknown = has_unknown || shared.primaries()[index].has_unknown();
-    std::ranges::copy(stripe.digests().Counted(), std::back_inserter(digests.slots));
   }
-  return has_unknown ? Batch() : CleanShutdownBatch(shared.clock().last(), std::move(digests));
+  return has_unknown ? Batch() : CleanShutdownBatch(shared.clock().last());
 }
 
 }  // namespace kindred

@@ -1,6 +1,7 @@
 #include "primary/guarded_write.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -27,6 +28,11 @@ void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
   patches_ = std::move(patches);
   LogOwn(turn);
   parts_.clock.NoteGuardedSent();
+  // Who is suspect is spared, unless it takes the suspects to make a majority.
+  PeerList targets;
+  std::ranges::copy_if(replicas_, std::back_inserter(targets),
+                       [&](Peer peer) { return turn.view->TakesCopies(peer); });
+  if (!replicas_.IsMajority(targets)) targets = turn.view->ReachableOf(replicas_);
   Changes::Write write;
   write.vnode = vnode_;
   write.lane = parts_.stripes.LaneOfVnode(vnode_);
@@ -35,11 +41,10 @@ void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
     steps_.push_back(std::exchange(entries_[i]->in_step, 0));
     // If it was in step it will be when it is decided, and need not be looked up with each ack.
     const bool stays = steps_.back() != 0 && steps_.back() == parts_.steps.Of(vnode_);
-    write.keys.push_back({KeyNumber(item.key), stays ? std::string() : item.key, item.dot});
+    const bool is_wanted = !stays || targets.size() < replicas_.size();
+    write.keys.push_back({KeyNumber(item.key), is_wanted ? item.key : std::string(), item.dot});
   }
-  // Who is suspect is spared, unless it takes the suspects to make a majority.
-  const PeerList alive = turn.view->AliveOf(replicas_);
-  const PeerList targets = replicas_.IsMajority(alive) ? alive : turn.view->ReachableOf(replicas_);
+
   for (Peer peer : replicas_) {
     if (peer == kSelf) continue;
     (targets.Has(peer) ? write.unanswered : write.lacking).push_back(peer);

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "primary/round.h"
+#include "state/cluster_time.h"
 
 namespace kindred {
 namespace {
@@ -18,6 +19,11 @@ constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a gra
 constexpr uint64_t kApartMs = 61;
 // So long after this node has stood aside others may still be writing in its place.
 constexpr uint64_t kHandOverMs = 1000;
+
+// Grants reach no further than this, but for a millisecond at a time.
+uint64_t HorizonOf(const PrimaryParts& parts, const Turn& turn) {
+  return TimeOfMs(parts.clock.TimeMs(turn.now_ms) + NamedAheadMaxMs(parts.settings) / 4);
+}
 
 }  // namespace
 
@@ -111,6 +117,8 @@ void HeldGrants::WantForReads(uint32_t vnode, const Turn& turn) {
 uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
   const Settings& settings = parts_.settings;
   const uint64_t now = parts_.clock.Peek(turn.now_ms);
+  // Beyond the horizon a grant lasts until a takeover ends it, which the next write notices.
+  if (now >= HorizonOf(parts_, turn)) return turn.now_ms + settings.grant_ms;
   const uint64_t length_ms = LengthMs(held, now);
   const uint64_t ends_ms = turn.now_ms + (held.until > now ? MsOfTime(held.until - now) : 0);
   const uint64_t apart_ms = length_ms / 2;
@@ -163,6 +171,15 @@ uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now) const {
   return std::clamp(held_ms, std::min(parts_.settings.grant_first_ms, longest), longest);
 }
 
+// A takeover moves the clocks to the end of the last grant, and the next grant of any vnode begins
+// there. So many takeovers in a row add up, until nodes take their clocks for wrong. Far ahead of
+// the time a clock does not run by itself, and a millisecond has room for 65,536 dots.
+uint64_t HeldGrants::UntilToAsk(const Held& held, uint64_t from, const Turn& turn) const {
+  const uint64_t until = from + TimeOfMs(LengthMs(held, from));
+  if (!parts_.settings.rules.bound_takeovers) return until;
+  return std::min(until, std::max(HorizonOf(parts_, turn), from + TimeOfMs(1)));
+}
+
 // When a vnode changes hands in order, as a node stops or has started, all live replicas are waited
 // for and not just a majority, until the question is repeated. The holder answers when its writes
 // in flight are over: an earlier write of this node would force it to withdraw them, and their
@@ -194,7 +211,7 @@ void HeldGrants::Ask(const std::vector<uint32_t>& vnodes, const Turn& turn) {
     if (held.asked_again > 0) held.awaited = {};
     held.round = round;
     held.asked_ms = turn.now_ms;
-    held.asked_until = from + TimeOfMs(LengthMs(held, from));
+    held.asked_until = UntilToAsk(held, from, turn);
     if (!held.replicas.IsSameAs(turn.view->ReplicasOf(vnode))) held.until = 0;
     held.replicas = turn.view->ReplicasOf(vnode);
     held.refused_by = {};
@@ -323,7 +340,9 @@ void HeldGrants::TakeOver(const Turn& turn) {
 
 // Looks at all vnodes only when one of them may be due: there are many, and ticks are frequent.
 void HeldGrants::OnTick(const Turn& turn) {
-  if (parts_.cluster.stands_down()) hands_over_until_ms_ = turn.now_ms + kHandOverMs;
+  if (parts_.cluster.stands_down() || !turn.view->cuts().empty()) {
+    hands_over_until_ms_ = turn.now_ms + kHandOverMs;
+  }
   if (dealt_epoch_ != turn.view->dealt_epoch()) TakeOver(turn);
   if (turn.now_ms < due_ms_) return;
   due_ms_ = UINT64_MAX;

@@ -147,16 +147,25 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
   tally_ = WriteTally(counted);
   tally_.AddOwn();
   parts_.lease_keeper.AddReaders(replicas_, turn, &tally_);
+  Changes::Write write;
+  write.vnode = operation_->commands->vnode;
+  write.lane = parts_.stripes.LaneOfVnode(write.vnode);
+  write.keys.push_back({KeyNumber(entry_.key()), std::string(entry_.key()), {}});
   for (Peer peer : replicas_) {
     if (peer == kSelf) continue;
     if (spread && turn.view->link_up(peer)) {
-      turn.out->sends.push_back({peer, parts_.stripes.LaneOfVnode(operation_->commands->vnode),
+      write.unanswered.push_back(peer);
+      turn.out->sends.push_back({peer, write.lane,
                                  Replicate{round_, std::string(entry_.key()), record,
                                            parts_.clock.Peek(turn.now_ms), replicas_.epoch()}});
     } else {
+      write.lacking.push_back(peer);
       tally_.AddNack(peer);
     }
   }
+  if (!replicas_.Has(kSelf)) return;  // a stand-in has hints instead
+  parts_.changes.BeginWrite(round_, std::move(write));
+  parts_.changes.EndWrite(round_, true);
 }
 
 void UnguardedWrite::Evaluate(const Turn& turn) {

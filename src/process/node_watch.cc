@@ -35,6 +35,8 @@ NodeWatch::NodeWatch(Shared& shared, RocksStore& store, uint64_t boot_sequence)
 
 void NodeWatch::Look() {
   LookAtFilling();
+  LookAtLinks();
+  LookAtDead();
   LookAtHints();
   LookAtDisk();
   LookAtDamage();
@@ -59,6 +61,37 @@ void NodeWatch::LookAtFilling() {
   Log(LogLevel::kNotice,
       "filling: {} vnodes are to be compared with the other nodes, {} keys were taken",
       shared_.counters().vnodes_to_compare(), keys);
+}
+
+void NodeWatch::LookAtLinks() {
+  const auto view = shared_.cluster().view();
+  const auto name_of = [&](Peer peer) {
+    return shared_.cluster().IdOf(peer).value_or("?").substr(0, 8);
+  };
+  const std::set<Peer> before = std::exchange(relayed_, {});
+  for (const ClusterView::Cut& cut : view->cuts()) {
+    if (cut.relay == kSelf || !relayed_.insert(cut.to).second || before.contains(cut.to)) continue;
+    Log(LogLevel::kWarning,
+        "the link to {} is down or very slow, but {} reaches it: requests go around the link",
+        name_of(cut.to), name_of(cut.relay));
+  }
+  for (Peer peer : before) {
+    if (relayed_.contains(peer) || !view->alive(peer)) continue;
+    Log(LogLevel::kWarning, "the link to {} is used again", name_of(peer));
+  }
+}
+
+void NodeWatch::LookAtDead() {
+  const auto view = shared_.cluster().view();
+  if (std::exchange(epoch_, view->epoch()) == view->epoch()) return;
+  for (const KnownNode& node : shared_.known_nodes().all()) {
+    const auto index = view->topology().IndexOf(node.id);
+    if (!node.is_dead || !index.has_value() || !view->topology().nodes()[*index].is_leaving)
+      continue;
+    Log(LogLevel::kWarning,
+        "node {} is dead and is being removed: its keys are copied from the other replicas",
+        node.id.substr(0, 8));
+  }
 }
 
 // What was refused for want of room was not acknowledged, or somebody else has it.

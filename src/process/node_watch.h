@@ -3,12 +3,14 @@
 
 // Looks, several times a second, at what changes without a call: whether the disk takes writes and
 // has room, which the node has to know; what the wall clock says, which may be set at any time; how
-// far the node is filled, and which hints were refused. What has changed is told to the log.
+// far the node is filled, which links are broken, who is removed, and which hints were refused.
+// What has changed is told to the log.
 //
 // The main thread.
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 
 #include "disk/rocks_store.h"
 #include "node/shared.h"
@@ -32,6 +34,8 @@ class NodeWatch {
   using Clock = std::chrono::steady_clock;
 
   void LookAtFilling();
+  void LookAtLinks();
+  void LookAtDead();
   void LookAtHints();
   void LookAtDisk();
   void LookAtDamage();
@@ -45,6 +49,8 @@ class NodeWatch {
   const uint64_t boot_sequence_;
 
   // As the log knows, and when it is told next:
+  std::set<Peer> relayed_;
+  uint64_t epoch_ = 0;
   bool is_filling_ = false;
   Clock::time_point tell_filling_at_;
   uint64_t hints_refused_ = 0, hints_given_up_ = 0;

@@ -308,10 +308,11 @@ absl::Status ServerProcess::WaitForTheEnd() {
       return absl::OkStatus();
     }
     if (shared_->cluster().is_replaced()) {
-      return absl::FailedPreconditionError(fmt::format(
-          "another node has taken the place of this one, whose data in {} are of no use any more: "
-          "to join again it needs an empty directory",
-          config_.GetText("dir")));
+      return absl::FailedPreconditionError(
+          fmt::format("this node was removed, or another node has taken the place of this one, "
+                      "whose data in {} are of no use any more: "
+                      "to join again it needs an empty directory",
+                      config_.GetText("dir")));
     }
     wish_ = TakeWish(joins_, *server_);
     if (wish_.has_value()) return absl::OkStatus();

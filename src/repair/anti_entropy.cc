@@ -32,6 +32,21 @@ void AntiEntropy::OnLinkDown(Peer peer) {
   if (peer_ == peer) EndWalk();
 }
 
+void AntiEntropy::BeginWalk(Peer peer) {
+  peer_ = last_peer_ = peer;
+  walk_ = std::move(wanted_.extract(peer).mapped());
+  vnodes_ = host_.VnodesSharedWith(peer);
+  if (!walk_.all.has_value())
+    std::erase_if(vnodes_, [this](uint32_t vnode) { return !IsNamed(vnode); });
+}
+
+void AntiEntropy::Restart() {
+  if (!peer_.has_value()) return;
+  if (walk_.all.has_value()) CompareWith(*peer_);
+  CompareWith(*peer_, std::move(walk_.vnodes));
+  EndWalk();
+}
+
 void AntiEntropy::EndWalk() {
   peer_.reset();
   vnodes_.clear();
@@ -41,7 +56,7 @@ void AntiEntropy::EndWalk() {
 // In turn: the first ones may be wanted again before the last one has been compared with.
 std::optional<Peer> AntiEntropy::NextPeer() const {
   std::optional<Peer> first;
-  for (const auto& [peer, vnodes] : wanted_) {
+  for (const auto& [peer, wanted] : wanted_) {
     if (!host_.IsReachable(peer)) continue;
     if (peer > last_peer_) return peer;
     if (!first.has_value()) first = peer;
@@ -51,22 +66,17 @@ std::optional<Peer> AntiEntropy::NextPeer() const {
 
 size_t AntiEntropy::vnodes_left() const {
   size_t left = vnodes_.size() + steps_.size();
-  for (const auto& [peer, vnodes] : wanted_) left += vnodes;
+  for (const auto& [peer, wanted] : wanted_) left += wanted.all.value_or(wanted.vnodes.size());
   return left;
 }
 
 void AntiEntropy::OnTick(uint64_t now_ms) {
-  if (peer_.has_value() && !host_.IsReachable(*peer_)) {
-    CompareWith(*peer_);
-    EndWalk();
-  }
+  if (peer_.has_value() && !host_.IsReachable(*peer_)) Restart();
   if (!peer_.has_value()) {
     if (!host_.IsIdle()) return;
-    peer_ = NextPeer();
-    if (!peer_.has_value()) return;
-    last_peer_ = *peer_;
-    wanted_.erase(*peer_);
-    vnodes_ = host_.VnodesSharedWith(*peer_);
+    const std::optional<Peer> next = NextPeer();
+    if (!next.has_value()) return;
+    BeginWalk(*next);
   }
   while (steps_.size() < kStepsMax && !vnodes_.empty()) {
     steps_[++last_id_].vnode = vnodes_.back();
@@ -76,7 +86,7 @@ void AntiEntropy::OnTick(uint64_t now_ms) {
     if (now_ms >= step.ask_at_ms) Ask(id, step, now_ms);
   }
   if (steps_.empty()) {
-    host_.OnCompared(*peer_);
+    if (walk_.all.has_value()) host_.OnCompared(*peer_);
     EndWalk();
   }
 }

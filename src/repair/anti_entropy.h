@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,7 +71,11 @@ class AntiEntropy {
   };
   explicit AntiEntropy(Host& host) : host_(host) {}
 
-  void CompareWith(Peer peer) { wanted_[peer] = host_.VnodesSharedWith(peer).size(); }
+  // All vnodes that both hold, or only these of them. Only the former ends in Host::OnCompared.
+  void CompareWith(Peer peer) { wanted_[peer].all = host_.VnodesSharedWith(peer).size(); }
+  void CompareWith(Peer peer, std::set<uint32_t> vnodes) { wanted_[peer].vnodes.merge(vnodes); }
+  // The walk that is under way begins anew, as the vnodes may be other ones.
+  void Restart();
   void OnLinkDown(Peer peer);
   void OnDigestTell(Peer from, const DigestTell& tell, uint64_t now_ms);
   void OnRangeTell(Peer from, const RangeTell& tell, uint64_t now_ms);
@@ -80,6 +85,9 @@ class AntiEntropy {
 
   // How many vnodes it has still to look at, once for each peer. 0: all is compared.
   size_t vnodes_left() const;
+  // Of the walk, while the host is asked to mend: its peer, and whether the vnode was named.
+  Peer peer() const { return *peer_; }
+  bool IsNamed(uint32_t vnode) const { return walk_.vnodes.contains(vnode); }
   // Nobody is left to compare with who can be reached.
   bool IsAtRest() const { return !peer_.has_value() && !NextPeer().has_value(); }
 
@@ -94,17 +102,23 @@ class AntiEntropy {
     std::optional<RangeAsk> ask;  // and what is asked about it; nothing: it has to be read
     uint64_t ask_at_ms = 0;       // it is asked, or asked again
   };
+  struct Wanted {
+    std::optional<size_t> all;  // how many vnodes that is; nothing: not all are wanted
+    std::set<uint32_t> vnodes;  // that were named
+  };
   using Steps = std::map<uint64_t, Step>;
   void Ask(uint64_t id, Step& step, uint64_t now_ms);
   void Read(uint64_t id, Step& step);
   Step* StepOf(Peer from, uint64_t id);
   std::optional<Peer> NextPeer() const;
+  void BeginWalk(Peer peer);
   void EndWalk();
 
   Host& host_;
-  std::map<Peer, size_t> wanted_;  // with how many vnodes
-  std::optional<Peer> peer_;       // of the walk
-  std::vector<uint32_t> vnodes_;   // that it has to look at, the next one last
+  std::map<Peer, Wanted> wanted_;
+  Wanted walk_;                   // what the walk is for
+  std::optional<Peer> peer_;      // of the walk
+  std::vector<uint32_t> vnodes_;  // that it has to look at, the next one last
   Peer last_peer_ = kSelf;
   uint64_t last_id_ = 0;
   Steps steps_;  // by the number of their questions

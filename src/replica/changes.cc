@@ -51,7 +51,11 @@ void Changes::Settle(Writes::iterator write) {
   if (what.state == Write::State::kOpen) return;
   if (what.state == Write::State::kAbandoned && !what.unanswered.empty()) return;
   if (what.state == Write::State::kAbandoned) EndUndecided(what);
-  for (Peer peer : what.lacking) ++missed_[peer];
+  if (what.state == Write::State::kAbandoned) NoteMissed(kSelf, what);
+  for (Peer peer : what.lacking) {
+    ++missed_[peer];
+    if (what.state == Write::State::kDecided) NoteMissed(peer, what);
+  }
   what.lacking.clear();
   if (what.unanswered.empty()) writes_.erase(write);
 }
@@ -95,6 +99,26 @@ void Changes::EndWrite(uint64_t round, bool decided) {
   write->second.state = decided ? Write::State::kDecided : Write::State::kAbandoned;
   if (decided) EndUndecided(write->second);
   Settle(write);
+}
+
+void Changes::NoteMissed(Peer peer, const Write& write) {
+  for (const Write::Key& key : write.keys) missed_writes_.Add(peer, write.vnode, key.key);
+}
+
+// A write that was given up stays, as somebody may still take it.
+void Changes::SweepUnanswered() {
+  std::lock_guard lock(mutex_);
+  std::vector<uint64_t> lost;
+  for (auto& [round, write] : writes_) {
+    if (write.state == Write::State::kOpen || ++write.sweeps != 2) continue;
+    if (write.state == Write::State::kAbandoned) {
+      NoteMissed(kSelf, write);
+      continue;
+    }
+    write.lacking = std::exchange(write.unanswered, {});
+    lost.push_back(round);
+  }
+  for (uint64_t round : lost) Settle(writes_.find(round));
 }
 
 void Changes::EndUndecided(const Write& write) {

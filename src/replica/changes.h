@@ -6,6 +6,8 @@
 //     it, or has not got it while its outcome is open: the lease leaves its vnode out;
 //   - missed: that is over, and the replica has not got it.
 //
+// What replicas have missed is also kept for repair (replica/missed_writes.h).
+//
 // Threads: has its own lock; every loop may call every method.
 #ifndef KINDRED_REPLICA_CHANGES_H_
 #define KINDRED_REPLICA_CHANGES_H_
@@ -22,6 +24,7 @@
 #include "absl/container/inlined_vector.h"
 #include "message/message.h"
 #include "message/outbox.h"
+#include "replica/missed_writes.h"
 
 namespace kindred {
 
@@ -31,7 +34,8 @@ uint32_t KeyNumber(std::string_view record_key);
 
 class Changes {
  public:
-  // A guarded write on its way to the other replicas. It is *open* until it is decided or given up.
+  // A write on its way to the other replicas. It is *open* until it is decided or given up; an
+  // unguarded one is decided at once.
   struct Write {
     enum class State : uint8_t { kOpen, kDecided, kAbandoned };
     struct Key {
@@ -45,6 +49,7 @@ class Changes {
     absl::InlinedVector<Peer, 4> unanswered;
     absl::InlinedVector<Peer, 4> lacking;  // who was not sent it, has refused it, or was cut off
     State state = State::kOpen;
+    uint32_t sweeps = 0;  // that have found it over, and not answered by all
   };
 
   using Keys = absl::InlinedVector<Write::Key, 1>;
@@ -64,6 +69,10 @@ class Changes {
   void OnLinkDown(Peer peer, uint32_t lane);
   // It is decided; or given up, though those who have not answered may yet take it.
   void EndWrite(uint64_t round, bool decided);
+  // A replica that drops a write, as it goes by another epoch or its disk is full, does not answer.
+  // So it has missed what it has left unanswered since the call before this one.
+  void SweepUnanswered();
+  MissedWrites& missed_writes() { return missed_writes_; }
   // Whether a write of this key is open, or given up but not answered by all.
   bool HasUndecided(std::string_view record_key) const;
 
@@ -78,9 +87,11 @@ class Changes {
   static bool TakeAnswer(Peer peer, Write* write);  // false: the peer has answered before
   void Settle(Writes::iterator write);
   void EndUndecided(const Write& write);
+  void NoteMissed(Peer peer, const Write& write);
   Standing StandingForLocked(Peer peer) const;
 
   const uint64_t life_;
+  MissedWrites missed_writes_;
   mutable std::mutex mutex_;
   uint64_t changes_ = 0;
   std::deque<uint32_t> remembered_;  // vnodes of the last changes, oldest first

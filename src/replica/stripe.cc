@@ -128,9 +128,7 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   ChangeExpiry(key, before, after, batch);
   const auto parts = SplitRecordKey(key);
   CHECK(parts.has_value());
-  if (digests_.follows()) {
-    digests_.OnChange(parts->slot, key, DigestItemOf(key, before), DigestItemOf(key, after));
-  }
+  if (digests_.follows()) ChangeDigest(parts->slot, key, before, after, batch);
   const bool is_own = parts->db == kOwnDatabase;
   if (kept_.follows() && !is_own) {
     kept_.OnChange(key, parts->db, KeptBytesOf(key, before), KeptBytesOf(key, after));
@@ -140,6 +138,17 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   if (was == is || is_own) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
   counts_.Apply(batch->counts.back());
+}
+
+void Stripe::ChangeDigest(uint16_t slot, std::string_view key, const Record& before,
+                          const Record& after, Batch* batch) {
+  const auto stored = [&](const Record& record) {
+    return is_alone_ && IsDead(record) ? SlotDigests::Item() : DigestItemOf(key, record);
+  };
+  const SlotDigests::Item was = stored(before), is = stored(after);
+  digests_.OnChange(slot, key, was, is);
+  const uint32_t dead = static_cast<uint32_t>(is.is_dead()) - static_cast<uint32_t>(was.is_dead());
+  batch->digests.push_back({is.hash - was.hash, dead, slot});
 }
 
 void Stripe::Write(CachedRecord& entry, Record next) {
@@ -293,6 +302,15 @@ Record Stripe::Latest(const CachedRecord& entry) const {
   return latest;
 }
 
+// The store forgets those of all stripes: the others are about to do the same.
+void Stripe::ForgetDigests() {
+  if (!digests_.follows()) return;
+  digests_.Forget();
+  Batch batch;
+  batch.digests.push_back(kForgetDigests);
+  store_.Commit(std::move(batch));
+}
+
 void Stripe::SetAlone(bool is_alone) {
   if (is_alone_ && !is_alone) {
     // From now on others compare what they hold with what the store has.
@@ -302,6 +320,8 @@ void Stripe::SetAlone(bool is_alone) {
       cache_.Resized(entry);
     });
   }
+  // Tombstones that it has stored will go unnoticed.
+  if (is_alone && !is_alone_) ForgetDigests();
   is_alone_ = is_alone;
 }
 
@@ -390,7 +410,7 @@ uint64_t Stripe::Flush(uint8_t db, uint64_t time) {
   CHECK(db < kDatabases);
   if (time <= flushed_[db]) return 0;
   flushed_[db] = time;
-  digests_.Forget();
+  digests_.Forget();  // the store does with the watermark
   Batch batch;
   for (const auto& [where, number] : counts_.all()) {
     if (where.second == db) batch.counts.push_back({where.first, db, 0, 0, true});
@@ -449,21 +469,25 @@ void Stripe::EndCount(uint64_t number, uint16_t slot) {
   const auto items = digests_.EndCount(number, slot);
   if (!items.has_value()) return;
   if (is_alone_) digests_.Forget(slot);  // nobody compares
-  if (items->empty() && !counts_.MayHave(slot)) return;
+  DigestChange digest{.slot = slot, .what = DigestChange::What::kSet};
   std::array<Counts::Number, kDatabases> by_db{};
   for (const auto& [key, item] : *items) {
+    digest.sum += item.hash;
+    digest.dead += item.is_dead() ? 1 : 0;
     if (!is_alone_ && item.is_dead()) to_settle_.push_back(key);
     if (!item.is_live || DbOf(key) == kOwnDatabase) continue;
     by_db[DbOf(key)].AddTotal({1, item.expires_ms != kNever ? 1 : 0, 0, item.expires_ms});
   }
   Batch batch;
-  for (uint8_t db = 0; db < kDatabases; ++db) {
+  if (!is_alone_) batch.digests.push_back(digest);
+  const bool may_have_keys = !items->empty() || counts_.MayHave(slot);
+  for (uint8_t db = 0; may_have_keys && db < kDatabases; ++db) {
     if (by_db[db] == counts_.Of(slot, db)) continue;
     batch.counts.push_back(CountChangeOf(slot, db, by_db[db]));
     batch.counts.back().reset = true;
     counts_.Apply(batch.counts.back());
   }
-  if (!batch.counts.empty()) store_.Commit(std::move(batch));
+  if (!batch.counts.empty() || !batch.digests.empty()) store_.Commit(std::move(batch));
 }
 
 size_t KeptBytesOf(std::string_view record_key, const Record& record) {

@@ -1,6 +1,6 @@
 // One stripe's data as a replica: the records of its vnodes' keys, the groups of writes that are
 // not decided, what it has granted, its flush watermarks and its counts of live keys. A record, its
-// expiry entries and its counts change together, in one batch.
+// expiry entries, its counts and its slot's digest change together, in one batch.
 //
 // One object behind one short lock: every method but mutex() needs it held. Nothing here waits.
 #ifndef KINDRED_REPLICA_STRIPE_H_
@@ -168,6 +168,9 @@ class Stripe {
  private:
   // Adds that the store's record of the entry becomes `after`.
   void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
+  void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
+                    Batch* batch);
+  void ForgetDigests();
   void Shown(CachedRecord& entry, Record next, uint64_t sequence);
   static void AddTo(Batch* batch, const Guarded& group);
   void ForgetEarlier(const Guarded& group, Batch* batch);

@@ -86,6 +86,11 @@ bool HasValidFields(const Replicate& m) { return IsRecordKey(m.key); }
 bool HasValidFields(const Hint& m) { return IsRecordKey(m.key); }
 bool HasValidFields(const GroupDecided& m) { return IsRecordKey(m.key); }
 
+template <typename Inner>
+bool HasValidFields(const Relayed<Inner>& m) {
+  return HasValidFields(m.message);
+}
+
 // All others have no record keys.
 bool HasValidFields(const auto&) { return true; }
 

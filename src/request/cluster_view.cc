@@ -6,6 +6,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
+#include "membership/gossip.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -14,10 +15,11 @@ namespace kindred {
 ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
                          const std::function<Peer(const NodeInfo&)>& peer_of,
                          std::vector<PeerState> states, uint64_t version, bool paused,
-                         uint8_t peer_version)
+                         uint8_t peer_version, std::vector<Cut> cuts)
     : topology_(std::move(topology)),
       addresses_(topology_->AddressDigest()),
       states_(std::move(states)),
+      cuts_(std::move(cuts)),
       version_(version),
       peer_version_(peer_version),
       paused_(paused) {
@@ -25,6 +27,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
     members_.push_back(peer_of(node));
     if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
   }
+  TakeCuts();
   for (uint32_t number = 0; number < topology_->vnode_count(); ++number) {
     Vnode& vnode = vnodes_.emplace_back();
     const auto nodes = topology_->ReplicasOf(number);
@@ -43,7 +46,57 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
   }
 }
 
+// They may be from before a change of the members, or of this node's own links.
+void ClusterView::TakeCuts() {
+  for (const PeerState& state : states_) responding_.push_back(state.alive);
+  std::erase_if(cuts_, [this](const Cut& cut) { return !IsMember(cut.from) || !IsMember(cut.to); });
+  for (Cut& cut : cuts_) {
+    if (!responds(cut.relay) || !IsMember(cut.relay)) cut.relay = kSelf;
+    if (cut.relay != kSelf) states_[cut.to].alive = false;
+  }
+}
+
+bool ClusterView::TakesWrites(Peer peer) const {
+  return (alive(peer) || IsRelayed(peer)) && !refuses_writes(peer);
+}
+
+bool ClusterView::ReachesMajority(Peer peer, const ReplicaSet& replicas) const {
+  PeerList reached;
+  std::ranges::copy_if(replicas, std::back_inserter(reached), [&](Peer other) {
+    const auto is_between = [&](const Cut& cut) { return cut.from == peer && cut.to == other; };
+    return TakesWrites(other) && std::ranges::none_of(cuts_, is_between);
+  });
+  return replicas.IsMajority(reached);
+}
+
+// It goes by what all nodes know, and not by this node's own links. A replica that all reach is
+// preferred: its writes go to all others, and all of them can read under its leases.
+std::optional<Peer> ClusterView::FindPrimaryAroundCuts(const ReplicaSet& replicas) const {
+  std::optional<Peer> first, first_with_majority;
+  for (Peer peer : replicas) {
+    if (!replicas.Counts(peer) || !TakesWrites(peer)) continue;
+    if (!first.has_value()) first = peer;
+    if (!ReachesMajority(peer, replicas)) continue;
+    if (!IsEndOfCut(peer)) return peer;
+    if (!first_with_majority.has_value()) first_with_majority = peer;
+  }
+  return first_with_majority.has_value() ? first_with_majority : first;
+}
+
+bool ClusterView::HasWayAround(uint32_t vnode) const {
+  return ReachesMajority(PrimaryOf(vnode), ReplicasOf(vnode));
+}
+
+bool ClusterView::IsCutOff(Peer peer) const {
+  return std::ranges::any_of(cuts_, [&](const Cut& cut) {
+    return cut.to == peer && cut.relay != kSelf && !(cut.takes_copies && responds(peer));
+  });
+}
+
 Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const {
+  if (!cuts_.empty()) {
+    if (const auto primary = FindPrimaryAroundCuts(replicas)) return *primary;
+  }
   PeerList writers;
   for (Peer peer : replicas) {
     if (alive(peer) && !refuses_writes(peer)) writers.push_back(peer);
@@ -132,6 +185,30 @@ size_t ClusterView::NodeIndexOf(Peer peer) const {
   const auto found = std::find(members_.begin(), members_.end(), peer);
   CHECK(found != members_.end());
   return static_cast<size_t>(found - members_.begin());
+}
+
+uint64_t ClusterView::NumberOf(Peer peer) const {
+  return NumberOfNode(topology_->nodes()[NodeIndexOf(peer)].id);
+}
+
+std::optional<Peer> ClusterView::PeerNumbered(uint64_t number) const {
+  const std::vector<NodeInfo>& nodes = topology_->nodes();
+  const auto number_of = [](const NodeInfo& node) { return NumberOfNode(node.id); };
+  const auto found = std::ranges::lower_bound(nodes, number, {}, number_of);
+  if (found == nodes.end() || number_of(*found) != number) return std::nullopt;
+  return members_[static_cast<size_t>(found - nodes.begin())];
+}
+
+bool ClusterView::IsEndOfCut(Peer peer) const {
+  return std::ranges::any_of(cuts_,
+                             [peer](const Cut& cut) { return cut.from == peer || cut.to == peer; });
+}
+
+Peer ClusterView::FirstHopTo(Peer peer) const {
+  for (const Cut& cut : cuts_) {
+    if (cut.to == peer && cut.relay != kSelf) return cut.relay;
+  }
+  return peer;
 }
 
 PeerList ClusterView::AliveOf(const ReplicaSet& replicas) const {

@@ -27,10 +27,20 @@ class ClusterView {
     bool refuses_writes = false;  // its disk does
     bool gone = false;            // its link has been down for a while
   };
+  // A broken link between two members that are both up (membership/broken_links.h).
+  struct Cut {
+    Peer from = kSelf;
+    Peer to = kSelf;
+    Peer relay = kSelf;         // of a link of this node: who passes commands on; kSelf: nobody
+    bool takes_copies = false;  // of such a link: it is slow, but quick enough for a repair
+
+    bool operator==(const Cut&) const = default;
+  };
   // `peer_of` numbers a node; `states` are by Peer; `version` grows from view to view.
   ClusterView(std::shared_ptr<const Topology> topology,
               const std::function<Peer(const NodeInfo&)>& peer_of, std::vector<PeerState> states,
-              uint64_t version = 0, bool paused = false, uint8_t peer_version = kMessageVersion);
+              uint64_t version = 0, bool paused = false, uint8_t peer_version = kMessageVersion,
+              std::vector<Cut> cuts = {});
 
   uint64_t version() const { return version_; }
   // The version of the peer protocol that all members have (message/message_version.h).
@@ -50,12 +60,28 @@ class ClusterView {
     return peer < states_.size() && states_[peer].refuses_writes;
   }
 
+  // A peer behind a broken link is not alive, even if it responds. Commands get to it by a relay.
+  bool responds(Peer peer) const { return peer < responding_.size() && responding_[peer]; }
+  const std::vector<Cut>& cuts() const { return cuts_; }
+  bool IsEndOfCut(Peer peer) const;
+  // The peer that is sent what is meant for `peer`: its relay, or else that one itself.
+  Peer FirstHopTo(Peer peer) const;
+  bool IsRelayed(Peer peer) const { return FirstHopTo(peer) != peer; }
+  // The link to it is broken, and too slow even for copies that no client waits for.
+  bool IsCutOff(Peer peer) const;
+  // It is sent what is written, and what it has missed.
+  bool TakesCopies(Peer peer) const { return alive(peer) || (IsRelayed(peer) && !IsCutOff(peer)); }
+  // Whether the vnode's primary is known to have a majority that takes no broken link.
+  bool HasWayAround(uint32_t vnode) const;
   // There is no other member.
   bool is_alone() const { return members_.size() == 1; }
   std::span<const Peer> members() const { return members_; }  // in the order of topology().nodes()
   Peer PeerOfNode(size_t node_index) const { return members_[node_index]; }
   bool IsMember(Peer peer) const;
   size_t NodeIndexOf(Peer peer) const;  // REQUIRES: IsMember(peer)
+  // Members as NumberOfNode names them.
+  uint64_t NumberOf(Peer peer) const;  // REQUIRES: IsMember(peer)
+  std::optional<Peer> PeerNumbered(uint64_t number) const;
   // A member that has taken another's place and does not count yet.
   bool IsFilling(Peer peer) const { return filling_.Has(peer); }
   // REQUIRES: IsMember(peer)
@@ -89,7 +115,8 @@ class ClusterView {
   // node holds none.
   const PeerList& VouchersOf(uint32_t vnode) const { return vnodes_[vnode].vouchers; }
   // The first live node of the preference list; whose disk refuses writes is passed over, as long
-  // as a majority of the replicas can take them.
+  // as a majority of the replicas can take them. While links are broken it is the first replica
+  // that has none of these, or else the first that reaches a majority, or else the first.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
 
   // Where all that is said of a vnode lies, for who wants to have it at hand.
@@ -107,13 +134,19 @@ class ClusterView {
     PeerList asked;
     PeerList vouchers;
   };
+  void TakeCuts();
   Peer FindPrimary(uint32_t number, const ReplicaSet& replicas) const;
+  bool TakesWrites(Peer peer) const;
+  bool ReachesMajority(Peer peer, const ReplicaSet& replicas) const;
+  std::optional<Peer> FindPrimaryAroundCuts(const ReplicaSet& replicas) const;
   PeerList OrderToAsk(uint32_t vnode) const;
   PeerList FindVouchers(const Vnode& vnode) const;
 
   std::shared_ptr<const Topology> topology_;
   const uint64_t addresses_;
   std::vector<PeerState> states_;  // by Peer
+  std::vector<bool> responding_;   // likewise
+  std::vector<Cut> cuts_;          // most often none
   std::vector<Peer> members_;
   PeerList filling_;  // most often nobody
   std::vector<Vnode> vnodes_;

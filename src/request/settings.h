@@ -67,6 +67,10 @@ struct Rules {
   bool tell_unknown = true;     // it is told also if the outcome of that write is unknown
   bool resend_events = true;    // until the subscribers' node has answered,
   bool drop_repeats = true;     // which delivers each once
+  // Liveness (tests/sim/liveness_test.cc).
+  bool route_around = true;     // broken links (membership/broken_links.h)
+  bool repair_misses = true;    // at once (maintenance/catch_up.h)
+  bool bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
   bool first_alive_is_primary = true;

@@ -22,6 +22,30 @@ enum class Awaits : uint8_t {
   kHints,
 };
 
+namespace {
+
+// Whether a read of a majority needs a replica behind a broken link. The primary does not.
+bool IsCutOffFromMajority(const ClusterView& view, uint32_t vnode, const Level& level) {
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  if (view.cuts().empty() || level.IsLocal() || level.Of(replicas.n()) != replicas.Majority()) {
+    return false;
+  }
+  return !replicas.IsMajority(view.AliveOf(replicas)) && view.HasWayAround(vnode) &&
+         std::ranges::any_of(replicas, [&](Peer peer) { return view.IsRelayed(peer); });
+}
+
+// How many replicas a key is read at to mend it. A node that is being filled goes by all of its
+// links; others leave a replica behind a broken link to the nodes that reach it.
+uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode) {
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  PeerList read;
+  std::ranges::copy_if(view.ReachableOf(replicas), std::back_inserter(read),
+                       [&](Peer peer) { return view.HasToFill(vnode) || !view.IsCutOff(peer); });
+  return std::max(replicas.Count(read), 1u);
+}
+
+}  // namespace
+
 struct KeyReader::Reading {
   Reading(uint64_t its_id, Job&& its_job, For its_for)
       : id(its_id), job(std::move(its_job)), what_for(its_for) {}
@@ -76,11 +100,13 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     return AskPrimary(reading, turn);
   }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
+  if (reading.what_for == For::kJob && IsCutOffFromMajority(*turn.view, commands.vnode, level)) {
+    return AskPrimary(reading, turn, /*delegates=*/true);
+  }
   // Whatever this node has of it, even if it is no replica.
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
   const bool mends = reading.what_for == For::kMending;
-  uint32_t need = mends ? std::max(replicas.Count(turn.view->ReachableOf(replicas)), 1u)
-                        : level.Of(replicas.n());
+  uint32_t need = mends ? ReplicasToMend(*turn.view, commands.vnode) : level.Of(replicas.n());
   const bool leased =
       parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
   reading.awaits = Awaits::kDisk;
@@ -167,14 +193,14 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
       turn);
 }
 
-void KeyReader::AskPrimary(Reading& reading, const Turn& turn) {
+void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates) {
   reading.awaits = Awaits::kPrimary;
   const auto on_confirmed = [this, id = reading.id](JobResult&& result, const Turn& then) {
     if (result.outcome == Outcome::kNotHere) return Begin(readings_.At(id), then);
     End(readings_.At(id), std::move(result), then);
   };
   parts_.router.Send(reading.job.Part(reading.job.commands, on_confirmed),
-                     {.writes = false, .confirm = true}, turn);
+                     {.writes = false, .confirm = true, .delegates = delegates}, turn);
 }
 
 bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
@@ -246,7 +272,11 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (reading.awaits != Awaits::kQuorum) return;
   const QuorumRead& read = *reading.read;
   const bool has_left = reading.what_for == For::kJob && parts_.cluster.has_left();
-  if (read.epoch() != turn.view->dealt_epoch() || has_left) return Begin(reading, turn);
+  const bool is_cut_off =
+      reading.what_for == For::kJob &&
+      IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);
+  if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off)
+    return Begin(reading, turn);
   if (turn.now_ms < reading.hedge_at_ms) return;
   const uint32_t expected = read.expected();
   AskMore(reading, 1, turn);

@@ -35,7 +35,7 @@ void QuorumRead::NoteTime(uint64_t clock, uint64_t fence) {
 }
 
 void QuorumRead::NoteUndecided(const Guarded& kept) {
-  if (const Guarded::Item* item = ItemOf(kept, key_)) undecided_.Add(item->dot);
+  if (const Guarded::Item* item = ItemOf(kept, key_)) undecided_.push_back(item->dot);
 }
 
 void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const Turn& turn) {
@@ -85,6 +85,18 @@ void QuorumRead::OnTell(Peer from, Tell&& tell) {
   }
 }
 
+// A key that transactions write all the time always has a group that is not decided yet.
+bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGroup> kept) const {
+  const auto is_held = [&](const Dot& dot) {
+    const auto has_dot = [&](const UndecidedGroup& group) {
+      return ItemOf(*group, key_)->dot == dot;
+    };
+    return record.context.Covers(dot) || std::ranges::any_of(kept, has_dot);
+  };
+  return record.context.CoversAll(tally_.merged().context) &&
+         std::ranges::all_of(undecided_, is_held);
+}
+
 // That goes for versions of groups, too, which replicas keep but do not show.
 bool QuorumRead::HasToBeConfirmed() const {
   if (!IsQuorum() || !parts_.settings.rules.confirm_undecided) return false;
@@ -93,7 +105,8 @@ bool QuorumRead::HasToBeConfirmed() const {
   const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
   const bool decided = tally_.Agree() || newest == nullptr || flushed ||
                        MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
-  return !decided || !merged.context.CoversAll(undecided_);
+  const auto is_shown = [&](const Dot& dot) { return merged.context.Covers(dot); };
+  return !decided || !std::ranges::all_of(undecided_, is_shown);
 }
 
 // The own record is the same as those of all who vouch for its vnode. It is in step if all of them,

@@ -41,11 +41,8 @@ class QuorumRead {
   // The key's primary has to decide its newest version first, or a later read could go back in
   // time.
   bool HasToBeConfirmed() const;
-  // Whoever holds this record has seen all that was told.
-  bool IsCoveredBy(const Record& record) const {
-    return record.context.CoversAll(tally_.merged().context) &&
-           record.context.CoversAll(undecided_);
-  }
+  // Whoever shows this record, and keeps these groups aside, has all that was told.
+  bool IsCoveredBy(const Record& record, std::span<const UndecidedGroup> kept) const;
   // Somebody has let go of the key since another has told of it: what that one told may be dead.
   bool IsOutdated() const { return as_of_ < fence_; }
   uint64_t as_of() const { return as_of_; }  // the lowest clock of those who have told
@@ -76,7 +73,8 @@ class QuorumRead {
   uint64_t own_after_ = 0;
   uint64_t as_of_ = UINT64_MAX;
   uint64_t fence_ = 0;
-  Context undecided_;  // dots of the key in groups that are kept without being known to be decided
+  std::vector<Dot>
+      undecided_;      // dots of the key in groups that are kept without being known to be decided
   uint64_t step_ = 0;  // the vnode's at the question; 0: none is wanted
   absl::InlinedVector<std::pair<Peer, Step>, 2> told_;  // by those who may vouch
 };

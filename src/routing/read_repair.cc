@@ -35,7 +35,7 @@ void ReadRepair::Spread(const Record& merged, const Turn& turn) {
 bool ReadRepair::HasAllThatWasTold() const {
   std::lock_guard lock(stripe_.mutex());
   const CachedRecord* entry = stripe_.Find(key_);
-  return entry != nullptr && read_.IsCoveredBy(entry->record);
+  return entry != nullptr && read_.IsCoveredBy(entry->record, stripe_.UndecidedOf(*entry));
 }
 
 // What is not known to be decided, and not the same at all, is first confirmed by the primary.

@@ -54,7 +54,8 @@ struct Router::Routed {
 
   Place place = Place::kLoading;
   uint8_t attempt = 0;
-  Peer target = kSelf;  // kForwarded
+  Peer runner = kSelf;  // kForwarded: who is to run it,
+  Peer target = kSelf;  // and who was sent it: that one, or its relay
   uint64_t sent_ms = 0;
   Once once;  // also for kHere, as the second that has it
   uint32_t retries = 0;
@@ -81,12 +82,22 @@ void Router::SendOwn(std::shared_ptr<const Commands> commands, How how, Job::The
   Send({std::move(commands), {}, deadline_ms, 0, std::move(then)}, how, turn);
 }
 
-void Router::RunForPeer(Job&& job, const Forward& forward, const Turn& turn) {
+Router::Routed& Router::AddForPeer(Job&& job, const Forward& forward) {
   Routed& routed =
       routed_.Add(std::move(job), How{.writes = !forward.confirm, .confirm = forward.confirm});
   routed.is_for_peer = true;
   routed.once = forward.once;
-  RunHere(routed, turn);
+  return routed;
+}
+
+void Router::RunForPeer(Job&& job, const Forward& forward, const Turn& turn) {
+  RunHere(AddForPeer(std::move(job), forward), turn);
+}
+
+void Router::RelayForPeer(Job&& job, const Forward& forward, Peer to, const Turn& turn) {
+  Routed& routed = AddForPeer(std::move(job), forward);
+  if (!turn.view->alive(to)) return End(routed, {Outcome::kNotHere}, turn);
+  SendTo(to, routed, turn);
 }
 
 // Its view stays the last one in which it was a member, and that names the next replicas.
@@ -119,7 +130,7 @@ void Router::Route(Routed& routed, const Turn& turn) {
   routed.once = {};
   if (guarded) NameOnce(routed, primary == kSelf, turn);
   if (primary == kSelf) return RunHere(routed, turn);
-  if (turn.view->link_up(primary)) return SendTo(primary, routed, turn);
+  if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = static_cast<int>(consistency.write.Of(replicas.n()));
   const std::string error = routed.how.confirm ? NoQuorumRead(0, need) : NoQuorumRefused(0, need);
   End(routed, job.Error(Outcome::kRefused, error), turn);
@@ -183,13 +194,18 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
 
 void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   routed.place = Place::kForwarded;
-  routed.target = peer;
+  routed.runner = peer;
+  routed.target = turn.view->FirstHopTo(peer);
   routed.sent_ms = turn.now_ms;
   Forward forward = ForwardOf(routed.job, turn.now_ms);
   forward.id = JobIds::Question(routed.id, ++routed.attempt);
   forward.once = routed.once;
   forward.confirm = routed.how.confirm;
-  turn.out->sends.push_back({peer, turn.loop, std::move(forward)});
+  if (routed.target == peer && !routed.how.delegates) {
+    return turn.out->sends.push_back({peer, turn.loop, std::move(forward)});
+  }
+  const uint64_t to = turn.view->NumberOf(routed.how.delegates ? routed.target : peer);
+  turn.out->sends.push_back({routed.target, turn.loop, Relayed<Forward>{to, std::move(forward)}});
 }
 
 // Whether the node that was sent a command has been silent for so long that the next one should get
@@ -208,13 +224,14 @@ bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
 
 // The next one gets the command as well, unless there is none yet.
 void Router::SendToNext(Routed& routed, const Turn& turn) {
-  const Peer next = NextPrimary(*turn.view, routed.job.commands->vnode, routed.target);
+  // Never the same node by another way: a node does not find that it has run a command itself.
+  const Peer next = NextPrimary(*turn.view, routed.job.commands->vnode, routed.runner);
   const bool back = routed.lost && turn.view->alive(routed.target);
   if (routed.how.writes && (routed.once.sent == 0 || back)) {
     if (routed.lost) GiveUp(routed, turn);
     return;
   }
-  if (next == routed.target) return;
+  if (next == routed.runner) return;
   if (routed.how.writes) {
     routed.once.second = true;
     routed.first = routed.target;
@@ -240,7 +257,8 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
           ? JobResult{forwarded.outcome, 0, std::move(forwarded.reply), forwarded.lookups}
           : routed->job.Error(Outcome::kUnknown, kNotUnderstood);
   if (routed->place == Place::kForwarded && answers(routed->attempt)) {
-    OnRan(*routed, std::move(result), turn);
+    routed->is_for_peer ? End(*routed, std::move(result), turn)
+                        : OnRan(*routed, std::move(result), turn);
   } else if (routed->once.second && answers(routed->first_attempt)) {
     routed->first_answer = std::make_unique<JobResult>(std::move(result));
   }
@@ -365,7 +383,8 @@ void Router::OnLinkDown(Peer peer, const Turn& turn) {
     Routed* routed = routed_.Find(id);
     if (routed == nullptr) continue;
     if (routed->how.writes) {
-      routed->once.second ? GiveUp(*routed, turn) : SendToNext(*routed, turn);
+      const bool is_last = routed->once.second || routed->is_for_peer;
+      is_last ? GiveUp(*routed, turn) : SendToNext(*routed, turn);
     } else {
       End(*routed, {Outcome::kNotHere}, turn);
     }
@@ -376,7 +395,8 @@ void Router::OnTick(const Turn& turn) {
   std::vector<uint64_t> late, silent;
   const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
   for (const auto& [id, routed] : routed_) {
-    const bool is_at_first = routed->place == Place::kForwarded && !routed->once.second;
+    const bool is_at_first =
+        routed->place == Place::kForwarded && !routed->once.second && !routed->is_for_peer;
     if (routed->place != Place::kHere && routed->job.deadline_ms <= over_ms) {
       late.push_back(id);
     } else if (is_at_first && HasFallenSilent(*routed, turn)) {

@@ -10,6 +10,9 @@
 // as it is, for the first one to find. All this rests on contexts: no entry of one may be dropped
 // that is younger than the longest deadline.
 //
+// A primary behind a broken link is sent the command through a relay, whose router passes it on
+// once, and the answer back (membership/broken_links.h).
+//
 // Retries. A command that is known not to have been done is sent again until its deadline, in the
 // order of its connection (routing/returned_jobs.h): when the node was not the one to run it, and
 // when it had no quorum though this node reaches one. Commands of a connection that are in flight
@@ -46,7 +49,10 @@ class Router {
   struct How {
     // If not, any number of nodes may run it, and it ends as kNotHere when its link breaks.
     bool writes = true;
-    bool confirm = false;       // see Operation
+    bool confirm = false;  // see Operation
+    // A read that the next node on the way to the primary is to coordinate. To have it confirmed
+    // would give a version on which replicas differ a new dot, which clients' tokens do not cover.
+    bool delegates = false;
     bool when_durable = false;  // it ends only then, as others are told of it at once
   };
 
@@ -74,6 +80,9 @@ class Router {
   // A peer takes this node for the primary, and hears whatever that says.
   void RunForPeer(Job&& job, const Forward& forward, const Turn& turn);
 
+  // The same for a peer that cannot reach the primary `to`. REQUIRES: that is another node.
+  void RelayForPeer(Job&& job, const Forward& forward, Peer to, const Turn& turn);
+
   void OnForwarded(Forwarded forwarded, const Turn& turn);
   void OnHandover(Outbox::Handover handover, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
@@ -92,6 +101,7 @@ class Router {
     uint32_t jobs = 0;
   };
 
+  Routed& AddForPeer(Job&& job, const Forward& forward);
   void Route(Routed& routed, const Turn& turn);
   void NameOnce(Routed& routed, bool is_local, const Turn& turn);
   void LeavePipeline(Routed& routed);

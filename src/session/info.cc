@@ -319,6 +319,12 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("moving", facts.is_moving ? 1 : 0);
   lines("filling", facts.is_filling ? 1 : 0)("filled_keys", facts.filled_keys);
   lines("damaged_stores", facts.identity.damaged_stores);
+  lines("compared_keys", facts.compared_keys)("missed_keys", facts.missed_keys);
+  lines("remove_dead_after_sec", facts.remove_dead_after_s);
+  lines("broken_links", uint64_t{facts.broken_links.size()});
+  for (size_t i = 0; i < facts.broken_links.size(); ++i) {
+    lines(fmt::format("broken_link{}", i), facts.broken_links[i]);
+  }
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
   lines("join_trouble", facts.join_trouble);

@@ -94,6 +94,7 @@ struct InfoFacts {
   uint64_t maxmemory = 0;   // this
   std::string maxmemory_policy = "noeviction";
   uint64_t vnodes_to_compare = 0;
+  uint64_t compared_keys = 0;
   uint64_t healed_keys = 0;
   uint64_t settled_keys = 0;
   uint64_t floor_age_ms = 0;  // of the oldest floor that is held; 0: none is
@@ -119,6 +120,9 @@ struct InfoFacts {
     bool is_filling = false;
   };
   std::vector<Member> members;
+  uint64_t remove_dead_after_s = 0;
+  std::vector<std::string> broken_links;  // "from=ID,to=ID"
+  uint64_t missed_keys = 0;               // that other replicas are known to lack
   uint64_t hints_refused = 0;
   uint64_t hints_given_up = 0;
   std::string_view clock = "right";  // or "off", or "waits"

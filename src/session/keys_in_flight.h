@@ -32,7 +32,7 @@ class KeysInFlight {
   // What a command touches.
   struct Key {
     uint64_t hash = 0;
-    Peer route = kSelf;  // Where it would be written; meaningless for reads.
+    uint32_t route = 0;  // Where it would be written (Node::PathOf); meaningless for reads.
   };
   struct Touch {
     bool everything = false;
@@ -60,7 +60,7 @@ class KeysInFlight {
   struct Entry {
     uint64_t hash = 0;
     uint64_t request = 0;
-    Peer route = kSelf;
+    uint32_t route = 0;
     bool write = false;
     bool is_script = false;
     bool any_key = false;

@@ -158,6 +158,17 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   }
 }
 
+void FillFaults(Shared& shared, const ClusterView& view, InfoFacts* facts) {
+  facts->remove_dead_after_s = shared.known_nodes().remove_after_ms() / 1000;
+  facts->compared_keys = shared.counters().compared_keys();
+  const MissedWrites& missed = shared.changes().missed_writes();
+  for (Peer peer : missed.peers()) facts->missed_keys += missed.keys_of(peer);
+  const auto id_of = [&](Peer peer) { return view.topology().nodes()[view.NodeIndexOf(peer)].id; };
+  for (const ClusterView::Cut& cut : view.cuts()) {
+    facts->broken_links.push_back(fmt::format("from={},to={}", id_of(cut.from), id_of(cut.to)));
+  }
+}
+
 void FillRecords(Shared& shared, InfoFacts* facts) {
   for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
     const Stripe& stripe = shared.stripes()[i];
@@ -332,6 +343,8 @@ void Server::PublishConfigLocked() {
   shared_.slow_scripts().SetThreshold(
       static_cast<uint64_t>(config_.GetNumber("busy-reply-threshold")));
   shared_.min_replicas().Set(static_cast<uint32_t>(config_.GetNumber("min-replicas-to-write")));
+  shared_.known_nodes().set_remove_after_ms(
+      1000 * static_cast<uint64_t>(config_.GetNumber("remove-dead-after")));
   shared_.eviction().Set(config_.eviction());
   normal_limit_.Set(config_.buffer_limits().normal());
   pubsub_limit_.Set(config_.buffer_limits().pubsub());
@@ -526,6 +539,7 @@ void Server::FillCluster(InfoFacts* facts) {
   FillFloor(shared_, *view, facts);
   FillHints(shared_, *view, facts);
   FillMembers(shared_, *view, facts);
+  FillFaults(shared_, *view, facts);
   const ClusterTime::OwnClock clock = shared_.time().own_clock();
   facts->clock = NameOf(clock.state);
   facts->clock_off_ms = clock.off_ms;

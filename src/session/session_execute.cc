@@ -299,7 +299,7 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   touch.any_key = is_script && MayTouchAnyKey(row, args);
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
-    Peer route = touch.write ? node_.RouteOf(key) : kSelf;
+    const uint32_t route = touch.write ? node_.PathOf(key) : 0;
     touch.keys.push_back({KeysInFlight::HashOf(key, db_), route});
   }
   return touch;

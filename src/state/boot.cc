@@ -22,7 +22,8 @@ constexpr char kTimeKey[] = "time";
 constexpr char kFlushedPrefix[] = "flushed/";
 constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
-constexpr char kDigestsKey[] = "digests";
+constexpr char kDigestsLifeKey[] = "digests-life";
+constexpr char kOldDigestsKey[] = "digests";  // older releases wrote it at a clean shutdown
 
 Batch MetaBatch(std::string key, std::string value) {
   Batch batch;
@@ -76,11 +77,7 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
     booted->was_clean = true;
     return ReadTime(value, &identity.clock);
   }
-  if (key == kDigestsKey) {
-    identity.digests = SavedDigests::Decode(value);
-    return std::ranges::all_of(identity.digests.slots,
-                               [](const auto& each) { return each.first < kSlots; });
-  }
+  if (key == kDigestsLifeKey) return ReadTime(value, &booted->digests_life);
   if (key == kPeerVersionsKey) {
     identity.peer_versions = PeerVersions::Decode(value);
     return true;
@@ -162,7 +159,7 @@ absl::StatusOr<Topology> Readdressed(const Topology& topology, uint64_t now_ms, 
 
 // Of what a cluster has agreed on.
 bool IsOfCluster(std::string_view meta_key) {
-  return meta_key == kCleanKey || meta_key == kDigestsKey || meta_key.starts_with(kFlushedPrefix) ||
+  return meta_key == kCleanKey || meta_key.starts_with(kFlushedPrefix) ||
          meta_key.starts_with(Stripe::kFencePrefix) || meta_key.starts_with(Grants::kMetaPrefix) ||
          meta_key.starts_with(kUndecidedGroupPrefix);
 }
@@ -196,9 +193,13 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
     return each.first.second < Stripe::kDatabases && each.second.keys > 0;  // but for its own
   });
   if (!identity.lived_before || alone.nodes().size() != 1 || has_keys) return false;
+  Batch forget;
+  forget.digests.push_back(kForgetDigests);
+  store.Commit(std::move(forget));
   for (const Column column : {Column::kRecords, Column::kExpiry, Column::kHints}) {
     DeleteFrom(store, column, [](std::string_view) { return true; });
   }
+
   DeleteFrom(store, Column::kMeta, IsOfCluster);
   NodeInfo self = alone.nodes().front();
   store.Commit(TopologyBatch(PlanFirst(std::move(self), alone.replicas_wanted(),
@@ -209,7 +210,9 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
 Batch TopologyBatch(const Topology& topology) { return MetaBatch(kTopologyKey, topology.Encode()); }
 
 Batch FlushedBatch(uint8_t db, uint64_t time) {
-  return MetaBatch(kFlushedPrefix + std::string(1, static_cast<char>(db)), TimeEntry(time));
+  Batch batch = MetaBatch(kFlushedPrefix + std::string(1, static_cast<char>(db)), TimeEntry(time));
+  batch.digests.push_back(kForgetDigests);
+  return batch;
 }
 
 Batch RosterBatch(const Roster& roster) { return MetaBatch(kRosterKey, roster.Encode()); }
@@ -220,12 +223,7 @@ Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology) 
 
 Batch TimeBatch(uint64_t time) { return MetaBatch(kTimeKey, TimeEntry(time)); }
 
-Batch CleanShutdownBatch(uint64_t clock, SavedDigests digests) {
-  Batch batch = MetaBatch(kCleanKey, TimeEntry(clock));
-  digests.clock = clock;
-  batch.Put(Column::kMeta, kDigestsKey, digests.Encode());
-  return batch;
-}
+Batch CleanShutdownBatch(uint64_t clock) { return MetaBatch(kCleanKey, TimeEntry(clock)); }
 
 absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t now_ms,
                             Random& random) {
@@ -236,7 +234,9 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   if (!AreOfKnownSlots(store.LoadCounts())) {
     return absl::DataLossError("the numbers of live keys are damaged");
   }
-  if (!booted.was_clean || identity.digests.clock != identity.clock) identity.digests = {};
+  const bool has_digests =
+      booted.digests_life == identity.life && identity.topology.nodes().size() > 1;
+  if (has_digests) identity.digests = store.LoadDigests();
 
   Batch batch;
   if (identity.lived_before) {
@@ -261,9 +261,11 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   // Times that are named after it would wrap around.
   if (identity.life > INT64_MAX) return absl::DataLossError("a stored time is damaged");
   batch.Put(Column::kMeta, kLifeKey, TimeEntry(identity.life));
+  batch.Put(Column::kMeta, kDigestsLifeKey, TimeEntry(identity.life));
+  if (!has_digests) batch.digests.push_back(kForgetDigests);
   if (booted.was_clean) {
     batch.Delete(Column::kMeta, kCleanKey);
-    batch.Delete(Column::kMeta, kDigestsKey);
+    batch.Delete(Column::kMeta, kOldDigestsKey);
   } else if (!identity.lived_before || options.new_actor_after_crash) {
     identity.actor = DrawActor(identity.self.id, random);
     batch.Put(Column::kMeta, kIdentityKey, IdentityEntry(identity));

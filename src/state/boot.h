@@ -13,7 +13,9 @@
 //         group/[dot]   -> Guarded (replica/undecided_groups.h)
 //         roster        -> Roster::Encode
 //         peer-versions -> PeerVersions::Encode
-//         digests       -> SavedDigests: beside the mark of a clean shutdown
+//         digests-life  -> [1][life u64]: the last life that has kept the digests of slots. A
+//         release
+//                          that does not keep them begins a life without it.
 //
 // A node that starts without the clean-shutdown mark draws a new actor, because it may have told
 // others about writes that its own disk has lost. An actor's upper half names the node: the first
@@ -43,6 +45,7 @@ struct Booted {
   Identity identity;
   uint64_t sequence = 0;  // of the start's batch
   bool was_clean = false;
+  uint64_t digests_life = 0;
   uint64_t set_back_at = 0;  // the cluster's time when a clock that was set back was last noted
 };
 
@@ -63,7 +66,7 @@ Identity StoredIdentity(std::span<const Entry> meta);
 bool ForgetOwnCluster(Store& store, const Identity& identity);
 
 // The last batch of a clean shutdown, when nothing can be named any more.
-Batch CleanShutdownBatch(uint64_t clock, SavedDigests digests = {});
+Batch CleanShutdownBatch(uint64_t clock);
 
 Batch TopologyBatch(const Topology& topology);
 Batch TimeBatch(uint64_t time);

@@ -64,7 +64,7 @@ void ClusterState::RebuildViewLocked() {
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
   view_ = std::make_shared<const ClusterView>(
       topology_, peer_of, std::move(states), version, IsPausedLocked(),
-      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version));
+      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version), cuts_);
   parts_.steps.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
@@ -109,6 +109,13 @@ void ClusterState::OnLivenessTick(uint64_t now_ms) {
   const bool is_new =
       NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();
+}
+
+void ClusterState::SetCuts(std::vector<ClusterView::Cut> cuts) {
+  std::lock_guard lock(mutex_);
+  if (cuts == cuts_) return;
+  cuts_ = std::move(cuts);
+  RebuildViewLocked();
 }
 
 void ClusterState::SetStandsDown(bool stands_down) {

@@ -58,6 +58,8 @@ class ClusterState {
   void OnLinkDown(Peer peer, uint32_t lane);
   void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
   void OnLivenessTick(uint64_t now_ms);
+  // The broken links that are known now.
+  void SetCuts(std::vector<ClusterView::Cut> cuts);
   // A node has told, on a link, which version of the peer protocol it speaks.
   void OnPeerVersion(std::string_view node_id, uint8_t version);
 
@@ -135,6 +137,7 @@ class ClusterState {
   std::vector<std::string> peer_ids_;  // by Peer
   PeerVersions peer_versions_;
   Liveness liveness_;
+  std::vector<ClusterView::Cut> cuts_;
   std::vector<bool> aside_;       // by Peer: for its clock, when the view was made
   std::set<Peer> refuse_writes_;  // their disks do
   bool paused_ = false;

@@ -24,8 +24,6 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
       result.clock = std::max(result.clock, flush_clocks_[db]);
     } else {
       behind.push_back(db);
-      // Durable before anything shows it: the stripes' batches are queued behind it.
-      result.after = parts_.store.Commit(FlushedBatch(db, time));
     }
   }
   if (behind.empty()) return result;
@@ -36,6 +34,9 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
   const uint64_t clock = parts_.clock.last();
   parts_.clock.Hear(time, now_ms);
   for (uint8_t db : behind) {
+    // Durable before anything shows it: the stripes' batches are queued behind it. And no slot
+    // is counted between it and their flushes.
+    result.after = parts_.store.Commit(FlushedBatch(db, time));
     flush_clocks_[db] = clock;
     for (uint32_t i = 0; i < stripes.size(); ++i) {
       result.after = std::max(result.after, stripes[i].Flush(db, time));

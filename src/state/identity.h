@@ -10,8 +10,8 @@
 
 #include "membership/peer_versions.h"
 #include "membership/roster.h"
-#include "merkle/saved_digests.h"
 #include "replica/stripe.h"
+#include "store/stored_digests.h"
 #include "topology/topology.h"
 
 namespace kindred {
@@ -30,7 +30,7 @@ struct Identity {
   std::vector<UndecidedGroup> groups;
   Roster roster;
   PeerVersions peer_versions;
-  SavedDigests digests;  // that still hold
+  std::vector<DigestChange> digests;  // of the slots that are known
 };
 
 }  // namespace kindred

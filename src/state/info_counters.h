@@ -23,6 +23,9 @@ class InfoCounters {
   // Keys that this node has found to differ between replicas, and mended; and how many vnodes it
   // has still to compare (maintenance/healer.h).
   void NoteHealed() { healed_keys_.fetch_add(1, std::memory_order_relaxed); }
+  // Records that were read to be counted or compared.
+  void NoteCompared(uint64_t keys) { compared_keys_.fetch_add(keys, std::memory_order_relaxed); }
+  uint64_t compared_keys() const { return compared_keys_.load(std::memory_order_relaxed); }
   uint64_t healed_keys() const { return healed_keys_.load(std::memory_order_relaxed); }
   void set_vnodes_to_compare(size_t n) { to_compare_.store(n, std::memory_order_relaxed); }
   size_t vnodes_to_compare() const { return to_compare_.load(std::memory_order_relaxed); }
@@ -46,6 +49,7 @@ class InfoCounters {
  private:
   std::atomic<uint64_t> expired_keys_{0};
   std::atomic<uint64_t> healed_keys_{0};
+  std::atomic<uint64_t> compared_keys_{0};
   std::atomic<uint64_t> filled_keys_{0};
   std::atomic<uint64_t> settled_keys_{0};
   std::atomic<size_t> to_compare_{0};

@@ -1,9 +1,11 @@
-// What gossip tells of all members (cluster/gossiper.h), for INFO. Some seconds old.
+// What gossip tells of all members (cluster/gossiper.h), for INFO and for removing dead
+// ones. Some seconds old.
 //
 // Any thread.
 #ifndef KINDRED_STATE_KNOWN_NODES_H_
 #define KINDRED_STATE_KNOWN_NODES_H_
 
+#include <atomic>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -32,7 +34,12 @@ class KnownNodes {
     return nodes_;
   }
 
+  // So long a member may be dead before this node votes to remove it; 0: it never does.
+  void set_remove_after_ms(uint64_t ms) { remove_after_ms_.store(ms, std::memory_order_relaxed); }
+  uint64_t remove_after_ms() const { return remove_after_ms_.load(std::memory_order_relaxed); }
+
  private:
+  std::atomic<uint64_t> remove_after_ms_{0};
   mutable std::mutex mutex_;
   std::vector<KnownNode> nodes_;  // guarded by mutex_
 };

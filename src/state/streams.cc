@@ -37,6 +37,8 @@ Stream StreamOf(const Message& request, const CommandTable& commands, const Stri
       [&]<typename M>(const M& m) -> Stream {
         if constexpr (std::is_same_v<M, Forward>) {
           return StreamOfCommands(m, commands, topology);
+        } else if constexpr (std::is_same_v<M, Relayed<Forward>>) {
+          return StreamOfCommands(m.message, commands, topology);
         } else if constexpr (std::is_same_v<M, Publish>) {
           return kOfPublished;
         } else if constexpr (std::is_same_v<M, Prepare>) {

@@ -34,8 +34,8 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   for (const UndecidedGroup& group : identity.groups) {
     of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreGroup(group);
   }
-  for (const auto& [slot, digest] : identity.digests.slots) {
-    of_slot(slot).digests().Restore(slot, digest);
+  for (const DigestChange& digest : identity.digests) {
+    of_slot(digest.slot).digests().Restore(digest.slot, digest.sum, digest.dead);
   }
   const Counts counts = store.LoadCounts();
   for (const auto& [where, number] : counts.all()) {
@@ -79,13 +79,17 @@ void Stripes::SetAlone(bool is_alone) {
 void Stripes::KnowThatAllIsEmpty(const Topology& topology) {
   const uint64_t sequence = store_.last_sequence();
   if (store_.durable() < sequence || !HasNoRecords(store_)) return;
+  std::vector<std::unique_lock<std::mutex>> locks;
+  locks.reserve(size_);
+  for (auto& stripe : stripes_) locks.emplace_back(stripe->mutex());
+  if (store_.last_sequence() != sequence) return;  // a client has written something
+  Batch batch;
   for (uint32_t i = 0; i < kSlots; ++i) {
     const auto slot = static_cast<uint16_t>(i);
-    Stripe& stripe = OfVnode(topology.VnodeOf(slot));
-    std::lock_guard lock(stripe.mutex());
-    if (store_.last_sequence() != sequence) return;  // a client has written something
-    stripe.digests().Restore(slot, 0);
+    OfVnode(topology.VnodeOf(slot)).digests().Restore(slot, 0);
+    batch.digests.push_back({.slot = slot, .what = DigestChange::What::kSet});
   }
+  store_.Commit(std::move(batch));
 }
 
 }  // namespace kindred

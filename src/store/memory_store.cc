@@ -76,6 +76,7 @@ void MemoryStore::ApplyFront() {
     }
   }
   for (const CountChange& change : front.batch.counts) counts_.Apply(change);
+  for (const DigestChange& change : front.batch.digests) digests_.Apply(change);
   durable_ = front.sequence;
   queue_.pop_front();
 }

@@ -30,6 +30,7 @@ class MemoryStore : public Store {
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
   Counts LoadCounts() override { return counts_; }
+  std::vector<DigestChange> LoadDigests() override { return digests_.Known(); }
 
   // The last sequence that Commit gave out.
   uint64_t last_sequence() const override { return queued_; }
@@ -56,6 +57,7 @@ class MemoryStore : public Store {
   // What is on the disk.
   std::array<std::map<std::string, std::string, std::less<>>, kColumns> columns_;
   Counts counts_;
+  StoredDigests digests_;
   uint64_t durable_ = 0;
 
   // What is not on the disk yet. Invariant: sequences are in (durable_, queued_] and increasing.

@@ -16,7 +16,9 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "store/counts.h"
+#include "store/stored_digests.h"
 
 namespace kindred {
 
@@ -46,6 +48,7 @@ struct Batch {
 
   std::vector<Change> changes;
   std::vector<CountChange> counts;  // how the numbers of live keys change with it
+  absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
 };
 
 enum class Found { kFound, kMissing, kNotInMemory };
@@ -105,6 +108,8 @@ class Store {
 
   // The numbers of live keys as of the last durable batch, read at the start.
   virtual Counts LoadCounts() = 0;
+  // The digests that are known, likewise.
+  virtual std::vector<DigestChange> LoadDigests() = 0;
 };
 
 }  // namespace kindred

@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "base/quorum_warning.h"
 #include "fmt/format.h"
+#include "tools/faults_text.h"
 #include "tools/kept_keys.h"
 #include "tools/members.h"
 #include "tools/moves.h"
@@ -33,9 +36,10 @@ struct NodeRow : Member {
   std::string keys = "-";        // of its first slots
   int64_t floor_age_s = 0;       // so long it keeps what is dead,
   std::string floor_held_by;     // as this node lacks that
-  std::vector<std::string> hints_for;  // nodes that are away, as INFO tells them
-  std::string below_majority;          // as INFO tells it
-  int64_t dead_s = 0;                  // so long no node has heard of it
+  std::vector<std::string> hints_for;          // nodes that are away, as INFO tells them
+  std::string below_majority;                  // as INFO tells it
+  int64_t dead_s = 0;                          // so long no node has heard of it
+  std::optional<int64_t> remove_dead_after_s;  // its setting, if it has answered
 };
 
 struct ClusterStatus {
@@ -43,6 +47,9 @@ struct ClusterStatus {
   int64_t vnodes = 0;
   std::vector<NodeRow> nodes;
   int64_t slots_without_majority = kSlots;
+  int64_t replicas = 0;  // of a key
+  bool is_moving = false;
+  std::set<std::string> broken_links;  // as INFO tells them
 };
 
 // CLUSTER SHARDS: ["slots", [first, last, first, last, ...], "nodes", [["id", id, ...], ...]]...
@@ -58,6 +65,7 @@ void CountSlots(const redisReply& shards, ClusterStatus* status) {
     for (size_t j = 0; j + 1 < ranges->elements; j += 2) {
       slots += ranges->element[j + 1]->integer - ranges->element[j]->integer + 1;
     }
+    status->replicas = static_cast<int64_t>(replicas->elements);
     size_t alive = 0;
     for (size_t j = 0; j < replicas->elements; ++j) {
       const redisReply* id = ValueOf(*replicas->element[j], "id");
@@ -80,11 +88,27 @@ int64_t KeysIn(const std::string& keyspace) {
   return keys;
 }
 
+// The lines node0, node1, … of INFO nodes: "id=...,addr=...,state=dead,heard_sec=12,..."
+void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
+  constexpr std::string_view kDead = ",state=dead,heard_sec=";
+  for (size_t i = 0; i < nodes->size(); ++i) {
+    const std::string line = FieldOf(info, fmt::format("node{}", i));
+    const size_t at = line.find(kDead);
+    if (at == std::string::npos) continue;
+    for (NodeRow& node : *nodes) {
+      const bool is_meant = line.starts_with("id=" + node.id + ",") && !node.alive;
+      // A node that has restarted counts from its start.
+      const int64_t dead_s = std::strtoll(line.c_str() + at + kDead.size(), nullptr, 10);
+      if (is_meant) node.dead_s = std::max(node.dead_s, dead_s);
+    }
+  }
+}
+
 // What only the node itself knows.
-void AskNode(const TlsOptions& tls, NodeRow* node) {
+void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   auto client = RedisClient::Connect(node->cluster_face, kStatusTimeoutMs, tls);
   if (!client.ok()) return;
-  const auto info = client->AskText({"INFO", "kindred", "keyspace", "persistence"});
+  const auto info = client->AskText({"INFO", "kindred", "nodes", "keyspace", "persistence"});
   if (!info.ok()) return;
   node->writes = FieldOf(*info, "aof_last_write_status") != "err";
   node->clock = FieldOf(*info, "clock");
@@ -101,20 +125,13 @@ void AskNode(const TlsOptions& tls, NodeRow* node) {
   node->plain_port = FieldOf(*info, tls.tls ? "tls_port" : "plain_port");
   node->below_majority = FieldOf(*info, "below_majority");
   node->keys = std::to_string(KeysIn(*info));
-}
-
-// The lines node0, node1, … of INFO nodes: "id=...,addr=...,state=dead,heard_sec=12,..."
-void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
-  constexpr std::string_view kDead = ",state=dead,heard_sec=";
-  for (size_t i = 0; i < nodes->size(); ++i) {
-    const std::string line = FieldOf(info, fmt::format("node{}", i));
-    const size_t at = line.find(kDead);
-    if (at == std::string::npos) continue;
-    for (NodeRow& node : *nodes) {
-      const bool is_meant = line.starts_with("id=" + node.id + ",") && !node.alive;
-      if (is_meant) node.dead_s = std::strtoll(line.c_str() + at + kDead.size(), nullptr, 10);
-    }
+  node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
+  for (int64_t i = 0; i < NumberOf(*info, "broken_links"); ++i) {
+    const std::string link = FieldOf(*info, fmt::format("broken_link{}", i));
+    if (link.empty()) break;
+    status->broken_links.insert(link);
   }
+  NoteDead(*info, &status->nodes);
 }
 
 absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOptions& tls) {
@@ -125,13 +142,14 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
   ClusterStatus status;
   status.epoch = NumberOf(*info, "epoch");
   status.vnodes = NumberOf(*info, "vnodes");
+  status.is_moving = NumberOf(*info, "moving") != 0;
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
   for (const Member& member : *members) {
     static_cast<Member&>(status.nodes.emplace_back()) = member;
   }
   NoteDead(*info, &status.nodes);
-  for (NodeRow& node : status.nodes) AskNode(tls, &node);
+  for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
   const auto shards = face->Ask({"CLUSTER", "SHARDS"});
   if (!shards.ok()) return shards.status();
   CountSlots(**shards, &status);
@@ -160,6 +178,21 @@ void PrintKeptKeys(const std::vector<NodeRow>& nodes) {
   const auto holder = std::ranges::find_if(nodes, holds);
   const std::string_view state = holder == nodes.end() ? "suspect" : StateOf(*holder);
   fmt::print("\n{}\n", KeptKeysText(longest->floor_age_s, longest->floor_held_by, state));
+}
+
+void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
+  DeadNodeFacts facts;
+  facts.id = dead.id;
+  facts.dead_s = dead.dead_s;
+  facts.members = static_cast<int64_t>(status.nodes.size());
+  facts.replicas = status.replicas;
+  facts.is_moving = status.is_moving;
+  for (const NodeRow& node : status.nodes) {
+    if (&node == &dead) continue;
+    if (node.remove_dead_after_s) facts.remove_after_s.push_back(*node.remove_dead_after_s);
+    if (node.is_filling || (!node.alive && !node.remove_dead_after_s)) ++facts.others_unfit;
+  }
+  fmt::print("\n{}", DeadNodeText(facts));
 }
 
 void PrintFilling(const NodeRow& node) {
@@ -195,10 +228,9 @@ void Print(const ClusterStatus& status) {
                vnodes(node.replica_slots), node.keys);
   }
   for (const NodeRow& node : status.nodes) {
-    if (node.dead_s < kDeadMinS) continue;
-    fmt::print("\nNo node has heard of {} for {} s: it is dead, or cut off from all others.\n",
-               node.id.substr(0, 8), node.dead_s);
+    if (node.dead_s >= kDeadMinS) PrintDead(node, status);
   }
+  if (!status.broken_links.empty()) fmt::print("\n{}", BrokenLinksText(status.broken_links));
   if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.writes; })) {
     fmt::print("\nThe disk of a node refuses writes; its log says why.\n");
   }

@@ -55,6 +55,7 @@ std::optional<Pair> PairOf(std::string_view word) {
 bool IsHeartbeat(const Message& message) {
   const auto* const audience = std::get_if<Audience>(&message);
   return std::holds_alternative<Heartbeat>(message) ||
+         std::holds_alternative<LinkReport>(message) ||
          std::holds_alternative<HeartbeatSeen>(message) ||
          (audience != nullptr && audience->items.empty());
 }

@@ -1,7 +1,7 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
   user_changes.cc
-  transactions.cc locks.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
+  transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
 if(NOT KINDRED_SANITIZER)
@@ -21,7 +21,7 @@ target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)
 kindred_use_precompiled_headers(kindred_headers gossip_table)
 
-add_executable(sim_test expiry_test.cc lincheck_test.cc rebalancing_test.cc restart_test.cc
+add_executable(sim_test expiry_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
   sabotage_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 1200 sim_test --gtest_filter=-*Sabotage*)
@@ -53,7 +53,7 @@ foreach(options IN ITEMS
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"
     "patterns leases settling" "duels" "stand-ins moves lost-disks" "pieces leases readers"
     "healing duels" "leases readers restarts" "pipelines scripts"
-    "users" "users duels" "users moves lost-disks")
+    "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})

@@ -45,7 +45,7 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
   KeysInFlight::Touch touch;
   touch.write = true;
   touch.is_script = world_.scripts() && world_.random().Chance(0.9);
-  touch.keys = {{1, world_.node(connection.node).node().RouteOf(key)}};
+  touch.keys = {{1, world_.node(connection.node).node().PathOf(key)}};
   const bool blocked = connection.in_flight.BlockerOf(touch) != 0;
   if (blocked || !world_.can_serve_clients(connection.node)) {
     world_.After(kGapMaxUs, [this, client, number] { Send(client, number); });

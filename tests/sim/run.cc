@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "causal/record.h"
+#include "replica/stored_entries.h"
 #include "request/locate.h"
 #include "tests/sim/lincheck.h"
 #include "tests/sim/workload.h"
@@ -84,6 +85,28 @@ std::string KeptTombstone(World& world, const std::map<std::string, std::string>
   return {};
 }
 
+// What a node would take for its digests after a crash has to be what it holds.
+std::string WrongDigest(World& world) {
+  for (size_t i = 0; i < world.size(); ++i) {
+    TestNode& node = world.node(i);
+    if (!node.up()) continue;
+    node.store().Sync();
+    std::map<uint16_t, uint64_t> sums;
+    for (const Entry& entry : node.store().Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX})) {
+      const uint64_t flushed = node.shared().flushes().flushed(DbOf(entry.key));
+      sums[SplitRecordKey(entry.key)->slot] +=
+          HashOf(entry.key, DropUpTo(RecordOfEntry(entry), flushed));
+    }
+    for (const DigestChange& digest : node.store().LoadDigests()) {
+      const auto found = sums.find(digest.slot);
+      if (digest.sum == (found == sums.end() ? 0 : found->second)) continue;
+      return "node " + std::to_string(i) + " has stored a wrong digest of slot " +
+             std::to_string(digest.slot);
+    }
+  }
+  return {};
+}
+
 // Reads everything at all replicas until they are equal, or waits until they have mended
 // themselves; and until nothing is under way any more.
 std::string Converge(World& world, Workload& workload, std::map<std::string, std::string>* stored) {
@@ -103,6 +126,13 @@ std::string Converge(World& world, Workload& workload, std::map<std::string, std
     if (differs.empty() && is_over && round >= 2) return {};
   }
   return differs;
+}
+
+// What the periodic comparison would do. It finds tombstones whose collection was put off.
+void CompareAll(World& world) {
+  for (size_t i = 0; i < world.size(); ++i) {
+    if (world.node(i).up()) world.node(i).shared().requested_repair().Request();
+  }
 }
 
 std::string CheckCounter(const std::vector<Op>& history, const std::string& bytes) {
@@ -150,6 +180,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   // A tombstone waits for groups that write its key, and these go when all their keys are in
   // memory.
   for (int i = 0; i < kSweepsMax && !KeptTombstone(world, stored).empty(); ++i) {
+    if (world.known_misses() && !differs.empty()) break;
+    if (world.known_misses()) CompareAll(world);
     if (!world.has_nodes_aside()) differs = Converge(world, workload, &stored);
   }
   result.trace_hash = world.trace_hash();
@@ -182,7 +214,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         }),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
         workload.groups().Wrong(), workload.pipelines().Wrong(), workload.locks().Wrong(),
-        workload.user_changes().Wrong(),
+        workload.user_changes().Wrong(), WrongDigest(world),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }

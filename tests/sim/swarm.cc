@@ -32,6 +32,8 @@ constexpr WorldFeature kFeatures[] = {
     {"restarts", &WorldOptions::restarts, "nodes start again as soon as they have died", 0.15},
     {"scripts", &WorldOptions::scripts, "pipelines have scripts, some of which run twice", 0.5},
     {"users", &WorldOptions::users, "clients mostly change the users", 0.15},
+    {"known-misses", &WorldOptions::known_misses, "replicas heal without periodic comparisons",
+     0.5},
 };
 
 }  // namespace

@@ -29,6 +29,21 @@ constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does t
 constexpr uint64_t kSlowDisk = 50;  // so many times as long, but at most
 constexpr uint64_t kSlowSyncMaxUs = 300'000;
 
+constexpr uint64_t kAntiEntropyMs = 600'000;    // a server's; no run lasts that long
+constexpr uint64_t kLinkSilenceUs = 5'000'000;  // then a server ends a link
+constexpr uint64_t kDialAgainUs = 500'000;
+
+Settings ServerSettings(const Rules& rules) {
+  Settings settings;
+  settings.stripes = 2;
+  settings.lease_ms = 60;
+  settings.anti_entropy_ms = kAntiEntropyMs;
+  settings.settle_after_ms = 3000;
+  settings.hint_bytes_max = 1 << 20;
+  settings.rules = rules;
+  return settings;
+}
+
 uint16_t PortOf(size_t index) { return static_cast<uint16_t>(7001 + index); }
 
 template <typename T>
@@ -100,7 +115,7 @@ World::World(uint64_t seed, const WorldOptions& options)
   }
   uint64_t skew_max = OneOf<uint64_t>(random_, {0, 5, 30, 400});
   // The cluster's time may be that of any clock that is right, and locks last about as long.
-  if (options.clocks) skew_max = std::min<uint64_t>(skew_max, 50);
+  if (options.clocks || options.as_server) skew_max = std::min<uint64_t>(skew_max, 50);
   cold_ = OneOf<double>(random_, {0, 0, 0.3});
 
   Settings settings;
@@ -134,6 +149,12 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.suspect_after_ms = 60;
     settings.anti_entropy_ms = 300;
   }
+  if (options.known_misses && options.healing) settings.anti_entropy_ms = kAntiEntropyMs;
+  if (options.as_server) {
+    settings = ServerSettings(options.rules);
+    lease_ms_ = settings.lease_ms;
+    grant_ms_ = settings.grant_ms;
+  }
   links_.resize(size * size);
   cut_.resize(size * size);
   paused_until_us_.resize(size);
@@ -146,6 +167,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     TestNode::Outside outside;
     outside.replicas = replicas;
     if (options.nodes != 0) outside.vnodes = static_cast<uint32_t>(2 * size);
+    if (options.as_server) outside.vnodes = 64;
     outside.request = [this, i](size_t to, Message message) {
       SendOn(i, to, false, LinkOf(i, to).number, std::move(message));
     };
@@ -185,7 +207,7 @@ void World::BootCluster() {
     ids_.push_back(nodes_[i]->id());
   }
   Topology topology = nodes_[0]->node().view().topology();
-  const size_t members = options_.moves ? members_min_ : nodes_.size();
+  const size_t members = options_.moves ? members_min_ : nodes_.size() - (options_.joiner ? 1 : 0);
   for (size_t i = 1; i < members; ++i) {
     const Topology alone = nodes_[i]->node().view().topology();
     auto next = PlanJoin(topology, alone.nodes()[0]);
@@ -210,6 +232,7 @@ void World::BootCluster() {
     After(moves_.Below(kMoveUs), [this] { DrawMove(); });
     After(kLookForLeftUs, [this] { EndLeft(); });
   }
+  if (options_.as_server) After(kLookForLeftUs, [this] { EndLeft(); });
   if (options_.full_disks) After(full_disks_.Below(kOutageUs), [this] { DrawFullDisk(); });
   if (options_.failing_disks) {
     After(failing_disks_.Below(kOutageUs), [this] { DrawFailingDisk(); });
@@ -286,7 +309,8 @@ void World::Trace(std::string_view what) {
 // --- network
 
 bool World::Lost(size_t from, size_t to) {
-  return cut_[from * nodes_.size() + to] || (!healed_ && random_.Chance(loss_));
+  return LinkOf(from, to).fault.drops || cut_[from * nodes_.size() + to] ||
+         (!healed_ && random_.Chance(loss_));
 }
 
 // `opener` opened the link; a request goes from it to `other`, an answer comes back.
@@ -296,8 +320,8 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   const size_t from = answer ? other : opener, to = answer ? opener : other;
   if (!link.up || link.number != number || Lost(from, to)) return;
   uint64_t& last = answer ? link.last_answer_us : link.last_request_us;
-  uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_);
-  if (random_.Chance(0.02)) at += random_.Below(30'000);
+  uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_) + LinkOf(from, to).fault.delay_us;
+  if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
   at = std::max(at, last);  // a link keeps its order
   last = at;
   if (options_.pieces) at = InPieces(link, from, answer, message, at);
@@ -364,6 +388,7 @@ void World::WhenRunning(size_t index, std::function<void()> what) {
 void World::BringUp(size_t from, size_t to) {
   Link& link = LinkOf(from, to);
   if (link.up || !nodes_[from]->up() || !nodes_[to]->up()) return;
+  if (link.fault.refuses || link.fault.drops || LinkOf(to, from).fault.drops) return;
   NoticeBroken(from, to);
   ++link.number;
   link.up = true;
@@ -381,6 +406,24 @@ void World::BreakLink(size_t from, size_t to, uint64_t noticed_within_us) {
   };
   noticed_within_us > 0 ? After(random_.Below(noticed_within_us), notice) : notice();
   After(20'000 + random_.Below(30'000), [this, from, to] { BringUp(from, to); });
+}
+
+// TCP loses nothing on a connection that goes on, so links that have dropped messages end.
+void World::SetLinkFault(size_t from, size_t to, LinkFault fault) {
+  Trace("link fault " + std::to_string(from) + " " + std::to_string(to));
+  const auto break_both = [this, from, to] {
+    BreakLink(from, to, 0);
+    BreakLink(to, from, 0);
+  };
+  if (std::exchange(LinkOf(from, to).fault, fault).drops) break_both();
+  if (fault.refuses) BreakLink(from, to, 0);
+  After(kLinkSilenceUs, [this, from, to, break_both] {
+    if (LinkOf(from, to).fault.drops) break_both();
+  });
+  After(random_.Below(kDialAgainUs), [this, from, to] {
+    BringUp(from, to);
+    BringUp(to, from);
+  });
 }
 
 void World::NoticeBroken(size_t from, size_t to) {
@@ -677,6 +720,8 @@ void World::Heal() {
   if (options_.clocks) std::fill(wall_ahead_ms_.begin(), wall_ahead_ms_.end(), 0);
   std::fill(cut_.begin(), cut_.end(), false);  // pauses end by themselves
   for (size_t i = 0; i < nodes_.size(); ++i) StartNode(i);
+  // A joiner may have died before the cluster was on its disk. It is told to join once more.
+  for (size_t i = 0; options_.moves && i < nodes_.size(); ++i) TryToJoin(i);
 }
 
 // --- clients

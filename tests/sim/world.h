@@ -86,6 +86,12 @@ struct WorldOptions {
   bool no_crashes = false;
   // With `moves`: nodes only join, and get other shares.
   bool nobody_leaves = false;
+  // With `healing`: there is no periodic comparison, so replicas have to know what was missed.
+  bool known_misses = false;
+  // With `calm`: the timings of a server with default settings, and 64 vnodes.
+  bool as_server = false;
+  // The last node is no member at first.
+  bool joiner = false;
   size_t nodes = 0;  // 0: as the seed draws it
 };
 
@@ -102,6 +108,7 @@ class World {
 
   // Microseconds of virtual time.
   uint64_t now_us() const { return now_us_; }
+  uint64_t NowMs(size_t index) const;  // by a node's clock
   Random& random() { return random_; }
   size_t size() const { return nodes_.size(); }
   bool duels() const { return options_.duels; }
@@ -110,6 +117,7 @@ class World {
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
   bool healing() const { return options_.healing; }
+  bool known_misses() const { return options_.healing && options_.known_misses; }
   bool settling() const { return options_.settling; }
   bool clocks() const { return options_.clocks; }
   bool lost_disks() const { return options_.lost_disks; }
@@ -166,6 +174,17 @@ class World {
   // Stops a node as SIGTERM does, starts it again, and returns when it is back.
   void RestartInOrder(size_t index, uint64_t down_us);
 
+  // Faults that last until they are ended, for a story (liveness_test.cc).
+  struct LinkFault {
+    bool drops = false;     // all messages from the one to the other, without a word to either
+    bool refuses = false;   // the one's attempts to dial the other
+    uint64_t delay_us = 0;  // of all messages from the one to the other
+  };
+  void SetLinkFault(size_t from, size_t to, LinkFault fault);
+  void CrashNode(size_t index);
+  void StartNode(size_t index);
+  void TryToJoin(size_t index);
+
   // Faults go on until this is called; then all of them end.
   void Heal();
 
@@ -186,9 +205,9 @@ class World {
     bool noticed = true;  // that it is not, by who opened it
     uint64_t last_request_us = 0, last_answer_us = 0;
     std::map<Stream, uint64_t> last_of_stream_us;  // of requests that others pass
+    LinkFault fault;
   };
 
-  uint64_t NowMs(size_t index) const;
   uint64_t SteadyUs(size_t index) const;
   int64_t DrawWallClock();
   void SetWallClock();
@@ -216,12 +235,9 @@ class World {
   void Cut(size_t from, size_t to, uint64_t for_us);
   bool HasDrained(size_t index);
   void EndLeft();
-  void CrashNode(size_t index);
-  void StartNode(size_t index);
   bool MayLoseDisk(size_t index) const;
   void LoseDisk(size_t index);
   void TakePlace(size_t index);
-  void TryToJoin(size_t index);
 
   Random random_;
   Random clocks_;  // drawn apart

@@ -5,6 +5,7 @@
 
 #include "request/locate.h"
 #include "tests/fixtures/node_fixture.h"
+#include "topology/moves.h"
 #include "topology/planner.h"
 
 namespace kindred {
@@ -124,6 +125,33 @@ TEST_F(FillerTest, KeepsToWhatTheOthersHavePromised) {
   EXPECT_EQ(stripe.fence(), promises_.fence);
   EXPECT_EQ(stripe.grants().Of(0).holder, 77u);
   EXPECT_FALSE(stripe.OnPrepare(0, 78, promises_.granted_until - 1, UINT64_MAX).granted);
+}
+
+TEST_F(FillerTest, AComparisonFromBeforeTheEpochDoesNotCount) {
+  settings_.anti_entropy_ms = 600'000;
+  settings_.suspect_after_ms = 600'000;
+  Start(5);
+  std::set<std::pair<Peer, uint32_t>> compared;
+  const Topology before = node_->view().topology();
+  for (int i = 0; i < 1000 && SentIn<DigestAsk>(ServeDisk()).empty(); ++i) node_->OnTick(++now_ms_);
+  shared_->cluster().set_clean_epoch(before.epoch());
+  shared_->cluster().Install(PlanMoves(before, *PlanReplicas(before, 5)));
+  ASSERT_TRUE(node_->view().has_to_fill());
+  while (shared_->cluster().filled_epoch() != node_->view().epoch()) {
+    ASSERT_LT(now_ms_, kStartMs + 20'000);
+    node_->OnTick(++now_ms_);
+    for (const auto& [peer, ask] : Sent<DigestAsk>()) {
+      compared.emplace(peer, ask.vnode);
+      Answer(peer, DigestTell{ask.id, false, {}, promises_});
+    }
+  }
+  for (uint32_t vnode = 0; vnode < before.vnode_count(); ++vnode) {
+    for (Peer peer : node_->view().ReplicasOf(vnode)) {
+      if (!node_->view().HasToFill(vnode) || !node_->view().ReplicasOf(vnode).Counts(peer))
+        continue;
+      EXPECT_TRUE(compared.contains({peer, vnode})) << "peer " << peer << ", vnode " << vnode;
+    }
+  }
 }
 
 }  // namespace

@@ -69,26 +69,21 @@ TEST(SlotDigests, AKeyThatChangesAfterItWasReadCountsOnce) {
 }
 
 TEST(SlotDigests, WhatWasCountedIsGoneOnWithInTheNextLife) {
-  SlotDigests before;
-  const uint64_t count = before.BeginCount(kSlot);
-  before.Count(count, kSlot, "a", {10, true});
-  before.EndCount(count, kSlot);
-  before.BeginCount(kSlot + 1);
-  ASSERT_EQ(before.Counted().size(), 1u) << "the other one is not known yet";
   SlotDigests after;
-  for (const auto& [slot, digest] : before.Counted()) after.Restore(slot, digest);
+  after.Restore(kSlot, 10);
   after.OnChange(kSlot, "a", {10, true}, {11, true});
   EXPECT_EQ(after.Of(kSlot), 11u);
+  EXPECT_EQ(after.Of(kSlot + 1), std::nullopt);
 }
 
 // Who counts it in the next life finds what is dead, so that it can go.
-TEST(SlotDigests, ASlotWithDeadRecordsIsCountedAnew) {
+TEST(SlotDigests, ARestoredSlotWithDeadRecordsIsCountedAnew) {
   SlotDigests digests;
-  digests.EndCount(digests.BeginCount(kSlot), kSlot);
-  digests.OnChange(kSlot, "a", {}, {7, false});
-  EXPECT_TRUE(digests.Counted().empty());
-  digests.OnChange(kSlot, "a", {7, false}, {});
-  EXPECT_EQ(digests.Counted().size(), 1u);
+  digests.Restore(kSlot, 7, 1);
+  digests.Restore(kSlot + 1, 8, 0);
+  digests.ForgetDead();
+  EXPECT_EQ(digests.Of(kSlot), std::nullopt);
+  EXPECT_EQ(digests.Of(kSlot + 1), 8u);
 }
 
 TEST(SlotDigests, WhoForgetsTheDeadKnowsTheOtherSlots) {

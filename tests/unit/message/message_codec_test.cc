@@ -80,7 +80,7 @@ template <typename T>
 void ExpectAllMembersNamed(const T& empty) {
   MemberCollector collector;
   Fields(collector, empty);
-  EXPECT_EQ(collector.count(), MemberCount<T>()) << __PRETTY_FUNCTION__;
+  EXPECT_EQ(collector.count(), std::is_empty_v<T> ? 0 : MemberCount<T>()) << __PRETTY_FUNCTION__;
 }
 
 TEST(MessageCodec, EveryMemberOfEveryStructIsSent) {
@@ -90,6 +90,8 @@ TEST(MessageCodec, EveryMemberOfEveryStructIsSent) {
   ExpectAllMembersNamed(Decided());
   ExpectAllMembersNamed(NodeInfo());
   ExpectAllMembersNamed(Once());
+  ExpectAllMembersNamed(BrokenLink());
+  ExpectAllMembersNamed(LinkReport::SlowPeer());
   ExpectAllMembersNamed(Ask::Item());
   ExpectAllMembersNamed(Tell::Item());
   ExpectAllMembersNamed(Forward::Command());

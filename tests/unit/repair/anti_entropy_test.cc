@@ -222,5 +222,15 @@ TEST_F(AntiEntropyTest, WhoIsWantedAgainComesBehindTheOthers) {
   EXPECT_EQ(done_, (std::vector<Peer>{kPeer, kOther}));
 }
 
+TEST_F(AntiEntropyTest, NamedVnodesAreComparedAloneAndAreNoFullComparison) {
+  walk_.CompareWith(kPeer, {1, 7});
+  Pass(1);
+  ASSERT_EQ(sent_.size(), 1u);
+  EXPECT_EQ(std::get<DigestAsk>(sent_.front()).vnode, 1u);
+  TellDigests({});
+  EXPECT_TRUE(walk_.IsAtRest());
+  EXPECT_TRUE(done_.empty());
+}
+
 }  // namespace
 }  // namespace kindred

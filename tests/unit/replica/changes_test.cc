@@ -309,5 +309,39 @@ TEST_F(ChangesOfAWrite, AKeyIsUndecidedAsLongAsOneOfItsWritesIs) {
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
+// --- what is kept for repair
+
+Changes::Write WriteOfKey(std::string key) {
+  Changes::Write write;
+  write.vnode = kVnode;
+  write.lane = kLane;
+  write.keys.push_back({KeyNumber(key), std::move(key), {}});
+  write.unanswered = {kNearPeer, kFarPeer};
+  return write;
+}
+
+TEST(Changes, ADecidedWriteThatStaysUnansweredIsMissed) {
+  Changes changes(kLife);
+  changes.BeginWrite(kRound, WriteOfKey("k"));
+  changes.OnAck(kNearPeer, kRound);
+  changes.EndWrite(kRound, true);
+  changes.SweepUnanswered();
+  EXPECT_TRUE(changes.missed_writes().peers().empty()) << "its ack may be on its way";
+  changes.SweepUnanswered();
+  EXPECT_EQ(changes.missed_writes().peers(), std::vector{kFarPeer});
+  EXPECT_EQ(changes.missed_writes().TakeKeys(kFarPeer, 9), std::vector<std::string>{"k"});
+  EXPECT_EQ(changes.StandingFor(kFarPeer).missed, 1u) << "its leases end";
+}
+
+TEST(Changes, AWriteThatWasGivenUpMayBeAtOthersOnly) {
+  Changes changes(kLife);
+  changes.BeginWrite(kRound, WriteOfKey("k"));
+  changes.EndWrite(kRound, false);
+  changes.SweepUnanswered();
+  changes.SweepUnanswered();
+  EXPECT_EQ(changes.missed_writes().peers(), std::vector{kSelf});
+  EXPECT_TRUE(changes.HasUndecided("k")) << "it may still be taken";
+}
+
 }  // namespace
 }  // namespace kindred

@@ -27,8 +27,8 @@ class BootTest : public testing::Test {
     EXPECT_TRUE(booted.ok()) << booted.status();
     return *std::move(booted);
   }
-  void StopCleanly(uint64_t clock, SavedDigests digests = {}) {
-    store_.Commit(CleanShutdownBatch(clock, std::move(digests)));
+  void StopCleanly(uint64_t clock) {
+    store_.Commit(CleanShutdownBatch(clock));
     store_.Sync();
   }
   void Damage(const std::string& meta_key) {
@@ -126,25 +126,39 @@ TEST_F(BootTest, TheMarkOfACleanShutdownHoldsForOneStart) {
   EXPECT_NE(Started().identity.actor, actor) << "that life ended without a mark";
 }
 
-TEST_F(BootTest, DigestsHoldForTheStartAfterACleanShutdown) {
-  Started();
-  const SavedDigests digests{0, {{7, 700}, {9, 900}}};
-  StopCleanly(1, digests);
-  EXPECT_EQ(Started().identity.digests.slots, digests.slots);
-  EXPECT_TRUE(Started().identity.digests.slots.empty()) << "writes may have followed";
+constexpr DigestChange kDigest{700, 1, 7, DigestChange::What::kSet};
+
+Batch DigestBatch() {
+  Batch batch;
+  batch.digests.push_back(kDigest);
+  return batch;
 }
 
-// An older version knows nothing of them, and leaves them where they are.
-TEST_F(BootTest, DigestsOfAnotherShutdownAreWorthNothing) {
+TEST_F(BootTest, DigestsHoldAfterACrash) {
+  JoinAnother(Started());
+  store_.SyncUpTo(store_.Commit(DigestBatch()));
+  EXPECT_EQ(Started().identity.digests, std::vector{kDigest});
+  EXPECT_EQ(Started().identity.digests, std::vector{kDigest});
+}
+
+// An older release writes records, and leaves the digests as they are.
+TEST_F(BootTest, DigestsAreWorthNothingAfterALifeThatDidNotKeepThem) {
+  JoinAnother(Started());
+  Batch older = DigestBatch();
+  std::string earlier_life;
+  store_.Load(Column::kMeta, "digests-life", &earlier_life);
+  older.Put(Column::kMeta, "digests-life", earlier_life);
   Started();
-  StopCleanly(1, {0, {{7, 700}}});
-  Batch later = CleanShutdownBatch(2);
-  std::erase_if(later.changes, [](const Batch::Change& change) { return change.key != "clean"; });
-  store_.Commit(std::move(later));
-  store_.Sync();
-  const Booted booted = Started();
-  EXPECT_TRUE(booted.was_clean);
-  EXPECT_TRUE(booted.identity.digests.slots.empty());
+  store_.SyncUpTo(store_.Commit(std::move(older)));
+  EXPECT_TRUE(Started().identity.digests.empty());
+  EXPECT_TRUE(Started().identity.digests.empty());
+}
+
+TEST_F(BootTest, AFlushEndsTheDigests) {
+  JoinAnother(Started());
+  store_.Commit(DigestBatch());
+  store_.SyncUpTo(store_.Commit(FlushedBatch(0, 5)));
+  EXPECT_TRUE(Started().identity.digests.empty());
 }
 
 TEST_F(BootTest, GrantsAndFlushesAreRemembered) {

@@ -1,4 +1,4 @@
-#include "disk/count_log.h"
+#include "disk/summary_log.h"
 
 #include <gtest/gtest.h>
 
@@ -28,7 +28,7 @@ class CountLogTest : public testing::Test {
   Counts Loaded() {
     CountLog other;
     EXPECT_TRUE(other.Load(database_.db.get(), meta()).ok());
-    return other.counts();
+    return other.summary();
   }
   rocksdb::ColumnFamilyHandle* meta() const {
     return database_.handles[static_cast<size_t>(Column::kMeta)];
@@ -43,7 +43,7 @@ TEST_F(CountLogTest, LoadsWhatWasAppended) {
   Append({{1, 0, 5, 2, false}, {2, 0, 1, 0, false}});
   Append({});
   Append({{1, 0, -1, 0, false}});
-  EXPECT_EQ(Loaded().all(), log_.counts().all());
+  EXPECT_EQ(Loaded().all(), log_.summary().all());
   EXPECT_EQ(Loaded().Of(1, 0), (Counts::Number{4, 2}));
 }
 
@@ -59,7 +59,7 @@ TEST_F(CountLogTest, EntriesOfOlderGenerationsDoNotCount) {
 
 TEST_F(CountLogTest, SnapshotsAreWrittenAsTheLogGrows) {
   for (int i = 0; i < 10'000; ++i) Append({{static_cast<uint16_t>(i % 50), 1, 1, 1, false}});
-  EXPECT_EQ(Loaded().all(), log_.counts().all());
+  EXPECT_EQ(Loaded().all(), log_.summary().all());
   EXPECT_EQ(Loaded().Of(7, 1), (Counts::Number{200, 200}));
 }
 
@@ -84,7 +84,7 @@ TEST_F(CountLogTest, GoesOnWithWhatAnOlderVersionHasWritten) {
   ASSERT_TRUE(database_.db->Put(options, meta(), "counts", snapshot).ok());
   ASSERT_TRUE(database_.db->Put(options, meta(), "counts-log/" + position, change).ok());
   ASSERT_TRUE(log_.Load(database_.db.get(), meta()).ok());
-  EXPECT_EQ(log_.counts().Of(7, 0), (Counts::Number{4, 3, 3, 0}));
+  EXPECT_EQ(log_.summary().Of(7, 0), (Counts::Number{4, 3, 3, 0}));
   Append({{7, 0, 1, 1, false, 9000}});
   EXPECT_EQ(Loaded().Of(7, 0), (Counts::Number{5, 4, 3, 9000}));
 }

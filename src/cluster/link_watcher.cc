@@ -1,0 +1,79 @@
+#include "cluster/link_watcher.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "membership/gossip.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint8_t kLinkReportVersion = 24;  // of the peer protocol
+constexpr uint64_t kUpdatesPerHeartbeat = 10;
+
+}  // namespace
+
+LinkWatcher::LinkWatcher(const Parts& parts)
+    : parts_(parts),
+      links_(NumberOfNode(parts.cluster.self_id()), parts.settings.heartbeat_ms,
+             parts.settings.suspect_after_ms) {}
+
+void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn) {
+  if (turn.loop != 0 || !turn.view->IsMember(from) || seen.clocks.asked_ms > turn.now_ms) return;
+  links_.OnRoundTrip(turn.view->NumberOf(from), turn.now_ms - seen.clocks.asked_ms);
+}
+
+void LinkWatcher::OnReport(Peer from, LinkId link, LinkReport report, const Turn& turn) {
+  if (turn.loop != 0 || !turn.view->IsMember(from)) return;
+  links_.OnReport(turn.view->NumberOf(from), std::move(report), turn.now_ms);
+  update_at_ms_ = 0;
+  // A peer that this node cannot dial gets its reports on the peer's own link.
+  if (link != 0 && !turn.view->link_up(from)) turn.out->answers.push_back({link, 0, sent_});
+}
+
+void LinkWatcher::OnTick(const Turn& turn) {
+  const Settings& settings = parts_.settings;
+  if (turn.now_ms < update_at_ms_ || !settings.rules.route_around) return;
+  update_at_ms_ = turn.now_ms + settings.heartbeat_ms / kUpdatesPerHeartbeat;
+  Update(turn);
+  Publish(*turn.view);
+  const bool is_due = !sent_.empty() && turn.now_ms >= send_at_ms_;
+  if (turn.view->peer_version() < kLinkReportVersion || (links_.report() == sent_ && !is_due))
+    return;
+  sent_ = links_.report();
+  send_at_ms_ = turn.now_ms + settings.heartbeat_ms;
+  for (Peer peer : turn.view->members()) {
+    if (peer != kSelf && turn.view->link_up(peer)) turn.out->sends.push_back({peer, 0, sent_});
+  }
+}
+
+void LinkWatcher::Update(const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  std::vector<BrokenLinks::Neighbor> neighbors;
+  for (size_t i = 0; i < view.members().size(); ++i) {
+    const Peer peer = view.PeerOfNode(i);
+    if (peer == kSelf) continue;
+    neighbors.push_back({NumberOfNode(view.topology().nodes()[i].id), view.responds(peer),
+                         parts_.timings.heard_ms(peer), view.refuses_writes(peer)});
+  }
+  links_.Update(neighbors, turn.now_ms);
+}
+
+void LinkWatcher::Publish(const ClusterView& view) {
+  std::vector<ClusterView::Cut> cuts;
+  for (const BrokenLink& link : links_.links()) {
+    const std::optional<Peer> from = view.PeerNumbered(link.from), to = view.PeerNumbered(link.to);
+    if (!from.has_value() || !to.has_value() || from == to) continue;
+    ClusterView::Cut& cut = cuts.emplace_back(ClusterView::Cut{*from, *to});
+    const auto relay = links_.relays().find(link.to);
+    if (from != kSelf || relay == links_.relays().end()) continue;
+    cut.relay = view.PeerNumbered(relay->second).value_or(kSelf);
+    // To mend a key takes up to three round trips.
+    cut.takes_copies = 4 * links_.round_trip_ms(link.to) <= parts_.settings.request_timeout_ms;
+    if (!view.responds(*to)) parts_.cluster.OnRefusesWrites(*to, link.refuses_writes);
+  }
+  parts_.cluster.SetCuts(std::move(cuts));
+}
+
+}  // namespace kindred

@@ -1,0 +1,45 @@
+// Exchanges reports on links with the other members (membership/broken_links.h), and puts the
+// broken links that it learns of into the cluster view. While all links are quick it sends nothing.
+//
+// Owned by loop 0's Node.
+#ifndef KINDRED_CLUSTER_LINK_WATCHER_H_
+#define KINDRED_CLUSTER_LINK_WATCHER_H_
+
+#include <cstdint>
+
+#include "loop/peer_timings.h"
+#include "membership/broken_links.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "state/cluster_state.h"
+
+namespace kindred {
+
+class LinkWatcher {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    ClusterState& cluster;
+    const PeerTimings& timings;
+  };
+  explicit LinkWatcher(const Parts& parts);
+
+  void OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn);
+  void OnReport(Peer from, LinkId link, LinkReport report, const Turn& turn);
+  void OnTick(const Turn& turn);
+
+ private:
+  void Update(const Turn& turn);
+  void Publish(const ClusterView& view);
+
+  const Parts parts_;
+  BrokenLinks links_;
+  LinkReport sent_;
+  uint64_t update_at_ms_ = 0;
+  uint64_t send_at_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLUSTER_LINK_WATCHER_H_

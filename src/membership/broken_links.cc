@@ -1,0 +1,117 @@
+#include "membership/broken_links.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace kindred {
+namespace {
+
+// The shortest of so many counts, so that a moment of load is not taken for a slow link.
+constexpr size_t kRoundTripsKept = 3;
+// A link of little bandwidth looks well as soon as it is not used. So one that breaks again soon is
+// avoided for twice as long, up to this many times the first hold.
+constexpr uint64_t kHoldGrowthMax = 32;
+
+void SortUniqueLinks(std::vector<BrokenLink>* links) {
+  std::ranges::sort(*links);
+  links->erase(std::unique(links->begin(), links->end()), links->end());
+}
+
+}  // namespace
+
+void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t ms) {
+  std::deque<uint64_t>& kept = members_[node].round_trips_ms;
+  kept.push_back(std::min(ms, kUnreachableMs));
+  if (kept.size() > kRoundTripsKept) kept.pop_front();
+}
+
+void BrokenLinks::OnReport(uint64_t node, LinkReport report, uint64_t now_ms) {
+  Member& member = members_[node];
+  member.report = std::move(report);
+  member.reported_ms = now_ms;
+}
+
+void BrokenLinks::Update(std::span<const Neighbor> neighbors, uint64_t now_ms) {
+  report_ = {};
+  TakeNeighbors(neighbors, now_ms);
+  FindBridged(now_ms);
+  Gather(now_ms);
+}
+
+void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t now_ms) {
+  std::erase_if(members_, [&](const auto& each) {
+    return !std::ranges::binary_search(neighbors, each.first, {}, &Neighbor::node);
+  });
+  for (const Neighbor& neighbor : neighbors) {
+    Member& member = members_[neighbor.node];
+    member.neighbor = neighbor;
+    const bool is_outdated = now_ms > member.reported_ms + suspect_after_ms_;
+    if (is_outdated || !neighbor.responds) member.report = {};
+    Measure(member, now_ms);
+    if (member.round_trip_ms > kSlowMs)
+      report_.slow.push_back({neighbor.node, member.round_trip_ms});
+  }
+}
+
+// Of a broken link the worst of the last while is reported, so that primaries do not go back and
+// forth.
+void BrokenLinks::Measure(Member& member, uint64_t now_ms) {
+  const std::deque<uint64_t>& kept = member.round_trips_ms;
+  uint64_t round_trip_ms = kept.empty() ? 0 : std::ranges::min(kept);
+  if (!member.neighbor.responds) round_trip_ms = kUnreachableMs;
+  const bool is_held =
+      relays_.contains(member.neighbor.node) && now_ms < member.measured_ms + member.hold_ms;
+  if (is_held && round_trip_ms * 2 < member.round_trip_ms) return;
+  member.round_trip_ms = round_trip_ms;
+  member.measured_ms = now_ms;
+}
+
+void BrokenLinks::FindBridged(uint64_t now_ms) {
+  const auto before = std::exchange(candidates_, {});
+  for (const auto& [from, near] : members_) {
+    for (const LinkReport::SlowPeer& slow : near.report.slow) {
+      const auto found = members_.find(slow.node);
+      if (found == members_.end() || slow.node == from) continue;
+      const Member& far = found->second;
+      const uint64_t through_ms = near.round_trip_ms + far.round_trip_ms;
+      if (kFasterBy * through_ms >= std::min(slow.round_trip_ms, kUnreachableMs)) continue;
+      const auto known = before.find({from, slow.node});
+      const uint64_t since_ms = known == before.end() ? now_ms : known->second;
+      candidates_[{from, slow.node}] = since_ms;
+      if (far.neighbor.heard_ms < since_ms + heartbeat_ms_ / 2) continue;
+      report_.bridged.push_back({from, slow.node, far.neighbor.refuses_writes});
+    }
+  }
+}
+
+void BrokenLinks::Gather(uint64_t now_ms) {
+  const auto before = std::exchange(relays_, {});
+  links_ = report_.bridged;
+  for (const auto& [node, member] : members_) {
+    for (const BrokenLink& link : member.report.bridged) {
+      report_.heard.push_back(link);
+      if (link.from != self_ || link.to == node || !members_.contains(link.to)) continue;
+      // A relay stays as long as it can: commands in flight would have to wait for a new one.
+      const auto known = before.find(link.to);
+      const bool was_relay = known != before.end() && known->second == node;
+      if (was_relay || !relays_.contains(link.to)) relays_[link.to] = node;
+    }
+    std::ranges::copy(member.report.heard, std::back_inserter(links_));
+  }
+  SortUniqueLinks(&report_.heard);
+  std::ranges::copy(report_.heard, std::back_inserter(links_));
+  SortUniqueLinks(&links_);
+  for (const auto& [to, relay] : relays_) {
+    Member& member = members_.at(to);
+    if (!before.contains(to)) NoteBroken(member, now_ms);
+    member.broken_ms = now_ms;
+  }
+}
+
+void BrokenLinks::NoteBroken(Member& member, uint64_t now_ms) {
+  const uint64_t first_ms = 3 * suspect_after_ms_;
+  const bool is_again = member.broken_ms != 0 && now_ms < member.broken_ms + 2 * first_ms;
+  member.hold_ms = is_again ? std::min(2 * member.hold_ms, kHoldGrowthMax * first_ms) : first_ms;
+}
+
+}  // namespace kindred

@@ -1,0 +1,99 @@
+// Finds partial partitions: links that are down, or very slow, between two nodes that a third one
+// reaches. See docs/architecture.md, "Partial partitions".
+//
+//   A                          B                          C
+//   |--- slow: C ------------->|                          |
+//   |                          |<------ heartbeats ------>|
+//   |<-- bridged: A to C ------|--- bridged: A to C ----->|
+//
+// Each node reports the members that it reaches slowly or not at all. A node that reaches both ends
+// much faster *bridges* the link. It says so only when it has heard the far end well after the
+// report, so a node that has just died is never taken for one behind a broken link. Nodes repeat
+// what their peers bridge. Where any two nodes are linked directly or through a third, all of them
+// therefore know the same broken links, and choose the same primaries (request/cluster_view.h).
+//
+// Only liveness depends on this. Guarded writes are safe whoever acts as the primary.
+//
+// Plain state; its owner carries the reports. Nodes are named by NumberOfNode.
+#ifndef KINDRED_MEMBERSHIP_BROKEN_LINKS_H_
+#define KINDRED_MEMBERSHIP_BROKEN_LINKS_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "message/message.h"
+
+namespace kindred {
+
+class BrokenLinks {
+ public:
+  // Another member, as this node's own links to it show it.
+  struct Neighbor {
+    uint64_t node = 0;
+    bool responds = false;
+    uint64_t heard_ms = 0;
+    bool refuses_writes = false;
+  };
+
+  // Round trips up to this are never reported.
+  static constexpr uint64_t kSlowMs = 50;
+  // The way through a third node has to be so many times faster, so that the usual distances
+  // between data centres do not count.
+  static constexpr uint64_t kFasterBy = 4;
+  // Reported for a member that does not respond.
+  static constexpr uint64_t kUnreachableMs = UINT32_MAX;
+
+  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms)
+      : self_(self), heartbeat_ms_(heartbeat_ms), suspect_after_ms_(suspect_after_ms) {}
+
+  // A heartbeat was answered.
+  void OnRoundTrip(uint64_t node, uint64_t ms);
+  void OnReport(uint64_t node, LinkReport report, uint64_t now_ms);
+  // Works out all that follows. `neighbors`: all other members, sorted by node.
+  void Update(std::span<const Neighbor> neighbors, uint64_t now_ms);
+
+  // As it is reported. REQUIRES: it is a neighbor.
+  uint64_t round_trip_ms(uint64_t node) const { return members_.at(node).round_trip_ms; }
+  // For the peers.
+  const LinkReport& report() const { return report_; }
+  // All that are known; sorted.
+  const std::vector<BrokenLink>& links() const { return links_; }
+  // For each node to which this one's own link is broken, a neighbor that bridges it.
+  const std::map<uint64_t, uint64_t>& relays() const { return relays_; }
+
+ private:
+  struct Member {
+    Neighbor neighbor;
+    std::deque<uint64_t> round_trips_ms;  // the last few
+    uint64_t round_trip_ms = 0;           // as it is reported,
+    uint64_t measured_ms = 0;             // and when it was last that long
+    uint64_t hold_ms = 0;                 // so long a broken link has to be well again
+    uint64_t broken_ms = 0;               // when it was last known as broken; 0: never
+    LinkReport report;
+    uint64_t reported_ms = 0;
+  };
+
+  void TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t now_ms);
+  void Measure(Member& member, uint64_t now_ms);
+  void FindBridged(uint64_t now_ms);
+  void Gather(uint64_t now_ms);
+  void NoteBroken(Member& member, uint64_t now_ms);
+
+  const uint64_t self_;
+  const uint64_t heartbeat_ms_;
+  const uint64_t suspect_after_ms_;
+  std::map<uint64_t, Member> members_;
+  // Links that this node could bridge, by their ends, and since when.
+  std::map<std::pair<uint64_t, uint64_t>, uint64_t> candidates_;
+  LinkReport report_;
+  std::vector<BrokenLink> links_;
+  std::map<uint64_t, uint64_t> relays_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MEMBERSHIP_BROKEN_LINKS_H_

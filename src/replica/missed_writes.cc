@@ -1,0 +1,57 @@
+#include "replica/missed_writes.h"
+
+#include <utility>
+
+namespace kindred {
+namespace {
+
+size_t BytesOfMissedKey(std::string_view key) {
+  constexpr size_t kEntryBytes = 80;  // of the set
+  return kEntryBytes + key.size();
+}
+
+}  // namespace
+
+void MissedWrites::Add(Peer peer, uint32_t vnode, std::string_view record_key) {
+  std::lock_guard lock(mutex_);
+  Missed& missed = missed_[peer];
+  missed.vnodes.insert(vnode);
+  const size_t bytes = BytesOfMissedKey(record_key);
+  if (record_key.empty() || key_bytes_ + bytes > key_bytes_max_) return;
+  if (missed.keys.emplace(record_key).second) key_bytes_ += bytes;
+}
+
+std::vector<Peer> MissedWrites::peers() const {
+  std::lock_guard lock(mutex_);
+  std::vector<Peer> peers;
+  peers.reserve(missed_.size());
+  for (const auto& [peer, missed] : missed_) peers.push_back(peer);
+  return peers;
+}
+
+size_t MissedWrites::keys_of(Peer peer) const {
+  std::lock_guard lock(mutex_);
+  const auto found = missed_.find(peer);
+  return found == missed_.end() ? 0 : found->second.keys.size();
+}
+
+std::vector<std::string> MissedWrites::TakeKeys(Peer peer, size_t most) {
+  std::lock_guard lock(mutex_);
+  std::vector<std::string> keys;
+  const auto found = missed_.find(peer);
+  while (found != missed_.end() && !found->second.keys.empty() && keys.size() < most) {
+    keys.push_back(std::move(found->second.keys.extract(found->second.keys.begin()).value()));
+    key_bytes_ -= BytesOfMissedKey(keys.back());
+  }
+  return keys;
+}
+
+std::set<uint32_t> MissedWrites::TakeVnodes(Peer peer) {
+  std::lock_guard lock(mutex_);
+  auto missed = missed_.extract(peer);
+  if (missed.empty()) return {};
+  for (const std::string& key : missed.mapped().keys) key_bytes_ -= BytesOfMissedKey(key);
+  return std::move(missed.mapped().vnodes);
+}
+
+}  // namespace kindred

@@ -1,0 +1,55 @@
+// What other replicas may lack of the writes that this node has run, until maintenance/catch_up.h
+// takes it to repair it. Vnodes are always remembered, and keys as far as there is room: a key can
+// be mended without reading the rest of its slot.
+//
+// It is in memory only. Replicas compare with each other when one of them is lost.
+//
+// Threads: has its own lock; every loop may call every method.
+#ifndef KINDRED_REPLICA_MISSED_WRITES_H_
+#define KINDRED_REPLICA_MISSED_WRITES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "message/outbox.h"
+
+namespace kindred {
+
+class MissedWrites {
+ public:
+  // For all peers together: about 300,000 short keys.
+  static constexpr size_t kKeyBytesMax = 32u << 20;
+
+  explicit MissedWrites(size_t key_bytes_max = kKeyBytesMax) : key_bytes_max_(key_bytes_max) {}
+
+  // `peer` kSelf: this node may lack what the other replicas have. `record_key` may be empty.
+  void Add(Peer peer, uint32_t vnode, std::string_view record_key = {});
+
+  // For whom there is something.
+  std::vector<Peer> peers() const;
+  size_t keys_of(Peer peer) const;
+  std::vector<std::string> TakeKeys(Peer peer, size_t most);
+  // Forgets the keys that are left, too.
+  std::set<uint32_t> TakeVnodes(Peer peer);
+
+ private:
+  struct Missed {
+    std::set<uint32_t> vnodes;
+    std::set<std::string, std::less<>> keys;
+  };
+
+  const size_t key_bytes_max_;
+  mutable std::mutex mutex_;
+  std::map<Peer, Missed> missed_;  // guarded by mutex_, as all below
+  size_t key_bytes_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_REPLICA_MISSED_WRITES_H_

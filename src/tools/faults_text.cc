@@ -1,0 +1,61 @@
+#include "tools/faults_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace kindred {
+namespace {
+
+constexpr size_t kShortIdDigits = 8;
+
+// The conditions are those of cluster/dead_node_remover.h.
+std::string RemovalText(const DeadNodeFacts& facts) {
+  std::vector<int64_t> after_s = facts.remove_after_s;
+  std::erase(after_s, 0);
+  std::ranges::sort(after_s);
+  const auto majority = static_cast<size_t>(facts.members / 2 + 1);
+  if (after_s.empty()) return "Start it, replace it, or have it leave; remove-dead-after is off.";
+  if (facts.members <= facts.replicas) {
+    return fmt::format("It is not removed, as fewer than {} nodes would remain.", facts.replicas);
+  }
+  if (facts.others_unfit > 0) return "It is not removed while another node is down or filling.";
+  if (facts.is_moving) return "Data is moving; no removal begins before that has ended.";
+  if (after_s.size() < majority) {
+    return "It is not removed, as remove-dead-after is not set on a majority of the nodes.";
+  }
+  return fmt::format("It is removed when it has been dead for {} s.", after_s[majority - 1]);
+}
+
+std::string ShortIdAfter(const std::string& field, std::string_view name) {
+  const size_t at = field.find(name);
+  return at == std::string::npos ? "?" : field.substr(at + name.size(), kShortIdDigits);
+}
+
+}  // namespace
+
+std::string DeadNodeText(const DeadNodeFacts& facts) {
+  return fmt::format(
+      "No node has heard of {} for {} s: it is dead, or cut off from all others.\n"
+      "For that long its keys have had one copy less, and no tombstone was collected.\n{}\n",
+      facts.id.substr(0, kShortIdDigits), facts.dead_s, RemovalText(facts));
+}
+
+std::string BrokenLinksText(const std::set<std::string>& told) {
+  std::set<std::pair<std::string, std::string>> links;
+  for (const std::string& field : told) {
+    links.emplace(ShortIdAfter(field, "from="), ShortIdAfter(field, "to="));
+  }
+  std::string text;
+  for (const auto& [from, to] : links) {
+    const bool is_mutual = links.contains({to, from});
+    if (is_mutual && to < from) continue;
+    text += fmt::format("The link {} {} {} {} is down or very slow. Requests go around it.\n",
+                        is_mutual ? "between" : "from", from, is_mutual ? "and" : "to", to);
+  }
+  return text;
+}
+
+}  // namespace kindred

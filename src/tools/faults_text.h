@@ -1,0 +1,31 @@
+// Says for `kindred status` what a dead node means and what will become of it, and which links are
+// broken. Pure functions.
+#ifndef KINDRED_TOOLS_FAULTS_TEXT_H_
+#define KINDRED_TOOLS_FAULTS_TEXT_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace kindred {
+
+struct DeadNodeFacts {
+  std::string id;
+  int64_t dead_s = 0;
+  int64_t members = 0;
+  int64_t replicas = 0;      // of a key
+  int64_t others_unfit = 0;  // other members that are down, or being filled
+  bool is_moving = false;
+  // The setting of each member that has told it; 0: off.
+  std::vector<int64_t> remove_after_s;
+};
+
+std::string DeadNodeText(const DeadNodeFacts& facts);
+
+// A line for each pair of nodes. `told` are `broken_link` fields of INFO: "from=ID,to=ID".
+std::string BrokenLinksText(const std::set<std::string>& told);
+
+}  // namespace kindred
+
+#endif  // KINDRED_TOOLS_FAULTS_TEXT_H_

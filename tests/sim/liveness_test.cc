@@ -1,0 +1,181 @@
+// Faults that last, at a server's default timings. While any two running nodes are linked directly
+// or through a third, every client is served again within two seconds. Five seconds after the last
+// fault all replicas agree, though nobody reads and no periodic comparison runs.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <functional>
+#include <string>
+
+#include "tests/sim/steady_clients.h"
+#include "tests/sim/world.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kSecondUs = 1'000'000;
+constexpr uint64_t kFaultAtUs = 3 * kSecondUs;
+constexpr uint64_t kLastsUs = 6 * kSecondUs;
+constexpr uint64_t kServedWithinUs = 2 * kSecondUs;
+constexpr uint64_t kAgreeWithinUs = 5 * kSecondUs;
+constexpr uint64_t kGapMaxUs = 500'000;
+constexpr uint64_t kSeeds = 6;
+
+struct Story {
+  std::string name;
+  size_t nodes = 3;
+  std::function<void(World&)> fault;
+  bool joiner = false;     // the last node is no member at first
+  double share_min = 0.5;  // of its earlier answers that each client still gets
+};
+
+struct Findings {
+  std::string unserved;
+  std::string disagreement;
+  std::string wrong;
+  double lowest_share = 0;
+  uint64_t clocks_ahead_ms = 0;
+};
+
+void SetBothWays(World& world, size_t one, size_t other, World::LinkFault fault) {
+  world.SetLinkFault(one, other, fault);
+  world.SetLinkFault(other, one, fault);
+}
+
+void Cut(World& world, size_t one, size_t other) {
+  SetBothWays(world, one, other, {.drops = true});
+}
+
+void RestartAllWithACut(World& world) {
+  Cut(world, 0, 2);
+  for (size_t node = 0; node < 3; ++node) world.CrashNode(node);
+  for (size_t node = 0; node < 3; ++node) world.StartNode(node);
+}
+
+// Each node reaches its two neighbors, so no replica is reached by all.
+void MakeARing(World& world) {
+  for (size_t node = 0; node < 5; ++node) Cut(world, node, (node + 2) % 5);
+}
+
+// Its last writes have reached only one of the others, and it takes that knowledge with it.
+void DieBehindACut(World& world) {
+  world.SetLinkFault(0, 2, {.drops = true});
+  world.After(300'000, [&world] { world.CrashNode(0); });
+}
+
+// Some keys have no majority but across the slow link, which is better than none.
+void DieBesideASlowLink(World& world) {
+  SetBothWays(world, 0, 2, {.delay_us = 30'000});
+  world.CrashNode(3);
+}
+
+void Leave(World& world) {
+  world.node(0).shared().requested_change().Request({"leave", world.node(1).id()});
+}
+
+const Story kStories[] = {
+    {"Cut", 3, [](World& world) { Cut(world, 0, 2); }},
+    {"CutOneWay", 3, [](World& world) { world.SetLinkFault(0, 2, {.drops = true}); }},
+    {"OneSideDials", 3, [](World& world) { world.SetLinkFault(0, 2, {.refuses = true}); }},
+    {"SlowLink", 3, [](World& world) { SetBothWays(world, 0, 2, {.delay_us = 150'000}); }},
+    {"VerySlowLink", 3, [](World& world) { SetBothWays(world, 0, 2, {.delay_us = kSecondUs}); }},
+    {"RestartOfAllWithACut", 3, RestartAllWithACut},
+    {"RingOfFive", 5, MakeARing},
+    {"OneOfFourReachesOne", 4,
+     [](World& world) {
+       Cut(world, 0, 1);
+       Cut(world, 0, 2);
+     }},
+    {"OneStaysDead", 3, DieBehindACut},
+    {"DeathBesideASlowLink", 4, DieBesideASlowLink, false, 0.1},
+    {"Leave", 4, Leave},
+    {"Join", 4, [](World& world) { world.TryToJoin(3); }, true},
+};
+
+uint64_t ClocksAheadMs(World& world) {
+  uint64_t ahead_ms = 0;
+  for (size_t i = 0; i < world.size(); ++i) {
+    if (!world.node(i).up()) continue;
+    const uint64_t named_ms = MsOfTime(world.node(i).shared().clock().last());
+    ahead_ms = std::max(ahead_ms, named_ms - std::min(named_ms, world.NowMs(i)));
+  }
+  return ahead_ms;
+}
+
+Findings Tell(const Story& story, uint64_t seed, const Rules& rules = {}) {
+  WorldOptions options;
+  options.rules = rules;
+  options.calm = options.as_server = true;
+  options.joiner = story.joiner;
+  options.nodes = story.nodes;
+  options.trace = std::getenv("KINDRED_TRACE") != nullptr;
+  World world(seed, options);
+  SteadyClients clients(world);
+  const uint64_t fault_us = kFaultAtUs + world.random().Below(kSecondUs);
+  const uint64_t heal_us = fault_us + kLastsUs;
+  world.RunUntil(fault_us);
+  story.fault(world);
+  world.RunUntil(heal_us);
+
+  Findings findings;
+  findings.unserved = clients.Unserved(fault_us + kServedWithinUs, heal_us, kGapMaxUs);
+  findings.lowest_share = clients.LowestShare(heal_us - 2 * kSecondUs, heal_us, fault_us);
+  findings.clocks_ahead_ms = ClocksAheadMs(world);
+  for (size_t from = 0; from < world.size(); ++from) {
+    for (size_t to = 0; to < from; ++to) SetBothWays(world, from, to, {});
+  }
+  world.RunUntil(heal_us + 3 * kSecondUs);
+  clients.Stop();
+  world.RunUntil(heal_us + kAgreeWithinUs);
+  findings.disagreement = world.is_moving() ? "a move does not end" : clients.Disagreement();
+  findings.wrong = clients.Wrong();
+  return findings;
+}
+
+class LastingFault : public testing::TestWithParam<Story> {};
+
+TEST_P(LastingFault, ClientsAreServedAndReplicasAgree) {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    SCOPED_TRACE(seed);
+    const Findings findings = Tell(GetParam(), seed);
+    EXPECT_EQ(findings.unserved, "");
+    EXPECT_GE(findings.lowest_share, GetParam().share_min);
+    EXPECT_EQ(findings.disagreement, "");
+    EXPECT_EQ(findings.wrong, "");
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Liveness, LastingFault, testing::ValuesIn(kStories),
+                         [](const auto& story) { return story.param.name; });
+
+// Whether some seed of the story has this finding.
+bool Finds(std::string Findings::*finding, std::string_view name, const Rules& rules) {
+  const Story& story = *std::ranges::find(kStories, name, &Story::name);
+  for (uint64_t seed = 1; seed <= 5 * kSeeds; ++seed) {
+    if (!(Tell(story, seed, rules).*finding).empty()) return true;
+  }
+  return false;
+}
+
+TEST(LivenessSabotage, ClientsAreUnservedWithoutRoutingAround) {
+  for (const char* name : {"Cut", "OneSideDials", "VerySlowLink", "RingOfFive"}) {
+    EXPECT_TRUE(Finds(&Findings::unserved, name, {.route_around = false})) << name;
+  }
+}
+
+TEST(LivenessSabotage, ReplicasDisagreeWithoutTheRepairOfMisses) {
+  for (const char* name : {"OneStaysDead", "Leave"}) {
+    EXPECT_TRUE(Finds(&Findings::disagreement, name, {.repair_misses = false})) << name;
+  }
+}
+
+// Nodes compete across the cut, as they do while a member of an older release is there.
+TEST(Takeovers, DoNotPushClocksFarAhead) {
+  const uint64_t refused_ms = NamedAheadMaxMs(Settings());
+  EXPECT_LT(Tell(kStories[0], 1, {.route_around = false}).clocks_ahead_ms, refused_ms / 2);
+  EXPECT_GT(Tell(kStories[0], 1, {.route_around = false, .bound_takeovers = false}).clocks_ahead_ms,
+            refused_ms / 2);
+}
+
+}  // namespace
+}  // namespace kindred

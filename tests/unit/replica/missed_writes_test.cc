@@ -1,0 +1,34 @@
+#include "replica/missed_writes.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace kindred {
+namespace {
+
+TEST(MissedWrites, KeysAreKeptOnceAndTakenInPortions) {
+  MissedWrites missed;
+  for (const char* key : {"b", "a", "b", "c"}) missed.Add(1, 5, key);
+  missed.Add(2, 6);
+  EXPECT_EQ(missed.TakeKeys(1, 2), (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(missed.keys_of(1), 1u);
+  EXPECT_EQ(missed.TakeVnodes(2), std::set<uint32_t>{6});
+  EXPECT_EQ(missed.peers(), std::vector<Peer>{1});
+}
+
+TEST(MissedWrites, WithoutRoomOnlyTheVnodeIsKept) {
+  MissedWrites missed(100);
+  missed.Add(1, 5, "a");
+  missed.Add(1, 6, "b");
+  EXPECT_EQ(missed.keys_of(1), 1u);
+  EXPECT_EQ(missed.TakeVnodes(1), (std::set<uint32_t>{5, 6}));
+  missed.Add(2, 6, "b");
+  EXPECT_EQ(missed.keys_of(2), 1u) << "there is room again";
+}
+
+}  // namespace
+}  // namespace kindred

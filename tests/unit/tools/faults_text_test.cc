@@ -1,0 +1,34 @@
+#include "tools/faults_text.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace kindred {
+namespace {
+
+std::string LastLine(const DeadNodeFacts& facts) {
+  const std::string text = DeadNodeText(facts);
+  return text.substr(text.rfind('\n', text.size() - 2) + 1);
+}
+
+TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
+  DeadNodeFacts facts{std::string(40, 'a'), 12, 5, 3, 0, false, {60, 0, 600, 30}};
+  EXPECT_EQ(LastLine(facts), "It is removed when it has been dead for 600 s.\n");
+  facts.remove_after_s[2] = 0;
+  EXPECT_NE(LastLine(facts).find("not set on a majority"), std::string::npos);
+  facts.others_unfit = 1;
+  EXPECT_NE(LastLine(facts).find("another node is down"), std::string::npos);
+  facts.members = 3;
+  EXPECT_NE(LastLine(facts).find("fewer than 3 nodes"), std::string::npos);
+}
+
+TEST(BrokenLinksText, HasOneLineForBothDirections) {
+  EXPECT_EQ(BrokenLinksText({"from=aaaaaaaa11,to=bbbbbbbb22", "from=bbbbbbbb22,to=aaaaaaaa11",
+                             "from=cccccccc33,to=aaaaaaaa11"}),
+            "The link between aaaaaaaa and bbbbbbbb is down or very slow. Requests go around it.\n"
+            "The link from cccccccc to aaaaaaaa is down or very slow. Requests go around it.\n");
+}
+
+}  // namespace
+}  // namespace kindred
