@@ -20,8 +20,10 @@ LinkWatcher::LinkWatcher(const Parts& parts)
              parts.settings.suspect_after_ms) {}
 
 void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn) {
-  if (turn.loop != 0 || !turn.view->IsMember(from) || seen.clocks.asked_ms > turn.now_ms) return;
-  links_.OnRoundTrip(turn.view->NumberOf(from), turn.now_ms - seen.clocks.asked_ms);
+  // A link that carries a large value is busy, and not broken.
+  if (turn.loop != 0 || !turn.view->IsMember(from) || parts_.patience.MoreMs(turn.now_ms) > 0)
+    return;
+  links_.OnRoundTrip(turn.view->NumberOf(from), seen.clocks.asked_ms, turn.now_ms);
 }
 
 void LinkWatcher::OnReport(Peer from, LinkId link, LinkReport report, const Turn& turn) {
@@ -65,6 +67,7 @@ void LinkWatcher::Publish(const ClusterView& view) {
   for (const BrokenLink& link : links_.links()) {
     const std::optional<Peer> from = view.PeerNumbered(link.from), to = view.PeerNumbered(link.to);
     if (!from.has_value() || !to.has_value() || from == to) continue;
+    if (!cuts.empty() && cuts.back().from == from && cuts.back().to == to) continue;
     ClusterView::Cut& cut = cuts.emplace_back(ClusterView::Cut{*from, *to});
     const auto relay = links_.relays().find(link.to);
     if (from != kSelf || relay == links_.relays().end()) continue;

@@ -12,6 +12,7 @@
 #include "request/settings.h"
 #include "request/turn.h"
 #include "state/cluster_state.h"
+#include "state/patience.h"
 
 namespace kindred {
 
@@ -21,6 +22,7 @@ class LinkWatcher {
   struct Parts {
     const Settings& settings;
     ClusterState& cluster;
+    const Patience& patience;
     const PeerTimings& timings;
   };
   explicit LinkWatcher(const Parts& parts);

@@ -27,13 +27,15 @@
 #include "replica/changes.h"
 #include "request/settings.h"
 #include "request/turn.h"
+#include "state/patience.h"
 
 namespace kindred {
 
 class CatchUp {
  public:
-  // Both outlive it.
-  CatchUp(const Settings& settings, Changes& changes) : settings_(settings), changes_(changes) {}
+  // All of them outlive it.
+  CatchUp(const Settings& settings, const Patience& patience, Changes& changes)
+      : settings_(settings), patience_(patience), changes_(changes) {}
 
   void OnLinkDown(Peer peer) { lost_.insert(peer); }
   // A comparison with the peer has found a key of the vnode to differ.
@@ -64,6 +66,7 @@ class CatchUp {
   void WantAllReplicas(uint32_t vnode, const ClusterView& view);
 
   const Settings& settings_;
+  const Patience& patience_;
   Changes& changes_;
   std::map<Peer, Plan> plans_;
   std::set<Peer> lost_;  // since the last tick

@@ -43,7 +43,7 @@ Healer::Healer(const Parts& parts, uint32_t loop)
       loop_(loop),
       anti_entropy_(*this),
       filler_({parts.settings, parts.store, parts.cluster, parts.counters}),
-      catch_up_(parts.settings, parts.changes),
+      catch_up_(parts.settings, parts.patience, parts.changes),
       pages_(parts.waits, kHealerPace,
              [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
@@ -196,12 +196,17 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   if (auto sums = stripe.digests().Of(first, last)) return VnodeDigests{first, *std::move(sums)};
-  Walk walk{SlotStart(first), SlotStart(last + 1u), 0, {}, 0, {}};
+  // One walk for each run of slots that are not known, so that the others are not read.
+  std::vector<Walk> walks;
   for (uint32_t slot = first; slot <= last; ++slot) {
     const uint64_t count = stripe.digests().BeginCount(static_cast<uint16_t>(slot));
-    if (count != 0) walk.counts.emplace_back(static_cast<uint16_t>(slot), count);
+    if (count == 0) continue;
+    const bool goes_on = !walks.empty() && walks.back().counts.back().first + 1u == slot;
+    if (!goes_on) walks.push_back({SlotStart(slot), {}, 0, {}, 0, {}});
+    walks.back().until = SlotStart(slot + 1);
+    walks.back().counts.emplace_back(static_cast<uint16_t>(slot), count);
   }
-  if (!walk.counts.empty()) Start(std::move(walk));
+  for (Walk& walk : walks) Start(std::move(walk));
   return std::nullopt;
 }
 
@@ -329,6 +334,7 @@ void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
     parts_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
   }
   anti_entropy_.OnDigestTell(from, tell, turn.now_ms);
+  ReadPage(turn);
 }
 
 // --- reading

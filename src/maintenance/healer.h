@@ -47,6 +47,7 @@ class Healer : private AntiEntropy::Host {
     Stripes& stripes;
     DotClock& clock;
     ClusterState& cluster;
+    const Patience& patience;
     Changes& changes;
     FlushWatermarks& flushes;
     InfoCounters& counters;
@@ -68,6 +69,7 @@ class Healer : private AntiEntropy::Host {
   void OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn);
   void OnRangeTell(Peer from, const RangeTell& tell, const Turn& turn) {
     anti_entropy_.OnRangeTell(from, tell, turn.now_ms);
+    ReadPage(turn);
   }
   void OnCatchingUp(const Turn& turn) {
     if (loop_ == 0) catch_up_.OnCatchingUp(turn.now_ms);

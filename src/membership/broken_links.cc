@@ -19,9 +19,17 @@ void SortUniqueLinks(std::vector<BrokenLink>* links) {
 
 }  // namespace
 
-void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t ms) {
-  std::deque<uint64_t>& kept = members_[node].round_trips_ms;
-  kept.push_back(std::min(ms, kUnreachableMs));
+// Further heartbeats are sent to a peer that seems to stall. They count as one with the last.
+void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms) {
+  Member& member = members_[node];
+  std::deque<uint64_t>& kept = member.round_trips_ms;
+  const uint64_t ms = std::min(now_ms - std::min(now_ms, asked_ms), kUnreachableMs);
+  if (!kept.empty() && asked_ms < member.asked_ms + heartbeat_ms_ * 3 / 4) {
+    kept.back() = std::min(kept.back(), ms);
+    return;
+  }
+  member.asked_ms = asked_ms;
+  kept.push_back(ms);
   if (kept.size() > kRoundTripsKept) kept.pop_front();
 }
 
@@ -79,6 +87,9 @@ void BrokenLinks::FindBridged(uint64_t now_ms) {
       const uint64_t since_ms = known == before.end() ? now_ms : known->second;
       candidates_[{from, slow.node}] = since_ms;
       if (far.neighbor.heard_ms < since_ms + heartbeat_ms_ / 2) continue;
+      // A peer that has only stalled is quick again with the next heartbeat.
+      const bool is_down = slow.round_trip_ms >= kUnreachableMs;
+      if (!is_down && near.reported_ms < since_ms + heartbeat_ms_ * 3 / 4) continue;
       report_.bridged.push_back({from, slow.node, far.neighbor.refuses_writes});
     }
   }
@@ -98,6 +109,7 @@ void BrokenLinks::Gather(uint64_t now_ms) {
     }
     std::ranges::copy(member.report.heard, std::back_inserter(links_));
   }
+  FindUnbridged();
   SortUniqueLinks(&report_.heard);
   std::ranges::copy(report_.heard, std::back_inserter(links_));
   SortUniqueLinks(&links_);
@@ -105,6 +117,17 @@ void BrokenLinks::Gather(uint64_t now_ms) {
     Member& member = members_.at(to);
     if (!before.contains(to)) NoteBroken(member, now_ms);
     member.broken_ms = now_ms;
+  }
+}
+
+// A peer does not reach a node that this one reaches through a relay. Nobody may bridge that link,
+// but it must not be counted on for a majority.
+void BrokenLinks::FindUnbridged() {
+  for (const auto& [node, member] : members_) {
+    for (const LinkReport::SlowPeer& slow : member.report.slow) {
+      if (slow.round_trip_ms < kUnreachableMs || !relays_.contains(slow.node)) continue;
+      report_.heard.push_back({node, slow.node, members_.at(slow.node).neighbor.refuses_writes});
+    }
   }
 }
 

@@ -50,8 +50,8 @@ class BrokenLinks {
   BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms)
       : self_(self), heartbeat_ms_(heartbeat_ms), suspect_after_ms_(suspect_after_ms) {}
 
-  // A heartbeat was answered.
-  void OnRoundTrip(uint64_t node, uint64_t ms);
+  // A heartbeat that was sent at `asked_ms` is answered.
+  void OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms);
   void OnReport(uint64_t node, LinkReport report, uint64_t now_ms);
   // Works out all that follows. `neighbors`: all other members, sorted by node.
   void Update(std::span<const Neighbor> neighbors, uint64_t now_ms);
@@ -68,7 +68,8 @@ class BrokenLinks {
  private:
   struct Member {
     Neighbor neighbor;
-    std::deque<uint64_t> round_trips_ms;  // the last few
+    std::deque<uint64_t> round_trips_ms;  // the last few,
+    uint64_t asked_ms = 0;                // and when the last of them began
     uint64_t round_trip_ms = 0;           // as it is reported,
     uint64_t measured_ms = 0;             // and when it was last that long
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again
@@ -81,6 +82,7 @@ class BrokenLinks {
   void Measure(Member& member, uint64_t now_ms);
   void FindBridged(uint64_t now_ms);
   void Gather(uint64_t now_ms);
+  void FindUnbridged();
   void NoteBroken(Member& member, uint64_t now_ms);
 
   const uint64_t self_;

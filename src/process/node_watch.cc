@@ -77,7 +77,7 @@ void NodeWatch::LookAtLinks() {
   }
   for (Peer peer : before) {
     if (relayed_.contains(peer) || !view->alive(peer)) continue;
-    Log(LogLevel::kWarning, "the link to {} is used again", name_of(peer));
+    Log(LogLevel::kNotice, "the link to {} is used again", name_of(peer));
   }
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kStepsMax = 16;       // vnodes that are looked at together
 constexpr uint64_t kAskAgainMs = 500;  // a question whose answer is lost
-constexpr uint64_t kCountingMs = 50;   // so long somebody is given to count
+constexpr uint64_t kCountingMs = 10;   // so long somebody is given to count
 
 }  // namespace
 

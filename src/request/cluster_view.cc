@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -57,7 +58,8 @@ void ClusterView::TakeCuts() {
 }
 
 bool ClusterView::TakesWrites(Peer peer) const {
-  return (alive(peer) || IsRelayed(peer)) && !refuses_writes(peer);
+  const bool is_up = alive(peer) || (peer != kSelf && IsEndOfCut(peer));
+  return is_up && !refuses_writes(peer);
 }
 
 bool ClusterView::ReachesMajority(Peer peer, const ReplicaSet& replicas) const {
@@ -69,18 +71,28 @@ bool ClusterView::ReachesMajority(Peer peer, const ReplicaSet& replicas) const {
   return replicas.IsMajority(reached);
 }
 
-// It goes by what all nodes know, and not by this node's own links. A replica that all reach is
-// preferred: its writes go to all others, and all of them can read under its leases.
-std::optional<Peer> ClusterView::FindPrimaryAroundCuts(const ReplicaSet& replicas) const {
-  std::optional<Peer> first, first_with_majority;
-  for (Peer peer : replicas) {
-    if (!replicas.Counts(peer) || !TakesWrites(peer)) continue;
-    if (!first.has_value()) first = peer;
-    if (!ReachesMajority(peer, replicas)) continue;
-    if (!IsEndOfCut(peer)) return peer;
-    if (!first_with_majority.has_value()) first_with_majority = peer;
+size_t ClusterView::CutsOf(Peer peer) const {
+  std::set<Peer> others;
+  for (const Cut& cut : cuts_) {
+    if (cut.from == peer || cut.to == peer) others.insert(cut.from == peer ? cut.to : cut.from);
   }
-  return first_with_majority.has_value() ? first_with_majority : first;
+  return others.size();
+}
+
+// It goes by what all nodes know, and not by this node's own links. A replica that all reach is
+// best: its writes go to all others, and all of them can read under its leases.
+std::optional<Peer> ClusterView::FindPrimaryAroundCuts(const ReplicaSet& replicas) const {
+  std::optional<Peer> best;
+  size_t fewest_cuts = SIZE_MAX;
+  for (Peer peer : replicas) {
+    const bool has_way = alive(peer) || IsRelayed(peer);
+    if (!replicas.Counts(peer) || !has_way || refuses_writes(peer)) continue;
+    const size_t cuts = ReachesMajority(peer, replicas) ? CutsOf(peer) : SIZE_MAX;
+    if (best.has_value() && cuts >= fewest_cuts) continue;
+    best = peer;
+    fewest_cuts = cuts;
+  }
+  return best;
 }
 
 bool ClusterView::HasWayAround(uint32_t vnode) const {

@@ -115,8 +115,8 @@ class ClusterView {
   // node holds none.
   const PeerList& VouchersOf(uint32_t vnode) const { return vnodes_[vnode].vouchers; }
   // The first live node of the preference list; whose disk refuses writes is passed over, as long
-  // as a majority of the replicas can take them. While links are broken it is the first replica
-  // that has none of these, or else the first that reaches a majority, or else the first.
+  // as a majority of the replicas can take them. While links are broken it is the replica with the
+  // fewest of these that reaches a majority, or else the first.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
 
   // Where all that is said of a vnode lies, for who wants to have it at hand.
@@ -136,6 +136,7 @@ class ClusterView {
   };
   void TakeCuts();
   Peer FindPrimary(uint32_t number, const ReplicaSet& replicas) const;
+  size_t CutsOf(Peer peer) const;  // to or from how many others
   bool TakesWrites(Peer peer) const;
   bool ReachesMajority(Peer peer, const ReplicaSet& replicas) const;
   std::optional<Peer> FindPrimaryAroundCuts(const ReplicaSet& replicas) const;

@@ -52,6 +52,13 @@ struct ClusterStatus {
   std::set<std::string> broken_links;  // as INFO tells them
 };
 
+// Also a node behind a broken link, which the asked one shows as suspect.
+bool IsUp(const NodeRow& node, const ClusterStatus& status) {
+  return node.alive || std::ranges::any_of(status.broken_links, [&](const std::string& link) {
+           return link.find(node.id) != std::string::npos;
+         });
+}
+
 // CLUSTER SHARDS: ["slots", [first, last, first, last, ...], "nodes", [["id", id, ...], ...]]...
 // (CLUSTER SLOTS leaves out replicas here and there.)
 void CountSlots(const redisReply& shards, ClusterStatus* status) {
@@ -71,7 +78,7 @@ void CountSlots(const redisReply& shards, ClusterStatus* status) {
       const redisReply* id = ValueOf(*replicas->element[j], "id");
       const auto node = id == nullptr ? by_id.end() : by_id.find({id->str, id->len});
       if (node == by_id.end()) continue;
-      alive += node->second->alive && !node->second->is_filling ? 1 : 0;
+      alive += IsUp(*node->second, *status) && !node->second->is_filling ? 1 : 0;
       node->second->replica_slots += slots;
       if (j == 0) node->second->first_slots += slots;
     }
@@ -104,6 +111,14 @@ void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
   }
 }
 
+void NoteBrokenLinks(std::string_view info, ClusterStatus* status) {
+  for (int i = 0;; ++i) {
+    std::string link = FieldOf(info, fmt::format("broken_link{}", i));
+    if (link.empty()) return;
+    status->broken_links.insert(std::move(link));
+  }
+}
+
 // What only the node itself knows.
 void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   auto client = RedisClient::Connect(node->cluster_face, kStatusTimeoutMs, tls);
@@ -126,11 +141,7 @@ void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   node->below_majority = FieldOf(*info, "below_majority");
   node->keys = std::to_string(KeysIn(*info));
   node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
-  for (int64_t i = 0; i < NumberOf(*info, "broken_links"); ++i) {
-    const std::string link = FieldOf(*info, fmt::format("broken_link{}", i));
-    if (link.empty()) break;
-    status->broken_links.insert(link);
-  }
+  NoteBrokenLinks(*info, status);
   NoteDead(*info, &status->nodes);
 }
 
@@ -149,6 +160,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
     static_cast<Member&>(status.nodes.emplace_back()) = member;
   }
   NoteDead(*info, &status.nodes);
+  NoteBrokenLinks(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
   const auto shards = face->Ask({"CLUSTER", "SHARDS"});
   if (!shards.ok()) return shards.status();
@@ -190,7 +202,7 @@ void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
   for (const NodeRow& node : status.nodes) {
     if (&node == &dead) continue;
     if (node.remove_dead_after_s) facts.remove_after_s.push_back(*node.remove_dead_after_s);
-    if (node.is_filling || (!node.alive && !node.remove_dead_after_s)) ++facts.others_unfit;
+    if (node.is_filling || !IsUp(node, status)) ++facts.others_unfit;
   }
   fmt::print("\n{}", DeadNodeText(facts));
 }

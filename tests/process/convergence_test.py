@@ -199,7 +199,7 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
     cluster = Cluster(directory, 3).start()
     keys = [f"key:{number}" for number in range(100_000)]
     # They are in more than half of the slots.
-    changed = keys[::7]
+    changed = [key for number, key in enumerate(keys) if number % 7 == 0 and number % 500 != 1]
     with cluster[0].client() as client:
         for portion in in_portions(keys):
             assert set(client.pipeline([("set", key, "old") for key in portion])) == {"OK"}
@@ -207,6 +207,7 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
         wait_until(lambda: nodes_alive(cluster[0]) == nodes_alive(cluster[1]) == 2)
         for portion in in_portions(changed):
             assert set(client.pipeline([("set", key, "new") for key in portion])) == {"OK"}
+        assert client.pipeline([("del", key) for key in keys[1::500]]) == [1] * 200
     assert sum(int(info(server, "kindred")["missed_keys"]) for server in cluster[:2]) > 0
     cluster[2].start().wait_ready()
     back = time.monotonic()
@@ -216,7 +217,7 @@ def test_a_killed_node_catches_up_without_reading_its_data(directory):
     seconds = time.monotonic() - back
     copies = own_copies([cluster[2]], {key: {cluster[2].port} for key in changed})
     assert {by_port[cluster[2].port] for by_port in copies.values()} == {b"new"}
-    read = int(info(cluster[2], "kindred")["compared_keys"])
+    read = max(int(info(server, "kindred")["compared_keys"]) for server in cluster)
     print(f"    {len(changed)} keys were mended in {seconds:.1f} s, and {read} were read for that")
     assert read < len(keys) / 10, read
     check_time(seconds, AGREEMENT_SECONDS, "catching up")

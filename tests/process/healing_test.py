@@ -30,7 +30,8 @@ def test_a_node_that_was_away_gets_what_was_written_meanwhile(directory):
     wait_until(lambda: own_copies(away, keys) == wanted, 60.0, "its own copies are as the others'")
     print(f"    {MISSED} missed writes were there {time.monotonic() - begun:.1f} s after its return")
     wait_until(lambda: info(away, "kindred")["vnodes_to_compare"] == "0", 30.0, "all is compared")
-    assert int(info(away, "kindred")["healed_keys"]) > 0
+    # A key is counted by the node that has mended it, which is most often its primary.
+    assert sum(int(info(server, "kindred")["healed_keys"]) for server in cluster) >= MISSED
 
 
 run(globals())

@@ -72,7 +72,8 @@ class Write:
                   call.text.startswith(("write", "pwrite64")) and marker in call.text]
         self.logged = logged[0] if logged else None
         self.synced = None
-        if self.logged is not None:
+        # The trace may end in the middle of a write that the reply has not waited for.
+        if self.logged is not None and self.logged.returned is not None:
             file = re.search(r"<[^<>]*\.log>", self.logged.text).group(0)
             syncs = [call for call in calls if call.text.startswith(("fdatasync", "fsync")) and
                      file in call.text and call.began >= self.logged.returned]

@@ -1,6 +1,7 @@
 """Stored bytes that have the right checksum and do not decode are damage, like a wrong checksum: a
 node that is alone says so and serves what it can, and a member gets its data anew."""
 
+import contextlib
 import os
 import struct
 
@@ -89,7 +90,10 @@ def check_that_a_member_heals(directory, change):
     write(server)
     server.kill()
     rewrite_log(server, *change)
-    server.start()  # and compares all that it holds with the others
+    server.start().wait_ready()
+    # A start does not read the records. The damage is found by the first read of this one.
+    with contextlib.suppress(OSError), server.client() as client:
+        client.send("with", "r", "local", "get", "victim")
     wait_until(lambda: "all data is fetched anew" in server.log_text(), 30.0, "it has a successor")
     server.wait_ready()
     wait_until(lambda: info(server, "kindred")["filling"] == "0", 60.0, "it is filled")

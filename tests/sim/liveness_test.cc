@@ -57,6 +57,13 @@ void MakeARing(World& world) {
   for (size_t node = 0; node < 5; ++node) Cut(world, node, (node + 2) % 5);
 }
 
+// The two ends have no neighbor in common.
+void MakeAChain(World& world) {
+  Cut(world, 0, 2);
+  Cut(world, 0, 3);
+  Cut(world, 1, 3);
+}
+
 // Its last writes have reached only one of the others, and it takes that knowledge with it.
 void DieBehindACut(World& world) {
   world.SetLinkFault(0, 2, {.drops = true});
@@ -81,6 +88,7 @@ const Story kStories[] = {
     {"VerySlowLink", 3, [](World& world) { SetBothWays(world, 0, 2, {.delay_us = kSecondUs}); }},
     {"RestartOfAllWithACut", 3, RestartAllWithACut},
     {"RingOfFive", 5, MakeARing},
+    {"ChainOfFour", 4, MakeAChain},
     {"OneOfFourReachesOne", 4,
      [](World& world) {
        Cut(world, 0, 1);

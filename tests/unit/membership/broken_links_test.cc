@@ -27,7 +27,7 @@ class BrokenLinksTest : public testing::Test {
       std::vector<BrokenLinks::Neighbor> neighbors;
       for (const auto& [node, round_trip_ms] : round_trips_ms_) {
         if (round_trip_ms != kDown && !is_silent_[node]) {
-          links_->OnRoundTrip(node, round_trip_ms);
+          links_->OnRoundTrip(node, now_ms_ - round_trip_ms, now_ms_);
           heard_ms_[node] = now_ms_;
         }
         neighbors.push_back({node, round_trip_ms != kDown, heard_ms_[node]});
@@ -63,9 +63,11 @@ class BrokenLinksTest : public testing::Test {
 TEST_F(BrokenLinksTest, QuickLinksAreNotReported) {
   Be(kNodeA);
   Pass(1000);
-  links_->OnRoundTrip(kNodeB, 900);
+  is_silent_[kNodeB] = true;
+  Pass(400);
+  for (uint64_t ms : {300, 250, 200, 150, 100}) links_->OnRoundTrip(kNodeB, now_ms_ - ms, now_ms_);
   Pass(25);
-  EXPECT_TRUE(links_->report().empty()) << "one slow answer is no slow link";
+  EXPECT_TRUE(links_->report().empty()) << "one stall is no slow link";
 }
 
 TEST_F(BrokenLinksTest, ANodeThatReachesBothEndsBridgesTheLink) {

@@ -143,11 +143,11 @@ TEST_F(AntiEntropyTest, WhoIsCountingIsGivenTime) {
   Pass(0);
   EXPECT_TRUE(sent_.empty());
   is_counting_ = false;
-  Pass(50);
+  Pass(10);
   const auto asked = Asked<DigestAsk>();
   ASSERT_EQ(asked.size(), 2u);
   for (const DigestAsk& ask : asked) walk_.OnDigestTell(kPeer, {ask.id, true, {}}, now_ms_);
-  Pass(49);
+  Pass(9);
   EXPECT_TRUE(sent_.empty());
   Pass(1);
   EXPECT_EQ(sent_.size(), 2u);
