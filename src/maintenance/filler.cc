@@ -12,11 +12,13 @@ constexpr uint64_t kFillerAgainMs = 50;
 
 void Filler::OnMended(const std::string& key, bool is_filled, uint64_t now_ms) {
   if (is_filled) return parts_.counters.NoteFilled();
-  again_.emplace_back(now_ms + kFillerAgainMs, key);
+  // Each further walk finds it again.
+  if (waiting_.insert(key).second) again_.emplace_back(now_ms + kFillerAgainMs, key);
 }
 
 void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
   while (!again_.empty() && now_ms >= again_.front().first) {
+    waiting_.erase(again_.front().second);
     keys->push_back(std::move(again_.front().second));
     again_.pop_front();
   }

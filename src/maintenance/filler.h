@@ -75,6 +75,7 @@ class Filler {
   std::set<Peer> compared_;
   std::set<Peer> filled_from_;
   std::deque<std::pair<uint64_t, std::string>> again_;  // keys, and when
+  std::set<std::string> waiting_;                       // the same keys
   std::optional<uint64_t> complete_;                    // the sequence that has all of it
 };
 

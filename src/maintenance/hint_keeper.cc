@@ -104,7 +104,8 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
     ids.push_back(view.topology().nodes()[node].id);
     if (ids.back() != target) continue;
     const Peer peer = view.PeerOfNode(node);
-    return view.alive(peer) && !view.refuses_writes(peer) ? std::optional(peer) : std::nullopt;
+    return view.TakesCopies(peer) && !view.refuses_writes(peer) ? std::optional(peer)
+                                                                : std::nullopt;
   }
   if (!parts_.settings.rules.hints_for_all) ids.resize(1);
   parts_.hints.Readdress(target, key, ids);

@@ -47,7 +47,9 @@ uint64_t Settler::NoticedMs(uint32_t tries, const Turn& turn) const {
 void Settler::OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn) {
   for (const std::string& key : keys) {
     if (tries + 1 < kSettleTriesMax) break;
-    parts_.floors.Hold(turn.view->VnodeOfRecordKey(key), NoticedMs(tries, turn), by);
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
+    parts_.floors.Hold(vnode, NoticedMs(tries, turn), by);
+    parts_.missed_writes.Add(by, vnode);  // or this node has missed a Settle
   }
   Wait(std::move(keys), tries + 1, turn);
 }
@@ -232,7 +234,12 @@ void Settler::End(Round& round, const Turn& turn) {
 
 void Settler::OnSettle(const Settle& settle, const Turn& turn) {
   if (settle.of_epoch != turn.view->dealt_epoch()) return;  // it has waited for a record
-  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms)) return;
+  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms)) {
+    for (const SettleAsk::Item& item : settle.items) {
+      parts_.missed_writes.Add(kSelf, turn.view->VnodeOfRecordKey(item.key));
+    }
+    return;
+  }
   std::map<uint32_t, std::vector<const SettleAsk::Item*>> by_vnode;
   for (const SettleAsk::Item& item : settle.items) {
     by_vnode[turn.view->VnodeOfRecordKey(item.key)].push_back(&item);

@@ -36,6 +36,7 @@
 
 #include "loop/record_loader.h"
 #include "replica/hints.h"
+#include "replica/missed_writes.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/settings.h"
@@ -55,6 +56,7 @@ class Settler {
     Stripes& stripes;
     DotClock& clock;
     const DiskHealth& disk;
+    MissedWrites& missed_writes;
     Hints& hints;
     Floors& floors;
     InfoCounters& counters;

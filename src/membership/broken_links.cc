@@ -61,15 +61,19 @@ void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t no
   }
 }
 
+uint64_t BrokenLinks::RoundTripOf(const Member& member) {
+  if (!member.neighbor.responds) return kUnreachableMs;
+  return member.round_trips_ms.empty() ? 0 : std::ranges::min(member.round_trips_ms);
+}
+
 // Of a broken link the worst of the last while is reported, so that primaries do not go back and
 // forth.
 void BrokenLinks::Measure(Member& member, uint64_t now_ms) {
-  const std::deque<uint64_t>& kept = member.round_trips_ms;
-  uint64_t round_trip_ms = kept.empty() ? 0 : std::ranges::min(kept);
-  if (!member.neighbor.responds) round_trip_ms = kUnreachableMs;
-  const bool is_held =
-      relays_.contains(member.neighbor.node) && now_ms < member.measured_ms + member.hold_ms;
-  if (is_held && round_trip_ms * 2 < member.round_trip_ms) return;
+  const uint64_t round_trip_ms = RoundTripOf(member);
+  if (relays_.contains(member.neighbor.node) && round_trip_ms * 2 < member.round_trip_ms) {
+    if (now_ms < member.measured_ms + member.hold_ms) return;
+    member.healed_ms = now_ms;
+  }
   member.round_trip_ms = round_trip_ms;
   member.measured_ms = now_ms;
 }
@@ -114,9 +118,7 @@ void BrokenLinks::Gather(uint64_t now_ms) {
   std::ranges::copy(report_.heard, std::back_inserter(links_));
   SortUniqueLinks(&links_);
   for (const auto& [to, relay] : relays_) {
-    Member& member = members_.at(to);
-    if (!before.contains(to)) NoteBroken(member, now_ms);
-    member.broken_ms = now_ms;
+    if (!before.contains(to)) NoteBroken(members_.at(to), now_ms);
   }
 }
 
@@ -131,9 +133,10 @@ void BrokenLinks::FindUnbridged() {
   }
 }
 
-void BrokenLinks::NoteBroken(Member& member, uint64_t now_ms) {
+void BrokenLinks::NoteBroken(Member& member, uint64_t now_ms) const {
   const uint64_t first_ms = 3 * suspect_after_ms_;
-  const bool is_again = member.broken_ms != 0 && now_ms < member.broken_ms + 2 * first_ms;
+  const uint64_t healed_ms = std::exchange(member.healed_ms, 0);
+  const bool is_again = healed_ms != 0 && now_ms < healed_ms + 2 * first_ms;
   member.hold_ms = is_again ? std::min(2 * member.hold_ms, kHoldGrowthMax * first_ms) : first_ms;
 }
 

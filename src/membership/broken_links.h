@@ -56,8 +56,8 @@ class BrokenLinks {
   // Works out all that follows. `neighbors`: all other members, sorted by node.
   void Update(std::span<const Neighbor> neighbors, uint64_t now_ms);
 
-  // As it is reported. REQUIRES: it is a neighbor.
-  uint64_t round_trip_ms(uint64_t node) const { return members_.at(node).round_trip_ms; }
+  // As it is now, which may be better than reported. REQUIRES: it is a neighbor.
+  uint64_t round_trip_ms(uint64_t node) const { return RoundTripOf(members_.at(node)); }
   // For the peers.
   const LinkReport& report() const { return report_; }
   // All that are known; sorted.
@@ -73,17 +73,18 @@ class BrokenLinks {
     uint64_t round_trip_ms = 0;           // as it is reported,
     uint64_t measured_ms = 0;             // and when it was last that long
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again
-    uint64_t broken_ms = 0;               // when it was last known as broken; 0: never
+    uint64_t healed_ms = 0;               // when its last hold ended; 0: none has
     LinkReport report;
     uint64_t reported_ms = 0;
   };
 
   void TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t now_ms);
+  static uint64_t RoundTripOf(const Member& member);
   void Measure(Member& member, uint64_t now_ms);
   void FindBridged(uint64_t now_ms);
   void Gather(uint64_t now_ms);
   void FindUnbridged();
-  void NoteBroken(Member& member, uint64_t now_ms);
+  void NoteBroken(Member& member, uint64_t now_ms) const;
 
   const uint64_t self_;
   const uint64_t heartbeat_ms_;

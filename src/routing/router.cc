@@ -128,7 +128,10 @@ void Router::Route(Routed& routed, const Turn& turn) {
                        !others_may_stand_in &&
                        consistency.write.Of(replicas.n()) >= replicas.Majority();
   routed.once = {};
-  if (guarded) NameOnce(routed, primary == kSelf, turn);
+  if (guarded && !NameOnce(routed, primary, turn)) {
+    routed.place = Place::kReturned;
+    return returned_.Add(routed.id, job);
+  }
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = static_cast<int>(consistency.write.Of(replicas.n()));
@@ -138,20 +141,25 @@ void Router::Route(Routed& routed, const Turn& turn) {
 
 // Any time from before the command is sent is safe. The first attempt at this node's own primary
 // needs none, unless it follows a command that has one.
-void Router::NameOnce(Routed& routed, bool is_local, const Turn& turn) {
-  const bool needs_none = is_local && routed.retries == 0;
-  if (needs_none && pipelines_.empty()) return;
+bool Router::NameOnce(Routed& routed, Peer primary, const Turn& turn) {
+  const bool needs_none = primary == kSelf && routed.retries == 0;
+  if (needs_none && pipelines_.empty()) return true;
   const Job& job = routed.job;
   if (job.connection == 0) {
     if (!needs_none) routed.once.sent = parts_.clock.Name(turn.now_ms);
-    return;
+    return true;
   }
   const uint64_t hash = (Hash64(job.commands->keys.front(), 0) + 2 * job.connection) | 1;
-  if (needs_none && !pipelines_.contains(hash)) return;
+  if (needs_none && !pipelines_.contains(hash)) return true;
   Pipeline& pipeline = pipelines_[hash];
+  const std::pair path(primary, turn.view->FirstHopTo(primary));
+  // A session knows only the way that its commands took first, and not that of a retry.
+  if (pipeline.jobs > 0 && pipeline.path != path && parts_.settings.rules.keep_order) return false;
   if (pipeline.jobs++ == 0) pipeline.sent = parts_.clock.Name(turn.now_ms);
+  pipeline.path = path;
   routed.once.sent = pipeline.sent;
   routed.pipeline = hash;
+  return true;
 }
 
 void Router::LeavePipeline(Routed& routed) {

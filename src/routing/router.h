@@ -25,6 +25,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "loop/job_ids.h"
@@ -99,11 +100,13 @@ class Router {
   struct Pipeline {
     uint64_t sent = 0;  // see Once
     uint32_t jobs = 0;
+    std::pair<Peer, Peer> path;  // the primary that they were sent to, and the first hop
   };
 
   Routed& AddForPeer(Job&& job, const Forward& forward);
   void Route(Routed& routed, const Turn& turn);
-  void NameOnce(Routed& routed, bool is_local, const Turn& turn);
+  // False: earlier commands of its pipeline are on another way, and it has to wait for them.
+  bool NameOnce(Routed& routed, Peer primary, const Turn& turn);
   void LeavePipeline(Routed& routed);
   void RunHere(Routed& routed, const Turn& turn);
   void SendTo(Peer peer, Routed& routed, const Turn& turn);

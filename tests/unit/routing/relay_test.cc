@@ -14,9 +14,9 @@ class RelayTest : public NodeFixture {
   void SetUp() override { Start(3); }
   // Every node has a broken link, and this node's to peer 1 is bridged by peer 2.
   std::string BreakLinksAndFindKeyOfPeerOne() {
-    shared_->cluster().SetCuts({{kSelf, 1, 2}, {2, kSelf}});
     std::string key = "k";
     while (node_->RouteOf(key) != 1) key += "k";
+    shared_->cluster().SetCuts({{kSelf, 1, 2}, {2, kSelf}});
     return key;
   }
   Relayed<Forward> IncrFor(Peer to) {
