@@ -135,7 +135,9 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
         {link, result.after,
          Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});
   };
-  if (!turn.view->IsMember(from) && !HasJustLeft(from, turn)) {
+  // A node that has just started may have a wrong clock, and would take keys for expired.
+  const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
+  if (lacks_time || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
     answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
     return parts_.timings.Probe(from, turn);
   }

@@ -40,7 +40,7 @@ endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them.
 kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
-  --also 2296 2584 3014 3736 4184 4960 5960 6733 9728 9929 11472 11766 13503 18919)
+  --also 2296 2584 3014 3736 4184 4960 5960 6733 9462 9728 9929 11472 11766 13503 18919)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
