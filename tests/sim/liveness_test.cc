@@ -1,6 +1,6 @@
 // Faults that last, at a server's default timings. While any two running nodes are linked directly
 // or through a third, every client is served again within two seconds. Five seconds after the last
-// fault all replicas agree, though nobody reads and no periodic comparison runs.
+// fault all replicas agree, also on keys that nobody reads, without a periodic comparison.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
