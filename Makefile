@@ -70,10 +70,10 @@ package: deps-build-package  ## Write build/kindred.deb, a package for this Debi
 	$(configure)
 	$(build) --target deb
 
-bench: deps-build-test  ## Compare speed with Redis (BENCH="--write docs/performance.md" keeps the table)
+bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/performance.md" keeps the table)
 	$(configure_tests)
 	$(build) --target kindred kindred_load plain_store
-	tests/bench/compare.py $(BENCH)
+	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)
 
 asan tsan: deps-build-package-test
 	cmake --preset $@

@@ -1,15 +1,19 @@
 #!/usr/bin/python3
 """`make bench`: Kindred beside Redis, on this machine, in turn. docs/performance.md says more.
+PEER in the environment names another Redis or Valkey server than `redis-server`. KVROCKS names a
+Kvrocks server, and adds the rows that compare with it.
 
-In each round every group of servers is started anew and filled when its first row comes. Row by row,
-Kindred and its peer take turns of a second or so. The table holds the medians of the rounds.
+In each round every group of servers is started anew and filled when its first row comes; those with
+much data are filled once for all rounds. Row by row (rows.py), Kindred and its peer take turns of a
+second or so. The table holds the medians of the rounds. A row with an error reply is shown as
+failed, and the exit status is then 1.
 """
 
 import argparse
 import contextlib
-import dataclasses
 import os
 import pathlib
+import shutil
 import signal
 import sys
 
@@ -17,122 +21,102 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import load  # noqa: E402  (the path has to be set first)
 import report  # noqa: E402
+import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
-from load import Work  # noqa: E402
 from servers import kindred  # noqa: E402
 
-PIPELINES = (1, 16)
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
 KEYS = 100_000
 LARGE_KEYS = 5_000_000
-QUICK = {"rounds": 1, "seconds": 0.4, "keys": 3000}
-
-
-@dataclasses.dataclass(frozen=True)
-class Row:
-    """A line of the table: one kind of work on Kindred, beside its peer's."""
-    name: str
-    ours: str
-    work: Work
-    peer: str
-    peer_work: Work
-    target: float = None  # Kindred's rate / the peer's
-    p99_target_ms: float = None  # of Kindred, at half of its maximal load
-    memory_target: float = None  # Kindred's peak / the peer's, at most
-
-
-def _rows():
-    """In the order in which each server is measured, too."""
-    for pipeline, target in zip(PIPELINES, (0.7, 0.4)):
-        get = Work("get", pipeline)
-        yield Row("one node, GET in memory", "kindred_one", get, "redis_memory", get, target)
-    for pipeline, target in zip(PIPELINES, (0.7, 0.3)):
-        put = Work("set", pipeline)
-        yield Row("one node, synced SET", "kindred_one", put, "redis_always", put, target)
-    for pipeline in PIPELINES:
-        get = Work("get", pipeline)
-        yield Row("three nodes, GET", "kindred_three", get, "redis_cluster", get, 1.0, 10.0)
-    for pipeline in PIPELINES:
-        yield Row("three nodes, SET; the cluster's with WAIT 1",
-                  "kindred_three", Work("set", pipeline, "kindred_load"),
-                  "redis_cluster", Work("set-wait", pipeline, "kindred_load"), 1.0, 10.0)
-    for pipeline in PIPELINES:
-        put = Work("set", pipeline, "kindred_load")
-        yield Row("three nodes, SET; the cluster's without WAIT",
-                  "kindred_three", put, "redis_cluster", put)
-    for pipeline in PIPELINES:
-        get = Work("get", pipeline)
-        yield Row("three nodes, GET with read-quorum 1", "kindred_three_read_one", get,
-                  "redis_cluster", get)
-
-
-def _large_rows():
-    """Many keys: in memory, as Redis has them, and in a tenth of it, beside RocksDB by itself."""
-    for pipeline, target in zip(PIPELINES, (0.8, 0.6)):
-        get = Work("get", pipeline)
-        yield Row("many keys, GET", "kindred_one", get, "redis_always", get, target,
-                  memory_target=1.0)
-    put = Work("set", 16)
-    yield Row("many keys, synced SET", "kindred_one", put, "redis_always", put, 0.8,
-              memory_target=1.0)
-    for command in ("get", "set"):
-        for pipeline in PIPELINES:
-            work = Work(command, pipeline, "kindred_load")
-            yield Row(f"ten times the cache, {command.upper()}", "kindred_little", work,
-                      "plain_store", work, 0.8)
+QUICK = {"rounds": 1, "seconds": 0.2, "turns": 2, "keys": 3000}
 
 
 def compared(rows):
-    """Lists of (server, work) that are to be compared, nothing twice."""
-    measured = set()
+    """Lists of (server, work) that take turns, nothing twice. Rows that follow one another and
+    have their peer's work in common are in one list, so that all of them take turns with it."""
+    steps, measured = [], set()
     for row in rows:
-        cells = [cell for cell in ((row.ours, row.work), (row.peer, row.peer_work))
-                 if cell not in measured]
+        pair = ((row.ours, row.work), (row.peer, row.peer_work))
+        cells = [cell for cell in pair if cell not in measured]
         measured.update(cells)
-        if cells:
-            yield cells
+        if steps and pair[1] in steps[-1]:
+            steps[-1] += cells
+        elif cells:
+            steps.append(cells)
+    return steps
 
 
-def take_turns(cells, run):
-    """The medians of the figures that run(cell) returns, in the order A B B A A B B A."""
+def take_turns(cells, run, failures, turns=TURNS):
+    """Calls run(cell, its last rate or None) in the order A B B A A B B A, and returns the medians
+    of the figures by cell. A cell that fails is put into `failures`, and is not run again."""
     figures = {cell: [] for cell in cells}
-    for turn in range(TURNS):
+    for turn in range(turns):
         for cell in cells[::-1] if turn % 2 else cells:
-            figures[cell].append(run(cell))
-    return [report.medians(figures[cell]) for cell in cells]
+            if cell not in failures:
+                with _noting_failure(cell, failures):
+                    figures[cell].append(run(cell, figures[cell][-1].rate if turn else None))
+    return {cell: report.medians(figures[cell]) for cell in cells if cell not in failures}
 
 
-def measure(rows, options, results):
-    """One round. A group of servers is there from its first load to its last, so that the others do not
-    share the machine with more than they are compared with."""
-    steps = list(compared(rows))
+def passes(rows, rounds):
+    """(rows with the same data, how many rounds they are measured on the same servers)."""
+    for data in dict.fromkeys(row.work.data for row in rows):
+        same = [row for row in rows if row.work.data == data]
+        yield from [(same, rounds)] if data.filled_once else [(same, 1)] * rounds
+
+
+def measure(rows, rounds, options, results):
+    """One pass. A group of servers is there from its first load to its last, so that the others do
+    not share the machine with more than they are compared with."""
+    data = rows[0].work.data
+    steps = compared(rows)
     last_step = {server: cells for cells in steps for server, _ in cells}
     groups = {}
     with kindred.temporary_directory() as folder, _logs_when_it_fails(folder):
         for cells in steps:
-            for server, _ in cells:
-                if server not in groups:
-                    groups[server] = _start(server, folder, options.keys)
-            fulls = take_turns(cells, lambda cell: load.full_load(
-                groups[cell[0]], cell[1], options.keys, options.seconds / TURNS))
-            for (server, work), full in zip(cells, fulls):
-                group = groups[server]
-                paced = load.paced_load(group, work, options.keys, options.seconds, full.rate / 2)
-                results.add(server, work, full, paced,
-                            load.command_lines(group, work, options.keys))
-                print(f"  {server}, {work.command}, pipeline {work.pipeline}: {full.rate:,.0f}/s, "
-                      f"p99 {paced.p99_ms:.2f} ms at half of it", file=sys.stderr, flush=True)
-            for server in [server for server, _ in cells if last_step[server] is cells]:
-                results.add_group(server, groups[server].end(), groups[server].command_line)
+            for server in dict.fromkeys(server for server, _ in cells if server not in groups):
+                groups[server] = _start(server, folder, data)
+            for _ in range(rounds):
+                _measure_step(cells, groups, options, results)
+            for server in [server for server in groups if last_step[server] is cells]:
+                results.add_group(server, data, groups[server].end(), groups[server].command_line)
 
 
-def _start(server, folder, keys):
+def _measure_step(cells, groups, options, results):
+    def run(cell, rate):
+        return load.full_load(groups[cell[0]], cell[1], options.seconds / options.turns, rate)
+
+    for cell, full in take_turns(cells, run, results.failures, options.turns).items():
+        server, work = cell
+        with _noting_failure(cell, results.failures):
+            paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
+            results.add(server, work, full, paced, load.command_lines(groups[server], work))
+            half = f", p99 {paced.p99_ms:.2f} ms at half of it" if paced else ""
+            _tell(f"  {server}, {work.command}, pipeline {work.pipeline}: {full.rate:,.0f}/s{half}")
+
+
+def _start(server, folder, data):
     folder = os.path.join(folder, server)
     os.mkdir(folder)
     start, _ = servers.SERVERS[server]
-    group = start(folder, keys)
-    load.fill(group, keys)
+    group = start(folder, data.keys)
+    load.fill(group, data)
+    if data.filled_once:
+        load.settle(group)
     return group
+
+
+def _tell(text):
+    print(text, file=sys.stderr, flush=True)
+
+
+@contextlib.contextmanager
+def _noting_failure(cell, failures):
+    try:
+        yield
+    except load.LoadError as error:
+        failures[cell] = str(error)
+        _tell(f"  FAILED: {error}")
 
 
 @contextlib.contextmanager
@@ -161,6 +145,7 @@ def parse_options():
                         help="put the table between the marks of this file")
     parser.add_argument("--quick", action="store_true",
                         help="one short round that only shows that everything works")
+    parser.set_defaults(turns=TURNS)
     options = parser.parse_args()
     options.marks = report.LARGE_MARKS if options.large else report.MARKS
     options.keys = options.keys or (LARGE_KEYS if options.large else KEYS)
@@ -173,33 +158,50 @@ def parse_options():
     return options
 
 
+def chosen_rows(options):
+    for name, path in (("PEER", servers.PEER), ("KVROCKS", servers.KVROCKS)):
+        if path and shutil.which(path) is None:
+            sys.exit(f"{name}: there is no executable {path}")
+    if options.large:
+        rows = all_rows.large(options.keys)
+    else:
+        wait = "waitaof" if servers.peer_has_waitaof() else "wait"
+        rows = all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS))
+    rows = [row for row in rows if options.only in row.name]
+    if not rows:
+        sys.exit(f"no row has '{options.only}' in its name")
+    return rows
+
+
 def main():
     # A SIGTERM, too, must end the servers that were started here; Ctrl-C does so anyway.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     options = parse_options()
-    all_rows = _large_rows() if options.large else _rows()
-    rows = [row for row in all_rows if options.only in row.name]
-    if not rows:
-        sys.exit(f"no row has '{options.only}' in its name")
+    rows = chosen_rows(options)
     for path in (kindred.BINARY, load.GENERATOR, servers.PLAIN_STORE):
         if not os.access(path, os.X_OK):
             sys.exit(f"there is no executable {path}; `make bench` builds it")
     results = report.Results()
     machine = report.machine()
     try:
-        for number in range(options.rounds):
-            print(f"round {number + 1} of {options.rounds}", file=sys.stderr, flush=True)
-            measure(rows, options, results)
+        planned = list(passes(rows, options.rounds))
+        for number, (same, rounds) in enumerate(planned, 1):
+            data = same[0].work.data
+            _tell(f"pass {number} of {len(planned)}: {data.keys:,} keys, {data.value_bytes:,} B")
+            measure(same, rounds, options, results)
     except (AssertionError, load.LoadError) as error:
         sys.exit(f"error: {error}")
     except KeyboardInterrupt:
         sys.exit("interrupted")
     text = report.markdown(rows, results, options, machine)
     print(text)
-    if options.quick:
-        print("Everything was answered and measured. The figures of so short a run mean nothing.")
     if options.write:
         report.write(options.write, text, options.marks)
+    failed = [row.name for row in rows if results.failure(row)]
+    if failed:
+        sys.exit("\n  ".join(["error: these rows have failed:", *failed]))
+    if options.quick:
+        print("Everything was answered and measured. The figures of so short a run mean nothing.")
 
 
 if __name__ == "__main__":

@@ -17,7 +17,6 @@ namespace kindred {
 namespace {
 
 constexpr int kKeyDigits = 12;  // as redis-benchmark's __rand_int__
-constexpr int kMixedPeriod = 10;
 
 // Replies are not built as objects: all that counts is whether one is an error, nil or a number.
 LoadFaults* FaultsOf(const redisReadTask* task) { return static_cast<LoadFaults*>(task->privdata); }
@@ -35,7 +34,7 @@ void* OnString(const redisReadTask* task, char* text, size_t size) {
 
 void* OnArray(const redisReadTask*, int) { return kTaken; }
 
-// Of the commands sent only WAIT is answered with a number.
+// Of the commands sent only WAIT and WAITAOF are answered with numbers.
 void* OnInteger(const redisReadTask* task, long long value) {
   if (value < 1) ++FaultsOf(task)->unreplicated;
   return kTaken;
@@ -84,8 +83,10 @@ LoadConnection::LoadConnection(int port, const std::string& key_prefix, const Lo
       fd_(Connect(port)),
       reader_(redisReaderCreateWithFunctions(&reply_functions), redisReaderFree) {
   reader_->privdata = faults_;
-  const int turns = batch.command == LoadCommand::kMixed ? kMixedPeriod : 1;
+  const int turns = batch.command == LoadCommand::kMixed ? batch.set_every : 1;
   for (int turn = 0; turn < turns; ++turn) Make(key_prefix, turn * batch.pipeline);
+  // Otherwise all connections of a load at a rate would send their SETs in the same interval.
+  turn_ = random_() % made_.size();
 }
 
 // The batch whose first command is the connection's `begin`th.
@@ -93,16 +94,36 @@ void LoadConnection::Make(const std::string& key_prefix, int begin) {
   const std::string key = key_prefix + std::string(kKeyDigits, '0');
   const std::string value(static_cast<size_t>(batch_.value_bytes), 'x');
   Made& made = made_.emplace_back();
+  bool writes = false;
   for (int i = begin; i < begin + batch_.pipeline; ++i) {
     const bool get = batch_.command == LoadCommand::kGet ||
-                     (batch_.command == LoadCommand::kMixed && i % kMixedPeriod != 0);
+                     (batch_.command == LoadCommand::kMixed && i % batch_.set_every != 0);
+    writes |= !get;
     made.bytes += get ? "*2\r\n$3\r\nGET\r\n" : "*3\r\n$3\r\nSET\r\n";
     made.bytes += Bulk(key);
     made.digits.push_back(made.bytes.size() - 2 - kKeyDigits);
     if (!get) made.bytes += Bulk(value);
     if (!get && batch_.random_values) made.values.push_back(made.bytes.size() - 2 - value.size());
-    if (batch_.command == LoadCommand::kSetWait)
-      made.bytes += "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$1\r\n0\r\n";
+  }
+  if (!writes || batch_.wait == LoadWait::kNone) return;
+  // WAITAOF needs the WAIT before it. Each of them makes the master send one REPLCONF GETACK. A
+  // replica composes its answer before it syncs the writes that came with the GETACK, and does not
+  // report the sync until the next GETACK or its timer of one second. With WAITAOF alone all
+  // clients of a master soon wait for that timer. After a WAIT, the second GETACK finds it done.
+  made.bytes += "*3\r\n" + Bulk("WAIT") + Bulk("1") + Bulk("0");
+  ++made.waits;
+  if (batch_.wait == LoadWait::kWaitAof) {
+    made.bytes += "*4\r\n" + Bulk("WAITAOF") + Bulk("1") + Bulk("1") + Bulk("0");
+    ++made.waits;
+  }
+}
+
+// Eight bytes at a time, so that large values take little of the CPU that the servers need.
+void LoadConnection::Randomize(char* value) {
+  const size_t size = static_cast<size_t>(batch_.value_bytes);
+  for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
+    const uint64_t bits = random_();
+    std::memcpy(value + at, &bits, std::min(sizeof bits, size - at));
   }
 }
 
@@ -116,11 +137,8 @@ void LoadConnection::Send(const std::function<uint64_t()>& next_key) {
       made_[turn_].bytes[at + static_cast<size_t>(i)] = static_cast<char>('0' + key % 10);
     }
   }
-  for (const size_t at : made_[turn_].values) {
-    std::generate_n(&made_[turn_].bytes[at], batch_.value_bytes,
-                    [this] { return static_cast<char>(random_() >> 8); });
-  }
-  outstanding_ = batch_.pipeline * (batch_.command == LoadCommand::kSetWait ? 2 : 1);
+  for (const size_t at : made_[turn_].values) Randomize(&made_[turn_].bytes[at]);
+  outstanding_ = batch_.pipeline + made_[turn_].waits;
   written_ = 0;
   Write();
 }
@@ -153,8 +171,11 @@ int LoadConnection::OnReadable() {
     }
     if (reply == nullptr) return done;
     if (outstanding_-- == 0) throw std::runtime_error("a reply that nobody asked for");
-    // A SET is done with the reply to its WAIT, which is the second of each two.
-    if (batch_.command != LoadCommand::kSetWait || outstanding_ % 2 == 0) ++done;
+    if (made_[turn_].waits == 0) {
+      ++done;
+    } else if (idle()) {
+      done += batch_.pipeline;
+    }
   }
 }
 

@@ -16,12 +16,17 @@
 
 namespace kindred {
 
-enum class LoadCommand { kGet, kSet, kSetWait, kMixed };
+enum class LoadCommand { kGet, kSet, kMixed };
 
-// What a batch holds: `pipeline` times GET, SET, or SET followed by WAIT 1. Mixed: GETs, but every
-// tenth command of a connection is a SET.
+// What follows a batch that has a SET: nothing, WAIT 1 0, or that and WAITAOF 1 1 0.
+enum class LoadWait { kNone, kWait, kWaitAof };
+
+// What a batch holds: `pipeline` times GET or SET. Mixed: GETs, but one in `set_every` commands of
+// a connection is a SET.
 struct LoadBatch {
   LoadCommand command = LoadCommand::kGet;
+  LoadWait wait = LoadWait::kNone;
+  int set_every = 10;
   int pipeline = 1;
   int value_bytes = 100;
   bool random_values = false;  // that cannot be compressed
@@ -54,8 +59,8 @@ class LoadConnection {
   void Send(const std::function<uint64_t()>& next_key);
   void OnWritable();
 
-  // Takes what has come; returns how many commands of the batch are now done, a SET with its WAIT
-  // counted as one.
+  // Takes what has come; returns how many commands of the batch are now done. If the batch ends
+  // with a wait, they are all done when that is answered.
   int OnReadable();
 
  private:
@@ -63,15 +68,17 @@ class LoadConnection {
     std::string bytes;
     std::vector<size_t> digits;  // where in bytes each key's digits begin
     std::vector<size_t> values;  // and each value that is random
+    int waits = 0;               // commands after the GETs and SETs
   };
 
   void Make(const std::string& key_prefix, int begin);
+  void Randomize(char* value);
   void Write();
 
   const LoadBatch batch_;
   LoadFaults* const faults_;
   int fd_ = -1;
-  std::minstd_rand random_{std::random_device()()};
+  std::mt19937_64 random_{std::random_device()()};
   std::unique_ptr<redisReader, void (*)(redisReader*)> reader_;
   std::vector<Made> made_;  // batches that take turns
   size_t turn_ = 0;

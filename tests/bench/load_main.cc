@@ -1,4 +1,4 @@
-// `kindred_load --command set-wait --seconds 5 7001=key: 7002=key:` runs the load generator
+// `kindred_load --command set --seconds 5 7001=key: 7002=key:` runs the load generator
 // (load_generator.h) and prints what it has measured as one line of JSON. compare.py reads that.
 #include <cstdio>
 #include <exception>
@@ -33,17 +33,22 @@ void Print(const kindred::LoadPlan& plan, const kindred::LoadResult& result) {
 int main(int argc, char** argv) {
   kindred::LoadPlan plan;
   std::vector<std::string> targets;
-  CLI::App app("A load at a given rate, and SET with WAIT 1 after it");
+  CLI::App app("A load at a given rate, and SETs with a wait for a replica");
   app.add_option("targets", targets, "PORT, or PORT=PREFIX of its keys; connections take turns")
       ->required();
   const std::map<std::string, kindred::LoadCommand> commands = {
       {"get", kindred::LoadCommand::kGet},
       {"set", kindred::LoadCommand::kSet},
-      {"set-wait", kindred::LoadCommand::kSetWait},
       {"mixed", kindred::LoadCommand::kMixed}};
-  app.add_option("--command", plan.batch.command,
-                 "get, set, set-wait: WAIT 1 after each SET, or mixed: GETs and every tenth a SET")
+  app.add_option("--command", plan.batch.command, "get, set, or mixed: see --set-every")
       ->transform(CLI::CheckedTransformer(commands));
+  app.add_option("--set-every", plan.batch.set_every, "one in so many mixed commands is a SET")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  const std::map<std::string, kindred::LoadWait> waits = {{"wait", kindred::LoadWait::kWait},
+                                                          {"waitaof", kindred::LoadWait::kWaitAof}};
+  app.add_option("--wait", plan.batch.wait, "for a replica, after each pipeline that has a SET")
+      ->transform(CLI::CheckedTransformer(waits));
   app.add_option("--connections", plan.connections, "in all")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();

@@ -13,7 +13,7 @@ import tempfile
 import time
 
 import servers
-from load import CONNECTIONS, VALUE_BYTES, Figures
+from load import CONNECTIONS, VALUE_BYTES, Data, Figures
 
 # Around the table in the document.
 MARKS = ("<!-- benchmark: begin -->", "<!-- benchmark: end -->")
@@ -27,33 +27,42 @@ class Results:
     def __init__(self):
         self._full = collections.defaultdict(list)  # (server, work) -> [Figures]
         self._paced = collections.defaultdict(list)
-        self._peak_mib = collections.defaultdict(list)  # server -> [MiB]
+        self._peak_mib = collections.defaultdict(list)  # (server, data) -> [MiB]
         self.commands = {}  # (server, work) -> command lines, server -> command line
+        self.failures = {}  # (server, work) -> the first error, whose first line says what it is
 
     def add(self, server, work, full, paced, command_lines):
+        """`paced` is None where there is no load at a given rate."""
         self._full[server, work].append(full)
-        self._paced[server, work].append(paced)
+        if paced:
+            self._paced[server, work].append(paced)
         self.commands[server, work] = command_lines
 
-    def add_group(self, server, peak_mib, command_line):
-        self._peak_mib[server].append(peak_mib)
+    def add_group(self, server, data, peak_mib, command_line):
+        self._peak_mib[server, data].append(peak_mib)
         self.commands[server] = command_line
 
     def full(self, server, work):
         return medians(self._full[server, work])
 
     def paced(self, server, work):
-        return medians(self._paced[server, work])
+        rounds = self._paced[server, work]
+        return medians(rounds) if rounds else None
 
     def rates(self, server, work):
         """Of each round."""
         return [figures.rate for figures in self._full[server, work]]
 
-    def peak_mib(self, server):
-        return statistics.median(self._peak_mib[server])
+    def peak_mib(self, server, data):
+        return statistics.median(self._peak_mib[server, data])
 
-    def servers(self):
+    def groups(self):
+        """Each (server, data) that was started."""
         return list(self._peak_mib)
+
+    def failure(self, row):
+        return (self.failures.get((row.ours, row.work))
+                or self.failures.get((row.peer, row.peer_work)))
 
 
 def medians(figures):
@@ -70,14 +79,16 @@ HEAD = ("what is measured", "peer", "pipeline", "Kindred, op/s", "peer, op/s", "
 
 
 def markdown(rows, results, options, machine):
-    lines = [_heading(options), "", *_table(HEAD, [_cells(row, results) for row in rows]), "",
+    usual = Data(options.keys)
+    lines = [_heading(options), "",
+             *_table(HEAD, [_cells(row, results, usual) for row in rows]), "",
              *_table(("servers", "peak memory of all their processes, MiB"),
-                     [(servers.SERVERS[name][1], _memory(name, rows, results))
-                      for name in results.servers()]),
+                     [(_with_data(servers.SERVERS[name][1], data, usual),
+                       _memory(name, data, rows, results)) for name, data in results.groups()]),
              "", *(f"- {what}: {value}" for what, value in machine.items()), "",
-             "The servers, and the loads at pipeline 1 (redis-benchmark: one process for each "
-             "server that clients connect to):", "", "```",
-             *dict.fromkeys(results.commands[name] for name in results.servers()),
+             "The servers, and the loads at their shortest pipeline (redis-benchmark: one process "
+             "for each server that clients connect to):", "", "```",
+             *dict.fromkeys(results.commands[name] for name, _ in results.groups()),
              *_loads(rows, results), "```"]
     return "\n".join(lines)
 
@@ -90,29 +101,47 @@ def _heading(options):
             f"{CONNECTIONS} connections, {VALUE_BYTES}-byte values, {options.keys:,} keys.")
 
 
-def _cells(row, results):
+def _with_data(name, data, usual):
+    """The heading says what the usual data is."""
+    return name if data.keys == usual.keys else f"{name} ({data.keys:,} keys)"
+
+
+def _cells(row, results, usual):
+    peer = servers.SERVERS[row.peer][1]
+    if row.peer == row.ours:
+        peer = f"the same nodes, {row.peer_work.command}"
+    names = (_with_data(row.name, row.work.data, usual), peer, str(row.work.pipeline))
+    failure = results.failure(row)
+    if failure is None:
+        return (*names, *_figures(row, results))
+    what = failure.splitlines()[0].replace("|", "/")
+    cells = (*names, "-", "-", f"**failed**: {what}", _verdict(row.target, 0))
+    return (*cells, *["-"] * (len(HEAD) - len(cells)))
+
+
+def _figures(row, results):
     ours, peer = results.full(row.ours, row.work), results.full(row.peer, row.peer_work)
     ours_half = results.paced(row.ours, row.work)
     peer_half = results.paced(row.peer, row.peer_work)
     ratios = [a / b for a, b in zip(results.rates(row.ours, row.work),
                                     results.rates(row.peer, row.peer_work))]
     ratio = statistics.median(ratios)  # the two of a round were measured in turns
-    return (row.name, servers.SERVERS[row.peer][1], str(row.work.pipeline),
-            f"{ours.rate:,.0f}", f"{peer.rate:,.0f}",
+    return (f"{ours.rate:,.0f}", f"{peer.rate:,.0f}",
             f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})",
             _verdict(row.target, ratio),
-            f"{ours.p50_ms:.2f} / {ours.p99_ms:.2f}", f"{peer.p50_ms:.2f} / {peer.p99_ms:.2f}",
+            f"{ours.p50_ms:.2f} / {ours.p99_ms:.2f}{_p99_verdict(row, ours, peer)}",
+            f"{peer.p50_ms:.2f} / {peer.p99_ms:.2f}",
             _half(row.p99_target_ms, ours, ours_half), _half(None, peer, peer_half),
             f"{ours.cpu_s_per_million:.1f}", f"{peer.cpu_s_per_million:.1f}")
 
 
-def _memory(server, rows, results):
+def _memory(server, data, rows, results):
     """The peak, and what it is of the peer's where that has a target."""
-    text = f"{results.peak_mib(server):,.0f}"
+    text = f"{results.peak_mib(server, data):,.0f}"
     row = next((row for row in rows if row.ours == server and row.memory_target), None)
-    if row is None:
+    if row is None or results.failure(row):
         return text
-    ratio = results.peak_mib(server) / results.peak_mib(row.peer)
+    ratio = results.peak_mib(server, data) / results.peak_mib(row.peer, data)
     verdict = "met" if ratio <= row.memory_target else "missed"
     return (f"{text}: {ratio:.2f} of {servers.SERVERS[row.peer][1]} "
             f"(at most {row.memory_target:g}: {verdict})")
@@ -122,8 +151,16 @@ def _verdict(target, ratio):
     return "-" if target is None else f"{target:g}, {'met' if ratio >= target else 'missed'}"
 
 
+def _p99_verdict(row, ours, peer):
+    if not row.p99_no_higher:
+        return ""
+    return f" (no higher than the peer's: {'met' if ours.p99_ms <= peer.p99_ms else 'missed'})"
+
+
 def _half(p99_ms_max, full, paced):
     """The p99 under half of the load; says so when even that load was not kept up."""
+    if paced is None:
+        return "-"
     text = f"{paced.p99_ms:.2f}"
     if paced.rate < 0.95 * full.rate / 2:
         text += f" (held only {paced.rate:,.0f}/s)"
@@ -138,7 +175,10 @@ def _table(head, rows):
 
 def _loads(rows, results):
     """Each command line once."""
-    return dict.fromkeys(line for row in rows if row.work.pipeline == 1
+    firsts = {}
+    for row in rows:
+        firsts.setdefault(row.name, row)
+    return dict.fromkeys(line for row in firsts.values() if not results.failure(row)
                          for line in (*results.commands[row.ours, row.work],
                                       *results.commands[row.peer, row.peer_work]))
 
@@ -156,7 +196,8 @@ def machine():
                    f"{platform.system()} {platform.release()}",
         "disk": f"{_output('stat', '-f', '-c', '%T', folder)}, 4 KiB append + fdatasync "
                 f"{_sync_us(folder):.0f} us (median of {SYNCS})",
-        "peers": f"{_output('redis-server', '--version')}",
+        "peers": "; ".join(_output(peer, "--version")
+                           for peer in (servers.PEER, servers.KVROCKS) if peer),
         "Kindred": f"{_output(servers.kindred.BINARY, '--version')}, "
                    f"commit {_output('git', 'describe', '--always', '--dirty') or 'unknown'}",
     }

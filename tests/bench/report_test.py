@@ -7,25 +7,37 @@ import types
 sys.dont_write_bytecode = True
 import load  # noqa: E402
 import report  # noqa: E402
-from compare import Row, compared, take_turns  # noqa: E402
-from load import Figures, LoadError, Work  # noqa: E402
-from servers import kindred  # noqa: E402
+import rows as all_rows  # noqa: E402
+from compare import compared, passes, take_turns  # noqa: E402
+from load import Data, Figures, LoadError, Work  # noqa: E402
+from rows import Row  # noqa: E402
+from servers import SERVERS, kindred  # noqa: E402
 
-GET = Work("get", 1)
-PUT = Work("set", 1, "kindred_load")
-PUT_WAIT = Work("set-wait", 1, "kindred_load")
+DATA = Data(1000)
+GET = Work("get", 1, DATA)
+PUT = Work("set", 1, DATA, "kindred_load")
+PUT_WAIT = Work("set", 1, DATA, "kindred_load", "wait")
+ROWS = list(all_rows.usual(DATA.keys, "waitaof", kvrocks=True))
+THREE = types.SimpleNamespace(endpoints=[(port, "key:") for port in (7001, 7002, 7003)],
+                              prefixes=[(7001, "key:")])
 ROW = Row("three nodes, GET", "kindred_three", GET, "redis_cluster", GET, 1.0, 10.0)
 
 
-def table_line(ours, ours_half, peer, row=ROW):
+def named(text):
+    return next(row for row in ROWS if text in row.name)
+
+
+def table_line(ours, ours_half, peer, row=ROW, failure=None):
     """The line of a row, of rounds of (full, at half) figures."""
     results = report.Results()
+    if failure:
+        results.failures[row.ours, row.work] = failure
     for full, half in zip(ours, ours_half):
         results.add(row.ours, row.work, full, half, ["kindred_load"])
     for full in peer:
         results.add(row.peer, row.peer_work, full, Figures(full.rate / 2, 1, 2), ["kindred_load"])
     for server in (row.ours, row.peer):
-        results.add_group(server, 100, "server")
+        results.add_group(server, row.work.data, 100, "server")
     options = types.SimpleNamespace(rounds=len(ours), seconds=1, keys=1000)
     text = report.markdown([row], results, options, {"machine": "a test"})
     return next(line for line in text.splitlines() if line.startswith(f"| {row.name}"))
@@ -50,10 +62,10 @@ def test_memory_is_judged_by_the_peer_of_the_row(_):
     results = report.Results()
     for server, mib in (("kindred_one", 120), ("redis_always", 100)):
         results.add(server, GET, Figures(1, 1, 2), Figures(1, 1, 2), ["kindred_load"])
-        results.add_group(server, mib, "server")
+        results.add_group(server, DATA, mib, "server")
     options = types.SimpleNamespace(rounds=1, seconds=1, keys=1000)
     text = report.markdown([row], results, options, {})
-    assert "| 120: 1.20 of Redis, appendfsync always (at most 1: missed) |" in text, text
+    assert "| 120: 1.20 of one server, appendfsync always (at most 1: missed) |" in text, text
     assert "| 100 |" in text, text
 
 
@@ -73,13 +85,86 @@ def test_nothing_is_measured_twice(_):
 def test_both_sides_take_turns_and_the_median_counts(_):
     order = []
 
-    def run(cell):
+    def run(cell, _rate):
         order.append(cell)
         return Figures(rate=len(order), p50_ms=1, p99_ms=2)
 
-    first, second = take_turns(["A", "B"], run)
+    first, second = take_turns(["A", "B"], run, {}).values()
     assert "".join(order) == "ABBAABBA", order
     assert (first.rate, second.rate) == (4.5, 4.5), "what only grows with time favours nobody"
+
+
+def test_a_cell_that_fails_once_has_failed_and_the_others_go_on(_):
+    order, failures = [], {}
+
+    def run(cell, _rate):
+        order.append(cell)
+        if len(order) == 3:
+            raise LoadError("TRYAGAIN")
+        return Figures(1, 1, 2)
+
+    assert list(take_turns(["A", "B"], run, failures)) == ["A"]
+    assert ("".join(order), failures) == ("ABBAAA", {"B": "TRYAGAIN"}), order
+
+
+def test_a_failed_row_shows_its_error_and_no_figures(_):
+    line = table_line([Figures(2000, 1, 2)], [None], [Figures(1000, 1, 2)],
+                      failure="TRYAGAIN\nredis-benchmark")
+    assert "| - | - | **failed**: TRYAGAIN | 1, missed |" in line, line
+    assert line.count("|") == len(report.HEAD) + 1, line
+
+
+def test_scripts_take_turns_with_the_commands_that_they_are_compared_with(_):
+    (step,) = compared([row for row in ROWS if "hot keys and scripts" in row.name])
+    assert len(step) == 6, step
+
+
+def test_a_script_is_sent_to_one_node_and_has_no_half_load(_):
+    row = named("two keys of one slot")
+    (command,) = load.command_lines(THREE, row.work)
+    assert " -c 50 " in command and command.endswith(" 2 {q}a {q}b"), command
+    line = table_line([Figures(600, 1, 2)], [None], [Figures(1000, 1, 2)], row)
+    assert "| the same nodes, INCR of one key |" in line and "| 0.5, met |" in line, line
+    assert "| 1.00 / 2.00 | - |" in line, line
+
+
+def test_pipelined_sets_are_judged_by_the_p99_of_the_peer_too(_):
+    row = next(row for row in ROWS if row.p99_no_higher)
+    line = table_line([Figures(2000, 1, 3)], [Figures(1000, 1, 2)], [Figures(1000, 1, 2)], row)
+    assert "| 1.00 / 3.00 (no higher than the peer's: missed) |" in line, line
+
+
+def test_absent_keys_have_a_prefix_of_their_own_and_a_huge_range(_):
+    for command in load.command_lines(THREE, named("absent keys, GET on three").work):
+        assert "key:new:" in command and " 2000000000 " in command, command
+
+
+def test_only_the_peer_waits_after_large_values(_):
+    row = named("10 kB")
+    ours, peer = (load.command_lines(THREE, work)[0] for work in (row.work, row.peer_work))
+    assert "--set-every 5" in ours and "--value-bytes 10000 --random-values" in ours, ours
+    assert peer.replace(" --wait waitaof", "") == ours != peer, peer
+
+
+def test_much_data_is_filled_once_for_all_rounds(_):
+    assert [(same[0].work.data.keys, rounds) for same, rounds in passes(ROWS, 2)] == [
+        (1000, 1), (1000, 1), (100, 2), (2_000_000, 2), (3_000_000, 2)]
+
+
+def test_a_quick_run_has_all_rows_with_few_keys(_):
+    quick = list(all_rows.usual(DATA.keys, "waitaof", quick=True, kvrocks=True))
+    assert [row.name for row in quick] == [row.name for row in ROWS]
+    assert max(row.work.data.keys for row in quick) == DATA.keys
+
+
+def test_kvrocks_is_not_needed_unless_it_is_named(_):
+    assert all(row.peer != "kvrocks" for row in all_rows.usual(DATA.keys, "wait"))
+
+
+def test_both_sides_of_a_row_are_known_servers_with_the_same_data(_):
+    for row in (*ROWS, *all_rows.large(DATA.keys)):
+        assert row.ours in SERVERS and row.peer in SERVERS, row
+        assert row.work.data == row.peer_work.data, row
 
 
 def test_only_what_is_between_the_marks_is_replaced(directory):

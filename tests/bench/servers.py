@@ -1,4 +1,4 @@
-"""The servers that are compared: Redis in three forms, Kindred in four, and RocksDB by itself.
+"""The servers that are compared: Kindred, Redis or Valkey, Kvrocks, and RocksDB by itself.
 
 Each of SERVERS is a function (folder, keys) -> Group: it starts real processes on free loopback
 ports with their data below that folder, and returns when they are ready. There will be so many
@@ -6,8 +6,11 @@ keys. The processes end with the `with kindred.temporary_directory()` around the
 is left.
 """
 
+import ctypes
 import os
 import pathlib
+import re
+import socket
 import subprocess
 import sys
 
@@ -16,13 +19,19 @@ import kindred  # noqa: E402  (the path has to be set first)
 from load import KEY_BYTES, VALUE_BYTES  # noqa: E402
 
 MASTERS = 3
-CLUSTER_NODES = 6
+REPLICAS = 2  # of each master: as many copies as Kindred keeps
+CLUSTER_NODES = MASTERS * (1 + REPLICAS)
+# The path of a Redis or Valkey server.
+PEER = os.environ.get("PEER") or "redis-server"
+KVROCKS = os.environ.get("KVROCKS")  # the path of a Kvrocks server, if there is one
 START_SECONDS = 60.0
 PLAIN_STORE = os.environ.get("KINDRED_PLAIN_STORE",
                              os.path.join(os.getcwd(), "build", "tests", "bench", "plain_store"))
 # Where there is more data than memory.
 DATA_PER_CACHE = 10
 CACHE_BYTES_MIN = 56_000_000  # or memtables would be tiny
+COLD_CACHE_MIB = 64
+SYS_PIDFD_GETFD = 438
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 
 
@@ -71,21 +80,33 @@ class Group:
         return kib / 1024
 
 
+class Peer(kindred.RedisServer):
+    def command(self, *more):
+        return [PEER, *super().command(*more)[1:]]
+
+
+def peer_has_waitaof():
+    with kindred.temporary_directory() as folder:
+        (server,) = redis_memory(folder, 0).servers
+        with server.client() as client:
+            return client("command", "info", "waitaof") != [None]
+
+
 def redis_memory(folder, _keys):
-    server = kindred.RedisServer(os.path.join(folder, "redis"), kindred.free_port(),
-                                 "--appendonly", "no")
+    server = Peer(os.path.join(folder, "redis"), kindred.free_port(),
+                  "--appendonly", "no")
     return Group([server.start().wait_ready(START_SECONDS)])
 
 
 def redis_always(folder, _keys):
-    server = kindred.RedisServer(os.path.join(folder, "redis"), kindred.free_port(),
-                                 "--appendonly", "yes", "--appendfsync", "always")
+    server = Peer(os.path.join(folder, "redis"), kindred.free_port(),
+                  "--appendonly", "yes", "--appendfsync", "always")
     return Group([server.start().wait_ready(START_SECONDS)])
 
 
 def redis_cluster(folder, _keys):
     first = kindred.free_port(CLUSTER_NODES)
-    servers = [kindred.RedisServer(
+    servers = [Peer(
         os.path.join(folder, f"redis-{port}"), port, "--appendonly", "yes", "--appendfsync",
         "always", "--cluster-enabled", "yes", "--cluster-port", port + 100,
         "--repl-diskless-sync-delay", "0")
@@ -96,7 +117,7 @@ def redis_cluster(folder, _keys):
         server.wait_ready(START_SECONDS)
     made = subprocess.run(
         ["redis-cli", "--cluster", "create", *(f"127.0.0.1:{server.port}" for server in servers),
-         "--cluster-replicas", "1", "--cluster-yes"],
+         "--cluster-replicas", str(REPLICAS), "--cluster-yes"],
         capture_output=True, text=True, timeout=START_SECONDS * kindred.SLOWNESS, check=False)
     if made.returncode != 0:
         raise AssertionError(f"redis-cli --cluster create: {made.stdout}{made.stderr}")
@@ -104,16 +125,44 @@ def redis_cluster(folder, _keys):
         kindred.wait_until(lambda s=server: _is_settled(s), START_SECONDS,
                            f"port {server.port} has its place in the Redis Cluster")
     endpoints = [(port, f"key:{{{tag}}}:") for port, tag in _hash_tags(servers).items()]
-    return Group(servers, endpoints)
+    group = Group(servers, endpoints)
+    try:
+        if sum(_acknowledge_without_delay(server) for server in servers):
+            group.command_line += "  # and TCP_NODELAY on the replicas' links, set from outside"
+    except OSError as error:
+        group.command_line += f"  # TCP_NODELAY on the replicas' links is unchecked: {error}"
+    return group
+
+
+def _acknowledge_without_delay(server):
+    """Sets TCP_NODELAY on a replica's connection to its master. Returns whether it was missing.
+
+    Valkey 9.1 leaves Nagle's algorithm on there, and has no setting for it. When all clients of a
+    master wait, the master sends nothing, and the kernel holds back the replica's acknowledgement
+    for the 40 ms of a delayed ACK. That would be the peer's p99, and would flatter Kindred."""
+    with server.client() as client:
+        link = re.search(rb" fd=(\d+)", client("client", "list", "type", "master"))
+    if link is None:
+        return False
+    process = os.pidfd_open(server.pid)
+    copy = ctypes.CDLL(None, use_errno=True).syscall(SYS_PIDFD_GETFD, process, int(link[1]), 0)
+    os.close(process)
+    if copy < 0:
+        raise OSError(f"pidfd_getfd: {os.strerror(ctypes.get_errno())}")
+    with socket.socket(fileno=copy) as connection:
+        missing = not connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return missing
 
 
 def _is_settled(server):
-    """The cluster is complete, and this master has a replica or this replica its master's data."""
+    """The cluster is complete, and this master has its replicas or this replica has the data."""
     with server.client() as client:
         complete = b"cluster_state:ok" in client("cluster", "info")
     replication = kindred.info(server, "replication")
     if replication["role"] == "master":
-        return complete and "state=online" in replication.get("slave0", "")
+        return complete and all("state=online" in replication.get(f"slave{number}", "")
+                                for number in range(REPLICAS))
     return complete and replication.get("master_link_status") == "up"
 
 
@@ -158,6 +207,23 @@ def plain_store(folder, keys):
     return Group([server.start().wait_ready(START_SECONDS)])
 
 
+def kindred_cold(folder, keys):
+    return kindred_one(folder, keys, "--cache-bytes", COLD_CACHE_MIB << 20)
+
+
+class Kvrocks(kindred.Server):
+    def command(self, *more):
+        os.makedirs(self.directory, exist_ok=True)
+        return [KVROCKS, "--port", str(self.port), "--bind", "127.0.0.1", "--dir", self.directory,
+                "--log-dir", "stdout", *self.options, *more]
+
+
+def kvrocks(folder, _keys):
+    server = Kvrocks(os.path.join(folder, "kvrocks"), kindred.free_port(),
+                     "--workers", os.cpu_count() or 1, "--rocksdb.block_cache_size", COLD_CACHE_MIB)
+    return Group([server.start().wait_ready(START_SECONDS)])
+
+
 def kindred_three(folder, _keys, *arguments):
     # Each node has its share of the machine, as `kindred local` gives it.
     threads = max(1, (os.cpu_count() or 1) // 3)
@@ -168,14 +234,27 @@ def kindred_three_read_one(folder, keys):
     return kindred_three(folder, keys, "--read-quorum", "1")
 
 
+def kindred_three_atomic(folder, keys):
+    return kindred_three(folder, keys, "--atomic-multi-key", "yes")
+
+
+def kindred_three_not_atomic(folder, keys):
+    return kindred_three(folder, keys, "--atomic-multi-key", "no")
+
+
 # By name, with what the report calls them.
 SERVERS = {
-    "redis_memory": (redis_memory, "Redis without persistence"),
-    "redis_always": (redis_always, "Redis, appendfsync always"),
-    "redis_cluster": (redis_cluster, "Redis Cluster 3 + 3, appendfsync always"),
+    "redis_memory": (redis_memory, "one server without persistence"),
+    "redis_always": (redis_always, "one server, appendfsync always"),
+    "redis_cluster": (redis_cluster, "cluster of 3 + 6, appendfsync always"),
     "plain_store": (plain_store, "RocksDB by itself, cache of a tenth"),
+    "kvrocks": (kvrocks, "Kvrocks, 64 MB of cache"),
     "kindred_one": (kindred_one, "Kindred, one node"),
     "kindred_little": (kindred_little, "Kindred, one node, cache of a tenth"),
+    "kindred_cold": (kindred_cold, "Kindred, one node, 64 MB of cache"),
     "kindred_three": (kindred_three, "Kindred, three nodes"),
     "kindred_three_read_one": (kindred_three_read_one, "Kindred, three nodes, read-quorum 1"),
+    "kindred_three_atomic": (kindred_three_atomic, "Kindred, three nodes, atomic-multi-key yes"),
+    "kindred_three_not_atomic": (kindred_three_not_atomic,
+                                 "Kindred, three nodes, atomic-multi-key no"),
 }

@@ -1,0 +1,144 @@
+"""The rows of the benchmark's tables: what is compared with what, and the targets."""
+
+import dataclasses
+
+from load import Data, Work
+
+PIPELINES = (1, 16)
+STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
+COLD_KEYS = 3_000_000  # beside Kvrocks
+LARGE_VALUE_BYTES = 10_000
+KEYS_PER_LARGE_VALUE = 10  # so many times fewer keys have large values
+MULTI_KEYS = 10  # of an MSET or MGET
+
+RANDOM_KEY = "key:__rand_int__"
+RANDOM_COUNTER = "counter:__rand_int__"
+# No double quotes: redis-benchmark copies the command into its CSV without escaping them.
+INCREMENT_BOTH = "redis.call('incr', KEYS[1]) return redis.call('incr', KEYS[2])"
+ADD_JOB = ("local id = redis.call('incr', KEYS[1]) "
+           "redis.call('set', '{q}job:' .. id, ARGV[1]) return id")
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    """A line of the table: one kind of work on Kindred, beside its peer's, on the same data."""
+    name: str
+    ours: str
+    work: Work
+    peer: str
+    peer_work: Work
+    target: float = None  # Kindred's rate / the peer's
+    p99_target_ms: float = None  # of Kindred, at half of its maximal load
+    memory_target: float = None  # Kindred's peak / the peer's, at most
+    p99_no_higher: bool = False  # than the peer's, at full load
+
+
+def usual(keys, wait, quick=False, kvrocks=False):
+    """In the order in which each server is measured, too. `wait` is the peer's command that waits
+    for a replica. A quick run has the same few keys everywhere, so its rows share their servers."""
+    data = Data(keys)
+    yield from _one_node(data)
+    yield from _three_nodes(data, wait)
+    yield from _scripts(data)
+    yield from _multi_key(data)
+    yield _large_values(Data(max(1, keys // KEYS_PER_LARGE_VALUE), LARGE_VALUE_BYTES,
+                             random_values=True, filled_once=not quick), wait)
+    yield from _absent_keys(data if quick else Data(STORED_KEYS, filled_once=True))
+    if kvrocks:
+        yield from _cold_keys(data if quick else Data(COLD_KEYS, filled_once=True))
+
+
+def large(keys):
+    """Many keys: in memory, as Redis has them, and in a tenth of it, beside RocksDB by itself."""
+    data = Data(keys)
+    for pipeline, target in zip(PIPELINES, (0.8, 0.6)):
+        get = Work("get", pipeline, data)
+        yield Row("many keys, GET", "kindred_one", get, "redis_always", get, target,
+                  memory_target=1.0)
+    put = Work("set", 16, data)
+    yield Row("many keys, synced SET", "kindred_one", put, "redis_always", put, 0.8,
+              memory_target=1.0)
+    for command in ("get", "set"):
+        for pipeline in PIPELINES:
+            work = Work(command, pipeline, data, "kindred_load")
+            yield Row(f"ten times the cache, {command.upper()}", "kindred_little", work,
+                      "plain_store", work, 0.8)
+
+
+def _one_node(data):
+    for pipeline, target in zip(PIPELINES, (0.7, 0.4)):
+        get = Work("get", pipeline, data)
+        yield Row("one node, GET in memory", "kindred_one", get, "redis_memory", get, target)
+    for pipeline, target in zip(PIPELINES, (0.7, 0.3)):
+        put = Work("set", pipeline, data)
+        yield Row("one node, synced SET", "kindred_one", put, "redis_always", put, target)
+
+
+def _three_nodes(data, wait):
+    for pipeline, target in zip(PIPELINES, (1.2, 1.4)):
+        get = Work("get", pipeline, data)
+        yield Row("three nodes, GET", "kindred_three", get, "redis_cluster", get, target, 10.0)
+    for pipeline, target in zip(PIPELINES, (2.0, 1.0)):
+        put = Work("set", pipeline, data, "kindred_load")
+        yield Row(f"three nodes, SET; the cluster's with {wait.upper()}", "kindred_three", put,
+                  "redis_cluster", dataclasses.replace(put, wait=wait), target, 10.0,
+                  p99_no_higher=pipeline > 1)
+    for pipeline in PIPELINES:
+        put = Work("set", pipeline, data, "kindred_load")
+        yield Row("three nodes, SET; the cluster's without waiting",
+                  "kindred_three", put, "redis_cluster", put)
+    for pipeline in PIPELINES:
+        get = Work("get", pipeline, data)
+        yield Row("three nodes, GET with read-quorum 1", "kindred_three_read_one", get,
+                  "redis_cluster", get)
+
+
+def _scripts(data):
+    """Beside a plain command on the same three nodes. All clients connect to one of them."""
+    def work(name, *words):
+        return Work(name, 1, data, words=words)
+
+    def row(ours, peer, target=None):
+        return Row(f"hot keys and scripts, {ours.command}", "kindred_three", ours,
+                   "kindred_three", peer, target)
+
+    put = work("SET of a random key", "SET", RANDOM_KEY, data.value)
+    incr = work("INCR of one key", "INCR", "hot")
+    yield row(incr, put)
+    yield row(work("script over two keys of one slot",
+                   "EVAL", INCREMENT_BOTH, "2", "{q}a", "{q}b"), incr, 0.5)
+    yield row(work("script that sets an undeclared key",
+                   "EVAL", ADD_JOB, "1", "{q}id", data.value), incr, 0.3)
+    yield row(work("script over a hot and a random key",
+                   "EVAL", INCREMENT_BOTH, "2", "{q}hot", RANDOM_COUNTER), incr, 0.1)
+    yield row(work("script over two random keys",
+                   "EVAL", INCREMENT_BOTH, "2", RANDOM_COUNTER, RANDOM_COUNTER), put, 0.35)
+
+
+def _multi_key(data):
+    """What atomicity costs. An operation is a whole command."""
+    for command, each in (("MGET", (RANDOM_KEY,)), ("MSET", (RANDOM_KEY, data.value))):
+        work = Work(command, 1, data, words=(command, *each * MULTI_KEYS))
+        yield Row(f"atomic {command} of {MULTI_KEYS} random keys",
+                  "kindred_three_atomic", work, "kindred_three_not_atomic", work)
+
+
+def _large_values(data, wait):
+    mixed = Work("mixed", 1, data, "kindred_load")
+    return Row(f"10 kB values, four GETs to a SET, three nodes; the cluster's with {wait.upper()}",
+               "kindred_three", mixed, "redis_cluster", dataclasses.replace(mixed, wait=wait),
+               p99_target_ms=10.0)
+
+
+def _absent_keys(data):
+    # The SETs come after the GETs, which therefore see just the keys that were filled in.
+    get, put = (Work(command, 16, data, absent=True) for command in ("get", "set"))
+    yield Row("absent keys, GET on one node", "kindred_one", get, "redis_always", get, 0.7)
+    yield Row("absent keys, synced SET on one node", "kindred_one", put, "redis_always", put, 0.7)
+    yield Row("absent keys, GET on three nodes", "kindred_three", get, "redis_cluster", get, 0.7)
+
+
+def _cold_keys(data):
+    for pipeline in PIPELINES:
+        get = Work("get", pipeline, data)
+        yield Row("cold keys, GET with 64 MB of cache", "kindred_cold", get, "kvrocks", get, 0.9)
