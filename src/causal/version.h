@@ -20,6 +20,9 @@ inline constexpr bool IsKind(uint8_t number) { return number < 16; }
 
 inline constexpr uint64_t kNever = 0;
 
+// Version::written of a tombstone that a primary has made for a key that did not exist.
+inline constexpr uint64_t kNeverWritten = 1;
+
 struct Version {
   Dot dot;
   uint64_t expires_ms = kNever;  // absolute; kNever: it stays

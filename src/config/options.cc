@@ -228,6 +228,9 @@ constexpr std::array kRows = {
     Text("cluster-secret-file", "", kCluster,
          "A file with the secret that nodes prove to each other; without one, peers are accepted "
          "from this machine only."),
+    OptionRow{"atomic-multi-key", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
+              "MSET, MGET, DEL and the other commands that run key by key in a cluster run as one "
+              "transaction, up to 1000 keys. That is slower, and needs a majority for each key."},
     Integer("request-timeout-ms", "1000", {10, 600000}, kCluster, kRunTime,
             "A request that has not reached its quorum by then is answered -NOQUORUM."),
     OptionRow{"busy-reply-threshold", "lua-time-limit", OptionType::kInteger, "5000", 0,

@@ -26,56 +26,65 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 }  // namespace
 
-Computation::Computation(const CoordinatorParts& parts, std::shared_ptr<const Commands> commands,
-                         ScriptQueries* queries, const Turn& turn)
-    : parts_(parts),
-      commands_(std::move(commands)),
-      view_(parts.cluster.view()),
-      call_(parts.calls.Make(0, &lookups_, turn)) {
-  script_.scripts = &parts.scripts;
-  script_.queries = queries;
-  call_.topology = &view_->topology();
-  call_.script = &script_;
-  call_.events = parts.events.ListenTo(&events_);
+Computation::Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs,
+                         const GroupKeys& keys, const Turn& turn)
+    : parts_(parts), keys_(keys.all()), view_(parts.cluster.view()) {
+  for (const GroupJob& each : jobs) {
+    JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());
+    run.commands = each.job.commands;
+    run.script.scripts = &parts.scripts;
+    run.script.queries = each.needs->queries.get();
+    run.call = parts.calls.Make(0, &run.lookups, turn);
+    run.call.topology = &view_->topology();
+    run.call.script = &run.script;
+    run.call.events = parts.events.ListenTo(&run.events);
+  }
 }
 
 void Computation::Run(const CachedRecords& entries) {
-  Drafts drafts;
-  for (const CachedRecord* entry : entries) drafts.emplace_back(entry->record, call_.now_ms);
+  SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
+  for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
   RunOn(drafts);
 }
 
 void Computation::Run(const std::vector<Record>& records) {
-  Drafts drafts;
-  for (const Record& record : records) drafts.emplace_back(record, call_.now_ms);
+  SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
+  for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
   RunOn(drafts);
 }
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
                             const Turn& turn) {
-  running_ = parts_.slow_scripts.Begin(turn.now_ms, !commands_->keys.empty(), FcallOf(*commands_));
-  script_.stop = &running_->stop;
+  CHECK(runs_.size() == 1);
+  JobRun& only = *runs_.front();
+  running_ = parts_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
+  only.script.stop = &running_->stop;
   auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
   auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {
-    self->script_.stop = nullptr;
+    self->runs_.front()->script.stop = nullptr;
     self->running_.reset();
     then(later);
   };
   waits.UntilComputed(std::move(run), std::move(end), turn);
 }
 
-void Computation::RunOn(Drafts& drafts) {
-  const bool counts = RunCommands(*commands_, drafts, call_, false, &reply_);
-  was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
-  if (was_killed_ && (!counts || script_.queries != nullptr)) {
-    // The reply may rest on guesses, or on listings that the kill has cut short.
-    script_.wants = {};
-    script_.messages.clear();
-    reply_ = ErrorReply(kScriptKilled, commands_->protocol);
+// Those behind a job that wants more run all the same, so that all keys are missed at once.
+void Computation::RunOn(SharedDrafts& drafts) {
+  for (const auto& run : runs_) {
+    if (!drafts.Run(*run->commands, run->call, {}, &run->reply)) is_void_ = true;
   }
-  if (was_killed_) events_.clear();
-  if (was_killed_ || !counts) return;
-  for (Draft& draft : drafts) changes_.push_back(draft.TakeChange());
+  was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
+  if (!was_killed_) {
+    if (!is_void_) changes_ = drafts.TakeChanges();
+    return;
+  }
+  JobRun& killed = *runs_.front();
+  killed.events.clear();
+  if (!std::exchange(is_void_, false) && killed.script.queries == nullptr) return;
+  // The reply may rest on guesses, or on listings that the kill has cut short.
+  killed.script.wants = {};
+  killed.script.messages.clear();
+  killed.reply = ErrorReply(kScriptKilled, killed.commands->protocol);
 }
 
 bool Computation::writes() const {
@@ -83,9 +92,10 @@ bool Computation::writes() const {
       changes_, [](const Change& change) { return change.what != Change::What::kNone; });
 }
 
-JobResult Computation::End(uint64_t after, uint32_t loop, const Turn& turn) {
-  parts_.events.OnScriptEnded(script_, loop, turn.out);
-  return {Outcome::kDone, after, std::move(reply_), lookups_};
+JobResult Computation::End(size_t job, uint64_t after, const Turn& turn) {
+  JobRun& run = *runs_[job];
+  parts_.events.OnScriptEnded(run.script, turn.loop, turn.out);
+  return {Outcome::kDone, after, std::move(run.reply), run.lookups};
 }
 
 }  // namespace kindred

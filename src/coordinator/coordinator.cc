@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/hash.h"
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
+#include "coordinator/optimistic_run.h"
 #include "coordinator/script_requests.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -33,7 +35,17 @@ bool AddsData(const Commands& commands) {
 
 }  // namespace
 
-Coordinator::Coordinator(const CoordinatorParts& parts) : parts_(parts), pipelined_(parts_) {}
+Coordinator::Coordinator(const CoordinatorParts& parts)
+    : parts_(parts),
+      transactions_(
+          parts.settings.waiting_ops_max,
+          [this](std::vector<GroupJob> jobs, const Turn& turn) {
+            std::make_shared<OptimisticRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
+          }),
+      scripts_(parts.settings.waiting_ops_max,
+               [this](std::vector<GroupJob> jobs, const Turn& turn) {
+                 GroupRun::RunInOrder(parts_, transactions_, std::move(jobs), turn);
+               }) {}
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   const KeyRange keys = KeysOf(*request.row, request.args);
@@ -50,9 +62,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     return at_once;
   }
   const uint64_t id = parts_.ids.Next();
-  // On a node that is alone MSET, DEL and their like run as one, too.
-  const bool joined_as_one = row.join != Join::kOneKey && turn.view->is_alone() && keys.count > 1 &&
-                             keys.count <= StripeLocks::kKeysMax && !request.consistency->context;
+  const bool joined_as_one = row.join != Join::kOneKey && RunsAsOne(request, keys, *turn.view);
   if (row.join != Join::kOneKey && !joined_as_one) {
     const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
     std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, ReplyToClient(id),
@@ -67,15 +77,31 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
           ReplyToClient(id),
           {},
           request.connection};
-  if (many_slots) job.consistency.strict = true;  // what it reads it writes with a guard
+
   if (many_slots || joined_as_one) {
-    std::make_shared<GroupRun>(parts_, std::move(job))->RunHere(turn);
+    RunAsOne(request, std::move(job), turn);
   } else if (as_one || row.kind == RowKind::kWrite) {
     parts_.router.Send(std::move(job), {}, turn);
   } else {
     parts_.reader.Read(std::move(job), turn);
   }
   return {.id = id};
+}
+
+// A primary runs several keys of MSET and its like as one only in a MULTI.
+void Coordinator::RunAsOne(const Request& request, Job job, const Turn& turn) {
+  const bool has_primary = request.row->join != Join::kOneKey && !turn.view->is_alone() &&
+                           turn.view->CommonVnode(job.commands->keys).has_value();
+  if (!has_primary)
+    return std::make_shared<GroupRun>(parts_, transactions_, std::move(job))->RunHere(turn);
+  const GroupRequest::Command command{request.row, request.args, request.db};
+  job.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, request.protocol);
+  job.then = [then = std::move(job.then)](JobResult&& result, const Turn& later) {
+    if (result.reply.starts_with('*'))
+      result.reply = std::string(ReplyElements(result.reply).front());
+    then(std::move(result), later);
+  };
+  parts_.router.Send(std::move(job), {}, turn);
 }
 
 Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
@@ -92,7 +118,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.deadline_ms = request.deadline_ms;
   group.user = request.user;
   group.writer = request.writer;
-  group.follows = request.follows;
+
   group.caller = request.caller;
   group.connection = request.connection;
   return SubmitGroup(group, turn);
@@ -100,19 +126,31 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 
 Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn) {
   const uint64_t id = parts_.ids.Next();
-  Job job{LocateGroup(parts_, request, id, turn),
+  const std::optional<uint64_t> lock = LockOfScript(request);
+  const bool waits = lock.has_value() && !scripts_.IsFree(*lock);
+  Job job{LocateGroup(parts_, request, id, waits, turn),
           *request.consistency,
           request.deadline_ms,
           request.writer,
           ReplyToClient(id),
           request.caller,
           request.connection};
-  if (clients_.contains(request.follows) && parts_.settings.rules.scripts_wait) {
-    pipelined_.Add(request.follows, id, std::move(job), turn);
+  if (lock.has_value()) {
+    scripts_.Add({std::move(job), nullptr}, {*lock}, turn);
   } else {
-    std::make_shared<GroupRun>(parts_, std::move(job))->Run(turn);
+    std::make_shared<GroupRun>(parts_, transactions_, std::move(job))->Run(turn);
   }
   return {.id = id};
+}
+
+// A session lets only scripts on one key follow each other (session/keys_in_flight.h).
+std::optional<uint64_t> Coordinator::LockOfScript(const GroupRequest& request) const {
+  if (request.multi || request.commands.size() != 1 || !parts_.settings.rules.scripts_wait)
+    return {};
+  const auto& [row, args, db] = request.commands.front();
+  const KeyRange keys = KeysOf(*row, args);
+  if (row->kind != RowKind::kScript || keys.count != 1 || request.connection == 0) return {};
+  return Hash64(args[keys.first], request.connection << 8 | db);
 }
 
 Job::Then Coordinator::ReplyToClient(uint64_t id) {
@@ -121,7 +159,6 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
     if (clients_.erase(id) != 0) {
       turn.out->replies.push_back({id, result.after, std::move(result.reply), result.lookups});
     }
-    pipelined_.OnEnded(id, turn);
   };
 }
 

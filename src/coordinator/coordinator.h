@@ -6,7 +6,7 @@
 //   a write of one key, or of one slot      Router, to the primary
 //   several keys, each for itself           SplitRun, with the three above
 //   MULTI, scripts, several slots as one    GroupRun
-//   a script behind another on its key      PipelinedScripts
+
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_COORDINATOR_H_
@@ -20,8 +20,9 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "coordinator/contended_keys.h"
 #include "coordinator/coordinator_parts.h"
-#include "coordinator/pipelined_scripts.h"
+#include "coordinator/group_queue.h"
 #include "request/request.h"
 #include "routing/job.h"
 #include "state/room.h"
@@ -46,6 +47,8 @@ class Coordinator {
 
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
+  void RunAsOne(const Request& request, Job job, const Turn& turn);
+  std::optional<uint64_t> LockOfScript(const GroupRequest& request) const;
   Job::Then ReplyToClient(uint64_t id);
   void Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn);
   bool WaitsForRoom(const Job& job, const Turn& turn);
@@ -53,7 +56,9 @@ class Coordinator {
   bool HasJustLeft(Peer peer, const Turn& turn) const;
 
   const CoordinatorParts parts_;
-  PipelinedScripts pipelined_;
+  ContendedKeys contended_;
+  GroupQueue transactions_;
+  GroupQueue scripts_;  // of one connection on one key
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
   std::deque<std::pair<Job, Forward>> for_room_;

@@ -1,8 +1,10 @@
 #include "coordinator/group_run.h"
 
-#include <deque>
+#include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+#include "base/hash.h"
 #include "coordinator/key_discovery.h"
 #include "coordinator/locked_run.h"
 #include "coordinator/optimistic_run.h"
@@ -22,29 +24,79 @@ constexpr size_t kDiscoverAboveKeys = 1000;
 // In a cluster a script that has found more keys runs on a worker, and writes them in parts.
 constexpr size_t kFoundKeysOnLoopMax = 2000;
 
-size_t KeyBytesOf(const Commands& commands) {
-  size_t bytes = 0;
-  for (const std::string& key : commands.keys) bytes += key.size();
-  return bytes;
+GroupQueue::Locks LocksOf(const GroupJob& group) {
+  GroupQueue::Locks locks;
+  if (OptimisticRun::IsHeavy(group)) return locks;
+  for (std::string_view key : group.job.commands->keys)
+    locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), DbOf(key)));
+  for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
+  return locks;
+}
+
+// Each has the time that was left when they began.
+void RunOneByOne(const CoordinatorParts& parts, GroupQueue& transactions,
+                 const std::shared_ptr<std::vector<GroupJob>>& scripts, size_t next,
+                 uint64_t since_ms, const Turn& turn) {
+  if (next == scripts->size()) return;
+  Job job = std::move((*scripts)[next].job);
+  job.deadline_ms += turn.now_ms - since_ms;
+  job.then = [&parts, &transactions, scripts, next, since_ms, then = std::move(job.then)](
+                 JobResult&& result, const Turn& later) {
+    then(std::move(result), later);
+    RunOneByOne(parts, transactions, scripts, next + 1, since_ms, later);
+  };
+  std::make_shared<GroupRun>(parts, transactions, std::move(job))->Run(turn);
 }
 
 }  // namespace
 
-GroupRun::GroupRun(const CoordinatorParts& parts, Job job) : parts_(parts), job_(std::move(job)) {}
+GroupRun::GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job)
+    : parts_(parts), transactions_(transactions), job_(std::move(job)) {}
+
+void GroupRun::RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
+                          std::vector<GroupJob> scripts, const Turn& turn) {
+  if (scripts.size() == 1)
+    return std::make_shared<GroupRun>(parts, transactions, std::move(scripts.front().job))
+        ->Run(turn);
+  const auto all = std::make_shared<std::vector<GroupJob>>(std::move(scripts));
+  std::vector<GroupRequest::Command> commands;
+  for (const GroupJob& each : *all) {
+    const Commands::Command& command = each.job.commands->list.front();
+    commands.push_back({command.row, command.args.args(), command.db});
+  }
+  const auto on_ran = [&parts, &transactions, all, since_ms = turn.now_ms](JobResult&& result,
+                                                                           const Turn& then) {
+    if (result.outcome == Outcome::kWants)
+      return RunOneByOne(parts, transactions, all, 0, since_ms, then);
+    // An error is that of all.
+    const auto replies = result.reply.starts_with('*')
+                             ? ReplyElements(result.reply)
+                             : std::vector<std::string_view>(all->size(), result.reply);
+    CHECK(replies.size() == all->size());
+    for (size_t i = 0; i < replies.size(); ++i) {
+      const Lookups lookups = i == 0 ? result.lookups : Lookups();
+      (*all)[i].job.then({result.outcome, result.after, std::string(replies[i]), lookups}, then);
+    }
+  };
+  const Job& first = all->front().job;
+  const int protocol = first.commands->protocol;
+  parts.router.Send(
+      first.Part(LocateCommands(turn.topology(), commands, {}, true, protocol), on_ran), {}, turn);
+}
 
 void GroupRun::Run(const Turn& turn) {
-  const bool has_primary =
-      !is_slow_ && queries_ == nullptr && turn.view->CommonVnode(job_.commands->keys).has_value();
+  const bool has_primary = needs_->keys.empty() && !needs_->is_slow && needs_->queries == nullptr &&
+                           turn.view->CommonVnode(job_.commands->keys).has_value();
   has_primary ? parts_.router.Send(Attempt(), {}, turn) : RunHere(turn);
 }
 
 void GroupRun::RunHere(const Turn& turn) {
-  const Computation::Terms terms{is_slow_, queries_};
-  if (turn.view->is_alone()) {
-    std::make_shared<LockedRun>(parts_, Attempt(), terms)->Run(turn);
-  } else {
-    std::make_shared<OptimisticRun>(parts_, Attempt(), terms)->Read(turn);
-  }
+  GroupJob group{Attempt(), needs_};
+  group.job.consistency.strict = true;  // what it reads it writes with a guard
+  if (turn.view->is_alone())
+    return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);
+  GroupQueue::Locks locks = LocksOf(group);
+  transactions_.Add(std::move(group), std::move(locks), turn);
 }
 
 Job GroupRun::Attempt() {
@@ -55,28 +107,29 @@ Job GroupRun::Attempt() {
 }
 
 void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
-  if (is_slow_) RenewDeadline(turn);
+  if (needs_->is_slow) RenewDeadline(turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
   if (result.outcome != Outcome::kWants) return job_.then(std::move(result), turn);
   ScriptWants wants;
   if (++runs_ > kRunsMax || !ScriptWants::Decode(result.reply, &wants)) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
-  is_slow_ = is_slow_ || wants.time;
-  if (const std::string_view error = Widen({&wants, 1}, turn); !error.empty())
-    return Refuse(error, turn);
-  const bool discovers =
-      (wants.queries || !wants.keys.empty()) &&
-      (runs_ >= kDiscoverAfterRuns || job_.commands->keys.size() > kDiscoverAboveKeys);
+  RenewDeadline(turn);
+  needs_->is_slow = needs_->is_slow || wants.time;
+  const std::string_view refusal =
+      wants.source ? AddSource(wants.command, turn) : AddKeys(wants.keys);
+  if (!refusal.empty()) return Refuse(refusal, turn);
+  const bool discovers = (wants.queries || !wants.keys.empty()) &&
+                         (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
-  if (queries_ == nullptr) queries_ = NewQueries();
+  if (needs_->queries == nullptr) needs_->queries = NewQueries();
   const auto go_on = [self = shared_from_this(), discovers](std::string_view error,
                                                             const Turn& then) {
     if (!error.empty()) return self->Refuse(error, then);
     self->RenewDeadline(then);
     discovers ? self->Discover(then) : self->Run(then);
   };
-  std::make_shared<QueryRun>(parts_, job_, queries_, go_on)->Run(turn);
+  std::make_shared<QueryRun>(parts_, job_, needs_->queries, go_on)->Run(turn);
 }
 
 std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
@@ -88,59 +141,60 @@ std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
 // If an earlier discovery has missed keys, the own copy may be behind.
 void GroupRun::Discover(const Turn& turn) {
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
-  const std::shared_ptr<ScriptQueries> queries = queries_ != nullptr ? queries_ : NewQueries();
+  const std::shared_ptr<ScriptQueries> queries =
+      needs_->queries != nullptr ? needs_->queries : NewQueries();
   const auto go_on = [self = shared_from_this(), queries](std::string_view error,
                                                           const std::vector<ScriptWants>& wants,
                                                           const Turn& then) {
-    if (error.empty()) error = self->Widen(wants, then);
+    for (const ScriptWants& each : wants) {
+      if (error.empty()) error = self->AddKeys(each.keys);
+    }
     if (!error.empty()) return self->Refuse(error, then);
-    if (queries->size() > 0) self->queries_ = queries;
-    const bool is_large = self->job_.commands->keys.size() > kFoundKeysOnLoopMax;
-    if (is_large && !then.view->is_alone()) self->is_slow_ = true;
+    if (queries->size() > 0) self->needs_->queries = queries;
+    const bool is_large = self->keys() > kFoundKeysOnLoopMax;
+    if (is_large && !then.view->is_alone()) self->needs_->is_slow = true;
     self->RenewDeadline(then);
     self->Run(then);
   };
   std::make_shared<KeyDiscovery>(parts_, job_, queries, checks_own, go_on)->Run(turn);
 }
 
-std::string_view GroupRun::Widen(std::span<const ScriptWants> all, const Turn& turn) {
-  const Commands& before = *job_.commands;
-  std::vector<GroupRequest::Command> commands;
-  for (const Commands::Command& command : before.list) {
-    commands.push_back({command.row, command.args.args(), command.db});
-  }
-  Scripts& scripts = parts_.scripts;
-  std::shared_ptr<const Script> script;  // only one of them wants its source
-  std::deque<ScriptWords> words;
-  for (const ScriptWants& wants : all) {
-    ScriptCall call;
-    if (wants.command >= commands.size() || !ReadScriptCall(commands[wants.command].args, &call)) {
-      return "ERR a malformed call of a script";
-    }
-    for (const ScriptWants::Key& key : wants.keys) call.keys.push_back({key.name, key.db});
-    if (wants.source) {
-      // It has been removed, or the other node has not heard of it yet.
-      script = call.is_function ? scripts.libraries()->Find(call.sha) : scripts.Find(call.sha);
-      if (call.is_function) return script == nullptr ? kNoFunction : kFunctionNotYet;
-      if (script == nullptr) return kNoScript;
-      call.source = script->source;
-    }
-    commands[wants.command].args = words.emplace_back(call).args();
-  }
-  std::vector<GroupRequest::Watch> watches;
-  for (const Commands::Watch& watch : before.watches) {
-    const auto key = SplitRecordKey(before.keys[watch.key]);
-    watches.push_back({key->key, key->db, watch.seen, watch.existed});
-  }
-  job_.commands = LocateCommands(turn.topology(), commands, watches, before.multi, before.protocol);
-  const bool is_too_large = job_.commands->keys.size() > kScriptKeysMax ||
-                            KeyBytesOf(*job_.commands) > kScriptKeyBytesMax;
+std::string_view GroupRun::AddKeys(std::span<const ScriptWants::Key> more) {
+  needs_->AddKeys(more);
+  const bool is_too_large = keys() > kScriptKeysMax || needs_->key_bytes > kScriptKeyBytesMax;
   return is_too_large ? kScriptTooLarge : std::string_view();
 }
 
-// The time that a slow script, its queries or its dry runs took is not counted.
+// The script has been removed, or the other node has not heard of it yet.
+std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
+  const Commands& before = *job_.commands;
+  ScriptCall call;
+  if (command >= before.list.size() || !ReadScriptCall(before.list[command].args.args(), &call)) {
+    return "ERR a malformed call of a script";
+  }
+  if (call.is_function)
+    return parts_.scripts.libraries()->Find(call.sha) == nullptr ? kNoFunction : kFunctionNotYet;
+  const std::shared_ptr<const Script> script = parts_.scripts.Find(call.sha);
+  if (script == nullptr) return kNoScript;
+  call.source = script->source;
+  const ScriptWords words(call);
+
+  std::vector<GroupRequest::Command> commands;
+  for (const Commands::Command& each : before.list)
+    commands.push_back({each.row, each.args.args(), each.db});
+  commands[command].args = words.args();
+  std::vector<GroupRequest::Watch> watches;
+  for (const Commands::Watch& watch : before.watches) {
+    const auto key = SplitRecordKey(before.keys[watch.key]);
+    watches.push_back({key->key, key->db, watch.state});
+  }
+  job_.commands = LocateCommands(turn.topology(), commands, watches, before.multi, before.protocol);
+  return {};
+}
+
+// The time that earlier runs, queries or dry runs took is not counted.
 void GroupRun::RenewDeadline(const Turn& turn) {
-  job_.deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  job_.deadline_ms = std::max(job_.deadline_ms, turn.now_ms + parts_.settings.request_timeout_ms);
 }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {

@@ -1,31 +1,40 @@
 // Commands that run as one, wherever that can be: at the primary of their keys if they have one,
 // else here (coordinator/optimistic_run.h, coordinator/locked_run.h).
 //
-// A script among them says what it wants that it was not given (script/script_context.h): keys that
-// the call did not declare, answers to queries (coordinator/query_run.h), its text, time. Then
-// nothing was done, and all runs again with that. If it keeps wanting more, dry runs find the rest
-// of its keys (coordinator/key_discovery.h). A script with queries runs here, as their answers do
-// not travel.
+// A primary finds a script's further keys of its vnode by itself (primary/batch_run.h). For
+// anything else the script comes back, with nothing done, and says what it wants
+// (script/script_context.h). If that is its text it is sent again. With keys of other vnodes,
+// queries (coordinator/query_run.h) or the need for time it runs here. If it keeps wanting more
+// keys, dry runs find the rest (coordinator/key_discovery.h).
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_GROUP_RUN_H_
 #define KINDRED_COORDINATOR_GROUP_RUN_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "coordinator/coordinator_parts.h"
+#include "coordinator/group_job.h"
+#include "coordinator/group_queue.h"
 #include "routing/job.h"
-#include "routing/router.h"
-#include "script/script_context.h"
 
 namespace kindred {
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
  public:
-  GroupRun(const CoordinatorParts& parts, Job job);
+  // `transactions` starts OptimisticRuns, and outlives it.
+  GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job);
+
+  // Scripts of one connection on one key, in their order. They cannot follow each other to the
+  // primary as other writes do, since one that comes back would be overtaken. So they go like a
+  // MULTI; if that comes back, none has done anything, and they go one at a time.
+  static void RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
+                         std::vector<GroupJob> scripts, const Turn& turn);
 
   void Run(const Turn& turn);
   // Whether or not its keys have one primary.
@@ -36,17 +45,19 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   void OnRan(JobResult&& result, const Turn& turn);
   std::shared_ptr<ScriptQueries> NewQueries() const;
   void Discover(const Turn& turn);
-  // Gives the scripts the keys and the text that they want. Returns an error, or nothing.
-  std::string_view Widen(std::span<const ScriptWants> all, const Turn& turn);
+  // These two return an error, or nothing.
+  std::string_view AddKeys(std::span<const ScriptWants::Key> keys);
+  std::string_view AddSource(size_t command, const Turn& turn);
+  size_t keys() const { return job_.commands->keys.size() + needs_->keys.size(); }
   void RenewDeadline(const Turn& turn);
   void Refuse(std::string_view error, const Turn& turn);
 
   const CoordinatorParts& parts_;
+  GroupQueue& transactions_;
   Job job_;
-  uint32_t runs_ = 0;     // that wanted more
-  bool is_slow_ = false;  // its scripts take longer than a loop may be held up
+  const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
+  uint32_t runs_ = 0;  // that wanted more
   bool has_discovered_ = false;
-  std::shared_ptr<ScriptQueries> queries_;  // null: its scripts have asked none
 };
 
 }  // namespace kindred

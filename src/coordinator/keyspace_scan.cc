@@ -186,7 +186,8 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   for (const UndecidedGroup& group : asked.undecided) {
     for (const Guarded::Item& item : group->items) {
       const bool is_in_page = item.key >= ask.from && item.key < until && DbOf(item.key) == ask.db;
-      if (is_in_page) page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
+      if (!is_in_page || item.is_marker()) continue;
+      page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
     }
   }
   return page;

@@ -8,43 +8,43 @@
 
 namespace kindred {
 
-LockedRun::LockedRun(const CoordinatorParts& parts, Job job, Computation::Terms terms)
-    : parts_(parts), job_(std::move(job)), terms_(std::move(terms)) {}
+LockedRun::LockedRun(const CoordinatorParts& parts, GroupJob group, const Turn& turn)
+    : parts_(parts), group_(std::move(group)), keys_({&group_, 1}, turn.topology()) {}
 
 void LockedRun::Run(const Turn& turn) {
   awaits_ = Awaits::kNothing;
   if (computation_ != nullptr && computation_->was_killed()) {
-    return job_.then(computation_->End(0, turn.loop, turn), turn);
+    return job_.then(computation_->End(0, 0, turn), turn);
   }
   if (!turn.view->is_alone()) return job_.then({Outcome::kNotHere}, turn);
   if (turn.view->paused()) return Await(Awaits::kKeys);
   std::optional<JobResult> result = RunLocked(turn);
   if (!result.has_value()) return;
   if (result->outcome == Outcome::kDone) {
-    result = computation_->End(result->after, turn.loop, turn);
-    parts_.events.TellEvents(computation_->events(), job_.writer, turn.loop, turn.out);
+    result = computation_->End(0, result->after, turn);
+    parts_.events.TellEvents(computation_->events(0), job_.writer, turn.loop, turn.out);
   }
   job_.then(*std::move(result), turn);
 }
 
 std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   StripeLocks::Indexes stripes;
-  for (const std::string& key : job_.commands->keys) {
+  for (const std::string& key : keys_.record_keys()) {
     stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
   const StripeLocks locks(parts_.stripes, stripes);
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!terms_.is_slow) {
-    computation_ = std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
+  if (!group_.needs->is_slow) {
+    computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
     computation_->Run(entries);
   }
-  if (computation_ != nullptr && !computation_->wants().empty()) {
-    return JobResult{Outcome::kWants, 0, computation_->wants().Encode()};
+  if (computation_ != nullptr && computation_->is_void()) {
+    return JobResult{Outcome::kWants, 0, computation_->wants(0).Encode()};
   }
   const bool is_current =
-      !terms_.is_slow ||
+      !group_.needs->is_slow ||
       (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
   if (is_current) return Write(stripes, entries, turn);
   if (++tries_ > Computation::kTriesMax) {
@@ -55,7 +55,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
 }
 
 std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripes) {
-  const auto& keys = job_.commands->keys;
+  const auto& keys = keys_.record_keys();
   HeldRecords held;
   bool loads = false, in_flight = false;
   // The first that has to be loaded brings the commands back here; the others come beside it.
@@ -90,7 +90,7 @@ void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
     self->job_.deadline_ms = then.now_ms + self->parts_.settings.request_timeout_ms;
     self->Run(then);
   };
-  computation_ = std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
+  computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
 }
 
@@ -99,7 +99,8 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
   uint64_t read = 0;
   for (const CachedRecord* entry : entries) read = std::max(read, entry->sequence);
   if (!computation_->writes()) return {.after = read};
-  const std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
+  std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
+  if (error.empty()) error = ErrorOfWriting(parts_.cluster, parts_.disk, *keys_.all(), turn);
   if (!error.empty()) return job_.Error(Outcome::kRefused, error);
   std::vector<Stripe::Writing> all_next;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -122,7 +123,7 @@ void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
   constexpr size_t kLoadedKeysPerMs = 10;
-  const uint64_t deadline_ms = job_.deadline_ms + job_.commands->keys.size() / kLoadedKeysPerMs;
+  const uint64_t deadline_ms = job_.deadline_ms + keys_.size() / kLoadedKeysPerMs;
   if (deadline_ms > turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }

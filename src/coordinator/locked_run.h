@@ -24,7 +24,7 @@ namespace kindred {
 
 class LockedRun : public std::enable_shared_from_this<LockedRun> {
  public:
-  LockedRun(const CoordinatorParts& parts, Job job, Computation::Terms terms);
+  LockedRun(const CoordinatorParts& parts, GroupJob group, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -41,8 +41,9 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   void OnTick(const Turn& turn);
 
   const CoordinatorParts& parts_;
-  Job job_;
-  const Computation::Terms terms_;
+  GroupJob group_;
+  Job& job_ = group_.job;
+  const GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;
   bool has_tick_ = false;  // that is to come
   uint32_t tries_ = 0;

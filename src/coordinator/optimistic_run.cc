@@ -1,6 +1,8 @@
 #include "coordinator/optimistic_run.h"
 
 #include <algorithm>
+#include <iterator>
+#include <numeric>
 #include <utility>
 
 #include "channels/change_feed.h"
@@ -12,8 +14,24 @@
 namespace kindred {
 namespace {
 
-// Who has found so often that others have changed the keys has them held for it.
-constexpr uint32_t kHoldsAfter = 3;
+// An ordinary transaction begins anew as long as it has time; this bound is never met in practice.
+constexpr uint32_t kOrdinaryTriesMax = 1000;
+
+// After so many tries it queues for all of its keys, one vnode after the other.
+constexpr uint32_t kQueuesForAllAfter = 8;
+// A key is held for one request timeout more with each try, up to so many: it may take longer than
+// one to queue for the others.
+constexpr uint32_t kHeldTimeoutsMax = 10;
+constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
+
+// A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
+// runs (coordinator/key_discovery.h).
+constexpr uint32_t kDiscoveriesMax = 4;
+constexpr size_t kDiscoveredTogetherMax = 2048;
+
+// Sets the parts of several clients' jobs apart from every connection's own commands.
+constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
+
 // For its parts a large transaction has one request timeout, and another for each so many keys;
 // more with each try. If its coordinator dies, its keys wait for so long.
 constexpr uint64_t kKeysPerTimeout = 10'000;
@@ -40,8 +58,27 @@ std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra
 
 }  // namespace
 
-OptimisticRun::OptimisticRun(const CoordinatorParts& parts, Job job, Computation::Terms terms)
-    : parts_(parts), job_(std::move(job)), terms_(std::move(terms)) {}
+bool OptimisticRun::IsHeavy(const GroupJob& job) {
+  return job.needs->is_slow || job.needs->queries != nullptr ||
+         job.keys() > TransactionParts::kKeysMax;
+}
+
+OptimisticRun::OptimisticRun(const CoordinatorParts& parts, ContendedKeys& contended,
+                             std::vector<GroupJob> jobs, const Turn& turn)
+    : parts_(parts),
+      contended_(contended),
+      jobs_(std::move(jobs)),
+      terms_(jobs_.front().job.Part(jobs_.front().job.commands, nullptr)),
+      keys_(jobs_, turn.topology()),
+      is_heavy_(IsHeavy(jobs_.front())),
+      is_large_(jobs_.front().keys() > TransactionParts::kKeysMax),
+      queues_(!is_heavy_ && turn.view->peer_version() >= kQueueVersion) {
+  if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
+  for (const GroupJob& each : jobs_)
+    terms_.deadline_ms = std::max(terms_.deadline_ms, each.job.deadline_ms);
+}
+
+void OptimisticRun::Start(const Turn& turn) { Read(0, !is_heavy_, turn); }
 
 void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how,
                            OnAnswer on_answer, const Turn& turn) {
@@ -55,55 +92,133 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
   };
   // Keys are held until the deadline of the job that holds them; and with very many keys this turn
   // may itself have taken longer than a request timeout.
+  const uint64_t timeout_ms = parts_.settings.request_timeout_ms;
+  const uint64_t held_ms = timeout_ms * std::min(tries_ + 1, kHeldTimeoutsMax);
+  const bool is_queueing = on_answer == &OptimisticRun::OnQueued;
   FanOut::Plan plan{.jobs = count,
                     .keys = seen_.size(),
                     .how = how,
-                    .job_ms = is_large() ? parts_.settings.request_timeout_ms + ExtraMs() : 0,
+                    .job_ms = is_large_     ? timeout_ms + ExtraMs()
+                              : is_queueing ? held_ms
+                                            : 0,
                     .commands_of = std::move(commands_of),
                     .on_answer = std::move(hear)};
-  std::make_shared<FanOut>(parts_.router, job_, std::move(plan))->Start(turn);
+  std::make_shared<FanOut>(parts_.router, terms_, std::move(plan))->Start(turn);
 }
 
 uint64_t OptimisticRun::ExtraMs() const {
-  if (!is_large()) return 0;
+  if (!is_large_) return 0;
   const uint64_t timeouts = (1 + seen_.size() / kKeysPerTimeout) * (tries_ + 1);
   return std::min(timeouts * parts_.settings.request_timeout_ms, kPartsMsMax);
 }
 
+void OptimisticRun::RenewDeadline(const Turn& turn) {
+  terms_.deadline_ms =
+      std::max(terms_.deadline_ms, turn.now_ms + parts_.settings.request_timeout_ms);
+}
+
 // A key that a transaction has, this one waits for here, while it has none itself.
-void OptimisticRun::Read(const Turn& turn) {
-  const size_t keys = job_.commands->keys.size();
-  seen_.assign(keys, {});
-  if (keys == 0) return Compute(turn);
-  if (is_large()) split_ = TransactionParts(job_.commands, turn.topology());
+void OptimisticRun::Read(size_t from, bool may_use_own, const Turn& turn) {
+  if (from == 0) is_unchecked_ = false;
+  seen_.resize(keys_.size());
+  is_queued_.resize(keys_.size());
+  if (is_large_) {
+    split_ = TransactionParts(keys_.all(), turn.topology());
+    const auto read = [this](size_t part, const Turn& then) {
+      return split_.HoldOf(part, {}, then);
+    };
+    return AskAll(split_.size(), read, {}, &OptimisticRun::OnRead, turn);
+  }
+  asked_.clear();
+  for (size_t key = from; key < keys_.size(); ++key) {
+    is_queued_[key] =
+        queues_ && (tries_ >= kQueuesForAllAfter || contended_.Has(keys_[key], turn.now_ms));
+    if (is_queued_[key] && !has_given_way_) continue;
+    auto own = may_use_own && !is_queued_[key] ? parts_.own_copy.DecidedRecord(keys_[key], turn)
+                                               : std::nullopt;
+    is_unchecked_ = is_unchecked_ || own.has_value();
+    own.has_value() ? static_cast<void>(seen_[key] = *std::move(own)) : asked_.push_back(key);
+  }
+  if (asked_.empty()) return OnAllRead(turn);
   const auto read = [this](size_t index, const Turn& then) {
-    return is_large() ? split_.HoldOf(index, {}, then)
-                      : CommandOnRecord(then.topology(), RecordRow(), job_.commands->keys[index]);
+    return CommandOnRecord(then.topology(), RecordRow(), keys_[asked_[index]]);
   };
-  AskAll(is_large() ? split_.size() : keys, read, {}, &OptimisticRun::OnRead, turn);
+  AskAll(asked_.size(), read, {}, &OptimisticRun::OnRead, turn);
 }
 
-// `index` is that of a key; in a large transaction that of a part.
 void OptimisticRun::OnRead(size_t index, JobResult&& result, const Turn& turn) {
-  const bool is_read =
-      result.outcome == Outcome::kDone && (is_large() ? split_.ReadHeld(index, result.reply, seen_)
-                                                      : RecordOfReply(result.reply, &seen_[index]));
-  if (!is_read) return End({Outcome::kRefused, 0, std::move(result.reply)}, turn);
-  if (--open_ == 0) tries_ < kHoldsAfter ? Compute(turn) : Hold(turn);
+  const bool is_read = result.outcome == Outcome::kDone &&
+                       (is_large_ ? split_.ReadHeld(index, result.reply, seen_)
+                                  : RecordOfReply(result.reply, &seen_[asked_[index]]));
+  if (!is_read)
+    return Refuse(is_large_ ? split_.KeysOf(index) : std::span(&asked_[index], 1), result, turn);
+  if (--open_ == 0) OnAllRead(turn);
 }
 
-void OptimisticRun::Hold(const Turn& turn) {
-  PlanParts(turn);
-  const auto hold = [this](size_t part, const Turn& then) {
-    return split_.HoldOf(part, decision_, then);
+void OptimisticRun::OnAllRead(const Turn& turn) {
+  has_given_way_ = false;
+  const bool holds =
+      queues_ ? std::ranges::count(is_queued_, true) > 0 : tries_ > 0 && !seen_.empty();
+  if (!holds) return Compute(turn);
+  PlanParts(true, turn);
+  queues_ ? Queue(0, turn) : Hold(0, turn);
+}
+
+void OptimisticRun::Queue(size_t from, const Turn& turn) {
+  const size_t at_once = parts_.settings.rules.queue_in_order ? 1 : SIZE_MAX;
+  const auto is_queued = [this](size_t key) { return is_queued_[key]; };
+  asked_.clear();
+  for (size_t part = from; part < split_.size() && asked_.size() < at_once; ++part) {
+    if (std::ranges::any_of(split_.KeysOf(part), is_queued)) asked_.push_back(part);
+  }
+  if (asked_.empty()) return Compute(turn);
+  const auto queue = [this](size_t index, const Turn& then) {
+    return split_.QueueOf(asked_[index], decision_, then);
   };
-  AskAll(split_.size(), hold, {}, &OptimisticRun::OnHeld, turn);
+  AskAll(asked_.size(), queue, {}, &OptimisticRun::OnQueued, turn);
 }
 
-void OptimisticRun::OnHeld(size_t part, JobResult&& result, const Turn& turn) {
-  if (IsOvertaken(result)) return BeginAnew(turn);
+void OptimisticRun::OnQueued(size_t index, JobResult&& result, const Turn& turn) {
+  has_given_way_ = IsOvertaken(result);
+  if (has_given_way_) return OnOvertaken(turn);
+  const size_t part = asked_[index];
   if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, seen_)) {
-    return End({Outcome::kRefused, 0, std::move(result.reply)}, turn);
+    return Refuse(split_.KeysOf(part), result, turn);
+  }
+  is_unchecked_ = true;
+  // Jobs have gathered, so the keys are still in demand.
+  for (size_t key : split_.KeysOf(part)) {
+    if (jobs_.size() > 1 && is_queued_[key] && tries_ == 0)
+      contended_.Note(keys_[key], turn.now_ms);
+  }
+  if (tries_ < Computation::kTriesMax) RenewDeadline(turn);
+  if (--open_ == 0) Queue(asked_.back() + 1, turn);
+}
+
+void OptimisticRun::NoteContended(size_t part, const Turn& turn) {
+  for (size_t key : split_.KeysOf(part)) contended_.Note(keys_[key], turn.now_ms);
+}
+
+void OptimisticRun::Hold(size_t from, const Turn& turn) {
+  if (from == 0) is_unchecked_ = false;
+  seen_.resize(keys_.size());
+  asked_.resize(split_.size() - from);
+  std::iota(asked_.begin(), asked_.end(), from);
+  if (asked_.empty()) return Compute(turn);
+  const auto hold = [this](size_t index, const Turn& then) {
+    return split_.HoldOf(asked_[index], decision_, then);
+  };
+  AskAll(asked_.size(), hold, {}, &OptimisticRun::OnHeld, turn);
+}
+
+void OptimisticRun::OnHeld(size_t index, JobResult&& result, const Turn& turn) {
+  const size_t part = asked_[index];
+  if (IsOvertaken(result)) {
+    NoteContended(part, turn);
+    return OnOvertaken(turn);
+  }
+  if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, seen_)) {
+    return Refuse(split_.KeysOf(part), result, turn);
   }
   if (--open_ == 0) Compute(turn);
 }
@@ -111,51 +226,104 @@ void OptimisticRun::OnHeld(size_t part, JobResult&& result, const Turn& turn) {
 void OptimisticRun::Compute(const Turn& turn) {
   // Each key was read by itself: it is as if all had been read at one moment if all are the same
   // when they are read once more. For that the commands need not run again.
-  if (!seen_.empty() && seen_ == seen_before_) return EndDone(turn);
-  computation_ = std::make_shared<Computation>(parts_, job_.commands, terms_.queries.get(), turn);
-  if (!terms_.is_slow) {
+  bool is_same = !seen_.empty() && seen_.size() == seen_before_.size();
+  for (size_t key = 0; key < seen_before_.size(); ++key) {
+    if (seen_[key].versions == seen_before_[key].versions) continue;  // markers do not count
+    is_same = false;
+    if (queues_) contended_.Note(keys_[key], turn.now_ms);
+  }
+  if (is_same && !is_unchecked_) return EndDone(turn);
+  seen_before_.clear();
+  computation_ = std::make_shared<Computation>(parts_, jobs_, keys_, turn);
+  if (!jobs_.front().needs->is_slow) {
     computation_->Run(seen_);
     return OnComputed(turn);
   }
   const auto go_on = [self = shared_from_this()](const Turn& then) {
-    // What it took is not counted: others are asked only now.
-    self->job_.deadline_ms = then.now_ms + self->parts_.settings.request_timeout_ms;
+    self->RenewDeadline(then);  // what it took is not counted: others are asked only now
     self->OnComputed(then);
   };
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
 }
 
 void OptimisticRun::OnComputed(const Turn& turn) {
-  const Rules& rules = parts_.settings.rules;
-  const ScriptWants& wants = computation_->wants();
-  if (!wants.empty()) return End({Outcome::kWants, 0, wants.Encode()}, turn);
-  if (!computation_->writes()) {
-    if (computation_->was_killed() || seen_.size() < 2 || !rules.look_twice) return EndDone(turn);
-    seen_before_ = seen_;
-    return decision_.empty() ? BeginAnew(turn) : Hold(turn);
-  }
-  seen_before_.clear();
-  PlanParts(turn);
-  const auto write = [this, &rules](size_t part, const Turn& then) {
-    return split_.WriteOf(part, decision_, seen_, computation_->changes(), rules, then);
+  if (computation_->is_void()) return Discover(turn);
+  if (!computation_->writes()) return ReadAgain(turn);
+  PlanParts(false, turn);
+  is_overtaken_ = false;
+  const auto write = [this](size_t part, const Turn& then) {
+    return split_.WriteOf(part, decision_, seen_, computation_->changes(), parts_.settings.rules,
+                          then);
   };
   AskAll(split_.size(), write, {.when_durable = !decision_.empty()}, &OptimisticRun::OnKept, turn);
 }
 
+// A job that is by itself and misses keys for the first time may find others waiting for them, so
+// it goes through the queue again.
+bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
+  const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
+  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss && discoveries_ < kDiscoveriesMax &&
+         job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
+         keys_.size() < kDiscoveredTogetherMax;
+}
+
+void OptimisticRun::Discover(const Turn& turn) {
+  const size_t known_keys = keys_.size();
+  std::vector<GroupJob> staying;
+  std::vector<std::pair<Job::Then, JobResult>> leaving;
+  for (size_t i = 0; i < jobs_.size(); ++i) {
+    const ScriptWants& wants = computation_->wants(i);
+    if (!wants.empty() && !MayDiscover(jobs_[i], wants)) {
+      leaving.emplace_back(std::move(jobs_[i].job.then),
+                           JobResult{Outcome::kWants, 0, wants.Encode()});
+      continue;
+    }
+    jobs_[i].needs->AddKeys(wants.keys);
+    for (const ScriptWants::Key& key : wants.keys) keys_.Add(key, turn.topology());
+    staying.push_back(std::move(jobs_[i]));
+  }
+  jobs_ = std::move(staying);
+  ++discoveries_;
+  ++round_;
+  if (jobs_.empty()) TellVerdict(false, turn);
+  for (auto& [then, result] : leaving) then(std::move(result), turn);
+  if (jobs_.empty()) return;
+  if (decision_.empty()) return Read(known_keys, true, turn);
+  // While it holds keys it must not wait for others, except as a part that can give way.
+  const size_t known_parts = split_.size();
+  split_.AddNewKeys(turn.topology());
+  Hold(known_parts, turn);
+}
+
+// Nothing is to be written, so no part will check what was read.
+void OptimisticRun::ReadAgain(const Turn& turn) {
+  const bool is_one_moment = seen_.size() < 2 && !is_unchecked_;
+  if (computation_->was_killed() || is_one_moment || !parts_.settings.rules.look_twice)
+    return EndDone(turn);
+  seen_before_ = seen_;
+  if (!decision_.empty()) return Hold(0, turn);
+  std::exchange(has_read_again_, true) ? OnOvertaken(turn) : Read(0, false, turn);
+}
+
 // A part is kept; or, where it is the only one, written.
-void OptimisticRun::OnKept(size_t, JobResult&& result, const Turn& turn) {
-  if (IsOvertaken(result)) return BeginAnew(turn);
+void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
+  // The other parts wait for no transaction, so it hears them out to learn all contended keys.
+  if (IsOvertaken(result)) {
+    NoteContended(part, turn);
+    is_overtaken_ = true;
+    if (!queues_) return OnOvertaken(turn);
+  }
   if (result.outcome != Outcome::kDone) {
     if (decision_.empty()) return End({result.outcome, after_, std::move(result.reply)}, turn);
     // Its primary may have changed. Whatever has become of the part, it is dropped with the others.
-    const bool has_time = turn.now_ms + parts_.settings.hedge_ms_max < job_.deadline_ms;
+    const bool has_time = turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms;
     if (result.outcome == Outcome::kUnknown && has_time) return BeginAnew(turn);
-    return End(job_.Error(Outcome::kRefused, NoQuorumRefused(0, job_.WriteNeed(*turn.view))), turn);
+    const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
+    return Refuse(split_.KeysOf(part), terms_.Error(Outcome::kRefused, error), turn);
   }
-  if (result.reply.starts_with('-')) {
-    return End({Outcome::kRefused, after_, std::move(result.reply)}, turn);
-  }
+  if (result.reply.starts_with('-')) return Refuse(split_.KeysOf(part), result, turn);
   if (--open_ > 0) return;
+  if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
   const auto decide = [this](size_t, const Turn& then) {
     return CommandOnRecord(then.topology(), DecideRow(), decision_, "done");
@@ -168,15 +336,15 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   if (const std::optional<std::string> stands = result.Text()) {
     if (*stands != "done" && rules.heed_decision) return BeginAnew(turn);
     TellVerdict(true, turn);
-    return is_large() ? AwaitPrimaries(turn) : EndDone(turn);
+    return is_large_ ? AwaitPrimaries(turn) : EndDone(turn);
   }
-  const int need = job_.WriteNeed(*turn.view);
+  const int need = terms_.WriteNeed(*turn.view);
   if (result.outcome == Outcome::kRefused || !rules.drop_before_asked) {
-    return End(job_.Error(Outcome::kRefused, NoQuorumRefused(0, need)), turn);
+    return End(terms_.Error(Outcome::kRefused, NoQuorumRefused(0, need)), turn);
   }
   // "Done" may stand there, or come to stand there: who keeps the parts finds out.
   decision_.clear();
-  End(job_.Error(Outcome::kUnknown, NoQuorumUnknown(0, need)), turn);
+  End(terms_.Error(Outcome::kUnknown, NoQuorumUnknown(0, need)), turn);
 }
 
 // To show a large transaction takes the primaries a while, in which DBSIZE would count a part of it
@@ -186,7 +354,7 @@ void OptimisticRun::AwaitPrimaries(const Turn& turn) {
   const std::string_view args[] = {"dbsize"};
   const Request request{.row = parts_.commands.Find(args[0]),
                         .args = args,
-                        .consistency = &job_.consistency,
+                        .consistency = &terms_.consistency,
                         .deadline_ms = turn.now_ms + ExtraMs()};
   const auto end = [self = shared_from_this()](const std::string&, const Turn& then) {
     self->EndDone(then);
@@ -194,11 +362,12 @@ void OptimisticRun::AwaitPrimaries(const Turn& turn) {
   parts_.keyspace.Submit(request, turn, end);
 }
 
-void OptimisticRun::PlanParts(const Turn& turn) {
+void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   if (!decision_.empty()) return;  // they are held
-  split_ = TransactionParts(job_.commands, turn.topology());
-  if (since_.time == 0) since_ = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
-  if (tries_ >= kHoldsAfter || split_.size() > 1) {
+  split_ = TransactionParts(keys_.all(), turn.topology());
+  if (since_.time == 0)
+    since_ = {parts_.clock.actor(), queues_ ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
+  if (holds || split_.size() > 1) {
     decision_ = NewDecision(parts_, since_, ExtraMs(), turn);
   }
 }
@@ -216,26 +385,59 @@ void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
   parts_.concluder.OnVerdict(verdict, turn);
 }
 
+// Others have got on, so the cluster works, and to wait for them is no reason to fail.
+void OptimisticRun::OnOvertaken(const Turn& turn) {
+  if (tries_ < Computation::kTriesMax) RenewDeadline(turn);
+  BeginAnew(turn);
+}
+
 void OptimisticRun::BeginAnew(const Turn& turn) {
   TellVerdict(false, turn);
-  if (++tries_ < Computation::kTriesMax) return Read(turn);
-  End(job_.Error(Outcome::kRefused, Computation::kRestless), turn);
+  discoveries_ = 0;
+  if (++tries_ < (is_heavy_ ? Computation::kTriesMax : kOrdinaryTriesMax))
+    return Read(0, queues_, turn);
+  End(terms_.Error(Outcome::kRefused, Computation::kRestless), turn);
+}
+
+// Nothing has been done. The jobs that have one of these keys get the reply.
+void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result,
+                           const Turn& turn) {
+  const JobResult refusal{Outcome::kRefused, 0, result.reply};
+  if (jobs_.size() == 1 && keys_.size() <= jobs_.front().keys()) return End(refusal, turn);
+  const auto is_spared = [&](const GroupJob& job) {
+    GroupKeys its({&job, 1}, turn.topology());
+    return std::ranges::none_of(keys, [&](size_t key) { return its.Has(keys_[key]); });
+  };
+  const auto refused = std::stable_partition(jobs_.begin(), jobs_.end(), is_spared);
+  std::vector<GroupJob> others(std::make_move_iterator(jobs_.begin()),
+                               std::make_move_iterator(refused));
+  jobs_.erase(jobs_.begin(), refused);
+  End(refusal, turn);
+  if (others.empty()) return;
+  const auto next = std::make_shared<OptimisticRun>(parts_, contended_, std::move(others), turn);
+  next->RenewDeadline(turn);
+  next->Start(turn);
 }
 
 void OptimisticRun::EndDone(const Turn& turn) {
-  JobResult result = computation_->End(after_, turn.loop, turn);
-  TellNotifications(parts_.channels, computation_->events(), turn.topology().databases(), turn.loop,
-                    turn.out, parts_.events.DeliveryIn(*turn.view));
-  End(std::move(result), turn);
-}
-
-void OptimisticRun::End(JobResult&& result, const Turn& turn) {
   ++round_;
   TellVerdict(false, turn);
-  if (result.outcome == Outcome::kUnknown) {
-    parts_.events.TellEventsOfUnknown(computation_->events(), turn.loop, turn);
+  for (size_t i = 0; i < jobs_.size(); ++i) {
+    JobResult result = computation_->End(i, after_, turn);
+    TellNotifications(parts_.channels, computation_->events(i), turn.topology().databases(),
+                      turn.loop, turn.out, parts_.events.DeliveryIn(*turn.view));
+    jobs_[i].job.then(std::move(result), turn);
   }
-  job_.then(std::move(result), turn);
+}
+
+void OptimisticRun::End(const JobResult& result, const Turn& turn) {
+  ++round_;
+  TellVerdict(false, turn);
+  for (size_t i = 0; i < jobs_.size(); ++i) {
+    if (result.outcome == Outcome::kUnknown)
+      parts_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
+    jobs_[i].job.then(JobResult(result), turn);
+  }
 }
 
 }  // namespace kindred

@@ -1,13 +1,20 @@
-// Commands that no primary can run as one: their keys are of several vnodes, or there are none, or
-// a script among them takes too long for a loop. All keys are read, the commands run here, and what
-// they want is written if what was read is still so (state/decisions.h); else all begins anew.
+// Jobs that no primary can run: their keys are of several vnodes, or there are none, or a script
+// among them takes too long for a loop. All keys are read, the jobs run here, back to back, and
+// what they want is written as one transaction if what was read is still so (state/decisions.h);
+// else all begins anew, and queues for the keys that have changed.
 //
 //   read -> hold? -> compute -> keep the parts -> decide
+//     ^                 |
+//     \---- missed keys /
+//
+// It reads this node's own copies where it has them: the parts check them anyway. What writes
+// nothing is read again, from the primaries.
+//
+// Each job has its own reply. One whose key cannot be read or written is refused, and one whose
+// script wants more than a few keys ends as kWants; the others go on without it.
 //
 // A large transaction, with more keys than fit one part, sends its parts a few at a time, and has
 // time in proportion to its keys.
-//
-// The job ends as kWants if a script does.
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_OPTIMISTIC_RUN_H_
@@ -16,22 +23,29 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "coordinator/computation.h"
+#include "coordinator/contended_keys.h"
 #include "coordinator/coordinator_parts.h"
+#include "coordinator/group_job.h"
 #include "coordinator/transaction_parts.h"
 #include "routing/fan_out.h"
-#include "routing/router.h"
 
 namespace kindred {
 
 class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
  public:
-  OptimisticRun(const CoordinatorParts& parts, Job job, Computation::Terms terms);
+  // Whether it has to run by itself, and takes too long for others to wait for it.
+  static bool IsHeavy(const GroupJob& job);
 
-  void Read(const Turn& turn);
+  // REQUIRES: the jobs have the same terms; a heavy one is the only one.
+  OptimisticRun(const CoordinatorParts& parts, ContendedKeys& contended, std::vector<GroupJob> jobs,
+                const Turn& turn);
+
+  void Start(const Turn& turn);
 
  private:
   using OnAnswer = void (OptimisticRun::*)(size_t index, JobResult&& result, const Turn& turn);
@@ -39,35 +53,58 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // Begins a round of `count` jobs; answers to earlier rounds are not heard any more.
   void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
-  bool is_large() const { return job_.commands->keys.size() > TransactionParts::kKeysMax; }
   uint64_t ExtraMs() const;
+  void RenewDeadline(const Turn& turn);
 
+  // The keys from the `from`-th on; likewise the parts.
+  void Read(size_t from, bool may_use_own, const Turn& turn);
   void OnRead(size_t index, JobResult&& result, const Turn& turn);
-  void Hold(const Turn& turn);
-  void OnHeld(size_t part, JobResult&& result, const Turn& turn);
+  void OnAllRead(const Turn& turn);
+  void Queue(size_t from, const Turn& turn);
+  void OnQueued(size_t index, JobResult&& result, const Turn& turn);
+  void Hold(size_t from, const Turn& turn);
+  void OnHeld(size_t index, JobResult&& result, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(const Turn& turn);
+  bool MayDiscover(const GroupJob& job, const ScriptWants& wants) const;
+  void Discover(const Turn& turn);
+  void ReadAgain(const Turn& turn);
   void OnKept(size_t part, JobResult&& result, const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
   void AwaitPrimaries(const Turn& turn);
-
-  void PlanParts(const Turn& turn);
+  void PlanParts(bool holds, const Turn& turn);
+  void NoteContended(size_t part, const Turn& turn);
   void TellVerdict(bool done, const Turn& turn);
+
   // These drop what is held or kept.
+  void OnOvertaken(const Turn& turn);
   void BeginAnew(const Turn& turn);
+  void Refuse(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void EndDone(const Turn& turn);
-  void End(JobResult&& result, const Turn& turn);
+  void End(const JobResult& result, const Turn& turn);
 
   const CoordinatorParts& parts_;
-  Job job_;
-  const Computation::Terms terms_;
+  ContendedKeys& contended_;
+  std::vector<GroupJob> jobs_;  // that have not ended
+  Job terms_;                   // of its parts
+  GroupKeys keys_;
+  const bool is_heavy_;
+  const bool is_large_;
+  const bool queues_;  // see state/decisions.h
 
   uint32_t tries_ = 0;
+  uint32_t discoveries_ = 0;  // in this try
   uint64_t round_ = 0;
-  size_t open_ = 0;  // answers that the round waits for
+  size_t open_ = 0;            // answers that the round waits for
+  std::vector<size_t> asked_;  // by job of a round of reads or holds: its key, or part
   uint64_t after_ = 0;
-  std::vector<Record> seen_;         // by key of the commands
+  std::vector<Record> seen_;         // by key
+  bool is_unchecked_ = false;        // no majority was asked about some of these
+  std::vector<bool> is_queued_;      // by key
+  bool has_given_way_ = false;       // while it queued: it has to wait by reading
   std::vector<Record> seen_before_;  // what is only read is read twice
+  bool has_read_again_ = false;
+  bool is_overtaken_ = false;  // in one of the parts that are being written
   std::shared_ptr<Computation> computation_;
   TransactionParts split_;
   Dot since_;             // when it first had parts

@@ -49,7 +49,7 @@ struct OwnedCall {
 };
 
 OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Command& command,
-                       const GroupRequest& request, uint64_t id, const Turn& turn) {
+                       const GroupRequest& request, uint64_t id, bool waits, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
   ScriptCall call;
@@ -59,7 +59,7 @@ OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Comman
   owned.sha = std::make_unique<const std::string>(is_named ? std::string(args[1]) : Sha1Hex(text));
   call.sha = *owned.sha;
   // While it waits for another its text may be forgotten.
-  if (request.follows != 0 || parts.scripts.Find(call.sha) == nullptr) call.source = text;
+  if (waits || parts.scripts.Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
   call.is_full = RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone;
   call.lacks_replicas = parts.min_replicas.AreLacking(*turn.view, *command.row, args);
@@ -102,13 +102,13 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
 }
 
 std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const GroupRequest& request, uint64_t id,
+                                            const GroupRequest& request, uint64_t id, bool waits,
                                             const Turn& turn) {
   std::vector<GroupRequest::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
   for (GroupRequest::Command& command : commands) {
     if (command.row->kind != RowKind::kScript) continue;
-    calls.push_back(CallOfScript(parts, command, request, id, turn));
+    calls.push_back(CallOfScript(parts, command, request, id, waits, turn));
     command.row = &ScriptRow();
     command.args = calls.back().words->args();
   }

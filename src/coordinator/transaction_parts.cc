@@ -14,9 +14,13 @@ namespace kindred {
 
 TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology)
     : whole_(std::move(whole)) {
+  AddNewKeys(topology);
+}
+
+void TransactionParts::AddNewKeys(const Topology& topology) {
   std::map<uint32_t, std::vector<size_t>> by_vnode;
-  for (size_t i = 0; i < whole_->keys.size(); ++i) {
-    by_vnode[topology.VnodeOf(SplitRecordKey(whole_->keys[i])->slot)].push_back(i);
+  for (; keys_ < whole_->keys.size(); ++keys_) {
+    by_vnode[topology.VnodeOf(SplitRecordKey(whole_->keys[keys_])->slot)].push_back(keys_);
   }
   for (const auto& [vnode, keys] : by_vnode) {
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -28,12 +32,23 @@ TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const 
 
 std::shared_ptr<const Commands> TransactionParts::HoldOf(size_t part, const std::string& decision,
                                                          const Turn& turn) const {
+  return ReadOf(part, RecordRow(), decision, turn);
+}
+
+std::shared_ptr<const Commands> TransactionParts::QueueOf(size_t part, const std::string& decision,
+                                                          const Turn& turn) const {
+  return ReadOf(part, QueueRow(), decision, turn);
+}
+
+std::shared_ptr<const Commands> TransactionParts::ReadOf(size_t part, const CommandRow& row,
+                                                         const std::string& decision,
+                                                         const Turn& turn) const {
   std::deque<std::array<std::string_view, 2>> args;
   std::vector<GroupRequest::Command> reads;
   for (size_t i : parts_[part]) {
     const auto key = SplitRecordKey(whole_->keys[i]);
-    args.push_back({RecordRow().name, key->key});
-    reads.push_back({&RecordRow(), args.back(), key->db});
+    args.push_back({row.name, key->key});
+    reads.push_back({&row, args.back(), key->db});
   }
   return LocateCommands(turn.view->topology(), reads, {}, true, whole_->protocol, decision);
 }
@@ -61,9 +76,8 @@ std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std
   std::vector<GroupRequest::Watch> watches;
   for (size_t i = 0; i < keys.size(); ++i) {
     const auto key = SplitRecordKey(whole_->keys[keys[i]]);
-    const Record& record = seen[keys[i]];
-    const bool existed = NewestLive(record, turn.time_ms) != nullptr;
-    watches.push_back({key->key, key->db, record.context, existed});
+    watches.push_back({key->key, key->db, WatchedState::Of(seen[keys[i]], turn.time_ms)});
+    const bool existed = watches.back().state.existed;
     const Change& change = changes[keys[i]];
     if (change.what == Change::What::kNone) continue;
     if (change.what == Change::What::kDelete && !existed) continue;

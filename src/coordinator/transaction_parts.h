@@ -25,13 +25,20 @@ class TransactionParts {
   TransactionParts() = default;
   TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology);
 
+  // The keys that have been added to the whole since get parts of their own.
+  void AddNewKeys(const Topology& topology);
+
   size_t size() const { return parts_.size(); }
+  std::span<const size_t> KeysOf(size_t part) const { return parts_[part]; }
 
   // The part's primary lets nobody else have the keys until the transaction is over, or its time
   // is. That nothing has changed is seen when the parts are kept: the vnode may be another's since.
   // Without a decision the keys are only read.
   std::shared_ptr<const Commands> HoldOf(size_t part, const std::string& decision,
                                          const Turn& turn) const;
+  // The same, but it waits for other transactions instead of giving way.
+  std::shared_ptr<const Commands> QueueOf(size_t part, const std::string& decision,
+                                          const Turn& turn) const;
   // Puts the records that it answers in their places. False: it is an error.
   bool ReadHeld(size_t part, std::string_view reply, std::span<Record> seen) const;
 
@@ -43,7 +50,11 @@ class TransactionParts {
                                           const Turn& turn) const;
 
  private:
+  std::shared_ptr<const Commands> ReadOf(size_t part, const CommandRow& row,
+                                         const std::string& decision, const Turn& turn) const;
+
   std::shared_ptr<const Commands> whole_;
+  size_t keys_ = 0;                         // that are in parts
   std::vector<std::vector<size_t>> parts_;  // which of its keys, in the order of their vnodes
 };
 

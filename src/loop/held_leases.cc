@@ -13,9 +13,12 @@ constexpr uint64_t kNonePauseUs = 50'000;
 }  // namespace
 
 // The step first: if it is the record's, then it is one of the view that is looked at afterwards.
-bool HeldLeases::Cover(CachedRecord& entry, uint32_t vnode, const Turn& turn) {
-  return entry.in_step != 0 && entry.in_step == parts_.steps.Of(vnode) &&
-         parts_.steps.view_version() == turn.view->version() && IsSettled(entry) &&
+bool HeldLeases::Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
+                       const Turn& turn) {
+  const bool is_in_step =
+      entry.in_step == parts_.steps.Of(vnode) ||
+      (parts_.steps.IsWhole(vnode) && entry.pins == 0 && stripe.UndecidedOf(entry).empty());
+  return is_in_step && parts_.steps.view_version() == turn.view->version() && IsSettled(entry) &&
          Covers(vnode, turn);
 }
 

@@ -23,6 +23,7 @@
 #include "message/outbox.h"
 #include "replica/leases.h"
 #include "replica/record_cache.h"
+#include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/settings.h"
 #include "state/disk_health.h"
@@ -47,7 +48,10 @@ class HeldLeases {
 
   // Whether the own record is what a majority has, and will have for the length of this turn. Notes
   // which lease it would take. REQUIRES: the lock of the entry's stripe.
-  bool Cover(CachedRecord& entry, uint32_t vnode, const Turn& turn);
+  bool Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn);
+
+  // Whether its newest version is known to be decided. REQUIRES: the same lock.
+  bool IsSettled(CachedRecord& entry) const;
 
   // What was wanted since the last turn is asked for.
   bool WantsEndTurn() const;
@@ -70,7 +74,7 @@ class HeldLeases {
 
   Held& Of(Peer peer);
   bool Covers(uint32_t vnode, const Turn& turn);
-  bool IsSettled(CachedRecord& entry) const;
+
   bool EndsSoon(const Held& held, const Turn& turn) const;
 
   const Parts parts_;

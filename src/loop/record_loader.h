@@ -45,23 +45,35 @@ class RecordLoader {
     return nullptr;
   }
   // The same for several keys; the entries stay where they are as long as they are held on to.
+  // All that are missing are loaded together.
   template <typename Later>
   std::optional<HeldRecords> FindAllOrDefer(Stripe& stripe, std::span<const std::string> keys,
                                             const Later& later) {
-    const auto later_with_all = [&]() -> Deferred {
-      if (keys.size() == 1) return later();
-      auto awaited = std::make_shared<AwaitedKeys::Hold>();
-      for (const std::string& key : keys) awaited->Add(stripe.awaited(), key);
-      return [awaited, again = later()](const Turn& turn) { again(turn); };
-    };
     HeldRecords held;
+    const std::string* missing = nullptr;  // the last one, which is likely to arrive last
     for (const std::string& key : keys) {
-      CachedRecord* entry = FindOrDefer(stripe, key, later_with_all);
-      if (entry == nullptr) return {};
-      held.Add(entry);
+      if (CachedRecord* entry = FindUnlessLoading(stripe, key)) {
+        held.Add(entry);
+        continue;
+      }
+      if (missing != nullptr) Load(stripe, *missing);
+      missing = &key;
     }
-    return held;
+    if (missing == nullptr) return held;
+    std::string to_load = *missing;  // what comes later may take the keys with it
+    const auto awaited = keys.size() == 1 ? nullptr : std::make_shared<AwaitedKeys::Hold>();
+    for (size_t i = 0; awaited != nullptr && i < keys.size(); ++i)
+      awaited->Add(stripe.awaited(), keys[i]);
+    DeferUntilLoaded(stripe, std::move(to_load),
+                     [awaited, again = Deferred(later())](const Turn& turn) { again(turn); });
+    return {};
   }
+
+  // Begins to load a record that nobody waits for yet. REQUIRES: the stripe's lock.
+  void Load(Stripe& stripe, const std::string& key) {
+    if (!IsLoading(key)) DeferUntilLoaded(stripe, key, [](const Turn&) {});
+  }
+
   bool IsLoading(std::string_view key) const { return !loading_.empty() && loading_.contains(key); }
   void OnLoaded(const std::string& key, Found found, std::string_view value, const Turn& turn);
 

@@ -60,6 +60,10 @@ struct Standing {
 struct Guarded {
   // `change` under the name `dot`, on top of exactly what `base` has seen, which it replaces but
   // for the siblings in `kept`.
+  //
+  // Without a change it is a *marker* of a key that was only read: the dot joins the key's context,
+  // and its versions stay. A replica takes it only if it has exactly `base`. Markers are only in
+  // what is kept aside; since version 25.
   struct Item {
     std::string key;
     Context base;
@@ -70,6 +74,8 @@ struct Guarded {
     bool renamed = false;       // see Version, as for the next
     uint64_t written = 0;
     bool guarded = true;  // not sent: false where there are no others
+
+    bool is_marker() const { return change.what == Change::What::kNone; }
   };
   uint64_t id = 0;
   OfKeys<Item> items;
@@ -682,6 +688,36 @@ struct RemovalVote {
   uint64_t epoch = 0;
 };
 
+// --- whole vnodes in step (routing/step_joiner.h); since version 25
+
+// Whether the replica holds the same of a vnode (Stripe::RootOf).
+struct StepAsk {
+  uint64_t id = 0;
+  uint32_t vnode = 0;
+  uint64_t root = 0;
+  uint64_t at_epoch = 0;
+};
+
+struct StepTell {
+  uint64_t id = 0;
+  uint32_t vnode = 0;
+  std::optional<Step> step = {};  // if it does
+};
+
+// --- the writes of a turn (message/write_bundle.h); since version 25
+
+// Each is taken or refused by itself, as if they had come one after the other.
+struct Writes {
+  std::vector<Guarded> writes;
+};
+
+// An Ack for each of the ids.
+struct Acks {
+  std::vector<uint64_t> ids;
+  std::optional<Standing> standing = {};
+  bool heard = false;
+};
+
 using AnyMessage =
     std::variant<Ask, Tell, Prepare, Prepared, Guarded, Replicate, Ack, Nack, Forward, Forwarded,
                  ScanAsk, ScanTell, CountAsk, CountTell, Flush, Flushed, Heartbeat, HeartbeatSeen,
@@ -691,7 +727,7 @@ using AnyMessage =
                  AudienceSeen, Publish, Published, ScriptNews, ScriptNewsHeard, KeysChanged, UseAsk,
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
-                 CatchingUp, RemovalVote>;
+                 CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

@@ -84,7 +84,11 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "RelayedForward",
                                                                                   "RelayedVerdict",
                                                                                   "CatchingUp",
-                                                                                  "RemovalVote"};
+                                                                                  "RemovalVote",
+                                                                                  "StepAsk",
+                                                                                  "StepTell",
+                                                                                  "Writes",
+                                                                                  "Acks"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

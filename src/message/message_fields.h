@@ -544,6 +544,27 @@ void Fields(auto& io, Is<RemovalVote> auto& vote) {
   io.Number("epoch", vote.epoch);
 }
 
+void Fields(auto& io, Is<StepAsk> auto& ask) {
+  io.Id(ask.id);
+  io.Number("vnode", ask.vnode);
+  io.Word("root", ask.root);
+  io.Id(ask.at_epoch);
+}
+
+void Fields(auto& io, Is<StepTell> auto& tell) {
+  io.Id(tell.id);
+  io.Number("vnode", tell.vnode);
+  io.Maybe("step", tell.step, kAsFields);
+}
+
+void Fields(auto& io, Is<Writes> auto& writes) { io.List("", writes.writes, kAsFields); }
+
+void Fields(auto& io, Is<Acks> auto& acks) {
+  io.List("", acks.ids, kAsNumber);
+  io.Maybe("", acks.standing, kAsFields);
+  io.Flag("heard", acks.heard);
+}
+
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }
 
 void Fields(auto& io, Is<RosterTell> auto& tell) {

@@ -9,6 +9,8 @@
 //   23  nodes tell their version when a link is opened; the commands _roster and _expire; CleanAsk
 //       and CleanTell
 //   24  LinkReport, Relayed, CatchingUp and RemovalVote
+//   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
+//       _queue
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -16,9 +18,12 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 24;
+inline constexpr uint8_t kMessageVersion = 25;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
+
+// From it on groups have markers, and are logged with their parts (replica/stored_group.h).
+inline constexpr uint8_t kMarkersVersion = 25;
 
 }  // namespace kindred
 

@@ -37,6 +37,11 @@ struct Outbox {
   struct Conclusion {  // groups that are to be concluded: of this loop's own node
     std::vector<Guarded> groups;
   };
+  struct Missed {  // a primary's work waits for these records: of this loop's own node
+    uint32_t vnode = 0;
+    uint64_t work = 0;
+    std::vector<std::string> keys;
+  };
   struct Doubt {  // a part waits for this decision: of this loop's own node
     std::string decision;
   };
@@ -88,6 +93,7 @@ struct Outbox {
   std::vector<Handover> handovers;
   std::vector<Conclusion> conclusions;
   std::vector<Doubt> doubts;
+  std::vector<Missed> missed;
   std::vector<Sync> syncs;
   std::vector<Load> loads;
   std::vector<Scan> scans;
@@ -96,7 +102,7 @@ struct Outbox {
   bool empty() const {
     return publishes.empty() && changed.empty() && sends.empty() && answers.empty() &&
            replies.empty() && handovers.empty() && conclusions.empty() && doubts.empty() &&
-           syncs.empty() && loads.empty() && scans.empty() && tasks.empty();
+           missed.empty() && syncs.empty() && loads.empty() && scans.empty() && tasks.empty();
   }
 };
 

@@ -84,6 +84,7 @@ class DialedLink final : private TcpStream::Owner {
   // A message for the end of the turn; dropped while the link is not up, because whoever asks will
   // notice, and a queue for a peer that is away would only be late.
   void Send(const Message& message, Stream stream);
+  bool has_pieces() const { return up_ && frames_->has_pieces(); }
   bool has_more() const { return up_ && frames_->waiting_bytes() > 0; }  // for Flush
   void Flush();
   // At once, before what waits for the end of the turn.

@@ -23,6 +23,7 @@ class LinkFrames {
  public:
   // Adds to this turn's frame. False if the message is too large for any link.
   bool Add(const Message& message, Stream stream);
+  bool has_pieces() const { return writer_.waiting_bytes() > 0; }  // that wait
   // That the stream has not been given yet.
   size_t waiting_bytes() const { return turn_.size() + writer_.waiting_bytes(); }
   // Sends the turn's frame, and some pieces if the stream has room: while bytes are waiting it is

@@ -55,7 +55,7 @@ void Loop::RouteSends(std::vector<Outbox::Send>& sends) {
   std::vector<std::vector<Outbox::Send>> by_lane;
   for (Outbox::Send& send : sends) {
     if (send.lane == index_) {
-      links_.Send(send.to, send.message);
+      links_.Send(send.to, std::move(send.message));
       continue;
     }
     by_lane.resize(loops_);

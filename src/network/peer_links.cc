@@ -129,7 +129,7 @@ void PeerLinks::OnLinkUp(DialedLink& link) {
     if (dialed.link.get() != &link) continue;
     dialed.peer = peer;
     dialed.told_down = false;
-    for (const Message& message : dialed.demand.OnDialed()) Send(peer, message);
+    for (Message& message : dialed.demand.OnDialed()) Send(peer, std::move(message));
     if (std::exchange(dialed.counts_as_up, true)) return;  // it has only rested
   }
   Log(LogLevel::kVerbose, "lane {}: linked to {} at {}:{}", lane_, link.peer_id().substr(0, 8),
@@ -290,14 +290,24 @@ void PeerLinks::OnTick(uint64_t steady_ms) {
   }
 }
 
-void PeerLinks::Send(Peer to, const Message& message) {
+// A bundle would have to wait for all that leaves in pieces, which a single write may pass.
+void PeerLinks::Send(Peer to, Message&& message) {
   Dialed* dialed = DialedTo(to);
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
-  if (dialed->demand.Lets(message, uv_now(loop_.uv()))) {
-    dialed->link->Send(message, StreamOf(message, loop_.shared().commands(),
-                                         loop_.shared().stripes(), loop_.node().view().topology()));
-  }
   Touch(touched_peers_, to);
+  WriteBundle& bundle = dialed->bundle;
+  const bool may_bundle = dialed->link->up() && !dialed->link->has_pieces() &&
+                          loop_.node().view().peer_version() >= WriteBundle::kVersion;
+  const bool is_bundled = may_bundle && bundle.Add(message);
+  const bool ends_bundle = is_bundled ? bundle.is_full() : !WriteBundle::MayPass(message);
+  if (ends_bundle && !bundle.empty()) SendNow(*dialed, bundle.Take());
+  if (!is_bundled) SendNow(*dialed, message);
+}
+
+void PeerLinks::SendNow(Dialed& dialed, const Message& message) {
+  if (!dialed.demand.Lets(message, uv_now(loop_.uv()))) return;
+  dialed.link->Send(message, StreamOf(message, loop_.shared().commands(), loop_.shared().stripes(),
+                                      loop_.node().view().topology()));
 }
 
 void PeerLinks::Answer(LinkId id, const Message& message) {
@@ -322,6 +332,7 @@ void PeerLinks::Flush() {
 void PeerLinks::FlushDialed(Peer peer) {
   Dialed* dialed = DialedTo(peer);
   if (dialed == nullptr) return;
+  if (!dialed->bundle.empty()) SendNow(*dialed, dialed->bundle.Take());
   if (dialed->demand.wakes()) dialed->link->OnTick(uv_now(loop_.uv()), 0);
   dialed->link->Flush();
 }

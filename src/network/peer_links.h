@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "message/write_bundle.h"
 #include "network/accepted_link.h"
 #include "network/dialed_link.h"
 #include "network/link_demand.h"
@@ -46,7 +47,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   void OnTick(uint64_t steady_ms);
 
   // For the end of the turn; dropped if there is no such link.
-  void Send(Peer to, const Message& message);
+  void Send(Peer to, Message&& message);
   void Answer(LinkId link, const Message& message);
 
   // Something so large is on its way through this loop, or about to be. That may take all of its
@@ -80,6 +81,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   DialedLink* LinkTo(Peer peer);
   void Tick(Dialed& dialed, uint64_t steady_ms);
   void FollowFirstLink(Dialed& dialed);
+  void SendNow(Dialed& dialed, const Message& message);
   void FlushDialed(Peer peer);
   void DropOthersTo(Peer peer, const DialedLink& link);
   bool IsElsewhere(Peer peer, const NodeInfo& node);
@@ -100,6 +102,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
     // Where to dial when the link is down, if that is somewhere else.
     std::optional<DialedLink::Target> next = {};
     LinkDemand demand = {};
+    WriteBundle bundle = {};    // empty between turns
     bool counts_as_up = false;  // for the Node
   };
   std::vector<Dialed> dialed_;

@@ -103,7 +103,7 @@ Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t n
   for (GroupRequest::Watch& watch : request.watches) {
     watch.db = databases.Stored(watch.db);
     // After a swap the client has seen nothing of the key that has this name.
-    if (watch.seen_in.value_or(watch.db) != watch.db) watch.seen = {};
+    if (watch.seen_in.value_or(watch.db) != watch.db) watch.state = {{}, 0, watch.state.existed};
   }
   return Settled(coordinator_.SubmitGroup(request, turn), reply, turn);
 }
@@ -163,7 +163,8 @@ constexpr bool IsForMembers = requires(M m) {
   m.of_epoch;
 }
 || requires(M m) { m.at_epoch; }
-|| std::is_same_v<M, Ack> || std::is_same_v<M, Tell> || std::is_same_v<M, Prepared>;
+|| std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, Tell> ||
+    std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -190,6 +191,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
   std::visit(
       Overloaded{
           [&](Ask& m) { OnAskMessage(from, link, m, turn); },
+          [&](StepAsk& m) { step_joiner_.OnAsk(from, link, m, turn); },
+          [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
           [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
           [&](Lease& m) { OnLease(from, std::move(m), turn); },
           [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
@@ -209,9 +212,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
           },
           [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-          [&](Ack& m) {
-            if ((m.id & kRoundBit) == 0) return hint_keeper_.OnAck(m.id);
-            WithPrimary(m.id, [&](Primary& primary) { primary.OnAck(from, m, turn); });
+          [&](Writes& m) { OnWrites(from, link, std::move(m), turn); },
+          [&](Ack& m) { OnAck(from, m, turn); },
+          [&](Acks& m) {
+            for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);
           },
           [&](Nack& m) {
             shared_.flushes().Learn(m.db, m.flushed, turn);
@@ -285,6 +289,11 @@ void Node::WithPrimary(uint64_t round, const Act& act) {
   act(shared_.primaries()[index]);
 }
 
+void Node::OnAck(Peer from, const Ack& ack, const Turn& turn) {
+  if ((ack.id & kRoundBit) == 0) return hint_keeper_.OnAck(ack.id);
+  WithPrimary(ack.id, [&](Primary& primary) { primary.OnAck(from, ack, turn); });
+}
+
 // Operations end as handovers, because another loop may have asked; ours are taken here. So are
 // conclusions, whose records have to be found first.
 void Node::SettleHandovers(const Turn& turn) {
@@ -302,7 +311,19 @@ void Node::SettleHandovers(const Turn& turn) {
     for (const Outbox::Doubt& each : std::exchange(outbox_.doubts, {})) {
       concluder_.Decide(each.decision, turn);
     }
-  } while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || HasOwnHandover());
+    for (const Outbox::Missed& each : std::exchange(outbox_.missed, {})) FindMissed(each, turn);
+  } while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || !outbox_.missed.empty() ||
+           HasOwnHandover());
+}
+
+void Node::FindMissed(const Outbox::Missed& missed, const Turn& turn) {
+  Stripe& stripe = shared_.stripes().OfVnode(missed.vnode);
+  std::lock_guard lock(stripe.mutex());
+  const auto held = loader_.FindAllOrDefer(stripe, missed.keys, [&] {
+    return [this, missed](const Turn& then) { FindMissed(missed, then); };
+  });
+  if (held.has_value())
+    shared_.primaries().OfVnode(missed.vnode).OnFound(missed.work, held->entries(), turn);
 }
 
 bool Node::HasOwnHandover() const {

@@ -38,6 +38,7 @@
 #include "node/early_messages.h"
 #include "node/shared.h"
 #include "request/request.h"
+#include "routing/step_joiner.h"
 
 namespace kindred {
 
@@ -125,6 +126,7 @@ class Node {
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);
   void DispatchEarly(const Turn& turn);
   void SettleHandovers(const Turn& turn);
+  void FindMissed(const Outbox::Missed& missed, const Turn& turn);
   bool HasOwnHandover() const;
 
   // Requests of peers about single records.
@@ -132,6 +134,9 @@ class Node {
   void OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn);
   void OnLease(Peer from, Lease&& lease, const Turn& turn);
   void OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Turn& turn);
+  void LookAhead(std::span<const Guarded> writes, const Turn& turn);
+  void OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn);
+  void OnAck(Peer from, const Ack& ack, const Turn& turn);
   void OnGroupDecided(const GroupDecided& decided, const Turn& turn);
   void OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate, const Turn& turn);
   void AnswerLinkAt(uint64_t at_us, LinkId link, Answered&& answered, const Turn& turn);
@@ -159,6 +164,7 @@ class Node {
   PeerTimings timings_;
   HeldLeases held_leases_;
 
+  StepJoiner step_joiner_;
   OwnCopy own_copy_;
   Router router_;
   KeyReader reader_;

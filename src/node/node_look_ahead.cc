@@ -77,6 +77,15 @@ void Node::LookAhead(std::span<const std::string_view> keys, uint8_t db) {
   ahead.FetchRecords();
 }
 
+void Node::LookAhead(std::span<const Guarded> writes, const Turn& turn) {
+  KeysAhead ahead(shared_.stripes(), *turn.view);
+  for (const Guarded& write : writes.first(std::min(writes.size(), kKeysAheadMax))) {
+    const std::string& key = write.items.front().key;
+    ahead.Add(turn.view->VnodeOfRecordKey(key), key);
+  }
+  ahead.FetchRecords();
+}
+
 // Nobody has looked at them yet: they may say anything.
 void Node::LookAhead(std::span<const Message> messages) {
   const ClusterView& now = view();

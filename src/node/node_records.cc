@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "message/write_bundle.h"
 #include "node/node.h"
 #include "replica/replica.h"
 #include "store/keys.h"
@@ -18,7 +19,7 @@ OfKeys<std::string> KeysOf(const auto& message) {
 // More than a full disk takes: anything but deletions.
 bool TakesRoom(const Guarded& guarded) {
   return std::ranges::any_of(guarded.items, [](const Guarded::Item& item) {
-    return item.change.what != Change::What::kDelete;
+    return item.change.what != Change::What::kDelete && !item.is_marker();
   });
 }
 bool TakesRoom(const Record& record) {
@@ -42,7 +43,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
-  Primary& primary = shared_.primaries().OfVnode(*vnode);
+
   std::lock_guard lock(stripe.mutex());
   const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
     return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
@@ -60,11 +61,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   const uint64_t holder = stripe.grants().Of(*vnode).holder;
   tell.not_granted =
       ask.primary.has_value() && holder != *ask.primary && rules.grants && rules.granters_base;
-  if (ask.step) {
-    if (holder != shared_.clock().actor()) primary.WantGrantForReads(*vnode, turn);
-    tell.step =
-        Step{shared_.changes().StandingFor(from), holder, holder == shared_.clock().actor()};
-  }
+  if (ask.step) tell.step = step_joiner_.Tell(from, *vnode, turn);
   AnswerLink(link, std::move(answered), turn);
 }
 
@@ -131,8 +128,9 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   const bool expires = guarded.items.front().change.what == Change::What::kDelete &&
                        HasExpiredValue(held->entries().front()->record, turn.time_ms) &&
                        DbOf(keys.front()) != kOwnDatabase;
-  Answered answered = OnGuarded(stripe, held->entries(), *vnode, std::move(guarded),
-                                shared_.clock().last(), {rules.grants, rules.guard});
+  Answered answered =
+      OnGuarded(stripe, held->entries(), *vnode, std::move(guarded), shared_.clock().last(),
+                {rules.grants, rules.guard}, turn.view->peer_version() >= kMarkersVersion);
   if (answered.taken && expires) shared_.counters().NoteExpired();
   if (answered.taken && standing.has_value()) {
     std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
@@ -144,6 +142,27 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   // At once, while the ack waits for the disk.
   if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});
   AnswerLink(link, std::move(answered), turn);
+}
+
+void Node::OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn) {
+  std::vector<Outbox::Answer>& answers = turn.out->answers;
+  const size_t first_answer = answers.size();
+  const bool is_member = turn.view->IsMember(from);
+  for (size_t i = 0; i < writes.writes.size(); ++i) {
+    if (i % kKeysAheadMax == 0) LookAhead(std::span<const Guarded>(writes.writes).subspan(i), turn);
+    Guarded& write = writes.writes[i];
+    if (is_member && write.of_epoch == turn.view->dealt_epoch()) {
+      OnGuardedMessage(from, link, std::move(write), turn);
+    } else {
+      Dispatch(from, link, std::move(write), turn);
+    }
+  }
+  for (size_t i = first_answer; !shared_.settings().rules.ack_only_taken && i < answers.size();
+       ++i) {
+    if (const Nack* nack = std::get_if<Nack>(&answers[i].message))
+      answers[i].message = Ack{nack->id};
+  }
+  MergeAcks(link, first_answer, &answers);
 }
 
 void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {

@@ -106,14 +106,9 @@ void BaseRecords::Conclude(const std::vector<Guarded>& groups) {
 // Whoever runs it has heard `sent` and names a later dot; and of two guarded writes of one key the
 // later one was computed from a record that has the earlier one's dot. A flush takes away what
 // would show that.
-bool BaseRecords::MayRun(uint64_t sent, uint64_t actor) const {
+bool BaseRecords::MayRun(size_t i, uint64_t sent, uint64_t actor) const {
   const auto may_be_it = [&](const Dot& dot) { return dot.actor != actor && dot.time > sent; };
-  for (size_t i = 0; i < size(); ++i) {
-    const Context& seen = (*this)[i].context;
-    if (FlushedOf(i) > sent) return false;
-    if (std::any_of(seen.begin(), seen.end(), may_be_it)) return false;
-  }
-  return true;
+  return FlushedOf(i) <= sent && std::ranges::none_of((*this)[i].context, may_be_it);
 }
 
 }  // namespace kindred

@@ -26,6 +26,9 @@ class BaseRecords {
   BaseRecords(const Stripe& stripe, CachedRecords entries)
       : stripe_(stripe), entries_(std::move(entries)) {}
 
+  // REQUIRES: !AnyDiffers()
+  void Add(CachedRecord* entry) { entries_.push_back(entry); }
+
   const CachedRecords& entries() const { return entries_; }
   size_t size() const { return entries_.size(); }
   const Record& operator[](size_t i) const {
@@ -55,14 +58,15 @@ class BaseRecords {
   // The records become what they are with these groups, or without them (primary/conclusion.h).
   void Conclude(const std::vector<Guarded>& groups);
 
-  // Whether no other node than `actor` can have run a command that was sent then, or will.
-  bool MayRun(uint64_t sent, uint64_t actor) const;
+  // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
+  // or will.
+  bool MayRun(size_t i, uint64_t sent, uint64_t actor) const;
 
  private:
   void MergeTold();
 
   const Stripe& stripe_;
-  const CachedRecords entries_;
+  CachedRecords entries_;
   // By key. Most works are fresh, and have none of this.
   std::vector<ReadTally> tallies_;
   std::vector<std::optional<Record>> merged_;

@@ -49,7 +49,7 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
     }
     if (!group.decision.empty() || (dropped && !decided)) continue;
     for (const Guarded::Item& item : group.items) {
-      record_of(item) = Merge(record_of(item), RecordOf(item));
+      record_of(item) = Applied(record_of(item), item);
     }
   }
   for (size_t i = 0; i < keys.size(); ++i) {

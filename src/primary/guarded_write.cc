@@ -26,6 +26,7 @@ GuardedWrite::GuardedWrite(Stripe& stripe, const PrimaryParts& parts, HeldGrants
 
 void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
   patches_ = std::move(patches);
+  since_ = grants_.SinceOf(vnode_);
   LogOwn(turn);
   parts_.clock.NoteGuardedSent();
   // Who is suspect is spared, unless it takes the suspects to make a majority.
@@ -85,13 +86,28 @@ void GuardedWrite::LogOwn(const Turn& turn) {
   } else if (!last) {
     stripe_.ShowGroup(entries_, *message_);
   } else if (replicas_.size() > 1) {
-    sequence_ = stripe_.LogGroup(*message_);
+    const bool logs_parts = turn.view->peer_version() >= kMarkersVersion;
+    sequence_ = stripe_.LogGroup(entries_, message_,
+                                 std::span(patches_).first(logs_parts ? patches_.size() : 0));
     turn.out->syncs.push_back({message_->id, sequence_});
   }
 }
 
+// A marker has no whole value, so the record that it is for goes ahead of it.
 bool GuardedWrite::SendWhole(Peer to, const Turn& turn) {
-  if (patches_.empty()) return false;
+  if (sent_whole_.Has(to) || !replicas_.Has(to)) return false;
+  sent_whole_.push_back(to);
+  const auto may_spread = [this](const Version& version) {
+    return MaySpread(version, parts_.settings.rules, parts_.clock, parts_.store);
+  };
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    if (!message_->items[i].is_marker()) continue;
+    const Record& record = entries_[i]->record;
+    if (!std::ranges::all_of(record.versions, may_spread)) return false;
+    turn.out->sends.push_back({to, parts_.stripes.LaneOfVnode(vnode_),
+                               Replicate{0, message_->items[i].key, record,
+                                         parts_.clock.Peek(turn.now_ms), replicas_.epoch()}});
+  }
   SendTo(to, {}, turn);
   return true;
 }
@@ -148,6 +164,12 @@ bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
          grants_.SinceOf(vnode_) <= message_->items.front().dot.time;
 }
 
+// Others may have more of its keys than this node shows.
+void GuardedWrite::Doubt() {
+  grants_.Doubt(vnode_);
+  if (parts_.settings.rules.doubt_ends_step) parts_.steps.Leave(vnode_);
+}
+
 void GuardedWrite::Settle(const Turn& turn) {
   decided_ = true;
   parts_.changes.EndWrite(message_->id, true);
@@ -159,8 +181,9 @@ void GuardedWrite::Settle(const Turn& turn) {
     if (!stripe_.ShowLogged(entry)) stripe_.Write(entry, Next());
     sequence_ = entry.sequence;
   }
-  const bool own = tally_.own() && !kept_;  // the vnode may have been another's meanwhile
-  if (!own) grants_.Doubt(vnode_);
+  // While a part was kept the vnode may have been another's.
+  const bool own = tally_.own() && (!kept_ || grants_.SinceOf(vnode_) == since_);
+  if (!own) Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = own ? grants_.SinceOf(vnode_) : 0;
     entries_[i]->settled = own;
@@ -197,7 +220,7 @@ void GuardedWrite::Withdraw() {
 // would cover its dots, and so has to be computed from it.
 uint64_t GuardedWrite::Abandon(bool taken) {
   CHECK(!decided_);
-  grants_.Doubt(vnode_);
+  Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = 0;
     parts_.clock.Settle(message_->items[i].dot.time, false, 0);

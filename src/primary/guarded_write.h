@@ -43,7 +43,8 @@ class GuardedWrite {
   void OnAck(Peer from) { tally_.AddAck(from); }
   void OnHeard(Peer from) { tally_.AddHeard(from); }
   void OnNack(Peer from) { tally_.AddNack(from); }
-  // The replica has not got the value that a part was made for. True: it is sent the whole.
+  // The replica has not got the value that a part or a marker was made for. True: it is sent the
+  // whole.
   bool SendWhole(Peer to, const Turn& turn);
   Outcome Evaluate(const Turn& turn);
 
@@ -70,6 +71,7 @@ class GuardedWrite {
   void LogOwn(const Turn& turn);
   bool OwnMayTake() const;
   bool IsOverByFlush(const Turn& turn) const;
+  void Doubt();
   void Settle(const Turn& turn);
 
   Stripe& stripe_;
@@ -81,6 +83,8 @@ class GuardedWrite {
   const UndecidedGroup message_;
   std::vector<Change> patches_;
   WriteTally tally_;
+  PeerList sent_whole_;
+  uint64_t since_ = 0;  // of the grant under which it was sent
   // What the own records were in step with. While the write is on its way others may all have it
   // that this node has not heard of.
   absl::InlinedVector<uint64_t, 1> steps_;

@@ -1,73 +1,202 @@
-// Which operations wait for which keys of a stripe, and in which order they get them. An operation
-// takes its place in the queues of all of its keys in one step, and has them when it is the first
-// of all. So of any two that share keys one is before the other in every queue, and none waits for
-// another in a circle.
+// Which items wait for which keys, and in which order they get them. An item takes its place in the
+// queues of all of its keys in one step, and has them when it is the first of all. So of any two
+// that share keys one is before the other in every queue, and none waits for another in a circle.
 //
-// Part of a stripe's primary; guarded by the stripe's lock.
+// A primary queues operations for cached records, which stay pinned as long as somebody has or
+// wants them; a coordinator queues transactions (coordinator/group_queue.h). `kKeys` is the member
+// of an item that has its keys, each once. Items also have a `number`, 0 at first, and a
+// `deadline_ms`.
+//
+// Guarded as its owner is.
 #ifndef KINDRED_PRIMARY_KEY_QUEUES_H_
 #define KINDRED_PRIMARY_KEY_QUEUES_H_
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <list>
 #include <memory>
+#include <ranges>
 #include <span>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "request/operation.h"
+#include "absl/container/inlined_vector.h"
+#include "base/check.h"
 
 namespace kindred {
 
+template <typename Item, auto kKeys>
 class KeyQueues {
  public:
-  // So many operations may wait for one key.
-  explicit KeyQueues(size_t waiting_max) : waiting_max_(waiting_max) {}
+  using ItemPtr = std::shared_ptr<Item>;
+  using Key = std::ranges::range_value_t<std::invoke_result_t<decltype(kKeys), Item&>>;
 
-  // `operation->entries` are the records of its keys; they stay in the cache as long as it is here.
-  // False: too many wait for one of them.
-  bool Add(const OperationPtr& operation);
+  // So many items may wait for one key. `keeps_order`: see Rules::batch_in_order.
+  explicit KeyQueues(size_t waiting_max, bool keeps_order = true)
+      : waiting_max_(waiting_max), keeps_order_(keeps_order) {}
+
+  // False: too many wait for one of its keys.
+  bool Add(const ItemPtr& item) {
+    const bool is_full = std::ranges::any_of(KeysOf(item), [this](Key key) {
+      const auto found = queues_.find(key);
+      return found != queues_.end() && found->second->waiting.size() >= waiting_max_;
+    });
+    if (!is_full) Place(item, false);
+    return !is_full;
+  }
   // Before all that wait.
-  void AddFirst(const OperationPtr& operation);
+  void AddFirst(const ItemPtr& item) { Place(item, true); }
 
   // The next that gets its keys. They are its own until they are released. Null: there is none now.
-  OperationPtr Next();
+  ItemPtr Next() {
+    while (!to_look_.empty()) {
+      Queue& queue = *to_look_.back();
+      to_look_.pop_back();
+      queue.is_listed = false;
+      if (queue.holder != 0) continue;
+      if (queue.waiting.empty()) {
+        if constexpr (std::is_pointer_v<Key>) --queue.key->pins;
+        queues_.erase(Key(queue.key));
+        continue;
+      }
+      ItemPtr first = queue.waiting.front();
+      if (!IsNext(first, ++last_holder_)) continue;
+      Give(first, last_holder_);
+      return first;
+    }
+    return nullptr;
+  }
+
+  // Offers those that wait for nothing but the keys of `first`, which Next has just given, or of
+  // others that have joined it; each after those that it has waited for. If `takes(item, new_keys)`
+  // is true the item has joined, and its new keys are to be released with the others.
+  template <typename Takes>
+  void Gather(const ItemPtr& first, const Takes& takes) {
+    absl::InlinedVector<Key, 4> to_visit(KeysOf(first).begin(), KeysOf(first).end()), new_keys;
+    while (!to_visit.empty()) {
+      const std::list<ItemPtr>& waiting = Of(to_visit.back()).waiting;
+      const ItemPtr next = waiting.empty() ? nullptr
+                           : keeps_order_  ? waiting.front()
+                                           : waiting.back();
+      to_visit.pop_back();
+      if (next == nullptr || !IsNext(next, last_holder_)) continue;
+      new_keys.clear();
+      std::ranges::copy_if(KeysOf(next), std::back_inserter(new_keys),
+                           [this](Key key) { return Of(key).holder == 0; });
+      if (!takes(next, std::span<const Key>(new_keys))) continue;
+      Give(next, last_holder_);
+      to_visit.insert(to_visit.end(), KeysOf(next).begin(), KeysOf(next).end());
+    }
+  }
+
+  // Nobody has it or waits for it.
+  bool IsFree(Key key) const {
+    const auto found = queues_.find(key);
+    return found == queues_.end() || (found->second->holder == 0 && found->second->waiting.empty());
+  }
+  // For who has other keys already. REQUIRES: IsFree(key)
+  void Take(Key key) { Of(key).holder = ++last_holder_; }
+  void Release(std::span<const Key> keys) {
+    for (Key key : keys) {
+      Queue& queue = Of(key);
+      queue.holder = 0;
+      Look(queue);
+    }
+  }
+
   // Whether `is` holds for one that waits for this key.
   template <typename Is>
-  bool AnyWaits(const CachedRecord* entry, const Is& is) const {
-    const auto found = queues_.find(entry);
+  bool AnyWaits(Key key, const Is& is) const {
+    const auto found = queues_.find(key);
     return found != queues_.end() &&
            std::ranges::any_of(found->second->waiting, [&](const auto& each) { return is(*each); });
   }
-  // The first that waits for this key, which has somebody; null: none.
-  const Operation* FirstOf(const CachedRecord* entry) const;
-  // Lets it have the key together with whoever has it. REQUIRES: it is FirstOf, and has no other
-  // key.
-  OperationPtr TakeFirstOf(const CachedRecord* entry);
-  void Release(std::span<CachedRecord* const> entries);
 
   // Those that still wait and whose time is over, in the order in which they came.
-  std::vector<OperationPtr> TakeLate(uint64_t now_ms);
+  std::vector<ItemPtr> TakeLate(uint64_t now_ms) {
+    std::vector<ItemPtr> late;
+    if (now_ms < due_ms_) return late;
+    due_ms_ = UINT64_MAX;
+    for (const auto& each : queues_) {
+      std::erase_if(each.second->waiting, [&](const ItemPtr& item) {
+        const bool is_late = item->deadline_ms <= now_ms;
+        if (is_late) late.push_back(item);
+        if (!is_late) due_ms_ = std::min(due_ms_, item->deadline_ms);
+        return is_late;
+      });
+    }
+    // An item with several keys was in several queues.
+    std::ranges::sort(late, {}, [](const ItemPtr& item) { return item->number; });
+    late.erase(std::unique(late.begin(), late.end()), late.end());
+    for (const ItemPtr& item : late) {
+      for (Key key : KeysOf(item)) Look(Of(key));
+    }
+    return late;
+  }
 
   bool empty() const { return queues_.empty(); }
 
  private:
   struct Queue {
-    CachedRecord* entry = nullptr;
-    std::list<OperationPtr> waiting;  // most often there are none, which costs nothing here
-    bool is_taken = false;
-    bool is_listed = false;  // in to_look_
+    Key key{};
+    std::list<ItemPtr> waiting;  // most often there are none, which costs nothing here
+    uint64_t holder = 0;         // the same for the keys of one batch; 0: nobody has it
+    bool is_listed = false;      // in to_look_
   };
 
-  Queue& Of(CachedRecord* entry);
-  void Look(Queue& queue);
-  void Place(const OperationPtr& operation, bool first);
-  bool IsFirstOfAll(const OperationPtr& operation);
+  static const auto& KeysOf(const ItemPtr& item) { return (*item).*kKeys; }
+
+  Queue& Of(Key key) {
+    std::unique_ptr<Queue>& queue = queues_[key];
+    if (queue == nullptr) {
+      queue = std::make_unique<Queue>();
+      queue->key = key;
+      if constexpr (std::is_pointer_v<Key>) ++key->pins;
+    }
+    return *queue;
+  }
+
+  void Look(Queue& queue) {
+    if (!std::exchange(queue.is_listed, true)) to_look_.push_back(&queue);
+  }
+
+  void Place(const ItemPtr& item, bool first) {
+    CHECK(!KeysOf(item).empty());
+    if (item->number == 0) item->number = ++last_number_;
+    due_ms_ = std::min(due_ms_, item->deadline_ms);
+    for (Key key : KeysOf(item)) {
+      Queue& queue = Of(key);
+      first ? queue.waiting.push_front(item) : queue.waiting.push_back(item);
+      Look(queue);
+    }
+  }
+
+  // It is the first for all of its keys, and these are free or the holder's.
+  bool IsNext(const ItemPtr& item, uint64_t holder) {
+    return std::ranges::all_of(KeysOf(item), [&](Key key) {
+      const Queue& queue = Of(key);
+      if (queue.holder == holder && !keeps_order_) return true;
+      return (queue.holder == 0 || queue.holder == holder) && queue.waiting.front() == item;
+    });
+  }
+
+  void Give(const ItemPtr& item, uint64_t holder) {
+    for (Key key : KeysOf(item)) {
+      Queue& queue = Of(key);
+      queue.waiting.erase(std::ranges::find(queue.waiting, item));
+      queue.holder = holder;
+    }
+  }
 
   const size_t waiting_max_;
+  const bool keeps_order_;
   uint64_t last_number_ = 0;
-  absl::flat_hash_map<const CachedRecord*, std::unique_ptr<Queue>> queues_;
+  uint64_t last_holder_ = 0;
+  absl::flat_hash_map<Key, std::unique_ptr<Queue>> queues_;
   std::vector<Queue*> to_look_;   // whose first may be able to begin, or that have nobody any more
   uint64_t due_ms_ = UINT64_MAX;  // none of all that wait has to go sooner
 };

@@ -13,6 +13,7 @@ namespace {
 void TakeAsItIs(const Record& base, Guarded::Item* item) {
   item->change = Change::Delete();
   const Version* newest = Newest(base);
+  item->written = kNeverWritten;
   if (newest == nullptr) return;
   item->change = ChangeOf(*newest);
   item->renamed = newest->IsClients();
@@ -27,7 +28,8 @@ void TakeAsItIs(const Record& base, Guarded::Item* item) {
 }  // namespace
 
 bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
-                 bool alone, uint64_t until, uint64_t now_ms, NamedChanges* named) {
+                 absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
+                 uint64_t now_ms, NamedChanges* named) {
   DotClock& clock = parts.clock;
   auto& [message, entries, patches] = *named;
   // Who lacks something is sent the whole.
@@ -38,9 +40,10 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);
   for (size_t i = 0; i < base.size(); ++i) {
     const bool changed = !changes.empty() && changes[i].what != Change::What::kNone;
-    if (alone && !changed && !changes.empty()) continue;
+    const bool needs_no_dot = alone || !parts.settings.rules.mark_reads;
+    if (needs_no_dot && !changed && !changes.empty()) continue;
     Guarded::Item item;
-    if (!changed) TakeAsItIs(base[i], &item);
+    if (!changed && (alone || base.Differs(i) || !may_mark(i))) TakeAsItIs(base[i], &item);
     item.guarded = !alone;
     if (in_parts) patches.push_back(changed ? changes[i] : item.change);
     if (changed) item.change = std::move(changes[i]);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "primary/base_records.h"
 #include "primary/primary_parts.h"
 
@@ -16,15 +17,17 @@ struct NamedChanges {
   std::vector<Change> patches;  // see GuardedWrite::Send
 };
 
-// `changes`: by key; none: all are written as they are. Where there are others, keys that stay as
-// they are get a version, too: an earlier group that only a few replicas have, and of which a
-// majority knows nothing, is then overtaken in all keys that the two share, and can not come to
-// light in one of them while it has lost in another.
+// `changes`: by key; none: all stay as they are. Keys that stay get a dot, too: replicas then guard
+// what was read, a group of unknown outcome is met through any of its keys, and a second primary
+// finds that a command has been run. It is a marker where `may_mark` allows one (Guarded::Item).
+// Otherwise the key's value is written again under that dot, which overtakes every undecided write
+// of the key, and mends replicas that differ.
 //
 // `alone`: there is no other replica. False: no dots are left before `until`, where the grant ends.
 // REQUIRES: the stripe's lock.
 bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
-                 bool alone, uint64_t until, uint64_t now_ms, NamedChanges* named);
+                 absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
+                 uint64_t now_ms, NamedChanges* named);
 
 }  // namespace kindred
 

@@ -19,12 +19,6 @@ uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   return as_asked ? need : std::max(need, replicas.Majority());
 }
 
-bool TellsExpiry(const Operations& batch) {
-  return std::ranges::any_of(batch, [](const OperationPtr& operation) {
-    return std::ranges::count(operation->events, 'x', &KeyEvent::letter) > 0;
-  });
-}
-
 }  // namespace
 
 Primary::Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index)
@@ -32,7 +26,7 @@ Primary::Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index)
       parts_(parts),
       index_(index),
       grants_(stripe, parts, index, *this),
-      queues_(parts.settings.waiting_ops_max),
+      queues_(parts.settings.waiting_ops_max, parts.settings.rules.batch_in_order),
       replier_(parts, index) {
   CHECK(index < kRoundBit);
 }
@@ -50,8 +44,7 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   } else if (is_part && GivesWay(*operation)) {
     replier_.AnswerNil(*operation, turn);
   } else if (!queues_.Add(operation)) {
-    replier_.Refuse(*operation, "TRYAGAIN too many commands wait for this key; nothing was done",
-                    turn);
+    replier_.Refuse(*operation, kTooManyWait, turn);
   }
   Drain(turn);
 }
@@ -88,7 +81,6 @@ void Primary::Drain(const Turn& turn) {
   while (const OperationPtr next = queues_.Next()) Begin(next, turn);
 }
 
-// Guarded operations on one key run together, as many as wait one behind the other.
 void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   auto& slot = works_[++last_work_];
   slot = std::make_unique<Work>(stripe_, first->entries);
@@ -96,21 +88,9 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   work.number = last_work_;
   work.vnode = first->commands->vnode;
   work.replicas = turn.view->ReplicasOf(work.vnode);
-  if (replier_.MayStart(*first, turn)) work.batch.push_back(first);
-  const auto joins = [&](const Operation* next) {
-    if (next == nullptr || next->entries.size() != 1 || !next->is_guarded) return false;
-    const size_t most =
-        next->commands->HasScripts() ? kScriptsTogetherMax : parts_.settings.batch_ops_max;
-    return next->commands->MayFollow() && work.batch.size() < most;
-  };
-  const CachedRecord* key = first->entries.front();
-  if (joins(first.get()) && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
-    while (joins(queues_.FirstOf(key))) {
-      OperationPtr next = queues_.TakeFirstOf(key);
-      if (replier_.MayStart(*next, turn)) work.batch.push_back(std::move(next));
-    }
-  }
-  if (work.batch.empty()) return End(work);
+  if (!replier_.MayStart(*first, turn)) return End(work);
+  work.batch.push_back(first);
+  Gather(work, turn);
   if (parts_.cluster.is_replaced()) return PassOn(work, turn);
   for (const OperationPtr& operation : work.batch) LookAt(operation->deadline_ms);
   Start(work, turn);
@@ -186,88 +166,6 @@ void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) 
   Drain(turn);
 }
 
-void Primary::Compute(Work& work, bool validated, const Turn& turn) {
-  if (work.confirming) {
-    const bool unknown = unknown_.contains(work.key());
-    const bool decided = !unknown && (validated || !work.base.AnyDiffers());
-    return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
-  }
-  if (const std::vector<Guarded>& groups = work.batch.front()->concludes; !groups.empty()) {
-    work.base.Conclude(groups);
-    return Write(work, {}, turn);
-  }
-  const bool is_located = work.batch.front()->commands->IsLocatedBy(turn.view->topology());
-  if (!is_located) return EndWithoutQuorum(work, Outcome::kRefused, turn);
-  // The work may have begun before its keys were displaced. No replica would answer its write.
-  const auto is_displaced = [this](const CachedRecord* entry) {
-    return parts_.cluster.IsDisplaced(entry->key());
-  };
-  if (std::ranges::any_of(work.base.entries(), is_displaced)) {
-    for (const OperationPtr& operation : work.batch) {
-      if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);
-    }
-    return End(work);
-  }
-  Drafts drafts;
-  for (size_t i = 0; i < work.base.size(); ++i) drafts.emplace_back(work.base[i], turn.time_ms);
-  const bool leaves_trace = RunBatch(work, drafts, turn);
-  if (work.answered()) return End(work);
-  const bool changed =
-      std::any_of(drafts.begin(), drafts.end(), [](const Draft& draft) { return draft.changed(); });
-  if (changed) {
-    // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
-    // that no other primary has given the key more time.
-    const bool is_heard = (parts_.channels.wished() & EventBit('x')) != 0;
-    if (is_heard && !work.has_asked && TellsExpiry(work.batch))
-      return AskOthers(work, State::kCheck, turn);
-    std::vector<Change> changes;
-    for (Draft& draft : drafts) changes.push_back(draft.TakeChange());
-    return Write(work, std::move(changes), turn);
-  }
-  // What is only read is written as it is, so that it stays so until all is decided.
-  const Operation& first = *work.batch.front();
-  const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
-  const bool holds = first.commands->HoldsKeys();
-  if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
-  if (validated && !leaves_trace) {
-    uint64_t after = 0;
-    for (const CachedRecord* entry : work.base.entries()) after = std::max(after, entry->sequence);
-    for (const OperationPtr& operation : work.batch) {
-      if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
-    }
-    if (!holds || parts_.decisions.Find(first.commands->decision).has_value()) return End(work);
-    EndRound(work);
-    work.state = State::kHeld;
-    return;
-  }
-  // What the commands saw has to be what a quorum has.
-  if (!work.base.AnyDiffers() && !leaves_trace) return AskOthers(work, State::kCheck, turn);
-  Write(work, {}, turn);
-}
-
-// True: another node has one of them, too. That is written also if it changes nothing, so that the
-// other one finds out that it has been run.
-bool Primary::RunBatch(Work& work, Drafts& drafts, const Turn& turn) {
-  const Rules& rules = parts_.settings.rules;
-  bool is_second = false;
-  for (const OperationPtr& operation : work.batch) {
-    if (operation->answered) continue;
-    const Once& once = operation->once;
-    // Nothing counts of a script that wants more than it was given.
-    const bool may_be_undone = work.batch.size() > 1 && operation->commands->HasScripts();
-    Drafts before = may_be_undone ? drafts : Drafts();
-    if (once.sent != 0 && rules.run_once && !work.base.MayRun(once.sent, parts_.clock.actor())) {
-      replier_.Answer(*operation, Outcome::kNotHere, {}, 0, turn);
-    } else if (!replier_.Prepare(*operation, drafts, false, turn) && rules.widen_scripts) {
-      drafts = std::move(before);
-      replier_.Answer(*operation, Outcome::kWants, operation->script->wants.Encode(), 0, turn);
-    } else {
-      is_second = is_second || once.second;
-    }
-  }
-  return is_second;
-}
-
 void Primary::End(Work& work) {
   EndRound(work);
   queues_.Release(work.base.entries());
@@ -282,19 +180,22 @@ void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
   End(work);
 }
 
-// Whether it would wait for an earlier transaction (state/decisions.h).
+// Whether it would wait for a transaction that it must not wait for (state/decisions.h).
 bool Primary::GivesWay(const Operation& part) const {
+  const std::string& own = part.commands->decision;
   const auto is_earlier = [&](const Operation& other) {
-    return other.commands != nullptr && !other.commands->decision.empty() &&
-           IsEarlier(other.commands->decision, part.commands->decision);
+    if (other.commands == nullptr || other.commands->decision.empty()) return false;
+    const std::string& its = other.commands->decision;
+    if (!IsOfQueueing(its)) return IsEarlier(its, own);
+    return its != own && IsOfQueueing(own) && !part.commands->Queues();
   };
   return std::ranges::any_of(works_,
                              [&](const auto& each) {
                                const Work& work = *each.second;
-                               return is_earlier(*work.batch.front()) &&
-                                      work.base.SharesKeyWith(part.entries);
+                               return work.base.SharesKeyWith(part.entries) &&
+                                      is_earlier(*work.batch.front());
                              }) ||
-         std::ranges::any_of(part.entries, [&](const CachedRecord* entry) {
+         std::ranges::any_of(part.entries, [&](CachedRecord* entry) {
            return queues_.AnyWaits(entry, is_earlier);
          });
 }
@@ -373,7 +274,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
 bool Primary::IsAtRest() const {
   return std::ranges::all_of(works_, [](const auto& each) {
     const Work& work = *each.second;
-    const bool waits = work.state == State::kAwaitsConclusion || work.state == State::kHeld ||
+    const bool waits = work.state == State::kAwaitsConclusion ||
+                       work.state == State::kAwaitsRecords || work.state == State::kHeld ||
                        work.state == State::kAwaitsReplicas;
     return waits || (work.state == State::kWrite && work.write->kept());
   });

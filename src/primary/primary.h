@@ -30,14 +30,17 @@
 // there. Whatever W says, a command that reads what it changes is guarded, unless it comes with a
 // context: an INCR on one replica could not be told from a lost one.
 //
-// A *work* is what runs at a time on a key, or on several as one: an operation, and on one key
-// those behind it too, which run one after the other on a draft and travel as one version. Its way:
+// A *work* is what runs at a time on some keys of a vnode: an operation, and with it those that
+// wait for nothing but its keys. That *batch* runs back to back (batch_run.h) and travels as one
+// write, so a hot key costs one round for all that have gathered, be they commands, transactions or
+// scripts. Its way:
 //
 //   keys (key_queues.h) -> grant? -> base? -> compute -> write                        -> answer
-//                                                     \-> check (a quorum has the same) -> answer
+//     ^                                          |    \-> check (a quorum has the same) -> answer
+//     \--------- records that were missed <-----/
 //
 // The primary only leads works along it. Each step is an object's, which has its state: KeyQueues,
-// HeldGrants, BaseRecords, GuardedWrite or UnguardedWrite, Replier.
+// HeldGrants, BaseRecords, BatchRun, GuardedWrite or UnguardedWrite, Replier.
 //
 // Who meets a write of several keys whose outcome is unknown waits until it is concluded
 // (AwaitsConclusion).
@@ -96,6 +99,8 @@ class Primary final : private HeldGrants::Owner {
   // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
+  // The records that a work has missed (Outbox::Missed), in that order.
+  void OnFound(uint64_t work, const CachedRecords& entries, const Turn& turn);
   // The own log has got to where a round asked to hear of it.
   void OnSynced(uint64_t round, const Turn& turn);
 
@@ -140,15 +145,21 @@ class Primary final : private HeldGrants::Owner {
   void NeedGrant(Work& work, const Turn& turn);
   bool WaitsForGrant(uint64_t work) const override;
   void OnGrantEnded(uint64_t work, bool granted, const Turn& turn) override;
-  // `validated`: a majority had the same records after the work had begun.
-  void Compute(Work& work, bool validated, const Turn& turn);
-  bool RunBatch(Work& work, Drafts& drafts, const Turn& turn);
+
   void End(Work& work);
   void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
   bool EndHeld(const Operation& part);  // true: its keys were held
   bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
   void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }
+
+  // --- batches (primary_batch.cc)
+  void Gather(Work& work, const Turn& turn);
+  // `validated`: a majority had the same records after the work had begun.
+  void Compute(Work& work, bool validated, const Turn& turn);
+  bool RefuseDisplaced(Work& work, const Turn& turn);  // true: some were, and the work has ended
+  void EndUnchanged(Work& work, bool validated, bool is_second, const Turn& turn);
+  void Requeue(Work& work);  // ends it
 
   // --- writing (primary_write.cc)
   void Write(Work& work, std::vector<Change> changes, const Turn& turn);
@@ -182,7 +193,7 @@ class Primary final : private HeldGrants::Owner {
   const PrimaryParts& parts_;
   const uint32_t index_;
   HeldGrants grants_;
-  KeyQueues queues_;
+  OperationQueues queues_;
   Replier replier_;
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;

@@ -87,8 +87,7 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
 }
 
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
-// Those that go back keep their order among each other, so none waits for another in a circle here
-// either.
+
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   grants_.Doubt(operation->commands->vnode);
   std::vector<Work*> waiting;
@@ -96,12 +95,7 @@ void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
     const bool waits = work->state == State::kAwaitsConclusion;
     if (waits && work->base.SharesKeyWith(operation->entries)) waiting.push_back(work.get());
   }
-  for (Work* work : waiting) {
-    for (auto each = work->batch.rbegin(); each != work->batch.rend(); ++each) {
-      if (!(*each)->answered) queues_.AddFirst(*each);
-    }
-    End(*work);
-  }
+  for (Work* work : waiting) Requeue(*work);
   queues_.AddFirst(operation);
   Drain(turn);
 }

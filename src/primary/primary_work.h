@@ -11,10 +11,12 @@
 
 #include "primary/base_records.h"
 #include "primary/guarded_write.h"
+#include "primary/key_queues.h"
 #include "primary/unguarded_write.h"
 
 namespace kindred {
 
+// kAwaitsRecords: until those that it has missed are in memory.
 // kAwaitsConclusion: until groups that it has met are concluded. kHeld: it is over, but nobody
 // else is to have its keys (Commands::HoldsKeys). kAwaitsReplicas: until there is a majority
 // again, or others stand in for it; or until writes are paused no longer; or for a tick, as
@@ -25,10 +27,13 @@ enum class WorkState : uint8_t {
   kCheck,
   kWrite,
   kUnguarded,
+  kAwaitsRecords,
   kAwaitsConclusion,
   kHeld,
   kAwaitsReplicas
 };
+
+using OperationQueues = KeyQueues<Operation, &Operation::entries>;
 
 struct PrimaryWork {
   PrimaryWork(const Stripe& stripe, CachedRecords entries) : base(stripe, std::move(entries)) {}
@@ -46,6 +51,8 @@ struct PrimaryWork {
   uint32_t tries = 0;        // that nobody took
   bool has_asked = false;    // its base is what a majority has told it
 
+  std::vector<Operation*> missed_by;  // kAwaitsRecords: by record
+  bool may_mark = false;              // keys that stay as they are (primary/named_changes.h)
   std::optional<GuardedWrite> write;  // kWrite
   uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded

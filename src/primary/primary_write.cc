@@ -25,7 +25,14 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   const uint64_t until =
       alone || !parts_.settings.rules.grants ? UINT64_MAX : grants_.UntilOf(work.vnode);
   NamedChanges named;
-  if (!NameChanges(parts_, work.base, std::move(changes), alone, until, turn.now_ms, &named)) {
+  // A marker's dot would cover an earlier write of this actor, and replace nothing of what that has
+  // replaced where it was taken.
+  const auto may_mark = [&](size_t key) {
+    const bool is_unknown = unknown_.contains(work.base.entries()[key]->key());
+    return work.may_mark && !(is_unknown && parts_.settings.rules.mark_known_only);
+  };
+  if (!NameChanges(parts_, work.base, std::move(changes), may_mark, alone, until, turn.now_ms,
+                   &named)) {
     return RunAgain(work, turn);  // the grant has run out meanwhile
   }
   auto& [message, entries, patches] = named;

@@ -23,8 +23,17 @@ bool TakesRoom(const Commands& commands) {
 
 }  // namespace
 
+bool Replier::IsLate(const Operation& operation, const Turn& turn) const {
+  return operation.deadline_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms;
+}
+
+bool Replier::WouldStart(const Operation& operation, const Turn& turn) const {
+  return !IsLate(operation, turn) &&
+         ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn).empty();
+}
+
 bool Replier::MayStart(Operation& operation, const Turn& turn) {
-  if (operation.deadline_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms) {
+  if (IsLate(operation, turn)) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
   } else if (const std::string_view error =
                  ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
@@ -38,7 +47,8 @@ bool Replier::MayStart(Operation& operation, const Turn& turn) {
   return !operation.answered;
 }
 
-bool Replier::Prepare(Operation& operation, Drafts& drafts, bool buries, const Turn& turn) {
+bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::How how,
+                      const Turn& turn, const ScriptContext::Guesser& guess) {
   operation.reply.clear();
   operation.lookups = {};
   operation.events.clear();
@@ -47,9 +57,10 @@ bool Replier::Prepare(Operation& operation, Drafts& drafts, bool buries, const T
   if (operation.commands->HasScripts()) {
     operation.script = std::make_unique<ScriptContext>();
     operation.script->scripts = &parts_.scripts;
+    operation.script->guess = guess;
   }
   call.script = operation.script.get();
-  return RunCommands(*operation.commands, drafts, call, buries, &operation.reply);
+  return drafts.Run(*operation.commands, call, how, &operation.reply);
 }
 
 void Replier::AnswerNil(Operation& operation, const Turn& turn) {

@@ -12,6 +12,7 @@
 #include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "request/operation.h"
+#include "request/shared_drafts.h"
 
 namespace kindred {
 
@@ -26,8 +27,12 @@ class Replier {
 
   // False: it has been refused. A conclusion may start whenever a write may.
   bool MayStart(Operation& operation, const Turn& turn);
-  // Runs its commands, and keeps their reply for when it is done. See RunCommands.
-  bool Prepare(Operation& operation, Drafts& drafts, bool buries, const Turn& turn);
+  // Whether it would, without an answer.
+  bool WouldStart(const Operation& operation, const Turn& turn) const;
+  // Runs its commands, and keeps their reply for when it is done. See SharedDrafts::Run, and
+  // ScriptContext::guess.
+  bool Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::How how, const Turn& turn,
+               const ScriptContext::Guesser& guess = {});
 
   // With that reply, which leaves when `after` is durable.
   void AnswerDone(Operation& operation, uint64_t after, const Turn& turn);
@@ -43,6 +48,7 @@ class Replier {
 
  private:
   void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
+  bool IsLate(const Operation& operation, const Turn& turn) const;
   bool MayComeBack(uint64_t undone) const;
 
   const PrimaryParts& parts_;

@@ -123,14 +123,14 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
 // `after` is durable.
 std::optional<Record> UnguardedWrite::Compute(const Record& base, bool buries, uint64_t after,
                                               const Turn& turn) {
-  Drafts drafts;
-  drafts.emplace_back(base, turn.time_ms);
-  replier_.Prepare(*operation_, drafts, buries, turn);
-  if (!drafts.front().changed()) {
+  SharedDrafts drafts(parts_.settings.rules, turn.time_ms);
+  drafts.Add(entry_.key(), base);
+  replier_.Prepare(*operation_, drafts, {.buries = buries}, turn);
+  if (!drafts[0].changed()) {
     replier_.AnswerDone(*operation_, after, turn);
     return {};
   }
-  Change change = drafts.front().TakeChange();
+  Change change = drafts[0].TakeChange();
   change.Complete(Newest(base));
   const Context& seen = operation_->context.has_value() ? *operation_->context : base.context;
   const Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};

@@ -133,6 +133,13 @@ bool Changes::HasUndecided(std::string_view record_key) const {
   return undecided_.contains(KeyNumber(record_key));
 }
 
+bool Changes::HasAbandoned(uint32_t vnode) const {
+  std::lock_guard lock(mutex_);
+  return std::ranges::any_of(writes_, [vnode](const auto& each) {
+    return each.second.vnode == vnode && each.second.state == Write::State::kAbandoned;
+  });
+}
+
 Standing Changes::StandingForLocked(Peer peer) const {
   const auto missed = missed_.find(peer);
   return {life_, changes_, missed == missed_.end() ? 0 : missed->second};

@@ -76,6 +76,8 @@ class Changes {
   // Whether a write of this key is open, or given up but not answered by all.
   bool HasUndecided(std::string_view record_key) const;
 
+  // Whether a write in this vnode is given up but not answered by all.
+  bool HasAbandoned(uint32_t vnode) const;
   Standing StandingFor(Peer peer) const;
   // But for what the clock, the flushes and the leases say.
   Lease LeaseFor(Peer peer, const Standing& known) const;

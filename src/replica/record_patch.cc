@@ -11,8 +11,8 @@ constexpr size_t kEditedPart = 8;  // at most one of so many bytes
 // To come to a patch costs a reader about as much as so many bytes do.
 constexpr size_t kPatchCostBytes = 512;
 
-bool IsLargeValue(const Record& record) {
-  return record.versions.size() == 1 && record.versions.front().payload.size() >= kPatchedBytesMin;
+bool HasValueOf(size_t bytes_min, const Record& record) {
+  return record.versions.size() == 1 && record.versions.front().payload.size() >= bytes_min;
 }
 
 // The stored form up to the bytes of the payload, with which it ends.
@@ -29,7 +29,9 @@ std::string HeadOf(Record record) {
 }  // namespace
 
 std::optional<std::string> PatchBetween(const Record& before, const Record& after) {
-  if (!IsLargeValue(before) || !IsLargeValue(after)) return {};
+  // A marker changes nothing but the context, so a patch pays for smaller values.
+  const size_t bytes_min = before.versions == after.versions ? kPatchCostBytes : kPatchedBytesMin;
+  if (!HasValueOf(bytes_min, before) || !HasValueOf(bytes_min, after)) return {};
   const SharedBytes& value = after.versions.front().payload;
   const auto edits =
       EditsBetween(before.versions.front().payload, value, value.size() / kEditedPart);

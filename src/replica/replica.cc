@@ -41,8 +41,8 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   const bool takes =
       !flushed && MayTake(stripe, entry, vnode, item.dot, item.base, rules, guarded.concluded);
   // A part was made for one value, which an expiry may have buried here already.
-  const bool has_base =
-      item.change.what != Change::What::kPart || entry.record.context == item.base;
+  const bool needs_base = item.change.what == Change::What::kPart || item.is_marker();
+  const bool has_base = !needs_base || entry.record.context == item.base;
   if (takes && has_base && item.change.Complete(Newest(entry.record))) return {};
   Answered refusal = Refuse(stripe, entry, guarded.id, clock);
   Nack& nack = std::get<Nack>(refusal.message);
@@ -51,6 +51,15 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   nack.undecided = UnknownGroups(stripe, entry, item.base, guarded.concluded);
   if (!nack.undecided.empty()) refusal.after = std::max(refusal.after, stripe.groups_sequence());
   return refusal;
+}
+
+// The changes of a group as they came, if some are parts.
+std::vector<Change> PatchesOf(const Guarded& guarded) {
+  const auto is_part = [](const auto& item) { return item.change.what == Change::What::kPart; };
+  if (!guarded.IsKeptAside() || std::ranges::none_of(guarded.items, is_part)) return {};
+  std::vector<Change> patches;
+  for (const Guarded::Item& item : guarded.items) patches.push_back(item.change);
+  return patches;
 }
 
 // The last batch that has brought one of these records.
@@ -71,7 +80,7 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
 }
 
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules) {
+                   Guarded&& guarded, uint64_t clock, const GuardRules& rules, bool logs_parts) {
   CHECK(!guarded.items.empty() && entries.size() == guarded.items.size());
   bool shown = true, known = true;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -83,6 +92,7 @@ Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint3
   if (known) {
     return {Ack{guarded.id}, std::max(LastOf(entries), shown ? 0 : stripe.groups_sequence())};
   }
+  const std::vector<Change> patches = logs_parts ? PatchesOf(guarded) : std::vector<Change>();
   for (size_t i = 0; i < entries.size(); ++i) {
     auto refusal =
         ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules);
@@ -90,7 +100,7 @@ Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint3
   }
   const uint64_t id = guarded.id;
   if (guarded.IsKeptAside()) {
-    stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)));
+    stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)), patches);
     return {Ack{id}, stripe.groups_sequence(), true};
   }
   CachedRecord& entry = *entries.front();

@@ -31,8 +31,10 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
              const Context& base, const GuardRules& rules, const std::vector<Dot>& concluded = {});
 
 // Takes all of it in one batch, or nothing. `clock`: this node's, for the refusal.
+// `logs_parts`: a group may be logged in a form that the last release cannot read.
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules);
+                   Guarded&& guarded, uint64_t clock, const GuardRules& rules,
+                   bool logs_parts = true);
 
 // Refused when it brings a version that a flush has killed, or may bring one that all have let go
 // of.

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "replica/record_patch.h"
 #include "replica/stored_entries.h"
+#include "replica/stored_group.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -79,6 +80,19 @@ CachedRecord* Stripe::Borrow(std::string_view key) {
   return entry;
 }
 
+CachedRecord* Stripe::FindToRead(std::string_view key) {
+  if (CachedRecord* entry = Borrow(key)) return entry;
+  std::string bytes;
+  const Found found = store_.Get(Column::kRecords, key, &bytes);
+  if (found == Found::kNotInMemory) return nullptr;
+  if (found == Found::kMissing) {
+    absent_.key_bytes.assign(key.begin(), key.end());
+    return &absent_;
+  }
+  OnLoaded(std::string(key), found, bytes);
+  return cache_.Find(key);
+}
+
 CachedRecord* Stripe::FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes) {
   CachedRecord* entry = cache_.Find(key);
   if (entry != nullptr || cache_.evicted() > sequence) return entry;
@@ -116,6 +130,7 @@ void Stripe::Normalize(CachedRecord& entry) {
 void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   const std::string_view key = entry.key();
   const Record& before = entry.logged != nullptr ? *entry.logged : entry.record;
+  LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
     batch->Delete(Column::kRecords, std::string(key));
   } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after) : std::nullopt) {
@@ -204,23 +219,47 @@ void Stripe::Revert(CachedRecord& entry) {
   entry.logged.reset();
 }
 
-void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group) {
-  CHECK(entries.size() == group->items.size());
-  Batch batch;
+void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+                  std::span<const Change> patches) {
   for (CachedRecord* entry : entries) entry->in_step = 0;
   undecided_.Add(group);
-  AddTo(&batch, *group);
-  groups_sequence_ = store_.Commit(std::move(batch));
+  groups_sequence_ = LogGroup(entries, group, patches);
 }
 
-uint64_t Stripe::LogGroup(const Guarded& group) {
+uint64_t Stripe::LogGroup(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+                          std::span<const Change> patches) {
+  CHECK(entries.size() == group->items.size());
+  const auto is_stored = [](const CachedRecord* entry) { return entry->logged == nullptr; };
+  if (!std::ranges::all_of(entries, is_stored)) patches = {};
+  if (!patches.empty()) logged_in_parts_.Add(group);
   Batch batch;
-  AddTo(&batch, group);
+  batch.Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group, patches));
   return store_.Commit(std::move(batch));
 }
 
-void Stripe::AddTo(Batch* batch, const Guarded& group) {
-  batch->Put(Column::kMeta, UndecidedGroups::MetaKey(group), UndecidedGroups::Encode(group));
+// The key's stored record is about to change.
+void Stripe::LogWhole(std::string_view key, Batch* batch) {
+  if (logged_in_parts_.empty()) return;
+  for (const UndecidedGroup& group : logged_in_parts_.Of(key)) {
+    batch->Put(Column::kMeta, MetaKeyOfGroup(*group), EncodeGroup(*group));
+    logged_in_parts_.Remove(*group);
+  }
+}
+
+// A part has lost its record only if `kindred salvage` could not save that; it goes with it.
+void Stripe::RestoreStoredGroup(Guarded group) {
+  bool has_parts = false;
+  for (Guarded::Item& item : group.items) {
+    if (item.change.what != Change::What::kPart) continue;
+    has_parts = true;
+    std::string bytes;
+    store_.Load(Column::kRecords, item.key, &bytes);
+    const Record base = DropUpTo(DecodeStoredRecord(bytes).value_or(Record()), item.flushed);
+    if (base.context != item.base || !item.change.Complete(Newest(base))) return DropGroup(group);
+  }
+  const auto whole = std::make_shared<const Guarded>(std::move(group));
+  undecided_.Add(whole);
+  if (has_parts) logged_in_parts_.Add(whole);
 }
 
 void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group) {
@@ -231,7 +270,7 @@ void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& gr
   std::vector<Record> nexts;
   for (size_t i = 0; i < entries.size(); ++i) {
     const uint64_t flushed = flushed_[DbOf(entries[i]->key())];
-    nexts.push_back(DropUpTo(Merge(entries[i]->record, RecordOf(group.items[i])), flushed));
+    nexts.push_back(DropUpTo(Applied(entries[i]->record, group.items[i]), flushed));
     AddTo(&batch, *entries[i], nexts.back());
   }
   groups_sequence_ = store_.Commit(std::move(batch));
@@ -259,7 +298,8 @@ void Stripe::ForgetEarlier(const Guarded& group, Batch* batch) {
 
 void Stripe::Forget(const Guarded& group, Batch* batch) {
   undecided_.Remove(group);
-  batch->Delete(Column::kMeta, UndecidedGroups::MetaKey(group));
+  logged_in_parts_.Remove(group);
+  batch->Delete(Column::kMeta, MetaKeyOfGroup(group));
 }
 
 void Stripe::DropGroup(const Guarded& group) {
@@ -297,7 +337,8 @@ bool Stripe::IsOver(const Guarded& group) {
 Record Stripe::Latest(const CachedRecord& entry) const {
   Record latest = entry.record;
   for (const UndecidedGroup& group : UndecidedOf(entry)) {
-    latest = Merge(latest, RecordOf(*ItemOf(*group, entry.key())));
+    const Guarded::Item& item = *ItemOf(*group, entry.key());
+    if (!item.is_marker()) latest = Applied(latest, item);
   }
   return latest;
 }
@@ -447,6 +488,7 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
     ByteReader in(each->value);
     if (!Record::Decode(in, &dead)) continue;
     ChangeExpiry(each->key, dead, Record(), &batch);
+    LogWhole(each->key, &batch);
     batch.Delete(Column::kRecords, each->key);
     ++entry->pins;
     entries.push_back(entry);
@@ -460,7 +502,11 @@ void Stripe::DropFlushed(uint64_t as_of, std::span<const Entry* const> stored) {
 }
 
 std::optional<uint64_t> Stripe::RootOf(std::pair<uint16_t, uint16_t> slots) {
-  const auto sums = undecided_.empty() ? digests_.Of(slots.first, slots.second) : std::nullopt;
+  bool keeps_groups = false;
+  undecided_.ForRange(RecordKeyOf({slots.first, 0, 0, {}}),
+                      RecordKeyOf({static_cast<uint16_t>(slots.second + 1), 0, 0, {}}),
+                      [&](const std::string&, const auto&) { keeps_groups = true; });
+  const auto sums = keeps_groups ? std::nullopt : digests_.Of(slots.first, slots.second);
   if (!sums.has_value()) return {};
   return std::accumulate(sums->begin(), sums->end(), uint64_t{0});
 }
@@ -506,6 +552,15 @@ SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record
   const Version* newest = Newest(record);
   const bool is_live = newest != nullptr && newest->kind != Kind::kTombstone;
   return {HashOf(record_key, record), is_live, is_live ? newest->expires_ms : kNever};
+}
+
+Record Applied(const Record& record, const Guarded::Item& item) {
+  if (!item.is_marker()) return Merge(record, RecordOf(item));
+  Record marked = record;
+  // The dot covers its actor's earlier writes, which a record must not claim if it lacks them.
+  const uint64_t actor = item.dot.actor;
+  if (record.context.TimeOf(actor) >= item.base.TimeOf(actor)) marked.context.Add(item.dot);
+  return marked;
 }
 
 Record RecordOf(Guarded::Item item) {

@@ -44,6 +44,8 @@ class Stripe {
   CachedRecord* Find(std::string_view key);
   // The same for who only reads it, and at once (RecordCache). Null if it is not at hand.
   CachedRecord* Borrow(std::string_view key);
+  // Borrow, or else Find. But a key that the store lacks gets no place in the cache.
+  CachedRecord* FindToRead(std::string_view key);
   // The same for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
@@ -75,11 +77,17 @@ class Stripe {
 
   // Keeps a group aside, without showing it, and beside it what was kept before: it may yet be
   // dropped, and what it was computed from may be decided, with this replica's copy.
-  void Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group);
+  // `patches`: by item, the parts that its changes were made of, to be logged in their place; may
+  // be empty.
+  void Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+            std::span<const Change> patches = {});
   // A primary's own group goes into the log only: others are not to hear of it as long as it may
   // turn out that nobody has taken it. After a crash it is kept, as if it had been restored.
-  uint64_t LogGroup(const Guarded& group);
+  uint64_t LogGroup(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+                    std::span<const Change> patches = {});
   void RestoreGroup(const UndecidedGroup& group) { undecided_.Add(group); }
+  // The same for one that was read from the store at the start. Blocks on the disk.
+  void RestoreStoredGroup(Guarded group);
   // Shows all of a decided group; it need not have been kept. What it has concluded goes, and what
   // it was computed from if it writes all of its keys.
   void ShowGroup(std::span<CachedRecord* const> entries, const Guarded& group);
@@ -144,8 +152,7 @@ class Stripe {
   // What the store holds of each slot, as far as it has been counted.
   SlotDigests& digests() { return digests_; }
   // All that it holds of these slots, as one number. Nothing: they have not been counted, or it
-  // keeps
-  // groups aside.
+  // keeps groups of them aside.
   std::optional<uint64_t> RootOf(std::pair<uint16_t, uint16_t> slots);
   // Ends such a count, which also sets the slot's numbers of live keys right.
   void EndCount(uint64_t number, uint16_t slot);
@@ -172,7 +179,7 @@ class Stripe {
                     Batch* batch);
   void ForgetDigests();
   void Shown(CachedRecord& entry, Record next, uint64_t sequence);
-  static void AddTo(Batch* batch, const Guarded& group);
+  void LogWhole(std::string_view key, Batch* batch);
   void ForgetEarlier(const Guarded& group, Batch* batch);
   void Forget(const Guarded& group, Batch* batch);
   void RaiseFence(uint32_t vnode, uint64_t fence, Batch* batch);
@@ -183,11 +190,15 @@ class Stripe {
   std::mutex mutex_;
   Store& store_;
   RecordCache cache_;
+  CachedRecord absent_{std::string_view()};  // what FindToRead lends for such a key
   Loads loads_;
   uint64_t found_at_hand_ = 0;
   Grants grants_;
   uint64_t grants_sequence_ = 0;
   UndecidedGroups undecided_;
+  // Groups that are logged with parts. Invariant: the store has the records that these were made
+  // for.
+  UndecidedGroups logged_in_parts_;
   uint64_t groups_sequence_ = 0;
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0
   Counts counts_;
@@ -207,8 +218,11 @@ uint64_t HashOf(std::string_view record_key, const Record& record);
 // The same with what counts of it.
 SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record);
 
+// What an item makes of a record.
+Record Applied(const Record& record, const Guarded::Item& item);
+
 // The record that a guarded write makes: it replaces what its base has seen, but for the siblings
-// that it keeps. REQUIRES: the change is no part.
+// that it keeps. REQUIRES: it is no marker, and the change no part.
 Record RecordOf(Guarded::Item item);
 
 }  // namespace kindred

@@ -54,13 +54,6 @@ class UndecidedGroups {
     }
   }
 
-  // What is stored in the column `meta`, under kUndecidedGroupPrefix and the first write's dot.
-  //   group := format:u8 count:varint (key:bytes base version kept:varint version...
-  //   flushed:u64)... decision:bytes
-  static std::string MetaKey(const Guarded& group);
-  static std::string Encode(const Guarded& group);
-  static bool Decode(std::string_view bytes, Guarded* group);
-
  private:
   std::map<std::string, std::vector<UndecidedGroup>, std::less<>> by_key_;
 };

@@ -28,7 +28,7 @@ bool HaveDistinctKeys(const auto& items) {
 
 // The record that it makes holds the invariants of causal/record.h.
 bool MakesRecord(const Guarded::Item& item) {
-  if (item.change.what == Change::What::kNone) return false;
+  if (item.is_marker() && !item.kept.empty()) return false;
   if (item.dot.time == 0 || item.base.Covers(item.dot)) return false;
   Dot newer = item.dot;
   for (const Version& kept : item.kept) {
@@ -39,8 +39,11 @@ bool MakesRecord(const Guarded::Item& item) {
 }
 
 bool HasValidFields(const Guarded& m) {
-  return !m.items.empty() && HaveRecordKeys(m.items) && HaveDistinctKeys(m.items) &&
-         std::ranges::all_of(m.items, MakesRecord) && IsRecordKeyOrEmpty(m.decision);
+  return HasValidItems(m) && (m.IsKeptAside() || !m.items.front().is_marker());
+}
+
+bool HasValidFields(const Writes& m) {
+  return std::ranges::all_of(m.writes, [](const Guarded& each) { return HasValidFields(each); });
 }
 
 bool HasValidFields(const Tell& m) { return std::ranges::all_of(m.undecided, IsValidKeptGroup); }
@@ -100,9 +103,14 @@ bool IsValidMessage(const Message& message) {
   return std::visit([](const auto& m) { return HasValidFields(m); }, message);
 }
 
+bool HasValidItems(const Guarded& group) {
+  return !group.items.empty() && HaveRecordKeys(group.items) && HaveDistinctKeys(group.items) &&
+         std::ranges::all_of(group.items, MakesRecord) && IsRecordKeyOrEmpty(group.decision);
+}
+
 bool IsValidKeptGroup(const Guarded& group) {
   const auto is_part = [](const auto& item) { return item.change.what == Change::What::kPart; };
-  return HasValidFields(group) && std::ranges::none_of(group.items, is_part);
+  return HasValidItems(group) && std::ranges::none_of(group.items, is_part);
 }
 
 }  // namespace kindred

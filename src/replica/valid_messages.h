@@ -15,6 +15,8 @@ bool IsValidMessage(const Message& message);
 
 // For a group of writes that a replica keeps aside: it holds whole values only.
 bool IsValidKeptGroup(const Guarded& group);
+// The same, but its changes may be parts.
+bool HasValidItems(const Guarded& group);
 
 }  // namespace kindred
 

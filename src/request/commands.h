@@ -15,6 +15,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/context.h"
+#include "causal/watched_state.h"
 #include "command/row.h"
 
 namespace kindred {
@@ -35,7 +36,7 @@ class OwnedArgs {
   absl::InlinedVector<std::string_view, 6> views_;
 };
 
-// That come of one version without being a transaction: each may hold up the loop for a
+// In one batch: each may hold up the loop for a
 // millisecond.
 inline constexpr size_t kScriptsTogetherMax = 64;
 
@@ -49,8 +50,7 @@ struct Commands {
   // Nothing is done if the key has been written since, or is gone.
   struct Watch {
     size_t key = 0;
-    Context seen;
-    bool existed = false;
+    WatchedState state;
   };
   absl::InlinedVector<Command, 1> list;
   std::vector<Watch> watches;
@@ -68,26 +68,17 @@ struct Commands {
   bool Has(std::string_view record_key) const;
   bool HasScripts() const;
   bool HoldsKeys() const;
+  // It holds them, and waits for other transactions to get them.
+  bool Queues() const;
   // Whether the keys are looked for where a topology has them.
   bool IsLocatedBy(const Topology& topology) const;
-  // Others on the same key may run right before them, so that both come of one version.
-  bool MayFollow() const {
-    if (single() == nullptr || !watches.empty() || keys.size() != 1) return false;
-    const RowKind kind = single()->row->kind;
-    return kind == RowKind::kRead || kind == RowKind::kWrite || kind == RowKind::kScript;
-  }
+  // They look at a key's stored record, and would not see what a batch has done before them.
+  bool ReadRecords() const;
+  bool MayWrite() const;
+  size_t ArgumentBytes() const;
   // Whatever the keys hold, the same comes of it.
   bool IsBlind() const;
 };
-
-// What the keys hold, in their order, while commands run.
-using Drafts = absl::InlinedVector<Draft, 1>;
-
-// Runs them one after the other, and writes the reply. `buries`: to delete what is dead counts, as
-// it has siblings. False: a script wants more than it was given (`call.script` says what), and
-// nothing of this counts.
-bool RunCommands(const Commands& commands, Drafts& drafts, Call call, bool buries,
-                 std::string* reply);
 
 }  // namespace kindred
 

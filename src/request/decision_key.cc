@@ -42,6 +42,12 @@ bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t 
          DecideUntilMs(key->key) > time_ms + settings.decide_ms + settings.doubt_ms;
 }
 
+bool IsOfQueueing(std::string_view decision) {
+  const auto key = SplitRecordKey(decision);
+  const auto numbers = key.has_value() ? NumbersOf(key->key) : std::nullopt;
+  return numbers.has_value() && (*numbers)[1] == kSinceOfQueueing;
+}
+
 bool IsEarlier(std::string_view decision, std::string_view other) {
   const auto mine = SplitRecordKey(decision), its = SplitRecordKey(other);
   const auto a = mine.has_value() ? NumbersOf(mine->key) : std::nullopt;

@@ -19,6 +19,9 @@ uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
 // A large transaction names a later time than usual. Until only the usual time is left its parts
 // may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
 bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
+// The `since` of a transaction that queues for its keys: it is later than all others.
+inline constexpr uint64_t kSinceOfQueueing = UINT64_MAX;
+bool IsOfQueueing(std::string_view decision);
 // Of two decisions' record keys: whether the first one's transaction began before the other's.
 bool IsEarlier(std::string_view decision, std::string_view other);
 

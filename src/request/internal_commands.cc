@@ -135,6 +135,13 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyRemove | kKeyDelete,
      .kind = RowKind::kWrite,
      .write = ExpireNothing},
+    {.name = "_queue",
+     .arity = 2,
+     .flags = kFlagReadonly,
+     .keys = kFirstKey,
+     .key_use = kKeyReadOnly | kKeyAccess,
+     .kind = RowKind::kRecordRead,
+     .read_record = TellRecord},
 };
 
 }  // namespace
@@ -147,6 +154,7 @@ const CommandRow& DecideRow() { return kRows[3]; }
 const CommandRow& SucceedRow() { return kRows[4]; }
 const CommandRow& RosterRow() { return kRows[5]; }
 const CommandRow& ExpireRow() { return kRows[6]; }
+const CommandRow& QueueRow() { return kRows[7]; }
 
 void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply) {
   if (ParseInt64(args[2]).value_or(INT64_MAX) > static_cast<int64_t>(call.now_ms)) {

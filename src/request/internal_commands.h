@@ -1,6 +1,7 @@
 // Commands that only nodes give each other: no client finds them.
 //
 //   _record key          the record of the key, as a bulk string of its bytes
+//   _queue key           the same, in a part that waits for other transactions (state/decisions.h)
 //   _change key change   the bytes of a Change (value/change.h): does just that
 //   _evict key which     deletes the key, which may be "any" or has to be "volatile": :1 or :0
 //   _expire key ms       deletes the key if its value has expired, and tells `expired`: :1. :0 if
@@ -28,6 +29,7 @@ namespace kindred {
 
 std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
+const CommandRow& QueueRow();
 const CommandRow& ChangeRow();
 const CommandRow& EvictRow();
 const CommandRow& ExpireRow();

@@ -69,7 +69,7 @@ std::shared_ptr<const Commands> LocateCommands(const Topology& topology,
   }
   for (const GroupRequest::Watch& watch : watches) {
     made->vnode = LocateKey(topology, watch.key, watch.db, &record_key);
-    made->watches.push_back({place(), watch.seen, watch.existed});
+    made->watches.push_back({place(), watch.state});
   }
   return made;
 }

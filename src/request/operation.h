@@ -34,9 +34,12 @@ struct Operation {
   // with these groups, or without them (primary/conclusion.h).
   std::vector<Guarded> concludes = {};
 
-  // While it is at its primary: its keys' records, in their order, and when it came there.
+  // While it is at its primary: its keys' records, in their order, then those that it has missed;
+  // and when it came there.
   CachedRecords entries = {};
   uint64_t number = 0;
+  uint32_t misses = 0;        // runs that were void, as it lacked records
+  bool has_returned = false;  // from a batch to the front of its queues
   // While it runs.
   std::string reply = {};
   Lookups lookups = {};
@@ -51,7 +54,7 @@ struct Operation {
   bool is_guarded = true;
 };
 using OperationPtr = std::shared_ptr<Operation>;
-// That run together, one after the other; several only on one key.
+// That run together, one after the other.
 using Operations = absl::InlinedVector<OperationPtr, 1>;
 
 // How long a question waits for answers before it is asked again, which makes late answers to it

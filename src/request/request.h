@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "causal/watched_state.h"
 #include "command/consistency.h"
 #include "command/row.h"
 #include "membership/roster.h"
@@ -34,9 +35,7 @@ struct Request {
   uint64_t deadline_ms = 0;    // absolute, on the core's clock
   std::string_view user = {};  // whose permissions a script has; empty: all
   uint64_t writer = 0;         // see Forward
-  // A script on one key: the last such request of its connection on that key, if that is in flight
-  // (coordinator/pipelined_scripts.h).
-  uint64_t follows = 0;
+  bool is_atomic = false;      // MSET, MGET, DEL and their like are to run as one in a cluster, too
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
@@ -55,8 +54,7 @@ struct GroupRequest {
   struct Watch {
     std::string_view key;
     uint8_t db = 0;
-    Context seen;
-    bool existed = false;
+    WatchedState state;
     std::optional<uint8_t> seen_in = {};  // the stored number that the database had then
   };
   std::vector<Command> commands;
@@ -67,7 +65,7 @@ struct GroupRequest {
   uint64_t deadline_ms = 0;
   std::string_view user = {};  // as above
   uint64_t writer = 0;
-  uint64_t follows = 0;
+
   std::shared_ptr<const ScriptCaller> caller = {};
   uint64_t connection = 0;
 };

@@ -29,18 +29,31 @@ struct Rules {
   bool whole_groups = true;         // the writes of a group travel in one message
   bool conclude_groups = true;      // a group of unknown outcome is concluded as a whole
   // Transactions on keys of several vnodes (state/decisions.h).
-  bool keep_unchanged = true;     // a part is kept only if its keys are as they were read
-  bool heed_decision = true;      // what its coordinator has asked for counts only if it stands
-  bool drop_before_asked = true;  // he says "dropped" only if he has not asked for "done"
-  bool ask_decisions = true;      // who doubts writes "dropped", and heeds what stands;
-  bool ask_decided = true;        // then he asks a majority again
-  bool keep_decisions = true;     // "done" stays until nobody keeps a part
-  bool look_twice = true;         // what is only read is read again, until nothing has changed
-  bool run_once = true;           // of two nodes that were sent a command one runs it
-  bool keep_order = true;         // a command that was not run does not take its turn too late
-  bool scripts_wait = true;       // for those before them (coordinator/pipelined_scripts.h)
+  bool keep_unchanged = true;        // a part is kept only if its keys are as they were read
+  bool heed_decision = true;         // what its coordinator has asked for counts only if it stands
+  bool drop_before_asked = true;     // he says "dropped" only if he has not asked for "done"
+  bool ask_decisions = true;         // who doubts writes "dropped", and heeds what stands;
+  bool ask_decided = true;           // then he asks a majority again
+  bool keep_decisions = true;        // "done" stays until nobody keeps a part
+  bool look_twice = true;            // what is only read is read again, until nothing has changed
+  bool run_once = true;              // of two nodes that were sent a command one runs it
+  bool keep_order = true;            // a command that was not run does not take its turn too late
+  bool scripts_wait = true;          // for those before them (coordinator/group_queue.h)
+  bool compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
+  bool queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
+  // Batches (primary/batch_run.h).
+  bool ack_only_taken = true;   // an ack of several writes leaves out those that were refused
+  bool batch_in_order = true;   // an operation joins only if it is the first for all of its keys
+  bool batch_watches = true;    // a watch fails if an earlier operation of the batch has written
+  bool undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
+  bool discover_fresh = true;   // a discovered record joins a work at once only if it is fresh
+  bool return_to_front = true;  // a batch that has missed records keeps its place
+  bool mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
+  bool mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
   // Leases (state/steps.h, replica/leases.h).
   bool step_under_grant = true;    // records join a step only where all have granted to the primary
+  bool step_by_roots = true;       // a whole vnode joins only where the roots are equal,
+  bool doubt_ends_step = true;     // and leaves when others may have more of it than its primary
   bool heed_changes = true;        // a change at who has given the lease ends the step
   bool heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
   bool leases_end = true;          // a reader uses a lease only as long as it lasts,
@@ -106,7 +119,7 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
-  uint32_t batch_ops_max = 512;      // operations on one key that travel as one version
+  uint32_t batch_ops_max = 512;      // operations that travel as one write
   uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
   bool active_expiry = true;         // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.

@@ -15,6 +15,8 @@
 namespace kindred {
 
 // For keys whose slot changes, or may change, as it is changed which keys share one.
+inline constexpr std::string_view kTooManyWait =
+    "TRYAGAIN too many commands wait for this key; nothing was done";
 inline constexpr std::string_view kClusterChanges =
     "TRYAGAIN the cluster is being changed; nothing was done";
 

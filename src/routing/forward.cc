@@ -13,6 +13,10 @@
 namespace kindred {
 namespace {
 
+// WatchedState::written travels in the context, under an actor that no node has. Nodes before peer
+// protocol 25 ignore it there.
+constexpr uint64_t kWrittenActor = 0;
+
 bool MayBeForwarded(const GroupRequest::Command& command) {
   const CommandRow* row = command.row;
   if (row == nullptr || !row->ArityFits(command.args.size()) || command.db > kOwnDatabase) {
@@ -22,7 +26,7 @@ bool MayBeForwarded(const GroupRequest::Command& command) {
   return row->kind < RowKind::kScript && KeysOf(*row, command.args).count > 0;
 }
 
-// The handler of a command that comes by itself relies on the check of its row (RunCommands).
+// The handler of a command that comes by itself relies on the check of its row (SharedDrafts).
 bool PassesCheck(const GroupRequest::Command& command) {
   if (command.row->check == nullptr || command.row->kind >= RowKind::kManyKeys) return true;
   std::string unused;
@@ -40,7 +44,7 @@ bool AreWantsOf(const Commands& commands, std::string_view bytes) {
 
 // Of the replies that are not just passed on to a client. REQUIRES: it is one reply
 bool IsReplyOf(const Commands::Command& command, std::string_view reply) {
-  if (command.row == &RecordRow()) {
+  if (command.row == &RecordRow() || command.row == &QueueRow()) {
     Record record;
     return RecordOfReply(reply, &record);
   }
@@ -78,7 +82,9 @@ Forward ForwardOf(const Job& job, uint64_t now_ms) {
     for (std::string_view arg : command.args.args()) into.args.emplace_back(arg);
   }
   for (const Commands::Watch& watch : commands.watches) {
-    forward.watches.push_back({commands.keys[watch.key], watch.seen, watch.existed});
+    forward.watches.push_back({commands.keys[watch.key], watch.state.seen, watch.state.existed});
+    if (watch.state.written != 0)
+      forward.watches.back().seen.Add({kWrittenActor, watch.state.written});
   }
   return forward;
 }
@@ -100,7 +106,8 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   for (const Forward::Watch& watch : forward.watches) {
     const auto parts = SplitRecordKey(watch.key);
     if (!parts.has_value() || parts->db >= Stripe::kDatabases) return {};
-    watches.push_back({parts->key, parts->db, watch.seen, watch.existed});
+    watches.push_back(
+        {parts->key, parts->db, {watch.seen, watch.seen.TimeOf(kWrittenActor), watch.existed}});
   }
   Job job{
       LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};

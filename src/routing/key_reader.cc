@@ -121,7 +121,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
       };
     });
     if (entry == nullptr) return;
-    const bool covered = leased && parts_.own_copy.IsCovered(*entry, commands.vnode, turn);
+    const bool covered = leased && parts_.own_copy.IsCovered(stripe, *entry, commands.vnode, turn);
     if (covered) need = 1;
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
     if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {

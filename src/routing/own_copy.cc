@@ -21,6 +21,15 @@ void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
 
 }  // namespace
 
+bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
+  const Consistency& consistency = *request.consistency;
+  if (keys.count < 2 || keys.count > StripeLocks::kKeysMax || consistency.context.has_value())
+    return false;
+  const Level& level = request.row->kind == RowKind::kWrite ? consistency.write : consistency.read;
+  const bool wants_majority = !level.IsLocal() && level.Of(view.replicas()) > view.replicas() / 2;
+  return view.is_alone() || (request.is_atomic && wants_majority);
+}
+
 OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
                                     const Turn& turn) const {
   const uint32_t replicas = turn.view->replicas();
@@ -43,8 +52,8 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   }
   const Covered covered = CoveredBy(row, *request.consistency, turn);
   if (covered == Covered::kNot) return false;
-  if (row.join == Join::kArray && keys.count > 1 && turn.view->is_alone()) {
-    return ReadTogether(request, keys, reply, submitted, turn);
+  if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view)) {
+    return ReadTogether(request, keys, covered, reply, submitted, turn);
   }
   ReplyWriter writer(reply, request.protocol);
   KeyEvents misses;
@@ -88,17 +97,15 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   if (!touches) TellUse(stripe, record_key_, &call);
   const auto use = touches ? std::nullopt : stripe.cache().UseOf(record_key_);
   const bool writes = request.row->kind == RowKind::kWrite;
-  CachedRecord* entry = writes ? nullptr : stripe.Borrow(record_key_);
+  CachedRecord* entry = writes ? stripe.Find(record_key_) : stripe.FindToRead(record_key_);
   // If it has to be loaded that begins now, or who goes on with the command would look in vain
   // again.
   if (entry == nullptr) {
-    entry = parts_.loader.FindOrDefer(stripe, record_key_, [] { return [](const Turn&) {}; });
+    parts_.loader.Load(stripe, record_key_);
+    return false;
   }
-  if (entry == nullptr) return false;
   if (use.has_value()) entry->use = *use;
-  const bool is_covered = covered == Covered::kByLease ? IsCovered(*entry, vnode, turn)
-                                                       : stripe.UndecidedOf(*entry).empty();
-  if (!is_covered) return false;
+  if (!IsEnough(covered, stripe, *entry, vnode, turn)) return false;
   if (writes) {
     KeyEvents events;
     call.events = parts_.events.ListenTo(&events);
@@ -112,10 +119,16 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   return true;
 }
 
-// MGET on a node that is alone sees all keys at one moment.
-bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, std::string* reply,
-                           Submitted* submitted, const Turn& turn) {
-  if (keys.count > StripeLocks::kKeysMax) return false;
+bool OwnCopy::IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
+                       const Turn& turn) const {
+  return covered == Covered::kByLease ? IsCovered(stripe, entry, vnode, turn)
+                                      : stripe.UndecidedOf(entry).empty();
+}
+
+// An MGET that sees all keys at one moment. No lease covers a key while a transaction that writes
+// it may be decided.
+bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covered,
+                           std::string* reply, Submitted* submitted, const Turn& turn) {
   StripeLocks::Indexes stripes;
   for (size_t i = 0; i < keys.count; ++i) {
     const uint32_t vnode =
@@ -129,12 +142,12 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, std::string* r
   KeyEvents misses;
   for (size_t i = 0; i < keys.count; ++i) {
     const std::string_view part[] = {request.args[0], request.args[keys.At(i)]};
-    LocateKey(turn.topology(), part[1], request.db, &record_key_);
+    const uint32_t vnode = LocateKey(turn.topology(), part[1], request.db, &record_key_);
+    if (!turn.view->IsReplica(vnode)) return false;
     if (parts_.loader.IsLoading(record_key_)) return false;
     Stripe& stripe = parts_.stripes[stripes[i]];
-    const CachedRecord* entry = stripe.Borrow(record_key_);
-    if (entry == nullptr) entry = stripe.Find(record_key_);
-    if (entry == nullptr || !stripe.UndecidedOf(*entry).empty()) return false;
+    CachedRecord* entry = stripe.FindToRead(record_key_);
+    if (entry == nullptr || !IsEnough(covered, stripe, *entry, vnode, turn)) return false;
     submitted->after = std::max(submitted->after, entry->sequence);
     RunRead(*request.row, entry->record, part, call, writer, &misses);
   }
@@ -158,16 +171,34 @@ bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
          !consistency.read.IsLocal() && consistency.read.Of(replicas) == replicas / 2 + 1;
 }
 
-bool OwnCopy::IsCovered(CachedRecord& entry, uint32_t vnode, const Turn& turn) const {
+bool OwnCopy::IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
+                        const Turn& turn) const {
+  if (!parts_.held_leases.Cover(stripe, entry, vnode, turn)) {
+    parts_.step_joiner.WantWhole(vnode, turn);
+    return false;
+  }
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
-  return parts_.held_leases.Cover(entry, vnode, turn) &&
-         !LeavesToOthers(entry.sequence, replicas, replicas.Majority(), turn);
+  return !LeavesToOthers(entry.sequence, replicas, replicas.Majority(), turn);
 }
 
 bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
                              const Turn& turn) const {
   if (!parts_.disk.log_is_slow(turn.now_ms) || sequence <= parts_.store.durable()) return false;
   return turn.view->AliveOf(replicas).size() > need;
+}
+
+std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
+  if (!turn.view->IsReplica(vnode) || turn.view->HasToFill(vnode)) return {};
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  CachedRecord* entry = stripe.FindToRead(record_key);
+  if (entry == nullptr || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty()) return {};
+  const auto& versions = entry->record.versions;
+  const bool is_guarded = versions.empty() || (versions.size() == 1 && versions.front().guarded);
+  const bool is_decided = is_guarded && parts_.held_leases.IsSettled(*entry);
+  if (!is_decided && parts_.settings.rules.compute_from_decided) return {};
+  return entry->record;
 }
 
 JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after,

@@ -16,6 +16,7 @@
 #include "request/request.h"
 #include "request/settings.h"
 #include "routing/job.h"
+#include "routing/step_joiner.h"
 #include "state/call_maker.h"
 #include "state/disk_health.h"
 #include "state/event_feed.h"
@@ -23,6 +24,9 @@
 #include "store/store.h"
 
 namespace kindred {
+
+// Whether MSET, MGET, DEL or another command of their kind runs as one, and not key by key.
+bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view);
 
 class OwnCopy {
  public:
@@ -37,6 +41,7 @@ class OwnCopy {
     EventFeed& events;
     RecordLoader& loader;
     HeldLeases& held_leases;
+    StepJoiner& step_joiner;
   };
   explicit OwnCopy(const Parts& parts) : parts_(parts) {}
 
@@ -50,11 +55,15 @@ class OwnCopy {
   // A read of a majority: who asks for more, or for less, is answered by so many.
   bool MayBeLeased(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
   // Whether a lease covers it. REQUIRES: the stripe's lock.
-  bool IsCovered(CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
+  bool IsCovered(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
   // Whether a read does without this node's copy: its log is slow and has not come to it yet, and
   // there are enough others.
   bool LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint32_t need,
                       const Turn& turn) const;
+
+  // The key's record, if it is in memory and was that of a majority at some time, and nothing is
+  // known to be about to change it. It may be out of date, but is never ahead of the primary's.
+  std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
 
   // Runs a read on a record that others have told, in place of this node's.
   JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after,
@@ -67,8 +76,10 @@ class OwnCopy {
   Covered CoveredBy(const CommandRow& row, const Consistency& consistency, const Turn& turn) const;
   bool AnswerKey(const Request& request, Args args, std::string_view key, Covered covered,
                  ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
-  bool ReadTogether(const Request& request, KeyRange keys, std::string* reply, Submitted* submitted,
-                    const Turn& turn);
+  bool IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
+                const Turn& turn) const;
+  bool ReadTogether(const Request& request, KeyRange keys, Covered covered, std::string* reply,
+                    Submitted* submitted, const Turn& turn);
   // `misses`: keys that are not there; they are told when the command has been answered, as it may
   // have to begin anew for another key of it.
   void RunRead(const CommandRow& row, const Record& record, Args args, Call call,

@@ -109,10 +109,9 @@ bool QuorumRead::HasToBeConfirmed() const {
   return !decided || !std::ranges::all_of(undecided_, is_shown);
 }
 
-// The own record is the same as those of all who vouch for its vnode. It is in step if all of them,
-// and this node, have granted the vnode to its primary: then only the primary's own writes can
-// change it, or something that one of them will tell. A group that is kept here is no change that
-// is to be told: its writer knows that this node has it, and it shows when it is decided.
+// The own record is the same as those of all who vouch for its vnode. A group that is kept here is
+// no change that is to be told: its writer knows that this node has it, and it shows when it is
+// decided.
 void QuorumRead::JoinStep(const Turn& turn) {
   if (step_ == 0 || told_.empty() || !tally_.Agree()) return;
   Stripe& stripe = parts_.stripes.OfVnode(vnode_);
@@ -121,21 +120,8 @@ void QuorumRead::JoinStep(const Turn& turn) {
   const bool as_asked = entry != nullptr && entry->record.Digest() == tally_.first_digest();
   if (!as_asked || parts_.changes.HasUndecided(key_)) return;
   if (!stripe.UndecidedOf(*entry).empty()) return;
-  const Peer primary = turn.view->PrimaryOf(vnode_);
-  const uint64_t holder = stripe.grants().Of(vnode_).holder;
-  bool granted = holder != 0 && (primary != kSelf || holder == parts_.clock.actor());
-  absl::InlinedVector<std::pair<Peer, Standing>, 2> standings;
-  for (Peer peer : turn.view->VouchersOf(vnode_)) {
-    const auto told = std::ranges::find(told_, peer, &std::pair<Peer, Step>::first);
-    if (told == told_.end()) return;
-    standings.emplace_back(peer, told->second.standing);
-    granted = granted && told->second.holder == holder && (peer != primary || told->second.holds);
-  }
-  if (!granted) parts_.primaries.OfVnode(vnode_).WantGrantForReads(vnode_, turn);
-  if (!granted && parts_.settings.rules.step_under_grant) return;
-  const auto step = parts_.steps.Join(vnode_, turn.view->version(), standings);
-  if (!step.has_value() || *step != step_) return;
-  entry->in_step = *step;
+  if (!parts_.step_joiner.Joins(vnode_, step_, told_, turn)) return;
+  entry->in_step = step_;
   entry->settled = true;
 }
 

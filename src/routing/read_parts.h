@@ -11,6 +11,7 @@
 #include "request/settings.h"
 #include "routing/own_copy.h"
 #include "routing/router.h"
+#include "routing/step_joiner.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
 #include "state/flush_watermarks.h"
@@ -36,6 +37,7 @@ struct ReadParts {
   JobIds& ids;
   RecordLoader& loader;
   PeerTimings& timings;
+  StepJoiner& step_joiner;
   OwnCopy& own_copy;
   Router& router;
 };

@@ -1,8 +1,9 @@
 // What a script's run is given besides its keys, and what it lacks. A script is a function of the
 // keys that it reads, of the answers to its queries (script_queries.h), and of a time and a seed
-// that are the same in all runs of one call. Which keys it touches shows only when it runs; so a
-// run that touches one that it was not given goes on with a guess, to find out what else it wants,
-// and nothing of that run is seen by anybody. Then it is run again with all.
+// that are the same in all runs of one call. Which keys it touches shows only when it runs. One
+// that it has not declared is discovered then (request/shared_drafts.h). If that cannot be had at
+// once the run goes on with a guess, to find out what else it wants, and nothing of that run is
+// seen by anybody. Then it is run again with all.
 #ifndef KINDRED_SCRIPT_SCRIPT_CONTEXT_H_
 #define KINDRED_SCRIPT_SCRIPT_CONTEXT_H_
 
@@ -41,12 +42,13 @@ struct ScriptWants {
   };
 
   size_t command = 0;     // of those that run as one: which it is that wants
-  std::vector<Key> keys;  // that it was not given; each once
+  std::vector<Key> keys;  // that it was not given
   bool queries = false;   // it has to run at the coordinator, with the open ones answered
   bool source = false;    // its text is not known here
   bool time = false;      // it takes longer than a loop may be held up
 
-  bool empty() const { return keys.empty() && !queries && !source && !time; }
+  bool AreOnlyKeys() const { return !queries && !source && !time; }
+  bool empty() const { return keys.empty() && AreOnlyKeys(); }
 
   // Between nodes.
   std::string Encode() const;
@@ -79,6 +81,8 @@ struct KeyDraft {
 };
 
 struct ScriptContext {
+  using Guesser = std::function<const Record*(std::string_view key, uint8_t db)>;
+
   // The draft of a key that the run was not given.
   KeyDraft Guess(std::string_view key, uint8_t db, uint64_t now_ms);
   // Null: the command is an open query now, and the run does not count. REQUIRES: queries
@@ -90,8 +94,10 @@ struct ScriptContext {
   const std::atomic<bool>* stop = nullptr;
   ScriptQueries* queries = nullptr;  // null: none has been asked yet, or this is no coordinator
   std::vector<KeyDraft> drafts;      // with queries: all keys of the script's transaction
-  // What a key that was not given is guessed to hold. Null: nothing.
-  std::function<const Record*(std::string_view key, uint8_t db)> guess;
+  // The draft of a key that the call has not declared; a null draft: it cannot be had now.
+  std::function<KeyDraft(std::string_view key, uint8_t db)> discover;
+  // What such a key is guessed to hold. Null: nothing.
+  Guesser guess;
 
   ScriptWants wants;
   std::map<ScriptWants::Key, Draft> guesses;

@@ -163,6 +163,10 @@ KeyDraft ScriptRun::DraftOf(std::string_view key, uint8_t db) {
       std::ranges::lower_bound(drafts_, view, {}, [](const auto& each) { return each.first; });
   if (found != drafts_.end() && found->first == view)
     return {found->first.first, db, found->second};
+  if (context().discover != nullptr) {
+    if (const KeyDraft discovered = context().discover(key, db); discovered.draft != nullptr)
+      return discovered;
+  }
   // Past a limit the call will be refused, and all further keys share one draft.
   const bool is_too_large = wanted_.size() > kScriptKeysMax || wanted_bytes_ > kScriptKeyBytesMax;
   const KeyDraft guess = context().Guess(is_too_large ? "" : key, db, call_.now_ms);

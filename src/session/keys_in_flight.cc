@@ -19,20 +19,13 @@ uint64_t KeysInFlight::BlockerOf(const Touch& touch) const {
     if ((entry.any_key || touch.any_key) && !joins) return entry.request;
     for (const Key& key : touch.keys) {
       if (entry.hash != key.hash || (!entry.write && !touch.write)) continue;
-      const bool are_writes_on_one_route = entry.write && touch.write && entry.route == key.route;
+      const bool are_writes_on_one_route =
+          entry.write && touch.write && entry.route == key.route && key.route != kNoRoute;
       const bool in_order_anyway = entry.is_script ? touch.is_script : are_writes_on_one_route;
       if (!in_order_anyway) return entry.request;
     }
   }
   return 0;
-}
-
-uint64_t KeysInFlight::ScriptBefore(const Touch& touch) const {
-  if (!touch.is_script) return 0;
-  const auto last = std::find_if(entries_.rbegin(), entries_.rend(), [&](const Entry& entry) {
-    return entry.is_script && entry.hash == touch.keys.front().hash;
-  });
-  return last == entries_.rend() ? 0 : last->request;
 }
 
 void KeysInFlight::Add(uint64_t request, const Touch& touch) {

@@ -5,7 +5,7 @@
 // flight touch, and whether the next command has to wait for one of them. It has to if they share a
 // key and either of them writes it, except that writes on the same route follow each other at once,
 // because they stay in order on the way; and a script follows another, as the node holds it back
-// (coordinator/pipelined_scripts.h). A command over the whole keyspace (or over very many keys)
+// (coordinator/group_queue.h). A command over the whole keyspace (or over very many keys)
 // waits for all before it, and those behind wait for it; so does a script that may touch keys which
 // it does not declare, but for scripts on its own key. PUBLISH waits for what writes: whoever gets
 // the message may look at what it is about.
@@ -29,6 +29,9 @@ inline constexpr size_t kKeysInFlightMax = 4096;
 
 class KeysInFlight {
  public:
+  // The route of a write that may run again, so that nothing follows it at once.
+  static constexpr uint32_t kNoRoute = UINT32_MAX;
+
   // What a command touches.
   struct Key {
     uint64_t hash = 0;
@@ -47,8 +50,6 @@ class KeysInFlight {
   // The request in flight that a command has to wait for; 0 if it can run. When that request has
   // been answered the question is to be asked again.
   uint64_t BlockerOf(const Touch& touch) const;
-  // The last script in flight on the key of this one; 0: none, or this is no script on one key.
-  uint64_t ScriptBefore(const Touch& touch) const;
 
   void Add(uint64_t request, const Touch& touch);
   void Remove(uint64_t request);

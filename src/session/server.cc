@@ -335,6 +335,7 @@ void Server::PublishConfigLocked() {
     number->store(static_cast<uint64_t>(config_.GetNumber(name)), std::memory_order_relaxed);
   };
   publish("request-timeout-ms", &request_timeout_ms_);
+  publish("atomic-multi-key", &atomic_multi_key_);
   publish("client-query-buffer-limit", &query_buffer_bytes_max_);
   publish("timeout", &idle_timeout_s_);
   publish("tcp-keepalive", &tcp_keepalive_s_);

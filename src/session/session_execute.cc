@@ -262,7 +262,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   request.user = ScriptUser();
   if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
   request.connection = client_.id;
-  request.follows = flight_.ScriptBefore(touch);
+  request.is_atomic = server_.atomic_multi_key();
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms =
       now_ms + server_.request_timeout_ms() + parser_.consumed() / kBytesPerMillisecond;
@@ -296,10 +296,11 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   KeysInFlight::Touch touch;
   touch.write = row.kind == RowKind::kWrite || is_script;
   touch.is_script = is_script;
+  const bool is_atomic = keys.count > 1 && server_.atomic_multi_key();
   touch.any_key = is_script && MayTouchAnyKey(row, args);
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
-    const uint32_t route = touch.write ? node_.PathOf(key) : 0;
+    const uint32_t route = !touch.write || is_atomic ? KeysInFlight::kNoRoute : node_.PathOf(key);
     touch.keys.push_back({KeysInFlight::HashOf(key, db_), route});
   }
   return touch;

@@ -116,7 +116,7 @@ bool Session::Watch(const CommandRow& row, Args args) {
     const bool known = std::any_of(
         transaction.watches.begin(), transaction.watches.end(),
         [&](const Transaction::Watched& each) { return each.key == key && each.db == db_; });
-    if (!known) transaction.watches.push_back({std::string(key), db_, {}, false, stored});
+    if (!known) transaction.watches.push_back({std::string(key), db_, {}, stored});
   }
   transaction.is_exec = false;
   transaction.PlanWatch(from, node_.view().topology());

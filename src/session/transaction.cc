@@ -127,8 +127,7 @@ GroupRequest Transaction::GroupOfStep() {
   }
   for (size_t i : step.watched) {
     const Watched& watched = watches[i];
-    group.watches.push_back(
-        {watched.key, watched.db, watched.seen, watched.existed, watched.seen_in});
+    group.watches.push_back({watched.key, watched.db, watched.state, watched.seen_in});
   }
   return group;
 }
@@ -159,8 +158,7 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
       Record record;
       const bool is_record = RecordOfReply(elements[i], &record);
       CHECK(is_record);
-      watches[step.watched[i]].seen = record.context;
-      watches[step.watched[i]].existed = NewestLive(record, time_ms) != nullptr;
+      watches[step.watched[i]].state = WatchedState::Of(record, time_ms);
     }
     return;
   }

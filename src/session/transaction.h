@@ -61,8 +61,7 @@ class Transaction {
   struct Watched {
     std::string key;
     uint8_t db = 0;
-    Context seen;
-    bool existed = false;
+    WatchedState state;
     uint8_t seen_in = 0;  // See GroupRequest::Watch.
   };
   struct Step {

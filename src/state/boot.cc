@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/hex.h"
 #include "base/hybrid_clock.h"
+#include "replica/stored_group.h"
 #include "store/keys.h"
 #include "topology/planner.h"
 
@@ -100,7 +101,7 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
   if (key.starts_with(kUndecidedGroupPrefix)) {
     const auto group = std::make_shared<Guarded>();
     identity.groups.push_back(group);
-    return UndecidedGroups::Decode(value, group.get());
+    return DecodeGroup(value, group.get());
   }
   // Not to be overlooked: the first roster lets everybody in.
   return key != kRosterKey || Roster::Decode(value, &identity.roster);

@@ -3,11 +3,12 @@
 // One *decision* says what becomes of all parts: a key of the own database, written once.
 //
 //   1. The coordinator has read the keys and run the commands (coordinator/optimistic_run.h). It
-//      asks for all parts at once. One is kept only if its keys are as they were read. Who has lost
-//      to others three times has the keys held before he reads them
-//      (coordinator/transaction_parts.h). No transaction waits for an earlier one while it has
-//      keys, or they could wait for each other in a circle: it lets go of them, and begins anew
-//      when that one is over.
+//      asks for all parts at once. One is kept only if its keys are as they were read. Keys on
+//      which it has lately lost to others it has *held* first (coordinator/transaction_parts.h).
+//      Transactions must not wait for each other in a circle. So one *queues* for such keys vnode
+//      by vnode, in their order, and any other part of it gives way at once: it lets go of all, and
+//      begins anew. Large and slow ones, and all before peer protocol 25, instead have all keys
+//      held at once, and give way to those that have begun earlier.
 //   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.
 //   3. Who meets a part and hears nothing writes "dropped", if nothing stands there, and heeds what
 //      does. Then he asks a majority again, and concludes the part like any group of which nobody

@@ -11,6 +11,9 @@
 // Each vnode has a step, a number; a record is in step as long as it carries its vnode's. A new one
 // begins when there was a change, or when who vouches is another, or has begun a new life.
 //
+// A vnode can be in step as a *whole*. That holds for its records that are not in memory and for
+// keys that do not exist, but not for a key while this node writes it or keeps a group of it.
+//
 // Threads: has its own lock; every loop may call every method. A number may be looked at without.
 #ifndef KINDRED_STATE_STEPS_H_
 #define KINDRED_STATE_STEPS_H_
@@ -60,6 +63,14 @@ class Steps {
   // they are to be heard.
   std::optional<uint64_t> Join(uint32_t vnode, uint64_t view_version,
                                std::span<const std::pair<Peer, Standing>> told);
+  // `step` is one that Join has given for the vnode.
+  void JoinWhole(uint32_t vnode, uint64_t step) {
+    whole_[vnode].store(step, std::memory_order_release);
+  }
+  bool IsWhole(uint32_t vnode) const {
+    return whole_[vnode].load(std::memory_order_acquire) == Of(vnode);
+  }
+
   bool WantsToHear() const { return wants_to_hear_.load(std::memory_order_acquire); }
   std::vector<Peer> TakeToHear();
 
@@ -76,6 +87,7 @@ class Steps {
   mutable std::mutex mutex_;
   uint64_t last_ = 0;
   std::array<std::atomic<uint64_t>, kNumbers> numbers_;
+  std::array<std::atomic<uint64_t>, kSlots> whole_{};  // by vnode
   std::shared_ptr<const ClusterView> view_;
   std::atomic<uint64_t> view_version_{0};
   std::map<Peer, Standing> known_;

@@ -32,7 +32,7 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   for (const auto& [vnode, fence] : identity.fences) OfVnode(vnode).RestoreFence(fence);
   for (const auto& [vnode, grant] : identity.grants) OfVnode(vnode).grants().Restore(vnode, grant);
   for (const UndecidedGroup& group : identity.groups) {
-    of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreGroup(group);
+    of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreStoredGroup(*group);
   }
   for (const DigestChange& digest : identity.digests) {
     of_slot(digest.slot).digests().Restore(digest.slot, digest.sum, digest.dead);

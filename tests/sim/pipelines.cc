@@ -10,10 +10,10 @@ constexpr uint64_t kGapMaxUs = 2000;
 
 std::string KeyOf(uint32_t client) { return "p" + std::to_string(client); }
 
-std::vector<std::string> IncrByScript(const std::string& key, bool runs_twice) {
+std::vector<std::string> IncrByScript(const std::string& key, const std::string& undeclared) {
   constexpr const char* kScript =
       "if ARGV[1] ~= '' then redis.call('get', ARGV[1]) end return redis.call('incr', KEYS[1])";
-  return {"eval", kScript, "1", key, runs_twice ? "{" + key + "}other" : ""};
+  return {"eval", kScript, "1", key, undeclared};
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
   const std::string key = KeyOf(client);
   KeysInFlight::Touch touch;
   touch.write = true;
-  touch.is_script = world_.scripts() && world_.random().Chance(0.9);
+  touch.is_script = world_.scripts() && world_.random().Chance(world_.batches() ? 0.3 : 0.9);
   touch.keys = {{1, world_.node(connection.node).node().PathOf(key)}};
   const bool blocked = connection.in_flight.BlockerOf(touch) != 0;
   if (blocked || !world_.can_serve_clients(connection.node)) {
@@ -60,16 +60,25 @@ void Pipelines::Send(uint32_t client, uint64_t number) {
   op.outcome = OpOutcome::kUnknown;
   history_.push_back(op);
   const uint64_t incr = history_.size();
-  const bool follows = connection.in_flight.ScriptBefore(touch) != 0;
+
   connection.in_flight.Add(incr, touch);
-  connection.last_script = world_.Command(
+  if (world_.batches() && world_.random().Chance(0.3)) Intrude(connection.node, key);
+  world_.Command(
       connection.node,
-      touch.is_script ? IncrByScript(key, world_.random().Chance(0.1))
+      touch.is_script ? IncrByScript(key, world_.random().Chance(0.1)
+                                              ? (world_.batches() ? "far" : "{" + key + "}other")
+                                              : "")
                       : std::vector<std::string>{"incr", key},
       Consistency(), timeout_ms_,
-      [this, client, incr](const std::string& r) { OnReply(client, incr, r); }, 0,
-      follows ? connection.last_script : 0, client + 1);
+      [this, client, incr](const std::string& r) { OnReply(client, incr, r); }, 0, client + 1);
   Later(client, number);
+}
+
+// A script of another connection, which shares a batch with the INCRs and may make it void.
+void Pipelines::Intrude(size_t node, const std::string& key) {
+  const std::string unknown = "{" + key + "}" + std::to_string(history_.size());
+  world_.Command(node, {"eval", "return redis.call('get', ARGV[1])", "1", key, unknown},
+                 Consistency(), timeout_ms_, [](const std::string&) {});
 }
 
 void Pipelines::OnReply(uint32_t client, uint64_t incr, const std::string& reply) {

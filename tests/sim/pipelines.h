@@ -41,9 +41,9 @@ class Pipelines {
     size_t node = 0;
     uint64_t unsent = 0;
     KeysInFlight in_flight;
-    uint64_t last_script = 0;  // its request at the node
   };
   void Send(uint32_t client, uint64_t number);
+  void Intrude(size_t node, const std::string& key);
   void Later(uint32_t client, uint64_t number);
   void OnReply(uint32_t client, uint64_t incr, const std::string& reply);
 

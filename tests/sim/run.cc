@@ -17,6 +17,7 @@ namespace {
 
 constexpr uint64_t kFaultsUs = 1'500'000;
 constexpr uint64_t kSettleUs = 1'000'000;
+constexpr uint64_t kDrainUsMax = 10'000'000;
 constexpr int kReadRoundsMax = 12;
 constexpr int kSweepsMax = 10;
 constexpr uint64_t kSearchStepsMax = 3'000'000;
@@ -128,6 +129,14 @@ std::string Converge(World& world, Workload& workload, std::map<std::string, std
   return differs;
 }
 
+// Transactions on hot keys wait in queues, which clients that do not wait may have filled.
+void DrainQueues(World& world, const Workload& workload) {
+  const uint64_t until_us = world.now_us() + kDrainUsMax;
+  while (world.has_transactions() && workload.open() > 0 && world.now_us() < until_us) {
+    world.RunUntil(world.now_us() + 100'000);
+  }
+}
+
 // What the periodic comparison would do. It finds tombstones whose collection was put off.
 void CompareAll(World& world) {
   for (size_t i = 0; i < world.size(); ++i) {
@@ -170,6 +179,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   workload.Stop();
   world.Heal();
   world.RunUntil(kFaultsUs + kSettleUs);
+  DrainQueues(world, workload);
   std::map<std::string, std::string> stored;
   std::string differs = Converge(world, workload, &stored);
   // What has times that are far ahead is copied only when they have come.
@@ -184,6 +194,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
     if (world.known_misses()) CompareAll(world);
     if (!world.has_nodes_aside()) differs = Converge(world, workload, &stored);
   }
+  DrainQueues(world, workload);
   result.trace_hash = world.trace_hash();
   result.answered = workload.answered();
   result.writes = workload.done_writes();
@@ -213,8 +224,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
           return ValueOf(stored[key]);
         }),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
-        workload.groups().Wrong(), workload.pipelines().Wrong(), workload.locks().Wrong(),
-        workload.user_changes().Wrong(), WrongDigest(world),
+        workload.groups().Wrong(), workload.pipelines().Wrong(), workload.batches().Wrong(),
+        workload.locks().Wrong(), workload.user_changes().Wrong(), WrongDigest(world),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }

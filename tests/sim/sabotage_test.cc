@@ -60,7 +60,13 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
         Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
         Variant{"EqualRoots", true, 2000}, Variant{"ScriptsWait", false, 100},
-        Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100}),
+        Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100},
+        Variant{"BatchInOrder", false, 500}, Variant{"BatchWatches", false, 500},
+        Variant{"UndoVoidRuns", false, 500}, Variant{"DiscoverFresh", true, 2000},
+        Variant{"ReturnToFront", false, 500}, Variant{"MarkReads", true, 2000},
+        Variant{"MarkKnownOnly", false, 2000}, Variant{"ComputeFromDecided", false, 2000},
+        Variant{"StepByRoots", false, 2000}, Variant{"DoubtEndsStep", false, 2000},
+        Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -26,9 +26,11 @@ void SiblingsCheck::OnMessage(const Message& message) {
     for (const Tell::Item& item : tell->items) {
       for (const Version& version : item.record.versions) OnVersion(version);
     }
+  } else if (const auto* writes = std::get_if<Writes>(&message)) {
+    for (const Guarded& write : writes->writes) OnMessage(write);
   } else if (const auto* guarded = std::get_if<Guarded>(&message)) {
     for (const Guarded::Item& item : guarded->items) {
-      if (item.change.what != Change::What::kPart) {
+      if (item.change.what != Change::What::kPart && !item.is_marker()) {
         OnVersion(VersionOf(item.dot, item.change, item.guarded, item.renamed, item.written));
       }
       for (const Version& version : item.kept) OnVersion(version);

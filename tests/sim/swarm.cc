@@ -34,6 +34,7 @@ constexpr WorldFeature kFeatures[] = {
     {"users", &WorldOptions::users, "clients mostly change the users", 0.15},
     {"known-misses", &WorldOptions::known_misses, "replicas heal without periodic comparisons",
      0.5},
+    {"batches", &WorldOptions::batches, "clients send bursts of scripts and transactions", 0.3},
 };
 
 }  // namespace

@@ -21,6 +21,12 @@ std::string NameOf(const std::vector<std::vector<std::string>>& commands) {
   return name;
 }
 
+std::vector<std::string> AsMget(const std::vector<std::vector<std::string>>& gets) {
+  std::vector<std::string> mget = {"mget"};
+  for (const auto& args : gets) mget.push_back(args[1]);
+  return mget;
+}
+
 std::string AnswerOf(const ReplyNode& node) {
   return node.type == ReplyNode::Type::kNil ? "nil" : node.text;
 }
@@ -65,9 +71,13 @@ void Transactions::Issue(size_t node, std::vector<std::vector<std::string>> comm
   op.outcome = OpOutcome::kUnknown;
   open_[id] = node;
   const bool scripted = !consistency.read.IsLocal() && world_.random().Chance(0.3);
-  const bool one = commands.size() == 1 || scripted;
+  const auto is_get = [](const auto& args) { return args[0] == "get"; };
+  const bool is_mget =
+      world_.batches() && commands.size() > 1 && !scripted && std::ranges::all_of(commands, is_get);
+  const bool is_array = commands.size() > 1 || scripted;
   if (scripted) commands = {AsScript(commands)};
-  const bool is_array = !one || scripted;
+  if (is_mget) commands = {AsMget(commands)};
+  const bool one = commands.size() == 1;
   const auto done = [this, id, is_array](const std::string& r) { OnReply(id, is_array, r); };
   if (one) {
     world_.Command(node, std::move(commands[0]), consistency, timeout_ms_, done);

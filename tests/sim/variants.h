@@ -60,6 +60,18 @@ inline constexpr RuleName kRuleNames[] = {
     {"HoldDisplaced", &Rules::hold_displaced},
     {"RosterByMajority", &Rules::roster_by_majority},
     {"RosterToldFirst", &Rules::roster_told_first},
+    {"BatchInOrder", &Rules::batch_in_order},
+    {"BatchWatches", &Rules::batch_watches},
+    {"UndoVoidRuns", &Rules::undo_void_runs},
+    {"DiscoverFresh", &Rules::discover_fresh},
+    {"ReturnToFront", &Rules::return_to_front},
+    {"MarkReads", &Rules::mark_reads},
+    {"MarkKnownOnly", &Rules::mark_known_only},
+    {"ComputeFromDecided", &Rules::compute_from_decided},
+    {"StepByRoots", &Rules::step_by_roots},
+    {"DoubtEndsStep", &Rules::doubt_ends_step},
+    {"QueueInOrder", &Rules::queue_in_order},
+    {"AckOnlyTaken", &Rules::ack_only_taken},
 };
 
 // False: there is no such rule.
@@ -89,10 +101,21 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (granters_only) options->rules.share_time = false;
     if (!options->rules.keep_order) options->pipelines = true;
     if (!options->rules.scripts_wait) options->pipelines = options->scripts = true;
+    const bool of_order = !all.scripts_wait || !all.batch_in_order || !all.return_to_front;
+    const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
+                           !all.mark_reads || !all.mark_known_only || !all.compute_from_decided;
+    options->batches = of_order || of_drafts || !all.ack_only_taken;
+    options->pipelines = options->pipelines || of_order;
+    options->groups = options->groups || of_drafts;
+    options->slots = options->slots || !all.compute_from_decided;
+    if (!all.queue_in_order)
+      options->batches = options->groups = options->slots = options->calm = true;
     const Rules& rules = options->rules;
-    options->leases = !rules.step_under_grant || !rules.heed_changes || !rules.heed_closed ||
-                      !rules.leases_end || !rules.lease_from_asking || !rules.leases_hold_writes ||
-                      !rules.leases_hold_grants || !rules.leases_hold_starts;
+    const bool of_vnodes = !rules.step_by_roots || !rules.doubt_ends_step;
+    options->leases = of_vnodes || !rules.step_under_grant || !rules.heed_changes ||
+                      !rules.heed_closed || !rules.leases_end || !rules.lease_from_asking ||
+                      !rules.leases_hold_writes || !rules.leases_hold_grants ||
+                      !rules.leases_hold_starts;
     options->readers = options->leases || granters_only;
     options->restarts = !rules.leases_hold_starts;
     options->links_repeat = !options->rules.links_once;
@@ -103,7 +126,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->patterns = !rules.hold_displaced;
     options->lost_disks = !rules.fill_first;
     if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
-    options->healing = !rules.mend_differences || !rules.equal_roots;
+    options->healing = !rules.mend_differences || of_vnodes || !rules.equal_roots;
     options->clocks = !rules.share_time && !granters_only;
     return true;
   }

@@ -31,6 +31,7 @@ Workload::Workload(World& world, uint32_t clients)
       clients_(clients),
       pipelines_(world, kTimeoutMs),
       transactions_(world, kTimeoutMs),
+      batches_(world, kTimeoutMs),
       locks_(world, kTimeoutMs),
       user_changes_(world, kTimeoutMs),
       hinted_writes_(world, kTimeoutMs) {
@@ -50,6 +51,7 @@ std::vector<std::string> Workload::Keys() const {
   if (world_.groups()) add(GroupsCheck::Keys());
   if (world_.groups()) add(Transactions::Keys());
   if (world_.pipelines()) add(Pipelines::Keys(clients_));
+  if (world_.batches()) add(Batches::Keys());
   if (world_.stand_ins()) add(hinted_writes_.Keys());
   return keys;
 }
@@ -68,9 +70,15 @@ void Workload::Step(uint32_t client) {
     user_changes_.Run(node);
     return Later(client);
   }
+  if (world_.batches() && random.Chance(0.3)) {
+    random.Chance(0.7) ? batches_.Run(node) : IssueWrites(node);
+    return Later(client);
+  }
   if (world_.groups() && random.Chance(0.7)) {
     if (random.Chance(0.4)) return IssueGroup(client, node, DrawGroup());
-    transactions_.Run(node);
+    for (uint64_t left = world_.batches() ? 1 + random.Below(3) : 1; left > 0; --left) {
+      transactions_.Run(node);
+    }
     return Later(client);
   }
   if (world_.pipelines() && random.Chance(0.8)) {
@@ -143,6 +151,18 @@ void Workload::IssueRead(uint32_t client, size_t node) {
   op.key = kKeys[world_.random().Below(3)];
   op.kind = OpKind::kRead;
   Issue(client, node, op, {"get", op.key}, Plain());
+}
+
+// Independent writes of one turn.
+void Workload::IssueWrites(size_t node) {
+  if (history_.size() >= OpsMax()) return;
+  for (const std::string key : {"r0", "r1", "c0"}) {
+    Op op;
+    op.key = key;
+    op.kind = key == "c0" ? OpKind::kIncr : OpKind::kGetSet;
+    op.arg = key == "c0" ? "1" : "v" + std::to_string(++last_value_);
+    Issue(UINT32_MAX, node, op, {key == "c0" ? "incrby" : "getset", key, op.arg}, Plain());
+  }
 }
 
 // On registers that are gone as often as they are there.
@@ -333,6 +353,7 @@ void Workload::OnCrash(size_t node) {
   std::erase_if(open_, [&](const auto& each) { return each.second.node == node; });
   pipelines_.OnCrash(node);
   transactions_.OnCrash(node);
+  batches_.OnCrash(node);
 }
 
 void Workload::ReadEverything(size_t node, bool all) {
@@ -352,6 +373,7 @@ void Workload::ReadEverything(size_t node, bool all) {
     IssueGroup(UINT32_MAX, node, GroupsCheck::Kind::kRead);
     transactions_.ReadAll(node, consistency);
   }
+  if (world_.batches()) batches_.Audit(node);
   IssueFlushes(UINT32_MAX, node, FlushesCheck::Kind::kGet);
 }
 

@@ -8,6 +8,7 @@
 //   m{g} groups of commands (groups.h)
 //   t{t} commands alone and in groups (transactions.h)
 //   p*   counters of one client each, who does not wait for answers (pipelines.h)
+//   mj*, mw*  a job queue and a watched counter, in bursts (batches.h)
 //   l*   locks that end by themselves (locks.h)
 //   h*   written once, also by stand-ins (hinted_writes.h)
 //   f*   in a database of their own, with a FLUSHDB now and then (flushes.h)
@@ -20,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/batches.h"
 #include "tests/sim/flushes.h"
 #include "tests/sim/groups.h"
 #include "tests/sim/hinted_writes.h"
@@ -49,12 +51,15 @@ class Workload {
   const GroupsCheck& groups() const { return groups_; }
   const Pipelines& pipelines() const { return pipelines_; }
   const UserChanges& user_changes() const { return user_changes_; }
+  const Batches& batches() const { return batches_; }
   const Locks& locks() const { return locks_; }
   const HintedWrites& hinted_writes() const { return hinted_writes_; }
   const Transactions& transactions() const { return transactions_; }
   uint64_t answered() const { return answered_; }
   uint64_t done_writes() const { return done_writes_; }
-  size_t open() const { return open_.size() + pipelines_.open() + transactions_.open(); }
+  size_t open() const {
+    return open_.size() + pipelines_.open() + transactions_.open() + batches_.open();
+  }
   // What a client saw that no server may say; empty: nothing.
   const std::string& wrong() const { return wrong_; }
 
@@ -73,6 +78,7 @@ class Workload {
   void Later(uint32_t client);
   size_t OpsMax() const;
   void IssueRead(uint32_t client, size_t node);
+  void IssueWrites(size_t node);
   void IssueBrief(uint32_t client, size_t node);
   void Issue(uint32_t client, size_t node, Op op, std::vector<std::string> args,
              const Consistency& consistency);
@@ -101,6 +107,7 @@ class Workload {
   GroupsCheck groups_;
   Pipelines pipelines_;
   Transactions transactions_;
+  Batches batches_;
   Locks locks_;
   UserChanges user_changes_;
   HintedWrites hinted_writes_;

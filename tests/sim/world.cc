@@ -194,6 +194,7 @@ World::World(uint64_t seed, const WorldOptions& options)
         });
       });
     };
+    outside.bundles_writes = options.batches;
     nodes_.push_back(
         std::make_unique<TestNode>(i, InfoAt(PortOf(i)), settings, random_.Next(), outside));
     nodes_.back()->store().set_not_in_memory_chance(cold_);
@@ -731,9 +732,9 @@ size_t World::DrawNode(uint32_t client) {
   return random_.Chance(0.5) ? client % size() : random_.Below(size());
 }
 
-uint64_t World::Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
-                        uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-                        uint8_t db, uint64_t follows, uint64_t connection) {
+void World::Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
+                    uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
+                    uint8_t db, uint64_t connection) {
   for (std::string& arg : args) arg = NameOf(std::move(arg));
   const std::vector<std::string_view> views(args.begin(), args.end());
   Request request;
@@ -741,7 +742,7 @@ uint64_t World::Command(size_t index, std::vector<std::string> args, const Consi
   CHECK(request.row != nullptr);
   request.args = views;
   request.db = db;
-  request.follows = follows;
+  request.is_atomic = true;
   request.connection = connection != 0 ? connection : ++last_connection_;
   // Keys that have to be linearizable take no stand-ins.
   const char kind = args.size() > 1 ? args[1].front() : '-';
@@ -758,7 +759,7 @@ uint64_t World::Command(size_t index, std::vector<std::string> args, const Consi
       done(reply);
     };
   }
-  return nodes_[index]->Submit(request, NowMs(index), std::move(done));
+  nodes_[index]->Submit(request, NowMs(index), std::move(done));
 }
 
 std::string World::NameOf(std::string key) const {
@@ -771,7 +772,8 @@ std::string World::NameOf(std::string key) const {
 
 void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> commands,
                          const Consistency& consistency, uint64_t timeout_ms,
-                         std::function<void(const std::string& reply)> done) {
+                         std::function<void(const std::string& reply)> done,
+                         std::vector<GroupRequest::Watch> watches) {
   for (auto& args : commands) {
     for (std::string& arg : args) arg = NameOf(std::move(arg));
   }
@@ -781,6 +783,7 @@ void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> com
   for (const auto& args : views)
     request.commands.push_back({NodeCommands().Find(args[0]), args, 0});
   request.multi = commands.size() > 1;
+  request.watches = std::move(watches);
   request.connection = ++last_connection_;
   request.consistency = &consistency;
   request.deadline_ms = NowMs(index) + timeout_ms;

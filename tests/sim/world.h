@@ -40,6 +40,8 @@ struct WorldOptions {
   // Clients mostly send INCRs without waiting for answers (pipelines.h). Off, likewise.
   bool pipelines = false;
   bool scripts = false;  // most of these by scripts
+  // Clients send bursts, so that batches form (batches.h). Off, likewise.
+  bool batches = false;
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -113,6 +115,9 @@ class World {
   size_t size() const { return nodes_.size(); }
   bool duels() const { return options_.duels; }
   bool groups() const { return options_.groups; }
+  bool batches() const { return options_.batches; }
+  bool has_transactions() const { return options_.slots || options_.batches; }  // of several slots
+  bool calm() const { return options_.calm; }
   bool scripts() const { return options_.scripts; }
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
@@ -151,11 +156,10 @@ class World {
   void PassSecond();
 
   // A client's command at a node, RESP2. `done` gets the reply; nobody, if the node dies before.
-  // Returns what a later script `follows` (see Request). `connection`: below kOwnConnections; 0:
-  // one of its own.
-  uint64_t Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
-                   uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
-                   uint8_t db = 0, uint64_t follows = 0, uint64_t connection = 0);
+  // `connection`: below kOwnConnections; 0: one of its own.
+  void Command(size_t index, std::vector<std::string> args, const Consistency& consistency,
+               uint64_t timeout_ms, std::function<void(const std::string& reply)> done,
+               uint8_t db = 0, uint64_t connection = 0);
 
   // See TestNode.
   void ChangeUsers(size_t index, std::function<std::string(const std::string&)> edit,
@@ -169,7 +173,8 @@ class World {
   // Several commands as one; more than one of them are a MULTI.
   void CommandGroup(size_t index, std::vector<std::vector<std::string>> commands,
                     const Consistency& consistency, uint64_t timeout_ms,
-                    std::function<void(const std::string& reply)> done);
+                    std::function<void(const std::string& reply)> done,
+                    std::vector<GroupRequest::Watch> watches = {});
 
   // Stops a node as SIGTERM does, starts it again, and returns when it is back.
   void RestartInOrder(size_t index, uint64_t down_us);

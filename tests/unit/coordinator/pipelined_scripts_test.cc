@@ -25,9 +25,9 @@ class PipelinedScriptsTest : public ThreeNodesGroups {
                             .args = args,
                             .consistency = &consistency_,
                             .deadline_ms = now_ms_ + 1000,
-                            .follows = last_};
+                            .connection = 7};
       std::string unused;
-      last_ = node_->Submit(request, &unused, now_ms_).id;
+      node_->Submit(request, &unused, now_ms_);
     }
   }
   // How many go to the primary now.
@@ -50,7 +50,7 @@ class PipelinedScriptsTest : public ThreeNodesGroups {
     Ran(":0\r\n");
   }
 
-  uint64_t last_ = 0, forward_ = 0;
+  uint64_t forward_ = 0;
   std::vector<std::string> replies_;
 };
 

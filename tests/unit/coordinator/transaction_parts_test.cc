@@ -43,8 +43,8 @@ TEST_F(TransactionPartsTest, APartWritesWhatChangesAndWatchesAllThatWasRead) {
   ASSERT_EQ(write->list.size(), 1u) << "the last key is not there";
   EXPECT_EQ(write->list[0].args.args()[1], "{b}1");
   ASSERT_EQ(write->watches.size(), 2u);
-  EXPECT_EQ(write->watches[0].seen, seen[0].context);
-  EXPECT_FALSE(write->watches[1].existed);
+  EXPECT_EQ(write->watches[0].state.seen, seen[0].context);
+  EXPECT_FALSE(write->watches[1].state.existed);
 }
 
 TEST_F(TransactionPartsTest, AnErrorIsNoRecords) {

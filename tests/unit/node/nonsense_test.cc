@@ -11,6 +11,7 @@
 #include "families/families.h"
 #include "message/message_codec.h"
 #include "replica/stored_entries.h"
+#include "replica/stored_group.h"
 #include "replica/valid_entries.h"
 #include "replica/valid_messages.h"
 #include "request/locate.h"
@@ -172,7 +173,7 @@ TEST_F(Nonsense, AGroupThatMakesNoRecordIsDamage) {
   item.change = Change::Delete();
   item.base.Add(item.dot);
   Batch batch;
-  batch.Put(Column::kMeta, UndecidedGroups::MetaKey(group), UndecidedGroups::Encode(group));
+  batch.Put(Column::kMeta, MetaKeyOfGroup(group), EncodeGroup(group));
   store_.Commit(std::move(batch));
   EXPECT_TRUE(absl::IsDataLoss(BootAgain()));
 }

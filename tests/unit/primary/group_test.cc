@@ -4,6 +4,7 @@
 
 #include "request/commands.h"
 #include "request/locate.h"
+#include "request/shared_drafts.h"
 #include "tests/fixtures/group_fixture.h"
 
 namespace kindred {
@@ -21,15 +22,17 @@ class CommandsTest : public testing::Test {
   }
   // What the commands make of the keys; changes_ has one for each.
   std::string Run() {
-    commands_.keys.resize(records_.size());
-    Drafts drafts;
-    for (const Record& record : records_) drafts.emplace_back(record, 1000);
+    commands_.keys.clear();
+    for (size_t i = 0; i < records_.size(); ++i)
+      commands_.keys.push_back(RecordKeyOf({0, 0, 0, std::to_string(i)}));
+    const Rules rules;
+    SharedDrafts drafts(rules, 1000);
+    for (size_t i = 0; i < records_.size(); ++i) drafts.Add(commands_.keys[i], records_[i]);
     Call call;
     call.now_ms = 1000;
     std::string reply;
-    RunCommands(commands_, drafts, call, false, &reply);
-    changes_.clear();
-    for (Draft& draft : drafts) changes_.push_back(draft.TakeChange());
+    drafts.Run(commands_, call, {}, &reply);
+    changes_ = drafts.TakeChanges();
     return reply;
   }
   bool IsChanged() const {
@@ -77,7 +80,7 @@ TEST_F(CommandsTest, WhatOnlyReadsChangesNothing) {
 TEST_F(CommandsTest, AWatchHoldsUntilItsKeyIsWritten) {
   records_ = {StringRecord("v", 5)};
   Add({"SET", "a", "w"}, {0});
-  commands_.watches = {{0, records_[0].context, true}};
+  commands_.watches = {{0, WatchedState::Of(records_[0], 1000)}};
   Run();
   EXPECT_TRUE(IsChanged());
   records_ = {StringRecord("v", 6)};
@@ -90,10 +93,10 @@ TEST_F(CommandsTest, AWatchHoldsUntilItsKeyIsWritten) {
 TEST_F(CommandsTest, AWatchEndsWithItsKeyEvenWhereNothingIsLeftToTell) {
   records_ = {Record()};
   Add({"SET", "a", "w"}, {0});
-  commands_.watches = {{0, StringRecord("v", 5).context, false}};
+  commands_.watches = {{0, {StringRecord("v", 5).context}}};
   Run();
   EXPECT_TRUE(IsChanged());
-  commands_.watches[0].existed = true;
+  commands_.watches[0].state.existed = true;
   Run();
   EXPECT_FALSE(IsChanged()) << "a flush leaves no trace";
 }

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "request/operation.h"
+
 namespace kindred {
 namespace {
 
@@ -24,9 +26,18 @@ class KeyQueuesTest : public testing::Test {
   }
   void End(const OperationPtr& operation) { queues_.Release(operation->entries); }
 
+  Operations Gathered(const OperationPtr& first, const OperationPtr& refused = nullptr) {
+    Operations joined;
+    queues_.Gather(first, [&](const OperationPtr& next, std::span<CachedRecord* const>) {
+      if (next != refused) joined.push_back(next);
+      return next != refused;
+    });
+    return joined;
+  }
+
   CachedRecord entries_[4] = {CachedRecord("a"), CachedRecord("b"), CachedRecord("c"),
                               CachedRecord("d")};
-  KeyQueues queues_{3};
+  KeyQueues<Operation, &Operation::entries> queues_{3};
 };
 
 TEST_F(KeyQueuesTest, OneAtATimeHasAKey) {
@@ -74,12 +85,32 @@ TEST_F(KeyQueuesTest, WhoIsAddedFirstComesBeforeAllThatWait) {
   EXPECT_EQ(queues_.Next(), urgent);
 }
 
-TEST_F(KeyQueuesTest, SomeMayHaveAKeyTogether) {
-  const OperationPtr first = Added({0}), second = Added({0});
+TEST_F(KeyQueuesTest, ThoseThatWaitOnlyForABatchJoinItInTheirOrder) {
+  const OperationPtr first = Added({0}), second = Added({0, 1}), third = Added({1, 2}),
+                     last = Added({0, 2});
   EXPECT_EQ(queues_.Next(), first);
-  EXPECT_EQ(queues_.FirstOf(&entries_[0]), second.get());
-  EXPECT_EQ(queues_.TakeFirstOf(&entries_[0]), second);
-  EXPECT_EQ(queues_.FirstOf(&entries_[0]), nullptr);
+  EXPECT_EQ(Gathered(first), (Operations{second, third, last}));
+  EXPECT_FALSE(queues_.IsFree(&entries_[2]));
+  EXPECT_TRUE(queues_.IsFree(&entries_[3]));
+}
+
+TEST_F(KeyQueuesTest, NobodyJoinsPastOneThatWaitsForAnotherBatch) {
+  const OperationPtr other = Added({1});
+  EXPECT_EQ(queues_.Next(), other);
+  const OperationPtr first = Added({0});
+  Added({0, 1});
+  Added({0});
+  EXPECT_EQ(queues_.Next(), first);
+  EXPECT_TRUE(Gathered(first).empty());
+}
+
+TEST_F(KeyQueuesTest, NobodyJoinsPastOneThatIsNotTaken) {
+  const OperationPtr first = Added({0}), second = Added({0});
+  Added({0});
+  EXPECT_EQ(queues_.Next(), first);
+  EXPECT_TRUE(Gathered(first, second).empty());
+  End(first);
+  EXPECT_EQ(queues_.Next(), second);
 }
 
 TEST_F(KeyQueuesTest, TheLateLeaveAllOfTheirQueuesInTheOrderInWhichTheyCame) {

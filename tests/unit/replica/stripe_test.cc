@@ -399,7 +399,7 @@ TEST_F(StripeGroupsTest, WhatKeepsAGroupIsNotInStep) {
 
 TEST_F(StripeGroupsTest, AGroupThatIsOnlyLoggedIsToldToNobody) {
   const UndecidedGroup group = GroupAt(7, {"a"});
-  stripe_.LogGroup(*group);
+  stripe_.LogGroup(std::array{&Entry(Key("a"))}, group);
   EXPECT_TRUE(stripe_.UndecidedOf(Entry(Key("a"))).empty());
   EXPECT_EQ(StoredGroups(), 1u) << "but a crash finds it";
   stripe_.RestoreGroup(group);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "replica/stored_group.h"
 #include "tests/unit/replica/stripe_fixture.h"
 
 namespace kindred {
@@ -58,7 +59,7 @@ TEST(UndecidedGroups, ARangeHasItsKeysOnly) {
 TEST(UndecidedGroups, TheStoredFormHoldsAllOfIt) {
   const UndecidedGroup group = GroupAt(10, {KeyAt(1, "a"), KeyAt(1, "b")});
   Guarded read;
-  ASSERT_TRUE(UndecidedGroups::Decode(UndecidedGroups::Encode(*group), &read));
+  ASSERT_TRUE(DecodeGroup(EncodeGroup(*group), &read));
   ASSERT_EQ(read.items.size(), 2u);
   EXPECT_EQ(read.items[1].key, group->items[1].key);
   EXPECT_EQ(read.items[1].base, group->items[1].base);
@@ -69,16 +70,16 @@ TEST(UndecidedGroups, TheStoredFormHoldsAllOfIt) {
 }
 
 TEST(UndecidedGroups, WhatIsNoStoredFormIsRefused) {
-  const std::string bytes = UndecidedGroups::Encode(*GroupAt(10, {KeyAt(1, "a")}));
+  const std::string bytes = EncodeGroup(*GroupAt(10, {KeyAt(1, "a")}));
   for (size_t size = 0; size < bytes.size(); ++size) {
     Guarded read;
-    EXPECT_FALSE(UndecidedGroups::Decode(bytes.substr(0, size), &read)) << size;
+    EXPECT_FALSE(DecodeGroup(bytes.substr(0, size), &read)) << size;
   }
   Guarded read;
-  EXPECT_FALSE(UndecidedGroups::Decode(bytes + "x", &read));
+  EXPECT_FALSE(DecodeGroup(bytes + "x", &read));
   std::string other_format = bytes;
   other_format[0] = 9;
-  EXPECT_FALSE(UndecidedGroups::Decode(other_format, &read));
+  EXPECT_FALSE(DecodeGroup(other_format, &read));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ class ForwardTest : public NodeFixture {
     Start(3);
     const std::string_view args[] = {"set", "{t}a", "v"};
     const GroupRequest::Command commands[] = {{NodeCommands().Find("set"), args, 3}};
-    const GroupRequest::Watch watches[] = {{"{t}b", 4, {}, true}};
+    const GroupRequest::Watch watches[] = {{"{t}b", 4, {{}, 77, true}}};
     job_.commands = LocateCommands(node_->view().topology(), commands, watches, true, 3);
     job_.consistency.write = Level::All();
     job_.consistency.strict = true;
@@ -35,7 +35,9 @@ TEST_F(ForwardTest, APeerGetsTheSameJobWithTheTimeThatIsLeft) {
   ASSERT_NE(got.commands, nullptr);
   EXPECT_EQ(got.commands->keys, job_.commands->keys);
   EXPECT_EQ(got.commands->list.at(0).args.args().back(), "v");
-  EXPECT_TRUE(got.commands->multi && got.commands->watches.at(0).existed && got.consistency.strict);
+  EXPECT_TRUE(got.commands->multi && got.commands->watches.at(0).state.existed &&
+              got.consistency.strict);
+  EXPECT_EQ(got.commands->watches.at(0).state.written, 77u);
   EXPECT_EQ(got.commands->protocol, 3);
   EXPECT_EQ(got.WriteNeed(node_->view()), 3);
   EXPECT_EQ(got.deadline_ms, 50'300u);

@@ -52,7 +52,13 @@ TEST(KeysInFlight, OnlyScriptsFollowAScript) {
   EXPECT_EQ(flight.BlockerOf(Write("a", 2)), 1u);
   EXPECT_EQ(flight.BlockerOf(Read("c")), 0u);
   EXPECT_EQ(flight.BlockerOf(script), 0u);
-  EXPECT_EQ(flight.ScriptBefore(script), 2u);
+}
+
+TEST(KeysInFlight, NoWriteFollowsATransactionAtOnce) {
+  KeysInFlight flight;
+  flight.Add(1, Write("a", KeysInFlight::kNoRoute));
+  EXPECT_EQ(flight.BlockerOf(Write("a", KeysInFlight::kNoRoute)), 1u);
+  EXPECT_EQ(flight.BlockerOf(Write("b", KeysInFlight::kNoRoute)), 0u);
 }
 
 TEST(KeysInFlight, AScriptThatMayTouchAnyKeyGoesOnlyWithScriptsOnItsOwn) {

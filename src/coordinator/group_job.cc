@@ -1,0 +1,44 @@
+#include "coordinator/group_job.h"
+
+#include "request/locate.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+// The database and the name.
+std::string_view WithoutPlace(std::string_view record_key) {
+  return record_key.substr(kRecordKeyPrefixBytes - 1);
+}
+
+}  // namespace
+
+GroupKeys::GroupKeys(std::span<const GroupJob> jobs, const Topology& topology) {
+  all_->keys = jobs.front().job.commands->keys;
+  all_->protocol = jobs.front().job.commands->protocol;
+  all_->located_by = topology.colocation().digest();
+  for (const GroupJob& each : jobs.subspan(1)) {
+    for (const std::string& record_key : each.job.commands->keys) AddRecordKey(record_key);
+  }
+  for (const GroupJob& each : jobs) {
+    for (const ScriptWants::Key& key : each.needs->keys) Add(key, topology);
+  }
+}
+
+void GroupKeys::Add(const ScriptWants::Key& key, const Topology& topology) {
+  std::string record_key;
+  LocateKey(topology, key.name, key.db, &record_key);
+  AddRecordKey(record_key);
+}
+
+void GroupKeys::AddRecordKey(const std::string& record_key) {
+  if (!Has(record_key)) all_->keys.push_back(record_key);
+}
+
+bool GroupKeys::Has(std::string_view record_key) {
+  for (size_t i = names_.size(); i < size(); ++i) names_.emplace(WithoutPlace(all_->keys[i]));
+  return names_.contains(
+      absl::string_view(WithoutPlace(record_key).data(), WithoutPlace(record_key).size()));
+}
+
+}  // namespace kindred

@@ -1,0 +1,65 @@
+// Commands that run as one, with what earlier runs have shown that their scripts need; and the keys
+// of several such jobs that their coordinator runs together. Plain values of one loop.
+#ifndef KINDRED_COORDINATOR_GROUP_JOB_H_
+#define KINDRED_COORDINATOR_GROUP_JOB_H_
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_set.h"
+#include "routing/job.h"
+#include "script/script_context.h"
+#include "script/script_queries.h"
+#include "topology/topology.h"
+
+namespace kindred {
+
+struct ScriptNeeds {
+  absl::btree_set<ScriptWants::Key> keys;  // that the commands have not declared
+  size_t key_bytes = 0;
+  bool is_slow = false;                    // they take longer than a loop may be held up
+  std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
+
+  void AddKeys(std::span<const ScriptWants::Key> more) {
+    for (const ScriptWants::Key& key : more) {
+      if (keys.insert(key).second) key_bytes += key.name.size();
+    }
+  }
+};
+
+struct GroupJob {
+  Job job;
+  std::shared_ptr<ScriptNeeds> needs;  // shared by all of its attempts
+
+  size_t keys() const { return job.commands->keys.size() + needs->keys.size(); }
+};
+
+// Each key once, in the order in which they were added.
+class GroupKeys {
+ public:
+  GroupKeys(std::span<const GroupJob> jobs, const Topology& topology);
+
+  void Add(const ScriptWants::Key& key, const Topology& topology);
+  bool Has(std::string_view record_key);
+
+  size_t size() const { return all_->keys.size(); }
+  const std::string& operator[](size_t i) const { return all_->keys[i]; }
+  std::span<const std::string> record_keys() const { return all_->keys; }
+  // Commands that have these keys and nothing else; they grow with this.
+  std::shared_ptr<const Commands> all() const { return all_; }
+
+ private:
+  void AddRecordKey(const std::string& record_key);
+
+  std::shared_ptr<Commands> all_ = std::make_shared<Commands>();
+  // Of the first so many keys, without their slots; it grows when it is needed.
+  absl::flat_hash_set<std::string> names_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_GROUP_JOB_H_

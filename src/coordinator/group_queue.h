@@ -1,0 +1,65 @@
+// Where groups of one coordinator wait for each other, in their order. Those that have gathered
+// behind the same *locks* start together, and keep the locks until all of them have ended.
+//
+//   - Transactions that no primary can run lock their keys, so that they share a decision instead
+//   of
+//     making each other begin anew (coordinator/optimistic_run.h).
+//   - A connection's scripts on one key lock that pair (coordinator/group_run.h).
+//
+// While those ahead of a job succeed its time stands still.
+//
+// Owned by its loop's Coordinator.
+#ifndef KINDRED_COORDINATOR_GROUP_QUEUE_H_
+#define KINDRED_COORDINATOR_GROUP_QUEUE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "coordinator/group_job.h"
+#include "primary/key_queues.h"
+#include "request/turn.h"
+
+namespace kindred {
+
+class GroupQueue {
+ public:
+  using Locks = absl::InlinedVector<uint64_t, 2>;  // hashes; two that collide only wait
+  // Has to end each of the jobs, maybe at once.
+  using Start = std::function<void(std::vector<GroupJob> jobs, const Turn&)>;
+
+  GroupQueue(size_t waiting_max, Start start) : queues_(waiting_max), start_(std::move(start)) {}
+
+  // Without locks it starts at once, by itself.
+  void Add(GroupJob job, Locks locks, const Turn& turn);
+  bool IsFree(uint64_t lock) const { return queues_.IsFree(lock); }
+
+ private:
+  struct Waiting {
+    GroupJob group;
+    Locks locks;
+    uint64_t since_ms = 0;
+    uint64_t number = 0;                // see KeyQueues,
+    uint64_t deadline_ms = UINT64_MAX;  // which is not to end it
+  };
+  struct Running {
+    Locks locks;
+    size_t jobs = 0;  // that have not ended
+    bool has_succeeded = false;
+  };
+
+  void Drain(bool stops_time, const Turn& turn);
+  void Begin(const std::shared_ptr<Waiting>& first, bool stops_time, const Turn& turn);
+
+  KeyQueues<Waiting, &Waiting::locks> queues_;
+  const Start start_;
+  bool is_draining_ = false;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_GROUP_QUEUE_H_

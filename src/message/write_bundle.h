@@ -1,0 +1,44 @@
+// The small writes of single keys that one turn has for one link. They travel as one message, and
+// those that the replica takes are answered by one ack, so both ends handle a message for each turn
+// instead of one for each key. A plain value of whoever owns the link.
+#ifndef KINDRED_MESSAGE_WRITE_BUNDLE_H_
+#define KINDRED_MESSAGE_WRITE_BUNDLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "message/message.h"
+#include "message/outbox.h"
+
+namespace kindred {
+
+class WriteBundle {
+ public:
+  static constexpr uint8_t kVersion = 25;  // of the peer protocol
+
+  // Moves the message in if it is such a write. False: the bundle has to be sent before it, unless
+  // it MayPass.
+  bool Add(Message& message);
+  // It has no order with writes (state/streams.h).
+  static bool MayPass(const Message& message) { return std::holds_alternative<Forward>(message); }
+
+  bool empty() const { return writes_.empty(); }
+  bool is_full() const { return writes_.size() >= kWritesMax; }
+  // REQUIRES: !empty()
+  Message Take();
+
+ private:
+  // Together far less than what leaves in pieces (message/pieces.h).
+  static constexpr size_t kWritesMax = 64;
+  static constexpr size_t kWriteBytesMax = 1024;
+
+  std::vector<Guarded> writes_;
+};
+
+// Replaces the acks for `link` among the answers from the `from`-th on by as few as say the same.
+void MergeAcks(LinkId link, size_t from, std::vector<Outbox::Answer>* answers);
+
+}  // namespace kindred
+
+#endif  // KINDRED_MESSAGE_WRITE_BUNDLE_H_

@@ -1,0 +1,142 @@
+#include "primary/batch_run.h"
+
+#include <algorithm>
+#include <span>
+
+#include "request/locate.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+// An operation that needs more keys, or more runs to find them, goes back to its coordinator, which
+// finds them beside the loop (coordinator/key_discovery.h).
+constexpr size_t kDiscoveredKeysMax = 1000;
+constexpr uint32_t kMissesMax = 8;
+
+// When a work has grown to so many keys, the operations that have not run wait for the next one.
+constexpr size_t kGrownKeysMax = 1024;
+
+}  // namespace
+
+BatchRun::BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn)
+    : parts_(parts), work_(work), turn_(turn), drafts_(parts.node.settings.rules, turn.time_ms) {
+  for (size_t i = 0; i < work.base.size(); ++i)
+    drafts_.Add(work.base.entries()[i]->key(), work.base[i]);
+  drafts_.discover = [this](std::string_view key, uint8_t db) { Discover(key, db); };
+}
+
+void BatchRun::Run() {
+  work_.missed_by.clear();
+  for (size_t i = 0; i < work_.batch.size(); ++i) {
+    if (i > 0 && work_.base.size() > kGrownKeysMax) return Postpone(i);
+    if (!work_.batch[i]->answered) RunOne(*work_.batch[i]);
+  }
+}
+
+void BatchRun::RunOne(Operation& operation) {
+  if (!MayRun(operation)) return parts_.replier.Answer(operation, Outcome::kNotHere, {}, 0, turn_);
+  const SharedDrafts::How how{.may_undo =
+                                  work_.batch.size() > 1 && operation.commands->HasScripts()};
+  const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
+  const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess);
+  if (counts || !parts_.node.settings.rules.widen_scripts) return OnRan(operation);
+  // What it has done stays in the drafts, as the best guess for those behind it.
+  if (NoteMissed(operation)) return;
+  // Behind one that has missed something its wants may rest on a wrong guess.
+  if (missed_.empty()) SendBack(operation);
+  drafts_.Undo();
+}
+
+// Every run of it, at any node, leaves a dot on each key that it has declared.
+bool BatchRun::MayRun(const Operation& operation) {
+  if (operation.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
+  const auto& keys = operation.commands->keys;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const size_t place = drafts_.PlaceOf(keys[i], i);
+    if (!work_.base.MayRun(place, operation.once.sent, parts_.node.clock.actor())) return false;
+  }
+  return true;
+}
+
+// A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
+// another node's run of the same script, with other discovered keys, has to lose to this one.
+void BatchRun::OnRan(const Operation& operation) {
+  is_second_ = is_second_ || operation.once.second;
+  const std::span<const size_t> touched = drafts_.touched();
+  const std::span<const size_t> declared = touched.first(operation.commands->keys.size());
+  const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };
+  const bool writes_only_others = operation.once.sent != 0 && declared.size() < touched.size() &&
+                                  std::ranges::none_of(declared, is_changed) &&
+                                  std::ranges::any_of(touched, is_changed);
+  if (operation.confirm || writes_only_others) may_mark_ = false;
+}
+
+// False: it wants what this primary cannot give.
+bool BatchRun::NoteMissed(Operation& operation) {
+  const ScriptWants& wants = operation.script->wants;
+  const size_t keys =
+      std::max(drafts_.touched().size(), operation.entries.size()) + wants.keys.size();
+  if (!wants.AreOnlyKeys() || keys > kDiscoveredKeysMax || operation.misses == kMissesMax)
+    return false;
+  const size_t before = missed_.size();
+  for (const ScriptWants::Key& key : wants.keys) {
+    if (LocateKey(turn_.topology(), key.name, key.db, &missed_.emplace_back()) == work_.vnode)
+      continue;
+    missed_.resize(before);
+    return false;
+  }
+  ++operation.misses;
+  work_.missed_by.resize(missed_.size(), &operation);
+  return true;
+}
+
+// With the keys that it has discovered here, which saves the coordinator a run.
+void BatchRun::SendBack(Operation& operation) {
+  ScriptWants& wants = operation.script->wants;
+  const size_t declared = operation.commands->keys.size();
+  for (size_t place :
+       drafts_.touched().subspan(wants.source ? drafts_.touched().size() : declared)) {
+    const std::string_view record_key = drafts_.KeyAt(place);
+    wants.keys.push_back({std::string(record_key.substr(kRecordKeyPrefixBytes)), DbOf(record_key)});
+  }
+  parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
+}
+
+void BatchRun::Postpone(size_t from) {
+  for (; work_.batch.size() > from; work_.batch.pop_back()) {
+    if (!work_.batch.back()->answered) parts_.queues.AddFirst(work_.batch.back());
+  }
+}
+
+// Null: it is another vnode's, or not in memory.
+CachedRecord* BatchRun::Find(std::string_view key, uint8_t db) {
+  std::string record_key;
+  if (LocateKey(turn_.topology(), key, db, &record_key) != work_.vnode) return nullptr;
+  return parts_.stripe.Find(record_key);
+}
+
+void BatchRun::Discover(std::string_view key, uint8_t db) {
+  // The drafts point into the merged records, which must not move.
+  if (work_.base.AnyDiffers() || drafts_.touched().size() >= kDiscoveredKeysMax) return;
+  CachedRecord* entry = Find(key, db);
+  if (entry == nullptr || parts_.node.cluster.IsDisplaced(entry->key())) return;
+  const Rules& rules = parts_.node.settings.rules;
+  const uint64_t since = parts_.grants.SinceOf(work_.vnode);
+  const bool is_fresh = work_.replicas.size() == 1 || parts_.grants.IsFresh(work_.vnode) ||
+                        (since != 0 && entry->fresh_since == since);
+  if (!is_fresh && rules.discover_fresh) return;
+  if (!parts_.queues.IsFree(entry) || !parts_.stripe.UndecidedOf(*entry).empty()) return;
+  parts_.queues.Take(entry);
+  work_.base.Add(entry);
+  drafts_.Add(entry->key(), entry->record);
+}
+
+const Record* BatchRun::Guess(std::string_view key, uint8_t db) {
+  static const Record kNoRecord;
+  if (drafts_.touched().size() >= kDiscoveredKeysMax) return &kNoRecord;
+  const CachedRecord* entry = Find(key, db);
+  return entry == nullptr ? &kNoRecord : &guesses_.emplace_front(entry->record);
+}
+
+}  // namespace kindred

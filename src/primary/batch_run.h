@@ -1,0 +1,77 @@
+// One run of a work's operations, back to back on shared drafts (request/shared_drafts.h). Each
+// keeps its own reply. One that must not run here, or has to go back to its coordinator, is
+// answered and changes nothing for the others.
+//
+// Discovery. A record of the vnode that an operation has not declared joins the work at once if it
+// is in memory, free and fresh. Otherwise it is *missed*: the run goes on with a guess, so that all
+// that the batch lacks is found together, and is void. The work keeps its keys until those records
+// are loaded; then its operations return to the front of their queues, with those records among
+// their keys.
+//
+// A value on the stack of a primary, under its stripe's lock.
+#ifndef KINDRED_PRIMARY_BATCH_RUN_H_
+#define KINDRED_PRIMARY_BATCH_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <forward_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "primary/held_grants.h"
+#include "primary/primary_parts.h"
+#include "primary/primary_work.h"
+#include "primary/replier.h"
+#include "request/shared_drafts.h"
+
+namespace kindred {
+
+class BatchRun {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const PrimaryParts& node;
+    Stripe& stripe;
+    const HeldGrants& grants;
+    OperationQueues& queues;
+    Replier& replier;
+  };
+
+  BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn);
+
+  void Run();
+
+  // Record keys; if there are any the run is void. The work's `missed_by` says whose they are.
+  std::vector<std::string>& missed() { return missed_; }
+  SharedDrafts& drafts() { return drafts_; }
+  // Another node has one of the operations, too. That is written also if it changes nothing, so
+  // that the other one finds out that it has been run.
+  bool is_second() const { return is_second_; }
+  // Whether markers will do for the keys that stay as they are.
+  bool may_mark() const { return may_mark_ && !is_second_; }
+
+ private:
+  void RunOne(Operation& operation);
+  bool MayRun(const Operation& operation);
+  void OnRan(const Operation& operation);
+  bool NoteMissed(Operation& operation);
+  void SendBack(Operation& operation);
+  void Postpone(size_t from);
+  CachedRecord* Find(std::string_view key, uint8_t db);
+  void Discover(std::string_view key, uint8_t db);
+  const Record* Guess(std::string_view key, uint8_t db);
+
+  const Parts parts_;
+  PrimaryWork& work_;
+  const Turn& turn_;
+  SharedDrafts drafts_;
+  std::forward_list<Record> guesses_;
+  std::vector<std::string> missed_;
+  bool is_second_ = false;
+  bool may_mark_ = true;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_BATCH_RUN_H_

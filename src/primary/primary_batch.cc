@@ -1,0 +1,163 @@
+// Which operations a primary runs as one batch, and what follows from running it
+// (primary/batch_run.h).
+#include <algorithm>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "primary/batch_run.h"
+#include "primary/primary.h"
+
+namespace kindred {
+namespace {
+
+// A batch takes no further keys beyond these. Its bytes are those of arguments and records.
+constexpr size_t kBatchKeysMax = 256;
+constexpr size_t kBatchBytesMax = size_t{4} << 20;
+
+bool MayShareRound(const Operation& operation) {
+  return operation.is_guarded && operation.concludes.empty() &&
+         operation.commands->decision.empty();
+}
+
+size_t BytesOf(const Operation& operation, std::span<CachedRecord* const> entries) {
+  size_t bytes = operation.commands->ArgumentBytes();
+  for (const CachedRecord* entry : entries) bytes += entry->record.MemoryBytes();
+  return bytes;
+}
+
+bool TellsExpiry(const Operations& batch) {
+  return std::ranges::any_of(batch, [](const OperationPtr& operation) {
+    return std::ranges::count(operation->events, 'x', &KeyEvent::letter) > 0;
+  });
+}
+
+}  // namespace
+
+// New operations do not join a batch that has returned: they might make it void again and again.
+void Primary::Gather(Work& work, const Turn& turn) {
+  const OperationPtr first = work.batch.front();
+  if (!MayShareRound(*first)) return;
+  size_t scripts = first->commands->HasScripts() ? 1 : 0, bytes = 0;
+  bool may_write = first->commands->MayWrite();
+  queues_.Gather(first, [&](const OperationPtr& next, std::span<CachedRecord* const> new_keys) {
+    const Commands& commands = *next->commands;
+    if (work.batch.size() == 1) {
+      if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) return false;
+      bytes = BytesOf(*first, first->entries);
+    }
+    // On one key only the last value travels.
+    const size_t keys = work.base.size() + new_keys.size(), more = BytesOf(*next, new_keys);
+    const bool fits = work.batch.size() < parts_.settings.batch_ops_max &&
+                      (scripts < kScriptsTogetherMax || !commands.HasScripts()) &&
+                      (keys == 1 || (keys <= kBatchKeysMax && bytes + more <= kBatchBytesMax));
+    const bool may_follow = MayShareRound(*next) && (next->has_returned || !first->has_returned) &&
+                            !(may_write && commands.ReadRecords());
+    if (!fits || !may_follow || !replier_.WouldStart(*next, turn)) return false;
+    work.batch.push_back(next);
+    for (CachedRecord* entry : new_keys) work.base.Add(entry);
+    scripts += commands.HasScripts() ? 1 : 0;
+    bytes += more;
+    may_write = may_write || commands.MayWrite();
+    return true;
+  });
+}
+
+void Primary::Compute(Work& work, bool validated, const Turn& turn) {
+  if (work.confirming) {
+    const bool unknown = unknown_.contains(work.key());
+    const bool decided = !unknown && (validated || !work.base.AnyDiffers());
+    return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
+  }
+  if (const std::vector<Guarded>& groups = work.batch.front()->concludes; !groups.empty()) {
+    work.base.Conclude(groups);
+    return Write(work, {}, turn);
+  }
+  if (RefuseDisplaced(work, turn)) return;
+
+  const size_t known_keys = work.base.size();
+  BatchRun run({parts_, stripe_, grants_, queues_, replier_}, work, turn);
+  run.Run();
+  if (work.answered()) return End(work);
+  if (!run.missed().empty()) {
+    EndRound(work);
+    work.state = State::kAwaitsRecords;
+    return turn.out->missed.push_back({work.vnode, work.number, std::move(run.missed())});
+  }
+  // No majority has been asked about what was discovered.
+  if (work.base.size() > known_keys && work.replicas.size() > 1) validated = work.has_asked = false;
+  work.may_mark = run.may_mark() && turn.view->peer_version() >= kMarkersVersion;
+  if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.is_second(), turn);
+
+  // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
+  // that no other primary has given the key more time.
+  const bool is_heard = (parts_.channels.wished() & EventBit('x')) != 0;
+  if (is_heard && !work.has_asked && TellsExpiry(work.batch))
+    return AskOthers(work, State::kCheck, turn);
+  Write(work, run.drafts().TakeChanges(), turn);
+}
+
+// The work may have begun before some of its keys were displaced. No replica would answer a write
+// of those, so the other operations begin anew without them.
+bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
+  const auto is_displaced = [this](const CachedRecord* entry) {
+    return parts_.cluster.IsDisplaced(entry->key());
+  };
+  bool ends = std::ranges::any_of(work.base.entries(), is_displaced);
+  for (const OperationPtr& operation : work.batch) {
+    const bool is_located = operation->commands->IsLocatedBy(turn.view->topology());
+    if (is_located && !(ends && std::ranges::any_of(operation->entries, is_displaced))) continue;
+    ends = true;
+    if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);
+  }
+  if (ends) Requeue(work);
+  return ends;
+}
+
+void Primary::EndUnchanged(Work& work, bool validated, bool is_second, const Turn& turn) {
+  // A part that only reads is kept like any other, so that its keys stay until all is decided.
+  const Operation& first = *work.batch.front();
+  const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
+  const bool holds = first.commands->HoldsKeys();
+  if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
+  if (is_second || work.base.AnyDiffers()) return Write(work, {}, turn);
+  // What the commands saw has to be what a quorum has. Who queues has that checked later.
+  if (!validated && !first.commands->Queues()) return AskOthers(work, State::kCheck, turn);
+
+  uint64_t after = 0;
+  for (const CachedRecord* entry : work.base.entries()) after = std::max(after, entry->sequence);
+  for (const OperationPtr& operation : work.batch) {
+    if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
+  }
+  if (!holds || parts_.decisions.Find(first.commands->decision).has_value()) return End(work);
+  EndRound(work);
+  work.state = State::kHeld;
+}
+
+void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {
+  const auto found = works_.find(number);
+  if (found == works_.end()) return;
+  Work& work = *found->second;
+  CHECK(work.state == State::kAwaitsRecords);
+  for (size_t i = 0; i < entries.size(); ++i) {
+    CachedRecords& its = work.missed_by[i]->entries;
+    if (std::ranges::find(its, entries[i]) == its.end()) its.push_back(entries[i]);
+  }
+  Requeue(work);
+  Drain(turn);
+}
+
+// Its operations keep their order among each other, and are before all others in every queue. So
+// none waits for another in a circle, and no later command of a connection overtakes an earlier
+// one.
+void Primary::Requeue(Work& work) {
+  for (auto each = work.batch.rbegin(); each != work.batch.rend(); ++each) {
+    if ((*each)->answered) continue;
+    (*each)->has_returned = true;
+    const bool is_last = !parts_.settings.rules.return_to_front && queues_.Add(*each);
+    if (!is_last) queues_.AddFirst(*each);
+  }
+  End(work);
+}
+
+}  // namespace kindred

@@ -1,0 +1,91 @@
+#include "replica/stored_group.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "replica/valid_messages.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint8_t kFormatWithDecision = 2;
+constexpr uint8_t kFormatWithForms = 3;
+
+bool IsWhole(const Change& change) {
+  return change.what == Change::What::kPut || change.what == Change::What::kDelete;
+}
+
+void EncodeItem(const Guarded::Item& item, Change change, bool has_form, ByteWriter& out) {
+  if (has_form) out.U8(static_cast<uint8_t>(change.what));
+  if (change.what == Change::What::kPart) change.what = Change::What::kPut;
+  if (item.is_marker()) change = Change::Delete();
+  out.Bytes(item.key);
+  item.base.Encode(out);
+  VersionOf(item.dot, std::move(change), item.guarded, item.renamed, item.written).Encode(out);
+  out.Varint(item.kept.size());
+  for (const Version& kept : item.kept) kept.Encode(out);
+  out.U64(item.flushed);
+}
+
+bool DecodeItem(ByteReader& in, bool has_form, Guarded::Item* item) {
+  const auto form = has_form ? static_cast<Change::What>(in.U8()) : Change::What::kPut;
+  item->key = in.Bytes();
+  Version version;
+  if (!Context::Decode(in, &item->base) || !Version::Decode(in, &version)) return false;
+  item->dot = version.dot;
+  item->guarded = version.guarded;
+  item->renamed = version.renamed;
+  item->written = version.written;
+  item->change = ChangeOf(version);
+  if (form == Change::What::kNone) item->change = Change::None();
+  if (form == Change::What::kPart && version.kind != Kind::kTombstone) item->change.what = form;
+  if (has_form && item->change.what != form) return false;
+  const uint64_t kept = in.Varint();
+  for (uint64_t i = 0; i < kept && in.ok(); ++i) {
+    if (!Version::Decode(in, &item->kept.emplace_back())) return false;
+  }
+  item->flushed = in.U64();
+  return in.ok();
+}
+
+}  // namespace
+
+std::string MetaKeyOfGroup(const Guarded& group) {
+  const Dot& dot = group.items.front().dot;
+  std::string key(kUndecidedGroupPrefix);
+  ByteWriter out(&key);
+  out.U64(dot.actor);
+  out.U64(dot.time);
+  return key;
+}
+
+std::string EncodeGroup(const Guarded& group, std::span<const Change> patches) {
+  const bool has_forms = !std::ranges::all_of(patches, IsWhole) ||
+                         std::ranges::any_of(group.items, &Guarded::Item::is_marker);
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.U8(has_forms ? kFormatWithForms : kFormatWithDecision);
+  out.Varint(group.items.size());
+  for (size_t i = 0; i < group.items.size(); ++i) {
+    const Guarded::Item& item = group.items[i];
+    EncodeItem(item, patches.empty() ? item.change : patches[i], has_forms, out);
+  }
+  out.Bytes(group.decision);
+  return bytes;
+}
+
+bool DecodeGroup(std::string_view bytes, Guarded* group) {
+  ByteReader in(bytes);
+  const uint8_t format = in.U8();
+  if (format == 0 || format > kFormatWithForms) return false;
+  const uint64_t items = in.Varint();
+  for (uint64_t i = 0; i < items && in.ok(); ++i) {
+    if (!DecodeItem(in, format >= kFormatWithForms, &group->items.emplace_back())) return false;
+  }
+  if (format >= kFormatWithDecision) group->decision = in.Bytes();
+  return in.ok() && in.AtEnd() && HasValidItems(*group);
+}
+
+}  // namespace kindred

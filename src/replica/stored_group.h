@@ -1,0 +1,31 @@
+// An undecided group as it is stored: in the column `meta`, under kUndecidedGroupPrefix and the dot
+// of its first write. Pure functions.
+//
+//   group := format:u8 count:varint item... decision:bytes
+//   item  := form:u8 key:bytes base version kept:varint version... flushed:u64
+//
+// The form is that of the item's change. The version of a marker is a tombstone. That of a part has
+// the operations in place of the value, and is complete only together with the key's stored record.
+// Format 3 is written only for groups with one of these two; 2 has no forms, and 1 no decision.
+#ifndef KINDRED_REPLICA_STORED_GROUP_H_
+#define KINDRED_REPLICA_STORED_GROUP_H_
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "message/message.h"
+
+namespace kindred {
+
+std::string MetaKeyOfGroup(const Guarded& group);
+
+// `patches`: by item, what is stored in place of its change; may be empty.
+std::string EncodeGroup(const Guarded& group, std::span<const Change> patches = {});
+
+// Its changes may be parts.
+bool DecodeGroup(std::string_view bytes, Guarded* group);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REPLICA_STORED_GROUP_H_

@@ -1,0 +1,138 @@
+#include "request/shared_drafts.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "command/run_command.h"
+#include "request/internal_commands.h"
+#include "store/keys.h"
+
+namespace kindred {
+
+void SharedDrafts::Add(std::string_view record_key, const Record& record) {
+  Slot slot{record_key, Draft(record, now_ms_)};
+  if (run_ == 0) return given_.push_back(std::move(slot));
+  discovered_.push_back(std::make_unique<Slot>(std::move(slot)));
+}
+
+// By name, which stays the same when a key gets another slot.
+std::optional<size_t> SharedDrafts::Find(std::string_view key, uint8_t db) {
+  for (; indexed_ < size(); ++indexed_) {
+    const KeyDraft each = KeyDraftAt(indexed_);
+    places_.try_emplace({each.name, each.db}, indexed_);
+  }
+  const auto found = places_.find(std::pair(key, db));
+  return found == places_.end() ? std::nullopt : std::optional(found->second);
+}
+
+size_t SharedDrafts::PlaceOf(std::string_view record_key, size_t hint) {
+  if (hint < size() && KeyAt(hint) == record_key) return hint;
+  const auto place = Find(record_key.substr(kRecordKeyPrefixBytes), DbOf(record_key));
+  CHECK(place.has_value());
+  return *place;
+}
+
+KeyDraft SharedDrafts::KeyDraftAt(size_t place) {
+  Slot& slot = At(place);
+  return {slot.record_key.substr(kRecordKeyPrefixBytes), DbOf(slot.record_key), &slot.draft};
+}
+
+void SharedDrafts::Touch(size_t place) {
+  Slot& slot = At(place);
+  if (std::exchange(slot.run, run_) == run_) return;
+  touched_.push_back(place);
+  if (how_.may_undo) before_.push_back(slot.draft);
+}
+
+void SharedDrafts::Undo() {
+  if (!rules_.undo_void_runs) return;
+  for (size_t i = 0; i < before_.size(); ++i) At(touched_[i]).draft = std::move(before_[i]);
+  before_.clear();
+}
+
+bool SharedDrafts::Run(const Commands& commands, Call call, How how, std::string* bytes) {
+  ++run_;
+  how_ = how;
+  touched_.clear();
+  before_.clear();
+  for (size_t i = 0; i < commands.keys.size(); ++i) Touch(PlaceOf(commands.keys[i], i));
+  CHECK(touched_.size() == commands.keys.size());
+
+  ReplyWriter reply(bytes, commands.protocol);
+  if (!WatchesHold(commands)) {
+    reply.NilArray();
+    return true;
+  }
+  if (call.script == nullptr) return RunEach(commands, call, reply);
+  Offer(*call.script);
+  const bool counts = RunEach(commands, call, reply);
+  call.script->discover = nullptr;
+  return counts;
+}
+
+bool SharedDrafts::WatchesHold(const Commands& commands) {
+  return std::ranges::all_of(commands.watches, [this](const Commands::Watch& watch) {
+    const Draft& draft = At(touched_[watch.key]).draft;
+    if (draft.changed() && rules_.batch_watches) return false;
+    return watch.state.IsUnchanged(draft.record(), now_ms_);
+  });
+}
+
+void SharedDrafts::Offer(ScriptContext& script) {
+  script.discover = [this](std::string_view key, uint8_t db) {
+    std::optional<size_t> place = Find(key, db);
+    if (!place.has_value() && discover != nullptr) {
+      discover(key, db);
+      place = Find(key, db);
+    }
+    if (!place.has_value()) return KeyDraft();
+    Touch(*place);
+    return KeyDraftAt(*place);
+  };
+  if (script.queries == nullptr) return;
+  for (size_t place = 0; place < size(); ++place) script.drafts.push_back(KeyDraftAt(place));
+}
+
+// Behind a script that lacks only keys the others run as well, so that all are missed at once.
+bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& reply) {
+  if (commands.multi) reply.Array(commands.list.size());
+  absl::InlinedVector<Draft*, 4> keys;
+  for (size_t i = 0; i < commands.list.size(); ++i) {
+    const Commands::Command& command = commands.list[i];
+    const CommandRow& row = *command.row;
+    call.db = command.db;
+    keys.clear();
+    for (size_t key : command.keys) keys.push_back(&At(touched_[key]).draft);
+    // Of a command that was split this is a part, and the whole has been looked at.
+    const bool is_part = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
+    if (is_part && &row == &ExpireRow()) {
+      RunExpire(command.args.args(), *keys.front(), call, reply);
+    } else if (is_part) {
+      RunOnKey(row, command.args.args(), *keys.front(), call, how_.buries, reply);
+    } else {
+      const bool has_wanted = call.script != nullptr && !call.script->wants.empty();
+      RunCommand(row, command.args.args(), keys, call, reply);
+      if (call.script == nullptr) continue;
+      ScriptWants& wants = call.script->wants;
+      if (!has_wanted || !wants.AreOnlyKeys()) wants.command = i;
+      if (!wants.AreOnlyKeys()) break;
+    }
+  }
+  return call.script == nullptr || call.script->wants.empty();
+}
+
+bool SharedDrafts::AnyChanged() {
+  for (size_t place = 0; place < size(); ++place) {
+    if (At(place).draft.changed()) return true;
+  }
+  return false;
+}
+
+std::vector<Change> SharedDrafts::TakeChanges() {
+  std::vector<Change> changes;
+  changes.reserve(size());
+  for (size_t place = 0; place < size(); ++place) changes.push_back(At(place).draft.TakeChange());
+  return changes;
+}
+
+}  // namespace kindred

@@ -1,0 +1,88 @@
+#include "routing/step_joiner.h"
+
+#include <algorithm>
+#include <mutex>
+
+#include "absl/container/inlined_vector.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint8_t kStepAskVersion = 25;  // of the peer protocol
+
+// Roots differ while a write is on its way, and a busy vnode may need many tries.
+constexpr uint64_t kAskAgainStepMs = 20;
+constexpr uint64_t kAskAgainMsMax = 1000;
+
+}  // namespace
+
+Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
+  const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
+  const bool holds = holder == parts_.clock.actor();
+  if (!holds) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+  return {parts_.changes.StandingFor(to), holder, holds};
+}
+
+// They are if all who vouch, and this node, have granted the vnode to its primary: then only the
+// primary's own writes can change them, or something that one of those nodes will tell.
+bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
+                       const Turn& turn) {
+  const Peer primary = turn.view->PrimaryOf(vnode);
+  const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
+  bool granted = holder != 0 && (primary != kSelf || holder == parts_.clock.actor());
+  absl::InlinedVector<std::pair<Peer, Standing>, 2> standings;
+  for (Peer peer : turn.view->VouchersOf(vnode)) {
+    const auto its = std::ranges::find(told, peer, &std::pair<Peer, Step>::first);
+    if (its == told.end()) return false;
+    standings.emplace_back(peer, its->second.standing);
+    granted = granted && its->second.holder == holder && (peer != primary || its->second.holds);
+  }
+  if (!granted) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
+  if (!granted && parts_.settings.rules.step_under_grant) return false;
+  return parts_.steps.Join(vnode, turn.view->version(), standings) == step;
+}
+
+std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
+  return parts_.stripes.OfVnode(vnode).RootOf(turn.topology().SlotsOf(vnode));
+}
+
+void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
+  const PeerList& vouchers = turn.view->VouchersOf(vnode);
+  const bool may_ask = turn.view->peer_version() >= kStepAskVersion && vouchers.size() == 1 &&
+                       turn.view->link_up(vouchers.front());
+  if (!may_ask || parts_.steps.IsWhole(vnode)) return;
+  Asked& asked = asked_[vnode];
+  if (turn.now_ms < asked.again_ms) return;
+  asked.again_ms = turn.now_ms + std::min(++asked.times * kAskAgainStepMs, kAskAgainMsMax);
+  // A write that this node has given up may still reach all others.
+  const std::optional<uint64_t> root = RootOf(vnode, turn);
+  if (!root.has_value() || parts_.changes.HasAbandoned(vnode)) return;
+  asked.id = ++last_id_;
+  asked.step = parts_.steps.Of(vnode);
+  turn.out->sends.push_back(
+      {vouchers.front(), turn.loop, StepAsk{asked.id, vnode, *root, turn.view->epoch()}});
+}
+
+void StepJoiner::OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& turn) {
+  if (ask.vnode >= turn.topology().vnode_count()) return;
+  Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
+  std::lock_guard lock(stripe.mutex());
+  StepTell tell{ask.id, ask.vnode};
+  if (RootOf(ask.vnode, turn) == ask.root || !parts_.settings.rules.step_by_roots) {
+    tell.step = Tell(from, ask.vnode, turn);
+  }
+  turn.out->answers.push_back({link, stripe.store().last_sequence(), tell});
+}
+
+void StepJoiner::OnTell(Peer from, const StepTell& tell, const Turn& turn) {
+  const auto asked = asked_.find(tell.vnode);
+  if (asked == asked_.end() || asked->second.id != tell.id || !tell.step.has_value()) return;
+  if (tell.vnode >= turn.topology().vnode_count()) return;
+  std::lock_guard lock(parts_.stripes.OfVnode(tell.vnode).mutex());
+  const std::pair<Peer, Step> told[] = {{from, *tell.step}};
+  if (!Joins(tell.vnode, asked->second.step, told, turn)) return;
+  parts_.steps.JoinWhole(tell.vnode, asked->second.step);
+  asked->second.times = 0;
+}
+
+}  // namespace kindred

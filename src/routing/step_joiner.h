@@ -1,0 +1,68 @@
+// Brings this node's records into step (state/steps.h), so that a lease is enough to read them. A
+// single record joins when a quorum read finds it equal. A whole vnode joins when its root is that
+// of the replica that vouches for it; then absent and cold keys are read without a message, too.
+//
+// Owned by its loop. All methods but OnAsk and OnTell: REQUIRES: the lock of the vnode's stripe.
+#ifndef KINDRED_ROUTING_STEP_JOINER_H_
+#define KINDRED_ROUTING_STEP_JOINER_H_
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "primary/primaries.h"
+#include "replica/changes.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "state/dot_clock.h"
+#include "state/steps.h"
+#include "state/stripes.h"
+
+namespace kindred {
+
+class StepJoiner {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Stripes& stripes;
+    Primaries& primaries;
+    DotClock& clock;
+    Changes& changes;
+    Steps& steps;
+  };
+
+  explicit StepJoiner(const Parts& parts) : parts_(parts) {}
+
+  // What this node tells a replica that holds the same as it does.
+  Step Tell(Peer to, uint32_t vnode, const Turn& turn);
+  // Whether what these replicas hold as well is in `step`, which was the vnode's when they were
+  // asked.
+  bool Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<Peer, Step>> told,
+             const Turn& turn);
+
+  // A lease did not cover a read of the vnode.
+  void WantWhole(uint32_t vnode, const Turn& turn);
+  void OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& turn);
+  void OnTell(Peer from, const StepTell& tell, const Turn& turn);
+
+ private:
+  struct Asked {
+    uint64_t id = 0;
+    uint64_t step = 0;
+    uint64_t again_ms = 0;
+    uint32_t times = 0;  // since it has last joined
+  };
+
+  std::optional<uint64_t> RootOf(uint32_t vnode, const Turn& turn);
+
+  const Parts parts_;
+  uint64_t last_id_ = 0;
+  absl::flat_hash_map<uint32_t, Asked> asked_;  // by vnode
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_STEP_JOINER_H_
