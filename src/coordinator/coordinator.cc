@@ -190,6 +190,7 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
     return answer({Outcome::kRefused, 0, ErrorReply(kError, 2)}, turn);
   }
   job->then = answer;
+  job->sender = from;
   if (relay_to.has_value()) return Relay(*std::move(job), forward, *relay_to, turn);
   if (for_room_.empty() && !WaitsForRoom(*job, turn))
     return RunForward(*std::move(job), forward, turn);

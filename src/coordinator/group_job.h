@@ -29,6 +29,7 @@ struct ScriptNeeds {
       if (keys.insert(key).second) key_bytes += key.name.size();
     }
   }
+  void DropKey(const ScriptWants::Key& key) { key_bytes -= keys.erase(key) * key.name.size(); }
 };
 
 struct GroupJob {

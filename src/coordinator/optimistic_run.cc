@@ -19,8 +19,8 @@ constexpr uint32_t kOrdinaryTriesMax = 1000;
 
 // After so many tries it queues for all of its keys, one vnode after the other.
 constexpr uint32_t kQueuesForAllAfter = 8;
-// A key is held for one request timeout more with each try, up to so many: it may take longer than
-// one to queue for the others.
+// A key is held for one request timeout more after every second try, up to so many: it may take
+// longer than one to queue for the others.
 constexpr uint32_t kHeldTimeoutsMax = 10;
 constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
 
@@ -93,7 +93,7 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
   // Keys are held until the deadline of the job that holds them; and with very many keys this turn
   // may itself have taken longer than a request timeout.
   const uint64_t timeout_ms = parts_.settings.request_timeout_ms;
-  const uint64_t held_ms = timeout_ms * std::min(tries_ + 1, kHeldTimeoutsMax);
+  const uint64_t held_ms = timeout_ms * std::min(1 + tries_ / 2, kHeldTimeoutsMax);
   const bool is_queueing = on_answer == &OptimisticRun::OnQueued;
   FanOut::Plan plan{.jobs = count,
                     .keys = seen_.size(),
@@ -280,6 +280,7 @@ void OptimisticRun::Discover(const Turn& turn) {
     }
     jobs_[i].needs->AddKeys(wants.keys);
     for (const ScriptWants::Key& key : wants.keys) keys_.Add(key, turn.topology());
+    found_.insert(found_.end(), wants.keys.begin(), wants.keys.end());
     staying.push_back(std::move(jobs_[i]));
   }
   jobs_ = std::move(staying);
@@ -391,8 +392,22 @@ void OptimisticRun::OnOvertaken(const Turn& turn) {
   BeginAnew(turn);
 }
 
+// A name that a script has built from a counter is another's by now, and to queue for it would only
+// take time. A key that is found a second time stays.
+void OptimisticRun::DropFoundKeys(const Turn& turn) {
+  if (found_.empty()) return;
+  std::erase_if(found_, [this](const ScriptWants::Key& key) { return dropped_.contains(key); });
+  for (const ScriptWants::Key& key : std::exchange(found_, {})) {
+    for (GroupJob& each : jobs_) each.needs->DropKey(key);
+    dropped_.insert(key);
+  }
+  keys_ = GroupKeys(jobs_, turn.topology());
+  seen_before_.clear();
+}
+
 void OptimisticRun::BeginAnew(const Turn& turn) {
   TellVerdict(false, turn);
+  DropFoundKeys(turn);
   discoveries_ = 0;
   if (++tries_ < (is_heavy_ ? Computation::kTriesMax : kOrdinaryTriesMax))
     return Read(0, queues_, turn);

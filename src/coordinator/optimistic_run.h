@@ -68,6 +68,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void OnComputed(const Turn& turn);
   bool MayDiscover(const GroupJob& job, const ScriptWants& wants) const;
   void Discover(const Turn& turn);
+  void DropFoundKeys(const Turn& turn);
   void ReadAgain(const Turn& turn);
   void OnKept(size_t part, JobResult&& result, const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
@@ -93,7 +94,9 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   const bool queues_;  // see state/decisions.h
 
   uint32_t tries_ = 0;
-  uint32_t discoveries_ = 0;  // in this try
+  uint32_t discoveries_ = 0;  // in this try,
+  std::vector<ScriptWants::Key> found_;  // and what they have found
+  absl::btree_set<ScriptWants::Key> dropped_;  // of what earlier tries had
   uint64_t round_ = 0;
   size_t open_ = 0;            // answers that the round waits for
   std::vector<size_t> asked_;  // by job of a round of reads or holds: its key, or part

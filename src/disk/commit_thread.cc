@@ -84,8 +84,10 @@ rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
 
 }  // namespace
 
-CommitThread::CommitThread(Database& database, const RocksSettings& settings, SummaryLogs logs)
+CommitThread::CommitThread(Database& database, StoredKeys& stored_keys,
+                           const RocksSettings& settings, SummaryLogs logs)
     : database_(database),
+      stored_keys_(stored_keys),
       settings_(settings),
       queue_(settings.queue_bytes_max),
       logs_(std::move(logs)) {}
@@ -141,6 +143,7 @@ bool CommitThread::CommitOnce() {
   if (listeners_.on_written) listeners_.on_written(took, sync);
   gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
+  stored_keys_.OnWritten(written_keys_);
   Announce(group.last_sequence);
   queue_.Done(group);
   if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
@@ -152,7 +155,11 @@ void CommitThread::BuildBatch(const CommitGroup& group) {
   batch_.Clear();
   const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
   CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
+  written_keys_.clear();
   for (const Batch::Change* change : LastingChanges(group)) {
+    if (change->column == Column::kRecords && change->what != Batch::What::kDelete) {
+      written_keys_.push_back(StoredKeys::HashOf(change->key));
+    }
     const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change->column), *change);
     CHECK(status.ok());
   }
@@ -232,7 +239,9 @@ rocksdb::Status CommitThread::Mend() {
   const absl::Status opened = database_.Reopen();
   if (!opened.ok()) return rocksdb::Status::IOError(std::string(opened.message()));
   mending_.Done(Clock::now());
-  return WriteUnsynced();
+  const rocksdb::Status status = WriteUnsynced();
+  stored_keys_.Forget();
+  return status;
 }
 
 // Into the new log, as the pages of the old one may be gone. As one group, since each alone would

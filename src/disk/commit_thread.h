@@ -40,6 +40,7 @@
 #include "disk/database.h"
 #include "disk/gathering.h"
 #include "disk/mending.h"
+#include "disk/stored_keys.h"
 #include "disk/summary_log.h"
 #include "rocks/rocks_options.h"
 #include "store/store.h"
@@ -57,7 +58,8 @@ struct CommitListeners {
 class CommitThread {
  public:
   // `database` outlives the thread.
-  CommitThread(Database& database, const RocksSettings& settings, SummaryLogs logs);
+  CommitThread(Database& database, StoredKeys& stored_keys, const RocksSettings& settings,
+               SummaryLogs logs);
   ~CommitThread() { Stop(); }
 
   void Start(CommitListeners listeners);
@@ -94,6 +96,7 @@ class CommitThread {
   void Announce(uint64_t sequence);
 
   Database& database_;
+  StoredKeys& stored_keys_;
   const RocksSettings settings_;
   CommitQueue queue_;
   std::atomic<uint64_t> durable_{0};
@@ -107,6 +110,7 @@ class CommitThread {
   // Of the commit thread.
   CommitListeners listeners_;
   SummaryLogs logs_;
+  std::vector<uint64_t> written_keys_;  // hashes of the records that the batch gives a value
   rocksdb::WriteBatch batch_;
   Gathering gathering_;                    // how long the next group gathers,
   TimePoint gathering_since_{};            // counted from here

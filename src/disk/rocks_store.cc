@@ -118,9 +118,11 @@ RocksStore::RocksStore(std::unique_ptr<Database> database, const RocksSettings& 
                        SummaryLogs logs)
     : settings_(settings),
       database_(std::move(database)),
+      stored_keys_(*database_, settings.memtable_bytes / 2),
       counts_at_open_(logs.counts.summary()),
       digests_at_open_(logs.digests.summary().Known()),
-      commit_thread_(std::make_unique<CommitThread>(*database_, settings, std::move(logs))) {}
+      commit_thread_(
+          std::make_unique<CommitThread>(*database_, stored_keys_, settings, std::move(logs))) {}
 
 void RocksStore::Start(CommitListeners listeners) {
   started_.store(true, std::memory_order_release);
@@ -129,11 +131,14 @@ void RocksStore::Start(CommitListeners listeners) {
 
 void RocksStore::Close() {
   commit_thread_->Stop();
+  stored_keys_.Stop();
   database_->Close();
 }
 
 Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
   lookups_.fetch_add(1, std::memory_order_relaxed);
+  const bool is_record = column == Column::kRecords;
+  if (is_record && !stored_keys_.MayHave(key)) return Found::kMissing;
   if (!odds_.IsWorthALook()) {
     loads_.fetch_add(1, std::memory_order_relaxed);
     return Found::kNotInMemory;
@@ -144,6 +149,7 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
       });
   const Found found = FoundOf(status);
   odds_.Note(found != Found::kNotInMemory);
+  if (is_record && found == Found::kMissing) stored_keys_.NoteMisses(1);
   if (found == Found::kFound) found_.fetch_add(1, std::memory_order_relaxed);
   if (found == Found::kNotInMemory) loads_.fetch_add(1, std::memory_order_relaxed);
   return found;
@@ -177,6 +183,7 @@ std::vector<Found> RocksStore::TryLoad(std::span<const std::string> keys,
   };
   database_->Read(Column::kRecords, look_up).PermitUncheckedError();
   found_.fetch_add(std::ranges::count(found, Found::kFound), std::memory_order_relaxed);
+  stored_keys_.NoteMisses(std::ranges::count(found, Found::kMissing));
   return found;
 }
 

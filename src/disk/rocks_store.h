@@ -116,6 +116,7 @@ class RocksStore : public Store {
 
   const RocksSettings settings_;
   const std::unique_ptr<Database> database_;
+  StoredKeys stored_keys_;
   const Counts counts_at_open_;
   const std::vector<DigestChange> digests_at_open_;
   std::unique_ptr<CommitThread> commit_thread_;

@@ -10,6 +10,9 @@
 namespace kindred {
 namespace {
 
+// So soon the keys are free that were held for a coordinator that has died.
+constexpr uint64_t kLookAtHeldMs = 20;
+
 // Replicas that have to take what an operation writes. What reads before it writes needs a
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
@@ -43,6 +46,9 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
     queues_.AddFirst(operation);
   } else if (is_part && GivesWay(*operation)) {
     replier_.AnswerNil(*operation, turn);
+  } else if (is_part && IsOfQueueing(commands.decision) && !commands.Queues()) {
+    // Its transaction may hold a key for which one of those that wait here is waiting, too.
+    queues_.AddFirst(operation);
   } else if (!queues_.Add(operation)) {
     replier_.Refuse(*operation, kTooManyWait, turn);
   }
@@ -249,8 +255,10 @@ void Primary::Tick(Work& work, const Turn& turn) {
   // The members do not answer a node that has left, and send it no verdicts.
   const bool is_sent = work.state == State::kWrite || work.state == State::kUnguarded;
   if (!is_sent && parts_.cluster.is_replaced()) return PassOn(work, turn);
-  const uint64_t until_ms = work.batch.front()->deadline_ms;
-  if (work.state == State::kHeld && until_ms > over_ms) return LookAt(until_ms);
+  const Operation& first = *work.batch.front();
+  const bool holds_on =
+      work.state == State::kHeld && first.deadline_ms > over_ms && turn.view->link_up(first.sender);
+  if (holds_on) return LookAt(turn.now_ms + kLookAtHeldMs);
   if (work.answered()) {
     GiveUpWrite(work, true);
     return End(work);

@@ -132,6 +132,7 @@ void Primary::EndUnchanged(Work& work, bool validated, bool is_second, const Tur
   if (!holds || parts_.decisions.Find(first.commands->decision).has_value()) return End(work);
   EndRound(work);
   work.state = State::kHeld;
+  LookAt(turn.now_ms);
 }
 
 void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn& turn) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "message/message.h"
+#include "message/outbox.h"
 #include "replica/record_cache.h"
 #include "request/commands.h"
 #include "request/turn.h"
@@ -21,6 +22,7 @@ struct Operation {
   // Who asked: a request of a loop.
   uint32_t loop = 0;
   uint64_t request = 0;
+  Peer sender = kSelf;  // the node that has forwarded it
 
   std::shared_ptr<const Commands> commands;
   uint32_t need = 1;               // replicas that have to take what it writes

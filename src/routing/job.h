@@ -46,6 +46,7 @@ struct Job {
   Then then = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
   uint64_t connection = 0;                          // see Request
+  Peer sender = kSelf;                              // see Operation
 
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {

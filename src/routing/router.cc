@@ -188,6 +188,7 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
   auto operation = std::make_shared<Operation>();
   operation->loop = turn.loop;
   operation->request = routed.id;
+  operation->sender = job.sender;
   operation->commands = job.commands;
   operation->need = routed.how.confirm ? 1 : job.consistency.write.Of(turn.view->replicas());
   operation->confirm = routed.how.confirm;

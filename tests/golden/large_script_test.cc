@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "request/internal_commands.h"
-#include "tests/golden/small_cluster.h"
+#include "tests/golden/command_cluster.h"
 
 namespace kindred {
 namespace {
@@ -21,53 +21,16 @@ constexpr std::string_view kFollowChain =
     "local key, links = 'link1', -1 "
     "while key do key = redis.call('get', key) links = links + 1 end return links";
 
-class ScriptCluster {
- public:
-  // The reply is empty until it has come.
-  std::shared_ptr<std::string> Start(size_t node, const std::vector<std::string_view>& args,
-                                     uint64_t timeout_ms = 1000) {
-    Request request;
-    request.row = NodeCommands().Find(args[0]);
-    request.args = args;
-    request.consistency = &consistency_;
-    request.deadline_ms = nodes.now_ms() + timeout_ms;
-    auto answer = std::make_shared<std::string>();
-    nodes.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
-    return answer;
-  }
-  std::string Run(size_t node, const std::vector<std::string_view>& args) {
-    const auto answer = Start(node, args, 10'000);
-    nodes.RunUntilQuiet();
-    for (int ticks = 0; answer->empty() && ticks < 1000; ++ticks) nodes.Tick(10);
-    return *answer;
-  }
-  void DeliverOnce() {
-    for (size_t from = 0; from < SmallCluster::kNodes; ++from) {
-      for (size_t to = 0; to < SmallCluster::kNodes; ++to) {
-        if (from != to) nodes.Deliver(from, to);
-      }
-    }
-  }
-
-  size_t forwards = 0;
-  SmallCluster nodes{{}, [this](const SmallCluster::Flying& flying, bool) {
-                       forwards += std::holds_alternative<Forward>(flying.message) ? 1 : 0;
-                     }};
-
- private:
-  Consistency consistency_;
-};
-
 TEST(LargeScript, AChainOfKeysCostsAFewMessagesForEachLink) {
-  ScriptCluster cluster;
+  CommandCluster cluster;
   cluster.Run(1, {"eval", kMakeChain, "0"});
-  cluster.forwards = 0;
+  cluster.arrived.clear();
   EXPECT_EQ(cluster.Run(0, {"eval", kFollowChain, "0"}), ":100\r\n");
-  EXPECT_LT(cluster.forwards, 300u);
+  EXPECT_LT(cluster.Arrived<Forward>().size(), 300u);
 }
 
 TEST(LargeScript, AChainIsFollowedAtANodeThatHasMissedIt) {
-  ScriptCluster cluster;
+  CommandCluster cluster;
   cluster.nodes.Cut(0, 1);
   cluster.nodes.Cut(0, 2);
   cluster.Run(1, {"eval", kMakeChain, "0"});
@@ -77,12 +40,12 @@ TEST(LargeScript, AChainIsFollowedAtANodeThatHasMissedIt) {
 }
 
 TEST(LargeScript, IsShownOverSeveralTicksAndAnsweredAfterTheLast) {
-  ScriptCluster cluster;
+  CommandCluster cluster;
   const auto answer =
       cluster.Start(1, {"eval", "for i = 1, 2500 do redis.call('set', '{k}' .. i, 1) end", "0"});
   cluster.nodes.RunUntilQuiet();
   EXPECT_FALSE(cluster.nodes.node(0).StoredRecord("{k}1").empty());
-  EXPECT_TRUE(cluster.nodes.node(0).StoredRecord("{k}2500").empty());
+  EXPECT_TRUE(cluster.nodes.node(0).StoredRecord("{k}999").empty()) << "the last by its name";
   EXPECT_EQ(*answer, "");
   EXPECT_EQ(cluster.Run(2, {"dbsize"}), ":2500\r\n");
   EXPECT_EQ(*answer, "$-1\r\n");
@@ -97,7 +60,7 @@ TEST(LargeScript, IsDoneWholeOrNotAtAllAndIsNotDroppedWithinItsExtraTime) {
   bool is_answered = false;
   for (int rounds = 0; !is_answered; ++rounds) {
     ASSERT_LT(rounds, 50);
-    ScriptCluster cluster;
+    CommandCluster cluster;
     const auto answer = cluster.Start(1, {"eval", kWrite, "0"});
     for (int i = 0; i < rounds; ++i) cluster.DeliverOnce();
     is_answered = !answer->empty();

@@ -42,6 +42,8 @@ class SmallCluster {
     uint64_t lease_ms = 0;  // that read leases last; 0: there are none
     bool settles = false;   // nodes let go of what is dead
     const CommandTable* commands = &NodeCommands();
+    Rules rules = {};
+    uint8_t peer_version = kMessageVersion;
   };
   SmallCluster(const Options& options, Observer observer);
   SmallCluster(const SmallCluster&) = delete;

@@ -49,9 +49,9 @@ TEST_F(ScriptsBehindAWrite, TravelAsOneVersion) {
   EXPECT_EQ(NextValue(), "vabc");
 }
 
-TEST_F(ScriptsBehindAWrite, NothingCountsOfOneThatWantsAnotherKey) {
+TEST_F(ScriptsBehindAWrite, NothingCountsOfOneThatWantsAKeyOfAnotherVnode) {
   Eval(kAppend, "a");
-  Eval("redis.call('append', KEYS[1], ARGV[1]) return redis.call('get', KEYS[1] .. 'x')", "b");
+  Eval("redis.call('append', KEYS[1], ARGV[1]) return redis.call('get', 'far')", "b");
   Eval(kAppend, "c");
   EXPECT_EQ(NextValue(), "vac");
 }

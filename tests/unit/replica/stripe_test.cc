@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "replica/record_patch.h"
+#include "replica/stored_group.h"
 #include "tests/unit/replica/stripe_fixture.h"
 
 namespace kindred {
@@ -395,6 +396,55 @@ TEST_F(StripeGroupsTest, WhatKeepsAGroupIsNotInStep) {
   a.in_step = 3;
   Keep(GroupAt(7, {"a"}));
   EXPECT_EQ(a.in_step, 0u);
+}
+
+class StripePartsTest : public StripeGroupsTest {
+ protected:
+  // It changes only the expiry of a value of 2 KiB.
+  void KeepPart() {
+    CachedRecord& a = Entry(Key("a"));
+    stripe_.Write(a, RecordOf(StringAt({kMe, 1}, value_)));
+    Guarded group = *GroupAt(7, {"a"}, a.record.context);
+    const Change patches[] = {{Change::What::kPart, Kind::kString, 9000, {}}};
+    group.items[0].change = Change::Put({Kind::kString, 9000, value_});
+    stripe_.Keep(EntriesOf(group), std::make_shared<const Guarded>(group), patches);
+  }
+  std::string Logged() {
+    store_.Sync();
+    const std::string prefix(kUndecidedGroupPrefix);
+    return store_.Scan({Column::kMeta, prefix, prefix + '\xff'}).at(0).value;
+  }
+  Change KeptAfterRestart() {
+    Guarded stored;
+    EXPECT_TRUE(DecodeGroup(Logged(), &stored));
+    CacheBudget budget(1 << 20, 1);
+    Stripe later(store_, budget);
+    later.RestoreStoredGroup(stored);
+    return later.undecided().All().at(0)->items.at(0).change;
+  }
+
+  const std::string value_ = std::string(2048, 'v');
+};
+
+TEST_F(StripePartsTest, AChangeIsLoggedAsTheChangeAndIsWholeAfterARestart) {
+  KeepPart();
+  EXPECT_LT(Logged().size(), 100u);
+  EXPECT_EQ(KeptAfterRestart(), Change::Put({Kind::kString, 9000, value_}));
+}
+
+TEST_F(StripePartsTest, ItIsLoggedWholeWhenItsRecordChanges) {
+  KeepPart();
+  stripe_.Write(Entry(Key("a")), RecordOf(StringAt({kMe, 2}, "another")));
+  EXPECT_EQ(KeptAfterRestart(), Change::Put({Kind::kString, 9000, value_}));
+}
+
+TEST_F(StripeGroupsTest, AMarkerAddsItsDotOnlyToARecordThatHasItsActorsEarlierWrites) {
+  const Record base = RecordOf(StringAt({kOther, 3}, "v"));
+  Guarded::Item marker = GroupAt(7, {"a"}, base.context)->items[0];
+  marker.change = Change::None();
+  EXPECT_EQ(Applied(base, marker).versions, base.versions);
+  EXPECT_TRUE(Applied(base, marker).context.Covers(marker.dot));
+  EXPECT_TRUE(Applied(Record(), marker).empty());
 }
 
 TEST_F(StripeGroupsTest, AGroupThatIsOnlyLoggedIsToldToNobody) {

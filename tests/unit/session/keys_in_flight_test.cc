@@ -8,7 +8,7 @@ namespace {
 using Touch = KeysInFlight::Touch;
 
 Touch Read(std::string_view key) { return {.keys = {{KeysInFlight::HashOf(key, 0), 0}}}; }
-Touch Write(std::string_view key, Peer route) {
+Touch Write(std::string_view key, uint32_t route) {
   return {.write = true, .keys = {{KeysInFlight::HashOf(key, 0), route}}};
 }
 Touch Everything() { return {.everything = true, .write = true, .keys = {}}; }

@@ -1,5 +1,5 @@
 // Scripts of one connection behind each other on one key, whose primary the test is.
-#include "coordinator/pipelined_scripts.h"
+#include "coordinator/group_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,65 @@
+// Whole vnodes under a read lease. The primary of keys with the tag {k} is A.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/golden/command_cluster.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kNilReply = "$-1\r\n";
+
+void JoinWholeVnode(CommandCluster& cluster, size_t node) {
+  cluster.Run(0, {"set", "k", "v"});
+  for (int i = 0; i < 8; ++i) {
+    cluster.Run(node, {"get", "{k}warm" + std::to_string(i)});
+    cluster.nodes.Tick(10);
+  }
+  cluster.Run(node, {"get", "k"});
+  cluster.arrived.clear();
+}
+
+size_t CachedAt(CommandCluster& cluster, size_t node) {
+  Stripes& stripes = cluster.nodes.node(node).shared().stripes();
+  size_t entries = 0;
+  for (uint32_t i = 0; i < stripes.size(); ++i) entries += stripes[i].cache().size();
+  return entries;
+}
+
+TEST(VnodeStep, AnAbsentKeyIsAnsweredAtOnceAndNotCached) {
+  for (size_t node = 0; node < SmallCluster::kNodes; ++node) {
+    CommandCluster cluster({.lease_ms = 40});
+    JoinWholeVnode(cluster, node);
+    const size_t cached = CachedAt(cluster, node);
+    EXPECT_EQ(*cluster.Start(node, {"get", "{k}absent"}), kNilReply) << node;
+    EXPECT_EQ(CachedAt(cluster, node), cached);
+  }
+}
+
+TEST(VnodeStep, AKeyThatIsBeingWrittenIsNotCovered) {
+  CommandCluster cluster({.lease_ms = 40});
+  JoinWholeVnode(cluster, 0);
+  cluster.Start(0, {"set", "{k}new", "v"});
+  EXPECT_EQ(*cluster.Start(0, {"get", "{k}new"}), "");
+}
+
+// Both others take a write whose acks are lost, so a read at them shows it.
+TEST(VnodeStep, EndsWhenThePrimaryGivesUpAWrite) {
+  for (const bool has_rule : {true, false}) {
+    CommandCluster cluster({.lease_ms = 40, .rules = {.doubt_ends_step = has_rule}});
+    JoinWholeVnode(cluster, 0);
+    const auto set = cluster.Start(0, {"set", "{k}new", "v"}, 20);
+    for (int i = 0; i < 2; ++i) {  // the base, then the write
+      for (size_t other : {1, 2}) cluster.nodes.Deliver(0, other);
+      for (size_t other : {1, 2})
+        i == 0 ? cluster.nodes.Deliver(other, 0) : cluster.nodes.Lose(other, 0);
+    }
+    ASSERT_TRUE(cluster.Await(set).starts_with("-NOQUORUM")) << *set;
+    cluster.Run(0, {"get", "k"});  // for a lease
+    EXPECT_EQ(cluster.Run(0, {"get", "{k}new"}), has_rule ? "$1\r\nv\r\n" : kNilReply);
+  }
+}
+
+}  // namespace
+}  // namespace kindred
