@@ -19,6 +19,7 @@ namespace {
 
 // A node that has left answers its clients' last commands within this time, and ends.
 constexpr uint64_t kLeftServedMs = 10'000;
+constexpr size_t kTooEarlyMax = 4096;
 
 bool IsReadOfOneKey(const Commands& commands) {
   const bool is_plain = !commands.multi && commands.watches.empty() && commands.decision.empty();
@@ -166,15 +167,21 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 // it had joined was on its disk: it is no member yet, and has none of the keys.
 void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
                             std::optional<uint64_t> relay_to, const Turn& turn) {
-  const auto answer = [this, link, id = forward.id](JobResult&& result, const Turn& then) {
-    const uint64_t clock = result.outcome == Outcome::kNotHere ? parts_.clock.last() : 0;
+  const uint64_t pipeline = forward.once.sent * (2 * uint64_t{from} + 1);
+  const auto answer = [this, link, pipeline, id = forward.id](JobResult&& result,
+                                                              const Turn& then) {
+    const bool is_returned = result.outcome == Outcome::kNotHere;
+    if (is_returned && too_early_.size() == kTooEarlyMax) too_early_.clear();
+    if (is_returned && pipeline != 0) too_early_.insert(pipeline);
+    const uint64_t clock = is_returned ? parts_.clock.last() : 0;
     then.out->answers.push_back(
         {link, result.after,
          Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});
   };
   // A node that has just started may have a wrong clock, and would take keys for expired.
   const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
-  if (lacks_time || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
+  const bool is_early = lacks_time || too_early_.contains(pipeline);
+  if (is_early || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
     answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
     return parts_.timings.Probe(from, turn);
   }

@@ -112,6 +112,10 @@ uint64_t OptimisticRun::ExtraMs() const {
   return std::min(timeouts * parts_.settings.request_timeout_ms, kPartsMsMax);
 }
 
+bool OptimisticRun::HasTime(const Turn& turn) const {
+  return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms;
+}
+
 void OptimisticRun::RenewDeadline(const Turn& turn) {
   terms_.deadline_ms =
       std::max(terms_.deadline_ms, turn.now_ms + parts_.settings.request_timeout_ms);
@@ -317,8 +321,7 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
   if (result.outcome != Outcome::kDone) {
     if (decision_.empty()) return End({result.outcome, after_, std::move(result.reply)}, turn);
     // Its primary may have changed. Whatever has become of the part, it is dropped with the others.
-    const bool has_time = turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms;
-    if (result.outcome == Outcome::kUnknown && has_time) return BeginAnew(turn);
+    if (result.outcome == Outcome::kUnknown && HasTime(turn)) return BeginAnew(turn);
     const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
     return Refuse(split_.KeysOf(part), terms_.Error(Outcome::kRefused, error), turn);
   }
@@ -326,6 +329,11 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
   if (--open_ > 0) return;
   if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
+  may_be_decided_ = false;
+  Decide(turn);
+}
+
+void OptimisticRun::Decide(const Turn& turn) {
   const auto decide = [this](size_t, const Turn& then) {
     return CommandOnRecord(then.topology(), DecideRow(), decision_, "done");
   };
@@ -340,9 +348,12 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
     return is_large_ ? AwaitPrimaries(turn) : EndDone(turn);
   }
   const int need = terms_.WriteNeed(*turn.view);
-  if (result.outcome == Outcome::kRefused || !rules.drop_before_asked) {
+  may_be_decided_ = may_be_decided_ || result.outcome != Outcome::kRefused;
+  if (!may_be_decided_ || !rules.drop_before_asked) {
     return End(terms_.Error(Outcome::kRefused, NoQuorumRefused(0, need)), turn);
   }
+  // Its primary may have changed. To ask again does no harm: the first decision stands.
+  if (result.outcome == Outcome::kUnknown && HasTime(turn)) return Decide(turn);
   // "Done" may stand there, or come to stand there: who keeps the parts finds out.
   decision_.clear();
   End(terms_.Error(Outcome::kUnknown, NoQuorumUnknown(0, need)), turn);

@@ -54,6 +54,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
   uint64_t ExtraMs() const;
+  bool HasTime(const Turn& turn) const;  // to ask once more
   void RenewDeadline(const Turn& turn);
 
   // The keys from the `from`-th on; likewise the parts.
@@ -71,6 +72,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void DropFoundKeys(const Turn& turn);
   void ReadAgain(const Turn& turn);
   void OnKept(size_t part, JobResult&& result, const Turn& turn);
+  void Decide(const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
   void AwaitPrimaries(const Turn& turn);
   void PlanParts(bool holds, const Turn& turn);
@@ -94,8 +96,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   const bool queues_;  // see state/decisions.h
 
   uint32_t tries_ = 0;
-  uint32_t discoveries_ = 0;  // in this try,
-  std::vector<ScriptWants::Key> found_;  // and what they have found
+  uint32_t discoveries_ = 0;                   // in this try,
+  std::vector<ScriptWants::Key> found_;        // and what they have found
   absl::btree_set<ScriptWants::Key> dropped_;  // of what earlier tries had
   uint64_t round_ = 0;
   size_t open_ = 0;            // answers that the round waits for
@@ -107,7 +109,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   bool has_given_way_ = false;       // while it queued: it has to wait by reading
   std::vector<Record> seen_before_;  // what is only read is read twice
   bool has_read_again_ = false;
-  bool is_overtaken_ = false;  // in one of the parts that are being written
+  bool is_overtaken_ = false;    // in one of the parts that are being written
+  bool may_be_decided_ = false;  // it has asked for "done" and not learnt the outcome
   std::shared_ptr<Computation> computation_;
   TransactionParts split_;
   Dot since_;             // when it first had parts
