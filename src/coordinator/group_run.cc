@@ -1,8 +1,10 @@
 #include "coordinator/group_run.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "coordinator/key_discovery.h"
@@ -24,6 +26,9 @@ constexpr size_t kDiscoverAboveKeys = 1000;
 // In a cluster a script that has found more keys runs on a worker, and writes them in parts.
 constexpr size_t kFoundKeysOnLoopMax = 2000;
 
+// Found keys that are sent to a primary, with each script of a transaction.
+constexpr size_t kSentKeysMax = 100'000;
+
 GroupQueue::Locks LocksOf(const GroupJob& group) {
   GroupQueue::Locks locks;
   if (OptimisticRun::IsHeavy(group)) return locks;
@@ -31,6 +36,27 @@ GroupQueue::Locks LocksOf(const GroupJob& group) {
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), DbOf(key)));
   for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
   return locks;
+}
+
+// The same commands, with what `edit` makes of the calls of their scripts.
+std::shared_ptr<const Commands> WithCalls(
+    const Commands& before, const Topology& topology,
+    absl::FunctionRef<void(size_t command, ScriptCall&)> edit) {
+  std::deque<ScriptWords> words;
+  std::vector<GroupRequest::Command> commands;
+  for (const Commands::Command& each : before.list) {
+    commands.push_back({each.row, each.args.args(), each.db});
+    ScriptCall call;
+    if (each.row->kind != RowKind::kScript || !ReadScriptCall(each.args.args(), &call)) continue;
+    edit(commands.size() - 1, call);
+    commands.back().args = words.emplace_back(call).args();
+  }
+  std::vector<GroupRequest::Watch> watches;
+  for (const Commands::Watch& watch : before.watches) {
+    const auto key = SplitRecordKey(before.keys[watch.key]);
+    watches.push_back({key->key, key->db, watch.state});
+  }
+  return LocateCommands(topology, commands, watches, before.multi, before.protocol);
 }
 
 // Each has the time that was left when they began.
@@ -85,9 +111,24 @@ void GroupRun::RunInOrder(const CoordinatorParts& parts, GroupQueue& transaction
 }
 
 void GroupRun::Run(const Turn& turn) {
-  const bool has_primary = needs_->keys.empty() && !needs_->is_slow && needs_->queries == nullptr &&
-                           turn.view->CommonVnode(job_.commands->keys).has_value();
-  has_primary ? parts_.router.Send(Attempt(), {}, turn) : RunHere(turn);
+  const bool may_have_primary = !needs_->is_slow && needs_->queries == nullptr &&
+                                needs_->keys.size() * job_.commands->list.size() <= kSentKeysMax &&
+                                HasOneVnode(turn);
+  if (!may_have_primary) return RunHere(turn);
+  Job attempt = Attempt();
+  if (!needs_->keys.empty()) {
+    attempt.commands = WithCalls(*job_.commands, turn.topology(), [this](size_t, ScriptCall& call) {
+      for (const ScriptWants::Key& key : needs_->keys) call.keys.push_back({key.name, key.db});
+    });
+  }
+  parts_.router.Send(std::move(attempt), {}, turn);
+}
+
+bool GroupRun::HasOneVnode(const Turn& turn) const {
+  const auto& declared = job_.commands->keys;
+  if (needs_->keys.empty()) return turn.view->CommonVnode(declared).has_value();
+  const GroupJob group{job_.Part(job_.commands, nullptr), needs_};
+  return turn.view->CommonVnode(GroupKeys({&group, 1}, turn.topology()).record_keys()).has_value();
 }
 
 void GroupRun::RunHere(const Turn& turn) {
@@ -176,19 +217,9 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
     return parts_.scripts.libraries()->Find(call.sha) == nullptr ? kNoFunction : kFunctionNotYet;
   const std::shared_ptr<const Script> script = parts_.scripts.Find(call.sha);
   if (script == nullptr) return kNoScript;
-  call.source = script->source;
-  const ScriptWords words(call);
-
-  std::vector<GroupRequest::Command> commands;
-  for (const Commands::Command& each : before.list)
-    commands.push_back({each.row, each.args.args(), each.db});
-  commands[command].args = words.args();
-  std::vector<GroupRequest::Watch> watches;
-  for (const Commands::Watch& watch : before.watches) {
-    const auto key = SplitRecordKey(before.keys[watch.key]);
-    watches.push_back({key->key, key->db, watch.state});
-  }
-  job_.commands = LocateCommands(turn.topology(), commands, watches, before.multi, before.protocol);
+  job_.commands = WithCalls(before, turn.topology(), [&](size_t each, ScriptCall& its) {
+    if (each == command) its.source = script->source;
+  });
   return {};
 }
 

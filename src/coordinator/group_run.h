@@ -3,9 +3,10 @@
 //
 // A primary finds a script's further keys of its vnode by itself (primary/batch_run.h). For
 // anything else the script comes back, with nothing done, and says what it wants
-// (script/script_context.h). If that is its text it is sent again. With keys of other vnodes,
-// queries (coordinator/query_run.h) or the need for time it runs here. If it keeps wanting more
-// keys, dry runs find the rest (coordinator/key_discovery.h).
+// (script/script_context.h). With keys of other vnodes, queries (coordinator/query_run.h) or the
+// need for time it runs here. Otherwise it is sent again: with its text, or with the keys that were
+// too many for the primary to find, or that one before peer protocol 25 does not look for. If it
+// keeps wanting more keys, dry runs find the rest (coordinator/key_discovery.h).
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_GROUP_RUN_H_
@@ -41,6 +42,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   void RunHere(const Turn& turn);
 
  private:
+  bool HasOneVnode(const Turn& turn) const;
   Job Attempt();
   void OnRan(JobResult&& result, const Turn& turn);
   std::shared_ptr<ScriptQueries> NewQueries() const;

@@ -12,6 +12,20 @@
 
 namespace kindred {
 
+namespace {
+
+const std::string& EmptyPut() {
+  static const std::string kEncoded = [] {
+    std::string bytes;
+    ByteWriter out(&bytes);
+    Change::Put({Kind::kString, kNever, {}}).Encode(out);
+    return bytes;
+  }();
+  return kEncoded;
+}
+
+}  // namespace
+
 TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology)
     : whole_(std::move(whole)) {
   AddNewKeys(topology);
@@ -71,7 +85,7 @@ std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std
                                                           const Turn& turn) const {
   const std::vector<size_t>& keys = parts_[part];
   std::vector<std::string> encoded(keys.size());
-  std::vector<std::array<std::string_view, 3>> args(keys.size());
+  std::vector<std::array<std::string_view, 3>> args(keys.size()), makes(keys.size());
   std::vector<GroupRequest::Command> writes;
   std::vector<GroupRequest::Watch> watches;
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -80,7 +94,11 @@ std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std
     const bool existed = watches.back().state.existed;
     const Change& change = changes[keys[i]];
     if (change.what == Change::What::kNone) continue;
-    if (change.what == Change::What::kDelete && !existed) continue;
+    // It was made and deleted again, which has to fail a WATCH.
+    if (change.what == Change::What::kDelete && !existed) {
+      makes[i] = {ChangeRow().name, key->key, EmptyPut()};
+      writes.push_back({&ChangeRow(), makes[i], key->db});
+    }
     ByteWriter out(&encoded[i]);
     change.Encode(out);
     args[i] = {ChangeRow().name, key->key, encoded[i]};

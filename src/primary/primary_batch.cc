@@ -105,7 +105,11 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
   };
   bool ends = std::ranges::any_of(work.base.entries(), is_displaced);
   for (const OperationPtr& operation : work.batch) {
-    const bool is_located = operation->commands->IsLocatedBy(turn.view->topology());
+    // The records that it has missed were located like its keys.
+    const Commands& commands = *operation->commands;
+    const bool is_located = operation->misses > 0
+                                ? commands.located_by == turn.topology().colocation().digest()
+                                : commands.IsLocatedBy(turn.topology());
     if (is_located && !(ends && std::ranges::any_of(operation->entries, is_displaced))) continue;
     ends = true;
     if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);

@@ -56,6 +56,13 @@ TEST(Batch, UndeclaredKeysAreFoundWithoutTheCoordinator) {
   EXPECT_EQ(cluster.Run(kNodeC, {"get", "{k}job20"}), "$2\r\n20\r\n");
 }
 
+TEST(Batch, AScriptWithTooManyKeysToDiscoverStillRunsAtItsPrimary) {
+  CommandCluster cluster;
+  const std::string_view script = "for i = 1, 1200 do redis.call('incr', '{k}' .. i) end return 1";
+  EXPECT_EQ(cluster.Run(kNodeB, {"eval", script, "1", "k"}), ":1\r\n");
+  EXPECT_EQ(cluster.Arrived<Guarded>(kNodeC).size(), 1u);
+}
+
 TEST(Batch, AScriptThatHasToGoBackChangesNothingForTheOthers) {
   CommandCluster cluster;
   const Answers before = StartTimes(cluster, kNodeB, 2, {"incr", "k"});

@@ -105,6 +105,15 @@ def test_to_be_read_changes_nothing_of_a_key(directory):
         assert watcher.pipeline([("MULTI",), ("PING",), ("EXEC",)])[-1] is None
 
 
+def test_a_key_that_is_made_and_deleted_at_once_fails_a_watch(directory):
+    cluster = Cluster(directory).start()
+    with cluster[0].client() as watcher, cluster[1].client() as other:
+        for beside in ("{brief}near", "far"):
+            watcher("WATCH", "brief")
+            other.pipeline([("MULTI",), ("SET", "brief", 1), ("RENAME", "brief", beside), ("EXEC",)])
+            assert watcher.pipeline([("MULTI",), ("PING",), ("EXEC",)])[-1] is None, beside
+
+
 def test_nobody_sees_half_of_an_atomic_mset_or_del(directory):
     cluster = Cluster(directory, 3, ("--atomic-multi-key", "yes")).start()
 

@@ -40,7 +40,7 @@ TEST_F(TransactionPartsTest, APartWritesWhatChangesAndWatchesAllThatWasRead) {
   const std::vector<Change> changes(3, Change::Delete());
   const auto write = parts_.WriteOf(0, "decision", seen, changes, Rules(), turn_);
   EXPECT_EQ(write->decision, "decision");
-  ASSERT_EQ(write->list.size(), 1u) << "the last key is not there";
+  ASSERT_EQ(write->list.size(), 3u) << "the last key is made and deleted, for those who watch it";
   EXPECT_EQ(write->list[0].args.args()[1], "{b}1");
   ASSERT_EQ(write->watches.size(), 2u);
   EXPECT_EQ(write->watches[0].state.seen, seen[0].context);
