@@ -239,7 +239,7 @@ rocksdb::Status CommitThread::Mend() {
   const absl::Status opened = database_.Reopen();
   if (!opened.ok()) return rocksdb::Status::IOError(std::string(opened.message()));
   mending_.Done(Clock::now());
-  const rocksdb::Status status = WriteUnsynced();
+  rocksdb::Status status = WriteUnsynced();
   stored_keys_.Forget();
   return status;
 }

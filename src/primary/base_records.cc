@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "primary/conclusion.h"
 #include "store/keys.h"
 
@@ -79,15 +80,22 @@ void BaseRecords::MergeTold() {
 void BaseRecords::TakeUndecided(std::vector<Guarded>* groups) {
   const std::vector<Guarded> told = std::exchange(told_, {});
   if (told.empty() && stripe_.undecided().empty()) return;
+  std::vector<const Guarded*> met;
+  for (const Guarded& group : told) met.push_back(&group);
+  absl::flat_hash_map<std::string_view, size_t> indexes;
   for (size_t i = 0; i < size(); ++i) {
-    std::vector<Guarded> met = told;
-    for (const UndecidedGroup& kept : stripe_.UndecidedOf(*entries_[i])) met.push_back(*kept);
-    std::erase_if(met, [&](const Guarded& group) {
-      const Guarded::Item* item = ItemOf(group, entries_[i]->key());
-      return item == nullptr || (*this)[i].context.Covers(item->dot) ||
-             item->dot.time <= FlushedOf(i);
-    });
-    AddGroups(met, groups);
+    indexes.emplace(entries_[i]->key(), i);
+    for (const UndecidedGroup& kept : stripe_.UndecidedOf(*entries_[i])) {
+      if (std::ranges::find(met, kept.get()) == met.end()) met.push_back(kept.get());
+    }
+  }
+  const auto is_open = [&](const Guarded::Item& item) {
+    const auto found = indexes.find(item.key);
+    return found != indexes.end() && !(*this)[found->second].context.Covers(item.dot) &&
+           item.dot.time > FlushedOf(found->second);
+  };
+  for (const Guarded* group : met) {
+    if (std::ranges::any_of(group->items, is_open)) AddGroups({*group}, groups);
   }
 }
 

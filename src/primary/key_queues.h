@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
 
@@ -53,6 +54,7 @@ class KeyQueues {
 
   // The next that gets its keys. They are its own until they are released. Null: there is none now.
   ItemPtr Next() {
+    const Item* passed = nullptr;
     while (!to_look_.empty()) {
       Queue& queue = *to_look_.back();
       to_look_.pop_back();
@@ -64,7 +66,8 @@ class KeyQueues {
         continue;
       }
       ItemPtr first = queue.waiting.front();
-      if (!IsNext(first, ++last_holder_)) continue;
+      if (std::exchange(passed, first.get()) == first.get() || !IsNext(first, ++last_holder_))
+        continue;
       Give(first, last_holder_);
       return first;
     }
@@ -77,18 +80,22 @@ class KeyQueues {
   template <typename Takes>
   void Gather(const ItemPtr& first, const Takes& takes) {
     absl::InlinedVector<Key, 4> to_visit(KeysOf(first).begin(), KeysOf(first).end()), new_keys;
+    absl::flat_hash_set<const Item*> passed;  // an item with many keys is met at each of them
     while (!to_visit.empty()) {
       const std::list<ItemPtr>& waiting = Of(to_visit.back()).waiting;
       const ItemPtr next = waiting.empty() ? nullptr
                            : keeps_order_  ? waiting.front()
                                            : waiting.back();
       to_visit.pop_back();
-      if (next == nullptr || !IsNext(next, last_holder_)) continue;
+      if (next == nullptr || (KeysOf(next).size() > 1 && !passed.insert(next.get()).second))
+        continue;
+      if (!IsNext(next, last_holder_)) continue;
       new_keys.clear();
       std::ranges::copy_if(KeysOf(next), std::back_inserter(new_keys),
                            [this](Key key) { return Of(key).holder == 0; });
       if (!takes(next, std::span<const Key>(new_keys))) continue;
       Give(next, last_holder_);
+      passed.clear();
       to_visit.insert(to_visit.end(), KeysOf(next).begin(), KeysOf(next).end());
     }
   }

@@ -48,7 +48,8 @@ void UndecidedGroups::Remove(const Guarded& group) {
     const auto found = by_key_.find(item.key);
     if (found == by_key_.end()) continue;
     std::erase_if(found->second, [&](const UndecidedGroup& each) {
-      return ItemOf(*each, item.key)->dot == item.dot;
+      const bool is_same = each->items.front().dot == group.items.front().dot;
+      return is_same || ItemOf(*each, item.key)->dot == item.dot;
     });
     if (found->second.empty()) by_key_.erase(found);
   }

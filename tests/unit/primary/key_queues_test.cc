@@ -124,6 +124,15 @@ TEST_F(KeyQueuesTest, TheLateLeaveAllOfTheirQueuesInTheOrderInWhichTheyCame) {
   EXPECT_EQ(queues_.Next(), stays);
 }
 
+TEST_F(KeyQueuesTest, OneThatIsRefusedIsNotOfferedAgainAtEachOfItsKeys) {
+  const OperationPtr first = Added({0, 1, 2, 3});
+  Added({0, 1, 2, 3});
+  ASSERT_EQ(queues_.Next(), first);
+  int offers = 0;
+  queues_.Gather(first, [&](const auto&, auto) { return ++offers < 0; });
+  EXPECT_EQ(offers, 1);
+}
+
 TEST_F(KeyQueuesTest, AKeyHasRoomForSoMany) {
   const OperationPtr holder = Added({0});
   EXPECT_EQ(queues_.Next(), holder);
