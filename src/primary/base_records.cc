@@ -81,6 +81,7 @@ void BaseRecords::TakeUndecided(std::vector<Guarded>* groups) {
   const std::vector<Guarded> told = std::exchange(told_, {});
   if (told.empty() && stripe_.undecided().empty()) return;
   std::vector<const Guarded*> met;
+  met.reserve(told.size());
   for (const Guarded& group : told) met.push_back(&group);
   absl::flat_hash_map<std::string_view, size_t> indexes;
   for (size_t i = 0; i < size(); ++i) {

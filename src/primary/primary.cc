@@ -42,11 +42,10 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   operation->need = NeedOf(*operation, replicas);
   operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
   const bool is_part = !commands.decision.empty();
-  if (is_part && EndHeld(*operation)) {
-    queues_.AddFirst(operation);
-  } else if (is_part && GivesWay(*operation)) {
+  const bool was_held = is_part && EndHeld(*operation);
+  if (is_part && !was_held && GivesWay(*operation)) {
     replier_.AnswerNil(*operation, turn);
-  } else if (is_part && IsOfQueueing(commands.decision) && !commands.Queues()) {
+  } else if (was_held || (is_part && IsOfQueueing(commands.decision) && !commands.Queues())) {
     // Its transaction may hold a key for which one of those that wait here is waiting, too.
     queues_.AddFirst(operation);
   } else if (!queues_.Add(operation)) {

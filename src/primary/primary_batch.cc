@@ -7,6 +7,7 @@
 
 #include "primary/batch_run.h"
 #include "primary/primary.h"
+#include "resp/errors.h"
 
 namespace kindred {
 namespace {
