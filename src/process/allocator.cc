@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <string_view>
+#include <atomic>
 
 #include "base/check.h"
 #include "fmt/format.h"
@@ -31,6 +32,13 @@ constexpr uintptr_t kHugePageBytes = 2u << 20;
 // Free memory of this size in one piece goes back to the system at once. jemalloc's own rule is the
 // threshold above, by which each step on the way of a large value would wait for new pages.
 constexpr size_t kReturnedAtOnceBytes = 64u << 20;
+
+constexpr uint64_t kBurstBytesMin = 8u << 20;
+// Longer than jemalloc takes to return what was freed, which is 10 s.
+constexpr int kSecondsAfterBurst = 15;
+
+// Above 0, the hook returns all that it is offered. Global, as jemalloc gives a hook no context.
+std::atomic<int> seconds_after_burst_left = 0;
 
 bool HasJemalloc() { return mallctl != nullptr; }
 
@@ -64,7 +72,8 @@ bool ReturnHugePages(extent_hooks_t*, void* address, size_t, size_t offset, size
                      unsigned) {
   const uintptr_t begin = reinterpret_cast<uintptr_t>(address) + offset;
   const AddressRange free{begin, begin + length};
-  const AddressRange part = PartToReturn(free);
+  const bool returns_all = seconds_after_burst_left.load(std::memory_order_relaxed) > 0;
+  const AddressRange part = returns_all ? free : PartToReturn(free);
   if (part.begin == part.end) return true;
   void* const from = reinterpret_cast<void*>(part.begin);
   return madvise(from, part.end - part.begin, MADV_DONTNEED) != 0 || part != free;
@@ -90,6 +99,22 @@ extent_hooks_t HooksForHugePages() {
   hooks.decommit = nullptr;
   hooks.dalloc = nullptr;
   return hooks;
+}
+
+// Each second. `arenas` are those for small things.
+void LookForBurst(unsigned arenas) {
+  Set("epoch", uint64_t{1});
+  const auto bytes_of = [arenas](std::string_view pages) {
+    uint64_t sum = 0;
+    for (unsigned i = 0; i < arenas; ++i)
+      sum += Number(fmt::format("stats.arenas.{}.{}", i, pages).c_str());
+    return sum * Number("arenas.page");
+  };
+  if (IsAfterBurst(bytes_of("pdirty"), bytes_of("pactive"))) {
+    seconds_after_burst_left = kSecondsAfterBurst;
+  } else if (seconds_after_burst_left > 0) {
+    --seconds_after_burst_left;
+  }
 }
 
 // What is freed there is kept for some seconds, as in the other arenas.
@@ -118,6 +143,10 @@ AddressRange PartToReturn(AddressRange free) {
   return {begin, end};
 }
 
+bool IsAfterBurst(uint64_t free_bytes, uint64_t used_bytes) {
+  return free_bytes >= kBurstBytesMin && free_bytes > used_bytes;
+}
+
 void ReleaseMemoryInBackground() {
   if (!HasJemalloc()) return;
   // jemalloc by itself looks at what is to be released only when its arena is used again: what a
@@ -134,6 +163,7 @@ void KeepHugePagesWhole() {
   static extent_hooks_t hooks = HooksForHugePages();
   unsigned arenas = 0;
   Get("opt.narenas", &arenas);
+  if (has_huge_pages) LookForBurst(arenas);
   for (unsigned i = 0; i <= arenas; ++i) {  // that for large things is behind the others
     const std::string arena = fmt::format("arena.{}.", i);
     bool used = false;

@@ -10,6 +10,9 @@
 // But by itself jemalloc breaks huge ones, as it returns to the system whatever was not used for
 // 10 s, be it 4 KiB. Here what is less than half a page stays, for whoever needs memory next.
 //
+// After a burst, such as of thousands of connections, nobody needs it next, and its pieces lie
+// between those of what lives on. So while more is free than in use, every piece goes back.
+//
 // Things of 128 KiB and more have an arena of their own, with the same rule. Among the others, a
 // few small things that live on would keep the pages of a burst of replies: the kernel makes a huge
 // page whole again as long as anything is left in it.
@@ -45,6 +48,9 @@ struct AddressRange {
   bool operator==(const AddressRange&) const = default;
 };
 AddressRange PartToReturn(AddressRange free);
+
+// Whether so much has been freed lately that the small pieces go back, too.
+bool IsAfterBurst(uint64_t free_bytes, uint64_t used_bytes);
 
 // What the allocator tells about itself, in many lines.
 std::string AllocatorReport();

@@ -16,6 +16,13 @@ AddressRange Returned(uintptr_t begin, uintptr_t end) {
   return {(part.begin - kBase) / kKiB, (part.end - kBase) / kKiB};
 }
 
+TEST(IsAfterBurst, MoreIsFreeThanInUseAndItIsWorthReturning) {
+  constexpr uint64_t kMiB = 1024 * kKiB;
+  EXPECT_TRUE(IsAfterBurst(25 * kMiB, 10 * kMiB));
+  EXPECT_FALSE(IsAfterBurst(25 * kMiB, 100 * kMiB));
+  EXPECT_FALSE(IsAfterBurst(3 * kMiB, 1 * kMiB));
+}
+
 TEST(PartToReturn, WholePagesAllGo) {
   EXPECT_EQ(Returned(0, 2048), (AddressRange{0, 2048}));
   EXPECT_EQ(Returned(2048, 8192), (AddressRange{2048, 8192}));
