@@ -2,6 +2,7 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
 
@@ -13,6 +14,7 @@
 #include "rocks/ring_memtable.h"
 #include "rocks/rocks_log.h"
 #include "rocks/table_filters.h"
+#include "store/keys.h"
 #include "wal/log_file_system.h"
 
 namespace kindred {
@@ -89,6 +91,16 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   return options;
 }
 
+// A writer's groups come and go in the order of their times, so each is put next to its last.
+rocksdb::ColumnFamilyOptions MakeMetaOptions(const std::shared_ptr<rocksdb::Cache>& cache,
+                                             const std::shared_ptr<BackgroundPace>& pace) {
+  constexpr size_t kUpToActorBytes = kUndecidedGroupPrefix.size() + sizeof(uint64_t);
+  rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
+  options.memtable_insert_with_hint_prefix_extractor.reset(
+      rocksdb::NewFixedPrefixTransform(kUpToActorBytes));
+  return options;
+}
+
 // The write-ahead log. A node has told others about a group as soon as its sync has returned, so
 // two things must hold after a power loss: the group is read back, and the torn remains of a later
 // write do not keep the node from starting.
@@ -157,9 +169,11 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(settings.block_cache_bytes);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (size_t i = 0; i < kColumns; ++i) {
-    bool records = static_cast<Column>(i) == Column::kRecords;
-    families.emplace_back(kColumnNames[i], records ? MakeRecordsOptions(settings, cache, pace)
-                                                   : MakeColumnOptions(cache, pace));
+    const auto column = static_cast<Column>(i);
+    families.emplace_back(kColumnNames[i],
+                          column == Column::kRecords ? MakeRecordsOptions(settings, cache, pace)
+                          : column == Column::kMeta  ? MakeMetaOptions(cache, pace)
+                                                     : MakeColumnOptions(cache, pace));
   }
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, MakeColumnOptions(cache, pace));
   return families;
