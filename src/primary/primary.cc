@@ -45,7 +45,7 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   const bool was_held = is_part && EndHeld(*operation);
   if (is_part && !was_held && GivesWay(*operation)) {
     replier_.AnswerNil(*operation, turn);
-  } else if (was_held || (is_part && IsOfQueueing(commands.decision) && !commands.Queues())) {
+  } else if (was_held || (is_part && !commands.Queues())) {
     // Its transaction may hold a key for which one of those that wait here is waiting, too.
     queues_.AddFirst(operation);
   } else if (!queues_.Add(operation)) {
