@@ -6,7 +6,6 @@
 #include "base/hash.h"
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
-#include "coordinator/optimistic_run.h"
 #include "coordinator/script_requests.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -38,11 +37,10 @@ bool AddsData(const Commands& commands) {
 
 Coordinator::Coordinator(const CoordinatorParts& parts)
     : parts_(parts),
-      transactions_(
-          parts.settings.waiting_ops_max,
-          [this](std::vector<GroupJob> jobs, const Turn& turn) {
-            std::make_shared<OptimisticRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
-          }),
+      transactions_(parts.settings.waiting_ops_max,
+                    [this](std::vector<GroupJob> jobs, const Turn& turn) {
+                      starter_.Start(std::move(jobs), turn);
+                    }),
       scripts_(parts.settings.waiting_ops_max,
                [this](std::vector<GroupJob> jobs, const Turn& turn) {
                  GroupRun::RunInOrder(parts_, transactions_, std::move(jobs), turn);

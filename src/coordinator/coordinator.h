@@ -20,9 +20,9 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "coordinator/contended_keys.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_queue.h"
+#include "coordinator/transaction_starter.h"
 #include "request/request.h"
 #include "routing/job.h"
 #include "state/room.h"
@@ -44,6 +44,8 @@ class Coordinator {
                  const Turn& turn);
 
   void OnTick(const Turn& turn);
+  bool WantsEndTurn() const { return starter_.WantsEndTurn(); }
+  void EndTurn(const Turn& turn) { starter_.EndTurn(turn); }
 
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
@@ -56,7 +58,7 @@ class Coordinator {
   bool HasJustLeft(Peer peer, const Turn& turn) const;
 
   const CoordinatorParts parts_;
-  ContendedKeys contended_;
+  TransactionStarter starter_{parts_};
   GroupQueue transactions_;
   GroupQueue scripts_;  // of one connection on one key
   RoomWait room_wait_;

@@ -13,6 +13,11 @@ std::string_view WithoutPlace(std::string_view record_key) {
 
 }  // namespace
 
+bool MayRunTogether(const Job& first, const Job& next) {
+  return first.consistency == next.consistency && first.writer == next.writer &&
+         first.commands->protocol == next.commands->protocol && !next.commands->ReadRecords();
+}
+
 GroupKeys::GroupKeys(std::span<const GroupJob> jobs, const Topology& topology) {
   all_->keys = jobs.front().job.commands->keys;
   all_->protocol = jobs.front().job.commands->protocol;

@@ -39,6 +39,9 @@ struct GroupJob {
   size_t keys() const { return job.commands->keys.size() + needs->keys.size(); }
 };
 
+// Whether `next` has the terms of `first`, and can run behind it on the same drafts.
+bool MayRunTogether(const Job& first, const Job& next);
+
 // Each key once, in the order in which they were added.
 class GroupKeys {
  public:

@@ -13,11 +13,6 @@ constexpr size_t kJobsTogetherMax = kScriptsTogetherMax;
 constexpr size_t kLocksTogetherMax = 256;
 constexpr size_t kBytesTogetherMax = size_t{1} << 20;  // of their arguments, but for the last
 
-bool MayStartTogether(const Job& first, const Job& next) {
-  return first.consistency == next.consistency && first.writer == next.writer &&
-         first.commands->protocol == next.commands->protocol && !next.commands->ReadRecords();
-}
-
 }  // namespace
 
 void GroupQueue::Add(GroupJob job, Locks locks, const Turn& turn) {
@@ -46,7 +41,7 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
     const bool fits = batch.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
                       running->locks.size() + new_locks.size() <= kLocksTogetherMax;
-    if (!fits || !MayStartTogether(first->group.job, next->group.job)) return false;
+    if (!fits || !MayRunTogether(first->group.job, next->group.job)) return false;
     batch.push_back(next);
     bytes += next->group.job.commands->ArgumentBytes();
     running->locks.insert(running->locks.end(), new_locks.begin(), new_locks.end());

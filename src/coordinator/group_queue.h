@@ -2,8 +2,7 @@
 // behind the same *locks* start together, and keep the locks until all of them have ended.
 //
 //   - Transactions that no primary can run lock their keys, so that they share a decision instead
-//   of
-//     making each other begin anew (coordinator/optimistic_run.h).
+//     of making each other begin anew (coordinator/optimistic_run.h).
 //   - A connection's scripts on one key lock that pair (coordinator/group_run.h).
 //
 // While those ahead of a job succeed its time stands still.

@@ -268,7 +268,7 @@ void Loop::EndTurn() {
     FlushConnections(durable);
     links_.Flush();
     LoadOnWorkers();
-    if (!touched_.empty() || !node_.outbox().empty()) {
+    if (!touched_.empty() || !node_.outbox().empty() || node_.WantsEndTurn()) {
       DrainOutbox();
       continue;
     }

@@ -401,6 +401,15 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
   SettleHandovers(turn);
 }
 
+void Node::EndTurn(uint64_t now_ms) {
+  const Turn turn = TurnAt(now_ms);
+  while (coordinator_.WantsEndTurn()) {  // one that ends at once lets the next have its keys
+    coordinator_.EndTurn(turn);
+    SettleHandovers(turn);
+  }
+  held_leases_.EndTurn(turn);
+}
+
 void Node::OnTick(uint64_t now_ms) {
   shared_.cluster().OnLivenessTick(now_ms);
   if (loop_ == 0) shared_.disk().WatchLog(now_ms);

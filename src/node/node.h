@@ -92,9 +92,10 @@ class Node {
   void OnSynced(uint64_t round, uint64_t now_ms);
   void OnComputed(uint64_t request, uint64_t now_ms);  // of a task
   void OnTick(uint64_t now_ms);  // every few milliseconds
-  // What came since the last call has come: the leases that it wants are asked for now.
-  void EndTurn(uint64_t now_ms) { held_leases_.EndTurn(TurnAt(now_ms)); }
-  bool WantsEndTurn() const { return held_leases_.WantsEndTurn(); }
+  // What came since the last call has come: its transactions start, and the leases that it wants
+  // are asked for now.
+  void EndTurn(uint64_t now_ms);
+  bool WantsEndTurn() const { return held_leases_.WantsEndTurn() || coordinator_.WantsEndTurn(); }
   // Every second; of loop 0's node alone.
   void OnSecond(uint64_t now_ms);
 

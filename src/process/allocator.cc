@@ -4,10 +4,10 @@
 #include <malloc.h>
 #include <sys/mman.h>
 
+#include <atomic>
 #include <cstdlib>
 #include <fstream>
 #include <string_view>
-#include <atomic>
 
 #include "base/check.h"
 #include "fmt/format.h"

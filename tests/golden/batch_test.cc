@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -137,6 +138,55 @@ TEST(Batch, TransactionsOfOneCoordinatorThatMeetShareADecision) {
   ExpectCounted(cluster, StartTimes(cluster, kNodeB, 20, {"eval", kIncrBoth, "2", "k", "color"}),
                 1);
   EXPECT_EQ(cluster.Arrived<Verdict>(kNodeA).size(), 2u);
+}
+
+Answers StartIndependentInOneTurn(CommandCluster& cluster, std::span<const std::string_view> tags) {
+  Answers answers;
+  for (std::string_view tag : tags) {
+    const std::string number = std::to_string(answers.size());
+    answers.push_back(
+        cluster.Start(kNodeB, {"eval", kIncrBoth, "2", "{k}" + number, std::string(tag) + number}));
+  }
+  cluster.nodes.node(kNodeB).EndTurn(cluster.nodes.now_ms());
+  return answers;
+}
+
+TEST(Batch, IndependentTransactionsOfOneTurnShareADecision) {
+  CommandCluster cluster({.ends_turns = false});
+  const std::vector<std::string_view> tags(10, "{color}");
+  for (const auto& answer : StartIndependentInOneTurn(cluster, tags))
+    EXPECT_EQ(cluster.Await(answer), ":1\r\n");
+  EXPECT_EQ(cluster.Arrived<Verdict>(kNodeA).size(), 1u);
+}
+
+TEST(Batch, OneOfThemThatIsRefusedDoesNotTakeTheOthersAlong) {
+  CommandCluster cluster({.ends_turns = false});
+  cluster.nodes.node(kNodeC).shared().disk().set_full(true);
+  const std::vector<std::string_view> tags = {"{city}", "{color}", "{city}"};
+  const Answers answers = StartIndependentInOneTurn(cluster, tags);
+  EXPECT_EQ(cluster.Await(answers[0]), ":1\r\n");
+  EXPECT_TRUE(cluster.Await(answers[1]).ends_with("nothing was done\r\n")) << *answers[1];
+  EXPECT_EQ(cluster.Await(answers[2]), ":1\r\n");
+}
+
+// Its parts come a few at a time, so a command on all of the keys gets between them. Time stands
+// still: nobody is helped by a timeout.
+TEST(Batch, ALargeTransactionAndACommandThatWaitsForItsFirstPartsDoNotWaitForEachOther) {
+  std::vector<std::string> keys;
+  for (int i = 0; i < 1500; ++i) keys.push_back("{k}" + std::to_string(i));
+  CommandCluster::Words near = {"eval", "return redis.call('incr', KEYS[1])", "1500"};
+  near.insert(near.end(), keys.begin(), keys.end());
+  CommandCluster::Words far = near;
+  far[2] = "1501";
+  far.push_back("color");
+  CommandCluster cluster;
+  Answers answers = {cluster.Start(kNodeB, far)};
+  for (int round = 0; round < 30; ++round) {
+    cluster.DeliverOnce();
+    answers.push_back(cluster.Start(kNodeC, near));
+  }
+  cluster.nodes.RunUntilQuiet();
+  for (const auto& answer : answers) EXPECT_TRUE(answer->starts_with(':')) << *answer;
 }
 
 TEST(Batch, TransactionsOfAllCoordinatorsQueueForContendedKeys) {

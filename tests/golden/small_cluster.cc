@@ -43,7 +43,7 @@ SmallCluster::SmallCluster(const Options& options, Observer observer)
   const Settings settings = SettingsOfAServer(options);
   for (size_t i = 0; i < kNodes; ++i) {
     nodes_[i] = std::make_unique<TestNode>(i, InfoAt(static_cast<uint16_t>(7001 + i)), settings,
-                                           SeedOf(i), OutsideOf(i, options.commands));
+                                           SeedOf(i), OutsideOf(i, options));
     nodes_[i]->Start(now_ms_);
     ids_[i] = nodes_[i]->id();
   }
@@ -63,9 +63,10 @@ void SmallCluster::InstallTopology() {
   for (auto& node : nodes_) node->Install(topology);
 }
 
-TestNode::Outside SmallCluster::OutsideOf(size_t index, const CommandTable* commands) {
+TestNode::Outside SmallCluster::OutsideOf(size_t index, const Options& options) {
   TestNode::Outside outside;
-  outside.commands = commands;
+  outside.commands = options.commands;
+  if (!options.ends_turns) outside.turn = [] {};
   outside.request = [this, index](size_t to, Message message) {
     Send({index, to, index, links_[index][to].number, std::move(message)});
   };

@@ -44,6 +44,7 @@ class SmallCluster {
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
     uint8_t peer_version = kMessageVersion;
+    bool ends_turns = true;  // after each input; else the test does
   };
   SmallCluster(const Options& options, Observer observer);
   SmallCluster(const SmallCluster&) = delete;
@@ -87,7 +88,7 @@ class SmallCluster {
   };
   using Pairs = std::array<std::array<bool, kNodes>, kNodes>;
 
-  TestNode::Outside OutsideOf(size_t index, const CommandTable* commands);
+  TestNode::Outside OutsideOf(size_t index, const Options& options);
   void InstallTopology();
   void Send(Flying message);
   void Arrive(Flying message);

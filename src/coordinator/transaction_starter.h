@@ -1,0 +1,43 @@
+// Starts the transactions that have got their keys (coordinator/group_queue.h). Small ones that
+// have nothing to do with each other wait for the end of the turn and start as one OptimisticRun:
+// they share its decision, which is a replicated write, and the verdict to all nodes.
+//
+// Who shares a run waits for its slowest part. So these start by themselves: what only reads, what
+// has a key that others compete for, and everything while a member does not respond.
+//
+// Owned by its loop's Coordinator.
+#ifndef KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
+#define KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
+
+#include <vector>
+
+#include "coordinator/contended_keys.h"
+#include "coordinator/coordinator_parts.h"
+#include "coordinator/group_job.h"
+#include "request/turn.h"
+
+namespace kindred {
+
+class TransactionStarter {
+ public:
+  // `parts` outlives it.
+  explicit TransactionStarter(const CoordinatorParts& parts) : parts_(parts) {}
+
+  // Jobs that have to run together. Ends each of them, maybe at once.
+  void Start(std::vector<GroupJob> jobs, const Turn& turn);
+
+  bool WantsEndTurn() const { return !waiting_.empty(); }
+  void EndTurn(const Turn& turn);
+
+ private:
+  bool MayShare(const GroupJob& job, const Turn& turn) const;
+  void Run(std::vector<GroupJob> jobs, const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  ContendedKeys contended_;
+  std::vector<GroupJob> waiting_;  // for the end of the turn; no two have the same key
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
