@@ -69,7 +69,8 @@ function(kindred_fixture name needs)
   endforeach()
 endfunction()
 
-kindred_fixture(fake_keyspace families strings bitmaps keys families script)
+kindred_fixture(fake_keyspace families strings bitmaps keys families script collection hashes sets
+  lists sorted_sets geo streams hyperloglog sort rdb)
 kindred_fixture(node_fixture node
   request state loop primary routing coordinator maintenance cluster node)
 kindred_fixture(session_world server config clients session server)

@@ -14,7 +14,19 @@
 namespace kindred {
 
 // The numbers are part of the stored format.
-enum class Kind : uint8_t { kTombstone = 0, kString = 1 };
+enum class Kind : uint8_t {
+  kTombstone = 0,
+  kString = 1,
+  kHash = 2,
+  kList = 3,
+  kSet = 4,
+  kSortedSet = 5,
+  kStream = 6,
+  kPage = 15,  // a part of a large collection (value/pages.h)
+};
+inline constexpr bool IsCollection(Kind kind) {
+  return kind >= Kind::kHash && kind <= Kind::kStream;
+}
 // Four bits of a stored version. Kinds that are not named here are types of others (value/type.h).
 inline constexpr bool IsKind(uint8_t number) { return number < 16; }
 

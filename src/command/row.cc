@@ -29,7 +29,16 @@ KeyRange RangeOf(const KeyPositions& positions, Args args) {
 
 }  // namespace
 
-KeyRange KeysOf(const CommandRow& row, Args args) { return RangeOf(row.keys, args); }
+KeyRange NamedKeysOf(const CommandRow& row, Args args) {
+  if (row.find_keys == nullptr) return RangeOf(row.keys, args);
+  return row.ArityFits(args.size()) ? row.find_keys(args) : KeyRange();
+}
+
+KeyRange KeysOf(const CommandRow& row, Args args) {
+  const KeyRange keys = NamedKeysOf(row, args);
+  const bool needs_one = keys.count == 0 && row.run != nullptr && args.size() > 1;
+  return needs_one ? KeyRange{1, 1} : keys;
+}
 
 KeyRange ChannelsOf(const CommandRow& row, Args args) { return RangeOf(row.channels, args); }
 

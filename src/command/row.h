@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <functional>
 
 #include "causal/record.h"
 #include "resp/reply_writer.h"
@@ -22,7 +23,15 @@ namespace kindred {
 
 using Args = std::span<const std::string_view>;  // args[0] is the command's name as it was typed
 
+struct CommandRow;
 struct ScriptContext;  // script/script_context.h
+
+// A key with what it holds. The name is good until the run ends.
+struct KeyDraft {
+  std::string_view name;
+  uint8_t db = 0;
+  Draft* draft = nullptr;
+};
 
 // What a handler may know besides the value and the arguments, and where it says what it read.
 struct Call {
@@ -41,6 +50,12 @@ struct Call {
   // How long the key has not been used, and how often it is: less than 0 where nobody counts that.
   int64_t idle_s = 0;
   int frequency = -1;
+  const CommandRow* row = nullptr;  // for its `run`,
+  PageSource* pages = nullptr;  // which needs this, too
+  bool has_collections = true;  // every member of the cluster knows them
+  bool may_block = false;       // the command comes by itself, not from MULTI or a script
+  // Any key of `db`, where a script calls the command (SORT ... BY); else null.
+  const std::function<KeyDraft(std::string_view key)>* other_key = nullptr;
 
   DatabaseMap databases() const;
 };
@@ -64,6 +79,11 @@ using ManyHandler = void (*)(std::span<const ValueView* const> values, Args args
 // lacks it says in `call.script`: then nothing of the run counts.
 using ScriptHandler = void (*)(std::span<Draft* const> keys, Args args, const Call& call,
                                ReplyWriter& reply);
+
+// Of a kRead, kWrite or kManyKeys row, in place of its kind's handler: it changes the drafts itself,
+// and tells its own events (collection/command_keys.h). If `call.pages` misses a page, it changes
+// nothing and its reply is a guess.
+using DraftHandler = ScriptHandler;
 
 enum class RowKind : uint8_t {
   kRead,        // ReadHandler, one key or several that are joined
@@ -106,6 +126,7 @@ enum CommandFlag : uint32_t {
   kFlagNoMandatoryKeys = 1u << 17,
   kFlagMayReplicate = 1u << 18,  // scripts and PUBLISH: others may see it; COMMAND does not tell
   kFlagNoTouch = 1u << 19,       // to ask for its keys is no use of them; likewise
+  kFlagNew = 1u << 20,           // members before peer protocol 26 do not know it; likewise
 };
 
 // Redis's ACL categories. A row names those that its flags do not imply (AclCategoriesOf).
@@ -124,6 +145,13 @@ enum AclCategory : uint32_t {
   kAclPubsub = 1u << 11,
   kAclBlocking = 1u << 12,
   kAclScripting = 1u << 13,
+  kAclSet = 1u << 14,
+  kAclSortedSet = 1u << 15,
+  kAclList = 1u << 16,
+  kAclHash = 1u << 17,
+  kAclHyperLogLog = 1u << 18,
+  kAclGeo = 1u << 19,
+  kAclStream = 1u << 20,
 };
 
 // What a command does to its keys, for the key specifications of COMMAND INFO: one of the first
@@ -160,6 +188,14 @@ inline constexpr KeyPositions kAllKeys = {1, -1, 1};
 inline constexpr KeyPositions kKeyValuePairs = {1, -1, 2};
 inline constexpr KeyPositions kCountedKeys = {3, -1, 1, 2};  // EVAL script numkeys key ...
 
+// The positions of the keys in `args`, in order; empty where the command has none.
+struct KeyRange {
+  size_t first = 0, count = 0, step = 1;
+  // Not 0: the first of the `count` keys stands here, apart from the others, which begin at `first`.
+  size_t lead = 0;
+  size_t At(size_t i) const { return lead == 0 ? first + i * step : i == 0 ? lead : first + (i - 1) * step; }
+};
+
 struct CommandRow {
   std::string_view name;  // lower case; a subcommand is "client|id"
   int arity = 0;          // with the name; negative: at least that many
@@ -177,6 +213,10 @@ struct CommandRow {
   WriteHandler write = nullptr;
   ManyHandler many = nullptr;
   ScriptHandler script = nullptr;
+  DraftHandler run = nullptr;
+  // Where the keys stand, if `keys` cannot say that (XREAD, ZUNIONSTORE); `keys` then has those with
+  // a fixed place. REQUIRES: the arity fits.
+  KeyRange (*find_keys)(Args args) = nullptr;
   // Whether the command with these arguments means "whatever was there" (a plain SET), so that it
   // may be written unguarded. Null: never, the command reads, modifies and writes.
   bool (*blind)(Args args) = nullptr;
@@ -210,12 +250,10 @@ struct CommandRow {
   bool IsSubcommand() const { return name.find('|') != std::string_view::npos; }
 };
 
-// The positions of the keys in `args`, in order; empty where the command has none.
-struct KeyRange {
-  size_t first = 0, count = 0, step = 1;
-  size_t At(size_t i) const { return first + i * step; }
-};
+// If a row with `run` has malformed arguments that name no key, the first argument stands for one:
+// the command is routed like any other, and its handler refuses it.
 KeyRange KeysOf(const CommandRow& row, Args args);
+KeyRange NamedKeysOf(const CommandRow& row, Args args);  // without that
 KeyRange ChannelsOf(const CommandRow& row, Args args);  // likewise
 
 // The stored number of the i-th key's database, where that of the session's is `db`. REQUIRES:

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "command/key_events.h"
 #include "command/parts.h"
+#include "resp/errors.h"
 
 namespace kindred {
 namespace {
@@ -56,12 +57,20 @@ void RunMany(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
   }
 }
 
+void RunOnDrafts(const CommandRow& row, Args args, KeyDrafts keys, Call call, ReplyWriter& reply) {
+  CHECK(call.pages != nullptr);
+  call.row = &row;
+  row.run(keys, args, call, reply);
+}
+
 }  // namespace
 
 void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
                 ReplyWriter& reply) {
+  if ((row.flags & kFlagNew) != 0 && !call.has_collections) return reply.Error(kNoCollectionsYet);
   if (row.check != nullptr && !row.check(args, reply)) return;
   if (row.kind == RowKind::kScript) return row.script(keys, args, call, reply);
+  if (row.run != nullptr) return RunOnDrafts(row, args, keys, call, reply);
   if (row.kind == RowKind::kManyKeys) return RunMany(row, args, keys, call, reply);
   if (row.join != Join::kOneKey) return RunJoined(row, args, keys, call, reply);
   RunOnKey(row, args, *keys.front(), call, false, reply);
@@ -77,6 +86,7 @@ void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Cal
 
 void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
               ReplyWriter& reply) {
+  if (Draft* const only = &draft; row.run != nullptr) return RunOnDrafts(row, args, {&only, 1}, call, reply);
   switch (row.kind) {
     case RowKind::kRead:
       return ReadKey(row, draft.value(), args, call, reply);

@@ -8,7 +8,6 @@
 #include "command/handler_tools.h"
 
 namespace kindred {
-namespace {
 
 // Redis asks strtoul, which takes a sign and an empty text, too.
 bool ParseCursor(std::string_view text, uint64_t* cursor) {
@@ -19,8 +18,6 @@ bool ParseCursor(std::string_view text, uint64_t* cursor) {
   *cursor = std::strtoull(terminated.c_str(), &end, 10);
   return errno != ERANGE && end == terminated.c_str() + terminated.size();
 }
-
-}  // namespace
 
 bool ParseScan(Args args, ScanOptions* out, ReplyWriter& reply) {
   if (!ParseCursor(args[1], &out->cursor)) {

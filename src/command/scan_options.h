@@ -19,6 +19,8 @@ struct ScanOptions {
   std::string_view type;  // as it was typed; empty: any
 };
 
+bool ParseCursor(std::string_view text, uint64_t* cursor);
+
 // `args` is the whole command. False, and one error is written, if it cannot be run.
 bool ParseScan(Args args, ScanOptions* out, ReplyWriter& reply);
 

@@ -38,6 +38,18 @@ inline constexpr std::string_view kInvalidCursor = "ERR invalid cursor";
 inline constexpr std::string_view kNotInt32 =
     "ERR value is out of range, value must between -2147483648 and 2147483647";
 
+// Collections.
+inline constexpr std::string_view kNoCollectionsYet =
+    "ERR this command needs a newer version of Kindred on every node of the cluster; nothing was "
+    "done";
+inline constexpr std::string_view kCollectionDamaged =
+    "ERR a part of this collection is damaged on all replicas that answered; nothing was done";
+inline constexpr std::string_view kTooManyPages =
+    "ERR the command would read more than 250000 pages of a collection, or change more than 50000; "
+    "nothing was done";
+inline constexpr std::string_view kOwnerTooLong =
+    "ERR the name of a large collection must not be longer than 16384 bytes; nothing was done";
+
 // Bits.
 inline constexpr std::string_view kBitOffset = "ERR bit offset is not an integer or out of range";
 inline constexpr std::string_view kBitValue = "ERR bit is not an integer or out of range";

@@ -19,11 +19,12 @@
 
 #include "script/script_queries.h"
 #include "value/change.h"
+#include "command/row.h"
 
 namespace kindred {
 
 class Scripts;
-struct CommandRow;
+
 
 // What one call may touch or list. A call that needs more is refused.
 inline constexpr size_t kScriptKeysMax = 2'000'000;
@@ -73,12 +74,7 @@ struct ScriptTally {
   std::map<std::string, uint64_t> errors;
 };
 
-// The name is good until the run ends.
-struct KeyDraft {
-  std::string_view name;
-  uint8_t db = 0;
-  Draft* draft = nullptr;
-};
+
 
 struct ScriptContext {
   using Guesser = std::function<const Record*(std::string_view key, uint8_t db)>;

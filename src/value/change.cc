@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "value/type.h"
+#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -109,7 +110,25 @@ void Draft::Take(Change next, bool buries) {
   if (next.what == Change::What::kNone) return;
   if (next.what == Change::What::kDelete && !exists_ && !buries) return;
   exists_ = next.what != Change::What::kDelete;
+  const bool leaves_pages = !pages_.pages.empty() && next.what != Change::What::kPart &&
+                            CollectionHead::Of(next.kind, next.bytes).tree != pages_.tree;
+  if (leaves_pages) {
+    pages_ = {};
+    page_bytes_ = 0;
+  }
   change_.Add(std::move(next));
+}
+
+void Draft::TakePages(PageChanges next) {
+  if (next.pages.empty()) return;
+  CHECK(pages_.pages.empty() || pages_.tree == next.tree);
+  pages_.tree = next.tree;
+  for (auto& [number, bytes] : next.pages) {
+    std::shared_ptr<const std::string>& page = pages_.pages[number];
+    page_bytes_ -= page == nullptr ? 0 : page->size();
+    page_bytes_ += bytes == nullptr ? 0 : bytes->size();
+    page = std::move(bytes);
+  }
 }
 
 }  // namespace kindred

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "causal/record.h"
 #include "value/value.h"
+#include "value/pages.h"
 
 namespace kindred {
 
@@ -73,8 +74,14 @@ class Draft {
   void Take(Change next, bool buries = false);
   bool changed() const { return change_.what != Change::What::kNone; }
   // Of all that was taken.
-  size_t change_bytes() const { return std::string_view(change_.bytes).size(); }
+  size_t change_bytes() const { return std::string_view(change_.bytes).size() + page_bytes_; }
   Change TakeChange() { return std::move(change_); }
+
+  // Of the collection that it holds now; they go when another value is taken. Who takes the change
+  // has to write these with it.
+  const PageChanges& pages() const { return pages_; }
+  // Behind the change that they belong to.
+  void TakePages(PageChanges next);
 
  private:
   const Record* record_;
@@ -85,6 +92,8 @@ class Draft {
   std::string changed_;
   size_t operated_ = 0;
   ValueView view_;
+  PageChanges pages_;
+  size_t page_bytes_ = 0;
 };
 
 }  // namespace kindred

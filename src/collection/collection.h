@@ -1,0 +1,67 @@
+// A hash, list, set, sorted set or stream while a command works on it: a few trees, and a few bytes of
+// its type's own. A small one is one value. A large one has the roots of its trees in that value.
+//
+//   value := head header:bytes (front:bytes body:bytes back:bytes)*     one for each tree in use
+//
+// causal/collection_head.h has the head, and tree/node.h the nodes. The first tree of a list or a
+// stream is a queue. A collection whose first tree is empty is deleted, unless it is a stream.
+//
+// A value on the stack of one thread.
+#ifndef KINDRED_COLLECTION_COLLECTION_H_
+#define KINDRED_COLLECTION_COLLECTION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "tree/page_set.h"
+#include "tree/tree.h"
+#include "value/change.h"
+
+namespace kindred {
+
+class Collection {
+ public:
+  static constexpr size_t kTreesMax = 8;
+
+  // `value` null: a new one. All of them outlive it.
+  Collection(Kind kind, const ValueView* value, PageSource& source, std::string_view owner,
+             uint8_t db, const PageChanges& earlier);
+  Collection(const Collection&) = delete;
+
+  Kind kind() const { return kind_; }
+  Tree& tree(size_t index = 0);
+  // Counters and flags of its type; empty at first. It is rewritten with the root: keep it short.
+  std::string& header() { return header_; }
+  // When the first of its elements expires. The key's primary is then sent `_trim key`.
+  void set_due_ms(uint64_t due_ms) { pages_.head().due_ms = due_ms; }
+  const CollectionHead& head() const { return pages_.head(); }
+
+  // Becomes the same as `other`, with pages of its own. REQUIRES: it is new, and of that kind
+  void CopyFrom(Collection& other);
+
+  bool IsEmpty() { return kind_ != Kind::kStream && tree().empty(); }
+  // What the command has made of it; None if that is what it was. Then it is not used any more.
+  Change Finish(uint64_t expires_ms, PageChanges* pages);
+
+ private:
+  // The head, the header, and three for each tree.
+  using Sections = absl::InlinedVector<std::string_view, 8>;
+
+  static Sections Split(const ValueView* value);
+  static CollectionHead HeadOf(const Sections& sections);
+  size_t stored_trees() const;
+
+  const Kind kind_;
+  const Sections before_;  // empty if it is new
+  PageSet pages_;
+  std::string header_;
+  std::array<std::unique_ptr<Tree>, kTreesMax> trees_;  // those that were asked for
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COLLECTION_COLLECTION_H_

@@ -1,0 +1,7 @@
+#include "geo/geo_families.h"
+
+namespace kindred {
+
+std::vector<std::span<const CommandRow>> GeoFamilies() { return {}; }
+
+}  // namespace kindred

@@ -1,0 +1,7 @@
+#include "hyperloglog/hyperloglog_families.h"
+
+namespace kindred {
+
+std::vector<std::span<const CommandRow>> HyperLogLogFamilies() { return {}; }
+
+}  // namespace kindred

@@ -1,0 +1,7 @@
+#include "lists/list_families.h"
+
+namespace kindred {
+
+std::vector<std::span<const CommandRow>> ListFamilies() { return {}; }
+
+}  // namespace kindred

@@ -1,0 +1,7 @@
+#include "sort/sort_families.h"
+
+namespace kindred {
+
+std::vector<std::span<const CommandRow>> SortFamilies() { return {}; }
+
+}  // namespace kindred

@@ -1,0 +1,7 @@
+#include "sorted_sets/sorted_set_families.h"
+
+namespace kindred {
+
+std::vector<std::span<const CommandRow>> SortedSetFamilies() { return {}; }
+
+}  // namespace kindred

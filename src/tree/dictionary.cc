@@ -1,0 +1,93 @@
+#include "tree/dictionary.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/hash.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kHashBytes = 6;
+constexpr unsigned kDroppedBits = 64 - 8 * kHashBytes;
+
+uint64_t ShortHashOf(std::string_view name) { return Hash64(name) >> kDroppedBits; }
+
+std::string KeyOfHash(uint64_t hash) {
+  std::string key;
+  ByteWriter(&key).U64(hash << kDroppedBits);
+  key.resize(kHashBytes);
+  return key;
+}
+
+uint64_t HashOfKey(std::string_view key) {
+  uint64_t hash = 0;
+  for (char byte : key) hash = hash << 8 | static_cast<uint8_t>(byte);
+  return hash;
+}
+
+std::string EncodeItem(std::string_view name, std::string_view value) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.Bytes(name);
+  out.Raw(value);
+  return bytes;
+}
+
+Dictionary::Item ItemOf(const Tree::Entry& entry) {
+  ByteReader in(entry.value);
+  const std::string_view name = in.Bytes();
+  if (!in.ok()) FailAsDamaged();
+  return {name, in.Raw(in.remaining())};
+}
+
+}  // namespace
+
+Dictionary::Place Dictionary::Find(std::string_view name) {
+  const std::string key = KeyOfHash(ShortHashOf(name));
+  uint64_t rank = tree_.LowerBound(key);
+  for (; rank < tree_.size() && tree_.KeyAt(rank) == key; ++rank) {
+    if (const Item item = At(rank); item.name == name) return {rank, item.value};
+  }
+  return {rank, std::nullopt};
+}
+
+Dictionary::Item Dictionary::At(uint64_t rank) { return ItemOf(tree_.At(rank)); }
+
+void Dictionary::ForEach(absl::FunctionRef<void(const Item&)> visit) {
+  tree_.Scan(0, tree_.size(), Tree::Order::kAscending,
+             [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
+}
+
+// Names with the same hash are told in one call, since no cursor lies between them.
+uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
+                          absl::FunctionRef<void(const Item&)> visit) {
+  if (cursor >> (64 - kDroppedBits) != 0) return 0;
+  const uint64_t from = tree_.LowerBound(KeyOfHash(cursor));
+  if (from == tree_.size()) return 0;
+  const uint64_t last = from + std::clamp<uint64_t>(count, 1, tree_.size() - from) - 1;
+  const std::string_view last_key = tree_.KeyAt(last);
+  const uint64_t to = tree_.UpperBound(last_key);
+  tree_.Scan(from, to, Tree::Order::kAscending,
+             [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
+  return to == tree_.size() ? 0 : HashOfKey(last_key) + 1;
+}
+
+void Dictionary::Put(const Place& place, std::string_view name, std::string_view value) {
+  if (place.value.has_value()) return tree_.Replace(place.rank, EncodeItem(name, value));
+  tree_.Insert(place.rank, KeyOfHash(ShortHashOf(name)), EncodeItem(name, value));
+}
+
+void Dictionary::Fill(std::span<const Item> items) {
+  std::vector<std::pair<uint64_t, size_t>> order;
+  order.reserve(items.size());
+  for (const Item& item : items) order.emplace_back(ShortHashOf(item.name), order.size());
+  std::ranges::sort(order);
+  for (const auto& [hash, i] : order)
+    tree_.Append(KeyOfHash(hash), EncodeItem(items[i].name, items[i].value));
+}
+
+}  // namespace kindred

@@ -1,0 +1,31 @@
+// The one way in which a tree changes: a range of its entries is replaced by others. The pages on the
+// way are rewritten. One that has become too small is joined with a neighbour, and what has become too
+// large is cut into even pieces.
+//
+// Functions of one thread. They throw as a Tree does.
+#ifndef KINDRED_TREE_NODE_EDIT_H_
+#define KINDRED_TREE_NODE_EDIT_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "tree/page_set.h"
+
+namespace kindred {
+
+struct NodeEdit {
+  uint64_t from = 0, to = 0;  // ranks
+  std::string_view entries;   // encoded; no view into the tree
+  bool frees_values = true;   // false: the replaced entries move elsewhere, with their pages
+};
+
+// The new root of a tree. A root may be twice as large as a page.
+std::string EditRoot(PageSet& pages, std::string_view root, const NodeEdit& edit);
+
+// A leaf after the edit, however large.
+std::string EditLeaf(PageSet& pages, std::string_view leaf, const NodeEdit& edit);
+
+}  // namespace kindred
+
+#endif  // KINDRED_TREE_NODE_EDIT_H_

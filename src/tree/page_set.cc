@@ -1,0 +1,69 @@
+#include "tree/page_set.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/hash.h"
+#include "resp/errors.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+
+std::string_view PageSet::Read(const PageLink& link) {
+  const std::optional<std::string_view> bytes = TryRead(link);
+  if (!bytes.has_value()) throw PageMissing();
+  return *bytes;
+}
+
+std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
+  for (const PageChanges* changes : {&std::as_const(changes_), &earlier_}) {
+    if (changes == &earlier_ && earlier_.tree != head_.tree) break;
+    const auto found = changes->pages.find(link.number);
+    if (found == changes->pages.end()) continue;
+    if (found->second == nullptr) FailAsDamaged();
+    return *found->second;
+  }
+  const auto [page, is_new] = read_.try_emplace(link.number);
+  if (is_new) {
+    if (read_.size() > kReadMax) Fail(kTooManyPages);
+    const PageSource::Found found =
+        source_.Read({head_.tree, link.number, owner_}, db_, link.hash, &page->second);
+    if (found == PageSource::Found::kDamaged) FailAsDamaged();
+    if (found == PageSource::Found::kMissed) page->second = {};
+  }
+  if (page->second.empty()) return std::nullopt;
+  return page->second;
+}
+
+PageLink PageSet::Write(uint64_t number, std::string bytes) {
+  if (owner_.size() > kOwnerBytesMax) Fail(kOwnerTooLong);
+  if (head_.tree.time == 0) head_.tree = source_.NameTree();
+  const PageLink link{number != 0 ? number : head_.next_page++, 0, Hash64(bytes)};
+  ++head_.pages;
+  head_.page_bytes += bytes.size();
+  changes_.pages[link.number] = std::make_shared<const std::string>(std::move(bytes));
+  CountChange();
+  return link;
+}
+
+void PageSet::Free(uint64_t number, size_t bytes) {
+  --head_.pages;
+  head_.page_bytes -= bytes;
+  if (number >= first_new_page_) {
+    changes_.pages.erase(number);
+  } else {
+    changes_.pages[number] = nullptr;
+    CountChange();
+  }
+}
+
+void PageSet::CountChange() const {
+  if (changes_.pages.size() > kChangedMax) Fail(kTooManyPages);
+}
+
+PageChanges PageSet::TakeChanges() {
+  changes_.tree = head_.tree;
+  return std::exchange(changes_, {});
+}
+
+}  // namespace kindred

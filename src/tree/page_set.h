@@ -1,0 +1,65 @@
+// The pages of one collection as one command sees them: what it has written, then what earlier
+// commands of its batch have, then what its source has. Its trees share them.
+//
+// A value on the stack of one thread.
+#ifndef KINDRED_TREE_PAGE_SET_H_
+#define KINDRED_TREE_PAGE_SET_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/container/node_hash_map.h"
+#include "causal/collection_head.h"
+#include "tree/node.h"
+#include "value/pages.h"
+
+namespace kindred {
+
+class PageSet {
+ public:
+  // What one command may read, and change, of one collection.
+  static constexpr size_t kReadMax = 250'000;
+  static constexpr size_t kChangedMax = 50'000;
+  // Every page has the name in its own.
+  static constexpr size_t kOwnerBytesMax = 16'384;
+
+  // `source`, `owner` and `earlier` outlive it.
+  PageSet(PageSource& source, std::string_view owner, uint8_t db, const CollectionHead& head,
+          const PageChanges& earlier)
+      : source_(source), owner_(owner), db_(db), head_(head), earlier_(earlier) {}
+
+  size_t page_bytes() const { return source_.page_bytes(); }
+  CollectionHead& head() { return head_; }
+  const CollectionHead& head() const { return head_; }
+
+  // Good until that page is freed. Throws PageMissing.
+  std::string_view Read(const PageLink& link);
+  // The same, but nothing if it is missing.
+  std::optional<std::string_view> TryRead(const PageLink& link);
+
+  // A page is changed by freeing it and writing it again with its number. Number 0: a new one.
+  // The link's `size` is left to the caller.
+  PageLink Write(uint64_t number, std::string bytes);
+  void Free(uint64_t number, size_t bytes);
+
+  PageChanges TakeChanges();
+
+ private:
+  void CountChange() const;
+
+  PageSource& source_;
+  const std::string_view owner_;
+  const uint8_t db_;
+  CollectionHead head_;
+  const PageChanges& earlier_;
+  const uint64_t first_new_page_ = head_.next_page;
+  PageChanges changes_;
+  absl::node_hash_map<uint64_t, SharedBytes> read_;  // empty: it is missing
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_TREE_PAGE_SET_H_

@@ -1,0 +1,64 @@
+// The pages of large collections (tree/tree.h). A page is an ordinary guarded record in the slot of
+// the key that owns it. Its parent holds the hash of its bytes, so a page with the right hash is right
+// wherever it came from, and reading one takes no lock, lease or quorum. Every change of a page
+// changes the owner's value too, and both are written as one group.
+//
+//   name := tree_actor:u64 tree_time:u64 number:u64 owner        in the owner's database, flagged
+#ifndef KINDRED_VALUE_PAGES_H_
+#define KINDRED_VALUE_PAGES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/random.h"
+#include "base/shared_bytes.h"
+#include "causal/dot.h"
+
+namespace kindred {
+
+struct PageName {
+  Dot tree;
+  uint64_t number = 0;
+  std::string_view owner;
+
+  std::string Encode() const;
+  // `owner` is a view into `name`.
+  static std::optional<PageName> Decode(std::string_view name);
+};
+
+// What commands have done to the pages of one tree, by number. Null: it is deleted.
+struct PageChanges {
+  Dot tree;
+  std::map<uint64_t, std::shared_ptr<const std::string>> pages;
+};
+
+// What a command on collections needs of the node that runs it. Of one thread.
+class PageSource {
+ public:
+  enum class Found : uint8_t {
+    kYes,
+    kMissed,   // the source has noted that: the run is void, and is repeated with the page
+    kDamaged,  // no replica has it
+  };
+
+  virtual ~PageSource() = default;
+
+  // `db` is the owner's.
+  virtual Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) = 0;
+  // How often it has answered kMissed.
+  virtual size_t missed() const = 0;
+  virtual Dot NameTree() = 0;
+  // The size at which a page is split.
+  virtual size_t page_bytes() const = 0;
+  // The same numbers in every run of a command, so that a repeated run wants the same pages.
+  virtual Random& random() = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_VALUE_PAGES_H_
