@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -82,8 +83,17 @@ Record DropUpTo(Record record, uint64_t watermark) {
   while (!record.versions.empty() && record.versions.back().dot.time <= watermark) {
     record.versions.pop_back();
   }
+  for (Version& version : record.versions) {
+    if (HasFlushedTree(version, watermark)) version.Bury();
+  }
   record.context.DropUpTo(watermark);
   return record;
+}
+
+bool HasFlushedTree(const Version& version, uint64_t watermark) {
+  if (!IsCollection(version.kind)) return false;
+  const uint64_t born = CollectionHead::Of(version).tree.time;
+  return born != 0 && born <= watermark;
 }
 
 Record Settled(const Record& record) {

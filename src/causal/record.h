@@ -72,7 +72,10 @@ bool KnowsNoMoreThan(const Record& record, const Context& context);
 // A flush: versions with a time at or below the watermark are dead, and the context entries down
 // there are no longer needed. It distributes over Merge; a record that comes from a node which has
 // not heard of the flush has to pass through it after the merge.
+// A later version is buried if it HasFlushedTree.
 Record DropUpTo(Record record, uint64_t watermark);
+// It is a collection whose first pages may be older than the flush, and gone.
+bool HasFlushedTree(const Version& version, uint64_t watermark);
 
 // What is left of a record that all replicas hold: the versions, if one of them lives, and no more
 // of the context than they need. Who has let go of the rest must not meet it again

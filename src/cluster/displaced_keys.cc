@@ -73,7 +73,7 @@ std::optional<std::string> DisplacedKeys::FoundBy(uint64_t epoch) const {
 bool DisplacedKeys::IsDisplaced(std::string_view record_key, const Turn& turn) const {
   const auto parts = SplitRecordKey(record_key);
   return parts.has_value() && parts->db != kOwnDatabase &&
-         turn.view->topology().Displaces(parts->key) &&
+         turn.view->topology().Displaces(OwnerOf(parts->key, parts->db)) &&
          turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key)).Has(kSelf);
 }
 

@@ -22,6 +22,7 @@
 #include "fmt/format.h"
 #include "store/keys.h"
 #include "topology/planner.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {
@@ -32,10 +33,11 @@ constexpr size_t kShownBytesMax = 200;
 std::string IsInTheWay(std::string_view record_key, const Topology& topology) {
   const auto parts = SplitRecordKey(record_key);
   if (!parts.has_value()) return "a member has a key that would get another slot";
+  const std::string_view key = OwnerOf(parts->key, parts->db);
   return fmt::format(
       "key {}{} of database {} would get another slot, and what is stored does not move",
-      Quoted(parts->key.substr(0, kShownBytesMax)), parts->key.size() > kShownBytesMax ? "..." : "",
-      topology.databases().Named(parts->db));
+      Quoted(key.substr(0, kShownBytesMax)), key.size() > kShownBytesMax ? "..." : "",
+      topology.databases().Named(DbOf(record_key)));
 }
 
 }  // namespace

@@ -5,13 +5,9 @@
 namespace kindred {
 namespace {
 
-// Of commands that move a key the events say where it was and where it is: rename_from, rename_to.
-bool Moves(const CommandRow& row) { return row.event.ends_with('_'); }
-
 std::string NameOf(const CommandRow& row, const Change& change) {
-  const std::string event(row.event.empty() ? row.name : row.event);
-  if (change.what == Change::What::kDelete) return Moves(row) ? event + "from" : "del";
-  return Moves(row) ? event + "to" : event;
+  if (change.what == Change::What::kDelete) return "del";
+  return std::string(row.event.empty() ? row.name : row.event);
 }
 
 char LetterOf(const CommandRow& row, const Change& change) {

@@ -228,8 +228,7 @@ struct CommandRow {
   uint8_t (*db_of_key)(Args args, size_t i, uint8_t db) = nullptr;
   // What these arguments make of key_use, which then has kKeyVariable (SET ... GET also reads).
   uint32_t (*key_use_of)(Args args) = nullptr;
-  // What keyspace notifications call it when a key gets a value; empty: the command's name. With
-  // "_" at its end: the key moves (command/key_events.cc).
+  // What keyspace notifications call it when a key gets a value; empty: the command's name. 
   std::string_view event = {};
 
   // Documentation, for COMMAND INFO and COMMAND DOCS.

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <utility>
+#include <mutex>
 
 #include "script/script_call.h"
 #include "script/script_row.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -28,10 +30,11 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 Computation::Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs,
                          const GroupKeys& keys, const Turn& turn)
-    : parts_(parts), keys_(keys.all()), view_(parts.cluster.view()) {
+    : parts_(parts), keys_(keys.all()), view_(parts.cluster.view()), now_ms_(turn.now_ms) {
   for (const GroupJob& each : jobs) {
     JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());
     run.commands = each.job.commands;
+    run.needs = each.needs;
     run.script.scripts = &parts.scripts;
     run.script.queries = each.needs->queries.get();
     run.call = parts.calls.Make(0, &run.lookups, turn);
@@ -44,13 +47,13 @@ Computation::Computation(const CoordinatorParts& parts, std::span<const GroupJob
 void Computation::Run(const CachedRecords& entries) {
   SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < entries.size(); ++i) drafts.Add(keys_->keys[i], entries[i]->record);
-  RunOn(drafts);
+  RunOn(drafts, true);
 }
 
 void Computation::Run(const std::vector<Record>& records) {
   SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
-  RunOn(drafts);
+  RunOn(drafts, false);
 }
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
@@ -69,10 +72,20 @@ void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Th
 }
 
 // Those behind a job that wants more run all the same, so that all keys are missed at once.
-void Computation::RunOn(SharedDrafts& drafts) {
+void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
+  const auto find = [&](const std::string& record_key, uint32_t vnode) {
+    return FindPage(drafts, record_key, vnode, is_locked);
+  };
   for (const auto& run : runs_) {
-    if (!drafts.Run(*run->commands, run->call, {}, &run->reply)) is_void_ = true;
+    NodePages pages(parts_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
+    Call call = run->call;
+    call.pages = &pages;
+    if (!drafts.Run(*run->commands, call, {}, &run->reply) || pages.missed() > 0) is_void_ = true;
+    for (const std::string& key : pages.missed_keys())
+      run->script.wants.keys.push_back({key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)});
+    has_met_wrong_page_ = has_met_wrong_page_ || pages.has_met_wrong();
   }
+  if (!is_void_) TakePages(drafts);
   was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
   if (!was_killed_) {
     if (!is_void_) changes_ = drafts.TakeChanges();
@@ -85,6 +98,30 @@ void Computation::RunOn(SharedDrafts& drafts) {
   killed.script.wants = {};
   killed.script.messages.clear();
   killed.reply = ErrorReply(kScriptKilled, killed.commands->protocol);
+}
+
+NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string& record_key,
+                                        uint32_t vnode, bool is_locked) {
+  const std::string_view name = std::string_view(record_key).substr(kRecordKeyPrefixBytes);
+  if (const auto place = drafts.Find(name, FlaggedDbOf(record_key)))
+    return {&drafts[*place].record(), true};
+  if (!view_->IsReplica(vnode)) return {};
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::unique_lock lock(stripe.mutex(), std::defer_lock);
+  if (!is_locked) lock.lock();
+  const CachedRecord* entry = stripe.FindToRead(record_key);
+  if (entry == nullptr) return {};
+  own_page_ = entry->record;
+  return {&own_page_};
+}
+
+// A page that is written has to be among the keys. The first job wants those that are not.
+void Computation::TakePages(SharedDrafts& drafts) {
+  drafts.ForChangedPages([&](std::string_view key, uint8_t db, const std::string* bytes) {
+    if (const auto place = drafts.Find(key, db)) return TakePage(bytes, drafts[*place]);
+    runs_.front()->script.wants.keys.push_back({std::string(key), db});
+    is_void_ = true;
+  });
 }
 
 bool Computation::writes() const {

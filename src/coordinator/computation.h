@@ -41,6 +41,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // A script has wanted more than it was given; then nothing else of this counts.
   bool is_void() const { return is_void_; }
   const ScriptWants& wants(size_t job) const { return runs_[job]->script.wants; }
+  // A page that it was given is not the one that its collection names: they were read at different
+  // moments.
+  bool has_met_wrong_page() const { return has_met_wrong_page_; }
   // Nobody has seen anything of it, and nobody will.
   bool was_killed() const { return was_killed_; }
   // By key.
@@ -54,6 +57,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
  private:
   struct JobRun {
     std::shared_ptr<const Commands> commands;
+    std::shared_ptr<ScriptNeeds> needs;
     ScriptContext script;
     Lookups lookups;
     KeyEvents events;
@@ -61,7 +65,10 @@ class Computation : public std::enable_shared_from_this<Computation> {
     std::string reply;
   };
 
-  void RunOn(SharedDrafts& drafts);
+  // `is_locked`: the caller holds the locks of the keys' stripes.
+  void RunOn(SharedDrafts& drafts, bool is_locked);
+  NodePages::Lookup FindPage(SharedDrafts& drafts, const std::string& record_key, uint32_t vnode, bool is_locked);
+  void TakePages(SharedDrafts& drafts);
 
   const CoordinatorParts& parts_;
   const std::shared_ptr<const Commands> keys_;
@@ -70,6 +77,9 @@ class Computation : public std::enable_shared_from_this<Computation> {
   std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
   bool is_void_ = false;
   bool was_killed_ = false;
+  bool has_met_wrong_page_ = false;
+  const uint64_t now_ms_;
+  Record own_page_;  // what FindPage lends
   std::vector<Change> changes_;
 };
 

@@ -27,6 +27,10 @@ bool IsReadOfOneKey(const Commands& commands) {
   return kind == RowKind::kRead || kind == RowKind::kRecordRead;
 }
 
+bool IsTooNew(const CommandRow& row, const Turn& turn) {
+  return (row.flags & kFlagNew) != 0 && turn.view->peer_version() < kCollectionsVersion;
+}
+
 bool AddsData(const Commands& commands) {
   return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
     return (command.row->flags & kFlagDenyOom) != 0;
@@ -47,6 +51,10 @@ Coordinator::Coordinator(const CoordinatorParts& parts)
                }) {}
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
+  if (IsTooNew(*request.row, turn)) {
+    ReplyWriter(reply, request.protocol).Error(kNoCollectionsYet);
+    return {.done = true};
+  }
   const KeyRange keys = KeysOf(*request.row, request.args);
   const size_t before = reply->size();
   Submitted at_once{.done = true};
@@ -134,7 +142,9 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           ReplyToClient(id),
           request.caller,
           request.connection};
-  if (lock.has_value()) {
+  if (std::ranges::any_of(request.commands, [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
+    job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);
+  } else if (lock.has_value()) {
     scripts_.Add({std::move(job), nullptr}, {*lock}, turn);
   } else {
     std::make_shared<GroupRun>(parts_, transactions_, std::move(job))->Run(turn);

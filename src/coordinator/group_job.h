@@ -23,6 +23,7 @@ struct ScriptNeeds {
   size_t key_bytes = 0;
   bool is_slow = false;                    // they take longer than a loop may be held up
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
+  RunChoices choices;
 
   void AddKeys(std::span<const ScriptWants::Key> more) {
     for (const ScriptWants::Key& key : more) {

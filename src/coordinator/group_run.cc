@@ -33,7 +33,7 @@ GroupQueue::Locks LocksOf(const GroupJob& group) {
   GroupQueue::Locks locks;
   if (OptimisticRun::IsHeavy(group)) return locks;
   for (std::string_view key : group.job.commands->keys)
-    locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), DbOf(key)));
+    locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
   for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
   return locks;
 }
@@ -77,7 +77,9 @@ void RunOneByOne(const CoordinatorParts& parts, GroupQueue& transactions,
 }  // namespace
 
 GroupRun::GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job)
-    : parts_(parts), transactions_(transactions), job_(std::move(job)) {}
+    : parts_(parts), transactions_(transactions), job_(std::move(job)) {
+  needs_->choices.seed = parts.ids.Next() ^ parts.clock.actor();
+}
 
 void GroupRun::RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
                           std::vector<GroupJob> scripts, const Turn& turn) {
@@ -118,7 +120,9 @@ void GroupRun::Run(const Turn& turn) {
   Job attempt = Attempt();
   if (!needs_->keys.empty()) {
     attempt.commands = WithCalls(*job_.commands, turn.topology(), [this](size_t, ScriptCall& call) {
-      for (const ScriptWants::Key& key : needs_->keys) call.keys.push_back({key.name, key.db});
+      for (const ScriptWants::Key& key : needs_->keys) {
+ if (!IsPageDb(key.db)) call.keys.push_back({key.name, key.db});
+}
     });
   }
   parts_.router.Send(std::move(attempt), {}, turn);
@@ -160,7 +164,8 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   const std::string_view refusal =
       wants.source ? AddSource(wants.command, turn) : AddKeys(wants.keys);
   if (!refusal.empty()) return Refuse(refusal, turn);
-  const bool discovers = (wants.queries || !wants.keys.empty()) &&
+  const bool wants_keys = std::ranges::any_of(wants.keys, [](const auto& key) { return !IsPageDb(key.db); });
+  const bool discovers = (wants.queries || wants_keys) &&
                          (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
   if (needs_->queries == nullptr) needs_->queries = NewQueries();

@@ -43,6 +43,13 @@ void KeyDiscovery::DryRun(Call call) {
   context.guess = [this](std::string_view key, uint8_t db) { return &RecordOf(key, db); };
   call.topology = &view_->topology();
   call.script = &context;
+  RunChoices choices;
+  NodePages pages(parts_.calls.pages(), view_->topology(), call.now_ms, choices,
+                  [this](const std::string& record_key, uint32_t) {
+                    const RecordKeyParts key = *SplitRecordKey(record_key);
+                    return NodePages::Lookup{&RecordOf(key.key, key.db), true};
+                  });
+  call.pages = &pages;
   const Commands& commands = *job_.commands;
   std::vector<Draft*> drafts;
   for (const std::string& record_key : commands.keys) {

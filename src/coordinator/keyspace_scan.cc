@@ -177,7 +177,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   const std::string& until = page.next.empty() ? ask.until : page.next;
   for (Entry& entry : read) {
     if (entry.key >= until) break;
-    if (DbOf(entry.key) != ask.db) continue;
+    if (FlaggedDbOf(entry.key) != ask.db) continue;
     Record record = RecordOfEntry(entry);
     page.items.push_back(ItemOfPage(std::move(entry.key), std::move(record)));
   }
@@ -185,7 +185,7 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   // several replicas together tells which version is the newest.
   for (const UndecidedGroup& group : asked.undecided) {
     for (const Guarded::Item& item : group->items) {
-      const bool is_in_page = item.key >= ask.from && item.key < until && DbOf(item.key) == ask.db;
+      const bool is_in_page = item.key >= ask.from && item.key < until && FlaggedDbOf(item.key) == ask.db;
       if (!is_in_page || item.is_marker()) continue;
       page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
     }

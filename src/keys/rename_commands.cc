@@ -3,30 +3,30 @@
 
 #include "command/handler_tools.h"
 #include "keys/key_families.h"
+#include "collection/command_keys.h"
 
 namespace kindred {
 namespace {
 
-using Values = std::span<const ValueView* const>;
-
-Change PutCopy(const ValueView& value) {
-  return Change::Put({value.kind, value.expires_ms, std::string(value.payload)});
+void MoveValue(CommandKey& from, CommandKey& to) {
+  to.CopyFrom(from);
+  from.Delete();
+  from.tells_deletion = false;
+  from.Notify('g', "rename_from");
+  to.Notify('g', "rename_to");
 }
 
-void Rename(Values values, Args args, const Call&, ReplyWriter& reply, std::span<Change> changes) {
-  if (values[0] == nullptr) return reply.Error(kNoSuchKey);
+void Rename(CommandKeys& keys, Args args, ReplyWriter& reply) {
+  if (keys[0].value() == nullptr) Fail(kNoSuchKey);
+  if (args[1] != args[2]) MoveValue(keys[0], keys[1]);
   reply.Simple("OK");
-  if (args[1] == args[2]) return;
-  changes[0] = Change::Delete();
-  changes[1] = PutCopy(*values[0]);
 }
 
-void Renamenx(Values values, Args, const Call&, ReplyWriter& reply, std::span<Change> changes) {
-  if (values[0] == nullptr) return reply.Error(kNoSuchKey);
-  if (values[1] != nullptr) return reply.Integer(0);  // It may be the same key.
+void Renamenx(CommandKeys& keys, Args, ReplyWriter& reply) {
+  if (keys[0].value() == nullptr) Fail(kNoSuchKey);
+  if (keys[1].value() != nullptr) return reply.Integer(0);  // It may be the same key.
+  MoveValue(keys[0], keys[1]);
   reply.Integer(1);
-  changes[0] = Change::Delete();
-  changes[1] = PutCopy(*values[0]);
 }
 
 struct CopyOptions {
@@ -66,15 +66,14 @@ uint8_t CopyDbOfKey(Args args, size_t i, uint8_t db) {
   return i == 0 ? db : CopyOptionsOf(args).db.value_or(db);
 }
 
-void Copy(Values values, Args args, const Call& call, ReplyWriter& reply,
-          std::span<Change> changes) {
-  const CopyOptions options = CopyOptionsOf(args);
-  const bool same_db = !options.db || call.databases().Stored(*options.db) == call.db;
-  if (same_db && args[1] == args[2]) return reply.Error(kSameObject);
-  CountLookup(values[0], call);
-  const bool copies = values[0] != nullptr && (values[1] == nullptr || options.replace);
-  reply.Integer(copies ? 1 : 0);
-  if (copies) changes[1] = PutCopy(*values[0]);
+void Copy(CommandKeys& keys, Args args, ReplyWriter& reply) {
+  if (&keys[0] == &keys[1]) Fail(kSameObject);
+  CountLookup(keys[0].value(), keys.call());
+  const bool may_write = keys[1].value() == nullptr || CopyOptionsOf(args).replace;
+  if (keys[0].value() == nullptr || !may_write) return reply.Integer(0);
+  keys[1].CopyFrom(keys[0]);
+  keys[1].Notify('g', "copy_to");
+  reply.Integer(1);
 }
 
 constexpr KeyPositions kTwoKeys = {1, 2, 1};
@@ -88,8 +87,7 @@ constexpr CommandRow kRenameRows[] = {
      .key_use = kKeyReadWrite | kKeyAccess | kKeyDelete,
      .rest_use = kKeyOverwrite | kKeyUpdate,
      .kind = RowKind::kManyKeys,
-     .many = Rename,
-     .event = "rename_",
+     .run = Run<Rename>,
      .summary = "Renames a key and overwrites the destination.",
      .since = "1.0.0",
      .group = "generic",
@@ -103,8 +101,7 @@ constexpr CommandRow kRenameRows[] = {
      .key_use = kKeyReadWrite | kKeyAccess | kKeyDelete,
      .rest_use = kKeyOverwrite | kKeyInsert,
      .kind = RowKind::kManyKeys,
-     .many = Renamenx,
-     .event = "rename_",
+     .run = Run<Renamenx>,
      .summary = "Renames a key only when the target key name doesn't exist.",
      .since = "1.0.0",
      .group = "generic",
@@ -118,10 +115,9 @@ constexpr CommandRow kRenameRows[] = {
      .key_use = kKeyReadOnly | kKeyAccess,
      .rest_use = kKeyOverwrite | kKeyUpdate,
      .kind = RowKind::kManyKeys,
-     .many = Copy,
+     .run = Run<Copy>,
      .check = CheckCopy,
      .db_of_key = CopyDbOfKey,
-     .event = "copy_",
      .summary = "Copies the value of a key to a new key.",
      .since = "6.2.0",
      .group = "generic",

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "store/keys.h"
+#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -118,7 +119,7 @@ bool Victims::FindInStripe(Stripe& stripe, const Turn& turn) {
     for (size_t place = 0; place < cache.places(); ++place) {
       const CachedRecord* entry = cache.At(place, &opened);
       if (entry == nullptr) continue;
-      if (DbOf(entry->key()) == kOwnDatabase) continue;
+      if (FlaggedDbOf(entry->key()) >= kDatabases) continue;
       if (!MayGo(NewestLive(entry->record, turn.time_ms), settings_.only_volatile)) continue;
       candidates.push_back({stripe.uses().WorthOf(entry->use), place});
     }
@@ -182,10 +183,11 @@ void Victims::LookAt(std::string_view record_key, const std::string& bytes, cons
   Record record;
   ByteReader in(bytes);
   if (!SplitRecordKey(record_key).has_value() || !Record::Decode(in, &record)) return;
-  if (DbOf(record_key) == kOwnDatabase) return;
+  if (FlaggedDbOf(record_key) >= kDatabases) return;  // also a page: it goes with its owner
   record = DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
   if (!MayGo(NewestLive(record, turn.time_ms), settings_.only_volatile)) return;
-  Key key{std::string(record_key), KeptBytesOf(record_key, record), 0};
+  const size_t page_bytes = CollectionHead::Of(*Newest(record)).page_bytes;
+  Key key{std::string(record_key), KeptBytesOf(record_key, record) + page_bytes, 0};
   if (!turn.view->IsReplica(turn.view->VnodeOfRecordKey(key.record_key))) return;
   if (GoesByUse()) key.worth = WorthOf(key.record_key, settings_.by, turn);
   seen_.push_back(std::move(key));

@@ -11,6 +11,7 @@
 //   24  LinkReport, Relayed, CatchingUp and RemovalVote
 //   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
 //       _queue
+//   26  collections and their pages; their commands, and _reap
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -18,12 +19,13 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 25;
+inline constexpr uint8_t kMessageVersion = 26;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 
 // From it on groups have markers, and are logged with their parts (replica/stored_group.h).
 inline constexpr uint8_t kMarkersVersion = 25;
+inline constexpr uint8_t kCollectionsVersion = 26;
 
 }  // namespace kindred
 

@@ -436,6 +436,7 @@ void Node::OnTick(uint64_t now_ms) {
   if (loop_ == 0) link_watcher_.OnTick(turn);
   // With a clock that is ahead it would bury what is still alive, for all.
   if (loop_ == 0 && shared_.clock().knows_time()) sweeper_.OnTick(turn);
+  if (loop_ == 0 && shared_.clock().knows_time()) reaper_.OnTick(turn);
   evictor_.OnTick(turn);
   healer_.OnTick(turn);
   hint_keeper_.OnTick(turn);

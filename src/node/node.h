@@ -39,6 +39,7 @@
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/step_joiner.h"
+#include "maintenance/reaper.h"
 
 namespace kindred {
 
@@ -176,6 +177,7 @@ class Node {
   FarCounts far_counts_;
 
   Sweeper sweeper_;
+  Reaper reaper_;
   Evictor evictor_;
   Healer healer_;
   Settler settler_;

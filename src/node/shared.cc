@@ -28,7 +28,7 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       events_(settings_.rules, cluster_, channels_, scripts_),
       flushes_({store, stripes_, clock_, hints_, events_}, identity),
       roster_({store, clock_, cluster_, scripts_}, identity.roster),
-      calls_(settings_, time_, eviction_, stripes_),
+      calls_(settings_, time_, eviction_, stripes_, clock_, flushes_),
       primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, patience_, changes_, steps_,
                   leases_, lease_keeper_, hints_, decisions_, calls_, scripts_, channels_,
                   events_}) {

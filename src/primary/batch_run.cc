@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <span>
+#include <iterator>
 
 #include "request/locate.h"
 #include "store/keys.h"
@@ -29,9 +30,13 @@ BatchRun::BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn)
 void BatchRun::Run() {
   work_.missed_by.clear();
   for (size_t i = 0; i < work_.batch.size(); ++i) {
-    if (i > 0 && work_.base.size() > kGrownKeysMax) return Postpone(i);
-    if (!work_.batch[i]->answered) RunOne(*work_.batch[i]);
+    if (i > 0 && work_.base.size() > kGrownKeysMax) {
+      Postpone(i);
+    } else if (!work_.batch[i]->answered) {
+      RunOne(*work_.batch[i]);
+    }
   }
+  if (missed_.empty() && !work_.answered()) TakePages();
 }
 
 void BatchRun::RunOne(Operation& operation) {
@@ -39,7 +44,14 @@ void BatchRun::RunOne(Operation& operation) {
   const SharedDrafts::How how{.may_undo =
                                   work_.batch.size() > 1 && operation.commands->HasScripts()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
-  const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess);
+  if (operation.choices.seed == 0) operation.choices.seed = operation.request ^ parts_.node.clock.actor();
+  NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
+                  [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
+  const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
+  if (pages.missed() > 0) {
+    std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
+    return work_.missed_by.resize(missed_.size(), &operation);
+  }
   if (counts || !parts_.node.settings.rules.widen_scripts) return OnRan(operation);
   // What it has done stays in the drafts, as the best guess for those behind it.
   if (NoteMissed(operation)) return;
@@ -98,7 +110,7 @@ void BatchRun::SendBack(Operation& operation) {
   for (size_t place :
        drafts_.touched().subspan(wants.source ? drafts_.touched().size() : declared)) {
     const std::string_view record_key = drafts_.KeyAt(place);
-    wants.keys.push_back({std::string(record_key.substr(kRecordKeyPrefixBytes)), DbOf(record_key)});
+    wants.keys.push_back({std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
   }
   parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
 }
@@ -117,19 +129,46 @@ CachedRecord* BatchRun::Find(std::string_view key, uint8_t db) {
 }
 
 void BatchRun::Discover(std::string_view key, uint8_t db) {
-  // The drafts point into the merged records, which must not move.
-  if (work_.base.AnyDiffers() || drafts_.touched().size() >= kDiscoveredKeysMax) return;
+  if (drafts_.touched().size() >= kDiscoveredKeysMax) return;
   CachedRecord* entry = Find(key, db);
   if (entry == nullptr || parts_.node.cluster.IsDisplaced(entry->key())) return;
   const Rules& rules = parts_.node.settings.rules;
   const uint64_t since = parts_.grants.SinceOf(work_.vnode);
   const bool is_fresh = work_.replicas.size() == 1 || parts_.grants.IsFresh(work_.vnode) ||
                         (since != 0 && entry->fresh_since == since);
-  if (!is_fresh && rules.discover_fresh) return;
-  if (!parts_.queues.IsFree(entry) || !parts_.stripe.UndecidedOf(*entry).empty()) return;
+  if (is_fresh || !rules.discover_fresh) Join(entry);
+}
+
+bool BatchRun::Join(CachedRecord* entry) {
+  // The drafts point into the merged records, which must not move.
+  if (work_.base.AnyDiffers()) return false;
+  if (!parts_.queues.IsFree(entry) || !parts_.stripe.UndecidedOf(*entry).empty()) return false;
   parts_.queues.Take(entry);
   work_.base.Add(entry);
   drafts_.Add(entry->key(), entry->record);
+  return true;
+}
+
+NodePages::Lookup BatchRun::FindPage(const std::string& record_key) {
+  const std::string_view name = std::string_view(record_key).substr(kRecordKeyPrefixBytes);
+  if (const auto place = drafts_.Find(name, FlaggedDbOf(record_key)))
+    return {&drafts_[*place].record(), true};
+  const CachedRecord* entry = parts_.stripe.FindToRead(record_key);
+  return {entry == nullptr ? nullptr : &entry->record};
+}
+
+void BatchRun::TakePages() {
+  drafts_.ForChangedPages([this](std::string_view key, uint8_t db, const std::string* bytes) {
+    std::optional<size_t> place = drafts_.Find(key, db);
+    if (!place.has_value()) {
+      CachedRecord* entry = Find(key, db);
+      if (entry != nullptr && Join(entry)) place = drafts_.size() - 1;
+    }
+    if (place.has_value()) return TakePage(bytes, drafts_[*place]);
+    LocateKey(turn_.topology(), key, db, &missed_.emplace_back());
+  });
+  const auto first = std::ranges::find(work_.batch, false, &Operation::answered);
+  work_.missed_by.resize(missed_.size(), first->get());
 }
 
 const Record* BatchRun::Guess(std::string_view key, uint8_t db) {

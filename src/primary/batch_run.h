@@ -8,6 +8,10 @@
 // are loaded; then its operations return to the front of their queues, with those records among
 // their keys.
 //
+// Pages (value/pages.h) are read without joining, if this node's copy has the right hash; else they
+// are missed. Those that have changed join when all operations have run. They need not be fresh:
+// their owner is, and replicas refuse a write that knows less than they do.
+//
 // A value on the stack of a primary, under its stripe's lock.
 #ifndef KINDRED_PRIMARY_BATCH_RUN_H_
 #define KINDRED_PRIMARY_BATCH_RUN_H_
@@ -60,6 +64,9 @@ class BatchRun {
   void Postpone(size_t from);
   CachedRecord* Find(std::string_view key, uint8_t db);
   void Discover(std::string_view key, uint8_t db);
+  bool Join(CachedRecord* entry);
+  NodePages::Lookup FindPage(const std::string& record_key);
+  void TakePages();
   const Record* Guess(std::string_view key, uint8_t db);
 
   const Parts parts_;

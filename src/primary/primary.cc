@@ -62,7 +62,10 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
       view.has_single_copies() && !view.paused() && !parts_.cluster.IsDisplaced(entry.key());
   if (!may_write || !disk_takes_all || entry.pins > 0) return false;
   Draft draft(entry.record, call.now_ms);
+  ++entry.pins;  // pages are looked up meanwhile
   RunOnKey(row, args, draft, call, false, reply);
+  --entry.pins;
+  if (call.pages != nullptr && (call.pages->missed() > 0 || !draft.pages().pages.empty())) return false;
   if (draft.changed()) {
     stripe_.Write(entry, NextAlone(parts_.clock, entry.record, draft.TakeChange(), turn));
   }

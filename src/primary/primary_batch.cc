@@ -145,9 +145,11 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   if (found == works_.end()) return;
   Work& work = *found->second;
   CHECK(work.state == State::kAwaitsRecords);
+  absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
   for (size_t i = 0; i < entries.size(); ++i) {
     CachedRecords& its = work.missed_by[i]->entries;
-    if (std::ranges::find(its, entries[i]) == its.end()) its.push_back(entries[i]);
+    if (i == 0 || work.missed_by[i] != work.missed_by[i - 1]) has = decltype(has)(its.begin(), its.end());
+    if (has.insert(entries[i]).second) its.push_back(entries[i]);
   }
   Requeue(work);
   Drain(turn);

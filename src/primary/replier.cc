@@ -48,7 +48,7 @@ bool Replier::MayStart(Operation& operation, const Turn& turn) {
 }
 
 bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::How how,
-                      const Turn& turn, const ScriptContext::Guesser& guess) {
+                      const Turn& turn, const ScriptContext::Guesser& guess, PageSource* pages) {
   operation.reply.clear();
   operation.lookups = {};
   operation.events.clear();
@@ -60,6 +60,7 @@ bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::
     operation.script->guess = guess;
   }
   call.script = operation.script.get();
+  call.pages = pages;
   return drafts.Run(*operation.commands, call, how, &operation.reply);
 }
 

@@ -32,7 +32,7 @@ class Replier {
   // Runs its commands, and keeps their reply for when it is done. See SharedDrafts::Run, and
   // ScriptContext::guess.
   bool Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::How how, const Turn& turn,
-               const ScriptContext::Guesser& guess = {});
+               const ScriptContext::Guesser& guess = {}, PageSource* pages = nullptr);
 
   // With that reply, which leaves when `after` is durable.
   void AnswerDone(Operation& operation, uint64_t after, const Turn& turn);

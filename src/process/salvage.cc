@@ -55,7 +55,7 @@ Counts CountAgain(Store& store) {
       const auto parts = SplitRecordKey(entry.key);
       ByteReader bytes(entry.value);
       Record record;
-      const bool counts_as_key = IsRecordKey(entry.key) && parts->db != kOwnDatabase;
+      const bool counts_as_key = IsRecordKey(entry.key) && parts->db < kDatabases;
       if (!counts_as_key || !Record::Decode(bytes, &record)) continue;
       record = DropUpTo(std::move(record), flushed[parts->db]);
       const Version* newest = Newest(record);

@@ -5,12 +5,20 @@
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/value.h"
+#include "value/pages.h"
 
 namespace kindred {
 
+bool IsFlaggedDb(uint8_t db) { return db == kOwnDatabase || WithoutPageFlag(db) < kDatabases; }
+
+std::string_view OwnerOf(std::string_view key, uint8_t db) {
+  const std::optional<PageName> page = IsPageDb(db) ? PageName::Decode(key) : std::nullopt;
+  return page.has_value() ? page->owner : key;
+}
+
 bool IsRecordKey(std::string_view key) {
   const auto parts = SplitRecordKey(key);
-  return parts.has_value() && parts->slot < kSlots && parts->db <= kOwnDatabase;
+  return parts.has_value() && parts->slot < kSlots && IsFlaggedDb(parts->db);
 }
 
 std::optional<Record> DecodeStoredRecord(std::string_view bytes) {

@@ -10,6 +10,11 @@
 
 namespace kindred {
 
+// A database, or the pages of one.
+bool IsFlaggedDb(uint8_t db);
+// The client's key by which a record has its slot: a page's owner, else the key itself.
+std::string_view OwnerOf(std::string_view key, uint8_t db);
+
 // Whether it is long enough, and names a slot and a database that exist.
 bool IsRecordKey(std::string_view key);
 

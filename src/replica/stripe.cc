@@ -12,6 +12,7 @@
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
 #include "store/keys.h"
+#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -45,6 +46,15 @@ void ChangeExpiry(std::string_view key, const Record& before, const Record& afte
 bool IsDead(const Record& record) {
   return std::ranges::all_of(record.versions,
                              [](const Version& v) { return v.kind == Kind::kTombstone; });
+}
+
+bool LeavesTree(const Record& before, const Record& after) {
+  return std::ranges::any_of(before.versions, [&](const Version& version) {
+    const Dot tree = CollectionHead::Of(version).tree;
+    return tree.time != 0 && std::ranges::none_of(after.versions, [&](const Version& next) {
+      return CollectionHead::Of(next).tree == tree;
+    });
+  });
 }
 
 // So many actors who have no version any more are worth a round through all replicas.
@@ -121,7 +131,8 @@ void Stripe::Normalize(CachedRecord& entry) {
   }
   const bool below = std::any_of(entry.record.context.begin(), entry.record.context.end(),
                                  [&](const Dot& dot) { return dot.time <= flushed; });
-  if (!below) return;
+  const auto is_flushed = [&](const Version& version) { return HasFlushedTree(version, flushed); };
+  if (!below && std::ranges::none_of(entry.record.versions, is_flushed)) return;
   entry.is_as_stored = false;
   entry.record = DropUpTo(std::move(entry.record), flushed);
   cache_.Resized(entry);
@@ -146,11 +157,12 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   if (digests_.follows()) ChangeDigest(parts->slot, key, before, after, batch);
   const bool is_own = parts->db == kOwnDatabase;
   if (kept_.follows() && !is_own) {
-    kept_.OnChange(key, parts->db, KeptBytesOf(key, before), KeptBytesOf(key, after));
+    kept_.OnChange(key, DbOf(key), KeptBytesOf(key, before), KeptBytesOf(key, after));
   }
   if (!is_alone_ && HoldsTooMuch(after)) to_settle_.emplace_back(key);
   const Counts::Number was = NumberOf(before), is = NumberOf(after);
-  if (was == is || is_own) return;
+  if (LeavesTree(before, after)) slots_to_reap_.insert(parts->slot);
+  if (was == is || parts->db >= kDatabases) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
   counts_.Apply(batch->counts.back());
 }
@@ -466,6 +478,7 @@ uint64_t Stripe::Flush(uint8_t db, uint64_t time) {
     const Counts::Number is = NumberOf(stored);
     if (is.keys == 0) return;
     if (kept_.follows()) kept_.OnChange(entry.key(), db, 0, KeptBytesOf(entry.key(), stored));
+    if (IsPageKey(entry.key())) return;
     batch.counts.push_back(CountChangeOf(SplitRecordKey(entry.key())->slot, db, is));
   });
   for (const CountChange& change : batch.counts) counts_.Apply(change);
@@ -521,7 +534,7 @@ void Stripe::EndCount(uint64_t number, uint16_t slot) {
     digest.sum += item.hash;
     digest.dead += item.is_dead() ? 1 : 0;
     if (!is_alone_ && item.is_dead()) to_settle_.push_back(key);
-    if (!item.is_live || DbOf(key) == kOwnDatabase) continue;
+    if (!item.is_live || FlaggedDbOf(key) >= kDatabases) continue;
     by_db[DbOf(key)].AddTotal({1, item.expires_ms != kNever ? 1 : 0, 0, item.expires_ms});
   }
   Batch batch;

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include <set>
 
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
@@ -130,6 +131,9 @@ class Stripe {
   void RestoreFence(uint64_t fence) { fence_ = std::max(fence_, fence); }
   static constexpr char kFencePrefix[] = "fence/";
 
+  // Where a large collection has been deleted or replaced since the last call (maintenance/reaper.h).
+  std::set<uint16_t> TakeSlotsToReap() { return std::exchange(slots_to_reap_, {}); }
+
   // Turns expired versions into tombstones. True if there were any.
   bool BuryExpired(CachedRecord& entry, uint64_t now_ms);
   // An expiry entry that no version stands behind any more.
@@ -205,6 +209,7 @@ class Stripe {
   SlotDigests digests_;
   KeptBytes kept_;
   std::vector<std::string> to_settle_;
+  std::set<uint16_t> slots_to_reap_;
   uint64_t fence_ = 0;
   bool is_alone_ = false;
 };

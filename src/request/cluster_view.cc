@@ -10,6 +10,7 @@
 #include "membership/gossip.h"
 #include "store/keys.h"
 #include "topology/slot.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 
@@ -181,7 +182,7 @@ std::optional<uint32_t> ClusterView::CommonVnode(std::span<const std::string> re
   std::optional<uint32_t> common;
   for (const std::string& key : record_keys) {
     const auto parts = SplitRecordKey(key);
-    if (!parts.has_value() || parts->db > kOwnDatabase) return {};
+    if (!parts.has_value() || !IsFlaggedDb(parts->db)) return {};
     const uint32_t vnode = VnodeOfRecordKey(key);
     if (common.value_or(vnode) != vnode) return {};
     common = vnode;

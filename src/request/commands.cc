@@ -7,6 +7,7 @@
 #include "request/internal_commands.h"
 #include "resp/reply_writer.h"
 #include "store/keys.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 
@@ -30,6 +31,12 @@ bool Commands::Has(std::string_view record_key) const {
 bool Commands::HasScripts() const {
   return std::ranges::any_of(
       list, [](const Command& command) { return command.row->kind == RowKind::kScript; });
+}
+
+bool Commands::MayHavePages() const {
+  return std::ranges::any_of(list, [](const Command& command) {
+    return command.row->run != nullptr || command.row->kind == RowKind::kScript;
+  });
 }
 
 bool Commands::ReadRecords() const {
@@ -63,7 +70,7 @@ bool Commands::IsLocatedBy(const Topology& topology) const {
   const auto is_there = [&](std::string_view key) {
     const auto parts = SplitRecordKey(key);
     return parts.has_value() &&
-           (parts->db == kOwnDatabase || parts->slot == topology.SlotOf(parts->key));
+           (parts->db == kOwnDatabase || parts->slot == topology.SlotOf(OwnerOf(parts->key, parts->db)));
   };
   return located_by == 0 || located_by == topology.colocation().digest() ||
          std::ranges::all_of(keys, is_there);

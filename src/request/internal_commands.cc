@@ -15,6 +15,7 @@
 #include "script/script_call.h"
 #include "script/script_row.h"
 #include "topology/topology.h"
+#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -84,6 +85,22 @@ Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& repl
   return Change::Put({Kind::kString, kNever, std::string(args[2])});
 }
 
+// _reap key tree: 1 if no version of the key names the tree, or ever will again. A version that has
+// expired may still be given more time by a write of unknown outcome, so it is overwritten first.
+void Reap(std::span<Draft* const> keys, Args args, const Call& call, ReplyWriter& reply) {
+  Draft& draft = *keys.front();
+  const std::optional<PageName> page = PageName::Decode(args[2]);
+  if (!page.has_value() || draft.changed()) return reply.Integer(0);
+  const auto& versions = draft.record().versions;
+  if (std::ranges::all_of(versions, [&](const Version& each) { return each.DeadAt(call.now_ms); })) {
+    if (call.events != nullptr) NoteExpired(args[1], call.db, draft, call.events);
+    draft.Take(Change::Delete(), /*buries=*/true);
+    return reply.Integer(1);
+  }
+  const auto names_it = [&](const Version& each) { return CollectionHead::Of(each).tree == page->tree; };
+  reply.Integer(std::ranges::any_of(versions, names_it) ? 0 : 1);
+}
+
 constexpr CommandRow kRows[] = {
     {.name = "_record",
      .arity = 2,
@@ -142,6 +159,13 @@ constexpr CommandRow kRows[] = {
      .key_use = kKeyReadOnly | kKeyAccess,
      .kind = RowKind::kRecordRead,
      .read_record = TellRecord},
+    {.name = "_reap",
+     .arity = 3,
+     .flags = kFlagWrite,
+     .keys = kFirstKey,
+     .key_use = kKeyRemove | kKeyDelete,
+     .kind = RowKind::kWrite,
+     .run = Reap},
 };
 
 }  // namespace
@@ -155,6 +179,7 @@ const CommandRow& SucceedRow() { return kRows[4]; }
 const CommandRow& RosterRow() { return kRows[5]; }
 const CommandRow& ExpireRow() { return kRows[6]; }
 const CommandRow& QueueRow() { return kRows[7]; }
+const CommandRow& ReapRow() { return kRows[8]; }
 
 void RunExpire(Args args, Draft& draft, const Call& call, ReplyWriter& reply) {
   if (ParseInt64(args[2]).value_or(INT64_MAX) > static_cast<int64_t>(call.now_ms)) {

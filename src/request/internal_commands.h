@@ -30,6 +30,8 @@ namespace kindred {
 std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
 const CommandRow& QueueRow();
+// _reap key page-name (maintenance/reaper.h)
+const CommandRow& ReapRow();
 const CommandRow& ChangeRow();
 const CommandRow& EvictRow();
 const CommandRow& ExpireRow();

@@ -8,6 +8,7 @@
 #include "command/run_command.h"
 #include "store/keys.h"
 #include "topology/slot.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {
@@ -28,8 +29,8 @@ uint8_t DbOfKey(const GroupRequest::Command& command, size_t i, const Topology& 
 uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
                    std::string* record_key) {
   const bool is_own = db == kOwnDatabase;  // its keys stay where they are, whatever clients want
-  const uint16_t slot = is_own ? KeySlot(key) : topology.SlotOf(key);
-  MakeRecordKey({slot, Hash32(key), db, key}, record_key);
+  const uint16_t slot = is_own ? KeySlot(key) : topology.SlotOf(OwnerOf(key, db));
+  MakeRecordKey({slot, IsPageDb(db) ? kPagePlace : Hash32(key), db, key}, record_key);
   return topology.VnodeOf(slot);
 }
 

@@ -15,6 +15,7 @@
 #include "request/commands.h"
 #include "request/turn.h"
 #include "script/script_context.h"
+#include "request/run_choices.h"
 
 namespace kindred {
 
@@ -41,6 +42,7 @@ struct Operation {
   CachedRecords entries = {};
   uint64_t number = 0;
   uint32_t misses = 0;        // runs that were void, as it lacked records
+  RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
   // While it runs.
   std::string reply = {};

@@ -119,6 +119,7 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
+  size_t page_bytes = 2048;          // of collections (tree/tree.h)
   uint32_t batch_ops_max = 512;      // operations that travel as one write
   uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
   bool active_expiry = true;         // the sweeper runs

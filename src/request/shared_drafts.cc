@@ -27,14 +27,14 @@ std::optional<size_t> SharedDrafts::Find(std::string_view key, uint8_t db) {
 
 size_t SharedDrafts::PlaceOf(std::string_view record_key, size_t hint) {
   if (hint < size() && KeyAt(hint) == record_key) return hint;
-  const auto place = Find(record_key.substr(kRecordKeyPrefixBytes), DbOf(record_key));
+  const auto place = Find(record_key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(record_key));
   CHECK(place.has_value());
   return *place;
 }
 
 KeyDraft SharedDrafts::KeyDraftAt(size_t place) {
   Slot& slot = At(place);
-  return {slot.record_key.substr(kRecordKeyPrefixBytes), DbOf(slot.record_key), &slot.draft};
+  return {slot.record_key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(slot.record_key), &slot.draft};
 }
 
 void SharedDrafts::Touch(size_t place) {
@@ -96,6 +96,7 @@ void SharedDrafts::Offer(ScriptContext& script) {
 // Behind a script that lacks only keys the others run as well, so that all are missed at once.
 bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& reply) {
   if (commands.multi) reply.Array(commands.list.size());
+  call.may_block = !commands.multi;
   absl::InlinedVector<Draft*, 4> keys;
   for (size_t i = 0; i < commands.list.size(); ++i) {
     const Commands::Command& command = commands.list[i];
@@ -119,6 +120,15 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& rep
     }
   }
   return call.script == nullptr || call.script->wants.empty();
+}
+
+void SharedDrafts::ForChangedPages(absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit) {
+  for (size_t place = 0, owners = size(); place < owners; ++place) {
+    const KeyDraft owner = KeyDraftAt(place);
+    const PageChanges& changes = owner.draft->pages();
+    for (const auto& [number, bytes] : changes.pages)
+      visit(PageName{changes.tree, number, owner.name}.Encode(), owner.db | kPageFlag, bytes.get());
+  }
 }
 
 bool SharedDrafts::AnyChanged() {

@@ -27,6 +27,7 @@
 #include "request/settings.h"
 #include "script/script_context.h"
 #include "value/change.h"
+#include "absl/functional/function_ref.h"
 
 namespace kindred {
 
@@ -59,6 +60,11 @@ class SharedDrafts {
   // Takes back what the last run has done.
   void Undo();
 
+  // Visits the pages that the drafts' collections have changed; null: it is deleted. `visit` may add
+  // keys.
+  void ForChangedPages(absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit);
+  std::optional<size_t> Find(std::string_view key, uint8_t db);
+
   bool AnyChanged();
   std::vector<Change> TakeChanges();  // by key
 
@@ -72,7 +78,6 @@ class SharedDrafts {
   Slot& At(size_t place) {
     return place < given_.size() ? given_[place] : *discovered_[place - given_.size()];
   }
-  std::optional<size_t> Find(std::string_view key, uint8_t db);
   KeyDraft KeyDraftAt(size_t place);
   void Touch(size_t place);
   void Offer(ScriptContext& script);

@@ -9,6 +9,7 @@
 #include "resp/reply_parser.h"
 #include "script/script_context.h"
 #include "store/keys.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {
@@ -19,10 +20,11 @@ constexpr uint64_t kWrittenActor = 0;
 
 bool MayBeForwarded(const GroupRequest::Command& command) {
   const CommandRow* row = command.row;
-  if (row == nullptr || !row->ArityFits(command.args.size()) || command.db > kOwnDatabase) {
+  if (row == nullptr || !row->ArityFits(command.args.size()) || !IsFlaggedDb(command.db)) {
     return false;
   }
-  if (row->kind == RowKind::kScript) return row->script != nullptr;
+  if (IsPageDb(command.db) && (!row->name.starts_with('_') || row->run != nullptr)) return false;
+  if (row->kind == RowKind::kScript) return row->script != nullptr && !IsPageDb(command.db);
   return row->kind < RowKind::kScript && KeysOf(*row, command.args).count > 0;
 }
 
@@ -105,7 +107,7 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   std::vector<GroupRequest::Watch> watches;
   for (const Forward::Watch& watch : forward.watches) {
     const auto parts = SplitRecordKey(watch.key);
-    if (!parts.has_value() || parts->db >= Stripe::kDatabases) return {};
+    if (!parts.has_value() || WithoutPageFlag(parts->db) >= Stripe::kDatabases) return {};
     watches.push_back(
         {parts->key, parts->db, {watch.seen, watch.seen.TimeOf(kWrittenActor), watch.existed}});
   }
@@ -113,7 +115,7 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
       LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};
   // Only a single key is ever written unguarded.
   const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();
-  if (may_be_unguarded && job.commands->keys.size() > 1) return {};
+  if (may_be_unguarded && (job.commands->keys.size() > 1 || job.commands->MayHavePages())) return {};
   job.consistency.write = *level;
   job.consistency.strict = forward.strict;
   job.consistency.context = forward.context;

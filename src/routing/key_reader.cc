@@ -11,6 +11,7 @@
 #include "routing/hinted_read.h"
 #include "routing/quorum_read.h"
 #include "routing/read_repair.h"
+#include "store/keys.h"
 
 namespace kindred {
 
@@ -23,6 +24,9 @@ enum class Awaits : uint8_t {
 };
 
 namespace {
+
+// Then the pages do not stay in the cache, and the primary, which holds on to them, runs the read.
+constexpr uint8_t kPageLoadsMax = 32;
 
 // Whether a read of a majority needs a replica behind a broken link. The primary does not.
 bool IsCutOffFromMajority(const ClusterView& view, uint32_t vnode, const Level& level) {
@@ -53,7 +57,7 @@ struct KeyReader::Reading {
   uint64_t question() const { return JobIds::Question(id, attempt); }
   const std::string& key() const { return job.commands->keys.front(); }
   uint32_t vnode() const { return job.commands->vnode; }
-  uint8_t db() const { return job.commands->list.front().db; }
+  uint8_t db() const { return DbOf(key()); }
 
   const uint64_t id;
   const Job job;
@@ -189,8 +193,28 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   }
   if (fills) reading.is_filled = repair.Fill(record, turn);
   if (reading.what_for != For::kJob) return End(reading, {}, turn);
-  End(reading, parts_.own_copy.AnswerWith(*reading.job.commands, record, read.own_after(), turn),
-      turn);
+  Answer(reading, record, read.own_after(), turn);
+}
+
+// Pages that are only on this node's disk are loaded. Where it has none, or others than the record
+// names, the primary runs the read.
+void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn) {
+  std::vector<std::string> missed;
+  JobResult result = parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
+                                                reading.id ^ parts_.clock.actor(), &missed, turn);
+  if (missed.empty()) return End(reading, std::move(result), turn);
+  if (turn.view->IsReplica(reading.vnode()) && reading.attempt < kPageLoadsMax) {
+    Stripe& stripe = parts_.stripes.OfVnode(reading.vnode());
+    std::lock_guard lock(stripe.mutex());
+    reading.awaits = Awaits::kDisk;
+    const auto later = [&] {
+      return [this, id = reading.id](const Turn& then) {
+        if (Reading* loaded = readings_.Find(id)) Begin(*loaded, then);
+      };
+    };
+    if (!parts_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;
+  }
+  AskPrimary(reading, turn);
 }
 
 void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates) {
@@ -237,8 +261,7 @@ void KeyReader::EvaluateHints(Reading& reading, const Turn& turn) {
   if (!reading.hinted->Enough(turn.now_ms)) return;
   if (!reading.hinted->is_known()) return Refuse(reading, 0, turn);
   const Record record = DropUpTo(reading.hinted->merged(), parts_.flushes.flushed(reading.db()));
-  End(reading,
-      parts_.own_copy.AnswerWith(*reading.job.commands, record, reading.hinted_after, turn), turn);
+  Answer(reading, record, reading.hinted_after, turn);
 }
 
 void KeyReader::OnLinkDown(Peer peer, const Turn& turn) {

@@ -49,6 +49,7 @@ class KeyReader {
 
   Job OwnJob(std::shared_ptr<const Commands> commands, const Turn& turn) const;
   void Begin(Reading& reading, const Turn& turn);
+  void Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn);
   void AskQuorum(Reading& reading, uint32_t need, const Turn& turn);
   void AskMore(Reading& reading, uint32_t count, const Turn& turn);
   void OnEnough(Reading& reading, const Turn& turn);

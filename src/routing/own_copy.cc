@@ -19,6 +19,14 @@ void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
   }
 }
 
+// REQUIRES: the stripe's lock, as long as it is used.
+NodePages::Finder FinderIn(Stripe& stripe) {
+  return [&stripe](const std::string& record_key, uint32_t) {
+    const CachedRecord* entry = stripe.FindToRead(record_key);
+    return NodePages::Lookup{entry == nullptr ? nullptr : &entry->record};
+  };
+}
+
 }  // namespace
 
 bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
@@ -106,6 +114,12 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   }
   if (use.has_value()) entry->use = *use;
   if (!IsEnough(covered, stripe, *entry, vnode, turn)) return false;
+  RunChoices choices;
+  std::optional<NodePages> pages;
+  if (request.row->run != nullptr) {
+    choices.seed = ++last_seed_ ^ turn.steady_us << 16;
+    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
+  }
   if (writes) {
     KeyEvents events;
     call.events = parts_.events.ListenTo(&events);
@@ -116,7 +130,7 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   }
   submitted->after = std::max(submitted->after, entry->sequence);
   RunRead(*request.row, entry->record, args, call, writer, misses);
-  return true;
+  return !pages.has_value() || pages->missed() == 0;
 }
 
 bool OwnCopy::IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
@@ -158,6 +172,12 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covere
 void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Call call,
                       ReplyWriter& writer, KeyEvents* misses) const {
   if (row.kind == RowKind::kRecordRead) return row.read_record(record, args, call, writer);
+  if (row.run != nullptr) {
+    const Record root = record;  // one that is borrowed lasts only until a page is looked up
+    Draft draft(root, call.now_ms);
+    call.events = parts_.events.ListenTo(misses);
+    return RunOnKey(row, args, draft, call, false, writer);
+  }
   const Version* newest = NewestLive(record, call.now_ms);
   const ValueView view = newest == nullptr ? ValueView() : ViewOf(*newest);
   call.events = parts_.events.ListenTo(misses);
@@ -201,19 +221,26 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
   return entry->record;
 }
 
-JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after,
-                              const Turn& turn) {
+JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed, std::vector<std::string>* missed, const Turn& turn) {
   const Commands::Command& command = read.list.front();
   JobResult result{.after = after};
+  Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
   Call call = parts_.calls.Make(command.db, &result.lookups, turn);
   if ((command.row->flags & kFlagNoTouch) != 0) {
-    Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
     std::lock_guard lock(stripe.mutex());
     TellUse(stripe, read.keys.front(), &call);
   }
   ReplyWriter writer(&result.reply, read.protocol);
   KeyEvents misses;
-  RunRead(*command.row, record, command.args.args(), call, writer, &misses);
+  RunChoices choices{seed};
+  NodePages pages(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
+  call.pages = &pages;
+  {
+    std::unique_lock lock(stripe.mutex(), std::defer_lock);
+    if (command.row->run != nullptr) lock.lock();
+    RunRead(*command.row, record, command.args.args(), call, writer, &misses);
+  }
+  *missed = std::move(pages.missed_keys());
   parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return result;
 }

@@ -65,8 +65,9 @@ class OwnCopy {
   // known to be about to change it. It may be out of date, but is never ahead of the primary's.
   std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
 
-  // Runs a read on a record that others have told, in place of this node's.
-  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after,
+  // Runs a read on a record that others have told, in place of this node's. The result is void if
+  // it has `missed` pages, which are this node's.
+  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed, std::vector<std::string>* missed,
                        const Turn& turn);
 
  private:
@@ -86,6 +87,7 @@ class OwnCopy {
                ReplyWriter& writer, KeyEvents* misses) const;
 
   const Parts parts_;
+  uint64_t last_seed_ = 0;
   std::string record_key_;  // of the key at hand; it keeps its memory
 };
 

@@ -36,6 +36,7 @@ ScriptRun::ScriptRun(const Script& script, const ScriptCall& script_call, KeyDra
                      const Call& call)
     : script_(script), script_call_(script_call), call_(call), random_(script_call.seed) {
   call_.db = script_call.db;
+  call_.may_block = false;
   for (size_t i = 0; i < drafts.size(); ++i) {
     const ScriptCall::Key& key = script_call.keys[i];
     drafts_.emplace_back(KeyView(key.name, key.db), drafts[i]);
@@ -138,7 +139,10 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
   const bool writes = (row.flags & kFlagWrite) != 0;
   // An earlier command of the transaction may have made what is taken off here.
   if (writes) pending_bytes_ -= std::min(pending_bytes_, ChangeBytesOf(drafts));
-  RunCommand(row, args, drafts, call_, reply);
+  const std::function other_key = [this](std::string_view key) { return DraftOf(key, call_.db); };
+  Call call = call_;
+  call.other_key = &other_key;
+  RunCommand(row, args, drafts, call, reply);
   if (writes) pending_bytes_ += ChangeBytesOf(drafts);
   for (const KeyDraft& key : keys) keyspace().OnCommand(key);
 }

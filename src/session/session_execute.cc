@@ -92,7 +92,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   }
   // What is guarded as one cannot keep both sides of a conflict.
   const bool has_context = within_with && consistency.context.has_value();
-  const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript;
+  const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript || row->run != nullptr;
   if (has_context && as_one) return Refuse(kContextOfOneKey);
   if (cluster_client_ != nullptr && IsRedirected(*row, args, within_with, now_ms)) return Ran::kYes;
   if (transaction_->open) {

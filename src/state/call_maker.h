@@ -11,6 +11,8 @@
 #include "request/turn.h"
 #include "state/cluster_time.h"
 #include "state/room.h"
+#include "message/message_version.h"
+#include "state/node_pages.h"
 
 namespace kindred {
 
@@ -18,8 +20,10 @@ class CallMaker {
  public:
   // All of them outlive it.
   CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction,
-            Stripes& stripes)
-      : settings_(settings), time_(time), eviction_(eviction), stripes_(stripes) {}
+            Stripes& stripes, DotClock& clock, const FlushWatermarks& flushes)
+      : settings_(settings), time_(time), eviction_(eviction), stripes_(stripes), pages_{settings, clock, flushes} {}
+
+  const NodePages::Parts& pages() const { return pages_; }
 
   Call Make(uint8_t db, Lookups* lookups, const Turn& turn) const {
     Call call;
@@ -29,6 +33,7 @@ class CallMaker {
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();
+    call.has_collections = turn.view->peer_version() >= kCollectionsVersion;
     call.is_full = eviction_.room() == Eviction::Room::kNone &&
                    RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
     return call;
@@ -39,6 +44,7 @@ class CallMaker {
   const ClusterTime& time_;
   const Eviction& eviction_;
   Stripes& stripes_;
+  const NodePages::Parts pages_;
 };
 
 }  // namespace kindred

@@ -7,6 +7,7 @@
 #include "state/boot.h"
 #include "store/keys.h"
 #include "topology/planner.h"
+#include "replica/stored_entries.h"
 
 namespace kindred {
 
@@ -247,7 +248,7 @@ void ClusterState::EndFilling(uint64_t epoch) {
 bool ClusterState::IsDisplacedNow(std::string_view record_key) const {
   const auto parts = SplitRecordKey(record_key);
   return parts_.settings.rules.hold_displaced && parts.has_value() && parts->db != kOwnDatabase &&
-         view()->topology().Displaces(parts->key);
+         view()->topology().Displaces(OwnerOf(parts->key, parts->db));
 }
 
 }  // namespace kindred

@@ -2,6 +2,7 @@
 // order of the ring: a slot is one range, a place is one range, and a scan's cursor is a place.
 //
 //   records  [slot u16][place u32][db u8][key]     -> record
+//            A page of a collection has the last place of its slot, and kPageFlag in its db.
 //   expiry   [ms u64][record key]                  -> empty
 //   hints    [node id, 40 bytes][record key]       -> see replica/hints.h
 //   meta     a name, such as "identity" or "grant/0007", or "group/" and a group's first dot
@@ -32,10 +33,19 @@ struct RecordKeyParts {
 void MakeRecordKey(const RecordKeyParts& parts, std::string* out);
 std::string RecordKeyOf(const RecordKeyParts& parts);
 
-// The database of a record key. REQUIRES: it is one, at least kRecordKeyPrefixBytes long.
-inline uint8_t DbOf(std::string_view record_key) {
+inline constexpr uint8_t kPageFlag = 0x80;
+inline constexpr uint32_t kPagePlace = UINT32_MAX;
+constexpr bool IsPageDb(uint8_t db) { return (db & kPageFlag) != 0; }
+constexpr uint8_t WithoutPageFlag(uint8_t db) { return db & ~kPageFlag; }
+
+// These three: REQUIRES: it is a record key, at least kRecordKeyPrefixBytes long.
+// What tells it from other records of the same name.
+inline uint8_t FlaggedDbOf(std::string_view record_key) {
   return static_cast<uint8_t>(record_key[kRecordKeyPrefixBytes - 1]);
 }
+// The database whose flushes apply to it.
+inline uint8_t DbOf(std::string_view record_key) { return WithoutPageFlag(FlaggedDbOf(record_key)); }
+inline bool IsPageKey(std::string_view record_key) { return IsPageDb(FlaggedDbOf(record_key)); }
 
 // The parts of a record key; `key` is a view into `record_key`. Nothing if it is too short to be
 // one.

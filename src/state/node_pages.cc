@@ -1,0 +1,50 @@
+#include "state/node_pages.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "request/locate.h"
+#include "store/keys.h"
+#include "value/splices.h"
+
+namespace kindred {
+
+PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t hash,
+                                  SharedBytes* bytes) {
+  std::string record_key;
+  const uint32_t vnode = LocateKey(topology_, name.Encode(), db | kPageFlag, &record_key);
+  const Lookup lookup = finder_(record_key, vnode);
+  for (size_t i = 0; lookup.record != nullptr && i < lookup.record->versions.size(); ++i) {
+    const Version& version = lookup.record->versions[i];
+    if (version.kind != Kind::kPage || Hash64(version.payload) != hash) continue;
+    *bytes = version.payload;
+    return Found::kYes;
+  }
+  has_met_wrong_ = has_met_wrong_ || lookup.is_final;
+  if (lookup.is_final) return Found::kDamaged;
+  missed_.push_back(std::move(record_key));
+  return Found::kMissed;
+}
+
+// A name from before a flush would make the collection absent.
+Dot NodePages::NameTree() {
+  if (named_ == choices_.trees.size()) choices_.trees.emplace_back();
+  Dot& tree = choices_.trees[named_++];
+  uint64_t flushed = 0;
+  for (uint8_t db = 0; db < kDatabases; ++db) flushed = std::max(flushed, parts_.flushes.flushed(db));
+  if (tree.time <= flushed) tree = {parts_.clock.actor(), parts_.clock.Name(now_ms_)};
+  return tree;
+}
+
+// A value's page is freed without being read, so this node may lack it.
+void TakePage(const std::string* bytes, Draft& draft) {
+  if (bytes == nullptr) return draft.Take(Change::Delete(), /*buries=*/true);
+  const ValueView* before = draft.value();
+  if (before == nullptr || before->kind != Kind::kPage)
+    return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
+  std::string splices;
+  AddSplice(0, before->payload, *bytes, &splices);
+  draft.Take(Change::Elements(*before, std::move(splices)));
+}
+
+}  // namespace kindred
