@@ -30,20 +30,25 @@ void TellNotifications(const ChannelDirectory& directory, const KeyEvents& event
 
 void TellChangedKeys(const ChannelDirectory& directory, const KeyEvents& events, uint64_t writer,
                      uint32_t lane, Outbox* out) {
-  if ((directory.wished() & kWantsChanges) == 0) return;
-  KeysChanged changed{.writer = writer};
-  for (const KeyEvent& event : events) {
-    const bool is_told = !changed.keys.empty() && changed.keys.back() == event.key;
-    if (event.changes() && !is_told) changed.keys.push_back(event.key);
-  }
-  if (changed.keys.empty()) return;
-  for (Peer peer : directory.PeersThatWish(kWantsChanges)) {
-    if (peer == kSelf) {
-      out->changed.push_back(changed);
-    } else {
-      out->sends.push_back({peer, lane, changed});
+  const auto tell = [&](uint32_t wish, bool (KeyEvent::*counts)() const) {
+    if ((directory.wished() & wish) == 0) return;
+    KeysChanged changed{.writer = writer};
+    for (const KeyEvent& event : events) {
+      const bool is_told = !changed.keys.empty() && changed.keys.back() == event.key;
+      if ((event.*counts)() && !is_told) changed.keys.push_back(event.key);
     }
-  }
+    if (changed.keys.empty()) return;
+    for (Peer peer : directory.PeersThatWish(wish)) {
+      if (wish == kWantsPushes && (directory.WishesOf(peer).events & kWantsChanges) != 0) continue;
+      if (peer == kSelf) {
+        out->changed.push_back(changed);
+      } else {
+        out->sends.push_back({peer, lane, changed});
+      }
+    }
+  };
+  tell(kWantsChanges, &KeyEvent::changes);
+  tell(kWantsPushes, &KeyEvent::MayUnblock);
 }
 
 }  // namespace kindred

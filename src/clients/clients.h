@@ -61,7 +61,8 @@ struct Client {
   std::atomic<uint64_t> queued_bytes{0};  // Their arguments.
   std::atomic<uint8_t> db{0};
   std::atomic<uint8_t> protocol{2};
-  std::atomic<bool> blocked{false};  // A command waits for the end of a pause.
+  std::atomic<bool> blocked{false};  // A command waits for the end of a pause, or for an element.
+  std::atomic<bool> awaits_element{false};
   std::atomic<bool> monitor{false};
   // It waits for a change of the users, which may delete its own: it still hears the answer.
   std::atomic<bool> changes_users{false};
@@ -87,6 +88,10 @@ struct Client {
   // Written by any thread: the session closes when it next looks. `evicted`: it held most.
   std::atomic<bool> kill{false};
   std::atomic<bool> evicted{false};
+  // Written by any thread, for a client that awaits an element: it is to try again, or to give up.
+  std::atomic<bool> is_woken{false};
+  enum class Unblock : uint8_t { kNo, kAsTimeout, kAsError };
+  std::atomic<Unblock> unblock{Unblock::kNo};
 
  private:
   friend class Clients;

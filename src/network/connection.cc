@@ -52,7 +52,8 @@ void Connection::OnReply(const Outbox::Reply& reply) {
 }
 
 void Connection::OnTick() {
-  if (session_->WantsTicks()) session_->OnTick(loop_.now_ms());
+  const bool has_gone = session_->AwaitsElement() && (ended_ || broken_);
+  if (session_->WantsTicks() && !has_gone) session_->OnTick(loop_.now_ms());
   TakeNewRequests();
   loop_.Touch(*this);
 }
@@ -94,6 +95,7 @@ void Connection::OnSent() { loop_.Touch(*this); }
 bool Connection::IsOver() const {
   if (broken_ || stream_.broken() || session_->Killed()) return true;
   if (stream_.unsent_bytes() > 0 || session_->WaitsFor() > 0) return false;
+  if (session_->AwaitsElement() && (ended_ || loop_.draining())) return true;
   if (session_->CloseAfterOutput()) return true;
   if (loop_.draining()) return session_->Idle();
   return ended_ && session_->Done();
@@ -101,6 +103,11 @@ bool Connection::IsOver() const {
 
 bool Connection::Flush(uint64_t durable) {
   turn_bytes_ = 0;
+  // A client that has gone takes no element.
+  if (session_->IsWoken() && !ended_ && !broken_ && !session_->Killed() && !loop_.draining()) {
+    OnTick();
+    loop_.OnInput();
+  }
   const uint64_t unsent = stream_.unsent_bytes();
   const bool held = IsHeld(unsent);
   paced_ = !held && IsPaced(unsent);

@@ -122,14 +122,22 @@ void Reply(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 }
 
 // No command blocks, so nobody can be freed.
-void Unblock(Session&, Args args, ReplyWriter& reply, uint64_t) {
+void Unblock(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   int64_t id = 0;
   if (args.size() > 4) {
     reply.Error(SubcommandSyntax(args[1], "CLIENT"));
   } else if (args.size() == 4 && !SameWord(args[3], "timeout") && !SameWord(args[3], "error")) {
     reply.Error(kUnblockReason);
   } else if (ExpectInteger(args[2], &id, reply)) {
-    reply.Integer(0);
+    const bool as_error = args.size() == 4 && SameWord(args[3], "error");
+    bool was_blocked = false;
+    session.server().clients().With(static_cast<uint64_t>(id), [&](Client& client) {
+      was_blocked = client.awaits_element;
+      if (!was_blocked) return;
+      client.unblock = as_error ? Client::Unblock::kAsError : Client::Unblock::kAsTimeout;
+      if (client.wake != nullptr) client.wake();
+    });
+    reply.Integer(was_blocked ? 1 : 0);
   }
 }
 

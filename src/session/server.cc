@@ -196,6 +196,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       with_row_(commands_.Find("with")),
       renamed_commands_(config.renamed_commands(), commands_),
       tracking_(clients_, subscribers_, shared.channels()),
+      waiters_(shared.channels()),
       acl_(
           shared.roster(), commands_,
           [this](const std::string& user) {
@@ -350,7 +351,7 @@ void Server::PublishConfigLocked() {
   normal_limit_.Set(config_.buffer_limits().normal());
   pubsub_limit_.Set(config_.buffer_limits().pubsub());
   const std::string events = config_.GetText("notify-keyspace-events");
-  shared_.channels().Wish(~kWantsChanges, ParseEventClasses(events).value());
+  shared_.channels().Wish(~kWishesOfClients, ParseEventClasses(events).value());
   tracking_.set_keys_max(static_cast<uint64_t>(config_.GetNumber("tracking-table-max-keys")));
   clients_.set_memory_bytes_max(config_.client_memory_bytes_max(memory_limit_bytes_));
   acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
@@ -385,7 +386,10 @@ void Server::Deliver(std::vector<Outbox::Delivery>* publishes) {
 }
 
 void Server::TellChanged(std::vector<KeysChanged>* changed) {
-  for (const KeysChanged& each : *changed) tracking_.OnChanged(each);
+  for (const KeysChanged& each : *changed) {
+ tracking_.OnChanged(each);
+ waiters_.OnChanged(each);
+}
   changed->clear();
 }
 
@@ -452,6 +456,7 @@ void Server::ProposeUsers(Node& node, uint64_t now_ms) {
 }
 
 void Server::OnSecond(uint64_t now_ms) {
+  waiters_.OnSecond();
   statistics_.OnSecond(now_ms);
   slot_maps_.Update(*shared_.cluster().view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);

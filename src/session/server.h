@@ -41,6 +41,7 @@
 #include "stats/latency_events.h"
 #include "stats/slow_log.h"
 #include "stats/statistics.h"
+#include "clients/waiters.h"
 
 namespace kindred {
 
@@ -68,6 +69,7 @@ class Server {
   Subscribers& subscribers() { return subscribers_; }
   SlotMaps& slot_maps() { return slot_maps_; }
   Tracking& tracking() { return tracking_; }
+  Waiters& waiters() { return waiters_; }
   // What was published for this node's clients, by them or elsewhere; leaves nothing of it.
   void Deliver(std::vector<Outbox::Delivery>* publishes);
   // These keys have changed: whoever keeps copies hears of it. Leaves nothing of it.
@@ -194,6 +196,7 @@ class Server {
   SlotMaps slot_maps_;
   Subscribers subscribers_;
   Tracking tracking_;
+  Waiters waiters_;
   Acl acl_;
   UserLines user_lines_;
   AclSources acl_sources_;

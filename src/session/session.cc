@@ -57,6 +57,8 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
 Session::~Session() {
   if (script_caller_ != nullptr) script_caller_->run = nullptr;
   if (client_.monitor) server_.monitors().Remove(&client_);
+  if (blocked_ != nullptr) server_.waiters().Remove(&client_);
+  if (blocked_ != nullptr && blocked_->request != 0) node_.Abandon(blocked_->request);
   server_.clients().Remove(&client_);
   server_.tracking().Leave(&client_);
   UnsubscribeFromAll();
@@ -94,6 +96,10 @@ void Session::MakeRoom() {
 void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   CountLookups(reply.lookups);
   if (reply.request == roster_request_) EndRosterChange();
+  if (blocked_ != nullptr && blocked_->request == reply.request) {
+    OnTried(reply.bytes, reply.after, now_ms);
+    return RunInput(now_ms);
+  }
   if (transaction_->request != 0 && transaction_->request == reply.request) {
     TakeStep(reply.bytes, reply.after, now_ms);
     RunSteps(now_ms);
@@ -137,6 +143,7 @@ bool Session::ReadingPaused() const {
 bool Session::CloseAfterOutput() const { return closing_ && chain_.empty(); }
 
 void Session::OnTick(uint64_t now_ms) {
+  if (AwaitsElement()) TickBlocked(now_ms);
   if (sleeps_until_ms_ == 0) return RunInput(now_ms);
   if (now_ms < sleeps_until_ms_) return;
   sleeps_until_ms_ = 0;
@@ -240,7 +247,7 @@ void Session::ResetState() {
 
 bool Session::CanRun() const {
   return commands_left_ > 0 && !closing_ && waits_for_ == 0 && sleeps_until_ms_ == 0 &&
-         !transaction_->running && chain_.pending() < window_.replies() &&
+         blocked_ == nullptr && !transaction_->running && chain_.pending() < window_.replies() &&
          chain_.bytes() < kOutputWaitingBytesMax;
 }
 

@@ -93,8 +93,15 @@ class Session {
   bool WaitsForTurn() const { return stalled_ && commands_left_ == 0; }
 
   // Something waits for time to pass: a pause, or a sleep. The loop calls OnTick now and then.
-  bool WantsTicks() const { return sleeps_until_ms_ != 0 || is_paused(); }
+  bool WantsTicks() const { return sleeps_until_ms_ != 0 || is_paused() || blocked_ != nullptr; }
   void OnTick(uint64_t now_ms);
+
+  // A blocking command has found nothing, and no try of it is in flight.
+  bool AwaitsElement() const { return blocked_ != nullptr && blocked_->request == 0; }
+  // Then: the loop calls OnTick at once.
+  bool IsWoken() const {
+    return AwaitsElement() && (client_.is_woken || client_.unblock != Client::Unblock::kNo);
+  }
 
   // Too much is in flight or waiting to be sent: stop reading until it shrinks.
   bool ReadingPaused() const;
@@ -163,6 +170,19 @@ class Session {
   // Stands for a request that time answers: the end of a sleep. Requests have smaller numbers.
   static constexpr uint64_t kSleepRequest = UINT64_MAX;
 
+  // Stands for all tries of a blocking command.
+  static constexpr uint64_t kBlockedRequest = UINT64_MAX - 1;
+
+  // A blocking command that has not been answered.
+  struct Blocked {
+    const CommandRow* row = nullptr;
+    std::vector<std::string> args;
+    Consistency consistency;
+    uint64_t request = 0;  // of the try in flight; 0: none is
+    uint64_t until_ms = UINT64_MAX;
+    uint64_t poll_ms = 0, poll_at_ms = 0;  // 0: the first try has not ended
+  };
+
   // Whether a command has run, or waits for a reply and is to be tried again.
   enum class Ran { kYes, kWaits };
 
@@ -190,6 +210,15 @@ class Session {
   // same.
   Ran Submit(const CommandRow& called, const CommandRow& row, Args args,
              const Consistency& consistency, uint64_t now_ms);
+
+  Request RequestOf(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms);
+
+  // Blocking commands (session_blocking.cc).
+  void BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms);
+  void TryBlocked(uint64_t now_ms);
+  void OnTried(std::string_view reply, uint64_t after, uint64_t now_ms);
+  void TickBlocked(uint64_t now_ms);
+  void EndBlocked(std::string_view reply, uint64_t after);
 
   // For clients with an old slot map (session_cluster.cc). True: it was answered with MOVED.
   bool IsRedirected(const CommandRow& row, Args args, bool within_with, uint64_t now_ms);
@@ -303,6 +332,7 @@ class Session {
   std::unique_ptr<ClusterClient> cluster_client_;
   std::shared_ptr<ScriptCaller> script_caller_;  // Null until the first script.
   RoomWait room_wait_;
+  std::unique_ptr<Blocked> blocked_;
 };
 
 }  // namespace kindred

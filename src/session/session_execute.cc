@@ -250,22 +250,13 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   }
   BeginCommand(called, args);
   if (tracking_.on) RememberReads(called, args);
+  if ((row.flags & kFlagBlocking) != 0) {
+    BeginBlocking(row, args, consistency, now_ms);
+    return Ran::kYes;
+  }
 
-  Request request;
-  request.row = &row;
-  request.args = args;
-  request.db = db_;
-  request.protocol = protocol_;
-  request.consistency = &consistency;
-  request.cluster_face = face() == Face::kCluster;
-  if (request.cluster_face) request.extra_vnodes = ExtraVnodes(row, args, now_ms);
-  request.user = ScriptUser();
-  if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
-  request.connection = client_.id;
-  request.is_atomic = server_.atomic_multi_key();
-  if (tracking_.no_loop) request.writer = writer();
-  request.deadline_ms =
-      now_ms + server_.request_timeout_ms() + parser_.consumed() / kBytesPerMillisecond;
+  Request request = RequestOf(row, args, consistency, now_ms);
+  request.deadline_ms += parser_.consumed() / kBytesPerMillisecond;
   std::string* out = chain_.Open();
   size_t before = out->size();
   Submitted submitted = node_.Submit(request, out, now_ms);
@@ -280,6 +271,24 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   flight_.Add(submitted.id, alone ? TouchOf(row, args) : touch);
   new_requests_.push_back(submitted.id);
   return Ran::kYes;
+}
+
+Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms) {
+  Request request;
+  request.row = &row;
+  request.args = args;
+  request.db = db_;
+  request.protocol = protocol_;
+  request.consistency = &consistency;
+  request.cluster_face = face() == Face::kCluster;
+  if (request.cluster_face) request.extra_vnodes = ExtraVnodes(row, args, now_ms);
+  request.user = ScriptUser();
+  if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
+  request.connection = client_.id;
+  request.is_atomic = server_.atomic_multi_key();
+  if (tracking_.no_loop) request.writer = writer();
+  request.deadline_ms = now_ms + server_.request_timeout_ms();
+  return request;
 }
 
 KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {

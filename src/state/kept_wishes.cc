@@ -13,9 +13,9 @@ constexpr uint8_t kWishesFormat = 1;
 
 std::string KeyOfWishes(std::string_view node_id) { return "wishes/" + std::string(node_id); }
 
-// Client tracking ends with the connections of the node that wants it.
+// Client tracking and blocking end with the connections of the node that wants them.
 uint64_t LastingWishesOf(const ChannelDirectory& channels, Peer peer) {
-  return channels.WishesOf(peer).events & ~uint64_t{kWantsChanges};
+  return channels.WishesOf(peer).events & ~uint64_t{kWishesOfClients};
 }
 
 }  // namespace

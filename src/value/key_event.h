@@ -22,6 +22,10 @@ inline constexpr uint32_t EventBit(char letter) {
 inline constexpr uint32_t kUsualEvents = EventBit('K') - 1;
 // Clients keep copies, and are to hear of each key that changes.
 inline constexpr uint32_t kWantsChanges = uint32_t{1} << 31;
+// Clients are blocked, and are to hear of each key that may have got what they wait for.
+inline constexpr uint32_t kWantsPushes = uint32_t{1} << 30;
+// What clients ask for, and not the configuration.
+inline constexpr uint32_t kWishesOfClients = kWantsChanges | kWantsPushes;
 
 struct KeyEvent {
   std::string key;
@@ -34,6 +38,10 @@ struct KeyEvent {
 
   // A miss changes nothing.
   bool changes() const { return letter != 'm'; }
+  bool MayUnblock() const {
+    const bool takes = name.find("pop") != std::string::npos || name.find("rem") != std::string::npos || name.ends_with("trim");
+    return std::string_view("lztg").find(letter) != std::string_view::npos && !takes;
+  }
 };
 using KeyEvents = std::vector<KeyEvent>;
 

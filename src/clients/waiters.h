@@ -1,0 +1,56 @@
+// The clients of this node that wait for an element (BLPOP, XREAD), in the order in which they came.
+// Those that compete for a key's elements share a *line* there. A change of the key wakes only the
+// first of each line, and a first one that leaves wakes the next. So a push costs two tries, however
+// many wait. A woken client submits its command again (session/session_blocking.cc).
+//
+// Any thread; one lock.
+#ifndef KINDRED_CLIENTS_WAITERS_H_
+#define KINDRED_CLIENTS_WAITERS_H_
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/node_hash_map.h"
+#include "channels/channel_directory.h"
+#include "clients/clients.h"
+#include "message/message.h"
+
+namespace kindred {
+
+class Waiters {
+ public:
+  // `directory` outlives it.
+  explicit Waiters(ChannelDirectory& directory) : directory_(directory) {}
+
+  // The client stays where it is until Remove.
+  void Add(Client* client, std::vector<std::string> keys, std::string line);
+  void Remove(Client* client);
+  // In the line of any of its keys.
+  bool IsFirst(Client* client) const;
+
+  void OnChanged(const KeysChanged& changed);
+  void OnSecond();
+
+ private:
+  using Line = std::map<uint64_t, Client*>;  // by when they came
+  struct Waiter {
+    uint64_t number = 0;
+    std::vector<std::string> keys;  // each once
+    std::string line;
+  };
+
+  ChannelDirectory& directory_;
+  mutable std::mutex mutex_;
+  absl::node_hash_map<std::string, std::map<std::string, Line>> lines_;  // by key, then by name
+  absl::flat_hash_map<Client*, Waiter> waiters_;
+  uint64_t last_number_ = 0;
+  uint32_t wish_seconds_left_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_WAITERS_H_

@@ -1,0 +1,104 @@
+// Blocking is a retry at the client's node. Each try is an ordinary command, so an element is taken
+// by an ordinary write. A client tries again when it is woken (clients/waiters.h), and now and then
+// by itself, since the feed of changed keys loses messages when a link drops.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "command/blocking.h"
+#include "command/handler_tools.h"
+#include "fmt/format.h"
+#include "session/server.h"
+#include "session/session.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kFirstPollMs = 50;  // the primary may not know yet that this node listens
+constexpr uint64_t kPollMsMax = 1000;
+
+// Those with the same line take each other's elements.
+std::string LineOf(const CommandRow& row, Args args, uint8_t db, uint64_t client) {
+  if (row.name == "xread") return fmt::format("reader {}", client);
+  if (row.name != "xreadgroup") return fmt::format("{} {}", row.group, db);
+  const auto word = std::ranges::find_if(args, [](auto arg) { return SameWord(arg, "group"); });
+  return fmt::format("group {} {}", db, args.end() - word > 1 ? word[1] : "");
+}
+
+bool HasDestination(const CommandRow& row) { return row.name == "blmove" || row.name == "brpoplpush"; }
+
+// A client that waits already is not told that its key has another type, or no quorum, for a while.
+bool IsPassing(const CommandRow& row, std::string_view reply) {
+  if (reply.starts_with("-WRONGTYPE")) return !HasDestination(row) && row.name != "xreadgroup";
+  const bool is_refusal = reply.starts_with("-NOQUORUM") || reply.starts_with("-TRYAGAIN");
+  return is_refusal && (reply.ends_with("nothing was done\r\n") || (row.flags & kFlagWrite) == 0);
+}
+
+}  // namespace
+
+// It joins its lines before the first try, or a push in between would wake nobody. As in Redis, the
+// time that it waits is not that of the command.
+void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency,
+                            uint64_t now_ms) {
+  blocked_ = std::make_unique<Blocked>(Blocked{&row, {args.begin(), args.end()}, consistency});
+  timer_.Answered({}, 0);
+  chain_.Pending(kBlockedRequest);
+  const KeyRange range = KeysOf(row, args);
+  std::vector<std::string> keys;
+  for (size_t i = 0; i < (HasDestination(row) ? 1 : range.count); ++i) keys.emplace_back(args[range.At(i)]);
+  client_.unblock = Client::Unblock::kNo;
+  server_.waiters().Add(&client_, std::move(keys), LineOf(row, args, db_, client_.id));
+  TryBlocked(now_ms);
+}
+
+void Session::TryBlocked(uint64_t now_ms) {
+  client_.is_woken = false;
+  const std::vector<std::string_view> args(blocked_->args.begin(), blocked_->args.end());
+  std::string reply;
+  const Submitted submitted =
+      node_.Submit(RequestOf(*blocked_->row, args, blocked_->consistency, now_ms), &reply, now_ms);
+  if (submitted.done) return OnTried(reply, submitted.after, now_ms);
+  blocked_->request = submitted.id;
+  new_requests_.push_back(submitted.id);
+}
+
+void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
+  Blocked& blocked = *blocked_;
+  blocked.request = 0;
+  const bool is_first = blocked.poll_ms == 0;
+  const std::optional<BlockRequest> request = BlockRequest::OfReply(reply);
+  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply))) return EndBlocked(reply, after);
+  if (is_first) {
+    if (request->timeout_ms != 0) blocked.until_ms = now_ms + request->timeout_ms;
+    for (const auto& [index, word] : request->words) {
+      if (index < blocked.args.size()) blocked.args[index] = word;
+    }
+    client_.blocked = client_.awaits_element = true;
+  }
+  blocked.poll_ms = std::clamp(2 * blocked.poll_ms, kFirstPollMs, kPollMsMax);
+  blocked.poll_at_ms = now_ms + blocked.poll_ms;
+}
+
+void Session::TickBlocked(uint64_t now_ms) {
+  const Client::Unblock unblock = client_.unblock;
+  if (unblock != Client::Unblock::kNo || now_ms > blocked_->until_ms) {
+    std::string reply;
+    ReplyWriter writer(&reply, protocol_);
+    unblock == Client::Unblock::kAsError ? writer.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK") : writer.NilArray();
+    return EndBlocked(reply, 0);
+  }
+  if (client_.is_woken) return TryBlocked(now_ms);
+  if (now_ms < blocked_->poll_at_ms) return;
+  blocked_->poll_at_ms = now_ms + kPollMsMax;
+  if (server_.waiters().IsFirst(&client_)) TryBlocked(now_ms);
+}
+
+void Session::EndBlocked(std::string_view reply, uint64_t after) {
+  server_.waiters().Remove(&client_);
+  client_.blocked = client_.awaits_element = false;
+  blocked_.reset();
+  if (chain_.OnReply(kBlockedRequest, after, reply)) CountReply(reply);
+}
+
+}  // namespace kindred
