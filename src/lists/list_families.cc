@@ -2,6 +2,9 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> ListFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> ListFamilies() {
+  return {ListPushCommands(), ListIndexCommands(), ListSearchCommands(), ListMoveCommands(),
+          ListMultiPopCommands()};
+}
 
 }  // namespace kindred

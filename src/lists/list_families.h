@@ -9,6 +9,12 @@
 
 namespace kindred {
 
+std::span<const CommandRow> ListPushCommands();
+std::span<const CommandRow> ListIndexCommands();
+std::span<const CommandRow> ListSearchCommands();
+std::span<const CommandRow> ListMoveCommands();
+std::span<const CommandRow> ListMultiPopCommands();
+
 std::vector<std::span<const CommandRow>> ListFamilies();
 
 }  // namespace kindred
