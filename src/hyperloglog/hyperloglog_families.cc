@@ -2,6 +2,6 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> HyperLogLogFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> HyperLogLogFamilies() { return {HyperLogLogCommands()}; }
 
 }  // namespace kindred

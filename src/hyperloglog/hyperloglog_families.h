@@ -9,6 +9,8 @@
 
 namespace kindred {
 
+std::span<const CommandRow> HyperLogLogCommands();
+
 std::vector<std::span<const CommandRow>> HyperLogLogFamilies();
 
 }  // namespace kindred
