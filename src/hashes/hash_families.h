@@ -11,6 +11,10 @@ namespace kindred {
 
 std::vector<std::span<const CommandRow>> HashFamilies();
 
+// `_trim key` removes up to 1000 expired fields and replies with their number; 0 if the key is no
+// hash. It is in no family: clients cannot send it.
+const CommandRow& TrimRow();
+
 }  // namespace kindred
 
 #endif  // KINDRED_HASHES_HASH_FAMILIES_H_
