@@ -2,6 +2,10 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> StreamFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> StreamFamilies() {
+  return {StreamAddCommands(),   StreamEntryCommands(),   StreamReadCommands(),
+          StreamGroupCommands(), StreamPendingCommands(), StreamClaimCommands(),
+          StreamInfoCommands()};
+}
 
 }  // namespace kindred

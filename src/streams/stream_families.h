@@ -9,6 +9,15 @@
 
 namespace kindred {
 
+std::span<const CommandRow> StreamAddCommands();
+std::span<const CommandRow> StreamEntryCommands();
+std::span<const CommandRow> StreamReadCommands();
+std::span<const CommandRow> StreamGroupCommands();
+std::span<const CommandRow> StreamPendingCommands();
+std::span<const CommandRow> StreamClaimCommands();
+std::span<const CommandRow> StreamInfoCommands();
+
+// All of them.
 std::vector<std::span<const CommandRow>> StreamFamilies();
 
 }  // namespace kindred

@@ -1,0 +1,126 @@
+#include "streams/pending_entries.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "streams/named_records.h"
+#include "tree/node.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+namespace {
+
+std::string EncodePending(const PendingEntry& entry) {
+  std::string value;
+  ByteWriter out(&value);
+  out.Varint(entry.consumer);
+  out.Varint(entry.delivery_ms);
+  out.Varint(entry.deliveries);
+  return value;
+}
+
+PendingEntry DecodePending(const Tree::Entry& stored) {
+  ByteReader in(stored.value);
+  const PendingEntry entry = {IdOfKey(stored.key, 1), in.Varint(), in.Varint(), in.Varint()};
+  if (!in.AtEnd() || entry.consumer == PendingEntries::kAnyConsumer) FailAsDamaged();
+  return entry;
+}
+
+}  // namespace
+
+PendingEntries::PendingEntries(Stream stream, uint64_t group)
+    : by_group_(stream.tree(StreamTree::kPendingByGroup)),
+      by_consumer_(stream.tree(StreamTree::kPendingByConsumer)),
+      group_(group) {}
+
+Tree& PendingEntries::TreeOf(uint64_t consumer) const {
+  return consumer == kAnyConsumer ? by_group_ : by_consumer_;
+}
+
+std::string PendingEntries::KeyOf(StreamId id, uint64_t consumer) const {
+  if (consumer == kAnyConsumer) return OrderedKey({group_, id.ms, id.sequence});
+  return OrderedKey({group_, consumer, id.ms, id.sequence});
+}
+
+RankRange PendingEntries::Ranks(StreamIdRange range, uint64_t consumer) const {
+  const std::string behind_last = KeyOf(range.last, consumer) + '\0';
+  return RanksBetweenKeys(TreeOf(consumer), KeyOf(range.first, consumer), behind_last);
+}
+
+PendingEntries::Place PendingEntries::PlaceOf(StreamId id) const {
+  const std::string key = KeyOf(id, kAnyConsumer);
+  const uint64_t rank = by_group_.LowerBound(key);
+  if (rank == by_group_.size()) return {rank, std::nullopt};
+  const Tree::Entry stored = by_group_.At(rank);
+  if (stored.key != key) return {rank, std::nullopt};
+  return {rank, DecodePending(stored)};
+}
+
+std::optional<StreamIdRange> PendingEntries::Bounds() const {
+  const RankRange ranks = Ranks({}, kAnyConsumer);
+  if (ranks.size() == 0) return std::nullopt;
+  return StreamIdRange{IdOfKey(by_group_.KeyAt(ranks.from), 1),
+                       IdOfKey(by_group_.KeyAt(ranks.to - 1), 1)};
+}
+
+std::optional<PendingEntry> PendingEntries::Find(StreamId id) const { return PlaceOf(id).entry; }
+
+std::vector<PendingEntry> PendingEntries::List(StreamIdRange range, uint64_t count,
+                                               uint64_t consumer) const {
+  std::vector<PendingEntry> entries;
+  const auto add = [&](const Tree::Entry& stored) {
+    const std::optional<PendingEntry> entry =
+        consumer == kAnyConsumer ? DecodePending(stored) : Find(IdOfKey(stored.key, 2));
+    if (!entry.has_value()) FailAsDamaged();
+    entries.push_back(*entry);
+  };
+  const RankRange ranks = Ranks(range, consumer);
+  const uint64_t to = ranks.from + std::min(count, ranks.size());
+  TreeOf(consumer).Scan(ranks.from, to, Tree::Order::kAscending, add);
+  return entries;
+}
+
+void PendingEntries::TakeFromConsumer(const PendingEntry& entry) {
+  const std::string key = KeyOf(entry.id, entry.consumer);
+  const uint64_t rank = by_consumer_.LowerBound(key);
+  if (rank == by_consumer_.size() || by_consumer_.KeyAt(rank) != key) FailAsDamaged();
+  by_consumer_.Erase(rank);
+}
+
+void PendingEntries::Put(const PendingEntry& entry) {
+  const Place place = PlaceOf(entry.id);
+  if (place.entry.has_value()) {
+    by_group_.Replace(place.rank, EncodePending(entry));
+    if (place.entry->consumer == entry.consumer) return;
+    TakeFromConsumer(*place.entry);
+  } else {
+    by_group_.Insert(place.rank, KeyOf(entry.id, kAnyConsumer), EncodePending(entry));
+  }
+  const std::string key = KeyOf(entry.id, entry.consumer);
+  by_consumer_.Insert(by_consumer_.LowerBound(key), key, {});
+}
+
+bool PendingEntries::Erase(StreamId id) {
+  const Place place = PlaceOf(id);
+  if (!place.entry.has_value()) return false;
+  by_group_.Erase(place.rank);
+  TakeFromConsumer(*place.entry);
+  return true;
+}
+
+uint64_t PendingEntries::EraseAllOf(uint64_t consumer) {
+  const std::vector<PendingEntry> entries = List({}, UINT64_MAX, consumer);
+  ForEachElement(entries.size(), [&](size_t i) { by_group_.Erase(PlaceOf(entries[i].id).rank); });
+  const RankRange ranks = Ranks({}, consumer);
+  by_consumer_.Erase(ranks.from, ranks.to);
+  return entries.size();
+}
+
+void PendingEntries::Clear() {
+  for (Tree* tree : {&by_group_, &by_consumer_}) {
+    const RankRange ranks = RanksOfScope(*tree, group_);
+    tree->Erase(ranks.from, ranks.to);
+  }
+}
+
+}  // namespace kindred
