@@ -2,6 +2,6 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> SortFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> SortFamilies() { return {SortCommands()}; }
 
 }  // namespace kindred

@@ -9,6 +9,8 @@
 
 namespace kindred {
 
+std::span<const CommandRow> SortCommands();
+
 std::vector<std::span<const CommandRow>> SortFamilies();
 
 }  // namespace kindred
