@@ -2,6 +2,9 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> SortedSetFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> SortedSetFamilies() {
+  return {SortedSetMemberCommands(), SortedSetRangeCommands(),  SortedSetRangeCountCommands(),
+          SortedSetPopCommands(),    SortedSetSampleCommands(), SortedSetAlgebraCommands()};
+}
 
 }  // namespace kindred

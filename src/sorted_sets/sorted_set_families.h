@@ -9,6 +9,14 @@
 
 namespace kindred {
 
+std::span<const CommandRow> SortedSetMemberCommands();
+std::span<const CommandRow> SortedSetRangeCommands();
+std::span<const CommandRow> SortedSetRangeCountCommands();
+std::span<const CommandRow> SortedSetPopCommands();
+std::span<const CommandRow> SortedSetSampleCommands();
+std::span<const CommandRow> SortedSetAlgebraCommands();
+
+// All of them.
 std::vector<std::span<const CommandRow>> SortedSetFamilies();
 
 }  // namespace kindred
