@@ -2,6 +2,8 @@
 
 namespace kindred {
 
-std::vector<std::span<const CommandRow>> GeoFamilies() { return {}; }
+std::vector<std::span<const CommandRow>> GeoFamilies() {
+  return {GeoPointCommands(), GeoSearchCommands()};
+}
 
 }  // namespace kindred

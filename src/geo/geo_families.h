@@ -9,6 +9,10 @@
 
 namespace kindred {
 
+std::span<const CommandRow> GeoPointCommands();
+std::span<const CommandRow> GeoSearchCommands();
+
+// All of them.
 std::vector<std::span<const CommandRow>> GeoFamilies();
 
 }  // namespace kindred
