@@ -67,5 +67,15 @@ TEST_F(StreamGroups, XautoclaimDropsDeletedEntriesAndBoundsItsSearch) {
   EXPECT_EQ(Do("xautoclaim s g bob 1000 24 count 2"), "*3 0-0 *0 *0");
 }
 
+TEST_F(StreamGroups, ACommandOnOneEntryMissesFewPages) {
+  pages.bytes_of_page = 512;
+  FillPending(1000);
+  for (const char* line : {"xack s g 500", "xclaim s g bob 0 300", "xpending s g 700 + 1 alice",
+                           "xreadgroup group g alice count 1 streams s 600"}) {
+    EXPECT_FALSE(Do(line).starts_with('-')) << line;
+    EXPECT_LE(runs, 16U) << line;
+  }
+}
+
 }  // namespace
 }  // namespace kindred
