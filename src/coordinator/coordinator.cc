@@ -55,6 +55,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     ReplyWriter(reply, request.protocol).Error(kNoCollectionsYet);
     return {.done = true};
   }
+  if (NeedsScript(*request.row, request.args)) return SubmitScript(request, reply, turn);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const size_t before = reply->size();
   Submitted at_once{.done = true};
@@ -112,7 +113,8 @@ void Coordinator::RunAsOne(const Request& request, Job job, const Turn& turn) {
 }
 
 Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
-  const std::string error = ErrorOfScript(parts_, request, turn);
+  const bool is_script = request.row->kind == RowKind::kScript;
+  const std::string error = is_script ? ErrorOfScript(parts_, request, turn) : "";
   if (!error.empty()) {
     ReplyWriter(reply, request.protocol).Error(error);
     return {.done = true};

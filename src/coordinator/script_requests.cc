@@ -10,6 +10,7 @@
 #include "script/script_call.h"
 #include "script/script_row.h"
 #include "state/room.h"
+#include "sort/sort_options.h"
 
 namespace kindred {
 namespace {
@@ -18,6 +19,17 @@ bool IsBySha(const CommandRow& row) { return row.name.starts_with("evalsha"); }
 bool IsFunction(const CommandRow& row) { return row.name.starts_with("fcall"); }
 bool IsReadOnly(const CommandRow& row) { return row.name.ends_with("_ro"); }
 bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "eval_ro"; }
+
+constexpr std::string_view kSortScript = "return redis.pcall(unpack(ARGV))";
+
+// The same SORT, called by a script.
+std::vector<std::string_view> SortAsScript(const GroupRequest::Command& sort) {
+  const KeyRange keys = KeysOf(*sort.row, sort.args);
+  std::vector<std::string_view> words = {"eval", kSortScript, keys.count == 1 ? "1" : "2"};
+  for (size_t i = 0; i < keys.count; ++i) words.push_back(sort.args[keys.At(i)]);
+  words.insert(words.end(), sort.args.begin(), sort.args.end());
+  return words;
+}
 
 // The text that is to run, where the command has one.
 std::string_view TextOf(const CommandRow& row, Args args) {
@@ -78,6 +90,10 @@ OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Comman
 
 }  // namespace
 
+bool NeedsScript(const CommandRow& row, Args args) {
+  return (row.name == "sort" || row.name == "sort_ro") && SortReadsOtherKeys(args);
+}
+
 std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn) {
   Scripts& scripts = parts.scripts;
   std::string error;
@@ -106,7 +122,10 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
                                             const Turn& turn) {
   std::vector<GroupRequest::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
+  std::deque<std::vector<std::string_view>> sorts;
   for (GroupRequest::Command& command : commands) {
+    if (NeedsScript(*command.row, command.args))
+      command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)), command.db};
     if (command.row->kind != RowKind::kScript) continue;
     calls.push_back(CallOfScript(parts, command, request, id, waits, turn));
     command.row = &ScriptRow();

@@ -13,6 +13,9 @@
 
 namespace kindred {
 
+// It reads keys that it does not name, which only a script can find: SORT with BY or GET.
+bool NeedsScript(const CommandRow& row, Args args);
+
 // What is wrong with a script that comes by itself; empty: nothing. A new one is known afterwards.
 std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn);
 

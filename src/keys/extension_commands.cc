@@ -5,6 +5,7 @@
 #include "causal/token.h"
 #include "command/handler_tools.h"
 #include "keys/key_families.h"
+#include "value/type.h"
 
 namespace kindred {
 namespace {
@@ -26,6 +27,8 @@ std::string_view NodeOf(uint64_t actor, const Topology* topology) {
 void ReplyPayload(const Version& version, const Call& call, ReplyWriter& reply) {
   if (version.DeadAt(call.now_ms)) {
     reply.Nil();
+  } else if (IsCollection(version.kind)) {
+    reply.Simple(TypeOf(version.kind)->name);
   } else {
     reply.Bulk(version.payload);
   }

@@ -8,6 +8,11 @@
 #include "fmt/format.h"
 #include "keys/dump_payload.h"
 #include "keys/key_families.h"
+#include "collection/command_keys.h"
+#include "hashes/hash.h"
+#include "lists/list.h"
+#include "sets/set.h"
+#include "sorted_sets/sorted_set.h"
 
 namespace kindred {
 namespace {
@@ -34,10 +39,16 @@ int64_t ReferencesTo(std::string_view payload) {
   return number && *number >= 0 && *number < kSharedNumbers ? kSharedReferences : 1;
 }
 
-void Encoding(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
-  CountLookup(value, call);
-  if (value == nullptr) return reply.Nil();
-  reply.Bulk(EncodingOf(value->payload));
+void Encoding(CommandKeys& keys, Args, ReplyWriter& reply) {
+  CommandKey& key = keys[0];
+  key.CountLookup();
+  if (key.value() == nullptr) return reply.Nil();
+  const Kind kind = key.value()->kind;
+  if (kind == Kind::kHash) return reply.Bulk(Hash(*key.Find(kind), keys.call().now_ms).encoding());
+  if (kind == Kind::kList) return reply.Bulk(List(*key.Find(kind)).encoding());
+  if (kind == Kind::kSet) return reply.Bulk(Set(*key.Find(kind)).encoding());
+  if (kind == Kind::kSortedSet) return reply.Bulk(SortedSet(*key.Find(kind)).encoding());
+  reply.Bulk(kind == Kind::kStream ? "stream" : EncodingOf(key.value()->payload));
 }
 
 void Refcount(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
@@ -79,7 +90,7 @@ void MemoryUsage(const Record& record, Args args, const Call& call, ReplyWriter&
   if (NewestLive(record, call.now_ms) == nullptr) return reply.Nil();
   size_t bytes = kNotesBytes + args[2].size();
   for (const Version& version : record.versions) bytes += sizeof(Dot) + version.payload.size();
-  reply.Integer(static_cast<int64_t>(AllocatedBytes(bytes) + kPlaceBytes));
+  reply.Integer(static_cast<int64_t>(AllocatedBytes(bytes) + kPlaceBytes + CollectionHead::Of(*Newest(record)).page_bytes));
 }
 
 // DEBUG OBJECT. As on Redis it is neither a hit nor a miss. A value lies on several nodes, so that
@@ -113,7 +124,7 @@ constexpr CommandRow kObjectRows[] = {
      .keys = kSecondArgument,
      .key_use = kKeyReadOnly,
      .kind = RowKind::kRead,
-     .read = Encoding,
+     .run = Run<Encoding>,
      .summary = "Returns the internal encoding of a Redis object.",
      .since = "2.2.3",
      .group = "generic",

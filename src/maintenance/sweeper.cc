@@ -7,6 +7,8 @@
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
+#include "causal/collection_head.h"
+#include "hashes/hash_families.h"
 
 namespace kindred {
 namespace {
@@ -93,6 +95,11 @@ void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
   ++open_;
   awaits_page_ = true;
   for (const Entry& entry : entries) Sweep(entry, page_sequence_, false, turn);
+  for (const std::string& key : std::exchange(to_trim_, {})) {
+    ++open_;
+    parts_.router.SendOwn(CommandOnRecord(turn.topology(), TrimRow(), key), {},
+                          [this](JobResult&&, const Turn& then) { OnOneDone(then); }, turn);
+  }
   OnOneDone(turn);
 }
 
@@ -126,6 +133,13 @@ bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const
   }
   if (entry == nullptr) return true;
   const uint64_t ms = parts->expires_ms;
+  const Version* live = NewestLive(entry->record, turn.time_ms);
+  if (live != nullptr && CollectionHead::Of(*live).due_ms == ms) {
+    left_ms_ = std::min(left_ms_, ms);
+    const bool is_primary = turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf;
+    if (is_primary) to_trim_.push_back(key);
+    return true;
+  }
   const bool by_write = ExpiresByWrite(key, turn);
   // The entry may be that of a write in flight, which does not show yet.
   if (by_write && entry->logged != nullptr) {

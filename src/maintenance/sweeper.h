@@ -95,6 +95,7 @@ class Sweeper {
   bool lacks_majority_ = false;    // for some of these
   size_t open_ = 0;                // commands in flight
   bool awaits_page_ = false;       // the next page is asked for when they have ended
+  std::vector<std::string> to_trim_;  // record keys of hashes with expired fields
 };
 
 }  // namespace kindred

@@ -24,22 +24,25 @@ std::string EncodeRecord(const Record& record) {
   return bytes;
 }
 
-bool ExpiresAt(const Record& record, uint64_t expires_ms) {
-  return std::any_of(record.versions.begin(), record.versions.end(),
-                     [&](const Version& v) { return v.expires_ms == expires_ms; });
+// When its versions expire, and the first of their elements.
+absl::InlinedVector<uint64_t, 2> ExpiryTimesOf(const Record& record) {
+  absl::InlinedVector<uint64_t, 2> times;
+  for (const Version& version : record.versions) {
+    if (version.expires_ms != kNever) times.push_back(version.expires_ms);
+    if (!IsCollection(version.kind)) continue;
+    if (const uint64_t due_ms = CollectionHead::Of(version).due_ms; due_ms != kNever) times.push_back(due_ms);
+  }
+  return times;
 }
 
 // Expiry entries for what `after` brings, none for what only `before` had.
 void ChangeExpiry(std::string_view key, const Record& before, const Record& after, Batch* batch) {
-  for (const Version& v : before.versions) {
-    if (v.expires_ms != kNever && !ExpiresAt(after, v.expires_ms)) {
-      batch->Delete(Column::kExpiry, ExpiryKey(v.expires_ms, key));
-    }
+  const auto had = ExpiryTimesOf(before), has = ExpiryTimesOf(after);
+  for (uint64_t ms : had) {
+    if (std::ranges::count(has, ms) == 0) batch->Delete(Column::kExpiry, ExpiryKey(ms, key));
   }
-  for (const Version& v : after.versions) {
-    if (v.expires_ms != kNever && !ExpiresAt(before, v.expires_ms)) {
-      batch->Put(Column::kExpiry, ExpiryKey(v.expires_ms, key), {});
-    }
+  for (uint64_t ms : has) {
+    if (std::ranges::count(had, ms) == 0) batch->Put(Column::kExpiry, ExpiryKey(ms, key), {});
   }
 }
 

@@ -16,6 +16,7 @@
 #include "script/script_row.h"
 #include "topology/topology.h"
 #include "causal/collection_head.h"
+#include "hashes/hash_families.h"
 
 namespace kindred {
 namespace {
@@ -200,6 +201,7 @@ const CommandTable& NodeCommands() {
     std::vector<std::span<const CommandRow>> families = DataCommandFamilies();
     families.push_back(UnlistedCommands());
     families.push_back(InternalCommands());
+    families.push_back({&TrimRow(), 1});
     families.push_back({&ScriptRow(), 1});
     families.push_back(EvalCommands());
     return families;
