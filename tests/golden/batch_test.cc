@@ -174,16 +174,17 @@ TEST(Batch, OneOfThemThatIsRefusedDoesNotTakeTheOthersAlong) {
 TEST(Batch, ALargeTransactionAndACommandThatWaitsForItsFirstPartsDoNotWaitForEachOther) {
   std::vector<std::string> keys;
   for (int i = 0; i < 1500; ++i) keys.push_back("{k}" + std::to_string(i));
-  CommandCluster::Words near = {"eval", "return redis.call('incr', KEYS[1])", "1500"};
+  CommandCluster::Words near = {"eval", "return 1", "1500"};
   near.insert(near.end(), keys.begin(), keys.end());
   CommandCluster::Words far = near;
+  far[1] = "return redis.call('incr', KEYS[1])";
   far[2] = "1501";
   far.push_back("color");
   CommandCluster cluster;
   Answers answers = {cluster.Start(kNodeB, far)};
-  for (int round = 0; round < 30; ++round) {
+  for (int round = 0; round < 60; ++round) {
     cluster.DeliverOnce();
-    answers.push_back(cluster.Start(kNodeC, near));
+    answers.push_back(cluster.Start(kNodeA, near));
   }
   cluster.nodes.RunUntilQuiet();
   for (const auto& answer : answers) EXPECT_TRUE(answer->starts_with(':')) << *answer;
