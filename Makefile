@@ -66,9 +66,8 @@ installable: deps-build
 	$(configure)
 	$(build) --target installable
 
-package: deps-build-package  ## Write build/kindred.deb, a package for this Debian
-	$(configure)
-	$(build) --target deb
+package: deps-build-package  ## Write build/kindred.deb, a package for this Debian, with profile-guided optimisation
+	packaging/package.sh $(JOBS)
 
 bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/performance.md" keeps the table)
 	$(configure_tests)
