@@ -172,8 +172,8 @@ TEST(Batch, OneOfThemThatIsRefusedDoesNotTakeTheOthersAlong) {
 // Its parts come a few at a time, so a command on all of the keys gets between them. Time stands
 // still: nobody is helped by a timeout.
 TEST(Batch, ALargeTransactionAndACommandThatWaitsForItsFirstPartsDoNotWaitForEachOther) {
-  std::vector<std::string> keys;
-  for (int i = 0; i < 1500; ++i) keys.push_back("{k}" + std::to_string(i));
+  std::vector<std::string> keys(1500);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = "{k}" + std::to_string(i);
   CommandCluster::Words near = {"eval", "return 1", "1500"};
   near.insert(near.end(), keys.begin(), keys.end());
   CommandCluster::Words far = near;
