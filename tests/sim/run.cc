@@ -17,6 +17,7 @@ namespace {
 
 constexpr uint64_t kFaultsUs = 1'500'000;
 constexpr uint64_t kSettleUs = 1'000'000;
+constexpr uint64_t kDrainUsMax = 10'000'000;
 constexpr uint64_t kNoProgressUsMax = 2'000'000;
 constexpr int kReadRoundsMax = 12;
 constexpr int kSweepsMax = 10;
@@ -131,8 +132,9 @@ std::string Converge(World& world, Workload& workload, std::map<std::string, std
 
 // Transactions on hot keys wait in queues, which clients that do not wait may have filled.
 void DrainQueues(World& world, const Workload& workload) {
+  const uint64_t until_us = world.now_us() + kDrainUsMax;
   uint64_t progress_us = world.now_us();
-  while (world.has_transactions() && workload.open() > 0 &&
+  while (world.has_transactions() && workload.open() > 0 && world.now_us() < until_us &&
          world.now_us() < progress_us + kNoProgressUsMax) {
     const auto open = workload.open();
     world.RunUntil(world.now_us() + 100'000);
