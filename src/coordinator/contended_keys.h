@@ -1,7 +1,7 @@
 // The keys on which transactions of this coordinator have lately lost to others. The next ones
 // queue for them from the start, since a lost try costs a dropped part in each of its other vnodes.
 //
-// Owned by its loop's Coordinator.
+// Owned by its loop's TransactionStarter.
 #ifndef KINDRED_COORDINATOR_CONTENDED_KEYS_H_
 #define KINDRED_COORDINATOR_CONTENDED_KEYS_H_
 

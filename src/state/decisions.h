@@ -8,8 +8,8 @@
 //      Transactions must not wait for each other in a circle. So one *queues* for such keys vnode
 //      by vnode, in their order, and any other part of it gives way at once: it lets go of all, and
 //      begins anew. Large and slow ones, and all before peer protocol 25, instead have all keys
-//      held at once, and give way to those that have begun earlier. No part but one that queues
-//      waits behind a plain command, which may itself wait for another part.
+//      held at once, and give way to those that have begun earlier. A part that does not queue
+//      goes ahead of waiting commands, since they may wait for another part of its transaction.
 //   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.
 //   3. Who meets a part and hears nothing writes "dropped", if nothing stands there, and heeds what
 //      does. Then he asks a majority again, and concludes the part like any group of which nobody
