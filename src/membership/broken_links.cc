@@ -7,7 +7,10 @@ namespace kindred {
 namespace {
 
 // The shortest of so many counts, so that a moment of load is not taken for a slow link.
-constexpr size_t kRoundTripsKept = 3;
+constexpr size_t kRoundTripsCounted = 3;
+// A busy node answers everybody late now and then, and one peer may meet that several times in a
+// row. So a node begins to bridge a link only if its own links were quick this many times.
+constexpr size_t kRoundTripsKept = 8;
 // A link of little bandwidth looks well as soon as it is not used. So one that breaks again soon is
 // avoided for twice as long, up to this many times the first hold.
 constexpr uint64_t kHoldGrowthMax = 32;
@@ -63,7 +66,15 @@ void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t no
 
 uint64_t BrokenLinks::RoundTripOf(const Member& member) {
   if (!member.neighbor.responds) return kUnreachableMs;
-  return member.round_trips_ms.empty() ? 0 : std::ranges::min(member.round_trips_ms);
+  const std::deque<uint64_t>& kept = member.round_trips_ms;
+  const auto counted = static_cast<std::ptrdiff_t>(std::min(kept.size(), kRoundTripsCounted));
+  return kept.empty() ? 0 : *std::min_element(kept.end() - counted, kept.end());
+}
+
+uint64_t BrokenLinks::WorstRoundTripOf(const Member& member) {
+  uint64_t worst_ms = member.round_trip_ms;
+  for (uint64_t ms : member.round_trips_ms) worst_ms = std::max(worst_ms, ms);
+  return worst_ms;
 }
 
 // Of a broken link the worst of the last while is reported, so that primaries do not go back and
@@ -85,9 +96,11 @@ void BrokenLinks::FindBridged(uint64_t now_ms) {
       const auto found = members_.find(slow.node);
       if (found == members_.end() || slow.node == from) continue;
       const Member& far = found->second;
-      const uint64_t through_ms = near.round_trip_ms + far.round_trip_ms;
-      if (kFasterBy * through_ms >= std::min(slow.round_trip_ms, kUnreachableMs)) continue;
       const auto known = before.find({from, slow.node});
+      const uint64_t through_ms = known == before.end()
+                                      ? WorstRoundTripOf(near) + WorstRoundTripOf(far)
+                                      : near.round_trip_ms + far.round_trip_ms;
+      if (kFasterBy * through_ms >= std::min(slow.round_trip_ms, kUnreachableMs)) continue;
       const uint64_t since_ms = known == before.end() ? now_ms : known->second;
       candidates_[{from, slow.node}] = since_ms;
       if (far.neighbor.heard_ms < since_ms + heartbeat_ms_ / 2) continue;

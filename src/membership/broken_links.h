@@ -80,6 +80,7 @@ class BrokenLinks {
 
   void TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t now_ms);
   static uint64_t RoundTripOf(const Member& member);
+  static uint64_t WorstRoundTripOf(const Member& member);
   void Measure(Member& member, uint64_t now_ms);
   void FindBridged(uint64_t now_ms);
   void Gather(uint64_t now_ms);

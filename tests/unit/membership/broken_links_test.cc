@@ -102,6 +102,20 @@ TEST_F(BrokenLinksTest, TheDistancesOfDataCentresAreNoBrokenLinks) {
   EXPECT_TRUE(Bridges());
 }
 
+TEST_F(BrokenLinksTest, ABusyNodeIsNotBehindABrokenLink) {
+  Be(kNodeB);
+  for (int i = 0; i < 10; ++i) {
+    round_trips_ms_[kNodeC] = 80;
+    Pass(500);
+    round_trips_ms_[kNodeC] = 1;
+    reports_[kNodeA].slow = {{kNodeC, 100}};
+    Pass(500);
+    ASSERT_FALSE(Bridges()) << "C answers this node late, too";
+  }
+  Pass(2500);
+  EXPECT_TRUE(Bridges());
+}
+
 TEST_F(BrokenLinksTest, TheBridgeIsTheRelayAsLongAsItResponds) {
   Be(kNodeA);
   round_trips_ms_[kNodeC] = kDown;
