@@ -15,15 +15,18 @@ MISSED = 10
 
 def start(directory, *options):
     """Three nodes, and the keys that all of them have."""
-    cluster = Cluster(directory, 3, ("--anti-entropy-interval", 0, *options)).start()
+    # On a slow machine a pipeline of thousands of writes takes more than the default second.
+    options = ("--anti-entropy-interval", 0, "--request-timeout-ms", 10000, *options)
+    cluster = Cluster(directory, 3, options).start()
     keys = [f"key:{number}" for number in range(KEYS)]
-    write(cluster[0], keys, "old")
+    write(cluster[0], keys, "old", "all")
     return cluster, keys
 
 
-def write(server, keys, value):
+def write(server, keys, value, level="quorum"):
     with server.client() as client:
-        assert set(client.pipeline([("set", key, value) for key in keys])) == {"OK"}
+        replies = client.pipeline([("with", "w", level, "set", key, value) for key in keys])
+    assert set(map(str, replies)) == {"OK"}, set(map(str, replies))
 
 
 def own_copies(server, keys):

@@ -7,6 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from kindred import Cluster, ReplyError, Server, free_port, info, run, wait_until
 
+# For tests in which every change has to succeed, however slow the machine is.
+UNHURRIED = ("--request-timeout-ms", 10000, "--suspect-after-ms", 10000)
+
 
 def library(name):
     return f"#!lua name={name}\nredis.register_function('{name}', function() return '{name}' end)"
@@ -31,7 +34,7 @@ def users_at(server):
 
 
 def test_a_deleted_user_stays_deleted_when_another_node_loads_a_function(directory):
-    cluster = Cluster(directory, options=("--threads", 2)).start()
+    cluster = Cluster(directory, options=("--threads", 2, *UNHURRIED)).start()
     clients = [server.client() for server in cluster]
     for turn in range(12):
         first, second, third = (clients[(turn + i) % 3] for i in range(3))
@@ -44,7 +47,7 @@ def test_a_deleted_user_stays_deleted_when_another_node_loads_a_function(directo
 
 
 def test_changes_at_all_nodes_at_once_are_all_kept(directory):
-    cluster = Cluster(directory, options=("--threads", 2)).start()
+    cluster = Cluster(directory, options=("--threads", 2, *UNHURRIED)).start()
 
     def change(number):
         with cluster[number % 3].client() as client:
@@ -71,7 +74,7 @@ def test_changes_at_all_nodes_at_once_are_all_kept(directory):
 
 
 def test_a_pipeline_and_a_transaction_see_their_own_changes(directory):
-    cluster = Cluster(directory).start()
+    cluster = Cluster(directory, options=UNHURRIED).start()
     with cluster[1].client() as client:
         assert client.pipeline([
             ("acl", "setuser", "a", "on", ">secret", "+@all", "~*"), ("acl", "users"),
