@@ -11,6 +11,8 @@ void CollectionHead::Encode(ByteWriter& out) const {
     out.Varint(page_bytes);
   }
   out.Varint(due_ms);
+  out.Varint(ancestor);
+  if (ancestor != 0) out.U8(is_empty ? 1 : 0);
 }
 
 CollectionHead CollectionHead::Decode(ByteReader& in) {
@@ -23,6 +25,8 @@ CollectionHead CollectionHead::Decode(ByteReader& in) {
     head.page_bytes = in.Varint();
   }
   head.due_ms = in.Varint();
+  head.ancestor = in.Varint();
+  head.is_empty = head.ancestor != 0 && in.U8() != 0;
   return head;
 }
 
@@ -30,6 +34,11 @@ CollectionHead CollectionHead::Of(Kind kind, std::string_view payload) {
   if (!IsCollection(kind)) return {};
   ByteReader in(payload);
   return Decode(in);
+}
+
+uint64_t AncestorOf(const Version& version) {
+  return IsCollection(version.kind) && version.IsClients() ? CollectionHead::Of(version).ancestor
+                                                           : 0;
 }
 
 }  // namespace kindred

@@ -1,7 +1,10 @@
 // How the value of every collection begins: what the layers below its commands have to know of it.
 //
 //   head := tree_time:varint [tree_actor:u64 next_page:varint pages:varint page_bytes:varint]
-//           due_ms:varint                                     [...] is there unless tree_time is 0
+//           due_ms:varint ancestor:varint [is_empty:u8]       [...] follows a number that is not 0
+//
+// An *edit* is a version of a small hash or set that was written unguarded, by a command that adds
+// or removes elements. It is merged with its siblings by element (merging/merge_siblings.h).
 //
 // A plain value.
 #ifndef KINDRED_CAUSAL_COLLECTION_HEAD_H_
@@ -24,6 +27,10 @@ struct CollectionHead {
   uint64_t pages = 0;
   uint64_t page_bytes = 0;   // of all of them
   uint64_t due_ms = kNever;  // when the first of its elements expires
+  // Of an edit: when the last version that it descends from and that was no edit was written;
+  // kNeverWritten if there was none. Otherwise 0.
+  uint64_t ancestor = 0;
+  bool is_empty = false;  // an edit stays without elements, since it tells which were removed
 
   void Encode(ByteWriter& out) const;
   static CollectionHead Decode(ByteReader& in);
@@ -31,6 +38,9 @@ struct CollectionHead {
   static CollectionHead Of(Kind kind, std::string_view payload);
   static CollectionHead Of(const Version& version) { return Of(version.kind, version.payload); }
 };
+
+// 0: it is no edit. A guarded write that keeps an edit's bytes, such as EXPIRE, makes none.
+uint64_t AncestorOf(const Version& version);
 
 }  // namespace kindred
 

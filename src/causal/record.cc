@@ -14,6 +14,18 @@ const Version& MoreBuried(const Version& a, const Version& b) {
   return a.kind == Kind::kTombstone ? a : b;
 }
 
+std::pair<uint64_t, uint64_t> RankOf(const Version& version) {
+  const uint64_t ancestor = AncestorOf(version);
+  if (ancestor == 0) return {version.WrittenAt(), 0};
+  return {ancestor, version.WrittenAt()};
+}
+
+// The tombstone of an edit must not hide what was written since its ancestor.
+void BuryAtItsRank(Version& version) {
+  if (const uint64_t ancestor = AncestorOf(version); ancestor != 0) version.written = ancestor;
+  version.Bury();
+}
+
 }  // namespace
 
 Record Merge(const Record& a, const Record& b) {
@@ -64,7 +76,7 @@ const Version* Newest(const Record& record) {
   bool is_overtaken = false;  // by another guarded version
   for (const Version& version : record.versions) {
     if (version.guarded && std::exchange(is_overtaken, true)) continue;
-    if (newest == nullptr || version.WrittenAt() > newest->WrittenAt()) newest = &version;
+    if (newest == nullptr || RankOf(version) > RankOf(*newest)) newest = &version;
   }
   return newest;
 }
@@ -72,6 +84,25 @@ const Version* Newest(const Record& record) {
 const Version* NewestLive(const Record& record, uint64_t now_ms) {
   const Version* newest = Newest(record);
   return newest != nullptr && !newest->DeadAt(now_ms) ? newest : nullptr;
+}
+
+bool NeedsMerge(const Record& record) {
+  return std::ranges::any_of(record.versions, [&](const Version& version) {
+    return AncestorOf(version) != 0 &&
+           (record.versions.size() > 1 || CollectionHead::Of(version).is_empty);
+  });
+}
+
+bool IsMergeDue(const Record& record) {
+  if (!NeedsMerge(record)) return false;
+  const Version* const newest = Newest(record);
+  Kind kind = newest->kind;
+  for (const Version& version : record.versions) {
+    if (&version == newest || version.kind == Kind::kTombstone || !version.IsClients()) continue;
+    if (kind == Kind::kTombstone) kind = version.kind;
+    if (version.kind != kind || AncestorOf(version) == 0) return false;
+  }
+  return true;
 }
 
 bool KnowsNoMoreThan(const Record& record, const Context& context) {
@@ -84,7 +115,7 @@ Record DropUpTo(Record record, uint64_t watermark) {
     record.versions.pop_back();
   }
   for (Version& version : record.versions) {
-    if (HasFlushedTree(version, watermark)) version.Bury();
+    if (HasFlushedTree(version, watermark)) BuryAtItsRank(version);
   }
   record.context.DropUpTo(watermark);
   return record;
@@ -110,7 +141,7 @@ bool BuryExpired(Record* record, uint64_t now_ms) {
   bool changed = false;
   for (Version& version : record->versions) {
     if (version.kind == Kind::kTombstone || !version.DeadAt(now_ms)) continue;
-    version.Bury();
+    BuryAtItsRank(version);
     changed = true;
   }
   return changed;

@@ -60,11 +60,17 @@ Record Put(const Record& record, const Context& seen, Version version);
 // into `record`. Guarded versions go by their dots, as these agree with the order in which
 // primaries have written them. Beside what was written without one the time of the write counts:
 // otherwise an old value that a primary has named anew would win over a later write, or a deletion,
-// that a client made meanwhile on the other side of a split.
+// that a client made meanwhile on the other side of a split. An edit (causal/collection_head.h)
+// ranks just above its ancestor, so that it is merged into what has been written since.
 const Version* Newest(const Record& record);
 
 // Newest, or null when that is a tombstone or has expired.
 const Version* NewestLive(const Record& record, uint64_t now_ms);
+
+// Whether Newest does not tell what the key holds, as it has edits that are to be merged.
+bool NeedsMerge(const Record& record);
+// And no sibling would be lost by writing what comes of that.
+bool IsMergeDue(const Record& record);
 
 // The guard of guarded writes: true if `context` covers all that `record` has seen.
 bool KnowsNoMoreThan(const Record& record, const Context& context);

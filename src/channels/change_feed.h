@@ -3,7 +3,8 @@
 //
 //   - As Redis's keyspace notifications, which are messages on channels that their names tell:
 //     __keyspace@0__:KEY says "set", and __keyevent@0__:set says KEY.
-//   - As KeysChanged, to nodes of whose clients some keep copies of what they have read, or are blocked.
+//   - As KeysChanged, to nodes of whose clients some keep copies of what they have read, or are
+//   blocked.
 //
 // Nodes say what they want with what their clients subscribe to (channels/announcer.h). Where
 // nobody wants anything, commands write nothing down.

@@ -141,6 +141,19 @@ std::string Clients::All(std::optional<ClientType> type, uint64_t now_ms) const 
   return lines;
 }
 
+std::string Clients::Named(std::optional<ClientType> type, uint64_t now_ms) const {
+  ClientFilter filter;
+  filter.type = type;
+  std::lock_guard lock(mutex_);
+  std::string lines;
+  for (const auto& [id, client] : clients_) {
+    if (client->words_.name.empty() || !Fits(filter, *client, client->words_)) continue;
+    const std::string line = ClientLine(*client, client->words_, now_ms);
+    lines.append("id=0").append(line, line.find(' '));
+  }
+  return lines;
+}
+
 std::string Clients::Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const {
   std::lock_guard lock(mutex_);
   std::string lines;

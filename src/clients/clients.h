@@ -133,6 +133,8 @@ class Clients {
   // those with the given ids in that order.
   std::string Line(const Client& client, uint64_t now_ms) const;
   std::string All(std::optional<ClientType> type, uint64_t now_ms) const;
+  // Those that have a name, for another node. They get the id 0, which CLIENT KILL finds nowhere.
+  std::string Named(std::optional<ClientType> type, uint64_t now_ms) const;
   std::string Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const;
 
   // Tells those that fit to go, all but the one with the id `self`. How many that were, and whether

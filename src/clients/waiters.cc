@@ -10,6 +10,8 @@ namespace {
 
 // So long after the last waiter the other nodes go on telling of pushes: a worker comes back.
 constexpr uint32_t kWishSeconds = 10;
+constexpr uint32_t kLossesMax = 3;
+constexpr uint32_t kTurnSeconds = 2;
 
 void WakeWaiter(Client& client) {
   if (!client.is_woken.exchange(true) && client.wake != nullptr) client.wake();
@@ -21,7 +23,8 @@ void Waiters::Add(Client* client, std::vector<std::string> keys, std::string lin
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::lock_guard lock(mutex_);
-  if (std::exchange(wish_seconds_left_, kWishSeconds) == 0) directory_.Wish(kWantsPushes, kWantsPushes);
+  if (std::exchange(wish_seconds_left_, kWishSeconds) == 0)
+    directory_.Wish(kWantsPushes, kWantsPushes);
   ++last_number_;
   for (const std::string& key : keys) lines_[key][line][last_number_] = client;
   waiters_[client] = {last_number_, std::move(keys), std::move(line)};
@@ -47,8 +50,20 @@ bool Waiters::IsFirst(Client* client) const {
   std::lock_guard lock(mutex_);
   const auto found = waiters_.find(client);
   return found != waiters_.end() && std::ranges::any_of(found->second.keys, [&](const auto& key) {
-    return lines_.at(key).at(found->second.line).begin()->second == client;
-  });
+           return lines_.at(key).at(found->second.line).begin()->second == client;
+         });
+}
+
+void Waiters::OnLost(Client* client) {
+  std::lock_guard lock(mutex_);
+  if (++waiters_.at(client).losses < kLossesMax) return;
+  if (std::exchange(turn_seconds_left_, kTurnSeconds) == 0) directory_.Wish(kWantsTurn, kWantsTurn);
+}
+
+bool Waiters::OthersWantTurn() const {
+  if ((directory_.wished() & kWantsTurn) == 0) return false;
+  return std::ranges::any_of(directory_.PeersThatWish(kWantsTurn),
+                             [](Peer peer) { return peer != kSelf; });
 }
 
 void Waiters::OnChanged(const KeysChanged& changed) {
@@ -62,6 +77,7 @@ void Waiters::OnChanged(const KeysChanged& changed) {
 
 void Waiters::OnSecond() {
   std::lock_guard lock(mutex_);
+  if (turn_seconds_left_ > 0 && --turn_seconds_left_ == 0) directory_.Wish(kWantsTurn, 0);
   if (!waiters_.empty() || wish_seconds_left_ == 0) return;
   if (--wish_seconds_left_ == 0) directory_.Wish(kWantsPushes, 0);
 }

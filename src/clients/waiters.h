@@ -1,7 +1,11 @@
-// The clients of this node that wait for an element (BLPOP, XREAD), in the order in which they came.
-// Those that compete for a key's elements share a *line* there. A change of the key wakes only the
-// first of each line, and a first one that leaves wakes the next. So a push costs two tries, however
-// many wait. A woken client submits its command again (session/session_blocking.cc).
+// The clients of this node that wait for an element (BLPOP, XREAD), in the order in which they
+// came. Those that compete for a key's elements share a *line* there. A change of the key wakes
+// only the first of each line, and a first one that leaves wakes the next. So a push costs two
+// tries, however many wait. A woken client submits its command again (session/session_blocking.cc).
+//
+// The lines of different nodes race, and the node nearest to the primary would always win. So a
+// node whose client keeps losing says so, and the others' clients then try a few milliseconds
+// later.
 //
 // Any thread; one lock.
 #ifndef KINDRED_CLIENTS_WAITERS_H_
@@ -32,6 +36,10 @@ class Waiters {
   // In the line of any of its keys.
   bool IsFirst(Client* client) const;
 
+  // It was woken, and has found nothing.
+  void OnLost(Client* client);
+  bool OthersWantTurn() const;
+
   void OnChanged(const KeysChanged& changed);
   void OnSecond();
 
@@ -41,6 +49,7 @@ class Waiters {
     uint64_t number = 0;
     std::vector<std::string> keys;  // each once
     std::string line;
+    uint32_t losses = 0;
   };
 
   ChannelDirectory& directory_;
@@ -49,6 +58,7 @@ class Waiters {
   absl::flat_hash_map<Client*, Waiter> waiters_;
   uint64_t last_number_ = 0;
   uint32_t wish_seconds_left_ = 0;
+  uint32_t turn_seconds_left_ = 0;
 };
 
 }  // namespace kindred

@@ -20,9 +20,9 @@
 #include "base/quoted.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "topology/planner.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {

@@ -8,15 +8,39 @@
 namespace kindred {
 
 void NewsBroadcast::Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn) {
-  news.id = NewNumber();
-  Sent sent{{}, deadline_ms, std::move(then)};
+  const uint64_t id = news.id = NewNumber();
+  const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {
+    then(sent.killed, later);
+  };
+  Begin(std::move(news), id, {{}, deadline_ms, end}, turn);
+}
+
+void NewsBroadcast::AskForClients(std::string type, uint64_t deadline_ms, ThenWithLines then,
+                                  const Turn& turn) {
+  const uint64_t id = NewNumber();
+  const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {
+    then(sent.lines, later);
+  };
+  Begin(ClientsAsk{id, std::move(type)}, id, {{}, deadline_ms, end}, turn);
+}
+
+void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn) {
+  const bool asks_dead = std::holds_alternative<ScriptNews>(message);
   for (Peer peer : turn.view->members()) {
-    if (peer == kSelf || !turn.view->link_up(peer)) continue;
+    if (peer == kSelf || !turn.view->link_up(peer) || !(asks_dead || turn.view->alive(peer)))
+      continue;
     sent.open.insert(peer);
-    turn.out->sends.push_back({peer, loop_, news});
+    turn.out->sends.push_back({peer, loop_, message});
   }
-  if (sent.open.empty()) return sent.then(false, turn);
-  sent_.emplace(news.id, std::move(sent));
+  if (sent.open.empty()) return sent.then(sent, turn);
+  sent_.emplace(id, std::move(sent));
+}
+
+void NewsBroadcast::OnTell(Peer from, const ClientsTell& tell, const Turn& turn) {
+  const auto found = sent_.find(tell.id);
+  if (found == sent_.end() || found->second.open.erase(from) == 0) return;
+  found->second.lines += tell.lines;
+  EndThoseHeard(turn);
 }
 
 void NewsBroadcast::OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn) {
@@ -27,7 +51,7 @@ void NewsBroadcast::OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn&
   sent.killed = sent.killed || heard.killed;
   if (!sent.open.empty()) return;
   const auto ended = sent_.extract(found);
-  ended.mapped().then(ended.mapped().killed, turn);
+  ended.mapped().then(ended.mapped(), turn);
 }
 
 void NewsBroadcast::OnLinkDown(Peer peer, const Turn& turn) {
@@ -53,7 +77,7 @@ void NewsBroadcast::EndThoseHeard(const Turn& turn) {
       ++each;
     }
   }
-  for (const Sent& sent : ended) sent.then(sent.killed, turn);
+  for (const Sent& sent : ended) sent.then(sent, turn);
 }
 
 }  // namespace kindred

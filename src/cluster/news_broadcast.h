@@ -1,6 +1,6 @@
-// Sends news of scripts, or the roster, to all members that this node is linked to, and waits until
-// each has answered. A member is not waited for beyond the deadline, or after its link has broken:
-// it catches up when it can be reached again.
+// Sends news of scripts, the roster, or the question of CLIENT LIST to all members that this node
+// is linked to, and waits until each has answered. A member is not waited for beyond the deadline,
+// or after its link has broken: it catches up when it can be reached again.
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_CLUSTER_NEWS_BROADCAST_H_
@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <string>
 
 #include "message/message.h"
 #include "request/operation.h"
@@ -20,6 +21,7 @@ class NewsBroadcast {
  public:
   // `killed`: the news has ended a script at one of the members.
   using Then = std::function<void(bool killed, const Turn&)>;
+  using ThenWithLines = std::function<void(const std::string& lines, const Turn&)>;
 
   explicit NewsBroadcast(uint32_t loop) : loop_(loop) {}
 
@@ -30,6 +32,10 @@ class NewsBroadcast {
   // `then` is called once, maybe at once.
   void Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn);
 
+  // The same; members that are taken for dead are left out.
+  void AskForClients(std::string type, uint64_t deadline_ms, ThenWithLines then, const Turn& turn);
+
+  void OnTell(Peer from, const ClientsTell& tell, const Turn& turn);
   void OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
@@ -38,10 +44,12 @@ class NewsBroadcast {
   struct Sent {
     std::set<Peer> open;
     uint64_t deadline_ms = 0;
-    Then then;
+    std::function<void(const Sent&, const Turn&)> then;
     bool killed = false;
+    std::string lines = {};
   };
 
+  void Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn);
   void EndThoseHeard(const Turn& turn);
 
   const uint32_t loop_;

@@ -1,8 +1,8 @@
 #include "collection/arguments.h"
 
 #include <algorithm>
-#include <optional>
 #include <cmath>
+#include <optional>
 
 #include "base/glob.h"
 #include "base/number.h"

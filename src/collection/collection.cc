@@ -5,14 +5,16 @@
 #include <utility>
 
 #include "base/check.h"
+#include "resp/errors.h"
 #include "tree/tree_stop.h"
 #include "value/splices.h"
-#include "resp/errors.h"
 
 namespace kindred {
 namespace {
 
-constexpr size_t kFirstTreeSection = 2;
+constexpr size_t kHistorySection = 1;
+constexpr size_t kHeaderSection = 2;
+constexpr size_t kFirstTreeSection = 3;
 constexpr size_t kSectionsOfTree = 3;
 
 std::string LengthOf(std::string_view section) {
@@ -48,9 +50,13 @@ std::string SplicesBetween(std::span<const std::string_view> before,
 }  // namespace
 
 Collection::Collection(Kind kind, const ValueView* value, PageSource& source,
-                       std::string_view owner, uint8_t db, const PageChanges& earlier)
-    : kind_(kind), before_(Split(value)), pages_(source, owner, db, HeadOf(before_), earlier) {
-  if (!before_.empty()) header_ = before_[1];
+                       std::string_view owner, uint8_t db, const PageChanges& earlier,
+                       const CollectionWrite& write)
+    : kind_(kind),
+      before_(Split(value)),
+      pages_(source, owner, db, HeadOf(before_), earlier),
+      write_(write) {
+  if (!before_.empty()) header_ = before_[kHeaderSection];
 }
 
 Collection::Sections Collection::Split(const ValueView* value) {
@@ -60,7 +66,9 @@ Collection::Sections Collection::Split(const ValueView* value) {
   Sections sections = {value->payload.substr(0, value->payload.size() - in.remaining())};
   constexpr size_t kSectionsMax = kFirstTreeSection + kTreesMax * kSectionsOfTree;
   while (in.remaining() > 0 && sections.size() < kSectionsMax) sections.push_back(in.Bytes());
-  if (!in.AtEnd() || sections.size() % kSectionsOfTree != kFirstTreeSection) FailAsDamaged();
+  const bool is_whole = sections.size() >= kFirstTreeSection &&
+                        (sections.size() - kFirstTreeSection) % kSectionsOfTree == 0;
+  if (!in.AtEnd() || !is_whole) FailAsDamaged();
   return sections;
 }
 
@@ -70,7 +78,37 @@ CollectionHead Collection::HeadOf(const Sections& sections) {
   return CollectionHead::Decode(in);
 }
 
-size_t Collection::stored_trees() const { return before_.size() / kSectionsOfTree; }
+size_t Collection::stored_trees() const {
+  return before_.empty() ? 0 : (before_.size() - kFirstTreeSection) / kSectionsOfTree;
+}
+
+AddHistory& Collection::history() {
+  if (history_.has_value()) return *history_;
+  history_ = AddHistory::Decode(before_.empty() ? "" : before_[kHistorySection]);
+  if (write_.is_edit() && !write_.continues_edit) history_->decided = history_->unguarded;
+  return *history_;
+}
+
+Stamp Collection::stamp() {
+  if (stamp_.has_value()) return *stamp_;
+  if (!write_.is_edit()) {
+    const auto nonce = static_cast<uint16_t>(history().born == 0 ? pages_.random().Next() : 0);
+    return stamp_.emplace(history().StampGuarded(write_.now_ms, nonce));
+  }
+  Context own;
+  own.Add(write_.dot);
+  history().AddUnguarded(own);
+  return stamp_.emplace(write_.dot);
+}
+
+// Or as none.
+void Collection::MarkAsEdit() {
+  if (!write_.is_edit() && head().ancestor == 0) return;
+  AddHistory& adds = history();
+  if (!write_.is_edit()) adds.decided = {};
+  pages_.head().ancestor = write_.ancestor;
+  pages_.head().is_empty = write_.is_edit() && IsEmpty();
+}
 
 Tree& Collection::tree(size_t index) {
   std::unique_ptr<Tree>& tree = trees_.at(index);
@@ -90,6 +128,7 @@ void Collection::CopyFrom(Collection& other) {
   CHECK(before_.empty() && kind_ == other.kind_);
   if (other.head().pages > PageSet::kChangedMax) Fail(kTooManyPages);
   header_ = other.header_;
+  if (!other.before_[kHistorySection].empty()) history_ = other.history();
   pages_.head().due_ms = other.head().due_ms;
   for (size_t i = 0; i < other.stored_trees(); ++i) {
     other.tree(i).CopyPages(pages_);
@@ -100,7 +139,7 @@ void Collection::CopyFrom(Collection& other) {
   pages_.head().next_page = other.head().next_page;
 }
 
-Change Collection::Finish(uint64_t expires_ms, PageChanges* pages) {
+Change Collection::Finish(uint64_t expires_ms, bool is_written, PageChanges* pages) {
   Sections after = before_;
   after.resize(std::max(after.size(), kFirstTreeSection));
   for (size_t i = 0; i < kTreesMax; ++i) {
@@ -112,12 +151,15 @@ Change Collection::Finish(uint64_t expires_ms, PageChanges* pages) {
     after[at + 1] = root.body;
     after[at + 2] = root.back;
   }
+  after[kHeaderSection] = header_;
+  if (!is_written && after == before_) return Change::None();
+  MarkAsEdit();
   std::string head_bytes;
   ByteWriter out(&head_bytes);
   head().Encode(out);
-  after[0] = head_bytes;
-  after[1] = header_;
-  if (after == before_) return Change::None();
+  after.front() = head_bytes;
+  const std::string history_bytes = history_.has_value() ? history_->Encode() : "";
+  if (history_.has_value()) after[kHistorySection] = history_bytes;
   *pages = pages_.TakeChanges();
   if (after.size() != before_.size()) return Change::Put({kind_, expires_ms, Joined(after)});
   return Change::Elements({kind_, expires_ms, {}}, SplicesBetween(before_, after));

@@ -1,10 +1,12 @@
-// A hash, list, set, sorted set or stream while a command works on it: a few trees, and a few bytes of
-// its type's own. A small one is one value. A large one has the roots of its trees in that value.
+// A hash, list, set, sorted set or stream while a command works on it: a few trees, and a few bytes
+// of its type's own. A small one is one value. A large one has the roots of its trees in that
+// value.
 //
-//   value := head header:bytes (front:bytes body:bytes back:bytes)*     one for each tree in use
+//   value := head history:bytes header:bytes (front:bytes body:bytes back:bytes)*     for each tree
 //
-// causal/collection_head.h has the head, and tree/node.h the nodes. The first tree of a list or a
-// stream is a queue. A collection whose first tree is empty is deleted, unless it is a stream.
+// causal/collection_head.h has the head, collection/add_history.h the history of a hash or a set,
+// and tree/node.h the nodes. The first tree of a list or a stream is a queue. A collection whose
+// first tree is empty is deleted, unless it is a stream or an edit.
 //
 // A value on the stack of one thread.
 #ifndef KINDRED_COLLECTION_COLLECTION_H_
@@ -14,14 +16,27 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "collection/add_history.h"
 #include "tree/page_set.h"
 #include "tree/tree.h"
 #include "value/change.h"
 
 namespace kindred {
+
+// The write that changes a collection.
+struct CollectionWrite {
+  uint64_t now_ms = 0;
+  // Of an unguarded one, which makes an edit (causal/collection_head.h).
+  Dot dot = {};
+  uint64_t ancestor = 0;
+  bool continues_edit = false;  // what it changes is one already
+
+  bool is_edit() const { return ancestor != 0; }
+};
 
 class Collection {
  public:
@@ -29,7 +44,7 @@ class Collection {
 
   // `value` null: a new one. All of them outlive it.
   Collection(Kind kind, const ValueView* value, PageSource& source, std::string_view owner,
-             uint8_t db, const PageChanges& earlier);
+             uint8_t db, const PageChanges& earlier, const CollectionWrite& write = {});
   Collection(const Collection&) = delete;
 
   Kind kind() const { return kind_; }
@@ -40,24 +55,35 @@ class Collection {
   void set_due_ms(uint64_t due_ms) { pages_.head().due_ms = due_ms; }
   const CollectionHead& head() const { return pages_.head(); }
 
+  AddHistory& history();
+  // For the elements that this write adds to a hash or a set.
+  Stamp stamp();
+  // For a merge, whose elements keep their own.
+  void set_stamp(const Stamp& stamp) { stamp_ = stamp; }
+
   // Becomes the same as `other`, with pages of its own. REQUIRES: it is new, and of that kind
   void CopyFrom(Collection& other);
 
   bool IsEmpty() { return kind_ != Kind::kStream && tree().empty(); }
-  // What the command has made of it; None if that is what it was. Then it is not used any more.
-  Change Finish(uint64_t expires_ms, PageChanges* pages);
+  // What the command has made of it; then it is not used any more. None if that is what it was,
+  // unless it `is_written` all the same, which fails a WATCH.
+  Change Finish(uint64_t expires_ms, bool is_written, PageChanges* pages);
 
  private:
-  // The head, the header, and three for each tree.
-  using Sections = absl::InlinedVector<std::string_view, 8>;
+  // The head, the history, the header, and three for each tree.
+  using Sections = absl::InlinedVector<std::string_view, 9>;
 
   static Sections Split(const ValueView* value);
   static CollectionHead HeadOf(const Sections& sections);
   size_t stored_trees() const;
+  void MarkAsEdit();
 
   const Kind kind_;
   const Sections before_;  // empty if it is new
   PageSet pages_;
+  const CollectionWrite write_;
+  std::optional<AddHistory> history_;  // if it was asked for
+  std::optional<Stamp> stamp_;
   std::string header_;
   std::array<std::unique_ptr<Tree>, kTreesMax> trees_;  // those that were asked for
 };

@@ -14,13 +14,26 @@ namespace kindred {
 CommandKey::CommandKey(const KeyDraft& key, const Call& call)
     : key_(key), call_(call), value_(key.draft->value()) {}
 
+// An unguarded RESTORE replaces the value, as a SET does. Only a merge can have changed the draft
+// of an unguarded write.
+CollectionWrite CommandKey::WriteOf() const {
+  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) return {call_.now_ms};
+  const Version* const newest = Newest(record());
+  if (newest == nullptr) return {call_.now_ms, call_.unguarded_dot, kNeverWritten};
+  const uint64_t ancestor = AncestorOf(*newest);
+  return {call_.now_ms, call_.unguarded_dot, ancestor != 0 ? ancestor : newest->WrittenAt(),
+          ancestor != 0 || key_.draft->changed()};
+}
+
 Collection* CommandKey::Find(Kind kind) {
   if (created_ != nullptr && created_->kind() != kind) Fail(kWrongType);
   if (created_ != nullptr) return created_.get();
   if (value_ == nullptr || change_.what == Change::What::kDelete) return nullptr;
+  if (value_->kind != kind && CollectionHead::Of(value_->kind, value_->payload).is_empty)
+    return nullptr;
   if (value_->kind != kind) Fail(kWrongType);
   if (!found_.has_value())
-    found_.emplace(kind, value_, *call_.pages, key_.name, key_.db, key_.draft->pages());
+    found_.emplace(kind, value_, *call_.pages, key_.name, key_.db, key_.draft->pages(), WriteOf());
   return &*found_;
 }
 
@@ -43,7 +56,7 @@ void CommandKey::CountLookup() {
 Collection& CommandKey::Replace(Kind kind, uint64_t expires_ms) {
   if (!call_.has_collections) Fail(kNoCollectionsYet);
   created_ = std::make_unique<Collection>(kind, nullptr, *call_.pages, key_.name, key_.db,
-                                          key_.draft->pages());
+                                          key_.draft->pages(), WriteOf());
   expires_ms_ = expires_ms;
   change_ = Change::None();
   return *created_;
@@ -62,9 +75,10 @@ void CommandKey::CopyFrom(CommandKey& source) {
 }
 
 void CommandKey::Notify(char letter, std::string_view event) {
+  const bool is_first = !std::exchange(has_notified_, true);
   if (events_ == nullptr) return;
   const bool is_made = created_ != nullptr || change_.what == Change::What::kPut;
-  if (!std::exchange(has_notified_, true) && value_ == nullptr && is_made) {
+  if (is_first && value_ == nullptr && is_made) {
     NoteExpired(key_.name, key_.db, *key_.draft, events_);
     events_->push_back({std::string(key_.name), key_.db, 'n', "new"});
   }
@@ -73,12 +87,16 @@ void CommandKey::Notify(char letter, std::string_view event) {
 
 // It may still throw.
 void CommandKey::Finish() {
+  bool deletes = change_.what == Change::What::kDelete;
   if (change_.what == Change::What::kNone && (created_ != nullptr || found_.has_value())) {
     Collection& collection = created_ != nullptr ? *created_ : *found_;
     const uint64_t expires_ms = created_ != nullptr ? expires_ms_ : value_->expires_ms;
-    change_ = collection.IsEmpty() ? Change::Delete() : collection.Finish(expires_ms, &pages_);
+    const bool is_empty = collection.IsEmpty();
+    change_ = is_empty && !WriteOf().is_edit()
+                  ? Change::Delete()
+                  : collection.Finish(expires_ms, has_notified_, &pages_);
+    deletes = is_empty;
   }
-  const bool deletes = change_.what == Change::What::kDelete;
   if (change_.what == Change::What::kNone || (deletes && value_ == nullptr)) return;
   // Also a change without an event ends the copies that clients keep.
   if (deletes && tells_deletion) return Notify('g', "del");

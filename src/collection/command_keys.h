@@ -4,8 +4,8 @@
 //   {.name = "hlen", ..., .run = Run<Hlen>}
 //
 // It opens its keys, changes their collections in place, names its events and writes one reply. All
-// of that takes effect when it returns, and nothing if it throws (tree/tree_stop.h): Fail(error) may
-// be called at any point, also with a part of the reply written.
+// of that takes effect when it returns, and nothing if it throws (tree/tree_stop.h): Fail(error)
+// may be called at any point, also with a part of the reply written.
 //
 // Values on the stack of one thread.
 #ifndef KINDRED_COLLECTION_COMMAND_KEYS_H_
@@ -18,12 +18,12 @@
 #include <span>
 #include <string_view>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "collection/collection.h"
+#include "command/blocking.h"
 #include "command/row.h"
 #include "tree/tree_stop.h"
-#include "absl/container/flat_hash_map.h"
-#include "command/blocking.h"
 
 namespace kindred {
 
@@ -34,6 +34,9 @@ class CommandKey {
   std::string_view name() const { return key_.name; }
   // What it held when the command began; null: nothing.
   const ValueView* value() const { return value_; }
+  // With all siblings, as it was before the command's batch.
+  const Record& record() const { return key_.draft->record(); }
+  uint8_t db() const { return key_.db; }
 
   // Null: the key does not exist. Fails with WRONGTYPE if it is of another kind.
   Collection* Find(Kind kind);
@@ -51,7 +54,8 @@ class CommandKey {
   // The key gets what `source` held, with its expiry.
   void CopyFrom(CommandKey& source);
 
-  // A keyspace event: Notify('h', "hset"). `new` and `expired` come by themselves before the first
+  // A keyspace event: Notify('h', "hset"). The key then counts as written, even if it stays as it
+  // was. `new` and `expired` come by themselves before the first
   // one, and `del` behind the last if the key is gone, unless `tells_deletion` is false.
   void Notify(char letter, std::string_view event);
   bool tells_deletion = true;
@@ -59,6 +63,7 @@ class CommandKey {
  private:
   friend class CommandKeys;
 
+  CollectionWrite WriteOf() const;
   void Finish();
   void Commit();
 

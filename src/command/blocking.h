@@ -1,6 +1,6 @@
-// How a blocking command tells its session that it has found nothing. To the rest of the node it is a
-// command like any other, with an error as its reply. The session keeps that from the client, waits,
-// and submits the command again.
+// How a blocking command tells its session that it has found nothing. To the rest of the node it is
+// a command like any other, with an error as its reply. The session keeps that from the client,
+// waits, and submits the command again.
 //
 //   reply := "BLOCKED " timeout_ms (" " index " " word)*
 //
@@ -20,7 +20,8 @@ namespace kindred {
 
 struct BlockRequest {
   uint64_t timeout_ms = 0;  // 0: for ever
-  // Arguments that are to be replaced from now on, such as XREAD's "$" by an id. No word has a space.
+  // Arguments that are to be replaced from now on, such as XREAD's "$" by an id. No word has a
+  // space.
   std::vector<std::pair<size_t, std::string>> words = {};
 
   std::string Encode() const;

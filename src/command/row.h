@@ -6,9 +6,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string_view>
-#include <functional>
 
 #include "causal/record.h"
 #include "resp/reply_writer.h"
@@ -51,9 +51,13 @@ struct Call {
   int64_t idle_s = 0;
   int frequency = -1;
   const CommandRow* row = nullptr;  // for its `run`,
-  PageSource* pages = nullptr;  // which needs this, too
-  bool has_collections = true;  // every member of the cluster knows them
-  bool may_block = false;       // the command comes by itself, not from MULTI or a script
+  PageSource* pages = nullptr;      // which needs this, too
+  bool has_collections = true;      // every member of the cluster knows them
+  bool may_block = false;           // the command comes by itself, not from MULTI or a script
+  // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
+  // guarded.
+  Dot unguarded_dot = {};
+  bool is_replica_away = false;  // so it may take edits that this command does not see
   // Any key of `db`, where a script calls the command (SORT ... BY); else null.
   const std::function<KeyDraft(std::string_view key)>* other_key = nullptr;
 
@@ -80,9 +84,9 @@ using ManyHandler = void (*)(std::span<const ValueView* const> values, Args args
 using ScriptHandler = void (*)(std::span<Draft* const> keys, Args args, const Call& call,
                                ReplyWriter& reply);
 
-// Of a kRead, kWrite or kManyKeys row, in place of its kind's handler: it changes the drafts itself,
-// and tells its own events (collection/command_keys.h). If `call.pages` misses a page, it changes
-// nothing and its reply is a guess.
+// Of a kRead, kWrite or kManyKeys row, in place of its kind's handler: it changes the drafts
+// itself, and tells its own events (collection/command_keys.h). If `call.pages` misses a page, it
+// changes nothing and its reply is a guess.
 using DraftHandler = ScriptHandler;
 
 enum class RowKind : uint8_t {
@@ -191,9 +195,12 @@ inline constexpr KeyPositions kCountedKeys = {3, -1, 1, 2};  // EVAL script numk
 // The positions of the keys in `args`, in order; empty where the command has none.
 struct KeyRange {
   size_t first = 0, count = 0, step = 1;
-  // Not 0: the first of the `count` keys stands here, apart from the others, which begin at `first`.
+  // Not 0: the first of the `count` keys stands here, apart from the others, which begin at
+  // `first`.
   size_t lead = 0;
-  size_t At(size_t i) const { return lead == 0 ? first + i * step : i == 0 ? lead : first + (i - 1) * step; }
+  size_t At(size_t i) const {
+    return lead == 0 ? first + i * step : i == 0 ? lead : first + (i - 1) * step;
+  }
 };
 
 struct CommandRow {
@@ -214,11 +221,12 @@ struct CommandRow {
   ManyHandler many = nullptr;
   ScriptHandler script = nullptr;
   DraftHandler run = nullptr;
-  // Where the keys stand, if `keys` cannot say that (XREAD, ZUNIONSTORE); `keys` then has those with
-  // a fixed place. REQUIRES: the arity fits.
+  // Where the keys stand, if `keys` cannot say that (XREAD, ZUNIONSTORE); `keys` then has those
+  // with a fixed place. REQUIRES: the arity fits.
   KeyRange (*find_keys)(Args args) = nullptr;
-  // Whether the command with these arguments means "whatever was there" (a plain SET), so that it
-  // may be written unguarded. Null: never, the command reads, modifies and writes.
+  // Whether the command with these arguments means "whatever was there" (a plain SET), or can be
+  // merged by element (SADD), so that it may be written unguarded. Null: never, the command reads,
+  // modifies and writes.
   bool (*blind)(Args args) = nullptr;
   // Refuses arguments that the command as a whole cannot have, before it is split into its parts:
   // false, and one error is written. Null: nothing is refused that early.
@@ -228,7 +236,7 @@ struct CommandRow {
   uint8_t (*db_of_key)(Args args, size_t i, uint8_t db) = nullptr;
   // What these arguments make of key_use, which then has kKeyVariable (SET ... GET also reads).
   uint32_t (*key_use_of)(Args args) = nullptr;
-  // What keyspace notifications call it when a key gets a value; empty: the command's name. 
+  // What keyspace notifications call it when a key gets a value; empty: the command's name.
   std::string_view event = {};
 
   // Documentation, for COMMAND INFO and COMMAND DOCS.
@@ -249,11 +257,14 @@ struct CommandRow {
   bool IsSubcommand() const { return name.find('|') != std::string_view::npos; }
 };
 
+// For CommandRow::blind.
+inline bool WithAnyArguments(Args) { return true; }
+
 // If a row with `run` has malformed arguments that name no key, the first argument stands for one:
 // the command is routed like any other, and its handler refuses it.
 KeyRange KeysOf(const CommandRow& row, Args args);
 KeyRange NamedKeysOf(const CommandRow& row, Args args);  // without that
-KeyRange ChannelsOf(const CommandRow& row, Args args);  // likewise
+KeyRange ChannelsOf(const CommandRow& row, Args args);   // likewise
 
 // The stored number of the i-th key's database, where that of the session's is `db`. REQUIRES:
 // `check` has let the arguments pass.

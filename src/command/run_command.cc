@@ -86,7 +86,8 @@ void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Cal
 
 void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
               ReplyWriter& reply) {
-  if (Draft* const only = &draft; row.run != nullptr) return RunOnDrafts(row, args, {&only, 1}, call, reply);
+  if (Draft* const only = &draft; row.run != nullptr)
+    return RunOnDrafts(row, args, {&only, 1}, call, reply);
   switch (row.kind) {
     case RowKind::kRead:
       return ReadKey(row, draft.value(), args, call, reply);

@@ -329,6 +329,7 @@ Settings Config::settings(uint32_t loops) const {
   settings.loops = loops;
   settings.unknown_peer_version = kOldestMessageVersion;
   settings.value_bytes_max = number("proto-max-bulk-len");
+  settings.page_bytes = number("collection-page-bytes");
   settings.request_timeout_ms = number("request-timeout-ms");
   settings.heartbeat_ms = number("heartbeat-ms");
   settings.anti_entropy_ms = 1000 * number("anti-entropy-interval");

@@ -1,8 +1,8 @@
 #include "coordinator/computation.h"
 
 #include <algorithm>
-#include <utility>
 #include <mutex>
+#include <utility>
 
 #include "script/script_call.h"
 #include "script/script_row.h"

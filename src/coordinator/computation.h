@@ -67,7 +67,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
 
   // `is_locked`: the caller holds the locks of the keys' stripes.
   void RunOn(SharedDrafts& drafts, bool is_locked);
-  NodePages::Lookup FindPage(SharedDrafts& drafts, const std::string& record_key, uint32_t vnode, bool is_locked);
+  NodePages::Lookup FindPage(SharedDrafts& drafts, const std::string& record_key, uint32_t vnode,
+                             bool is_locked);
   void TakePages(SharedDrafts& drafts);
 
   const CoordinatorParts& parts_;

@@ -144,7 +144,8 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           ReplyToClient(id),
           request.caller,
           request.connection};
-  if (std::ranges::any_of(request.commands, [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
+  if (std::ranges::any_of(request.commands,
+                          [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
     job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);
   } else if (lock.has_value()) {
     scripts_.Add({std::move(job), nullptr}, {*lock}, turn);

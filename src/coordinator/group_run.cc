@@ -121,8 +121,8 @@ void GroupRun::Run(const Turn& turn) {
   if (!needs_->keys.empty()) {
     attempt.commands = WithCalls(*job_.commands, turn.topology(), [this](size_t, ScriptCall& call) {
       for (const ScriptWants::Key& key : needs_->keys) {
- if (!IsPageDb(key.db)) call.keys.push_back({key.name, key.db});
-}
+        if (!IsPageDb(key.db)) call.keys.push_back({key.name, key.db});
+      }
     });
   }
   parts_.router.Send(std::move(attempt), {}, turn);
@@ -164,9 +164,10 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   const std::string_view refusal =
       wants.source ? AddSource(wants.command, turn) : AddKeys(wants.keys);
   if (!refusal.empty()) return Refuse(refusal, turn);
-  const bool wants_keys = std::ranges::any_of(wants.keys, [](const auto& key) { return !IsPageDb(key.db); });
-  const bool discovers = (wants.queries || wants_keys) &&
-                         (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
+  const bool wants_keys =
+      std::ranges::any_of(wants.keys, [](const auto& key) { return !IsPageDb(key.db); });
+  const bool discovers =
+      (wants.queries || wants_keys) && (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
   if (needs_->queries == nullptr) needs_->queries = NewQueries();
   const auto go_on = [self = shared_from_this(), discovers](std::string_view error,

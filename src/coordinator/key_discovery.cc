@@ -78,7 +78,7 @@ const Record& KeyDiscovery::RecordOf(std::string_view key, uint8_t db) {
   if (!is_new || bytes_ > kScriptValueBytesMax) return record;
   const bool is_held = view_->IsReplica(vnode);
   if (is_held) record = OwnCopyOf(record_key, vnode);
-  bytes_ += KeptBytesOf(record_key, record);
+  bytes_ += StoredBytesOf(record_key, record);
   if (!is_held || checks_own_) unchecked_->keys.push_back(std::move(record_key));
   return record;
 }

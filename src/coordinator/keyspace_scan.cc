@@ -6,6 +6,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/glob.h"
 #include "base/number.h"
+#include "causal/collection_head.h"
 #include "command/handler_tools.h"
 #include "command/scan_options.h"
 #include "coordinator/keyspace.h"
@@ -41,8 +42,14 @@ uint64_t CursorOf(std::string_view position) {
 // Where the place of a key begins.
 std::string PlaceOf(std::string_view record_key) { return PositionOf(CursorOf(record_key)); }
 
+// The head of a collection tells whether it is flushed, and which version is the newest.
 ScanTell::Item ItemOfPage(std::string key, Record record) {
-  for (Version& version : record.versions) version.payload = {};
+  for (Version& version : record.versions) {
+    std::string head;
+    ByteWriter out(&head);
+    if (IsCollection(version.kind)) CollectionHead::Of(version).Encode(out);
+    version.payload = std::move(head);
+  }
   return {std::move(key), std::move(record)};
 }
 
@@ -173,6 +180,10 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
     // worth of keys is cut.
     page.next = PlaceOf(read.next);
     if (!read.empty() && page.next <= read.front().key) page.next = read.next;
+    // Pages of collections come behind all keys of their slot.
+    const auto next = SplitRecordKey(read.next);
+    if (next.has_value() && next->place == kPagePlace && IsPageDb(next->db))
+      page.next = std::min(PositionOf(CursorAt(next->slot + 1u)), ask.until);
   }
   const std::string& until = page.next.empty() ? ask.until : page.next;
   for (Entry& entry : read) {
@@ -185,7 +196,8 @@ ScanTell Keyspace::PageOf(const AskedPage& asked, Page read) {
   // several replicas together tells which version is the newest.
   for (const UndecidedGroup& group : asked.undecided) {
     for (const Guarded::Item& item : group->items) {
-      const bool is_in_page = item.key >= ask.from && item.key < until && FlaggedDbOf(item.key) == ask.db;
+      const bool is_in_page =
+          item.key >= ask.from && item.key < until && FlaggedDbOf(item.key) == ask.db;
       if (!is_in_page || item.is_marker()) continue;
       page.items.push_back(ItemOfPage(item.key, RecordOf(item)));
     }

@@ -251,7 +251,8 @@ void OptimisticRun::Compute(const Turn& turn) {
 }
 
 void OptimisticRun::OnComputed(const Turn& turn) {
-  if (computation_->has_met_wrong_page() && tries_ < 2 * kQueuesForAllAfter) return OnOvertaken(turn);
+  if (computation_->has_met_wrong_page() && tries_ < 2 * kQueuesForAllAfter)
+    return OnOvertaken(turn);
   if (computation_->is_void()) return Discover(turn);
   if (!computation_->writes()) return ReadAgain(turn);
   PlanParts(false, turn);

@@ -9,8 +9,8 @@
 #include "script/eval_commands.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
-#include "state/room.h"
 #include "sort/sort_options.h"
+#include "state/room.h"
 
 namespace kindred {
 namespace {
@@ -125,7 +125,8 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
   std::deque<std::vector<std::string_view>> sorts;
   for (GroupRequest::Command& command : commands) {
     if (NeedsScript(*command.row, command.args))
-      command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)), command.db};
+      command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)),
+                 command.db};
     if (command.row->kind != RowKind::kScript) continue;
     calls.push_back(CallOfScript(parts, command, request, id, waits, turn));
     command.row = &ScriptRow();

@@ -15,6 +15,7 @@
 #include "disk/meta_peek.h"
 #include "disk/reserve.h"
 #include "rocks/tables_alone.h"
+#include "store/keys.h"
 
 namespace kindred {
 
@@ -22,9 +23,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// 1: no version has another time than its dot's. 2: there are no patches.
-constexpr uint8_t kDirectoryFormat = 3;
-constexpr const char* kFormatKey = "format";
 // A manifest, a new log and what is filled ahead of it.
 constexpr uint64_t kBytesToOpen = 8u << 20;
 
@@ -179,21 +177,21 @@ absl::Status CheckOrWriteFormat(const std::string& dir, const OpenDatabase& data
   rocksdb::Status status = database.db->Get(rocksdb::ReadOptions(), meta, kFormatKey, &format);
   if (!status.ok() && !status.IsNotFound()) return Explain(dir, status);
   const uint8_t number = format.size() == 1 ? static_cast<uint8_t>(format[0]) : 0;
-  if (number == kDirectoryFormat) return absl::OkStatus();
+  if (number == kFormatOfStrings || number == kFormatOfCollections) return absl::OkStatus();
   const bool is_new = status.IsNotFound();
   if (is_new && !IsEmpty(database.db.get(), database.handles)) return ForeignDatabase(dir);
   // All that an older one has written is read as it is, but the older Kindred may not read what
   // comes now.
-  if (is_new || (number != 0 && number < kDirectoryFormat)) {
+  if (is_new || (number != 0 && number < kFormatOfStrings)) {
     rocksdb::WriteOptions synced;
     synced.sync = true;
-    status = database.db->Put(synced, meta, kFormatKey, std::string(1, char{kDirectoryFormat}));
+    status = database.db->Put(synced, meta, kFormatKey, std::string(1, kFormatOfStrings));
     return status.ok() ? absl::OkStatus() : Explain(dir, status);
   }
   return Refuse(
       fmt::format("the data directory {} was written by a newer Kindred, in format {} "
                   "where this one knows {}; run the newer one",
-                  dir, number, kDirectoryFormat));
+                  dir, number, int{kFormatOfCollections}));
 }
 
 absl::Status CheckNotInUse(const std::string& dir) {

@@ -18,9 +18,10 @@ struct StoredField {
   Hash::Field field;
 };
 
-std::string EncodeField(uint64_t sequence, const Hash::Field& field) {
+std::string EncodeField(const Stamp& stamp, uint64_t sequence, const Hash::Field& field) {
   std::string bytes;
   ByteWriter out(&bytes);
+  EncodeStamp(stamp, out);
   out.Varint(sequence);
   out.Varint(field.expires_ms);
   out.Raw(field.value);
@@ -29,6 +30,7 @@ std::string EncodeField(uint64_t sequence, const Hash::Field& field) {
 
 StoredField DecodeField(const Dictionary::Item& item) {
   ByteReader in(item.value);
+  DecodeStamp(in);
   const uint64_t sequence = in.Varint();
   const uint64_t expires_ms = in.Varint();
   if (!in.ok()) FailAsDamaged();
@@ -92,7 +94,7 @@ bool Hash::Put(const Field& field) {
   const bool is_full = !is_stored && fields_.size() >= kListpackFieldsMax;
   if (is_full || !FitsListpack(field)) SetNextSequence(kNoSequence);
   const uint64_t sequence = is_new ? TakeSequence() : old.sequence;
-  fields_.Put(place, field.name, EncodeField(sequence, field));
+  fields_.Put(place, field.name, EncodeField(collection_.stamp(), sequence, field));
   FieldExpiryIndex(collection_).Move(field.name, old.field.expires_ms, field.expires_ms);
   return is_new;
 }
@@ -127,7 +129,7 @@ void Hash::Fill(std::span<const Field> fields) {
   std::vector<std::string> values(fields.size());
   std::vector<Dictionary::Item> items(fields.size());
   for (size_t i = 0; i < fields.size(); ++i) {
-    values[i] = EncodeField(TakeSequence(), fields[i]);
+    values[i] = EncodeField(collection_.stamp(), TakeSequence(), fields[i]);
     items[i] = {fields[i].name, values[i]};
     FieldExpiryIndex(collection_).Move(fields[i].name, kNever, fields[i].expires_ms);
   }

@@ -2,7 +2,7 @@
 // those that expire are also in the second (hashes/expiry_index.h).
 //
 //   header := "" | next_sequence:varint                  "": 1. 0: it is a hashtable
-//   value  := sequence:varint expires_ms:varint octet*   of a field; expires_ms 0: never
+//   value  := stamp sequence:varint expires_ms:varint octet*       of a field; expires_ms 0: never
 //
 // A hash is a listpack until it first exceeds Redis's default limits. That only says that its
 // fields are told by sequence number, in the order of their insertion, which applications rely on.

@@ -5,7 +5,7 @@
 #include "causal/token.h"
 #include "command/handler_tools.h"
 #include "keys/key_families.h"
-#include "value/type.h"
+#include "merging/merge_siblings.h"
 
 namespace kindred {
 namespace {
@@ -28,7 +28,7 @@ void ReplyPayload(const Version& version, const Call& call, ReplyWriter& reply) 
   if (version.DeadAt(call.now_ms)) {
     reply.Nil();
   } else if (IsCollection(version.kind)) {
-    reply.Simple(TypeOf(version.kind)->name);
+    ReplyWithSibling(version, call.now_ms, reply);
   } else {
     reply.Bulk(version.payload);
   }

@@ -4,12 +4,12 @@
 
 #include "base/allocated_bytes.h"
 #include "base/hash.h"
+#include "collection/command_keys.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "hashes/hash.h"
 #include "keys/dump_payload.h"
 #include "keys/key_families.h"
-#include "collection/command_keys.h"
-#include "hashes/hash.h"
 #include "lists/list.h"
 #include "sets/set.h"
 #include "sorted_sets/sorted_set.h"
@@ -90,7 +90,8 @@ void MemoryUsage(const Record& record, Args args, const Call& call, ReplyWriter&
   if (NewestLive(record, call.now_ms) == nullptr) return reply.Nil();
   size_t bytes = kNotesBytes + args[2].size();
   for (const Version& version : record.versions) bytes += sizeof(Dot) + version.payload.size();
-  reply.Integer(static_cast<int64_t>(AllocatedBytes(bytes) + kPlaceBytes + CollectionHead::Of(*Newest(record)).page_bytes));
+  reply.Integer(static_cast<int64_t>(AllocatedBytes(bytes) + kPlaceBytes +
+                                     CollectionHead::Of(*Newest(record)).page_bytes));
 }
 
 // DEBUG OBJECT. As on Redis it is neither a hit nor a miss. A value lies on several nodes, so that

@@ -1,9 +1,9 @@
 // RENAME, RENAMENX and COPY: what one key holds goes to another, with its expiry.
 #include <string>
 
+#include "collection/command_keys.h"
 #include "command/handler_tools.h"
 #include "keys/key_families.h"
-#include "collection/command_keys.h"
 
 namespace kindred {
 namespace {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "causal/collection_head.h"
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -18,8 +19,7 @@ namespace {
 
 constexpr uint32_t kReapedTogetherMax = 256;
 constexpr uint64_t kTakeSlotsMs = 100;
-constexpr uint64_t kFirstPassMs = 60'000;
-constexpr uint64_t kPassMs = 3'600'000;
+constexpr uint64_t kPassAfterChangeMs = 10'000;
 constexpr uint64_t kReapAgainMs = 1000;
 
 // With which the record keys of all pages of its tree begin.
@@ -27,29 +27,33 @@ std::string_view TreePrefixOf(std::string_view record_key) {
   return record_key.substr(0, kRecordKeyPrefixBytes + sizeof(Dot));
 }
 
-bool IsLivePage(const Entry& entry) {
-  const std::optional<Record> record = DecodeStoredRecord(entry.value);
-  const auto key = SplitRecordKey(entry.key);
-  return IsRecordKey(entry.key) && IsPageDb(key->db) && PageName::Decode(key->key).has_value() &&
-         record.has_value() && std::ranges::count(record->versions, Kind::kPage, &Version::kind) > 0;
+std::string FirstPageKeyOf(uint32_t slot) {
+  return RecordKeyOf({static_cast<uint16_t>(slot), kPagePlace, kPageFlag, {}});
 }
 
 }  // namespace
 
 Reaper::Reaper(const Parts& parts)
-    : parts_(parts),
-      walk_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnPage(page, turn); }) {}
+    : parts_(parts), walk_(parts.waits, {}, [this](Page&& page, const Turn& turn) {
+        slot_.has_value() ? OnPage(page, turn) : OnProbed(page);
+      }) {}
 
 void Reaper::OnTick(const Turn& turn) {
   if (turn.now_ms >= take_at_ms_) TakeSlots(turn);
   if (!pages_.empty() || !walk_.MayRead(turn)) return;
-  while (!slot_.has_value() && (!wanted_.empty() || next_of_all_ < kSlots)) {
-    const auto slot = static_cast<uint16_t>(wanted_.empty() ? next_of_all_++ : wanted_.extract(wanted_.begin()).value());
+  while (!slot_.has_value() && !wanted_.empty()) {
+    const uint16_t slot = wanted_.extract(wanted_.begin()).value();
     if (turn.view->PrimaryOf(turn.topology().VnodeOf(slot)) != kSelf) continue;
     slot_ = slot;
-    from_ = RecordKeyOf({slot, kPagePlace, kPageFlag, {}});
+    from_ = FirstPageKeyOf(slot);
   }
-  if (!slot_.has_value()) return;
+  if (!slot_.has_value()) {
+    if (next_of_all_ < kSlots)
+      walk_.Read(
+          {.from = FirstPageKeyOf(next_of_all_), .until = FirstPageKeyOf(kSlots), .entries_max = 1},
+          turn);
+    return;
+  }
   walk_.Read({.after = parts_.store.last_sequence(),
               .from = from_,
               .until = RecordKeyOf({static_cast<uint16_t>(*slot_ + 1), 0, 0, {}}),
@@ -59,14 +63,40 @@ void Reaper::OnTick(const Turn& turn) {
 
 void Reaper::TakeSlots(const Turn& turn) {
   take_at_ms_ = turn.now_ms + kTakeSlotsMs;
+  bool has_collections = false;
   for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
     std::lock_guard lock(parts_.stripes[i].mutex());
     wanted_.merge(parts_.stripes[i].TakeSlotsToReap());
+    has_collections = has_collections || parts_.stripes[i].has_collections();
   }
-  if (pass_at_ms_ == 0) pass_at_ms_ = turn.now_ms + kFirstPassMs;
-  if (turn.now_ms < pass_at_ms_ || turn.view->peer_version() < kCollectionsVersion) return;
-  pass_at_ms_ = turn.now_ms + kPassMs;
+  if (!has_collections) return;
+  const uint64_t every_ms = parts_.settings.reap_every_ms;
+  if (view_version_ != turn.view->version()) {
+    view_version_ = turn.view->version();
+    pass_at_ms_ = std::min(pass_at_ms_, turn.now_ms + std::min(kPassAfterChangeMs, every_ms));
+  }
+  if (turn.now_ms < pass_at_ms_ || next_of_all_ < kSlots) return;
+  pass_at_ms_ = turn.now_ms + every_ms;
   next_of_all_ = 0;
+}
+
+// The first record from where the pages of a slot would be. The slots before its own have none.
+void Reaper::OnProbed(const Page& entries) {
+  const auto first = entries.empty() ? std::nullopt : SplitRecordKey(entries.front().key);
+  const uint32_t slot = first.has_value() ? first->slot : kSlots;
+  const bool is_page = slot < kSlots && IsPageDb(first->db);
+  if (is_page) wanted_.insert(first->slot);
+  next_of_all_ = std::max(next_of_all_ + 1, is_page ? slot + 1 : slot);
+}
+
+bool Reaper::IsLivePage(const Entry& entry) const {
+  const auto key = SplitRecordKey(entry.key);
+  std::optional<Record> record = DecodeStoredRecord(entry.value);
+  if (!record.has_value() || !IsRecordKey(entry.key) || !IsPageDb(key->db) ||
+      !PageName::Decode(key->key).has_value())
+    return false;
+  const Record rest = DropUpTo(*std::move(record), parts_.flushes.flushed(DbOf(entry.key)));
+  return std::ranges::count(rest.versions, Kind::kPage, &Version::kind) > 0;
 }
 
 void Reaper::OnPage(const Page& entries, const Turn& turn) {
@@ -82,15 +112,31 @@ void Reaper::OnPage(const Page& entries, const Turn& turn) {
 void Reaper::AskOwner(const Turn& turn) {
   const RecordKeyParts page = *SplitRecordKey(pages_.front());
   const std::string_view args[] = {ReapRow().name, OwnerOf(page.key, page.db), page.key};
+  const auto reap = LocateCommand(turn.topology(), {&ReapRow(), args, WithoutPageFlag(page.db)});
+  if (!parts_.settings.rules.confirm_owners) return OnToldOfTree(OwnWordOnTree(*reap), turn);
   const auto hear = [this](JobResult&& result, const Turn& then) {
-    std::string tree(TreePrefixOf(pages_.front()));
-    if (result.reply == ":0\r\n") return GoOnBehind(tree + std::string(sizeof(uint64_t), '\xff'));
-    if (result.reply != ":1\r\n") return TryLater(then);
-    dead_tree_ = std::move(tree);
-    DeletePages(then);
+    OnToldOfTree(result.reply, then);
   };
-  parts_.router.SendOwn(LocateCommand(turn.topology(), {&ReapRow(), args, WithoutPageFlag(page.db)}),
-                        {.when_durable = true}, hear, turn);
+  parts_.router.SendOwn(reap, {.when_durable = true}, hear, turn);
+}
+
+// What this node's copy would answer, for the simulator's sabotage.
+std::string Reaper::OwnWordOnTree(const Commands& reap) {
+  Stripe& stripe = parts_.stripes.OfVnode(reap.vnode);
+  std::lock_guard lock(stripe.mutex());
+  const CachedRecord* const owner = stripe.Find(reap.keys.front());
+  if (owner == nullptr) return {};
+  const Version* const newest = Newest(owner->record);
+  const Dot tree = PageName::Decode(reap.list.front().args.args()[2])->tree;
+  return newest != nullptr && CollectionHead::Of(*newest).tree == tree ? ":0\r\n" : ":1\r\n";
+}
+
+void Reaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
+  std::string tree(TreePrefixOf(pages_.front()));
+  if (reply == ":0\r\n") return GoOnBehind(tree + std::string(sizeof(uint64_t), '\xff'));
+  if (reply != ":1\r\n") return TryLater(turn);
+  dead_tree_ = std::move(tree);
+  DeletePages(turn);
 }
 
 // With `_evict`, since a full disk takes that.
@@ -116,7 +162,7 @@ void Reaper::GoOnBehind(std::string record_key) {
 void Reaper::TryLater(const Turn& turn) {
   wanted_.insert(*std::exchange(slot_, std::nullopt));
   pages_.clear();
-  walk_.RestUntil(turn.now_ms + kReapAgainMs);
+  walk_.RestUntil(turn.now_ms + std::min(kReapAgainMs, parts_.settings.reap_every_ms));
 }
 
 }  // namespace kindred

@@ -4,11 +4,11 @@
 #include <mutex>
 #include <utility>
 
+#include "causal/collection_head.h"
+#include "hashes/hash_families.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
-#include "causal/collection_head.h"
-#include "hashes/hash_families.h"
 
 namespace kindred {
 namespace {
@@ -16,6 +16,7 @@ constexpr uint64_t kIdleMs = 100;      // between two passes
 constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client waits long for it
 constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
 constexpr uint64_t kSweepFromStartMs = 60'000;
+constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
 constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
 constexpr uint64_t kAfterStartMs = 250;      // until all loops of all members have told who listens
@@ -51,6 +52,7 @@ void Sweeper::BeginExpired(const Turn& turn) {
   began_ms_ = turn.now_ms;
   next_ms_ = turn.now_ms + kIdleMs;
   const uint64_t left_ms = std::exchange(left_ms_, UINT64_MAX);
+  if (TakeHasMergesDue()) LookForMerges(turn);
   if (turn.now_ms >= from_start_ms_) {
     from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
@@ -60,6 +62,32 @@ void Sweeper::BeginExpired(const Turn& turn) {
   }
   until_ms_ = pass_ms_ = turn.time_ms;
   NextPage(turn);
+}
+
+bool Sweeper::TakeHasMergesDue() {
+  bool has_any = false;
+  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
+    std::lock_guard lock(parts_.stripes[i].mutex());
+    has_any = parts_.stripes[i].TakeHasMergesDue() || has_any;
+  }
+  return has_any;
+}
+
+void Sweeper::LookForMerges(const Turn& turn) {
+  from_start_ms_ = std::min(from_start_ms_, turn.now_ms + kMergesMs);
+}
+
+// The entry goes with the write that this brings about.
+void Sweeper::AskForTrim(const std::string& record_key, const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  const bool has_majority = replicas.IsMajority(turn.view->AliveOf(replicas));
+  lacks_majority_ = lacks_majority_ || !has_majority;
+  if (!has_majority || turn.view->PrimaryOf(vnode) != kSelf) return;
+  ++open_;
+  parts_.router.SendOwn(
+      CommandOnRecord(turn.topology(), TrimRow(), record_key), {},
+      [this](JobResult&&, const Turn& then) { OnOneDone(then); }, turn);
 }
 
 // A pass goes as far as keys had expired when it began, so that it ends, however many expire
@@ -95,11 +123,7 @@ void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
   ++open_;
   awaits_page_ = true;
   for (const Entry& entry : entries) Sweep(entry, page_sequence_, false, turn);
-  for (const std::string& key : std::exchange(to_trim_, {})) {
-    ++open_;
-    parts_.router.SendOwn(CommandOnRecord(turn.topology(), TrimRow(), key), {},
-                          [this](JobResult&&, const Turn& then) { OnOneDone(then); }, turn);
-  }
+  for (const std::string& key : std::exchange(to_trim_, {})) AskForTrim(key, turn);
   OnOneDone(turn);
 }
 
@@ -134,10 +158,11 @@ bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const
   if (entry == nullptr) return true;
   const uint64_t ms = parts->expires_ms;
   const Version* live = NewestLive(entry->record, turn.time_ms);
-  if (live != nullptr && CollectionHead::Of(*live).due_ms == ms) {
-    left_ms_ = std::min(left_ms_, ms);
-    const bool is_primary = turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf;
-    if (is_primary) to_trim_.push_back(key);
+  const bool has_fields_due = live != nullptr && CollectionHead::Of(*live).due_ms == ms;
+  if (has_fields_due || (ms == kMergeDueMs && IsMergeDue(entry->record))) {
+    if (has_fields_due) left_ms_ = std::min(left_ms_, ms);
+    if (!has_fields_due) LookForMerges(turn);
+    to_trim_.push_back(key);
     return true;
   }
   const bool by_write = ExpiresByWrite(key, turn);

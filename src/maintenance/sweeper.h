@@ -13,6 +13,9 @@
 // and a bit earlier, for what has come in late. What comes later still waits for the pass from the
 // column's start that there is once a minute, and after a pause.
 //
+// A hash with expired fields, and a key whose siblings are to be merged, have an entry too. The
+// primary then writes the key by `_trim`.
+//
 // The same is done with decisions that nobody needs any more (state/decisions.h), which end by what
 // the members tell, and not by the clock.
 //
@@ -68,6 +71,9 @@ class Sweeper {
  private:
   void BeginExpired(const Turn& turn);
   void BeginDecisions(const Turn& turn);
+  bool TakeHasMergesDue();
+  void LookForMerges(const Turn& turn);
+  void AskForTrim(const std::string& record_key, const Turn& turn);
   void NextPage(const Turn& turn);
   void OnOneDone(const Turn& turn);
   bool ExpiresByWrite(std::string_view record_key, const Turn& turn);
@@ -83,19 +89,19 @@ class Sweeper {
   const Parts parts_;
   PacedWalk pages_;
   bool scanning_ = false;
-  uint64_t page_sequence_ = 0;     // was durable when the page was asked for
-  std::string from_;               // where the next page begins
-  uint64_t until_ms_ = 0;          // what ends by then is buried in this pass
-  uint64_t pass_ms_ = 0;           // the cluster's time when the last pass began
-  uint64_t next_ms_ = 0;           // when the next one does,
-  uint64_t from_start_ms_ = 0;     // and from when on that is one from the start
-  uint64_t decisions_ms_ = 0;      // when it is the decisions' turn
-  uint64_t began_ms_ = 0;          // when this pass began
-  uint64_t left_ms_ = UINT64_MAX;  // the earliest expiry that it has left for the next one
-  bool lacks_majority_ = false;    // for some of these
-  size_t open_ = 0;                // commands in flight
-  bool awaits_page_ = false;       // the next page is asked for when they have ended
-  std::vector<std::string> to_trim_;  // record keys of hashes with expired fields
+  uint64_t page_sequence_ = 0;        // was durable when the page was asked for
+  std::string from_;                  // where the next page begins
+  uint64_t until_ms_ = 0;             // what ends by then is buried in this pass
+  uint64_t pass_ms_ = 0;              // the cluster's time when the last pass began
+  uint64_t next_ms_ = 0;              // when the next one does,
+  uint64_t from_start_ms_ = 0;        // and from when on that is one from the start
+  uint64_t decisions_ms_ = 0;         // when it is the decisions' turn
+  uint64_t began_ms_ = 0;             // when this pass began
+  uint64_t left_ms_ = UINT64_MAX;     // the earliest expiry that it has left for the next one
+  bool lacks_majority_ = false;       // for some of these
+  size_t open_ = 0;                   // commands in flight
+  bool awaits_page_ = false;          // the next page is asked for when they have ended
+  std::vector<std::string> to_trim_;  // record keys
 };
 
 }  // namespace kindred

@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "store/keys.h"
-#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -186,8 +185,8 @@ void Victims::LookAt(std::string_view record_key, const std::string& bytes, cons
   if (FlaggedDbOf(record_key) >= kDatabases) return;  // also a page: it goes with its owner
   record = DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
   if (!MayGo(NewestLive(record, turn.time_ms), settings_.only_volatile)) return;
-  const size_t page_bytes = CollectionHead::Of(*Newest(record)).page_bytes;
-  Key key{std::string(record_key), KeptBytesOf(record_key, record) + page_bytes, 0};
+
+  Key key{std::string(record_key), KeptBytesOf(record_key, record), 0};
   if (!turn.view->IsReplica(turn.view->VnodeOfRecordKey(key.record_key))) return;
   if (GoesByUse()) key.worth = WorthOf(key.record_key, settings_.by, turn);
   seen_.push_back(std::move(key));

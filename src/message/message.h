@@ -718,6 +718,18 @@ struct Acks {
   bool heard = false;
 };
 
+// --- CLIENT LIST (cluster/news_broadcast.h); since version 26
+
+struct ClientsAsk {
+  uint64_t id = 0;
+  std::string type;  // as in CLIENT LIST TYPE; empty: any
+};
+
+struct ClientsTell {
+  uint64_t id = 0;
+  std::string lines;  // of those that have a name
+};
+
 using AnyMessage =
     std::variant<Ask, Tell, Prepare, Prepared, Guarded, Replicate, Ack, Nack, Forward, Forwarded,
                  ScanAsk, ScanTell, CountAsk, CountTell, Flush, Flushed, Heartbeat, HeartbeatSeen,
@@ -727,7 +739,7 @@ using AnyMessage =
                  AudienceSeen, Publish, Published, ScriptNews, ScriptNewsHeard, KeysChanged, UseAsk,
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
-                 CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks>;
+                 CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ClientsAsk, ClientsTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

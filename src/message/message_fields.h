@@ -565,6 +565,16 @@ void Fields(auto& io, Is<Acks> auto& acks) {
   io.Flag("heard", acks.heard);
 }
 
+void Fields(auto& io, Is<ClientsAsk> auto& ask) {
+  io.Id(ask.id);
+  io.Text("type", ask.type);
+}
+
+void Fields(auto& io, Is<ClientsTell> auto& tell) {
+  io.Id(tell.id);
+  io.Text("lines", tell.lines);
+}
+
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }
 
 void Fields(auto& io, Is<RosterTell> auto& tell) {

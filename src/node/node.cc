@@ -54,6 +54,8 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return Settled(script_library_.Submit(request, reply, turn), reply, turn);
   }
   if (request.row->channel_use != 0) return SubmitPublish(request, reply, turn);
+  if (request.row->name == "client|list")
+    return Settled(SubmitClientList(request, turn), reply, turn);
   if (Members::Runs(*request.row)) {
     return Settled(members_.SubmitChange(request, reply, turn), reply, turn);
   }
@@ -86,6 +88,21 @@ Submitted Node::SubmitPublish(const Request& request, std::string* reply, const 
   if (begun.request != 0) return {false, 0, begun.request};
   ReplyWriter(reply, request.protocol).Integer(static_cast<int64_t>(begun.clients));
   return {true, 0, 0};
+}
+
+// CLIENT LIST [TYPE type]
+Submitted Node::SubmitClientList(const Request& request, const Turn& turn) {
+  const uint64_t id = broadcast_.NewNumber();
+  std::string type(request.args.size() > 3 ? request.args[3] : "");
+  const auto answer = [id, protocol = request.protocol,
+                       own = shared_.client_lines(type, false, turn.now_ms)](
+                          const std::string& lines, const Turn& then) {
+    std::string reply;
+    ReplyWriter(&reply, protocol).Verbatim(own + lines);
+    then.out->replies.push_back({id, 0, std::move(reply), {}});
+  };
+  broadcast_.AskForClients(std::move(type), request.deadline_ms, answer, turn);
+  return {.id = id};
 }
 
 void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn) {
@@ -249,6 +266,12 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
           [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
           [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
           [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
+          [&](ClientsAsk& m) {
+            if (!turn.view->IsMember(from)) return;
+            turn.out->answers.push_back(
+                {link, 0, ClientsTell{m.id, shared_.client_lines(m.type, true, turn.now_ms)}});
+          },
+          [&](ClientsTell& m) { broadcast_.OnTell(from, m, turn); },
           [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
           [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
           [&](Settle& m) { settler_.OnSettle(m, turn); },

@@ -32,6 +32,7 @@
 #include "maintenance/evictor.h"
 #include "maintenance/healer.h"
 #include "maintenance/hint_keeper.h"
+#include "maintenance/reaper.h"
 #include "maintenance/settler.h"
 #include "maintenance/sweeper.h"
 #include "message/outbox.h"
@@ -39,7 +40,6 @@
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/step_joiner.h"
-#include "maintenance/reaper.h"
 
 namespace kindred {
 
@@ -124,6 +124,7 @@ class Node {
   Turn TurnAt(uint64_t now_ms);
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
+  Submitted SubmitClientList(const Request& request, const Turn& turn);
   void OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn);
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);
   void DispatchEarly(const Turn& turn);

@@ -7,6 +7,10 @@
 #ifndef KINDRED_NODE_SHARED_H_
 #define KINDRED_NODE_SHARED_H_
 
+#include <functional>
+#include <string>
+#include <string_view>
+
 #include "channels/channel_directory.h"
 #include "primary/primaries.h"
 #include "repair/requested_repair.h"
@@ -79,6 +83,10 @@ class Shared {
   CurrentRoster& roster() { return roster_; }
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
+  // The lines of CLIENT LIST of this node's clients of a type (empty: any); for another node only
+  // those with a name. Set before the loops run, by whoever has clients.
+  std::function<std::string(std::string_view type, bool is_for_peer, uint64_t now_ms)>
+      client_lines = [](std::string_view, bool, uint64_t) { return std::string(); };
 
  private:
   const Settings settings_;

@@ -1,8 +1,8 @@
 #include "primary/batch_run.h"
 
 #include <algorithm>
-#include <span>
 #include <iterator>
+#include <span>
 
 #include "request/locate.h"
 #include "store/keys.h"
@@ -21,7 +21,11 @@ constexpr size_t kGrownKeysMax = 1024;
 }  // namespace
 
 BatchRun::BatchRun(const Parts& parts, PrimaryWork& work, const Turn& turn)
-    : parts_(parts), work_(work), turn_(turn), drafts_(parts.node.settings.rules, turn.time_ms) {
+    : parts_(parts),
+      work_(work),
+      turn_(turn),
+      drafts_(parts.node.settings.rules, turn.time_ms),
+      is_replica_away_(turn.view->AliveOf(work.replicas).size() < work.replicas.size()) {
   for (size_t i = 0; i < work.base.size(); ++i)
     drafts_.Add(work.base.entries()[i]->key(), work.base[i]);
   drafts_.discover = [this](std::string_view key, uint8_t db) { Discover(key, db); };
@@ -41,14 +45,16 @@ void BatchRun::Run() {
 
 void BatchRun::RunOne(Operation& operation) {
   if (!MayRun(operation)) return parts_.replier.Answer(operation, Outcome::kNotHere, {}, 0, turn_);
-  const SharedDrafts::How how{.may_undo =
-                                  work_.batch.size() > 1 && operation.commands->HasScripts()};
+  const SharedDrafts::How how{
+      .may_undo = work_.batch.size() > 1 && operation.commands->HasScripts(),
+      .is_replica_away = is_replica_away_};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
-  if (operation.choices.seed == 0) operation.choices.seed = operation.request ^ parts_.node.clock.actor();
+  if (operation.choices.seed == 0)
+    operation.choices.seed = operation.request ^ parts_.node.clock.actor();
   NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
                   [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
   const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
-  if (pages.missed() > 0) {
+  if (pages.missed() > 0 && parts_.node.settings.rules.void_missed_pages) {
     std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
     return work_.missed_by.resize(missed_.size(), &operation);
   }
@@ -110,7 +116,8 @@ void BatchRun::SendBack(Operation& operation) {
   for (size_t place :
        drafts_.touched().subspan(wants.source ? drafts_.touched().size() : declared)) {
     const std::string_view record_key = drafts_.KeyAt(place);
-    wants.keys.push_back({std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
+    wants.keys.push_back(
+        {std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
   }
   parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
 }

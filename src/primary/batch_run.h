@@ -73,6 +73,7 @@ class BatchRun {
   PrimaryWork& work_;
   const Turn& turn_;
   SharedDrafts drafts_;
+  const bool is_replica_away_;
   std::forward_list<Record> guesses_;
   std::vector<std::string> missed_;
   bool is_second_ = false;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "causal/collection_head.h"
 #include "command/run_command.h"
 #include "resp/errors.h"
 
@@ -13,12 +14,19 @@ namespace {
 // So soon the keys are free that were held for a coordinator that has died.
 constexpr uint64_t kLookAtHeldMs = 20;
 
+bool ChangesLargeCollection(const Operation& operation) {
+  if ((operation.commands->list.front().row->flags & kFlagNew) == 0) return false;
+  const Version* const newest = Newest(operation.entries.front()->record);
+  return newest != nullptr && CollectionHead::Of(*newest).pages > 0;
+}
+
 // Replicas that have to take what an operation writes. What reads before it writes needs a
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   const uint32_t need = std::min(operation.need, replicas.n());
   const bool as_asked =
-      operation.context.has_value() || (operation.commands->IsBlind() && !operation.confirm);
+      operation.context.has_value() ||
+      (operation.commands->IsBlind() && !operation.confirm && !ChangesLargeCollection(operation));
   return as_asked ? need : std::max(need, replicas.Majority());
 }
 
@@ -65,7 +73,8 @@ bool Primary::TryAlone(CachedRecord& entry, const CommandRow& row, Args args, co
   ++entry.pins;  // pages are looked up meanwhile
   RunOnKey(row, args, draft, call, false, reply);
   --entry.pins;
-  if (call.pages != nullptr && (call.pages->missed() > 0 || !draft.pages().pages.empty())) return false;
+  if (call.pages != nullptr && (call.pages->missed() > 0 || !draft.pages().pages.empty()))
+    return false;
   if (draft.changed()) {
     stripe_.Write(entry, NextAlone(parts_.clock, entry.record, draft.TakeChange(), turn));
   }

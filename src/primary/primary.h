@@ -68,6 +68,7 @@
 #include "primary/primary_work.h"
 #include "primary/replier.h"
 #include "primary/round.h"
+#include "primary/stand_in_actors.h"
 #include "replica/changes.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
@@ -195,6 +196,7 @@ class Primary final : private HeldGrants::Owner {
   HeldGrants grants_;
   OperationQueues queues_;
   Replier replier_;
+  StandInActors stand_in_actors_;
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;
   uint64_t last_work_ = 0, last_round_ = 0;

@@ -148,7 +148,8 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
   for (size_t i = 0; i < entries.size(); ++i) {
     CachedRecords& its = work.missed_by[i]->entries;
-    if (i == 0 || work.missed_by[i] != work.missed_by[i - 1]) has = decltype(has)(its.begin(), its.end());
+    if (i == 0 || work.missed_by[i] != work.missed_by[i - 1])
+      has = decltype(has)(its.begin(), its.end());
     if (has.insert(entries[i]).second) its.push_back(entries[i]);
   }
   Requeue(work);

@@ -35,7 +35,8 @@ void Primary::LetStandIn(Work& work, const Turn& turn) {
   if (!waits && !UnguardedWrite::MayUseStandIns(parts_, *work.batch.front(), work.replicas, with))
     return EndWithoutQuorum(work, Outcome::kRefused, turn);
   if (with.is_lasting) {
-    BeginUnguarded(work, turn).SendWithStandIns(with, unknown_.contains(work.key()), turn);
+    BeginUnguarded(work, turn)
+        .SendWithStandIns(with, unknown_.contains(work.key()), stand_in_actors_, turn);
     return EvaluateUnguarded(work, turn);
   }
   AwaitReplicas(work, turn);
@@ -55,6 +56,11 @@ void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
 }
 
 void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
+  if (work.unguarded->needs_guard()) {
+    EndRound(work);
+    work.batch.front()->is_guarded = work.batch.front()->strict = true;
+    return Start(work, turn);
+  }
   work.unguarded->Evaluate(turn);
   work.answered() ? End(work) : LookAt(turn.now_ms);
 }

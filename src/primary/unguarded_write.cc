@@ -5,6 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "causal/collection_head.h"
+#include "resp/errors.h"
+
 namespace kindred {
 namespace {
 
@@ -71,14 +74,15 @@ bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& 
 
 void UnguardedWrite::Send(bool spread, const Turn& turn) {
   const bool buries = operation_->context.has_value() && !entry_.record.versions.empty();
-  auto next = Compute(entry_.record, buries, entry_.sequence, turn);
+  const Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  auto next = Compute(entry_.record, dot, buries, entry_.sequence, turn);
   if (!next.has_value()) return;
   WriteOwn(*std::move(next));
   SendToReplicas(replicas_, entry_.record, spread, turn);
 }
 
 void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown,
-                                      const Turn& turn) {
+                                      StandInActors& actors, const Turn& turn) {
   Operation& operation = *operation_;
   const auto refuse = [&] { replier_.AnswerNoQuorum(operation, Outcome::kRefused, 0, turn); };
   const std::string key(entry_.key());
@@ -98,7 +102,11 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   if (operation.once.sent != 0) return replier_.Answer(operation, Outcome::kNotHere, {}, 0, turn);
   // Who holds nothing of the key cannot say that there is nothing to delete.
   const bool buries = !is_replica || (operation.context.has_value() && !base.versions.empty());
-  const auto next = Compute(base, buries, std::max(entry_.sequence, kept.after), turn);
+  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  const bool is_edit = (operation.commands->list.front().row->flags & kFlagNew) != 0;
+  if (is_edit && !is_replica && parts_.settings.rules.stand_in_actors)
+    dot = actors.Rename(dot, key, base.context);
+  const auto next = Compute(base, dot, buries, std::max(entry_.sequence, kept.after), turn);
   if (!next.has_value()) return;
 
   std::vector<Hint> hints = AddressHints(with, *turn.view);
@@ -121,11 +129,20 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
 
 // What the command makes of the key's record. Nothing: it changes nothing, and is answered when
 // `after` is durable.
-std::optional<Record> UnguardedWrite::Compute(const Record& base, bool buries, uint64_t after,
-                                              const Turn& turn) {
+std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot, bool buries,
+                                              uint64_t after, const Turn& turn) {
   SharedDrafts drafts(parts_.settings.rules, turn.time_ms);
   drafts.Add(entry_.key(), base);
-  replier_.Prepare(*operation_, drafts, {.buries = buries}, turn);
+  NoPages pages;
+  replier_.Prepare(*operation_, drafts, {.buries = buries, .unguarded_dot = dot}, turn, {}, &pages);
+  const ValueView* const value = drafts[0].changed() ? drafts[0].value() : nullptr;
+  const bool has_pages =
+      value != nullptr && CollectionHead::Of(value->kind, value->payload).pages > 0;
+  if (has_pages || (pages.missed() > 0 && operation_->commands->list.front().row->run != nullptr)) {
+    needs_guard_ = !operation_->context.has_value();
+    if (!needs_guard_) replier_.Refuse(*operation_, kContextOfCollection, turn);
+    return {};
+  }
   if (!drafts[0].changed()) {
     replier_.AnswerDone(*operation_, after, turn);
     return {};
@@ -133,7 +150,6 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, bool buries, u
   Change change = drafts[0].TakeChange();
   change.Complete(Newest(base));
   const Context& seen = operation_->context.has_value() ? *operation_->context : base.context;
-  const Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
   return Put(base, seen, VersionOf(dot, std::move(change), false));
 }
 

@@ -9,7 +9,7 @@
 // it keeps for them is all that it knows.
 //
 // Part of a primary's work, under its stripe's lock. It is over when its operation is answered,
-// which each of the Send methods and Evaluate may do.
+// which each of the Send methods and Evaluate may do, or when it needs_guard().
 #ifndef KINDRED_PRIMARY_UNGUARDED_WRITE_H_
 #define KINDRED_PRIMARY_UNGUARDED_WRITE_H_
 
@@ -18,6 +18,7 @@
 
 #include "primary/primary_parts.h"
 #include "primary/replier.h"
+#include "primary/stand_in_actors.h"
 #include "replica/stripe.h"
 #include "request/stand_ins.h"
 
@@ -37,7 +38,10 @@ class UnguardedWrite {
   // `spread`: to all replicas; otherwise to this node's own only.
   void Send(bool spread, const Turn& turn);
   // `follows_unknown`: a guarded write of the key has come to an unknown end.
-  void SendWithStandIns(const StandIns& with, bool follows_unknown, const Turn& turn);
+  void SendWithStandIns(const StandIns& with, bool follows_unknown, StandInActors& actors,
+                        const Turn& turn);
+  // Nothing was sent, as the key holds a large collection, or would.
+  bool needs_guard() const { return needs_guard_; }
 
   void OnAck(Peer from) { tally_.AddAck(from); }
   void OnNack(Peer from) { tally_.AddNack(from); }
@@ -45,7 +49,8 @@ class UnguardedWrite {
   const WriteTally& tally() const { return tally_; }
 
  private:
-  std::optional<Record> Compute(const Record& base, bool buries, uint64_t after, const Turn& turn);
+  std::optional<Record> Compute(const Record& base, const Dot& dot, bool buries, uint64_t after,
+                                const Turn& turn);
   void WriteOwn(Record record);
   void SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
                       const Turn& turn);
@@ -58,6 +63,7 @@ class UnguardedWrite {
   const ReplicaSet replicas_;
   const uint64_t round_;
   WriteTally tally_;
+  bool needs_guard_ = false;
   uint64_t hinted_ = 0;  // sequence of this node's own hint, if it stands in
 };
 

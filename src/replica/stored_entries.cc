@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "store/keys.h"
 #include "topology/slot.h"
-#include "value/value.h"
 #include "value/pages.h"
+#include "value/value.h"
 
 namespace kindred {
 

@@ -8,11 +8,11 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "causal/collection_head.h"
 #include "replica/record_patch.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
 #include "store/keys.h"
-#include "causal/collection_head.h"
 
 namespace kindred {
 namespace {
@@ -30,8 +30,10 @@ absl::InlinedVector<uint64_t, 2> ExpiryTimesOf(const Record& record) {
   for (const Version& version : record.versions) {
     if (version.expires_ms != kNever) times.push_back(version.expires_ms);
     if (!IsCollection(version.kind)) continue;
-    if (const uint64_t due_ms = CollectionHead::Of(version).due_ms; due_ms != kNever) times.push_back(due_ms);
+    if (const uint64_t due_ms = CollectionHead::Of(version).due_ms; due_ms != kNever)
+      times.push_back(due_ms);
   }
+  if (IsMergeDue(record)) times.push_back(kMergeDueMs);
   return times;
 }
 
@@ -55,10 +57,12 @@ bool LeavesTree(const Record& before, const Record& after) {
   return std::ranges::any_of(before.versions, [&](const Version& version) {
     const Dot tree = CollectionHead::Of(version).tree;
     return tree.time != 0 && std::ranges::none_of(after.versions, [&](const Version& next) {
-      return CollectionHead::Of(next).tree == tree;
-    });
+             return CollectionHead::Of(next).tree == tree;
+           });
   });
 }
+
+constexpr size_t kRecordBytes = 64;  // about what the store adds, with the names of versions
 
 // So many actors who have no version any more are worth a round through all replicas.
 constexpr size_t kIdleActorsMax = 2;
@@ -164,10 +168,24 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   }
   if (!is_alone_ && HoldsTooMuch(after)) to_settle_.emplace_back(key);
   const Counts::Number was = NumberOf(before), is = NumberOf(after);
-  if (LeavesTree(before, after)) slots_to_reap_.insert(parts->slot);
+  NoteCollections(parts->slot, before, after, batch);
   if (was == is || parts->db >= kDatabases) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
   counts_.Apply(batch->counts.back());
+}
+
+void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& after,
+                             Batch* batch) {
+  const auto is_of_one = [](const Version& v) {
+    return IsCollection(v.kind) || v.kind == Kind::kPage;
+  };
+  if (!has_collections_ && std::ranges::any_of(after.versions, is_of_one)) {
+    has_collections_ = true;
+    batch->Put(Column::kMeta, std::string(kFormatKey), {kFormatOfCollections});
+  }
+  if (!has_collections_) return;
+  if (LeavesTree(before, after)) slots_to_reap_.insert(slot);
+  has_merges_due_ = has_merges_due_ || IsMergeDue(after);
 }
 
 void Stripe::ChangeDigest(uint16_t slot, std::string_view key, const Record& before,
@@ -552,11 +570,20 @@ void Stripe::EndCount(uint64_t number, uint16_t slot) {
   if (!batch.counts.empty() || !batch.digests.empty()) store_.Commit(std::move(batch));
 }
 
-size_t KeptBytesOf(std::string_view record_key, const Record& record) {
-  constexpr size_t kRecordBytes = 64;  // about what the store adds, with the names of versions
+size_t StoredBytesOf(std::string_view record_key, const Record& record) {
   if (IsDead(record)) return 0;
   size_t bytes = kRecordBytes + record_key.size();
   for (const Version& version : record.versions) bytes += version.payload.size();
+  return bytes;
+}
+
+size_t KeptBytesOf(std::string_view record_key, const Record& record) {
+  if (IsPageKey(record_key)) return 0;
+  size_t bytes = StoredBytesOf(record_key, record);
+  for (const Version& version : record.versions) {
+    const CollectionHead head = CollectionHead::Of(version);
+    bytes += head.page_bytes + head.pages * (kRecordBytes + record_key.size());
+  }
   return bytes;
 }
 

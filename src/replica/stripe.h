@@ -11,12 +11,12 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
-#include <set>
 
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
@@ -131,8 +131,15 @@ class Stripe {
   void RestoreFence(uint64_t fence) { fence_ = std::max(fence_, fence); }
   static constexpr char kFencePrefix[] = "fence/";
 
-  // Where a large collection has been deleted or replaced since the last call (maintenance/reaper.h).
+  // Where a large collection has been deleted or replaced since the last call
+  // (maintenance/reaper.h).
   std::set<uint16_t> TakeSlotsToReap() { return std::exchange(slots_to_reap_, {}); }
+
+  // Whether it has ever stored a collection, or the directory had one at the start.
+  bool has_collections() const { return has_collections_; }
+  void RestoreHasCollections() { has_collections_ = true; }
+  // Whether a merge has become due since the last call (maintenance/sweeper.h).
+  bool TakeHasMergesDue() { return std::exchange(has_merges_due_, false); }
 
   // Turns expired versions into tombstones. True if there were any.
   bool BuryExpired(CachedRecord& entry, uint64_t now_ms);
@@ -181,6 +188,7 @@ class Stripe {
   void AddTo(Batch* batch, CachedRecord& entry, const Record& after);
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
                     Batch* batch);
+  void NoteCollections(uint16_t slot, const Record& before, const Record& after, Batch* batch);
   void ForgetDigests();
   void Shown(CachedRecord& entry, Record next, uint64_t sequence);
   void LogWhole(std::string_view key, Batch* batch);
@@ -210,11 +218,16 @@ class Stripe {
   KeptBytes kept_;
   std::vector<std::string> to_settle_;
   std::set<uint16_t> slots_to_reap_;
+  bool has_collections_ = false;
+  bool has_merges_due_ = false;
   uint64_t fence_ = 0;
   bool is_alone_ = false;
 };
 
-// What a record and its key count for where the data that may be kept is bounded; 0: it is dead.
+// About what a record and its key take in the store; 0: it is dead.
+size_t StoredBytesOf(std::string_view record_key, const Record& record);
+// What they count for where the data that may be kept is bounded. Pages count with their owner, so
+// those that await the reaper count as freed.
 size_t KeptBytesOf(std::string_view record_key, const Record& record);
 
 // Of a record and its key, for the digests of slots. It is the same where the same versions are, be

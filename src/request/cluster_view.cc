@@ -8,9 +8,9 @@
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "membership/gossip.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "topology/slot.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 

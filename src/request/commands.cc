@@ -4,10 +4,10 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "resp/reply_writer.h"
 #include "store/keys.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 
@@ -33,15 +33,10 @@ bool Commands::HasScripts() const {
       list, [](const Command& command) { return command.row->kind == RowKind::kScript; });
 }
 
-bool Commands::MayHavePages() const {
-  return std::ranges::any_of(list, [](const Command& command) {
-    return command.row->run != nullptr || command.row->kind == RowKind::kScript;
-  });
-}
-
 bool Commands::ReadRecords() const {
-  return std::ranges::any_of(
-      list, [](const Command& command) { return command.row->kind == RowKind::kRecordRead; });
+  return std::ranges::any_of(list, [](const Command& command) {
+    return command.row->kind == RowKind::kRecordRead || command.row == &ReapRow();
+  });
 }
 
 bool Commands::MayWrite() const {
@@ -69,8 +64,8 @@ bool Commands::Queues() const { return HoldsKeys() && list.front().row == &Queue
 bool Commands::IsLocatedBy(const Topology& topology) const {
   const auto is_there = [&](std::string_view key) {
     const auto parts = SplitRecordKey(key);
-    return parts.has_value() &&
-           (parts->db == kOwnDatabase || parts->slot == topology.SlotOf(OwnerOf(parts->key, parts->db)));
+    return parts.has_value() && (parts->db == kOwnDatabase ||
+                                 parts->slot == topology.SlotOf(OwnerOf(parts->key, parts->db)));
   };
   return located_by == 0 || located_by == topology.colocation().digest() ||
          std::ranges::all_of(keys, is_there);

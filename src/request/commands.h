@@ -67,7 +67,7 @@ struct Commands {
   const Command* single() const { return list.size() == 1 && !multi ? &list.front() : nullptr; }
   bool Has(std::string_view record_key) const;
   bool HasScripts() const;
-  bool MayHavePages() const;
+
   bool HoldsKeys() const;
   // It holds them, and waits for other transactions to get them.
   bool Queues() const;

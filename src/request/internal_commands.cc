@@ -6,8 +6,10 @@
 
 #include "base/bytes.h"
 #include "base/number.h"
+#include "causal/collection_head.h"
 #include "command/key_events.h"
 #include "families/families.h"
+#include "hashes/hash_families.h"
 #include "request/decision_key.h"
 #include "request/roster_key.h"
 #include "resp/errors.h"
@@ -15,8 +17,6 @@
 #include "script/script_call.h"
 #include "script/script_row.h"
 #include "topology/topology.h"
-#include "causal/collection_head.h"
-#include "hashes/hash_families.h"
 
 namespace kindred {
 namespace {
@@ -86,19 +86,23 @@ Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& repl
   return Change::Put({Kind::kString, kNever, std::string(args[2])});
 }
 
-// _reap key tree: 1 if no version of the key names the tree, or ever will again. A version that has
-// expired may still be given more time by a write of unknown outcome, so it is overwritten first.
+// A version that has expired may still be given more time by a write of unknown outcome, so it is
+// overwritten first.
 void Reap(std::span<Draft* const> keys, Args args, const Call& call, ReplyWriter& reply) {
   Draft& draft = *keys.front();
   const std::optional<PageName> page = PageName::Decode(args[2]);
-  if (!page.has_value() || draft.changed()) return reply.Integer(0);
+  if (!page.has_value()) return reply.Integer(0);
+  if (draft.changed()) return reply.Integer(-1);
   const auto& versions = draft.record().versions;
-  if (std::ranges::all_of(versions, [&](const Version& each) { return each.DeadAt(call.now_ms); })) {
+  if (std::ranges::all_of(versions,
+                          [&](const Version& each) { return each.DeadAt(call.now_ms); })) {
     if (call.events != nullptr) NoteExpired(args[1], call.db, draft, call.events);
     draft.Take(Change::Delete(), /*buries=*/true);
     return reply.Integer(1);
   }
-  const auto names_it = [&](const Version& each) { return CollectionHead::Of(each).tree == page->tree; };
+  const auto names_it = [&](const Version& each) {
+    return CollectionHead::Of(each).tree == page->tree;
+  };
   reply.Integer(std::ranges::any_of(versions, names_it) ? 0 : 1);
 }
 

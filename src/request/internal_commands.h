@@ -12,6 +12,10 @@
 //   _succeed key topology  writes it unless a later one stands there, or another one of its epoch;
 //                        tells what stands (cluster/members_change.cc)
 //   _roster key proposal next  a compare-and-set of the roster (request/roster_key.h)
+//   _trim key            removes expired fields of a hash, and stores what its siblings merge to
+//   _reap key page       :1 if no version of the key names that page's tree, or ever will; :0 if
+//   one
+//                        does; :-1: ask again (maintenance/reaper.h)
 //   _script ...          runs a script (script/script_call.h)
 //
 // The rows live as long as the process. Any thread.
@@ -30,7 +34,7 @@ namespace kindred {
 std::span<const CommandRow> InternalCommands();
 const CommandRow& RecordRow();
 const CommandRow& QueueRow();
-// _reap key page-name (maintenance/reaper.h)
+
 const CommandRow& ReapRow();
 const CommandRow& ChangeRow();
 const CommandRow& EvictRow();

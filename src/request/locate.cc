@@ -6,9 +6,9 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "command/run_command.h"
+#include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "topology/slot.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {

@@ -13,9 +13,9 @@
 #include "message/outbox.h"
 #include "replica/record_cache.h"
 #include "request/commands.h"
+#include "request/run_choices.h"
 #include "request/turn.h"
 #include "script/script_context.h"
-#include "request/run_choices.h"
 
 namespace kindred {
 
@@ -41,7 +41,7 @@ struct Operation {
   // and when it came there.
   CachedRecords entries = {};
   uint64_t number = 0;
-  uint32_t misses = 0;        // runs that were void, as it lacked records
+  uint32_t misses = 0;  // runs that were void, as it lacked records
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
   // While it runs.

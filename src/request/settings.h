@@ -50,6 +50,14 @@ struct Rules {
   bool return_to_front = true;  // a batch that has missed records keeps its place
   bool mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
   bool mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
+  bool restore_parts = true;    // a group that was logged as its changes is whole after a start
+  // Collections (value/pages.h, merging/merge_siblings.h).
+  bool check_pages = true;        // a page counts only with the hash that its parent has
+  bool void_missed_pages = true;  // a run that has missed a page is repeated with it
+  bool flush_trees = true;        // a tree that was born before a flush is absent
+  bool confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
+  bool merge_edits = true;        // siblings of a hash or a set are merged by element
+  bool stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
   // Leases (state/steps.h, replica/leases.h).
   bool step_under_grant = true;    // records join a step only where all have granted to the primary
   bool step_by_roots = true;       // a whole vnode joins only where the roots are equal,
@@ -119,10 +127,11 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
-  size_t page_bytes = 2048;          // of collections (tree/tree.h)
-  uint32_t batch_ops_max = 512;      // operations that travel as one write
-  uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
-  bool active_expiry = true;         // the sweeper runs
+  size_t page_bytes = 2048;            // of collections (tree/tree.h)
+  uint64_t reap_every_ms = 3'600'000;  // how often the reaper looks at all slots
+  uint32_t batch_ops_max = 512;        // operations that travel as one write
+  uint32_t waiting_ops_max = 10000;    // operations that wait for one key; more are refused
+  bool active_expiry = true;           // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.
   uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;

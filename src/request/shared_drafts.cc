@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "command/run_command.h"
+#include "merging/merge_siblings.h"
 #include "request/internal_commands.h"
 #include "store/keys.h"
 
@@ -63,8 +64,11 @@ bool SharedDrafts::Run(const Commands& commands, Call call, How how, std::string
     reply.NilArray();
     return true;
   }
+  call.unguarded_dot = how.unguarded_dot;
+  call.is_replica_away = how.is_replica_away;
+  for (size_t place : touched_) Merge(place, commands, call);
   if (call.script == nullptr) return RunEach(commands, call, reply);
-  Offer(*call.script);
+  Offer(commands, call);
   const bool counts = RunEach(commands, call, reply);
   call.script->discover = nullptr;
   return counts;
@@ -78,8 +82,25 @@ bool SharedDrafts::WatchesHold(const Commands& commands) {
   });
 }
 
-void SharedDrafts::Offer(ScriptContext& script) {
-  script.discover = [this](std::string_view key, uint8_t db) {
+// Not what looks at siblings or replaces some of them, nor a node's own command: that has been
+// computed from the record as it is.
+bool SharedDrafts::SeeMerged(const Commands& commands) const {
+  return rules_.merge_edits &&
+         std::ranges::any_of(commands.list, [this](const Commands::Command& command) {
+           const CommandRow& row = *command.row;
+           if ((row.flags & kFlagNew) != 0 || row.kind == RowKind::kScript) return true;
+           return !how_.buries && row.kind != RowKind::kRecordRead && !row.name.starts_with('_');
+         });
+}
+
+void SharedDrafts::Merge(size_t place, const Commands& commands, const Call& call) {
+  if (NeedsMerge(At(place).draft.record()) && SeeMerged(commands))
+    MergeSiblings(KeyDraftAt(place), call);
+}
+
+void SharedDrafts::Offer(const Commands& commands, const Call& call) {
+  ScriptContext& script = *call.script;
+  script.discover = [this, &commands, &call](std::string_view key, uint8_t db) {
     std::optional<size_t> place = Find(key, db);
     if (!place.has_value() && discover != nullptr) {
       discover(key, db);
@@ -87,6 +108,7 @@ void SharedDrafts::Offer(ScriptContext& script) {
     }
     if (!place.has_value()) return KeyDraft();
     Touch(*place);
+    Merge(*place, commands, call);
     return KeyDraftAt(*place);
   };
   if (script.queries == nullptr) return;
@@ -122,7 +144,8 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& rep
   return call.script == nullptr || call.script->wants.empty();
 }
 
-void SharedDrafts::ForChangedPages(absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit) {
+void SharedDrafts::ForChangedPages(
+    absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit) {
   for (size_t place = 0, owners = size(); place < owners; ++place) {
     const KeyDraft owner = KeyDraftAt(place);
     const PageChanges& changes = owner.draft->pages();

@@ -23,19 +23,21 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "request/commands.h"
 #include "request/settings.h"
 #include "script/script_context.h"
 #include "value/change.h"
-#include "absl/functional/function_ref.h"
 
 namespace kindred {
 
 class SharedDrafts {
  public:
   struct How {
-    bool buries = false;    // to delete what is dead counts, as it has siblings
-    bool may_undo = false;  // Undo may follow
+    bool buries = false;     // to delete what is dead counts, as it has siblings
+    bool may_undo = false;   // Undo may follow
+    Dot unguarded_dot = {};  // see Call
+    bool is_replica_away = false;
   };
 
   SharedDrafts(const Rules& rules, uint64_t now_ms) : rules_(rules), now_ms_(now_ms) {}
@@ -60,9 +62,10 @@ class SharedDrafts {
   // Takes back what the last run has done.
   void Undo();
 
-  // Visits the pages that the drafts' collections have changed; null: it is deleted. `visit` may add
-  // keys.
-  void ForChangedPages(absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit);
+  // Visits the pages that the drafts' collections have changed; null: it is deleted. `visit` may
+  // add keys.
+  void ForChangedPages(
+      absl::FunctionRef<void(std::string_view key, uint8_t db, const std::string* bytes)> visit);
   std::optional<size_t> Find(std::string_view key, uint8_t db);
 
   bool AnyChanged();
@@ -80,7 +83,9 @@ class SharedDrafts {
   }
   KeyDraft KeyDraftAt(size_t place);
   void Touch(size_t place);
-  void Offer(ScriptContext& script);
+  bool SeeMerged(const Commands& commands) const;
+  void Merge(size_t place, const Commands& commands, const Call& call);
+  void Offer(const Commands& commands, const Call& call);
   bool WatchesHold(const Commands& commands);
   bool RunEach(const Commands& commands, Call call, ReplyWriter& reply);
 

@@ -47,6 +47,9 @@ inline constexpr std::string_view kCollectionDamaged =
 inline constexpr std::string_view kTooManyPages =
     "ERR the command would read more than 250000 pages of a collection, or change more than 50000; "
     "nothing was done";
+inline constexpr std::string_view kContextOfCollection =
+    "ERR this write needs a majority and takes no CONTEXT; only adds and removes of a small hash "
+    "or set do; nothing was done";
 inline constexpr std::string_view kOwnerTooLong =
     "ERR the name of a large collection must not be longer than 16384 bytes; nothing was done";
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <vector>
 
+#include "replica/stored_entries.h"
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/reply_parser.h"
 #include "script/script_context.h"
 #include "store/keys.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 namespace {
@@ -115,7 +115,7 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
       LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};
   // Only a single key is ever written unguarded.
   const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();
-  if (may_be_unguarded && (job.commands->keys.size() > 1 || job.commands->MayHavePages())) return {};
+  if (may_be_unguarded && (job.commands->keys.size() > 1 || job.commands->HasScripts())) return {};
   job.consistency.write = *level;
   job.consistency.strict = forward.strict;
   job.consistency.context = forward.context;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "command/run_command.h"
+#include "merging/merge_siblings.h"
 #include "request/locate.h"
 #include "state/stripe_locks.h"
 
@@ -118,7 +119,8 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
   std::optional<NodePages> pages;
   if (request.row->run != nullptr) {
     choices.seed = ++last_seed_ ^ turn.steady_us << 16;
-    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
+    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+                                FinderIn(stripe));
   }
   if (writes) {
     KeyEvents events;
@@ -135,6 +137,7 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
 
 bool OwnCopy::IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                        const Turn& turn) const {
+  if (NeedsMerge(entry.record)) return false;
   return covered == Covered::kByLease ? IsCovered(stripe, entry, vnode, turn)
                                       : stripe.UndecidedOf(entry).empty();
 }
@@ -172,9 +175,11 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covere
 void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Call call,
                       ReplyWriter& writer, KeyEvents* misses) const {
   if (row.kind == RowKind::kRecordRead) return row.read_record(record, args, call, writer);
-  if (row.run != nullptr) {
+  if (row.run != nullptr || NeedsMerge(record)) {
     const Record root = record;  // one that is borrowed lasts only until a page is looked up
     Draft draft(root, call.now_ms);
+    if (parts_.settings.rules.merge_edits)
+      MergeSiblings({args[KeysOf(row, args).first], call.db, &draft}, call);
     call.events = parts_.events.ListenTo(misses);
     return RunOnKey(row, args, draft, call, false, writer);
   }
@@ -221,7 +226,8 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
   return entry->record;
 }
 
-JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed, std::vector<std::string>* missed, const Turn& turn) {
+JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after,
+                              uint64_t seed, std::vector<std::string>* missed, const Turn& turn) {
   const Commands::Command& command = read.list.front();
   JobResult result{.after = after};
   Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
@@ -237,7 +243,7 @@ JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64
   call.pages = &pages;
   {
     std::unique_lock lock(stripe.mutex(), std::defer_lock);
-    if (command.row->run != nullptr) lock.lock();
+    if (command.row->run != nullptr || NeedsMerge(record)) lock.lock();
     RunRead(*command.row, record, command.args.args(), call, writer, &misses);
   }
   *missed = std::move(pages.missed_keys());

@@ -67,8 +67,8 @@ class OwnCopy {
 
   // Runs a read on a record that others have told, in place of this node's. The result is void if
   // it has `missed` pages, which are this node's.
-  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed, std::vector<std::string>* missed,
-                       const Turn& turn);
+  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed,
+                       std::vector<std::string>* missed, const Turn& turn);
 
  private:
   // What an answer rests on.

@@ -17,14 +17,13 @@
 #include <utility>
 #include <vector>
 
+#include "command/row.h"
 #include "script/script_queries.h"
 #include "value/change.h"
-#include "command/row.h"
 
 namespace kindred {
 
 class Scripts;
-
 
 // What one call may touch or list. A call that needs more is refused.
 inline constexpr size_t kScriptKeysMax = 2'000'000;
@@ -73,8 +72,6 @@ struct ScriptTally {
   // By their first word; but for the one that the script ends with, which is counted as a reply.
   std::map<std::string, uint64_t> errors;
 };
-
-
 
 struct ScriptContext {
   using Guesser = std::function<const Record*(std::string_view key, uint8_t db)>;

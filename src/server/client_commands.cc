@@ -48,6 +48,20 @@ void ClientList(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms
   }
 }
 
+constexpr CommandRow kClusterWideList = {
+    .name = "client|list", .arity = -2, .kind = RowKind::kKeyspace};
+
+// On the standalone port the cluster is one server, at which job queues look for their workers.
+const CommandRow* ClientListAtNode(Session& session, Args args) {
+  const bool is_by_type =
+      args.size() == 4 && SameWord(args[2], "type") && ParseClientType(args[3]).has_value();
+  const bool is_in_multi = session.client().queued.load(std::memory_order_relaxed) >= 0;
+  if ((args.size() != 2 && !is_by_type) || is_in_multi || session.face() != Face::kPlain)
+    return nullptr;
+  const ClusterView& view = session.node().view();
+  return view.is_alone() || view.peer_version() < kCollectionsVersion ? nullptr : &kClusterWideList;
+}
+
 void GetName(Session& session, Args, ReplyWriter& reply, uint64_t) {
   std::string name = session.server().clients().WordsOf(session.client()).name;
   if (name.empty()) {
@@ -142,7 +156,8 @@ constexpr SessionCommand kClientCommands[] = {
              .arguments =
                  "[client-type=TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id:integer]...",
              .tips = "nondeterministic_output"},
-     .run = ClientList},
+     .run = ClientList,
+     .at_node = ClientListAtNode},
     {.row = {.name = "client|getname",
              .arity = 2,
              .flags = kAnyTime,

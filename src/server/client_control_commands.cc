@@ -121,7 +121,6 @@ void Reply(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
-// No command blocks, so nobody can be freed.
 void Unblock(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   int64_t id = 0;
   if (args.size() > 4) {

@@ -221,6 +221,10 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   CHECK(with_row_ != nullptr);
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
+  shared.client_lines = [this](std::string_view name, bool is_for_peer, uint64_t now_ms) {
+    const std::optional<ClientType> type = ParseClientType(name);
+    return is_for_peer ? clients_.Named(type, now_ms) : clients_.All(type, now_ms);
+  };
   Scripts& scripts = shared.scripts();
   scripts.set_commands(commands_);
   scripts.set_counter([this](const ScriptTally& tally) { CountScript(tally); });
@@ -387,9 +391,9 @@ void Server::Deliver(std::vector<Outbox::Delivery>* publishes) {
 
 void Server::TellChanged(std::vector<KeysChanged>* changed) {
   for (const KeysChanged& each : *changed) {
- tracking_.OnChanged(each);
- waiters_.OnChanged(each);
-}
+    tracking_.OnChanged(each);
+    waiters_.OnChanged(each);
+  }
   changed->clear();
 }
 

@@ -26,6 +26,7 @@
 #include "clients/slot_maps.h"
 #include "clients/subscribers.h"
 #include "clients/tracking.h"
+#include "clients/waiters.h"
 #include "command/table.h"
 #include "config/config.h"
 #include "config/host.h"
@@ -41,7 +42,6 @@
 #include "stats/latency_events.h"
 #include "stats/slow_log.h"
 #include "stats/statistics.h"
-#include "clients/waiters.h"
 
 namespace kindred {
 

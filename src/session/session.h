@@ -181,6 +181,7 @@ class Session {
     uint64_t request = 0;  // of the try in flight; 0: none is
     uint64_t until_ms = UINT64_MAX;
     uint64_t poll_ms = 0, poll_at_ms = 0;  // 0: the first try has not ended
+    bool was_woken = false;                // for the next try, or the one in flight
   };
 
   // Whether a command has run, or waits for a reply and is to be tried again.
@@ -211,10 +212,12 @@ class Session {
   Ran Submit(const CommandRow& called, const CommandRow& row, Args args,
              const Consistency& consistency, uint64_t now_ms);
 
-  Request RequestOf(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms);
+  Request RequestOf(const CommandRow& row, Args args, const Consistency& consistency,
+                    uint64_t now_ms);
 
   // Blocking commands (session_blocking.cc).
-  void BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms);
+  void BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency,
+                     uint64_t now_ms);
   void TryBlocked(uint64_t now_ms);
   void OnTried(std::string_view reply, uint64_t after, uint64_t now_ms);
   void TickBlocked(uint64_t now_ms);

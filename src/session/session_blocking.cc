@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hash.h"
 #include "command/blocking.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr uint64_t kFirstPollMs = 50;  // the primary may not know yet that this node listens
 constexpr uint64_t kPollMsMax = 1000;
+constexpr uint64_t kYieldMsMax = 10;
 
 // Those with the same line take each other's elements.
 std::string LineOf(const CommandRow& row, Args args, uint8_t db, uint64_t client) {
@@ -26,7 +28,9 @@ std::string LineOf(const CommandRow& row, Args args, uint8_t db, uint64_t client
   return fmt::format("group {} {}", db, args.end() - word > 1 ? word[1] : "");
 }
 
-bool HasDestination(const CommandRow& row) { return row.name == "blmove" || row.name == "brpoplpush"; }
+bool HasDestination(const CommandRow& row) {
+  return row.name == "blmove" || row.name == "brpoplpush";
+}
 
 // A client that waits already is not told that its key has another type, or no quorum, for a while.
 bool IsPassing(const CommandRow& row, std::string_view reply) {
@@ -46,7 +50,8 @@ void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency&
   chain_.Pending(kBlockedRequest);
   const KeyRange range = KeysOf(row, args);
   std::vector<std::string> keys;
-  for (size_t i = 0; i < (HasDestination(row) ? 1 : range.count); ++i) keys.emplace_back(args[range.At(i)]);
+  for (size_t i = 0; i < (HasDestination(row) ? 1 : range.count); ++i)
+    keys.emplace_back(args[range.At(i)]);
   client_.unblock = Client::Unblock::kNo;
   server_.waiters().Add(&client_, std::move(keys), LineOf(row, args, db_, client_.id));
   TryBlocked(now_ms);
@@ -68,7 +73,8 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
   blocked.request = 0;
   const bool is_first = blocked.poll_ms == 0;
   const std::optional<BlockRequest> request = BlockRequest::OfReply(reply);
-  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply))) return EndBlocked(reply, after);
+  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply)))
+    return EndBlocked(reply, after);
   if (is_first) {
     if (request->timeout_ms != 0) blocked.until_ms = now_ms + request->timeout_ms;
     for (const auto& [index, word] : request->words) {
@@ -76,6 +82,8 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
     }
     client_.blocked = client_.awaits_element = true;
   }
+  if (std::exchange(blocked.was_woken, false) && blocked.row->name != "xread")
+    server_.waiters().OnLost(&client_);
   blocked.poll_ms = std::clamp(2 * blocked.poll_ms, kFirstPollMs, kPollMsMax);
   blocked.poll_at_ms = now_ms + blocked.poll_ms;
 }
@@ -85,10 +93,16 @@ void Session::TickBlocked(uint64_t now_ms) {
   if (unblock != Client::Unblock::kNo || now_ms > blocked_->until_ms) {
     std::string reply;
     ReplyWriter writer(&reply, protocol_);
-    unblock == Client::Unblock::kAsError ? writer.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK") : writer.NilArray();
+    unblock == Client::Unblock::kAsError
+        ? writer.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+        : writer.NilArray();
     return EndBlocked(reply, 0);
   }
-  if (client_.is_woken) return TryBlocked(now_ms);
+  if (client_.is_woken.exchange(false) && !std::exchange(blocked_->was_woken, true)) {
+    if (!server_.waiters().OthersWantTurn()) return TryBlocked(now_ms);
+    blocked_->poll_at_ms =
+        now_ms + 2 + Hash64(blocked_->args.front(), now_ms ^ writer()) % kYieldMsMax;
+  }
   if (now_ms < blocked_->poll_at_ms) return;
   blocked_->poll_at_ms = now_ms + kPollMsMax;
   if (server_.waiters().IsFirst(&client_)) TryBlocked(now_ms);

@@ -92,8 +92,11 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   }
   // What is guarded as one cannot keep both sides of a conflict.
   const bool has_context = within_with && consistency.context.has_value();
-  const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript || row->run != nullptr;
+  const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript;
   if (has_context && as_one) return Refuse(kContextOfOneKey);
+  const bool needs_order =
+      row->kind == RowKind::kWrite && (row->flags & kFlagNew) != 0 && row->blind == nullptr;
+  if (has_context && needs_order) return Refuse(kContextOfCollection);
   if (cluster_client_ != nullptr && IsRedirected(*row, args, within_with, now_ms)) return Ran::kYes;
   if (transaction_->open) {
     if (within_with) return Refuse(kWithInsideMulti);
@@ -273,7 +276,8 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   return Ran::kYes;
 }
 
-Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& consistency, uint64_t now_ms) {
+Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& consistency,
+                           uint64_t now_ms) {
   Request request;
   request.row = &row;
   request.args = args;

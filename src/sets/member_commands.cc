@@ -24,10 +24,14 @@ void Sadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
   Set set(keys[0].FindOrCreate(Kind::kSet));
   const Args members = args.subspan(2);
   const uint64_t size_before = set.size();
+  // Otherwise to add a member that is there writes nothing, as in Redis.
+  const Call& call = keys.call();
+  const bool renews = call.unguarded_dot.time != 0 || (call.is_replica_away && call.may_block);
   if (size_before == 0 && members.size() > Set::kIntsetMembersMax) {
     set.Fill(WithoutRepeats(members));
   } else {
-    ForEachElement(members.size(), [&](size_t i) { set.Add(members[i]); });
+    ForEachElement(members.size(),
+                   [&](size_t i) { renews ? set.Renew(members[i]) : set.Add(members[i]); });
   }
   if (set.size() > size_before) keys[0].Notify('s', "sadd");
   reply.Integer(static_cast<int64_t>(set.size() - size_before));
@@ -107,6 +111,7 @@ constexpr CommandRow kSetMemberRows[] = {
                 .flags = kFlagWrite | kFlagDenyOom | kFlagFast,
                 .key_use = kKeyReadWrite | kKeyInsert,
                 .run = Run<Sadd>,
+                .blind = WithAnyArguments,
                 .summary = "Adds members to a set, which is created if necessary.",
                 .since = "1.0.0",
                 .complexity = "O(log N) for each member",
@@ -116,6 +121,7 @@ constexpr CommandRow kSetMemberRows[] = {
                 .flags = kFlagWrite | kFlagFast,
                 .key_use = kKeyReadWrite | kKeyDelete,
                 .run = Run<Srem>,
+                .blind = WithAnyArguments,
                 .summary = "Removes members from a set. An empty set is deleted.",
                 .since = "1.0.0",
                 .complexity = "O(log N) for each member",

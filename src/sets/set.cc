@@ -12,19 +12,27 @@
 namespace kindred {
 namespace {
 
-std::string EncodeSequence(uint64_t sequence) {
+// `sequence` 0: it has none.
+std::string EncodeMember(const Stamp& stamp, uint64_t sequence) {
   std::string bytes;
-  ByteWriter(&bytes).Varint(sequence);
+  ByteWriter out(&bytes);
+  EncodeStamp(stamp, out);
+  if (sequence != 0) out.Varint(sequence);
   return bytes;
+}
+
+uint64_t SequenceOf(std::string_view value) {
+  ByteReader in(value);
+  DecodeStamp(in);
+  const uint64_t sequence = in.remaining() > 0 ? in.Varint() : 0;
+  if (!in.AtEnd()) FailAsDamaged();
+  return sequence;
 }
 
 // Where a member of a small set is told: by its sequence number, then by its own value.
 std::pair<uint64_t, int64_t> PositionOf(const Dictionary::Item& item) {
-  if (item.value.empty()) return {0, ParseInt64(item.name).value_or(0)};
-  ByteReader in(item.value);
-  const uint64_t sequence = in.Varint();
-  if (!in.AtEnd()) FailAsDamaged();
-  return {sequence, 0};
+  const uint64_t sequence = SequenceOf(item.value);
+  return {sequence, sequence == 0 ? ParseInt64(item.name).value_or(0) : 0};
 }
 
 bool IsInteger(std::string_view member) { return ParseInt64(member).has_value(); }
@@ -59,13 +67,27 @@ uint64_t Set::Scan(uint64_t cursor, uint64_t count, Visit visit) {
 
 bool Set::Add(std::string_view member) {
   const Dictionary::Place place = members_.Find(member);
-  if (place.value.has_value()) return false;
+  if (!place.value.has_value()) Insert(place, member);
+  return !place.value.has_value();
+}
+
+bool Set::Renew(std::string_view member) {
+  const Dictionary::Place place = members_.Find(member);
+  if (place.value.has_value()) {
+    members_.Put(place, member, EncodeMember(collection_.stamp(), SequenceOf(*place.value)));
+  } else {
+    Insert(place, member);
+  }
+  return !place.value.has_value();
+}
+
+void Set::Insert(const Dictionary::Place& place, std::string_view member) {
   Header header = ReadHeader();
   header.encoding = EncodingWith(header.encoding, member, size() + 1);
   const bool is_numbered = header.encoding == Encoding::kListpack;
-  members_.Put(place, member, is_numbered ? EncodeSequence(header.next_sequence++) : "");
+  members_.Put(place, member,
+               EncodeMember(collection_.stamp(), is_numbered ? header.next_sequence++ : 0));
   WriteHeader(header);
-  return true;
 }
 
 bool Set::Remove(std::string_view member) {
@@ -81,12 +103,13 @@ void Set::Fill(std::span<const std::string_view> members) {
   } else if (members.size() <= kListpackMembersMax && std::ranges::all_of(members, IsShort)) {
     header.encoding = Encoding::kListpack;
   }
-  std::vector<std::string> sequences(header.encoding == Encoding::kListpack ? members.size() : 0);
-  for (std::string& sequence : sequences) sequence = EncodeSequence(header.next_sequence++);
+  std::vector<std::string> numbered(header.encoding == Encoding::kListpack ? members.size() : 0);
+  for (std::string& value : numbered)
+    value = EncodeMember(collection_.stamp(), header.next_sequence++);
+  const std::string unnumbered = EncodeMember(collection_.stamp(), 0);
   std::vector<Dictionary::Item> items(members.size());
   for (size_t i = 0; i < members.size(); ++i) {
-    items[i].name = members[i];
-    if (!sequences.empty()) items[i].value = sequences[i];
+    items[i] = {members[i], numbered.empty() ? unnumbered : numbered[i]};
   }
   members_.Fill(items);
   WriteHeader(header);

@@ -1,7 +1,7 @@
 // A Redis set in a Collection: its members are the names of a Dictionary in the first tree.
 //
 //   header := "" | encoding:u8 next_sequence:varint      "": an intset. 1: listpack, 2: hashtable
-//   value  := "" | sequence:varint                       of a member; a listpack's count from 1
+//   value  := stamp [sequence:varint]                    of a member; a listpack's count from 1
 //
 // The encoding only says in which order members are told, which applications rely on for small
 // sets. It changes at Redis's default limits, and never back. An intset is told in numeric order.
@@ -45,8 +45,10 @@ class Set {
   // As Dictionary::Scan, but a small set is told at once.
   uint64_t Scan(uint64_t cursor, uint64_t count, Visit visit);
 
-  // Each is false if it changes nothing.
+  // Each is false if the set has the same members as before.
   bool Add(std::string_view member);
+  // A member that is there is added anew, so that a concurrent remove does not take it.
+  bool Renew(std::string_view member);
   bool Remove(std::string_view member);
   void RemoveAt(uint64_t rank) { members_.Erase(rank); }
   // Quicker than to add them one by one. REQUIRES: it is new, and no member is there twice
@@ -60,6 +62,7 @@ class Set {
   };
 
   static Encoding EncodingWith(Encoding encoding, std::string_view member, uint64_t new_size);
+  void Insert(const Dictionary::Place& place, std::string_view member);
   Header ReadHeader() const;
   void WriteHeader(const Header& header);
 

@@ -7,12 +7,12 @@
 #include <cstdint>
 
 #include "command/row.h"
+#include "message/message_version.h"
 #include "request/settings.h"
 #include "request/turn.h"
 #include "state/cluster_time.h"
-#include "state/room.h"
-#include "message/message_version.h"
 #include "state/node_pages.h"
+#include "state/room.h"
 
 namespace kindred {
 
@@ -21,7 +21,11 @@ class CallMaker {
   // All of them outlive it.
   CallMaker(const Settings& settings, const ClusterTime& time, const Eviction& eviction,
             Stripes& stripes, DotClock& clock, const FlushWatermarks& flushes)
-      : settings_(settings), time_(time), eviction_(eviction), stripes_(stripes), pages_{settings, clock, flushes} {}
+      : settings_(settings),
+        time_(time),
+        eviction_(eviction),
+        stripes_(stripes),
+        pages_{settings, clock, flushes} {}
 
   const NodePages::Parts& pages() const { return pages_; }
 

@@ -4,10 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include "replica/stored_entries.h"
 #include "state/boot.h"
 #include "store/keys.h"
 #include "topology/planner.h"
-#include "replica/stored_entries.h"
 
 namespace kindred {
 

@@ -16,7 +16,8 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   const Lookup lookup = finder_(record_key, vnode);
   for (size_t i = 0; lookup.record != nullptr && i < lookup.record->versions.size(); ++i) {
     const Version& version = lookup.record->versions[i];
-    if (version.kind != Kind::kPage || Hash64(version.payload) != hash) continue;
+    if (version.kind != Kind::kPage) continue;
+    if (Hash64(version.payload) != hash && parts_.settings.rules.check_pages) continue;
     *bytes = version.payload;
     return Found::kYes;
   }
@@ -31,8 +32,10 @@ Dot NodePages::NameTree() {
   if (named_ == choices_.trees.size()) choices_.trees.emplace_back();
   Dot& tree = choices_.trees[named_++];
   uint64_t flushed = 0;
-  for (uint8_t db = 0; db < kDatabases; ++db) flushed = std::max(flushed, parts_.flushes.flushed(db));
+  for (uint8_t db = 0; db < kDatabases; ++db)
+    flushed = std::max(flushed, parts_.flushes.flushed(db));
   if (tree.time <= flushed) tree = {parts_.clock.actor(), parts_.clock.Name(now_ms_)};
+  if (!parts_.settings.rules.flush_trees) tree.time |= uint64_t{1} << 63;
   return tree;
 }
 

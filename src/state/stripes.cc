@@ -1,5 +1,6 @@
 #include "state/stripes.h"
 
+#include <algorithm>
 #include <mutex>
 
 #include "store/keys.h"
@@ -26,12 +27,21 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
     for (uint8_t db = 0; db < Stripe::kDatabases; ++db)
       stripe.RestoreFlushed(db, identity.flushed[db]);
   }
+  std::string format;
+  store.Load(Column::kMeta, kFormatKey, &format);
+  if (format == std::string{kFormatOfCollections}) {
+    for (const auto& stripe : stripes_) stripe->RestoreHasCollections();
+  }
   const auto of_slot = [&](uint16_t slot) -> Stripe& {
     return OfVnode(identity.topology.VnodeOf(slot));
   };
   for (const auto& [vnode, fence] : identity.fences) OfVnode(vnode).RestoreFence(fence);
   for (const auto& [vnode, grant] : identity.grants) OfVnode(vnode).grants().Restore(vnode, grant);
   for (const UndecidedGroup& group : identity.groups) {
+    const auto is_part = [](const Guarded::Item& item) {
+      return item.change.what == Change::What::kPart;
+    };
+    if (!settings.rules.restore_parts && std::ranges::any_of(group->items, is_part)) continue;
     of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreStoredGroup(*group);
   }
   for (const DigestChange& digest : identity.digests) {

@@ -22,6 +22,15 @@ inline constexpr size_t kRecordKeyPrefixBytes = 7;
 // Before the dot of a group of writes that is not known to be decided.
 inline constexpr std::string_view kUndecidedGroupPrefix = "group/";
 
+// Of one byte, the format of the data directory. 1: no version has another time than its dot's.
+// 2: there are no patches. 3: there are no collections; the first one that is stored makes it 4.
+inline constexpr std::string_view kFormatKey = "format";
+inline constexpr char kFormatOfStrings = 3;
+inline constexpr char kFormatOfCollections = 4;
+
+// In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).
+inline constexpr uint64_t kMergeDueMs = 1;
+
 struct RecordKeyParts {
   uint16_t slot = 0;
   uint32_t place = 0;
@@ -44,7 +53,9 @@ inline uint8_t FlaggedDbOf(std::string_view record_key) {
   return static_cast<uint8_t>(record_key[kRecordKeyPrefixBytes - 1]);
 }
 // The database whose flushes apply to it.
-inline uint8_t DbOf(std::string_view record_key) { return WithoutPageFlag(FlaggedDbOf(record_key)); }
+inline uint8_t DbOf(std::string_view record_key) {
+  return WithoutPageFlag(FlaggedDbOf(record_key));
+}
 inline bool IsPageKey(std::string_view record_key) { return IsPageDb(FlaggedDbOf(record_key)); }
 
 // The parts of a record key; `key` is a view into `record_key`. Nothing if it is too short to be

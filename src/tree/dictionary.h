@@ -1,5 +1,5 @@
-// Names with values in a Tree: the fields of a hash, the members of a set. They are ordered by a hash
-// of the name, so a cursor of HSCAN is a number that stays good however the tree changes.
+// Names with values in a Tree: the fields of a hash, the members of a set. They are ordered by a
+// hash of the name, so a cursor of HSCAN is a number that stays good however the tree changes.
 //
 //   key   := the upper 48 bits of Hash64(name), big-endian
 //   value := name:bytes value

@@ -4,9 +4,9 @@
 //   entry := key:bytes (2 * length + is_link):varint length*octet
 //   link  := number:varint size:varint hash:u64
 //
-// An inner entry has the last key below it, and a link to a node, whose `size` counts the entries in
-// its leaves. A leaf's entry has its value, or a link to a page that holds nothing but that value,
-// whose `size` is its length.
+// An inner entry has the last key below it, and a link to a node, whose `size` counts the entries
+// in its leaves. A leaf's entry has its value, or a link to a page that holds nothing but that
+// value, whose `size` is its length.
 //
 // Pure functions, any thread. What is malformed fails the command as damaged.
 #ifndef KINDRED_TREE_NODE_H_
@@ -53,7 +53,9 @@ using NodeEntries = absl::InlinedVector<NodeEntry, 96>;
 inline uint8_t LevelOf(std::string_view node) {
   return node.empty() ? 0 : static_cast<uint8_t>(node.front());
 }
-inline std::string_view EntriesOf(std::string_view node) { return node.substr(node.empty() ? 0 : 1); }
+inline std::string_view EntriesOf(std::string_view node) {
+  return node.substr(node.empty() ? 0 : 1);
+}
 // No bytes if there are no entries.
 std::string MakeNode(uint8_t level, std::string_view entries);
 NodeEntries ParseEntries(std::string_view entries);

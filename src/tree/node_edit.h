@@ -1,6 +1,6 @@
-// The one way in which a tree changes: a range of its entries is replaced by others. The pages on the
-// way are rewritten. One that has become too small is joined with a neighbour, and what has become too
-// large is cut into even pieces.
+// The one way in which a tree changes: a range of its entries is replaced by others. The pages on
+// the way are rewritten. One that has become too small is joined with a neighbour, and what has
+// become too large is cut into even pieces.
 //
 // Functions of one thread. They throw as a Tree does.
 #ifndef KINDRED_TREE_NODE_EDIT_H_

@@ -9,7 +9,8 @@ namespace {
 
 // The part of [from, to) that lies in the `size` ranks from `begin` on, counted from there.
 std::pair<uint64_t, uint64_t> Within(uint64_t from, uint64_t to, uint64_t begin, uint64_t size) {
-  return {std::clamp(from, begin, begin + size) - begin, std::clamp(to, begin, begin + size) - begin};
+  return {std::clamp(from, begin, begin + size) - begin,
+          std::clamp(to, begin, begin + size) - begin};
 }
 
 }  // namespace
@@ -25,7 +26,8 @@ NodeEntry FindEntry(PageSet& pages, std::string_view node, uint64_t rank) {
   for (EntryReader in(EntriesOf(node));;) {
     const NodeEntry entry = in.Next();
     const uint64_t size = level == 0 ? 1 : entry.link().size;
-    if (rank < size) return level == 0 ? entry : FindEntry(pages, ChildOf(pages, entry, level), rank);
+    if (rank < size)
+      return level == 0 ? entry : FindEntry(pages, ChildOf(pages, entry, level), rank);
     rank -= size;
   }
 }
@@ -53,7 +55,8 @@ bool VisitEntries(PageSet& pages, std::string_view node, uint64_t from, uint64_t
   const uint8_t level = LevelOf(node);
   const auto enter = [&](const Reached& each) {
     if (level == 0) return visit(each.entry);
-    return VisitEntries(pages, ChildOf(pages, each.entry, level), each.from, each.to, descends, visit);
+    return VisitEntries(pages, ChildOf(pages, each.entry, level), each.from, each.to, descends,
+                        visit);
   };
   absl::InlinedVector<Reached, 4> later;
   EntryReader in(EntriesOf(node));

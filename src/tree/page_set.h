@@ -32,6 +32,7 @@ class PageSet {
       : source_(source), owner_(owner), db_(db), head_(head), earlier_(earlier) {}
 
   size_t page_bytes() const { return source_.page_bytes(); }
+  Random& random() { return source_.random(); }
   CollectionHead& head() { return head_; }
   const CollectionHead& head() const { return head_; }
 

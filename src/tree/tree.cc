@@ -29,7 +29,8 @@ Tree::Tree(PageSet& pages, Root root, bool is_queue)
       body_size_(CountOf(root_.body)),
       back_size_(CountOf(root_.back)) {
   constexpr uint64_t kSizeMax = uint64_t{1} << 48;
-  if (LevelOf(root_.front) != 0 || LevelOf(root_.back) != 0 || body_size_ > kSizeMax) FailAsDamaged();
+  if (LevelOf(root_.front) != 0 || LevelOf(root_.back) != 0 || body_size_ > kSizeMax)
+    FailAsDamaged();
 }
 
 NodeEntry Tree::EntryAt(uint64_t rank) {
@@ -160,7 +161,8 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
                                              (from > 0 || from < to || empty()));
   const bool to_front = !to_back && (from < front_size_ || (from == front_size_ && joins_end));
   const auto edit_in = [&](uint64_t begin, uint64_t size, bool gets_entries) {
-    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size), gets_entries ? entries : ""};
+    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size),
+                    gets_entries ? entries : ""};
   };
   const NodeEdit front = edit_in(0, front_size_, to_front);
   const NodeEdit body = edit_in(front_size_, body_size_, !to_front && !to_back);
@@ -216,7 +218,8 @@ void Tree::SpillEnd(bool is_front, size_t kept_bytes_max) {
   }
   const size_t cut = is_front ? kept_bytes : all.size() - kept_bytes;
   const uint64_t at = is_front ? 0 : body_size_;
-  root_.body = EditRoot(pages_, root_.body, {at, at, is_front ? all.substr(cut) : all.substr(0, cut)});
+  root_.body =
+      EditRoot(pages_, root_.body, {at, at, is_front ? all.substr(cut) : all.substr(0, cut)});
   body_size_ += end_size - kept;
   end_size = kept;
   end = MakeNode(0, is_front ? all.substr(0, cut) : all.substr(cut));
@@ -229,8 +232,9 @@ const Tree::Root& Tree::Finish() {
 
 void Tree::CopyPages(PageSet& into) {
   for (const std::string* node : {&root_.front, &root_.body, &root_.back}) {
-    VisitPages(pages_, *node, 0, UINT64_MAX,
-               [&](uint64_t number, std::string_view bytes) { into.Write(number, std::string(bytes)); });
+    VisitPages(pages_, *node, 0, UINT64_MAX, [&](uint64_t number, std::string_view bytes) {
+      into.Write(number, std::string(bytes));
+    });
   }
 }
 

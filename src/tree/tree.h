@@ -1,6 +1,6 @@
-// A sequence of entries, each a key and a value, as a counted B+tree: an entry is found by its rank,
-// or by its key, in O(log n). Its root lies in the value of the collection, and so does all of a small
-// tree. Its other nodes are pages, and so is each large value.
+// A sequence of entries, each a key and a value, as a counted B+tree: an entry is found by its
+// rank, or by its key, in O(log n). Its root lies in the value of the collection, and so does all
+// of a small tree. Its other nodes are pages, and so is each large value.
 //
 // The tree does not order anything. Whoever looks up keys inserts at the rank that keeps them
 // ascending; equal keys may follow each other. A list leaves them all empty.

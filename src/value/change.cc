@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "value/type.h"
 #include "causal/collection_head.h"
+#include "value/type.h"
 
 namespace kindred {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "base/bytes.h"
 #include "causal/record.h"
-#include "value/value.h"
 #include "value/pages.h"
+#include "value/value.h"
 
 namespace kindred {
 

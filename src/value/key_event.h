@@ -24,8 +24,10 @@ inline constexpr uint32_t kUsualEvents = EventBit('K') - 1;
 inline constexpr uint32_t kWantsChanges = uint32_t{1} << 31;
 // Clients are blocked, and are to hear of each key that may have got what they wait for.
 inline constexpr uint32_t kWantsPushes = uint32_t{1} << 30;
+// One of them has lost several elements in a row to the clients of quicker nodes.
+inline constexpr uint32_t kWantsTurn = uint32_t{1} << 29;
 // What clients ask for, and not the configuration.
-inline constexpr uint32_t kWishesOfClients = kWantsChanges | kWantsPushes;
+inline constexpr uint32_t kWishesOfClients = kWantsChanges | kWantsPushes | kWantsTurn;
 
 struct KeyEvent {
   std::string key;
@@ -39,7 +41,8 @@ struct KeyEvent {
   // A miss changes nothing.
   bool changes() const { return letter != 'm'; }
   bool MayUnblock() const {
-    const bool takes = name.find("pop") != std::string::npos || name.find("rem") != std::string::npos || name.ends_with("trim");
+    const bool takes = name.find("pop") != std::string::npos ||
+                       name.find("rem") != std::string::npos || name.ends_with("trim");
     return std::string_view("lztg").find(letter) != std::string_view::npos && !takes;
   }
 };

@@ -1,7 +1,7 @@
 // The pages of large collections (tree/tree.h). A page is an ordinary guarded record in the slot of
-// the key that owns it. Its parent holds the hash of its bytes, so a page with the right hash is right
-// wherever it came from, and reading one takes no lock, lease or quorum. Every change of a page
-// changes the owner's value too, and both are written as one group.
+// the key that owns it. Its parent holds the hash of its bytes, so a page with the right hash is
+// right wherever it came from, and reading one takes no lock, lease or quorum. Every change of a
+// page changes the owner's value too, and both are written as one group.
 //
 //   name := tree_actor:u64 tree_time:u64 number:u64 owner        in the owner's database, flagged
 #ifndef KINDRED_VALUE_PAGES_H_
@@ -57,6 +57,25 @@ class PageSource {
   virtual size_t page_bytes() const = 0;
   // The same numbers in every run of a command, so that a repeated run wants the same pages.
   virtual Random& random() = 0;
+};
+
+// For a collection that has to stay in one value. It misses every page that is read or made.
+class NoPages final : public PageSource {
+ public:
+  static constexpr size_t kRootBytesMax = 8192;
+
+  Found Read(const PageName&, uint8_t, uint64_t, SharedBytes*) override {
+    ++missed_;
+    return Found::kMissed;
+  }
+  size_t missed() const override { return missed_; }
+  Dot NameTree() override { return {0, ++missed_}; }
+  size_t page_bytes() const override { return kRootBytesMax; }
+  Random& random() override { return random_; }
+
+ private:
+  size_t missed_ = 0;
+  Random random_{0};
 };
 
 }  // namespace kindred

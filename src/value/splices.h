@@ -1,6 +1,8 @@
-// How a collection or a page is changed in part. A splice replaces some bytes by any number of others.
+// How a collection or a page is changed in part. A splice replaces some bytes by any number of
+// others.
 //
-//   splices := (offset:varint erased:varint inserted:bytes)*     each on what those before have left
+//   splices := (offset:varint erased:varint inserted:bytes)*     each on what those before have
+//   left
 //
 // Pure functions, any thread.
 #ifndef KINDRED_VALUE_SPLICES_H_
@@ -13,7 +15,8 @@
 namespace kindred {
 
 // Adds what makes `after` of `before`, which begins at `offset`.
-void AddSplice(size_t offset, std::string_view before, std::string_view after, std::string* splices);
+void AddSplice(size_t offset, std::string_view before, std::string_view after,
+               std::string* splices);
 
 // False: they do not fit, and `*bytes` is anything.
 bool ApplySplices(std::string_view splices, std::string* bytes);

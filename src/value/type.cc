@@ -22,7 +22,8 @@ constexpr ValueType kPage = {"page", ApplySplices};
 
 // By kind, of which a stored version has four bits.
 constinit std::array<const ValueType*, 16> types = [] {
-  std::array<const ValueType*, 16> built_in = {nullptr, &kString, &kHash, &kList, &kSet, &kSortedSet, &kStream};
+  std::array<const ValueType*, 16> built_in = {nullptr, &kString,    &kHash,  &kList,
+                                               &kSet,   &kSortedSet, &kStream};
   built_in[static_cast<size_t>(Kind::kPage)] = &kPage;
   return built_in;
 }();

@@ -1,6 +1,6 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
-  batches.cc user_changes.cc
+  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
@@ -55,6 +55,8 @@ foreach(options IN ITEMS
     "healing duels" "leases readers restarts" "pipelines scripts"
     "batches groups" "batches groups slots" "batches groups duels" "batches pipelines scripts"
     "leases readers healing" "batches groups slots calm"
+    "collections" "collections duels" "collections slots leases" "collections healing settling"
+    "collections healing stand-ins" "collections healing moves lost-disks"
     "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")

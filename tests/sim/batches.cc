@@ -1,8 +1,5 @@
 #include "tests/sim/batches.h"
 
-#include <utility>
-
-#include "base/check.h"
 #include "causal/watched_state.h"
 #include "request/internal_commands.h"
 
@@ -20,21 +17,6 @@ constexpr const char* kAuditScript =
     "jobs[id] = redis.call('get', ARGV[1] .. id) or '' end return jobs";
 
 }  // namespace
-
-TestNode::Done Batches::Hear(size_t node, Then then) {
-  open_[++last_call_] = node;
-  return [this, call = last_call_, then = std::move(then)](const std::string& reply) {
-    CHECK(open_.erase(call) == 1);
-    world_.Trace("batched " + std::to_string(call) + " " + reply);
-    ReplyNode parsed;
-    CHECK(ParseReply(reply, &parsed).ok());
-    if (!reply.starts_with('-')) return then(OpOutcome::kDone, parsed);
-    const bool is_refused = reply.find("nothing was done") != std::string::npos;
-    const bool is_expected = reply.starts_with("-NOQUORUM") || (is_refused && !world_.calm());
-    if (!is_expected) wrong_ = "unexpected reply: " + reply;
-    then(is_refused ? OpOutcome::kRefused : OpOutcome::kUnknown, parsed);
-  };
-}
 
 void Batches::Run(size_t node) {
   Random& random = world_.random();
@@ -54,7 +36,7 @@ void Batches::AddJob(size_t node) {
   };
   const std::string far = world_.random().Chance(0.2) ? "far" : "";
   world_.Command(node, {"eval", kAddScript, "1", "mj{t}id", "mj{t}", token, far}, Consistency(),
-                 timeout_ms_, Hear(node, note));
+                 timeout_ms_, calls_.Hear(node, note));
 }
 
 void Batches::Audit(size_t node) {
@@ -62,7 +44,7 @@ void Batches::Audit(size_t node) {
     if (outcome == OpOutcome::kDone) CheckJobs(jobs, start_us);
   };
   world_.Command(node, {"eval", kAuditScript, "1", "mj{t}id", "mj{t}"}, Consistency(), timeout_ms_,
-                 Hear(node, check));
+                 calls_.Hear(node, check));
 }
 
 void Batches::CheckJobs(const ReplyNode& jobs, uint64_t start_us) {
@@ -70,13 +52,13 @@ void Batches::CheckJobs(const ReplyNode& jobs, uint64_t start_us) {
   for (const ReplyNode& job : jobs.items) {
     const auto added = added_.find(job.text);
     const bool may_be_there = added != added_.end() && added->second.outcome != OpOutcome::kRefused;
-    if (!may_be_there) wrong_ = "a job holds \"" + job.text + "\"";
-    if (!tokens.insert(job.text).second) wrong_ = job.text + " was added twice";
+    if (!may_be_there) calls_.Complain("a job holds \"" + job.text + "\"");
+    if (!tokens.insert(job.text).second) calls_.Complain(job.text + " was added twice");
   }
   for (const auto& [token, added] : added_) {
     if (added.outcome != OpOutcome::kDone || added.end_us >= start_us) continue;
     const bool is_there = added.id <= jobs.items.size() && jobs.items[added.id - 1].text == token;
-    if (!is_there) wrong_ = token + " is not under its id " + std::to_string(added.id);
+    if (!is_there) calls_.Complain(token + " is not under its id " + std::to_string(added.id));
   }
 }
 
@@ -86,7 +68,8 @@ void Batches::Watch(size_t node, const std::string& key) {
     if (outcome != OpOutcome::kDone || !RecordOfReply(reply, &seen)) return;
     world_.After(world_.random().Below(5000), [this, node, key, seen] { Exec(node, key, seen); });
   };
-  world_.CommandGroup(node, {{"_record", key}}, Consistency(), timeout_ms_, Hear(node, exec));
+  world_.CommandGroup(node, {{"_record", key}}, Consistency(), timeout_ms_,
+                      calls_.Hear(node, exec));
 }
 
 void Batches::Exec(size_t node, const std::string& key, const Record& seen) {
@@ -97,19 +80,15 @@ void Batches::Exec(size_t node, const std::string& key, const Record& seen) {
   const auto check = [this, value, is_counter](OpOutcome outcome, const ReplyNode& reply) {
     if (outcome != OpOutcome::kDone) return;
     const bool has_run = !reply.items.empty();
-    if (!is_counter && !has_run) wrong_ = "a key that nobody writes has failed a WATCH";
+    if (!is_counter && !has_run) calls_.Complain("a key that nobody writes has failed a WATCH");
     if (is_counter && has_run && !raised_from_.insert(value).second) {
-      wrong_ = "two transactions that watched the counter have raised it from " + value;
+      calls_.Complain("two transactions that watched the counter have raised it from " + value);
     }
   };
   const std::string next = std::to_string(std::stoll(value) + 1), name = world_.NameOf(key);
   world_.CommandGroup(node, {{"get", "mw{t}b"}, {"set", is_counter ? key : "mw{t}c", next}},
-                      Consistency(), timeout_ms_, Hear(node, check),
+                      Consistency(), timeout_ms_, calls_.Hear(node, check),
                       {{name, 0, WatchedState::Of(seen, 0)}});
-}
-
-void Batches::OnCrash(size_t node) {
-  std::erase_if(open_, [node](const auto& each) { return each.second == node; });
 }
 
 }  // namespace kindred

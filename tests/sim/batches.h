@@ -10,7 +10,6 @@
 #define KINDRED_TESTS_SIM_BATCHES_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -18,23 +17,25 @@
 
 #include "resp/reply_parser.h"
 #include "tests/sim/lincheck.h"
+#include "tests/sim/open_calls.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
 
 class Batches {
  public:
-  Batches(World& world, uint64_t timeout_ms) : world_(world), timeout_ms_(timeout_ms) {}
+  Batches(World& world, uint64_t timeout_ms)
+      : world_(world), timeout_ms_(timeout_ms), calls_(world) {}
 
   static std::vector<std::string> Keys() { return {"mj{t}id", "mj{t}1", "mw{t}a", "mw{t}b"}; }
 
   void Run(size_t node);
   void Audit(size_t node);
-  void OnCrash(size_t node);
+  void OnCrash(size_t node) { calls_.OnCrash(node); }
 
-  size_t open() const { return open_.size(); }
+  size_t open() const { return calls_.size(); }
   // Empty: nothing.
-  const std::string& Wrong() const { return wrong_; }
+  const std::string& Wrong() const { return calls_.wrong(); }
 
  private:
   struct Added {
@@ -42,9 +43,7 @@ class Batches {
     size_t id = 0;
     uint64_t end_us = 0;
   };
-  using Then = std::function<void(OpOutcome outcome, const ReplyNode& reply)>;
 
-  TestNode::Done Hear(size_t node, Then then);
   void AddJob(size_t node);
   void CheckJobs(const ReplyNode& jobs, uint64_t start_us);
   void Watch(size_t node, const std::string& key);
@@ -52,11 +51,9 @@ class Batches {
 
   World& world_;
   const uint64_t timeout_ms_;
-  uint64_t last_call_ = 0;
-  std::map<uint64_t, size_t> open_;     // calls, and their nodes
+  OpenCalls calls_;
   std::map<std::string, Added> added_;  // by token
   std::set<std::string> raised_from_;
-  std::string wrong_;
 };
 
 }  // namespace kindred

@@ -200,6 +200,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
     if (!world.has_nodes_aside()) differs = Converge(world, workload, &stored);
   }
   DrainQueues(world, workload);
+  if (world.collections()) workload.collections().Finish();
   result.trace_hash = world.trace_hash();
   result.answered = workload.answered();
   result.writes = workload.done_writes();
@@ -210,6 +211,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   for (const Op& op : workload.history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.pipelines().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.transactions().history()) by_key[op.key].push_back(op);
+  for (const Op& op : workload.collections().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.user_changes().history()) by_key[op.key].push_back(op);
   for (auto& [key, ops] : by_key) {
     if (key.front() == 'm' || key.front() == 'h') continue;  // unguarded writes: no register
@@ -222,7 +224,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
     }
   }
   for (const std::string& wrong :
-       {workload.wrong(), world.refused(), CheckCounter(by_key["c0"], stored["c0"]),
+       {workload.wrong(), workload.collections().Wrong(), world.refused(),
+        CheckCounter(by_key["c0"], stored["c0"]),
         workload.siblings().OnEnd("s0", LiveValues(stored["s0"])),
         workload.siblings().OnEnd("s1", LiveValues(stored["s1"])), workload.flushes().Wrong(),
         WhatGoesOn(world, differs), workload.hinted_writes().Wrong([&](const std::string& key) {

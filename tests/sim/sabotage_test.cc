@@ -67,7 +67,11 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},
                     Variant{"MarkReads", true, 2000}, Variant{"MarkKnownOnly", false, 2000},
                     Variant{"StepByRoots", false, 2000}, Variant{"QueueInOrder", false, 500},
-                    Variant{"AckOnlyTaken", true, 2000}),
+                    Variant{"AckOnlyTaken", true, 2000}, Variant{"RestoreParts", false, 2000},
+                    Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
+                    Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", false, 2000},
+                    Variant{"ConfirmOwners", false, 2000}, Variant{"MergeEdits", false, 2000},
+                    Variant{"StandInActors", false, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -35,6 +35,8 @@ constexpr WorldFeature kFeatures[] = {
     {"known-misses", &WorldOptions::known_misses, "replicas heal without periodic comparisons",
      0.5},
     {"batches", &WorldOptions::batches, "clients send bursts of scripts and transactions", 0.3},
+    {"collections", &WorldOptions::collections, "clients mostly use collections with tiny pages",
+     0.2},
 };
 
 }  // namespace

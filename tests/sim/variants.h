@@ -72,6 +72,13 @@ inline constexpr RuleName kRuleNames[] = {
     {"DoubtEndsStep", &Rules::doubt_ends_step},
     {"QueueInOrder", &Rules::queue_in_order},
     {"AckOnlyTaken", &Rules::ack_only_taken},
+    {"RestoreParts", &Rules::restore_parts},
+    {"CheckPages", &Rules::check_pages},
+    {"VoidMissedPages", &Rules::void_missed_pages},
+    {"FlushTrees", &Rules::flush_trees},
+    {"ConfirmOwners", &Rules::confirm_owners},
+    {"MergeEdits", &Rules::merge_edits},
+    {"StandInActors", &Rules::stand_in_actors},
 };
 
 // False: there is no such rule.
@@ -79,6 +86,11 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
   if (name == "StreamsInOrder") {  // of the links
     options->pieces = options->pipelines = true;
     options->pieces_keep_order = false;
+    return true;
+  }
+  if (name == "RootWithPages") {  // in one group
+    options->collections = true;
+    options->rules.whole_groups = false;
     return true;
   }
   for (const RuleName& each : kRuleNames) {
@@ -128,6 +140,10 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
     options->healing = !rules.mend_differences || of_vnodes || !rules.equal_roots;
     options->clocks = !rules.share_time && !granters_only;
+    options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
+                           !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
+                           !rules.stand_in_actors;
+    options->stand_ins = options->stand_ins || !rules.stand_in_actors;
     return true;
   }
   return false;

@@ -32,6 +32,7 @@ Workload::Workload(World& world, uint32_t clients)
       pipelines_(world, kTimeoutMs),
       transactions_(world, kTimeoutMs),
       batches_(world, kTimeoutMs),
+      collections_(world, kTimeoutMs),
       locks_(world, kTimeoutMs),
       user_changes_(world, kTimeoutMs),
       hinted_writes_(world, kTimeoutMs) {
@@ -52,6 +53,7 @@ std::vector<std::string> Workload::Keys() const {
   if (world_.groups()) add(Transactions::Keys());
   if (world_.pipelines()) add(Pipelines::Keys(clients_));
   if (world_.batches()) add(Batches::Keys());
+  if (world_.collections()) add(Collections::Keys());
   if (world_.stand_ins()) add(hinted_writes_.Keys());
   return keys;
 }
@@ -66,6 +68,10 @@ void Workload::Step(uint32_t client) {
   Random& random = world_.random();
   const size_t node = world_.DrawNode(client);
   if (!world_.can_serve_clients(node)) return Later(client);
+  if (world_.collections() && random.Chance(0.7)) {
+    collections_.Run(node);
+    return Later(client);
+  }
   if (world_.users() && random.Chance(0.5)) {
     user_changes_.Run(node);
     return Later(client);
@@ -354,13 +360,14 @@ void Workload::OnCrash(size_t node) {
   pipelines_.OnCrash(node);
   transactions_.OnCrash(node);
   batches_.OnCrash(node);
+  collections_.OnCrash(node);
 }
 
 void Workload::ReadEverything(size_t node, bool all) {
   Consistency consistency = Plain();
   if (all) consistency.read = Level::All();
   for (const std::string& key : Keys()) {
-    if (key.starts_with("t{t}")) continue;
+    if (key.starts_with("t{t}") || key.starts_with('k') || key.starts_with("hc")) continue;
     if (key.front() == 's') {
       IssueSiblings(UINT32_MAX, node, key, consistency);
       continue;
@@ -374,6 +381,7 @@ void Workload::ReadEverything(size_t node, bool all) {
     transactions_.ReadAll(node, consistency);
   }
   if (world_.batches()) batches_.Audit(node);
+  if (world_.collections()) collections_.ReadRoots(node);
   IssueFlushes(UINT32_MAX, node, FlushesCheck::Kind::kGet);
 }
 

@@ -9,6 +9,7 @@
 //   t{t} commands alone and in groups (transactions.h)
 //   p*   counters of one client each, who does not wait for answers (pipelines.h)
 //   mj*, mw*  a job queue and a watched counter, in bursts (batches.h)
+//   k*, hc*  collections (collections.h)
 //   l*   locks that end by themselves (locks.h)
 //   h*   written once, also by stand-ins (hinted_writes.h)
 //   f*   in a database of their own, with a FLUSHDB now and then (flushes.h)
@@ -22,6 +23,7 @@
 #include <vector>
 
 #include "tests/sim/batches.h"
+#include "tests/sim/collections.h"
 #include "tests/sim/flushes.h"
 #include "tests/sim/groups.h"
 #include "tests/sim/hinted_writes.h"
@@ -52,13 +54,15 @@ class Workload {
   const Pipelines& pipelines() const { return pipelines_; }
   const UserChanges& user_changes() const { return user_changes_; }
   const Batches& batches() const { return batches_; }
+  Collections& collections() { return collections_; }
   const Locks& locks() const { return locks_; }
   const HintedWrites& hinted_writes() const { return hinted_writes_; }
   const Transactions& transactions() const { return transactions_; }
   uint64_t answered() const { return answered_; }
   uint64_t done_writes() const { return done_writes_; }
   size_t open() const {
-    return open_.size() + pipelines_.open() + transactions_.open() + batches_.open();
+    return open_.size() + pipelines_.open() + transactions_.open() + batches_.open() +
+           collections_.open();
   }
   // What a client saw that no server may say; empty: nothing.
   const std::string& wrong() const { return wrong_; }
@@ -108,6 +112,7 @@ class Workload {
   Pipelines pipelines_;
   Transactions transactions_;
   Batches batches_;
+  Collections collections_;
   Locks locks_;
   UserChanges user_changes_;
   HintedWrites hinted_writes_;

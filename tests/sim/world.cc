@@ -139,6 +139,11 @@ World::World(uint64_t seed, const WorldOptions& options)
   // Drawn apart, so that a seed's world is what it is without, but for them.
   Random leases(Hash64("leases", seed));
   if (options.leases) settings.lease_ms = lease_ms_ = OneOf<uint64_t>(leases, {10, 40, 100});
+  if (options.collections) {
+    Random pages(Hash64("pages", seed));
+    settings.page_bytes = OneOf<size_t>(pages, {64, 64, 128, 256, 1024});
+    settings.reap_every_ms = 200;
+  }
   if (options.healing) settings.anti_entropy_ms = 300;
   if (options.settling) {
     settings.settle_after_ms = settings.request_timeout_ms + 10;

@@ -42,6 +42,8 @@ struct WorldOptions {
   bool scripts = false;  // most of these by scripts
   // Clients send bursts, so that batches form (batches.h). Off, likewise.
   bool batches = false;
+  // Clients mostly use collections, whose pages are tiny (collections.h). Off, likewise.
+  bool collections = false;
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -116,6 +118,7 @@ class World {
   bool duels() const { return options_.duels; }
   bool groups() const { return options_.groups; }
   bool batches() const { return options_.batches; }
+  bool collections() const { return options_.collections; }
   bool has_transactions() const { return options_.slots || options_.batches; }  // of several slots
   bool calm() const { return options_.calm; }
   bool scripts() const { return options_.scripts; }

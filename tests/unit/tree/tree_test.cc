@@ -94,7 +94,8 @@ TEST_P(RandomTree, IsTheSameSequenceAsAVector) {
     const uint64_t rank = AnyRank(model.size()), what = random_.Below(10);
     if (what < (step < 1500 ? 7u : 3u) || model.empty()) {
       stored_.Do([&](Tree& tree) {
-        rank == tree.size() && what % 2 == 0 ? tree.Append({}, value) : tree.Insert(rank, {}, value);
+        rank == tree.size() && what % 2 == 0 ? tree.Append({}, value)
+                                             : tree.Insert(rank, {}, value);
       });
       model.insert(model.begin() + rank, {"", value});
     } else if (const uint64_t at = std::min(rank, model.size() - 1); what == 9) {
@@ -119,7 +120,8 @@ TEST_P(RandomTree, IsTheSameSequenceAsAVector) {
 TEST_P(RandomTree, FindsKeysAsAMultisetDoes) {
   std::multiset<std::string> model;
   for (int step = 0; step < 1500; ++step) {
-    const std::string key = std::to_string(random_.Below(200)) + std::string(step % 9 == 0 ? 250 : 0, 'k');
+    const std::string key =
+        std::to_string(random_.Below(200)) + std::string(step % 9 == 0 ? 250 : 0, 'k');
     const uint64_t lower = std::distance(model.begin(), model.lower_bound(key));
     const uint64_t upper = lower + model.count(key);
     const bool erases = random_.Chance(0.3);
@@ -171,7 +173,8 @@ TEST(Tree, AColdScanTakesFewRuns) {
   EXPECT_EQ(stored.Do([](Tree& tree) { tree.Scan(0, tree.size(), kUp, [](const auto&) {}); }), 3u);
   EXPECT_LT(stored.Do([](Tree& tree) {
     tree.ScanWhile(0, tree.size(), kUp, [](const auto&) { return true; });
-  }), 25u);
+  }),
+            25u);
 }
 
 TEST(Tree, AnyBytesAsItsRootFailOnlyTheCommand) {
@@ -204,7 +207,8 @@ TEST(Dictionary, AScanTellsEveryNameThatStaysOnceWhileOthersComeAndGo) {
   uint64_t cursor = 0;
   do {
     stored.Do([&](Tree& tree) {
-      cursor = Dictionary(tree).Scan(cursor, 7, [&](const auto& item) { ++told[std::string(item.name)]; });
+      cursor = Dictionary(tree).Scan(cursor, 7,
+                                     [&](const auto& item) { ++told[std::string(item.name)]; });
       put(tree, "other" + std::to_string(told.size()));
     });
   } while (cursor != 0);

@@ -1,0 +1,40 @@
+// The actors under which a stand-in names its edits (causal/collection_head.h). A dot covers all
+// earlier writes of its actor, and a stand-in forgets what it has delivered. So it uses a new
+// actor, unless it still has its last edit of the key.
+//
+// Part of a Primary, under its lock.
+#ifndef KINDRED_PRIMARY_STAND_IN_ACTORS_H_
+#define KINDRED_PRIMARY_STAND_IN_ACTORS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "base/hash.h"
+#include "causal/context.h"
+
+namespace kindred {
+
+class StandInActors {
+ public:
+  // `own` has just been named by this node, which keeps `kept` of the key.
+  Dot Rename(const Dot& own, const std::string& record_key, const Context& kept) {
+    if (last_.size() >= kKeysMax) last_.clear();
+    Dot& last = last_[record_key];
+    // The upper half names the node.
+    const auto other_life = static_cast<uint32_t>(Hash64(record_key, own.time) | 1);
+    if (last.time == 0 || !kept.Covers(last)) last.actor = own.actor ^ other_life;
+    last.time = own.time;
+    return last;
+  }
+
+ private:
+  static constexpr size_t kKeysMax = 1024;  // to forget one only costs an actor
+
+  absl::flat_hash_map<std::string, Dot> last_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PRIMARY_STAND_IN_ACTORS_H_
