@@ -115,7 +115,7 @@ void MergeSiblings(const KeyDraft& key, Call call) {
   const std::string_view args[] = {kMergeRow.name, key.name};
   std::string reply;
   ReplyWriter writer(&reply, 2);
-  kMergeRow.run({&key.draft, 1}, args, call, writer);
+  CommandKeys::RunHandler(MergeEdits, {&key.draft, 1}, args, call, writer);
   if (reply != ":1\r\n") return;
   // Whole: replicas that have not buried the same siblings may differ about which is the newest.
   const ValueView* const value = draft.value();
