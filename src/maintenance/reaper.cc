@@ -149,7 +149,9 @@ void Reaper::DeletePages(const Turn& turn) {
     deletions.push_back({&EvictRow(), args.back(), page.db});
   }
   const auto hear = [this](JobResult&& result, const Turn& then) {
-    result.reply.starts_with('*') ? GoOnBehind(pages_.back()) : TryLater(then);
+    if (!result.reply.starts_with('*')) return TryLater(then);
+    parts_.counters.NoteReaped(pages_.size());
+    GoOnBehind(pages_.back());
   };
   parts_.router.SendOwn(LocateCommands(turn.topology(), deletions, {}, true, 2), {}, hear, turn);
 }

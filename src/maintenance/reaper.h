@@ -19,6 +19,7 @@
 #include "loop/paced_walk.h"
 #include "routing/router.h"
 #include "state/flush_watermarks.h"
+#include "state/info_counters.h"
 #include "state/stripes.h"
 #include "store/store.h"
 
@@ -32,6 +33,7 @@ class Reaper {
     Store& store;
     Stripes& stripes;
     const FlushWatermarks& flushes;
+    InfoCounters& counters;
     Waits& waits;
     Router& router;
   };

@@ -65,8 +65,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       sweeper_({shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
                 shared.disk(), shared.decisions(), shared.eviction(), shared.channels(),
                 shared.events(), shared.counters(), waits_, loader_, router_}),
-      reaper_(
-          {shared.settings(), shared.store(), shared.stripes(), shared.flushes(), waits_, router_}),
+      reaper_({shared.settings(), shared.store(), shared.stripes(), shared.flushes(),
+               shared.counters(), waits_, router_}),
       evictor_({shared.store(), shared.stripes(), shared.disk(), shared.flushes(),
                 shared.eviction(), waits_, own_copy_, router_}),
       healer_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),

@@ -546,6 +546,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->vnodes_to_compare = shared_.counters().vnodes_to_compare();
   facts->healed_keys = shared_.counters().healed_keys();
   facts->settled_keys = shared_.counters().settled_keys();
+  facts->reaped_pages = shared_.counters().reaped_pages();
   FillFloor(shared_, *view, facts);
   FillHints(shared_, *view, facts);
   FillMembers(shared_, *view, facts);

@@ -36,6 +36,10 @@ class InfoCounters {
   void NoteSettled(size_t n) { settled_keys_.fetch_add(n, std::memory_order_relaxed); }
   uint64_t settled_keys() const { return settled_keys_.load(std::memory_order_relaxed); }
 
+  // Pages of collections that are gone, which this node has had deleted (maintenance/reaper.h).
+  void NoteReaped(size_t n) { reaped_pages_.fetch_add(n, std::memory_order_relaxed); }
+  uint64_t reaped_pages() const { return reaped_pages_.load(std::memory_order_relaxed); }
+
   // Live keys of all vnodes that this node does not hold, by database (coordinator/far_counts.h).
   void set_far_keys(const std::vector<Counts::Number>& by_db) {
     std::lock_guard lock(mutex_);
@@ -52,6 +56,7 @@ class InfoCounters {
   std::atomic<uint64_t> compared_keys_{0};
   std::atomic<uint64_t> filled_keys_{0};
   std::atomic<uint64_t> settled_keys_{0};
+  std::atomic<uint64_t> reaped_pages_{0};
   std::atomic<size_t> to_compare_{0};
   mutable std::mutex mutex_;  // guards far_keys_
   std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
