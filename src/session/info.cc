@@ -300,7 +300,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("peer_protocol", uint64_t{kMessageVersion})("cluster_peer_protocol",
                                                     facts.cluster_peer_version);
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
-      "settled_keys", facts.settled_keys, "reaped_pages", facts.reaped_pages);
+      "settled_keys", facts.settled_keys)("reaped_pages", facts.reaped_pages);
   lines("oldest_floor_age_sec", (facts.floor_age_ms + 999) / 1000);
   lines("oldest_floor_held_by", facts.floor_held_by);
   uint64_t hints = 0, age_ms = 0;
