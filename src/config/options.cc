@@ -278,8 +278,8 @@ constexpr std::array kRows = {
               "group, has, but then at least 256mb. It is shared out between keys and values that "
               "are at hand, blocks of the store's files, and what was written last."},
     Bytes("collection-page-bytes", "", "2kb", {64, 65536}, kStorage, kAtStart,
-          "A hash, list, set, sorted set or stream that outgrows this is split into pages of about "
-          "this size. It may be changed at any start; existing pages stay readable."),
+          "The size of the pages into which large hashes, lists, sets, sorted sets and streams are "
+          "split. It may be changed at any start; existing pages stay readable."),
     Bytes("maxmemory", "", "0", {0, kNoMax}, kStorage, kRunTime,
           "How much data this node keeps, on disk; where there is more keys are evicted, or commands "
           "that add some refused. 0 means that there is no limit."),
