@@ -19,7 +19,8 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import load  # noqa: E402  (the path has to be set first)
+import collection_load  # noqa: E402  (the path has to be set first)
+import load  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
@@ -28,7 +29,8 @@ from servers import kindred  # noqa: E402
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
 KEYS = 100_000
 LARGE_KEYS = 5_000_000
-QUICK = {"rounds": 1, "seconds": 0.2, "turns": 2, "keys": 3000}
+ELEMENTS = 1_000_000
+QUICK = {"rounds": 1, "seconds": 0.2, "turns": 2, "keys": 3000, "elements": 3000}
 
 
 def compared(rows):
@@ -76,6 +78,8 @@ def measure(rows, rounds, options, results):
         for cells in steps:
             for server in dict.fromkeys(server for server, _ in cells if server not in groups):
                 groups[server] = _start(server, folder, data)
+            for server, work in cells:
+                collection_load.prepare(groups[server], work)
             for _ in range(rounds):
                 _measure_step(cells, groups, options, results)
             for server in [server for server in groups if last_step[server] is cells]:
@@ -84,13 +88,15 @@ def measure(rows, rounds, options, results):
 
 def _measure_step(cells, groups, options, results):
     def run(cell, rate):
-        return load.full_load(groups[cell[0]], cell[1], options.seconds / options.turns, rate)
+        tool = collection_load if collection_load.runs(cell[1]) else load
+        return tool.full_load(groups[cell[0]], cell[1], options.seconds / options.turns, rate)
 
     for cell, full in take_turns(cells, run, results.failures, options.turns).items():
         server, work = cell
         with _noting_failure(cell, results.failures):
             paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
-            results.add(server, work, full, paced, load.command_lines(groups[server], work))
+            tool = collection_load if collection_load.runs(work) else load
+            results.add(server, work, full, paced, tool.command_lines(groups[server], work))
             half = f", p99 {paced.p99_ms:.2f} ms at half of it" if paced else ""
             _tell(f"  {server}, {work.command}, pipeline {work.pipeline}: {full.rate:,.0f}/s{half}")
 
@@ -139,8 +145,11 @@ def parse_options():
                         help="many keys instead: in memory, and ten times the cache")
     parser.add_argument("--keys", type=int,
                         help=f"default: {KEYS}, and {LARGE_KEYS} with --large")
+    parser.add_argument("--elements", type=int, default=ELEMENTS,
+                        help=f"of each large collection (default: {ELEMENTS})")
     parser.add_argument("--only", metavar="TEXT", default="",
-                        help="just rows with TEXT in their name, as in --only 'one node, GET'")
+                        help="just rows with TEXT in their name, as in --only 'one node, GET' or "
+                             "--only collections")
     parser.add_argument("--write", metavar="FILE", type=pathlib.Path,
                         help="put the table between the marks of this file")
     parser.add_argument("--quick", action="store_true",
@@ -166,7 +175,8 @@ def chosen_rows(options):
         rows = all_rows.large(options.keys)
     else:
         wait = "waitaof" if servers.peer_has_waitaof() else "wait"
-        rows = all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS))
+        rows = [*all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS)),
+                *all_rows.collections(options.keys, options.elements, wait, options.quick)]
     rows = [row for row in rows if options.only in row.name]
     if not rows:
         sys.exit(f"no row has '{options.only}' in its name")

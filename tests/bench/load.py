@@ -53,6 +53,7 @@ class Data:
     value_bytes: int = VALUE_BYTES
     random_values: bool = False  # that cannot be compressed; only kindred_load writes them
     filled_once: bool = False  # for all rounds, because it takes long
+    elements: int = 0  # of each large collection (collection_load.py)
 
     @property
     def value(self):
@@ -65,10 +66,11 @@ class Work:
     command: str
     pipeline: int
     data: Data
-    tool: str = "redis-benchmark"  # or kindred_load
+    tool: str = "redis-benchmark"  # or kindred_load, or one of collection_load.TOOLS
     wait: str = None  # wait or waitaof after each pipeline that writes; needs kindred_load
     absent: bool = False  # the keys are not those of the data
-    words: tuple = ()  # any command, sent by one redis-benchmark to the first server only
+    words: tuple = ()  # any command; redis-benchmark sends it to the first server only
+    collection: str = None  # the type of the large one that it works on
 
 
 def fill(group, data):
@@ -100,7 +102,7 @@ def full_load(group, work, seconds, rate=None):
 
 def paced_load(group, work, seconds, rate):
     """At `rate` operations a second. Latencies count from when an operation was due. Returns None
-    for work that kindred_load cannot do."""
+    for work other than GET and SET."""
     if work.words:
         return None
     return _generate(group, work, ["--seconds", str(seconds), "--rate", f"{rate:.0f}"])[0]
@@ -120,13 +122,16 @@ def command_lines(group, work):
 def _shown(command, group):
     words = [f'"{word}"' if " " in word else word for word in command[1:]]
     text = " ".join([os.path.basename(command[0]), *words]).replace("x" * VALUE_BYTES, "VALUE")
+    text = re.sub("x{20,}", "VALUE", text)  # the part of one before digits
     for port, _ in group.endpoints:
         text = re.sub(rf" {port}\b", " PORT", text)
     return text
 
 
 def _keys(group, work):
-    """How many keys of each prefix the work draws from."""
+    """How many keys of each prefix the work draws from, or how many elements."""
+    if work.collection:
+        return work.data.elements
     return ABSENT_KEYS if work.absent else max(1, work.data.keys // len(group.prefixes))
 
 
@@ -139,7 +144,10 @@ def _prefix(prefix, work):
 
 
 def _generator_command(group, work, options, endpoints=None):
-    return [GENERATOR, "--command", work.command,
+    if work.collection:  # in a Redis Cluster one master has it
+        endpoints = [each for each in group.endpoints if each[1] == group.endpoints[0][1]]
+    return [GENERATOR,
+            *(["--words", " ".join(work.words)] if work.words else ["--command", work.command]),
             *(["--set-every", str(SET_EVERY)] if work.command == "mixed" else []),
             *(["--wait", work.wait] if work.wait else []),
             "--pipeline", str(work.pipeline), "--connections", str(CONNECTIONS),

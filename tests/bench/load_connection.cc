@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <stdexcept>
+#include <string_view>
 #include <utility>
 
 namespace kindred {
@@ -34,7 +35,7 @@ void* OnString(const redisReadTask* task, char* text, size_t size) {
 
 void* OnArray(const redisReadTask*, int) { return kTaken; }
 
-// Of the commands sent only WAIT and WAITAOF are answered with numbers.
+// OnReadable takes this back for what is no WAIT or WAITAOF.
 void* OnInteger(const redisReadTask* task, long long value) {
   if (value < 1) ++FaultsOf(task)->unreplicated;
   return kTaken;
@@ -96,6 +97,11 @@ void LoadConnection::Make(const std::string& key_prefix, int begin) {
   Made& made = made_.emplace_back();
   bool writes = false;
   for (int i = begin; i < begin + batch_.pipeline; ++i) {
+    if (!batch_.words.empty()) {
+      AddWords(key_prefix, made);
+      writes = true;
+      continue;
+    }
     const bool get = batch_.command == LoadCommand::kGet ||
                      (batch_.command == LoadCommand::kMixed && i % batch_.set_every != 0);
     writes |= !get;
@@ -115,6 +121,18 @@ void LoadConnection::Make(const std::string& key_prefix, int begin) {
   if (batch_.wait == LoadWait::kWaitAof) {
     made.bytes += "*4\r\n" + Bulk("WAITAOF") + Bulk("1") + Bulk("1") + Bulk("0");
     ++made.waits;
+  }
+}
+
+void LoadConnection::AddWords(const std::string& key_prefix, Made& made) const {
+  constexpr std::string_view kPrefix = "__prefix__";
+  constexpr std::string_view kDigits = "__rand_int__";
+  static_assert(kDigits.size() == kKeyDigits);
+  made.bytes += "*" + std::to_string(batch_.words.size()) + "\r\n";
+  for (std::string word : batch_.words) {
+    if (word.starts_with(kPrefix)) word.replace(0, kPrefix.size(), key_prefix);
+    made.bytes += Bulk(word);
+    if (word.ends_with(kDigits)) made.digits.push_back(made.bytes.size() - 2 - kKeyDigits);
   }
 }
 
@@ -166,9 +184,11 @@ int LoadConnection::OnReadable() {
   int done = 0;
   while (true) {
     void* reply = nullptr;
+    const uint64_t unreplicated = faults_->unreplicated;
     if (redisReaderGetReply(reader_.get(), &reply) != 0) {
       throw std::runtime_error(std::string("not RESP: ") + reader_->errstr);
     }
+    if (outstanding_ > made_[turn_].waits) faults_->unreplicated = unreplicated;
     if (reply == nullptr) return done;
     if (outstanding_-- == 0) throw std::runtime_error("a reply that nobody asked for");
     if (made_[turn_].waits == 0) {

@@ -24,6 +24,9 @@ enum class LoadWait { kNone, kWait, kWaitAof };
 // What a batch holds: `pipeline` times GET or SET. Mixed: GETs, but one in `set_every` commands of
 // a connection is a SET.
 struct LoadBatch {
+  // Any other command, in the place of those. `__prefix__` at the start of a word stands for the
+  // connection's prefix of keys, and `__rand_int__` at its end for the digits of a key.
+  std::vector<std::string> words;
   LoadCommand command = LoadCommand::kGet;
   LoadWait wait = LoadWait::kNone;
   int set_every = 10;
@@ -36,7 +39,7 @@ struct LoadBatch {
 struct LoadFaults {
   uint64_t errors = 0;
   std::string first_error;
-  uint64_t misses = 0;        // GETs that were answered nil
+  uint64_t misses = 0;        // commands that were answered nil
   uint64_t unreplicated = 0;  // WAITs that were answered 0
 };
 
@@ -72,6 +75,7 @@ class LoadConnection {
   };
 
   void Make(const std::string& key_prefix, int begin);
+  void AddWords(const std::string& key_prefix, Made& made) const;
   void Randomize(char* value);
   void Write();
 

@@ -42,6 +42,9 @@ int main(int argc, char** argv) {
       {"mixed", kindred::LoadCommand::kMixed}};
   app.add_option("--command", plan.batch.command, "get, set, or mixed: see --set-every")
       ->transform(CLI::CheckedTransformer(commands));
+  app.add_option("--words", plan.batch.words, "any other command, with __prefix__ and __rand_int__")
+      ->delimiter(' ')
+      ->allow_extra_args(false);
   app.add_option("--set-every", plan.batch.set_every, "one in so many mixed commands is a SET")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();

@@ -129,10 +129,13 @@ def _figures(row, results):
     return (f"{ours.rate:,.0f}", f"{peer.rate:,.0f}",
             f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})",
             _verdict(row.target, ratio),
-            f"{ours.p50_ms:.2f} / {ours.p99_ms:.2f}{_p99_verdict(row, ours, peer)}",
-            f"{peer.p50_ms:.2f} / {peer.p99_ms:.2f}",
+            _latencies(ours) + _p99_verdict(row, ours, peer), _latencies(peer),
             _half(row.p99_target_ms, ours, ours_half), _half(None, peer, peer_half),
             f"{ours.cpu_s_per_million:.1f}", f"{peer.cpu_s_per_million:.1f}")
+
+
+def _latencies(figures):
+    return f"{figures.p50_ms:.2f} / {figures.p99_ms:.2f}" if figures.p99_ms else "-"
 
 
 def _memory(server, data, rows, results):

@@ -167,6 +167,25 @@ def test_both_sides_of_a_row_are_known_servers_with_the_same_data(_):
         assert row.work.data == row.peer_work.data, row
 
 
+def test_collections_take_turns_with_the_plain_commands_that_their_targets_refer_to(_):
+    rows = list(all_rows.collections(DATA.keys, 5000, "wait"))
+    steps = compared(rows)
+    for row in rows:
+        assert "collections" in row.name and row.peer in SERVERS, row
+        pair = {(row.ours, row.work), (row.peer, row.peer_work)}
+        assert row.target is None or any(pair <= set(step) for step in steps), row
+    assert not any("collections" in row.name for row in ROWS), "--only collections has only those"
+
+
+def test_a_large_collection_is_worked_on_at_all_nodes_but_at_one_master(_):
+    work = next(row.work for row in all_rows.collections(DATA.keys, 5000, "wait")
+                if "HGET" in row.name)
+    masters = types.SimpleNamespace(endpoints=[(7001, "{a}"), (7002, "{b}")])
+    for group, ending in ((THREE, "PORT=key: PORT=key: PORT=key:"), (masters, "PORT={a}")):
+        (command,) = load.command_lines(group, work)
+        assert command.endswith(f" --keys 5000 {ending}"), command
+
+
 def test_only_what_is_between_the_marks_is_replaced(directory):
     document = pathlib.Path(directory) / "performance.md"
     begin, end = report.MARKS

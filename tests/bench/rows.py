@@ -2,6 +2,7 @@
 
 import dataclasses
 
+from collection_load import key_of
 from load import Data, Work
 
 PIPELINES = (1, 16)
@@ -63,6 +64,76 @@ def large(keys):
             work = Work(command, pipeline, data, "kindred_load")
             yield Row(f"ten times the cache, {command.upper()}", "kindred_little", work,
                       "plain_store", work, 0.8)
+
+
+def collections(keys, elements, wait, quick=False):
+    """Each kind of work beside the plain command that its target refers to, on the same nodes, and
+    then beside the same work on a Redis Cluster, which waits for a replica after each write."""
+    data = Data(keys, filled_once=not quick, elements=elements)
+    kinds = [*_small_collections(data), *_hot_queue(data), *_large_collections(data),
+             *_whole_collections(data)]
+    plains = list(dict.fromkeys(plain for _, plain, _ in kinds))
+    kinds.sort(key=lambda kind: plains.index(kind[1]))  # so that they take turns with it
+    for ours, plain, target in kinds:
+        yield Row(f"collections, {ours.command}", "kindred_three", ours, "kindred_three", plain,
+                  target)
+    if not quick:  # it needs packages from npm
+        jobs = Work("BullMQ with 10 workers", 1, data, "bullmq", words=("bullmq",))
+        yield Row(f"collections, jobs of {jobs.command}", "kindred_three", jobs, "redis_always",
+                  jobs, 0.5)
+    if quick:  # one of each sort
+        kinds = {kind[1]: kind for kind in kinds}.values()
+    for ours, plain, _ in kinds:
+        if plain.command == "get":
+            yield Row(f"collections beside Redis, {ours.command}", "kindred_three", ours,
+                      "redis_cluster", ours)
+        else:
+            yield Row(f"collections beside Redis, {ours.command}; the cluster's with {wait.upper()}",
+                      "kindred_three", ours, "redis_cluster", dataclasses.replace(ours, wait=wait))
+
+
+def _small_collections(data):
+    """These four yield (work, the plain work that it is compared with, target). Here each command
+    adds an element to one of as many collections as there are keys."""
+    member = "member:__rand_int__"
+    for name, *rest in (("HSET", member, data.value), ("SADD", member),
+                        ("ZADD", "__rand_int__", member), ("RPUSH", data.value)):
+        words = (name, f"__prefix__{name.lower()}:__rand_int__", *rest)
+        yield (Work(f"{name} on many small ones", 1, data, "kindred_load", words=words),
+               Work("set", 1, data, "kindred_load"), 0.8)
+
+
+def _on_large(data, kind, title, name, *rest, tool="kindred_load"):
+    return Work(title.format(name, f"{data.elements:,}"), 1, data, tool,
+                words=(name, key_of(kind), *rest), collection=kind)
+
+
+def _hot_queue(data):
+    incr = _on_large(data, "counter", "{} of one key", "INCR")
+    for kind, *words in (("list", "RPUSH", data.value), ("list", "LPOP"),
+                         ("stream", "XADD", "*", "field", data.value)):
+        yield _on_large(data, kind, "{} on one queue of {}", *words), incr, 0.7
+
+
+def _large_collections(data):
+    put, get = (Work(command, 1, data, "kindred_load") for command in ("set", "get"))
+    member = "member:__rand_int__"
+    title = "random {} in one of {}"
+    new_value = "__rand_int__".rjust(data.value_bytes, "x")  # or the page would stay as it is
+    yield _on_large(data, "hash", title, "HSET", member, new_value), put, 0.3
+    yield _on_large(data, "zset", title, "ZADD", "__rand_int__", member), put, 0.15
+    for kind, name in (("hash", "HGET"), ("zset", "ZSCORE"), ("zset", "ZRANK")):
+        yield _on_large(data, kind, title, name, member), get, 0.7
+    yield _on_large(data, "zset", "random {} of 10 in one of {}", "ZRANGE", "__rand_int__", "+inf",
+                    "BYSCORE", "LIMIT", "0", "10"), get, 0.7
+
+
+def _whole_collections(data):
+    """One command at a time, so a third of the rate is three times the latency."""
+    put = _on_large(data, "string", "{}, one at a time", "SET", data.value, tool="latency")
+    for kind, *words in (("hash", "EXPIRE", "86400"), ("doomed", "DEL")):
+        yield _on_large(data, kind, "{} of {} elements, one at a time", *words,
+                        tool="latency"), put, 0.333
 
 
 def _one_node(data):
