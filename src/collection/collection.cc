@@ -95,9 +95,6 @@ Stamp Collection::stamp() {
     const auto nonce = static_cast<uint16_t>(history().born == 0 ? pages_.random().Next() : 0);
     return stamp_.emplace(history().StampGuarded(write_.now_ms, nonce));
   }
-  Context own;
-  own.Add(write_.dot);
-  history().AddUnguarded(own);
   return stamp_.emplace(write_.dot);
 }
 
@@ -105,6 +102,9 @@ Stamp Collection::stamp() {
 void Collection::MarkAsEdit() {
   if (!write_.is_edit() && head().ancestor == 0) return;
   AddHistory& adds = history();
+  Context own;
+  if (write_.is_edit()) own.Add(write_.dot);
+  adds.AddUnguarded(own);
   if (!write_.is_edit()) adds.decided = {};
   pages_.head().ancestor = write_.ancestor;
   pages_.head().is_empty = write_.is_edit() && IsEmpty();

@@ -1,5 +1,6 @@
 #include "merging/merge_siblings.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -56,7 +57,25 @@ void MergeAdds(Collection& edit, Collection& into, uint64_t now_ms) {
   });
 }
 
-// Replies 1 if there is nothing else in the record that matters.
+// An edit stays beside the guarded version that has absorbed it until that is decided. So what it
+// has added is not decided, whatever that version has seen.
+Context WithoutAddsOf(const AddHistory& edit, const Context& decided) {
+  Context rest;
+  for (Dot dot : decided) {
+    const uint64_t before = edit.decided.TimeOf(dot.actor);
+    if (edit.unguarded.TimeOf(dot.actor) > before) dot.time = std::min(dot.time, before);
+    if (dot.time != 0) rest.Add(dot);
+  }
+  return rest;
+}
+
+AddHistory HistoryOf(std::string_view payload) {
+  ByteReader in(payload);
+  CollectionHead::Decode(in);
+  return AddHistory::Decode(in.Bytes());
+}
+
+// Replies 1 if the key now holds the merged value.
 void MergeEdits(CommandKeys& keys, Args, ReplyWriter& reply) {
   CommandKey& key = keys[0];
   const uint64_t now_ms = keys.call().now_ms;
@@ -76,7 +95,7 @@ void MergeEdits(CommandKeys& keys, Args, ReplyWriter& reply) {
     MergeRemoves(edit, *into, now_ms);
     MergeAdds(edit, *into, now_ms);
     into->history().AddUnguarded(edit.history().unguarded);
-    into->history().decided.Merge(edit.history().decided);
+    into->history().decided = WithoutAddsOf(edit.history(), into->history().decided);
   }
   if (into != nullptr) key.Notify('g', {});
   reply.Integer(into != nullptr ? 1 : 0);
@@ -123,6 +142,15 @@ void MergeSiblings(const KeyDraft& key, Call call) {
                  ? Change::Delete()
                  : Change::Put({value->kind, value->expires_ms, std::string(value->payload)}),
              /*buries=*/true);
+}
+
+bool HasAbsorbed(const ValueView& value, const Version& edit) {
+  try {
+    return value.kind == edit.kind &&
+           HistoryOf(value.payload).unguarded.CoversAll(HistoryOf(edit.payload).unguarded);
+  } catch (const CommandError&) {
+    return false;
+  }
 }
 
 void ReplyWithSibling(const Version& version, uint64_t now_ms, ReplyWriter& reply) {

@@ -19,6 +19,9 @@ namespace kindred {
 // changes nothing if `call.pages` misses a page.
 void MergeSiblings(const KeyDraft& key, Call call);
 
+// Whether the value has been made from the edit, or has been merged with it.
+bool HasAbsorbed(const ValueView& value, const Version& edit);
+
 // For SIBLINGS: the members of a small set, the fields and values of a small hash, else the name of
 // the type. REQUIRES: it is a collection
 void ReplyWithSibling(const Version& version, uint64_t now_ms, ReplyWriter& reply);

@@ -3,13 +3,15 @@
 #include <utility>
 
 #include "base/check.h"
+#include "causal/collection_head.h"
+#include "merging/merge_siblings.h"
 
 namespace kindred {
 namespace {
 
 // The newest version again, under a new name, but as old as it was; the siblings that clients made
 // stay. Of the other guarded versions only the newest may: the rest are writes that nobody has
-// acknowledged, and that it has overtaken.
+// acknowledged, and that it has overtaken. An edit also stays under its own name (see KeepEdits).
 void TakeAsItIs(const Record& base, Guarded::Item* item) {
   item->change = Change::Delete();
   const Version* newest = Newest(base);
@@ -21,7 +23,20 @@ void TakeAsItIs(const Record& base, Guarded::Item* item) {
   bool is_overtaken = false;
   for (const Version& version : base.versions) {
     const bool stays = version.IsClients() || !std::exchange(is_overtaken, true);
-    if (stays && &version != newest) item->kept.push_back(version);
+    const bool is_original_edit = !version.guarded && AncestorOf(version) != 0;
+    if (stays && (&version != newest || is_original_edit)) item->kept.push_back(version);
+  }
+}
+
+// A write that is overtaken takes along what it has replaced. So an edit stays beside the value
+// that has absorbed it, until a later write finds it absorbed by a decided version.
+void KeepEdits(const Record& base, bool is_decided, Guarded::Item* item) {
+  const Version* const newest = Newest(base);
+  for (const Version& edit : base.versions) {
+    if (AncestorOf(edit) == 0) continue;
+    const bool is_safe = is_decided && !newest->IsClients() && HasAbsorbed(ViewOf(*newest), edit);
+    if (!is_safe && HasAbsorbed({item->change.kind, kNever, item->change.bytes}, edit))
+      item->kept.push_back(edit);
   }
 }
 
@@ -49,6 +64,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     if (changed) item.change = std::move(changes[i]);
     const bool fits = item.change.Complete(Newest(base[i]));
     CHECK(fits);
+    if (changed && !alone) KeepEdits(base[i], !base.Differs(i), &item);
     if (in_parts && base.Differs(i)) patches.back() = item.change;
     item.key = base.entries()[i]->key();
     item.base = base[i].context;
