@@ -18,6 +18,7 @@ namespace {
 constexpr uint64_t kSweepGroupsMs = 1000;
 constexpr size_t kDoubtsMax = 1000;      // groups that wait for a decision
 constexpr size_t kSweptGroupsMax = 100;  // in one go; the others' turn comes when these are done
+constexpr size_t kConfirmedKeysMax = 3;
 // Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
 // serving its links and clients.
 constexpr size_t kShownKeysMax = 2048;
@@ -135,6 +136,25 @@ void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& t
   parts_.decisions.TellPartsFrom(turn.loop, from_ms);
 }
 
+// One key that is still open brings the whole group to its conclusion, and each costs as much as
+// the group. Keys that are not in memory are loaded for the next sweep.
+std::vector<std::string> Concluder::KeysToConfirm(const Guarded& group, const Turn& turn) {
+  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(group.items.front().key));
+  std::lock_guard lock(stripe.mutex());
+  std::vector<std::string> keys;
+  size_t open = 0, unknown = 0;
+  for (const Guarded::Item& item : group.items) {
+    const CachedRecord* const entry = stripe.Find(item.key);
+    if (entry != nullptr && entry->record.context.Covers(item.dot)) continue;
+    if (++(entry != nullptr ? open : unknown) <= kConfirmedKeysMax) {
+      keys.push_back(item.key);
+    } else if (entry == nullptr) {
+      parts_.loader.Load(stripe, item.key);
+    }
+  }
+  return keys;
+}
+
 // The groups that nobody has touched for a while: whoever is the primary of their keys concludes
 // them, others have him look at a key.
 void Concluder::OnTick(const Turn& turn) {
@@ -157,7 +177,7 @@ void Concluder::OnTick(const Turn& turn) {
     if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {
       turn.out->conclusions.push_back({{*group}});
     } else {
-      for (const Guarded::Item& item : group->items) parts_.reader.Confirm(item.key, turn);
+      for (const std::string& open : KeysToConfirm(*group, turn)) parts_.reader.Confirm(open, turn);
     }
   }
   groups_left_ = std::move(left);

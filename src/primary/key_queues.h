@@ -123,6 +123,13 @@ class KeyQueues {
            std::ranges::any_of(found->second->waiting, [&](const auto& each) { return is(*each); });
   }
 
+  template <typename Visit>
+  void ForWaiting(Key key, const Visit& visit) {
+    const auto found = queues_.find(key);
+    if (found == queues_.end()) return;
+    for (const auto& each : found->second->waiting) visit(*each);
+  }
+
   // Those that still wait and whose time is over, in the order in which they came.
   std::vector<ItemPtr> TakeLate(uint64_t now_ms) {
     std::vector<ItemPtr> late;

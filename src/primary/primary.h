@@ -177,6 +177,7 @@ class Primary final : private HeldGrants::Owner {
   void DoubtBase(Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);
   bool AwaitsConclusion(Work& work, const Turn& turn);
+  void OnConcluded(const Work& work);
 
   // --- unguarded writes (primary_unguarded.cc)
   void StartUnguarded(Work& work, const Turn& turn);

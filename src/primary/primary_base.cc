@@ -86,6 +86,20 @@ bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
   return true;
 }
 
+// Each work that has met a group has asked for its conclusion. One will do: the time of the others
+// is over. Whoever still meets the group asks again.
+void Primary::OnConcluded(const Work& work) {
+  const auto is_concluded = [&](const Guarded& group) {
+    return IsConcluded(group, work.write->message().concluded);
+  };
+  for (CachedRecord* entry : work.base.entries()) {
+    queues_.ForWaiting(entry, [&](Operation& other) {
+      if (!other.concludes.empty() && std::ranges::all_of(other.concludes, is_concluded))
+        other.deadline_ms = 0;
+    });
+  }
+}
+
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
 
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {

@@ -77,6 +77,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
     for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
   }
   if (work.confirming) return WriteUnguarded(work, true, turn);
+  if (!work.batch.front()->concludes.empty()) OnConcluded(work);
   replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
   // More replicas may have been asked for than there are to be had.
   if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(turn.now_ms);
