@@ -136,23 +136,26 @@ void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& t
   parts_.decisions.TellPartsFrom(turn.loop, from_ms);
 }
 
-// One key that is still open brings the whole group to its conclusion, and each costs as much as
-// the group. Keys that are not in memory are loaded for the next sweep.
-std::vector<std::string> Concluder::KeysToConfirm(const Guarded& group, const Turn& turn) {
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(group.items.front().key));
-  std::lock_guard lock(stripe.mutex());
-  std::vector<std::string> keys;
-  size_t open = 0, unknown = 0;
-  for (const Guarded::Item& item : group.items) {
-    const CachedRecord* const entry = stripe.Find(item.key);
-    if (entry != nullptr && entry->record.context.Covers(item.dot)) continue;
-    if (++(entry != nullptr ? open : unknown) <= kConfirmedKeysMax) {
-      keys.push_back(item.key);
-    } else if (entry == nullptr) {
-      parts_.loader.Load(stripe, item.key);
+// Only with all of its keys in memory does it show that a group is over. Otherwise one key that is
+// still open brings the whole group to its conclusion, and each costs as much as the group.
+void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
+  std::vector<std::string> keys, open;
+  keys.reserve(group->items.size());
+  for (const Guarded::Item& item : group->items) keys.push_back(item.key);
+  {
+    Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(keys.front()));
+    std::lock_guard lock(stripe.mutex());
+    const auto held = parts_.loader.FindAllOrDefer(stripe, keys, [&] {
+      return [this, group](const Turn& then) { DropOrConfirm(group, then); };
+    });
+    if (!held.has_value()) return;
+    if (stripe.IsOver(*group)) return stripe.DropGroup(*group);
+    for (size_t i = 0; i < keys.size() && open.size() < kConfirmedKeysMax; ++i) {
+      if (std::ranges::count(stripe.UndecidedOf(*held->entries()[i]), group) > 0)
+        open.push_back(keys[i]);
     }
   }
-  return keys;
+  for (const std::string& key : open) parts_.reader.Confirm(key, turn);
 }
 
 // The groups that nobody has touched for a while: whoever is the primary of their keys concludes
@@ -177,7 +180,7 @@ void Concluder::OnTick(const Turn& turn) {
     if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {
       turn.out->conclusions.push_back({{*group}});
     } else {
-      for (const std::string& open : KeysToConfirm(*group, turn)) parts_.reader.Confirm(open, turn);
+      DropOrConfirm(group, turn);
     }
   }
   groups_left_ = std::move(left);

@@ -62,7 +62,7 @@ class Concluder {
   void Doubt(std::vector<Guarded> groups, const Turn& turn);
   void AskForDecisions(const std::vector<Guarded>& groups, const Turn& turn);
   void TickDoubts(const Turn& turn);
-  std::vector<std::string> KeysToConfirm(const Guarded& group, const Turn& turn);
+  void DropOrConfirm(const UndecidedGroup& group, const Turn& turn);
   void NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn);
 
   const Parts parts_;

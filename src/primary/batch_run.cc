@@ -158,8 +158,17 @@ bool BatchRun::Join(CachedRecord* entry) {
 
 NodePages::Lookup BatchRun::FindPage(const std::string& record_key) {
   const std::string_view name = std::string_view(record_key).substr(kRecordKeyPrefixBytes);
-  if (const auto place = drafts_.Find(name, FlaggedDbOf(record_key)))
-    return {&drafts_[*place].record(), true};
+  if (const auto place = drafts_.Find(name, FlaggedDbOf(record_key))) {
+    Draft& draft = drafts_[*place];
+    if (!draft.changed()) return {&draft.record(), true};
+    // By an earlier transaction of the batch, which its coordinator has computed.
+    Record& changed = guesses_.emplace_front();
+    if (const ValueView* const page = draft.value()) {
+      changed.versions.push_back(
+          VersionOf({}, Change::Put({page->kind, kNever, std::string(page->payload)}), true));
+    }
+    return {&changed, true};
+  }
   const CachedRecord* entry = parts_.stripe.FindToRead(record_key);
   return {entry == nullptr ? nullptr : &entry->record};
 }
