@@ -70,7 +70,7 @@ function(kindred_fixture name needs)
 endfunction()
 
 kindred_fixture(fake_keyspace families strings bitmaps keys families script collection hashes sets
-  lists sorted_sets geo streams hyperloglog sort merging)
+  lists sorted_sets geo streams hyperloglog sort merging rdb)
 kindred_fixture(node_fixture node
   request state loop primary routing coordinator maintenance cluster node)
 kindred_fixture(session_world server config clients session server)

@@ -63,6 +63,18 @@ void RunOnDrafts(const CommandRow& row, Args args, KeyDrafts keys, Call call, Re
   row.run(keys, args, call, reply);
 }
 
+// A RESTORE whose time is over is a deletion. Like that of a SET it is written even where nothing
+// lives, if it `buries`.
+void RunOnDraft(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
+                ReplyWriter& reply) {
+  Draft* const only = &draft;
+  const size_t reply_begin = reply.out()->size();
+  RunOnDrafts(row, args, {&only, 1}, call, reply);
+  const bool replaces = row.kind == RowKind::kWrite && (row.flags & kFlagNew) == 0;
+  if (buries && replaces && (*reply.out())[reply_begin] == '+' && draft.value() == nullptr)
+    TakeChange(row, args, 0, draft, Change::Delete(), call, buries);
+}
+
 }  // namespace
 
 void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
@@ -86,8 +98,7 @@ void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Cal
 
 void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
               ReplyWriter& reply) {
-  if (Draft* const only = &draft; row.run != nullptr)
-    return RunOnDrafts(row, args, {&only, 1}, call, reply);
+  if (row.run != nullptr) return RunOnDraft(row, args, draft, call, buries, reply);
   switch (row.kind) {
     case RowKind::kRead:
       return ReadKey(row, draft.value(), args, call, reply);

@@ -1,18 +1,17 @@
 #include <limits>
-#include <optional>
-#include <string>
 
+#include "collection/command_keys.h"
 #include "command/handler_tools.h"
-#include "keys/dump_payload.h"
 #include "keys/key_families.h"
+#include "rdb/payload.h"
 
 namespace kindred {
 namespace {
 
-void Dump(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
-  CountLookup(value, call);
-  if (value == nullptr) return reply.Nil();
-  if (ExpectString(value, reply)) reply.Bulk(EncodeDump(value->payload));
+void Dump(CommandKeys& keys, Args, ReplyWriter& reply) {
+  keys[0].CountLookup();
+  if (keys[0].value() == nullptr) return reply.Nil();
+  reply.Bulk(DumpPayload(keys[0], keys.call()));
 }
 
 struct RestoreOptions {
@@ -60,39 +59,21 @@ bool ExpectTtl(std::string_view text, bool absolute, const Call& call, uint64_t*
   return true;
 }
 
-bool ExpectDump(std::string_view payload, const Call& call, std::string* value,
-                ReplyWriter& reply) {
-  switch (DecodeDump(payload, call.value_bytes_max, value)) {
-    case DumpDecoded::kOk:
-      return true;
-    case DumpDecoded::kChecksum:
-      reply.Error(kDumpChecksum);
-      return false;
-    case DumpDecoded::kFormat:
-      reply.Error(kDumpFormat);
-      return false;
-    case DumpDecoded::kTooLong:
-      reply.Error(kStringTooLong);
-      return false;
-  }
-  return false;
-}
-
-Change Restore(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
+void Restore(CommandKeys& keys, Args args, ReplyWriter& reply) {
+  CommandKey& key = keys[0];
+  const Call& call = keys.call();
   RestoreOptions options;
-  if (!ParseRestoreOptions(args.subspan(4), &options, reply)) return Change::None();
-  if (value != nullptr && !options.replace) {
-    reply.Error(kBusyKey);
-    return Change::None();
-  }
-  Value next = {Kind::kString, kNever, {}};
-  if (!ExpectTtl(args[2], options.absolute_ttl, call, &next.expires_ms, reply) ||
-      !ExpectDump(args[3], call, &next.payload, reply)) {
-    return Change::None();
+  if (!ParseRestoreOptions(args.subspan(4), &options, reply)) return;
+  if (key.value() != nullptr && !options.replace) Fail(kBusyKey);
+  uint64_t expires_ms = kNever;
+  if (!ExpectTtl(args[2], options.absolute_ttl, call, &expires_ms, reply)) return;
+  const bool has_value = RestorePayload(args[3], expires_ms, key, call);
+  if (has_value && (expires_ms == kNever || expires_ms > call.now_ms)) {
+    key.Notify('g', "restore");
+  } else {
+    key.Delete();
   }
   reply.Simple("OK");
-  const bool is_over = next.expires_ms != kNever && next.expires_ms <= call.now_ms;
-  return is_over ? Change::Delete() : Change::Put(std::move(next));
 }
 
 // With REPLACE it means "whatever was there".
@@ -111,7 +92,7 @@ constexpr CommandRow kDumpRows[] = {
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
      .kind = RowKind::kRead,
-     .read = Dump,
+     .run = Run<Dump>,
      .summary = "Returns a serialized representation of the value stored at a key.",
      .since = "2.6.0",
      .group = "generic",
@@ -128,7 +109,7 @@ constexpr CommandRow kDumpRows[] = {
      .keys = kFirstKey,
      .key_use = kKeyOverwrite | kKeyUpdate,
      .kind = RowKind::kWrite,
-     .write = Restore,
+     .run = Run<Restore>,
      .blind = RestoreIsBlind,
      .summary = "Creates a key from the serialized representation of a value.",
      .since = "2.6.0",

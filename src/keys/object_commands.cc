@@ -8,9 +8,10 @@
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "hashes/hash.h"
-#include "keys/dump_payload.h"
 #include "keys/key_families.h"
 #include "lists/list.h"
+#include "rdb/encoding.h"
+#include "rdb/payload.h"
 #include "sets/set.h"
 #include "sorted_sets/sorted_set.h"
 
@@ -29,32 +30,34 @@ std::optional<int64_t> NumberIn(std::string_view payload) {
   return payload.size() <= kIntegerTextMax ? ParseInt64(payload) : std::nullopt;
 }
 
-std::string_view EncodingOf(std::string_view payload) {
-  if (NumberIn(payload)) return "int";
-  return payload.size() <= kEmbeddedMax ? "embstr" : "raw";
+// REQUIRES: the key exists
+std::string_view EncodingOf(CommandKey& key, const Call& call) {
+  const Kind kind = key.value()->kind;
+  if (kind == Kind::kHash) return Hash(*key.Find(kind), call.now_ms).encoding();
+  if (kind == Kind::kList) return List(*key.Find(kind)).encoding();
+  if (kind == Kind::kSet) return Set(*key.Find(kind)).encoding();
+  if (kind == Kind::kSortedSet) return SortedSet(*key.Find(kind)).encoding();
+  if (kind == Kind::kStream) return "stream";
+  if (NumberIn(key.value()->payload)) return "int";
+  return key.value()->payload.size() <= kEmbeddedMax ? "embstr" : "raw";
 }
 
-int64_t ReferencesTo(std::string_view payload) {
-  const auto number = NumberIn(payload);
+int64_t ReferencesTo(const ValueView& value) {
+  if (value.kind != Kind::kString) return 1;
+  const auto number = NumberIn(value.payload);
   return number && *number >= 0 && *number < kSharedNumbers ? kSharedReferences : 1;
 }
 
 void Encoding(CommandKeys& keys, Args, ReplyWriter& reply) {
-  CommandKey& key = keys[0];
-  key.CountLookup();
-  if (key.value() == nullptr) return reply.Nil();
-  const Kind kind = key.value()->kind;
-  if (kind == Kind::kHash) return reply.Bulk(Hash(*key.Find(kind), keys.call().now_ms).encoding());
-  if (kind == Kind::kList) return reply.Bulk(List(*key.Find(kind)).encoding());
-  if (kind == Kind::kSet) return reply.Bulk(Set(*key.Find(kind)).encoding());
-  if (kind == Kind::kSortedSet) return reply.Bulk(SortedSet(*key.Find(kind)).encoding());
-  reply.Bulk(kind == Kind::kStream ? "stream" : EncodingOf(key.value()->payload));
+  keys[0].CountLookup();
+  if (keys[0].value() == nullptr) return reply.Nil();
+  reply.Bulk(EncodingOf(keys[0], keys.call()));
 }
 
 void Refcount(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
   CountLookup(value, call);
   if (value == nullptr) return reply.Nil();
-  reply.Integer(ReferencesTo(value->payload));
+  reply.Integer(ReferencesTo(*value));
 }
 
 // Both are what the node knows that answers.
@@ -94,18 +97,32 @@ void MemoryUsage(const Record& record, Args args, const Call& call, ReplyWriter&
                                      CollectionHead::Of(*Newest(record)).page_bytes));
 }
 
+// Of the object that DUMP would give. For a collection with pages it is their size instead, so that
+// none has to be read.
+uint64_t SerializedLength(CommandKey& key, const Call& call) {
+  const ValueView& value = *key.value();
+  if (value.kind == Kind::kString) return RdbStringBytes(value.payload);
+  const CollectionHead head = CollectionHead::Of(value.kind, value.payload);
+  if (head.pages > 0) return value.payload.size() + head.page_bytes;
+  return DumpPayload(key, call).size() - sizeof(RdbType) - kPayloadFooterBytes;
+}
+
 // DEBUG OBJECT. As on Redis it is neither a hit nor a miss. A value lies on several nodes, so that
 // no address would say where: a number of the key's own stands there, as long as one. `lru` is the
 // low bits of the seconds, and it counts as used just now, as IDLETIME has it.
-void DebugObject(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
+void DebugObject(CommandKeys& keys, Args args, ReplyWriter& reply) {
   constexpr uint64_t kAddressBits = 48;
   constexpr uint64_t kLruBits = 24;
+  const Call& call = keys.call();
+  const ValueView* const value = keys[0].value();
   if (value == nullptr) return reply.Error(kNoSuchKey);
-  const std::string_view payload = value->payload;
-  reply.Simple(fmt::format(
+  std::string text = fmt::format(
       "Value at:0x{:x} refcount:{} encoding:{} serializedlength:{} lru:{} lru_seconds_idle:0",
-      Hash64(args[2]) >> (64 - kAddressBits), ReferencesTo(payload), EncodingOf(payload),
-      DumpedObjectBytes(payload), call.now_ms / 1000 % (uint64_t{1} << kLruBits)));
+      Hash64(args[2]) >> (64 - kAddressBits), ReferencesTo(*value), EncodingOf(keys[0], call),
+      SerializedLength(keys[0], call), call.now_ms / 1000 % (uint64_t{1} << kLruBits));
+  if (value->kind != Kind::kString)
+    text += fmt::format(" pages:{}", CollectionHead::Of(value->kind, value->payload).pages);
+  reply.Simple(text);
 }
 
 constexpr KeyPositions kSecondArgument = {2, 2, 1};
@@ -205,7 +222,7 @@ constexpr CommandRow kUnlistedRows[] = {
      .keys = kSecondArgument,
      .key_use = kKeyReadOnly,
      .kind = RowKind::kRead,
-     .read = DebugObject},
+     .run = Run<DebugObject>},
 };
 
 }  // namespace

@@ -1,8 +1,9 @@
 #include <gtest/gtest.h>
 
+#include "base/hex.h"
+#include "command/run_command.h"
 #include "command/table.h"
 #include "families/families.h"
-#include "keys/dump_payload.h"
 #include "tests/fixtures/fake_keyspace.h"
 
 namespace kindred {
@@ -10,7 +11,7 @@ namespace {
 
 class DumpCommandsTest : public KeyspaceTest {
  protected:
-  const std::string payload_ = EncodeDump("hello");
+  const std::string payload_ = HexDecode("000568656c6c6f0a006372df766534200a").value();
 };
 
 TEST_F(DumpCommandsTest, DumpTellsTheValueButNotItsExpiry) {
@@ -75,9 +76,27 @@ TEST_F(DumpCommandsTest, RestoreRefusesInRedisesOrder) {
 }
 
 TEST_F(DumpCommandsTest, RestoreStopsAtTheLimit) {
-  EXPECT_EQ(Run({"restore", "k", "0", EncodeDump(std::string(1000, 'x'))}), "+OK");
-  EXPECT_EQ(Run({"restore", "k2", "0", EncodeDump(std::string(1001, 'x'))}),
+  value_bytes_max = 5;
+  EXPECT_EQ(Run({"restore", "k", "0", payload_}), "+OK");
+  value_bytes_max = 4;
+  EXPECT_EQ(Run({"restore", "k2", "0", payload_}),
             "-ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+}
+
+TEST_F(DumpCommandsTest, RestoreOfWhatIsOverBuriesSiblingsOnlyIfItSucceeds) {
+  const CommandTable table(DataCommandFamilies());
+  const auto buries = [&](std::string_view payload) {
+    const std::string_view args[] = {"restore", "k", "1", payload, "replace", "absttl"};
+    const Record record;
+    Draft draft(record, now_ms);
+    std::string out;
+    ReplyWriter reply(&out, 2);
+    RunOnKey(*table.Find("restore"), args, draft, {.now_ms = now_ms, .pages = &pages},
+             /*buries=*/true, reply);
+    return draft.TakeChange().what == Change::What::kDelete;
+  };
+  EXPECT_TRUE(buries(payload_));
+  EXPECT_FALSE(buries("damaged"));
 }
 
 TEST_F(DumpCommandsTest, RestoreIsBlindOnlyWhereItReplaces) {

@@ -1,0 +1,115 @@
+// The lengths, strings and numbers that all values are made of in RDB, the format of Redis's
+// snapshots and of DUMP.
+//
+//   length := 00xxxxxx | 01xxxxxx u8 | 0x80 u32 | 0x81 u64     big-endian
+//   string := length octets
+//           | 0xc0 i8 | 0xc1 i16 | 0xc2 i32                    a decimal number, little-endian
+//           | 0xc3 compressed:length plain:length octets       LZF
+//   time   := i64                                              Unix milliseconds, little-endian
+//
+// Malformed input fails the command with Redis's error (tree/tree_stop.h).
+//
+// Values on the stack of one thread.
+#ifndef KINDRED_RDB_ENCODING_H_
+#define KINDRED_RDB_ENCODING_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+
+namespace kindred {
+
+// The first byte of a payload.
+enum class RdbType : uint8_t {
+  kString = 0,
+  kList = 1,
+  kSet = 2,
+  kSortedSetOfText = 3,
+  kHash = 4,
+  kSortedSet = 5,
+  kListZiplist = 10,
+  kSetIntset = 11,
+  kSortedSetZiplist = 12,
+  kHashZiplist = 13,
+  kListQuicklist = 14,
+  kStream1 = 15,
+  kHashListpack = 16,
+  kSortedSetListpack = 17,
+  kListQuicklist2 = 18,
+  kStream2 = 19,
+  kSetListpack = 20,
+  kStream3 = 21,
+  kHashWithExpiry = 24,
+  kHashListpackWithExpiry = 25,
+  kFunctions = 0xf5,
+};
+
+// Fails the command with "Bad data format" unless the condition holds.
+void ExpectWellFormed(bool condition);
+
+// Numbers of 1 to 8 bytes, the lowest first.
+uint64_t ReadLittleEndian(ByteReader& in, size_t bytes);
+int64_t ReadSignedLittleEndian(ByteReader& in, size_t bytes);
+void AppendLittleEndian(uint64_t number, size_t bytes, std::string* out);
+
+class RdbWriter {
+ public:
+  explicit RdbWriter(std::string* out) : out_(out) {}
+
+  void Type(RdbType type) { out_->push_back(static_cast<char>(type)); }
+  void Length(uint64_t length);
+  // Never compressed.
+  void String(std::string_view value);
+  void Fixed64(uint64_t number) { AppendLittleEndian(number, sizeof(number), out_); }
+  void Raw(std::string_view bytes) { out_->append(bytes); }
+
+ private:
+  std::string* out_;
+};
+
+// How many bytes RdbWriter::String writes.
+size_t RdbStringBytes(std::string_view value);
+
+class RdbReader {
+ public:
+  // A payload can stand for far more than its own size: it may be compressed, and the entries of a
+  // stream share their field names. The command fails when a collection unpacks to more than this,
+  // where each element counts as kElementBytes more than its size.
+  static constexpr size_t kUnpackedBytesMax = size_t{512} << 20;
+  static constexpr size_t kElementBytes = 32;
+
+  // `input` outlives it. A longer string value or element than `string_bytes_max` is refused.
+  RdbReader(std::string_view input, size_t string_bytes_max)
+      : in_(input), string_bytes_max_(string_bytes_max) {}
+
+  bool AtEnd() const { return in_.AtEnd(); }
+
+  uint8_t Byte();
+  uint64_t Length() { return LengthFrom(Byte()); }
+  uint64_t Fixed64();
+  std::string_view Raw(uint64_t size);
+  // A string that is a value by itself.
+  std::string String() { return StringUpTo(string_bytes_max_); }
+  // A string that is part of a collection.
+  std::string Element();
+  // A string that holds many elements (rdb/packed.h).
+  std::string Packed();
+  // For an element that does not come from Element().
+  void CountElement(size_t bytes);
+
+ private:
+  uint64_t LengthFrom(uint8_t first);
+  std::string StringUpTo(size_t bytes_max);
+  void CountUnpacked(size_t bytes);
+
+  ByteReader in_;
+  const size_t string_bytes_max_;
+  size_t unpacked_bytes_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_RDB_ENCODING_H_
