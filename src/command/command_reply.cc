@@ -77,40 +77,112 @@ void WriteNumber(std::string_view field, int64_t number, ReplyWriter& reply) {
   reply.Integer(number);
 }
 
-// One key specification: where to begin, and which keys follow, in the two steps of Redis 7. The
-// last key is told relative to the first unless it is counted from the end.
-void WriteKeySpec(KeyPositions keys, uint32_t use, std::string_view notes, ReplyWriter& reply) {
-  reply.Map(notes.empty() ? 3 : 4);
-  if (!notes.empty()) WriteText("notes", notes, reply);
-  reply.Bulk("flags");
-  WriteBits(use, kKeyUseNames, reply);
-  reply.Bulk("begin_search");
+// One key specification: where to begin, and which keys follow, in the two steps of Redis 7.
+struct KeySpec {
+  KeyPositions keys;  // kNoKeys: clients have to ask COMMAND GETKEYS
+  uint32_t use = 0;
+  std::string_view notes = {};
+  std::string_view keyword = {};  // the keys follow it; it is looked for from `keys.first` on
+  int limit = 0;                  // 2: only the first half of the arguments are keys
+};
+
+constexpr KeyPositions CountedAt(int at) { return {at + 1, -1, 1, at}; }
+
+constexpr KeySpec StreamsFrom(int at) {
+  return {{at, -1, 1}, kKeyReadOnly | kKeyAccess, {}, "STREAMS", 2};
+}
+
+constexpr KeySpec DestinationFrom(int at, std::string_view keyword) {
+  return {{at, at, 1}, kKeyOverwrite | kKeyUpdate, {}, keyword};
+}
+
+constexpr KeySpec kOperandsAt1 = {CountedAt(1), kKeyReadOnly | kKeyAccess};
+constexpr KeySpec kOperandsAt2 = {CountedAt(2), kKeyReadOnly | kKeyAccess};
+constexpr KeySpec kSortPatterns = {kNoKeys, kKeyReadOnly | kKeyAccess,
+                                   "The keys that BY and GET name depend on the elements"};
+
+// The keys that a row's `keys` cannot tell, and its `find_keys` finds.
+constexpr std::pair<std::string_view, KeySpec> kMovableKeySpecs[] = {
+    {"bzmpop", {CountedAt(2), kKeyReadWrite | kKeyAccess | kKeyDelete}},
+    {"georadius", DestinationFrom(6, "STORE")},
+    {"georadius", DestinationFrom(6, "STOREDIST")},
+    {"georadiusbymember", DestinationFrom(5, "STORE")},
+    {"georadiusbymember", DestinationFrom(5, "STOREDIST")},
+    {"sort", kSortPatterns},
+    {"sort", {kNoKeys, kKeyOverwrite | kKeyUpdate, "STORE may stand anywhere among the options"}},
+    {"sort_ro", kSortPatterns},
+    {"xread", StreamsFrom(1)},
+    {"xreadgroup", StreamsFrom(4)},
+    {"zdiff", kOperandsAt1},
+    {"zdiffstore", kOperandsAt2},
+    {"zinter", kOperandsAt1},
+    {"zintercard", kOperandsAt1},
+    {"zinterstore", kOperandsAt2},
+    {"zmpop", {CountedAt(1), kKeyReadWrite | kKeyAccess | kKeyDelete}},
+    {"zunion", kOperandsAt1},
+    {"zunionstore", kOperandsAt2},
+};
+
+std::vector<KeySpec> KeySpecsOf(const CommandRow& row) {
+  std::vector<KeySpec> specs;
+  const KeyPositions keys = row.keys;
+  if (row.rest_use != 0 && row.find_keys == nullptr) {
+    specs.push_back({{keys.first, keys.first, 1}, row.key_use, row.key_notes});
+    specs.push_back({{keys.first + keys.step, keys.last, keys.step}, row.rest_use});
+  } else if (keys.first != 0) {
+    specs.push_back({keys, row.key_use, row.key_notes});
+  }
+  for (const auto& [name, spec] : kMovableKeySpecs) {
+    if (name == row.name) specs.push_back(spec);
+  }
+  return specs;
+}
+
+// The map of that many fields is to follow.
+void WriteSearchStep(std::string_view step, std::string_view type, size_t fields,
+                     ReplyWriter& reply) {
+  reply.Bulk(step);
   reply.Map(2);
-  WriteText("type", "index", reply);
+  WriteText("type", type, reply);
   reply.Bulk("spec");
-  reply.Map(1);
-  WriteNumber("index", keys.count_at != 0 ? keys.count_at : keys.first, reply);
-  reply.Bulk("find_keys");
-  reply.Map(2);
+  reply.Map(fields);
+}
+
+void WriteBeginSearch(const KeySpec& spec, ReplyWriter& reply) {
+  if (spec.keys.first == 0) return WriteSearchStep("begin_search", "unknown", 0, reply);
+  if (spec.keyword.empty()) {
+    WriteSearchStep("begin_search", "index", 1, reply);
+    return WriteNumber("index", spec.keys.count_at != 0 ? spec.keys.count_at : spec.keys.first,
+                       reply);
+  }
+  WriteSearchStep("begin_search", "keyword", 2, reply);
+  WriteText("keyword", spec.keyword, reply);
+  WriteNumber("startfrom", spec.keys.first, reply);
+}
+
+// The last key is told relative to the first unless it is counted from the end.
+void WriteFindKeys(const KeySpec& spec, ReplyWriter& reply) {
+  const KeyPositions keys = spec.keys;
+  if (keys.first == 0) return WriteSearchStep("find_keys", "unknown", 0, reply);
   if (keys.count_at != 0) {
-    WriteText("type", "keynum", reply);
-    reply.Bulk("spec");
-    reply.Map(3);
+    WriteSearchStep("find_keys", "keynum", 3, reply);
     WriteNumber("keynumidx", 0, reply);
     WriteNumber("firstkey", keys.first - keys.count_at, reply);
     return WriteNumber("keystep", keys.step, reply);
   }
-  WriteText("type", "range", reply);
-  reply.Bulk("spec");
-  reply.Map(3);
+  WriteSearchStep("find_keys", "range", 3, reply);
   WriteNumber("lastkey", keys.last < 0 ? keys.last : keys.last - keys.first, reply);
   WriteNumber("keystep", keys.step, reply);
-  WriteNumber("limit", 0, reply);
+  WriteNumber("limit", spec.limit, reply);
 }
 
-int KeySpecsOf(const CommandRow& row) {
-  if (row.keys.first == 0) return 0;
-  return row.rest_use == 0 ? 1 : 2;
+void WriteKeySpec(const KeySpec& spec, ReplyWriter& reply) {
+  reply.Map(spec.notes.empty() ? 3 : 4);
+  if (!spec.notes.empty()) WriteText("notes", spec.notes, reply);
+  reply.Bulk("flags");
+  WriteBits(spec.use, kKeyUseNames, reply);
+  WriteBeginSearch(spec, reply);
+  WriteFindKeys(spec, reply);
 }
 
 // What has a slot: keys, or a shard's channels.
@@ -122,15 +194,11 @@ KeyPositions RoutedBy(const CommandRow& row) {
 void WriteKeySpecs(const CommandRow& row, ReplyWriter& reply) {
   if ((row.channel_use & kChannelShard) != 0) {
     reply.Set(1);
-    return WriteKeySpec(row.channels, kNotKey, {}, reply);
+    return WriteKeySpec({row.channels, kNotKey}, reply);
   }
-  const int specs = KeySpecsOf(row);
-  reply.Set(static_cast<size_t>(specs));
-  const KeyPositions keys = row.keys;
-  if (specs == 1) WriteKeySpec(keys, row.key_use, row.key_notes, reply);
-  if (specs < 2) return;
-  WriteKeySpec({keys.first, keys.first, 1}, row.key_use, row.key_notes, reply);
-  WriteKeySpec({keys.first + keys.step, keys.last, keys.step}, row.rest_use, {}, reply);
+  const std::vector<KeySpec> specs = KeySpecsOf(row);
+  reply.Set(specs.size());
+  for (const KeySpec& spec : specs) WriteKeySpec(spec, reply);
 }
 
 using Fields = std::vector<std::pair<std::string_view, std::string_view>>;
@@ -161,7 +229,8 @@ void WriteDocs(const CommandTable& table, const CommandRow& row, ReplyWriter& re
   for (const auto& [field, text] : after) WriteText(field, text, reply);
   if (has_arguments) {
     reply.Bulk("arguments");
-    WriteArgumentDocs(ParseArgumentDocs(row.arguments), KeySpecsOf(row), reply);
+    WriteArgumentDocs(ParseArgumentDocs(row.arguments), static_cast<int>(KeySpecsOf(row).size()),
+                      reply);
   }
   if (!subcommands.empty()) {
     reply.Bulk("subcommands");
@@ -207,9 +276,9 @@ void WriteKeys(const CommandTable& table, Args args, bool with_use, ReplyWriter&
     row = table.FindSubcommand(row->name, args[1]);
   }
   if (row == nullptr) return reply.Error(kGetKeysUnknown);
-  if (row->keys.first == 0) return reply.Error(kGetKeysNoKeys);
+  if (KeySpecsOf(*row).empty()) return reply.Error(kGetKeysNoKeys);
   if (!row->ArityFits(args.size())) return reply.Error(kGetKeysArity);
-  const KeyRange keys = KeysOf(*row, args);
+  const KeyRange keys = NamedKeysOf(*row, args);
   const bool may_be_none = (row->flags & kFlagNoMandatoryKeys) != 0;
   if (keys.count == 0 && !may_be_none) return reply.Error(kGetKeysArguments);
   reply.Array(keys.count);

@@ -81,6 +81,29 @@ TEST_F(CommandReplyTest, InfoTellsOtherUsesOfFurtherKeysInASecondSpecification) 
       << info;
 }
 
+TEST_F(CommandReplyTest, InfoTellsHowToFindKeysThatMove) {
+  EXPECT_NE(Info("xread").find("$12 begin_search %2 $4 type $7 keyword $4 spec %2 $7 keyword "
+                               "$7 STREAMS $9 startfrom :1 $9 find_keys %2 $4 type $5 range "
+                               "$4 spec %3 $7 lastkey :-1 $7 keystep :1 $5 limit :2 "),
+            std::string::npos);
+  EXPECT_NE(Info("zunionstore").find("$5 index :2 $9 find_keys %2 $4 type $6 keynum"),
+            std::string::npos);
+  for (const CommandRow* row : table_.commands()) {
+    if ((row->flags & kFlagMovableKeys) == 0) continue;
+    const std::string info = Info(row->name);
+    const auto has = [&](std::string_view word) { return info.find(word) != std::string::npos; };
+    EXPECT_TRUE(has("keynum") || has("keyword") || has("unknown")) << row->name;
+  }
+}
+
+TEST_F(CommandReplyTest, KeysThatMoveAreFound) {
+  EXPECT_EQ(Keys({"xread", "count", "1", "streams", "a", "b", "0", "0"}), "*2 $1 a $1 b ");
+  EXPECT_EQ(Keys({"msetex", "2", "a", "1", "b", "2", "nx"}), "*2 $1 a $1 b ");
+  EXPECT_EQ(Keys({"zunionstore", "d", "1", "a", "weights", "2"}, true),
+            "*2 *2 $1 d ~2 +OW +update *2 $1 a ~2 +RO +access ");
+  EXPECT_EQ(Keys({"zunion", "2", "a"}), "-ERR Invalid arguments specified for command ");
+}
+
 TEST_F(CommandReplyTest, InfoHoldsTheSubcommands) {
   EXPECT_EQ(Info("parent"),
             "*10 $6 parent :-2 ~0 :0 :0 :0 ~1 +@slow ~0 ~0 "

@@ -4,10 +4,12 @@
 
 #include <vector>
 
+#include "base/hex.h"
 #include "base/number.h"
 #include "command/run_command.h"
 #include "command/table.h"
 #include "families/families.h"
+#include "tests/fixtures/fake_pages.h"
 
 namespace kindred {
 namespace {
@@ -22,7 +24,9 @@ class KeyEventsTest : public ::testing::Test {
     keys.resize(KeysOf(*row, args).count);
     KeyEvents events;
     Lookups lookups;
+    FakePages pages;
     Call call;
+    call.pages = &pages;
     call.now_ms = kNow;
     call.lookups = &lookups;
     call.events = &events;
@@ -45,6 +49,18 @@ class KeyEventsTest : public ::testing::Test {
   const CommandTable commands_{DataCommandFamilies()};
   Record records_[2];
 };
+
+TEST_F(KeyEventsTest, DumpAndRestoreOfAString) {
+  const std::string payload = HexDecode("0001610a00bffeef9b8f367db4").value();
+  EXPECT_EQ(Told({"DUMP", "k"}), "m:keymiss k@0;");
+  EXPECT_EQ(Told({"RESTORE", "k", "1", payload, "ABSTTL"}), "");
+  EXPECT_EQ(Told({"RESTORE", "k", "5000", payload}), "n:new k@0;g:restore k@0;");
+  Hold(0, "v");
+  EXPECT_EQ(Told({"RESTORE", "k", "0", payload, "REPLACE"}), "g:restore k@0;");
+  EXPECT_EQ(Told({"RESTORE", "k", "1", payload, "REPLACE", "ABSTTL"}), "g:del k@0;");
+  Hold(0, "v", kNow - 1);
+  EXPECT_EQ(Told({"RESTORE", "k", "0", payload}), "x:expired k@0;n:new k@0;g:restore k@0;");
+}
 
 TEST_F(KeyEventsTest, AKeyThatIsNewIsSet) {
   EXPECT_EQ(Told({"SET", "k", "v"}), "n:new k@0;$:set k@0;");

@@ -31,7 +31,7 @@ TEST_F(LookupsTest, EveryCommandThatReadsOneKeyCounts) {
   const CommandTable table(DataCommandFamilies());
   const ValueView value = {Kind::kString, kNever, "12"};
   for (const CommandRow* row : table.rows()) {
-    if (row->kind != RowKind::kRead) continue;
+    if (row->read == nullptr) continue;
     const std::vector<std::string_view> args(static_cast<size_t>(std::abs(row->arity)), "1");
     Lookups counted;
     Call call;
@@ -42,6 +42,24 @@ TEST_F(LookupsTest, EveryCommandThatReadsOneKeyCounts) {
     row->read(nullptr, args, call, reply);
     EXPECT_EQ(counted, (Lookups{1, 1})) << row->name;
   }
+}
+
+TEST_F(LookupsTest, EveryCommandThatReadsOneCollectionCounts) {
+  const CommandTable table(DataCommandFamilies());
+  int checked = 0;
+  for (const CommandRow* row : table.commands()) {
+    if (row->kind != RowKind::kRead || row->run == nullptr) continue;
+    std::vector<std::string> words(static_cast<size_t>(std::abs(row->arity)), "1");
+    words[0] = row->name;
+    keys.erase("1");
+    lookups = {};
+    if (RunWords(words).starts_with('-')) continue;  // It takes other words than numbers.
+    keys["1"] = {Kind::kString, kNever, "12"};
+    RunWords(words);
+    EXPECT_EQ(lookups, (Lookups{1, 1})) << row->name;
+    ++checked;
+  }
+  EXPECT_GT(checked, 30);
 }
 
 TEST_F(LookupsTest, EachKeyOfSeveralCounts) {

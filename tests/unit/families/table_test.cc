@@ -60,15 +60,18 @@ TEST(CommandTable, KeepsTheOrderOfItsFamilies) {
 }
 
 void ExpectOneHandlerOfItsKind(const CommandRow& row) {
-  EXPECT_EQ(row.read != nullptr, row.kind == RowKind::kRead);
+  const bool runs = row.run != nullptr;
+  EXPECT_EQ(row.read != nullptr, row.kind == RowKind::kRead && !runs);
   EXPECT_EQ(row.read_record != nullptr, row.kind == RowKind::kRecordRead);
-  EXPECT_EQ(row.write != nullptr, row.kind == RowKind::kWrite);
-  EXPECT_EQ(row.many != nullptr, row.kind == RowKind::kManyKeys);
+  EXPECT_EQ(row.write != nullptr, row.kind == RowKind::kWrite && !runs);
+  EXPECT_EQ(row.many != nullptr, row.kind == RowKind::kManyKeys && !runs);
+  EXPECT_TRUE(!runs || row.kind == RowKind::kRead || row.kind == RowKind::kWrite ||
+              row.kind == RowKind::kManyKeys);
   EXPECT_TRUE(row.blind == nullptr || row.kind == RowKind::kWrite);
 }
 
 void ExpectKeysThatFit(const CommandRow& row) {
-  const bool has_keys = row.keys.first != 0;
+  const bool has_keys = row.keys.first != 0 || row.find_keys != nullptr;
   const bool many = row.kind == RowKind::kManyKeys;
   EXPECT_EQ(has_keys, row.kind != RowKind::kKeyspace && row.kind != RowKind::kContainer);
   EXPECT_EQ(has_keys, row.key_use != 0);
@@ -78,6 +81,8 @@ void ExpectKeysThatFit(const CommandRow& row) {
   EXPECT_TRUE(row.join == Join::kOneKey || row.keys.first == 1);
   EXPECT_TRUE(many || (row.db_of_key == nullptr && row.rest_use == 0));
   EXPECT_TRUE(!has_keys || std::abs(row.arity) > row.keys.first);
+  const bool moves = row.find_keys != nullptr || row.keys.count_at != 0;
+  EXPECT_TRUE(!moves || (row.flags & kFlagMovableKeys) != 0);
 }
 
 void ExpectFlagsThatFit(const CommandRow& row) {
@@ -91,7 +96,9 @@ void ExpectFlagsThatFit(const CommandRow& row) {
 
 TEST(DataCommandFamilies, EveryRowIsWhole) {
   const CommandTable table(DataCommandFamilies());
-  std::set<std::string_view> groups = {"string", "bitmap", "generic", "server"};
+  std::set<std::string_view> groups = {"string", "bitmap", "generic",    "server",
+                                       "hash",   "list",   "set",        "sorted-set",
+                                       "stream", "geo",    "hyperloglog"};
   for (const CommandRow* row : table.rows()) {
     SCOPED_TRACE(row->name);
     EXPECT_NE(row->arity, 0);
@@ -121,7 +128,7 @@ TEST(DataCommandFamilies, HaveAllThatIsPromised) {
         "dbsize",  "flushdb",     "flushall",  "setrange",    "getrange",    "substr", "setbit",
         "getbit",  "bitcount",    "bitpos",    "bitfield",    "bitfield_ro", "object", "memory",
         "dump",    "restore",     "msetnx",    "rename",      "renamenx",    "copy",   "bitop",
-        "lcs"}) {
+        "lcs",     "delex",       "delifeq",   "msetex"}) {
     EXPECT_NE(table.Find(name), nullptr) << name;
   }
 }
