@@ -6,6 +6,7 @@
 #include "base/glob.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "sort/sort_options.h"
 
 namespace kindred {
 namespace {
@@ -67,13 +68,41 @@ AclVerdict CheckSelector(const AclSelector& selector, const CommandRow& row, Arg
   return {};
 }
 
+// The `argument` of a kCommand verdict, where only an option of SORT is denied.
+constexpr size_t kDeniedSortBy = 1, kDeniedSortGet = 2;
+
+bool MayReadAllKeys(const AclSelector& selector) {
+  return selector.all_keys || std::ranges::any_of(selector.keys, [](const AclKeyPattern& known) {
+           return (known.permissions & kMayRead) != 0 && known.pattern == "*";
+         });
+}
+
+// Which keys BY and GET read depends on the data. So, as in Redis, they need a selector that allows
+// the command and may read all keys.
+AclVerdict CheckSortPatterns(const AclUser& user, const CommandRow& row, Args args) {
+  if (row.name != "sort" && row.name != "sort_ro") return {};
+  for (const AclSelector& selector : user.selectors) {
+    if (MayReadAllKeys(selector) &&
+        CheckSelector(selector, row, args).denied == AclDenied::kNothing)
+      return {};
+  }
+  const SortOptions options = SortOptions::Parse(args, /*may_store=*/true);
+  if (options.by.has_value()) return {AclDenied::kCommand, kDeniedSortBy};
+  return options.gets.empty() ? AclVerdict() : AclVerdict{AclDenied::kCommand, kDeniedSortGet};
+}
+
+std::string DeniedSortText(const AclVerdict& verdict) {
+  return fmt::format("{} option of SORT denied due to insufficient ACL permissions.",
+                     verdict.argument == kDeniedSortBy ? "BY" : "GET");
+}
+
 }  // namespace
 
 AclVerdict CheckAcl(const AclUser& user, const CommandRow& row, Args args) {
   AclVerdict worst{AclDenied::kCommand, 0};
   for (const AclSelector& selector : user.selectors) {
     const AclVerdict verdict = CheckSelector(selector, row, args);
-    if (verdict.denied == AclDenied::kNothing) return verdict;
+    if (verdict.denied == AclDenied::kNothing) return CheckSortPatterns(user, row, args);
     if (verdict.denied > worst.denied ||
         (verdict.denied == worst.denied && verdict.argument > worst.argument)) {
       worst = verdict;
@@ -106,6 +135,7 @@ bool HasPassword(const AclUser& user, std::string_view password) {
 std::string DeniedText(const AclVerdict& verdict, const AclUser& user, const CommandRow& row) {
   if (verdict.denied == AclDenied::kKey) return "NOPERM No permissions to access a key";
   if (verdict.denied == AclDenied::kChannel) return "NOPERM No permissions to access a channel";
+  if (verdict.argument != 0) return "ERR " + DeniedSortText(verdict);
   return fmt::format("NOPERM User {} has no permissions to run the '{}' command", user.name,
                      row.name);
 }
@@ -127,6 +157,7 @@ std::string DeniedAtExecText(const std::optional<AclVerdict>& verdict) {
 std::string DryRunText(const AclVerdict& verdict, const AclUser& user, const CommandRow& row,
                        Args args) {
   if (verdict.denied == AclDenied::kCommand) {
+    if (verdict.argument != 0) return DeniedSortText(verdict);
     return fmt::format("User {} has no permissions to run the '{}' command", user.name, row.name);
   }
   return fmt::format("User {} has no permissions to access the '{}' {}", user.name,

@@ -91,6 +91,15 @@ constexpr CheckCase kCheckCases[] = {
     {"", "reset", "ok"},
     {"", "quit", "ok"},
 
+    // The patterns of SORT can name any key.
+    {"+@all ~k*", "sort k by nosort", "ok"},
+    {"+@all ~k*", "sort k by k*", "command"},
+    {"+@all ~k*", "sort_ro k get k*", "command"},
+    {"+@all ~k* %W~*", "sort k get k*", "command"},
+    {"+@all ~k* (+get ~*)", "sort k get k*", "command"},
+    {"+@all ~k* (+sort %R~*)", "sort k get k*", "ok"},
+    {"+@all %R~*", "sort k by k* store d", "d"},
+    {"+@all ~*", "sort k by k* get k*", "ok"},
     // Keys.
     {"+@all", "get k", "k"},
     {"+@all", "ping", "ok"},
