@@ -111,6 +111,9 @@ void Session::TickBlocked(uint64_t now_ms) {
 void Session::EndBlocked(std::string_view reply, uint64_t after) {
   server_.waiters().Remove(&client_);
   client_.blocked = client_.awaits_element = false;
+  if (reply.starts_with('-')) {  // The call has been counted already.
+    server_.command_statistics().OfLoop(node_.loop()).Of(*blocked_->row).AddUntimed(0, 1, 0);
+  }
   blocked_.reset();
   if (chain_.OnReply(kBlockedRequest, after, reply)) CountReply(reply);
 }
