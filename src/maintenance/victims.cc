@@ -169,6 +169,11 @@ void Victims::OnScanned(const Page& page, const Turn& turn) {
     LookAt(expiry.has_value() ? expiry->record_key : entry.key, entry.value, turn);
   }
   next_key_ = page.next;
+  // The pages of collections are the rest of their slot, and may be far more than its keys.
+  if (const auto next = SplitRecordKey(next_key_);
+      !settings_.only_volatile && next.has_value() && IsPageDb(next->db)) {
+    next_key_ = RecordKeyOf({static_cast<uint16_t>(next->slot + 1), 0, 0, {}});
+  }
   const bool is_last = next_key_.empty();
   if (is_last) {
     finds_nothing_ = !has_found_;
