@@ -11,11 +11,16 @@ from typing import Any
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
+from large_collections import TYPES, error_of, fill, is_whole  # noqa: E402
 
 RELEASED = ""
 KEYS = 20_000
 WRITERS = 4
 MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
+NEW_COMMANDS = (("hset", "new", "f", 1), ("hget", "new", "f"), ("rpush", "new", 1),
+                ("blpop", "new", 1), ("sadd", "new", 1), ("sunionstore", "new", "a", "b"),
+                ("zadd", "new", 1, "m"), ("xadd", "new", "*", "f", 1), ("pfadd", "new", 1),
+                ("with", "w", "one", "sadd", "new", 1))
 
 
 def library(name: str) -> str:
@@ -104,6 +109,20 @@ def add_user_and_function(server: Server, name: str) -> None:
         assert client("function", "load", library(name)) == name.encode()
 
 
+def check_new_commands_are_refused(servers: Any) -> None:
+    for server in servers:
+        if server.binary == BINARY:
+            with server.client() as client:
+                errors = [error_of(client, *command) for command in NEW_COMMANDS]
+                replies = client.pipeline([("multi",), ("hset", "new", "f", 1), ("exec",)])
+                for error in (*errors, str(replies)):
+                    assert "needs a newer version of Kindred on every node" in error, (error, errors)
+                # A script runs at the primary of its key, which may be an old node.
+                error = error_of(client, "eval", "return redis.call('sadd', KEYS[1], 1)", 1, "new")
+                assert "needs a newer version" in error or "Unknown Redis command" in error, error
+                assert client("exists", "new") == 0
+
+
 def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     cluster = released_cluster(directory)
     with cluster[0].client() as client:
@@ -115,6 +134,7 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
         writers.work(200)
         for server in cluster:
             assert protocols(cluster) == oldest, "nothing new is used beside an old node"
+            check_new_commands_are_refused(cluster)
             for each in cluster:
                 names.append(f"name{len(names)}")
                 add_user_and_function(each, names[-1])
@@ -132,6 +152,11 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     assert protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]}
     add_user_and_function(cluster[0], "upgraded")
     check_roster(cluster, names + ["upgraded"])
+    for server in cluster:
+        with server.client() as client:
+            for kind in TYPES:
+                fill(client, kind, f"{kind}:{server.port}", 500)
+                assert is_whole(client, kind, f"{kind}:{cluster[0].port}", 500), kind
     written = {f"old:{i}": i for i in range(KEYS)}
     for number, rounds in enumerate(writers.rounds):
         written.update({f"new:{number}:{turn}": turn for turn in range(rounds)})
@@ -158,10 +183,44 @@ def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> 
         joiner.start().wait_ready(60.0)
         wait_until(lambda j=joiner: info(j, "kindred")["moving"] == "0", 60.0)
         assert len(protocols([member, joiner])) == 1
+        check_new_commands_are_refused([member, joiner])
         add_user_and_function(joiner, "after")
         check_roster([member, joiner], ["before", "after"])
         with joiner.client() as client:
             assert client("dbsize") == 500 and client("incr", "key:7") == 8
+
+
+def test_the_release_opens_a_directory_until_it_has_held_a_collection(directory: str) -> None:
+    server = Server(os.path.join(directory, "node"), free_port())
+
+    def run_with(binary: str, *command: Any) -> Any:
+        server.binary = binary
+        with server.start().wait_ready().client() as client:
+            reply = client(*command)
+        assert server.stop() == 0
+        return reply
+
+    assert run_with(BINARY, "set", "text", "kept") == "OK"
+    assert run_with(BINARY, "hgetall", "hash") == []
+    assert run_with(RELEASED, "get", "text") == b"kept"
+    assert run_with(BINARY, "hset", "hash", "field", "kept") == 1
+    server.binary = RELEASED
+    assert server.start().process.wait(20.0) == 1
+    assert "newer Kindred, in format 4" in server.log_text()
+    assert run_with(BINARY, "hget", "hash", "field") == b"kept"
+
+
+def test_the_release_cannot_join_a_cluster_that_has_collections(directory: str) -> None:
+    member = Server(os.path.join(directory, "member"), free_port()).start().wait_ready()
+    with member.client() as client:
+        fill(client, "hash", "hash", 500)
+        joiner = Server(os.path.join(directory, "joiner"), free_port(), "--join",
+                        f"127.0.0.1:{member.peer_port}")
+        joiner.binary = RELEASED
+        joiner.start()
+        wait_until(lambda: joiner.process.poll() is not None or joiner.answers(), 60.0)
+        assert info(member, "kindred")["nodes"] == "1", joiner.log_text()
+        assert is_whole(client, "hash", "hash", 500)
 
 
 if __name__ == "__main__":
