@@ -18,7 +18,7 @@ BULLMQ = "node/queues/bullmq_bench.js"
 JOBS_PER_SECOND = 2000  # until it is known better
 JOBS_MIN = 1000
 TOOLS = ("latency", "bullmq")
-FILLED_TOGETHER = 5000  # elements
+FILLED_TOGETHER = 500  # elements
 POPS_PER_SECOND_MAX = 200_000
 TIMED_COMMANDS = 50  # of a turn; but a collection can be deleted only once
 # What is sent behind a write for Work.wait; load_connection.cc says why WAITAOF needs the WAIT.

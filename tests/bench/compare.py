@@ -130,7 +130,7 @@ def _logs_when_it_fails(folder):
     try:
         yield
     except (AssertionError, load.LoadError):
-        for log in sorted(pathlib.Path(folder).rglob("*.log")):
+        for log in sorted(pathlib.Path(folder).glob("*/*.log")):
             print(f"{log.name}:", *log.read_text(errors="replace").splitlines()[-15:], sep="\n  ",
                   file=sys.stderr)
         raise
