@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 #include <variant>
 
@@ -195,12 +196,26 @@ bool PeerLinks::IsElsewhere(Peer peer, const NodeInfo& node) {
   return target.host != node.host || target.port != node.peer_port;
 }
 
+// Empty: its link is accepted.
+std::string PeerLinks::WhyRefused(const PeerEvent& event, Peer peer) {
+  if (IsElsewhere(peer, event.peer.node)) {
+    const DialedLink::Target& target = LinkTo(peer)->target();
+    return fmt::format("node {} is alive at {}:{}, so this one runs on a copy of its directory",
+                       event.peer.node.id, target.host, target.port);
+  }
+  Shared& shared = loop_.shared();
+  const bool is_older = MessageVersionOfNonce(event.peer.nonce) < kCollectionsVersion;
+  if (!is_older || shared.cluster().view()->IsMember(peer)) return {};
+  for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
+    std::lock_guard lock(shared.stripes()[i].mutex());
+    if (shared.stripes()[i].has_collections())
+      return "this cluster holds collections, which the joining node is too old for; upgrade it";
+  }
+  return {};
+}
+
 // In the place of the handshake's last word.
-void PeerLinks::Refuse(PeerEvent event, Peer peer) {
-  const DialedLink::Target& target = LinkTo(peer)->target();
-  const std::string why =
-      fmt::format("node {} is alive at {}:{}, so this one runs on a copy of its directory",
-                  event.peer.node.id, target.host, target.port);
+void PeerLinks::Refuse(PeerEvent event, Peer peer, const std::string& why) {
   Log(LogLevel::kWarning, "a link from {}:{} was refused: {}", event.peer.node.host,
       event.peer.node.peer_port, why);
   event.greeting.clear();
@@ -214,7 +229,8 @@ void PeerLinks::Refuse(PeerEvent event, Peer peer) {
 void PeerLinks::OnPeerEvent(PeerEvent event) {
   const Peer peer = loop_.shared().cluster().PeerOf(event.peer.node.id);
   const uint32_t lane = event.peer.lane;
-  if (IsElsewhere(peer, event.peer.node)) return Refuse(std::move(event), peer);
+  if (const std::string why = WhyRefused(event, peer); !why.empty())
+    return Refuse(std::move(event), peer, why);
   loop_.shared().cluster().OnAddress(event.peer.node);
   loop_.shared().cluster().OnPeerVersion(event.peer.node.id,
                                          MessageVersionOfNonce(event.peer.nonce));

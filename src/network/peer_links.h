@@ -85,7 +85,8 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   void FlushDialed(Peer peer);
   void DropOthersTo(Peer peer, const DialedLink& link);
   bool IsElsewhere(Peer peer, const NodeInfo& node);
-  void Refuse(PeerEvent event, Peer peer);
+  std::string WhyRefused(const PeerEvent& event, Peer peer);
+  void Refuse(PeerEvent event, Peer peer, const std::string& why);
   void EndOlder(Peer peer, uint32_t lane);
   void FlushAccepted(LinkId id);
 

@@ -63,9 +63,13 @@ void ClusterState::RebuildViewLocked() {
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
+  // A node that joins must not switch off what the cluster uses, before its link has told.
+  const bool was_member = view_ != nullptr && view_->members().size() > 1;
+  const uint8_t unknown = std::max(parts_.settings.unknown_peer_version,
+                                   was_member ? view_->peer_version() : uint8_t{0});
   view_ = std::make_shared<const ClusterView>(
       topology_, peer_of, std::move(states), version, IsPausedLocked(),
-      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version), cuts_);
+      peer_versions_.Lowest(*topology_, self_.id, unknown), cuts_);
   parts_.steps.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
