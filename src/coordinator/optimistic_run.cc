@@ -27,6 +27,8 @@ constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
 // A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
 // runs (coordinator/key_discovery.h).
 constexpr uint32_t kDiscoveriesMax = 4;
+// While it holds the contended keys. If it let go, others would take the element that it has found.
+constexpr uint32_t kHeldDiscoveriesMax = 32;
 constexpr size_t kDiscoveredTogetherMax = 2048;
 
 // Sets the parts of several clients' jobs apart from every connection's own commands.
@@ -268,7 +270,8 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
-  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss && discoveries_ < kDiscoveriesMax &&
+  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss &&
+         discoveries_ < (decision_.empty() ? kDiscoveriesMax : kHeldDiscoveriesMax) &&
          job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
          keys_.size() < kDiscoveredTogetherMax;
 }
