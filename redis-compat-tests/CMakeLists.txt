@@ -25,3 +25,5 @@ foreach(test map_changes totals)
   kindred_test(redis_compat_cluster_${test} "compat;process" 300
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/${test}_test.py)
 endforeach()
+kindred_test(redis_compat_queues "compat;process" 600
+  ${CMAKE_CURRENT_SOURCE_DIR}/queues/queues_test.py)

@@ -1,5 +1,7 @@
 """What COMMAND tells of the commands that both have is what a redis-server tells."""
 
+import re
+
 from compat import case, connect, equal, main, raw, reference
 
 ours = connect(decode_responses=True)
@@ -21,7 +23,28 @@ EXPECTED = {
     # Later releases say it better: what counts is how many names the command has.
     "psubscribe arguments", "psubscribe complexity", "punsubscribe complexity",
     "sunsubscribe complexity", "unsubscribe complexity",
+    # Later releases allow blocking commands in scripts, and have other arguments or key flags.
+    "blmove flags", "blpop flags", "brpop flags", "brpoplpush flags", "bzpopmax flags",
+    "bzpopmin flags", "geohash arguments", "geopos arguments", "georadius arguments",
+    "georadiusbymember arguments", "hscan arguments", "pfmerge arguments", "sinterstore key specs",
+    "xinfo|stream arguments", "zrank arity", "zrank arguments", "zrevrank arity",
+    "zrevrank arguments",
+    # Kindred's PFCOUNT never writes its key.
+    "pfcount key specs",
+    # Kindred describes "*", "$", "=" and "~" as plain strings, and SORT's patterns without a key
+    # specification.
+    "sort arguments", "sort_ro arguments", "xadd arguments", "xgroup|create arguments",
+    "xgroup|setid arguments", "xtrim arguments",
+    # It names HSET without a remark.
+    "hmset deprecated",
 }
+# The same differences in COMMAND GETKEYS. Also, where the number of keys is no number, Kindred
+# names the destination and Redis has an error; and it counts XREADGROUP as a write of its keys.
+EXPECTED_KEYS = re.compile(r"GETKEYSANDFLAGS (pfcount|sinterstore|XREADGROUP) .*|\w+ pfmerge w0|"
+                           r"\w+ (z(rev)?rank|z(diff|inter|union)store) w0 w1 w2.*")
+# Of these groups' commands Kindred tells the complexity and the notes on keys in its own words, as
+# its costs are those of a tree.
+COLLECTIONS = {"hash", "list", "set", "sorted-set", "stream", "geo", "hyperloglog"}
 # Subcommands that only one of them has: Redis 7.2 has some more, and Kindred has no client-side
 # caching.
 ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid",
@@ -36,8 +59,15 @@ def pairs(flat):
     return {flat[i]: flat[i + 1] for i in range(0, len(flat), 2)}
 
 
-def key_spec(flat):
+def is_about_collections(name):
+    group = pairs(pairs(raw(theirs, "COMMAND", "DOCS", name))[name])["group"]
+    return group in COLLECTIONS or name in ("sort", "sort_ro")
+
+
+def key_spec(flat, name):
     spec = pairs(flat)
+    if is_about_collections(name):
+        spec.pop("notes", None)
     spec["flags"] = sorted(spec["flags"])
     for step in ("begin_search", "find_keys"):
         spec[step] = pairs(spec[step])
@@ -49,7 +79,7 @@ def info(client, name):
     reply = raw(client, "COMMAND", "INFO", name)[0]
     return {"name": reply[0], "arity": reply[1], "flags": sorted(reply[2]), "positions": reply[3:6],
             "categories": sorted(reply[6]), "tips": sorted(reply[7]),
-            "key specs": [key_spec(flat) for flat in reply[8]],
+            "key specs": [key_spec(flat, name) for flat in reply[8]],
             "subcommands": sorted({row[0] for row in reply[9]} - ONLY_ONE_HAS)}
 
 
@@ -64,8 +94,9 @@ def skeleton(arguments):
 
 def docs(client, name):
     found = pairs(pairs(raw(client, "COMMAND", "DOCS", name))[name])
+    complexity = found.get("complexity")
     return {"since": found["since"], "group": found["group"],
-            "complexity": found.get("complexity"),
+            "complexity": bool(complexity) if is_about_collections(name) else complexity,
             "deprecated": [found.get(field) for field in
                            ("doc_flags", "deprecated_since", "replaced_by")],
             "arguments": skeleton(found.get("arguments", []))}
@@ -84,7 +115,7 @@ def expect_the_same_replies(commands):
     wrong = []
     for command in commands:
         mine, other = raw(ours, *command), raw(theirs, *command)
-        if mine != other:
+        if mine != other and not EXPECTED_KEYS.fullmatch(" ".join(command[1:])):
             wrong.append(f"{' '.join(command)}: {mine!r} instead of {other!r}")
     equal("\n".join(wrong), "")
 
@@ -102,6 +133,11 @@ def both():
         setbit setex setnx setrange strlen substr touch ttl type unlink""".split())
     equal(sorted(wanted - names(ours)), [])
     equal(sorted(wanted - names(theirs)), [])
+
+
+@case("Kindred has all commands of the collections")
+def collections():
+    equal(sorted(filter(is_about_collections, names(theirs) - names(ours))), [])
 
 
 @case("COMMAND INFO: arity, flags, keys, categories, tips, key specifications, subcommands")
@@ -145,6 +181,16 @@ def keys_by_options():
         MEMORY USAGE k SAMPLES 5
         RESTORE k 0 payload REPLACE
         GETEX k EX 5
+        ZUNIONSTORE d 2 a b WEIGHTS 1 2
+        ZINTERSTORE d 1 a
+        ZDIFFSTORE d 2 a b
+        ZINTERCARD 2 a b LIMIT 1
+        LMPOP 2 a b LEFT
+        BZMPOP 0 2 a b MIN COUNT 2
+        XREAD COUNT 1 STREAMS a b 0 0
+        XREADGROUP GROUP g c STREAMS a b > >
+        SORT a BY w STORE d
+        GEORADIUS a 0 0 1 km STORE d
         GET a b
         PING a
         SCAN 0 MATCH x
@@ -159,7 +205,7 @@ def keys_by_options():
 def categories():
     both_have = names(ours) & names(theirs)
     for category in ("keyspace read write string bitmap admin fast slow dangerous connection "
-                     "transaction blocking").split():
+                     "transaction blocking hash list set sortedset stream geo hyperloglog").split():
         mine, other = (set(raw(client, "COMMAND", "LIST", "FILTERBY", "ACLCAT", category)) & both_have
                        for client in (ours, theirs))
         equal((category, sorted(mine ^ other)), (category, []))
