@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "base/check.h"
 #include "replica/stripe.h"
 #include "store/keys.h"
@@ -34,10 +36,12 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
                              const std::function<uint64_t(uint8_t db)>& flushed) {
   CHECK(keys.size() == shown.size());
   std::vector<Record> records = std::move(shown);
+  absl::flat_hash_map<std::string_view, size_t> places;
+  for (size_t i = 0; i < keys.size(); ++i) places.try_emplace(keys[i], i);
   const auto record_of = [&](const Guarded::Item& item) -> Record& {
-    const auto found = std::ranges::find(keys, item.key);
-    CHECK(found != keys.end());
-    return records[static_cast<size_t>(found - keys.begin())];
+    const auto found = places.find(item.key);
+    CHECK(found != places.end());
+    return records[found->second];
   };
   SortByTime(&groups);
   for (const Guarded& group : groups) {
@@ -68,9 +72,10 @@ void AddGroups(const std::vector<Guarded>& more, std::vector<Guarded>* groups) {
 
 absl::InlinedVector<std::string, 1> KeysOf(const std::vector<Guarded>& groups) {
   absl::InlinedVector<std::string, 1> keys;
+  absl::flat_hash_set<std::string_view> seen;
   for (const Guarded& group : groups) {
     for (const Guarded::Item& item : group.items) {
-      if (std::ranges::find(keys, item.key) == keys.end()) keys.push_back(item.key);
+      if (seen.insert(item.key).second) keys.push_back(item.key);
     }
   }
   return keys;
