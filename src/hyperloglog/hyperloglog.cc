@@ -50,7 +50,10 @@ std::vector<HllRegister> RaisedSparse(std::vector<HllRegister> used,
   const auto first_added = used.insert(used.end(), added.begin(), added.end());
   std::sort(first_added, used.end(), greatest_first);
   std::inplace_merge(used.begin(), first_added, used.end(), greatest_first);
-  used.erase(std::ranges::unique(used, {}, &HllRegister::index).begin(), used.end());
+  const auto is_same = [](const HllRegister& a, const HllRegister& b) {
+    return a.index == b.index;
+  };
+  used.erase(std::unique(used.begin(), used.end(), is_same), used.end());
   return used;
 }
 
