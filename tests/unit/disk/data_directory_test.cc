@@ -116,7 +116,8 @@ std::string ExchangeFormat(const std::string& dir, const std::string& format) {
 TEST(DataDirectory, ANewerFormatIsRefused) {
   TemporaryDirectory directory;
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x04"), "\x03");
-  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 4"));
+  EXPECT_EQ(ExchangeFormat(directory.path(), "\x05"), "\x04");
+  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 5"));
 }
 
 TEST(DataDirectory, AnOlderFormatIsTakenOn) {
