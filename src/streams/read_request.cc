@@ -33,6 +33,9 @@ StreamReadRequest StreamReadRequest::Parse(Args args, bool is_for_group, const C
   for (size_t i = 1; i < args.size(); ++i) {
     const size_t left = args.size() - i - 1;
     if (left >= 1 && SameWord(args[i], "block")) {
+      const bool is_in_script = call.other_key != nullptr;
+      if (is_in_script)
+        Fail(fmt::format("ERR {} command is not allowed with BLOCK option from scripts", args[0]));
       request.timeout_ms = BlockTimeoutArgument(args[++i], call);
     } else if (left >= 1 && SameWord(args[i], "count")) {
       const uint64_t count = ClampedArgument(args[++i]);

@@ -57,5 +57,12 @@ TEST_F(StreamReads, NoackLeavesNothingPending) {
             "*1 *12 name g consumers :1 pending :0 last-delivered-id 1-0 entries-read :1 lag :2");
 }
 
+TEST_F(StreamReads, AScriptMayNotUseBlock) {
+  is_in_script = true;
+  EXPECT_EQ(FakeKeyspace::Run({"XREAD", "block", "0", "streams", "s", "$"}),
+            "-ERR XREAD command is not allowed with BLOCK option from scripts");
+  EXPECT_EQ(FakeKeyspace::Run({"xread", "streams", "s", "$"}), "*-1");
+}
+
 }  // namespace
 }  // namespace kindred
