@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "causal/collection_head.h"
 #include "causal/record.h"
 
 namespace kindred {
@@ -54,7 +55,10 @@ void Agree(const Record& other, Record* record) {
     if (same == nullptr) continue;
     const bool buried = version.kind == Kind::kTombstone;
     version = *same;
-    if (buried) version.Bury();
+    if (!buried) continue;
+    // As BuryExpired does: the tombstone of an edit has the time of its ancestor.
+    if (const uint64_t ancestor = AncestorOf(version); ancestor != 0) version.written = ancestor;
+    version.Bury();
   }
 }
 

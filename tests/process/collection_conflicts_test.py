@@ -131,7 +131,7 @@ def test_edits_that_stand_ins_have_taken_are_merged(directory):
     def change_all(client, name, *members):
         """Until each is taken, since stand-ins take writes only when the replicas are suspected."""
         for cart in carts:
-            wait_until(lambda c=cart: not error_of(client, name, c, *members), 30.0, f"{name} {cart}")
+            wait_until(lambda c=cart: not error_of(client, name, c, *members), 30.0, cart)
 
     with cluster[0].client(timeout=40.0) as client:
         write(client, "all", *(("sadd", cart, "milk", "eggs") for cart in carts))

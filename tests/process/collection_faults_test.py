@@ -173,7 +173,7 @@ def test_a_node_that_was_down_gets_all_pages_though_nobody_reads_them(directory)
             assert client("del", f"deleted {kind}") == 1
     away.start()
     cluster.wait_ready()
-    wait_until(lambda: all(info(server, "kindred")["vnodes_to_compare"] == "0" for server in cluster),
+    wait_until(lambda: all(info(each, "kindred")["vnodes_to_compare"] == "0" for each in cluster),
                60.0, "all is compared")
     for server in others:
         server.kill()  # or they would serve what it lacks

@@ -5,6 +5,7 @@ KINDRED_SEED and KINDRED_STEPS in the environment give other and longer runs.
 """
 
 import os
+import re
 
 from kindred import Client, Cluster, RedisServer, free_port, info, run
 from random_commands import ALL_KEYS, BLOCKING, RandomCommands, comparable
@@ -55,6 +56,7 @@ class Comparison:
         self.random = self.commands.random
         self.redis = RedisServer(f"{directory}/redis", free_port()).start().wait_ready()
         self.steps = 0
+        self.has_seen_pages = False
         self.connect()
 
     def connect(self):
@@ -81,6 +83,15 @@ class Comparison:
             for key in ALL_KEYS:
                 name, *words = READ_WHOLE[self.theirs("type", key)[1]]
                 self._alone([(name, key, *words), ("pexpiretime", key)])
+                self.has_seen_pages |= bool(re.search(rb" pages:[1-9]",
+                                                      self.ours("debug", "object", key)[1]))
+
+    def restore_from_redis(self):
+        """Both go on with what Redis has dumped."""
+        for key in ALL_KEYS:
+            kind, payload = self.theirs("dump", key)
+            if kind == "$":
+                self._alone([("restore", key, 0, payload, "replace")])
 
     def _alone(self, commands):
         if commands[0][0] in BLOCKING:
@@ -133,9 +144,12 @@ class Comparison:
 
 def compare(directory, seed, nodes, *options):
     comparison = Comparison(directory, Cluster(directory, nodes, (*OPTIONS, *options)).start(), seed)
-    for _ in range(4):
+    for quarter in range(4):
         comparison.run(STEPS // 4)
         comparison.compare_contents()
+        if quarter == 2:
+            comparison.restore_from_redis()
+    assert comparison.has_seen_pages, "no collection has grown large"
 
 
 def test_one_node(directory):
