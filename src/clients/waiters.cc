@@ -46,12 +46,14 @@ void Waiters::Remove(Client* client) {
   }
 }
 
-bool Waiters::IsFirst(Client* client) const {
+std::vector<std::string> Waiters::KeysWhereFirst(Client* client) const {
   std::lock_guard lock(mutex_);
-  const auto found = waiters_.find(client);
-  return found != waiters_.end() && std::ranges::any_of(found->second.keys, [&](const auto& key) {
-           return lines_.at(key).at(found->second.line).begin()->second == client;
-         });
+  const Waiter& waiter = waiters_.at(client);
+  std::vector<std::string> keys;
+  for (const std::string& key : waiter.keys) {
+    if (lines_.at(key).at(waiter.line).begin()->second == client) keys.push_back(key);
+  }
+  return keys;
 }
 
 void Waiters::OnLost(Client* client) {

@@ -33,8 +33,8 @@ class Waiters {
   // The client stays where it is until Remove.
   void Add(Client* client, std::vector<std::string> keys, std::string line);
   void Remove(Client* client);
-  // In the line of any of its keys.
-  bool IsFirst(Client* client) const;
+  // Those of its keys in whose line it is the first, sorted. REQUIRES: it has been added.
+  std::vector<std::string> KeysWhereFirst(Client* client) const;
 
   // It was woken, and has found nothing.
   void OnLost(Client* client);

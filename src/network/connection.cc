@@ -1,5 +1,7 @@
 #include "network/connection.h"
 
+#include <poll.h>
+
 #include <utility>
 
 #include "session/server.h"
@@ -10,6 +12,12 @@ namespace {
 
 // Memory that a connection keeps for its next replies.
 constexpr size_t kOutputBytesKept = size_t{64} << 10;
+
+// The client has closed its end, which the loop may not have read yet.
+bool HasHungUp(int socket) {
+  pollfd watched{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  return poll(&watched, 1, 0) > 0;
+}
 
 }  // namespace
 
@@ -52,6 +60,7 @@ void Connection::OnReply(const Outbox::Reply& reply) {
 }
 
 void Connection::OnTick() {
+  if (session_->IsWoken() && HasHungUp(session_->client().fd)) ended_ = true;
   const bool has_gone = session_->AwaitsElement() && (ended_ || broken_);
   if (session_->WantsTicks() && !has_gone) session_->OnTick(loop_.now_ms());
   TakeNewRequests();

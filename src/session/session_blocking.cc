@@ -32,6 +32,26 @@ bool HasDestination(const CommandRow& row) {
   return row.name == "blmove" || row.name == "brpoplpush";
 }
 
+// The command with only those of its keys that are in `kept`, which is sorted and not empty.
+std::vector<std::string> WithKeys(const CommandRow& row, Args args,
+                                  const std::vector<std::string>& kept) {
+  const KeyRange range = KeysOf(row, args);
+  std::vector<bool> is_dropped(args.size());
+  size_t count = range.count;
+  for (size_t i = 0; i < range.count && !HasDestination(row); ++i) {
+    if (std::binary_search(kept.begin(), kept.end(), args[range.At(i)])) continue;
+    --count;
+    is_dropped[range.At(i)] = true;
+    if (row.name == "xreadgroup") is_dropped[range.At(i) + range.count] = true;  // its id
+  }
+  std::vector<std::string> words;
+  for (size_t i = 0; i < args.size(); ++i) {
+    if (!is_dropped[i]) words.emplace_back(args[i]);
+  }
+  if (row.name.ends_with("mpop")) words[range.At(0) - 1] = std::to_string(count);
+  return words;
+}
+
 // A client that waits already is not told that its key has another type, or no quorum, for a while.
 bool IsPassing(const CommandRow& row, std::string_view reply) {
   if (reply.starts_with("-WRONGTYPE")) return !HasDestination(row) && row.name != "xreadgroup";
@@ -57,9 +77,17 @@ void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency&
   TryBlocked(now_ms);
 }
 
+// After the first try it leaves out the keys for which another client has waited longer.
 void Session::TryBlocked(uint64_t now_ms) {
   client_.is_woken = false;
-  const std::vector<std::string_view> args(blocked_->args.begin(), blocked_->args.end());
+  std::vector<std::string_view> args(blocked_->args.begin(), blocked_->args.end());
+  std::vector<std::string> words;
+  if (blocked_->poll_ms != 0) {
+    const std::vector<std::string> keys = server_.waiters().KeysWhereFirst(&client_);
+    if (keys.empty()) return;
+    words = WithKeys(*blocked_->row, args, keys);
+    args.assign(words.begin(), words.end());
+  }
   std::string reply;
   const Submitted submitted =
       node_.Submit(RequestOf(*blocked_->row, args, blocked_->consistency, now_ms), &reply, now_ms);
@@ -98,14 +126,21 @@ void Session::TickBlocked(uint64_t now_ms) {
         : writer.NilArray();
     return EndBlocked(reply, 0);
   }
-  if (client_.is_woken.exchange(false) && !std::exchange(blocked_->was_woken, true)) {
-    if (!server_.waiters().OthersWantTurn()) return TryBlocked(now_ms);
-    blocked_->poll_at_ms =
-        now_ms + 2 + Hash64(blocked_->args.front(), now_ms ^ writer()) % kYieldMsMax;
+  const bool is_due = now_ms >= blocked_->poll_at_ms;
+  if (!client_.is_woken.exchange(false)) {
+    // It wakes itself: the connection looks whether a woken client is still there before it tries.
+    if (is_due && !server_.waiters().KeysWhereFirst(&client_).empty()) {
+      client_.is_woken = true;
+    } else if (is_due) {
+      blocked_->poll_at_ms = now_ms + kPollMsMax;
+    }
+    return;
   }
-  if (now_ms < blocked_->poll_at_ms) return;
-  blocked_->poll_at_ms = now_ms + kPollMsMax;
-  if (server_.waiters().IsFirst(&client_)) TryBlocked(now_ms);
+  if (is_due) return TryBlocked(now_ms);
+  if (std::exchange(blocked_->was_woken, true)) return;
+  if (!server_.waiters().OthersWantTurn()) return TryBlocked(now_ms);
+  blocked_->poll_at_ms =
+      now_ms + 2 + Hash64(blocked_->args.front(), now_ms ^ writer()) % kYieldMsMax;
 }
 
 void Session::EndBlocked(std::string_view reply, uint64_t after) {
