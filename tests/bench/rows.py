@@ -79,8 +79,9 @@ def collections(keys, elements, wait, quick=False):
                   target)
     if not quick:  # it needs packages from npm
         jobs = Work("BullMQ with 10 workers", 1, data, "bullmq", words=("bullmq",))
-        yield Row(f"collections, jobs of {jobs.command}", "kindred_three", jobs, "redis_always",
-                  jobs, 0.5)
+        for ours, how in (("kindred_three", ""), ("kindred_three_colocated", ", with colocate")):
+            yield Row(f"collections, jobs of {jobs.command}{how}", ours, jobs, "redis_always", jobs,
+                      0.5)
     if quick:  # one of each sort
         kinds = {kind[1]: kind for kind in kinds}.values()
     for ours, plain, _ in kinds:

@@ -242,6 +242,10 @@ def kindred_three_not_atomic(folder, keys):
     return kindred_three(folder, keys, "--atomic-multi-key", "no")
 
 
+def kindred_three_colocated(folder, keys):
+    return kindred_three(folder, keys, "--colocate", "bull:*:")
+
+
 # By name, with what the report calls them.
 SERVERS = {
     "redis_memory": (redis_memory, "one server without persistence"),
@@ -254,6 +258,7 @@ SERVERS = {
     "kindred_cold": (kindred_cold, "Kindred, one node, 64 MB of cache"),
     "kindred_three": (kindred_three, "Kindred, three nodes"),
     "kindred_three_read_one": (kindred_three_read_one, "Kindred, three nodes, read-quorum 1"),
+    "kindred_three_colocated": (kindred_three_colocated, "Kindred, three nodes, colocate bull:*:"),
     "kindred_three_atomic": (kindred_three_atomic, "Kindred, three nodes, atomic-multi-key yes"),
     "kindred_three_not_atomic": (kindred_three_not_atomic,
                                  "Kindred, three nodes, atomic-multi-key no"),
