@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "rdb/stream_nodes.h"
@@ -77,19 +78,19 @@ std::map<StreamId, PendingEntry> ReadDumpedPending(RdbReader& in) {
   return pending;
 }
 
-// It takes its entries out of `unowned`.
+// Its entries move from `unowned` to `owned`.
 void ReadDumpedConsumer(RdbType type, RdbReader& in, ConsumerGroup& group,
-                        std::map<StreamId, PendingEntry>& unowned) {
+                        std::map<StreamId, PendingEntry>& unowned,
+                        std::vector<PendingEntry>& owned) {
   const std::string name = in.Element();
   ExpectWellFormed(!group.FindConsumer(name).has_value());
   StreamConsumer consumer = group.CreateConsumer(name, UnlessNegative(in.Fixed64()).value_or(0));
   consumer.active_ms = UnlessNegative(type == RdbType::kStream3 ? in.Fixed64() : consumer.seen_ms);
   group.SaveConsumer(consumer);
   for (uint64_t left = in.Length(); left > 0; --left) {
-    auto owned = unowned.extract(DecodeRawStreamId(in.Raw(kRawStreamIdBytes)));
-    ExpectWellFormed(!owned.empty());
-    owned.mapped().consumer = consumer.number;
-    group.pending().Put(owned.mapped());
+    const auto taken = unowned.extract(DecodeRawStreamId(in.Raw(kRawStreamIdBytes)));
+    ExpectWellFormed(!taken.empty());
+    owned.emplace_back(taken.mapped()).consumer = consumer.number;
   }
 }
 
@@ -101,8 +102,11 @@ void ReadDumpedGroup(RdbType type, RdbReader& in, Stream stream) {
       type == RdbType::kStream1 ? EntriesAddedUpTo(stream, last_id) : UnlessNegative(in.Length());
   ConsumerGroup group = ConsumerGroup::Create(stream, name, {last_id, entries_read});
   std::map<StreamId, PendingEntry> unowned = ReadDumpedPending(in);
-  for (uint64_t left = in.Length(); left > 0; --left) ReadDumpedConsumer(type, in, group, unowned);
+  std::vector<PendingEntry> owned;
+  for (uint64_t left = in.Length(); left > 0; --left)
+    ReadDumpedConsumer(type, in, group, unowned, owned);
   ExpectWellFormed(unowned.empty());
+  group.pending().Fill(std::move(owned));
 }
 
 }  // namespace

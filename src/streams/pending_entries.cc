@@ -100,6 +100,15 @@ void PendingEntries::Put(const PendingEntry& entry) {
   by_consumer_.Insert(by_consumer_.LowerBound(key), key, {});
 }
 
+void PendingEntries::Fill(std::vector<PendingEntry> entries) {
+  std::ranges::sort(entries, {}, &PendingEntry::id);
+  for (const PendingEntry& entry : entries)
+    by_group_.Append(KeyOf(entry.id, kAnyConsumer), EncodePending(entry));
+  std::ranges::stable_sort(entries, {}, &PendingEntry::consumer);
+  for (const PendingEntry& entry : entries)
+    by_consumer_.Append(KeyOf(entry.id, entry.consumer), {});
+}
+
 bool PendingEntries::Erase(StreamId id) {
   const Place place = PlaceOf(id);
   if (!place.entry.has_value()) return false;

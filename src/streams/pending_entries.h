@@ -47,6 +47,9 @@ class PendingEntries {
 
   // If the id is pending already, its former consumer loses it.
   void Put(const PendingEntry& entry);
+  // Quicker than to put them one by one; they may be in any order.
+  // REQUIRES: the group is the stream's newest and has none, and no id is there twice
+  void Fill(std::vector<PendingEntry> entries);
   // False: it was not pending.
   bool Erase(StreamId id);
   // Returns how many the consumer had.
