@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "request/locate.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
 #include "store/keys.h"
@@ -50,9 +51,19 @@ void Computation::Run(const CachedRecords& entries) {
   RunOn(drafts, true);
 }
 
-void Computation::Run(const std::vector<Record>& records) {
+void Computation::Run(const std::vector<Record>& records, const Discoverer& discoverer) {
   SharedDrafts drafts(parts_.settings.rules, runs_.front()->call.now_ms);
   for (size_t i = 0; i < records.size(); ++i) drafts.Add(keys_->keys[i], records[i]);
+  const auto discover = [&](std::string_view name, uint8_t db) {
+    Discovered next{{std::string(name), db}, {}, {}};
+    LocateKey(view_->topology(), name, db, &next.record_key);
+    std::optional<Record> record = discoverer(job_, next.key, next.record_key);
+    if (!record.has_value()) return;
+    next.record = *std::move(record);
+    const Discovered& added = discovered_.emplace_back(std::move(next));
+    drafts.Add(added.record_key, added.record);
+  };
+  if (discoverer != nullptr) drafts.discover = discover;
   RunOn(drafts, false);
 }
 
@@ -76,7 +87,8 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   const auto find = [&](const std::string& record_key, uint32_t vnode) {
     return FindPage(drafts, record_key, vnode, is_locked);
   };
-  for (const auto& run : runs_) {
+  for (job_ = 0; job_ < runs_.size(); ++job_) {
+    JobRun* const run = runs_[job_].get();
     NodePages pages(parts_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
     Call call = run->call;
     call.pages = &pages;
@@ -117,7 +129,9 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
 
 // A page that is written has to be among the keys. The first job wants those that are not.
 void Computation::TakePages(SharedDrafts& drafts) {
+  job_ = 0;
   drafts.ForChangedPages([&](std::string_view key, uint8_t db, const std::string* bytes) {
+    if (drafts.discover != nullptr && !drafts.Find(key, db).has_value()) drafts.discover(key, db);
     if (const auto place = drafts.Find(key, db)) return TakePage(bytes, drafts[*place]);
     runs_.front()->script.wants.keys.push_back({std::string(key), db});
     is_void_ = true;

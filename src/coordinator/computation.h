@@ -7,7 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,13 +31,23 @@ class Computation : public std::enable_shared_from_this<Computation> {
   static constexpr std::string_view kRestless =
       "TRYAGAIN the keys change all the time; nothing was done";
 
+  // A key that was not given, and has joined the run.
+  struct Discovered {
+    ScriptWants::Key key;
+    std::string record_key;
+    Record record;
+  };
+  // The record of such a key, if it can join at once.
+  using Discoverer = std::function<std::optional<Record>(size_t job, const ScriptWants::Key& key,
+                                                         const std::string& record_key)>;
+
   // `keys` are those of all jobs. Their queries outlive it.
   Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs, const GroupKeys& keys,
               const Turn& turn);
 
   // On the records of the keys, in their order.
   void Run(const CachedRecords& entries);
-  void Run(const std::vector<Record>& records);
+  void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
   // The same for scripts that take longer than a loop may be held up. REQUIRES: there is one job.
   void RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
 
@@ -46,6 +59,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_met_wrong_page() const { return has_met_wrong_page_; }
   // Nobody has seen anything of it, and nobody will.
   bool was_killed() const { return was_killed_; }
+  // They are numbered behind the given keys.
+  std::deque<Discovered>& discovered() { return discovered_; }
   // By key.
   std::vector<Change>& changes() { return changes_; }
   bool writes() const;
@@ -81,6 +96,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_met_wrong_page_ = false;
   const uint64_t now_ms_;
   Record own_page_;  // what FindPage lends
+  size_t job_ = 0;   // that runs
+  std::deque<Discovered> discovered_;
   std::vector<Change> changes_;
 };
 

@@ -25,10 +25,9 @@ constexpr uint32_t kHeldTimeoutsMax = 10;
 constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
 
 // A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
-// runs (coordinator/key_discovery.h).
-constexpr uint32_t kDiscoveriesMax = 4;
-// While it holds the contended keys. If it let go, others would take the element that it has found.
-constexpr uint32_t kHeldDiscoveriesMax = 32;
+// runs (coordinator/key_discovery.h). A job queue's script must not get there: meanwhile others
+// take the element that it has found.
+constexpr uint32_t kDiscoveriesMax = 32;
 constexpr size_t kDiscoveredTogetherMax = 2048;
 
 // Sets the parts of several clients' jobs apart from every connection's own commands.
@@ -242,7 +241,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   seen_before_.clear();
   computation_ = std::make_shared<Computation>(parts_, jobs_, keys_, turn);
   if (!jobs_.front().needs->is_slow) {
-    computation_->Run(seen_);
+    ComputeOnLoop(turn);
     return OnComputed(turn);
   }
   const auto go_on = [self = shared_from_this()](const Turn& then) {
@@ -250,6 +249,27 @@ void OptimisticRun::Compute(const Turn& turn) {
     self->OnComputed(then);
   };
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
+}
+
+void OptimisticRun::ComputeOnLoop(const Turn& turn) {
+  if (!queues_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
+  computation_->Run(seen_, [&](size_t job, const ScriptWants::Key& key,
+                               const std::string& record_key) {
+    const bool has_room = jobs_[job].keys() < TransactionParts::kKeysMax &&
+                          keys_.size() + computation_->discovered().size() < kDiscoveredTogetherMax;
+    if (!has_room || contended_.Has(record_key, turn.now_ms)) return std::optional<Record>();
+    std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
+    if (own.has_value()) jobs_[job].needs->AddKeys({&key, 1});
+    return own;
+  });
+  for (Computation::Discovered& each : computation_->discovered()) {
+    keys_.Add(each.key, turn.topology());
+    found_.push_back(std::move(each.key));
+    seen_.push_back(std::move(each.record));
+    is_queued_.resize(seen_.size());
+    is_unchecked_ = true;
+  }
+  if (!decision_.empty()) split_.AddNewKeys(turn.topology());
 }
 
 void OptimisticRun::OnComputed(const Turn& turn) {
@@ -270,8 +290,7 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
-  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss &&
-         discoveries_ < (decision_.empty() ? kDiscoveriesMax : kHeldDiscoveriesMax) &&
+  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss && discoveries_ < kDiscoveriesMax &&
          job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
          keys_.size() < kDiscoveredTogetherMax;
 }

@@ -7,8 +7,9 @@
 //     ^                 |
 //     \---- missed keys /
 //
-// It reads this node's own copies where it has them: the parts check them anyway. What writes
-// nothing is read again, from the primaries.
+// It reads this node's own copies where it has them: the parts check them anyway. So a key that a
+// job discovers, or a page that it changes, mostly joins the run at once. What writes nothing is
+// read again, from the primaries.
 //
 // Each job has its own reply. One whose key cannot be read or written is refused, and one whose
 // script wants more than a few keys ends as kWants; the others go on without it.
@@ -66,6 +67,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void Hold(size_t from, const Turn& turn);
   void OnHeld(size_t index, JobResult&& result, const Turn& turn);
   void Compute(const Turn& turn);
+  void ComputeOnLoop(const Turn& turn);
   void OnComputed(const Turn& turn);
   bool MayDiscover(const GroupJob& job, const ScriptWants& wants) const;
   void Discover(const Turn& turn);
