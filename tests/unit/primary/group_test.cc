@@ -30,6 +30,8 @@ class CommandsTest : public testing::Test {
     for (size_t i = 0; i < records_.size(); ++i) drafts.Add(commands_.keys[i], records_[i]);
     Call call;
     call.now_ms = 1000;
+    NoPages pages;
+    call.pages = &pages;
     std::string reply;
     drafts.Run(commands_, call, {}, &reply);
     changes_ = drafts.TakeChanges();
