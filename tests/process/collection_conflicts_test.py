@@ -2,6 +2,7 @@
 and are merged by element afterwards (src/merging/merge_siblings.h). The sides run in turn."""
 
 import contextlib
+import time
 
 from kindred import Cluster, info, run, wait_until
 from large_collections import error_of, fill, is_whole
@@ -45,21 +46,24 @@ def test_the_adds_and_removes_of_three_lone_nodes_all_count(directory):
     with only(cluster, 0) as client:
         write(client, "one", ("sadd", "cart", "tea", "bread"), ("srem", "cart", "milk"),
               ("hset", "amounts", "tea", 2, "bread", 2), ("hdel", "amounts", "milk"),
-              ("sadd", "new", "a"))
+              ("sadd", "new", "a"), ("set", "last", 1))
+        (last,) = client("with", "r", "one", "siblings", "last", "withmeta")[1]
         assert sorted(client("with", "r", "one", "smembers", "cart")) == \
             words_of("eggs tea salt bread")
     with only(cluster, 1) as client:
         # These removes come later than the adds of tea, but have not seen them.
         write(client, "one", ("srem", "cart", "tea", "eggs"), ("hdel", "amounts", "tea", "eggs"),
               ("sadd", "new", "b"))
+    # A restarted node dates its writes up to `grant-ms` ahead, and this bread is to be the later.
+    wait_until(lambda: time.time() * 1000 > hash_of(last)[b"written"] + 100, 30.0, "it is later")
     with only(cluster, 2) as client:
         write(client, "one", ("sadd", "cart", "jam"), ("hset", "amounts", "bread", 3),
               ("sadd", "new", "c"))
     with only(cluster, 0, 1, 2) as client:
         def check(each, *level):
             assert sorted(each(*level, "smembers", "cart")) == words_of("tea salt bread jam")
-            assert hash_of(each(*level, "hgetall", "amounts")) == \
-                {b"tea": b"2", b"salt": b"1", b"bread": b"3"}
+            amounts = hash_of(each(*level, "hgetall", "amounts"))
+            assert amounts == {b"tea": b"2", b"salt": b"1", b"bread": b"3"}, amounts
             assert sorted(each(*level, "smembers", "new")) == words_of("a b c")
 
         check(client, "with", "r", "all")
