@@ -46,24 +46,25 @@ def test_the_adds_and_removes_of_three_lone_nodes_all_count(directory):
     with only(cluster, 0) as client:
         write(client, "one", ("sadd", "cart", "tea", "bread"), ("srem", "cart", "milk"),
               ("hset", "amounts", "tea", 2, "bread", 2), ("hdel", "amounts", "milk"),
-              ("sadd", "new", "a"), ("set", "last", 1))
-        (last,) = client("with", "r", "one", "siblings", "last", "withmeta")[1]
+              ("sadd", "new", "a"))
         assert sorted(client("with", "r", "one", "smembers", "cart")) == \
             words_of("eggs tea salt bread")
     with only(cluster, 1) as client:
         # These removes come later than the adds of tea, but have not seen them.
         write(client, "one", ("srem", "cart", "tea", "eggs"), ("hdel", "amounts", "tea", "eggs"),
               ("sadd", "new", "b"))
-    # A restarted node dates its writes up to `grant-ms` ahead, and this bread is to be the later.
-    wait_until(lambda: time.time() * 1000 > hash_of(last)[b"written"] + 100, 30.0, "it is later")
     with only(cluster, 2) as client:
         write(client, "one", ("sadd", "cart", "jam"), ("hset", "amounts", "bread", 3),
               ("sadd", "new", "c"))
     with only(cluster, 0, 1, 2) as client:
+        # A node that has started alone does not know the time, so either value may be the later.
+        bread = client("with", "r", "all", "hget", "amounts", "bread")
+        assert bread in (b"2", b"3")
+
         def check(each, *level):
             assert sorted(each(*level, "smembers", "cart")) == words_of("tea salt bread jam")
             amounts = hash_of(each(*level, "hgetall", "amounts"))
-            assert amounts == {b"tea": b"2", b"salt": b"1", b"bread": b"3"}, amounts
+            assert amounts == {b"tea": b"2", b"salt": b"1", b"bread": bread}, amounts
             assert sorted(each(*level, "smembers", "new")) == words_of("a b c")
 
         check(client, "with", "r", "all")
@@ -83,16 +84,22 @@ def test_the_edits_of_a_lone_node_are_merged_with_what_the_majority_did(director
     with only(cluster, 0) as client:
         for key in keys:
             write(client, "one", ("sadd", key, "tea"), ("srem", key, "milk"))
+        write(client, "one", ("hset", "amounts", "milk", "earlier", "tea", 1), ("set", "last", 1))
+        (last,) = client("with", "r", "one", "siblings", "last", "withmeta")[1]
+    # The times of a restarted node may lie a little ahead.
+    wait_until(lambda: time.time() * 1000 > hash_of(last)[b"written"], 30.0, "its writes are past")
     with only(cluster, 1, 2) as client:
         assert client("smove", "edited", "bought", "eggs") == 1
         assert client("sadd", "edited", "jam") == 1
         assert client("del", "deleted") == 1
+        assert client("hset", "amounts", "milk", "later") == 1
         fill(client, "set", "grown", 1000)
         assert client("set", "replaced", "text") == "OK"
     with only(cluster, 0, 1, 2) as client:
         client("consistency", "r", "all")
         assert sorted(client("smembers", "edited")) == words_of("jam tea")
         assert client("smembers", "deleted") == [b"tea"]
+        assert client("hmget", "amounts", "milk", "tea") == [b"later", b"1"]
         assert client("smismember", "grown", "milk", "eggs", "tea") == [0, 1, 1]
         assert client("srem", "grown", "eggs", "tea") == 2 and is_whole(client, "set", "grown", 1000)
         text, members = client("siblings", "replaced")[1]
