@@ -147,6 +147,8 @@ class ScriptFixture : public testing::Test {
     call.now_ms = kNowMs;
     call.script = context;
     call.topology = &topology_;
+    NoPages pages;
+    call.pages = &pages;
     std::string reply;
     ReplyWriter writer(&reply, 2);
     RunCommand(ScriptRow(), words.args(), keys, call, writer);
