@@ -34,6 +34,14 @@ ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
   return {replicas.epoch(), all, going};
 }
 
+bool IsEdit(const Operation& operation) {
+  return (operation.commands->list.front().row->flags & kFlagNew) != 0;
+}
+
+// An edit does not replace what it has not seen, so its dot must not cover a guarded write of this
+// actor whose outcome is unknown. It then takes an actor that never writes guarded.
+Dot UnderSecondActor(const Dot& dot) { return {dot.actor ^ 2, dot.time}; }
+
 }  // namespace
 
 UnguardedWrite::UnguardedWrite(Stripe& stripe, const PrimaryParts& parts, Replier& replier,
@@ -74,7 +82,8 @@ bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& 
 
 void UnguardedWrite::Send(bool spread, const Turn& turn) {
   const bool buries = operation_->context.has_value() && !entry_.record.versions.empty();
-  const Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  if (!spread && IsEdit(*operation_)) dot = UnderSecondActor(dot);
   auto next = Compute(entry_.record, dot, buries, entry_.sequence, turn);
   if (!next.has_value()) return;
   WriteOwn(*std::move(next));
@@ -103,8 +112,8 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   // Who holds nothing of the key cannot say that there is nothing to delete.
   const bool buries = !is_replica || (operation.context.has_value() && !base.versions.empty());
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
-  const bool is_edit = (operation.commands->list.front().row->flags & kFlagNew) != 0;
-  if (is_edit && !is_replica && parts_.settings.rules.stand_in_actors)
+  if (IsEdit(operation) && is_replica && follows_unknown) dot = UnderSecondActor(dot);
+  if (IsEdit(operation) && !is_replica && parts_.settings.rules.stand_in_actors)
     dot = actors.Rename(dot, key, base.context);
   const auto next = Compute(base, dot, buries, std::max(entry_.sequence, kept.after), turn);
   if (!next.has_value()) return;
