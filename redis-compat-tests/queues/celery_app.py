@@ -10,8 +10,8 @@ import app
 role, port = sys.argv[1:]
 url = f"redis://127.0.0.1:{port}"
 tasks = celery.Celery("jobs", broker=url, backend=url)
-# A worker has one job at a time, and takes the next when that is done.
-tasks.conf.update(task_acks_late=True, worker_prefetch_multiplier=1)
+# The solo pool fetches nothing while a job runs. With a prefetch of 1, kombu 5.2 pauses after jobs.
+tasks.conf.update(task_acks_late=True, worker_concurrency=1, worker_prefetch_multiplier=2)
 job = tasks.task(name="job")(app.job)
 
 if role == "work":

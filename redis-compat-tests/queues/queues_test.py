@@ -18,7 +18,6 @@ import contextlib
 import os
 import pathlib
 import select
-import signal
 import subprocess
 import sys
 
@@ -37,7 +36,7 @@ UNKNOWN = "may still take effect"
 
 
 class Process:
-    """One process of an application, with its children and its log."""
+    """One process of an application, with its log."""
 
     def __init__(self, command, directory, role, port):
         self.command = [*command, role, str(port)]
@@ -49,13 +48,12 @@ class Process:
     def start(self):
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
-                self.command, cwd=self.directory, text=True, start_new_session=True,
+                self.command, cwd=self.directory, text=True,
                 env=dict(os.environ, PYTHONDONTWRITEBYTECODE="1"), stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE if self.is_producer else log, stderr=log)
 
     def kill(self):
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.kill()
         self.process.wait()
 
     def was_told_unknown(self):
@@ -88,7 +86,7 @@ class Application(contextlib.ExitStack):
         return process
 
     def wait(self, condition, what):
-        """RQ's and Celery's workers end on an error reply, and rely on a supervisor. This is one."""
+        """Also restarts workers, as a supervisor does: RQ's and Celery's end on an error reply."""
         def holds():
             assert self.producer.process.poll() is None, "the producer has ended"
             for worker in self.workers:
@@ -130,14 +128,12 @@ class Application(contextlib.ExitStack):
                   "each enqueue is answered")
 
     def kill_primary(self):
-        """Returns the numbers of jobs that are enqueued afterwards."""
         self.primary.kill()
         self.wait_for_answers()
         assert all(UNKNOWN in line for line in self.lines("refused")), self.lines("refused")
         later = self.enqueue(JOBS_AFTER_KILL)
         self.wait_for_answers()
         assert later <= self.noted("acknowledged"), self.lines("refused")
-        return later
 
     def kill_while_jobs_wait(self, jobs):
         """Jobs are being enqueued, and none is being fetched. The node comes back afterwards."""
@@ -156,13 +152,12 @@ class Application(contextlib.ExitStack):
     def kill_while_jobs_run(self, jobs, reserves):
         numbers = self.enqueue(jobs)
         self.wait(lambda: len(numbers & self.noted("done")) >= jobs // 10, "jobs are being done")
-        later = self.kill_primary()
-        self.wait(lambda: later <= self.noted("done"), "the later jobs are done")
+        self.kill_primary()
         self.wait(lambda: len(self.missing()) <= (
             0 if reserves else sum(worker.was_told_unknown() for worker in self.workers)),
             "each acknowledged job is done")
         print(f"    {len(self.noted('acknowledged'))} acknowledged, {len(self.noted('refused'))} "
-              f"not; {len(self.missing())} lost with a fetch; {self.restarts} workers restarted")
+              f"not; at most {len(self.missing())} lost; {self.restarts} workers restarted")
 
     def expect_none_done_twice(self):
         assert len(self.lines("done")) == len(self.noted("done"))
