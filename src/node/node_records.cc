@@ -1,6 +1,10 @@
 // What peers ask of this node about records: for them, as writes of them, and for leases.
 #include <algorithm>
+#include <optional>
+#include <span>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "message/write_bundle.h"
 #include "node/node.h"
@@ -30,6 +34,25 @@ bool TakesRoom(const Record& record) {
 bool HasExpiredValue(const Record& record, uint64_t now_ms) {
   const Version* newest = Newest(record);
   return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
+}
+
+// FindAllOrDefer, but a group that lacks any record waits at its first key, as if that were being
+// loaded, too. So it is not overtaken by the news that it is decided, nor by the next write of its
+// collection.
+template <typename Later>
+std::optional<HeldRecords> FindGroupInOrder(RecordLoader& loader, Stripe& stripe,
+                                            std::span<const std::string> keys, const Later& later) {
+  const auto is_missing = [&](const std::string& key) {
+    return loader.IsLoading(key) || stripe.Find(key) == nullptr;
+  };
+  if (keys.size() == 1 || std::ranges::none_of(keys, is_missing))
+    return loader.FindAllOrDefer(stripe, keys, later);
+  for (const std::string& key : keys) {
+    if (&key != &keys.front() && is_missing(key)) loader.Load(stripe, key);
+  }
+  loader.Load(stripe, keys.front());
+  const std::vector<std::string> first_last(keys.rbegin(), keys.rend());
+  return loader.FindAllOrDefer(stripe, first_last, later);
 }
 
 }  // namespace
@@ -110,7 +133,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   if (shared_.disk().failed() || (shared_.disk().full() && TakesRoom(guarded))) return;
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
-  const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
+  const auto held = FindGroupInOrder(loader_, stripe, keys, [&] {
     return [this, from, link, guarded = std::move(guarded)](const Turn& t) {
       Dispatch(from, link, Guarded(guarded), t);  // it may have become outdated
     };
@@ -168,12 +191,14 @@ void Node::OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn) {
 void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {
   Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(decided.key));
   std::lock_guard lock(stripe.mutex());
+  const auto later = [&] { return [this, decided](const Turn& t) { OnGroupDecided(decided, t); }; };
+  // The group itself may still wait for its records.
+  if (loader_.IsLoading(decided.key) && loader_.FindOrDefer(stripe, decided.key, later) == nullptr)
+    return;
   stripe.DropConcluded(decided.concluded);
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
-  const auto held = loader_.FindAllOrDefer(stripe, KeysOf(*group), [&] {
-    return [this, decided](const Turn& t) { OnGroupDecided(decided, t); };
-  });
+  const auto held = FindGroupInOrder(loader_, stripe, KeysOf(*group), later);
   if (held.has_value()) stripe.ShowGroup(held->entries(), *group);
 }
 
