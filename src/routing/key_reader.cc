@@ -199,11 +199,13 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
 // Pages that are only on this node's disk are loaded. Where it has none, or others than the record
 // names, the primary runs the read.
 void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn) {
-  std::vector<std::string> missed;
-  JobResult result = parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
-                                                reading.id ^ parts_.clock.actor(), &missed, turn);
-  if (missed.empty()) return End(reading, std::move(result), turn);
-  if (turn.view->IsReplica(reading.vnode()) && reading.attempt < kPageLoadsMax) {
+  std::vector<std::string> missed, missed_before;
+  for (uint8_t runs = reading.attempt;; ++runs) {
+    JobResult result = parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
+                                                  reading.id ^ parts_.clock.actor(), &missed, turn);
+    if (missed.empty()) return End(reading, std::move(result), turn);
+    if (missed == missed_before || runs >= kPageLoadsMax || !turn.view->IsReplica(reading.vnode()))
+      break;
     Stripe& stripe = parts_.stripes.OfVnode(reading.vnode());
     std::lock_guard lock(stripe.mutex());
     reading.awaits = Awaits::kDisk;
@@ -213,6 +215,7 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
       };
     };
     if (!parts_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;
+    missed_before = missed;  // they may have come into memory just now
   }
   AskPrimary(reading, turn);
 }
