@@ -97,6 +97,7 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
       run->script.wants.keys.push_back({key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)});
     has_met_wrong_page_ = has_met_wrong_page_ || pages.has_met_wrong();
   }
+  has_begun_to_write_ = drafts.AnyChanged();
   if (!is_void_) TakePages(drafts);
   was_killed_ = running_ != nullptr && running_->stop.load(std::memory_order_relaxed);
   if (!was_killed_) {

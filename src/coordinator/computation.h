@@ -64,6 +64,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // By key.
   std::vector<Change>& changes() { return changes_; }
   bool writes() const;
+  // Also if it is void.
+  bool has_begun_to_write() const { return has_begun_to_write_; }
   const KeyEvents& events(size_t job) const { return runs_[job]->events; }
 
   // It has taken effect: tells what the job's scripts have to tell. Once for each.
@@ -93,6 +95,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
   bool is_void_ = false;
   bool was_killed_ = false;
+  bool has_begun_to_write_ = false;
   bool has_met_wrong_page_ = false;
   const uint64_t now_ms_;
   Record own_page_;  // what FindPage lends

@@ -25,9 +25,10 @@ constexpr uint32_t kHeldTimeoutsMax = 10;
 constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
 
 // A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
-// runs (coordinator/key_discovery.h). A job queue's script must not get there: meanwhile others
-// take the element that it has found.
-constexpr uint32_t kDiscoveriesMax = 32;
+// runs (coordinator/key_discovery.h). One that has begun to write gets more: while it was away
+// others would take the job that it has popped, and it would want other keys.
+constexpr uint32_t kDiscoveriesMax = 4;
+constexpr uint32_t kDiscoveriesOfWriterMax = 32;
 constexpr size_t kDiscoveredTogetherMax = 2048;
 
 // Sets the parts of several clients' jobs apart from every connection's own commands.
@@ -252,7 +253,7 @@ void OptimisticRun::Compute(const Turn& turn) {
 }
 
 void OptimisticRun::ComputeOnLoop(const Turn& turn) {
-  if (!queues_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
+  if (!queues_ || has_read_again_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
   computation_->Run(seen_, [&](size_t job, const ScriptWants::Key& key,
                                const std::string& record_key) {
     const bool has_room = jobs_[job].keys() < TransactionParts::kKeysMax &&
@@ -290,7 +291,9 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
-  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss && discoveries_ < kDiscoveriesMax &&
+  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss &&
+         discoveries_ <
+             (computation_->has_begun_to_write() ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
          job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
          keys_.size() < kDiscoveredTogetherMax;
 }
