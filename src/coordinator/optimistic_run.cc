@@ -252,6 +252,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
 }
 
+// If it runs again after a second look, the own copy may be behind for further keys, too.
 void OptimisticRun::ComputeOnLoop(const Turn& turn) {
   if (!queues_ || has_read_again_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
   computation_->Run(seen_, [&](size_t job, const ScriptWants::Key& key,
@@ -333,8 +334,9 @@ void OptimisticRun::ReadAgain(const Turn& turn) {
   if (computation_->was_killed() || is_one_moment || !parts_.settings.rules.look_twice)
     return EndDone(turn);
   seen_before_ = seen_;
+  const bool is_second = std::exchange(has_read_again_, true);
   if (!decision_.empty()) return Hold(0, turn);
-  std::exchange(has_read_again_, true) ? OnOvertaken(turn) : Read(0, false, turn);
+  is_second ? OnOvertaken(turn) : Read(0, false, turn);
 }
 
 // A part is kept; or, where it is the only one, written.
