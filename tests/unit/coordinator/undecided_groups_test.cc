@@ -274,6 +274,22 @@ TEST_F(GroupsOfOthers, ShowWhenTheirWriterSaysThatTheyAreDecided) {
   EXPECT_EQ(store_.Load(Column::kRecords, group_.items[1].key, &bytes), Found::kFound);
 }
 
+TEST_F(GroupsOfOthers, AreNotOvertakenByTheirDecisionWhileARecordIsLoaded) {
+  TellDecided();
+  ServeDisk();
+  store_.set_not_in_memory_chance(1);
+  Guarded::Item &cached = group_.items[0], &cold = group_.items[1];
+  cached.base.Add(cached.dot);
+  LocateKey(node_->view().topology(), tag_ + "cold", 0, &cold.key);
+  for (Guarded::Item& item : group_.items) item.dot.time += 10;
+  Receive(1, group_);
+  TellDecided();
+  while (!ServeDisk().loads.empty()) continue;
+  std::string bytes;
+  EXPECT_EQ(store_.Load(Column::kRecords, cold.key, &bytes), Found::kFound);
+  EXPECT_FALSE(AreStored());
+}
+
 TEST_F(GroupsOfOthers, AreSeenBeforeThatByWhoIsContentWithWhatThisNodeHasHeard) {
   consistency_.read = Level::Local();
   EXPECT_EQ(Run({"GET", tag_ + "b"}).text, "theirs");
