@@ -49,8 +49,8 @@ Dictionary::Item ItemOf(const Tree::Entry& entry) {
 Dictionary::Place Dictionary::Find(std::string_view name) {
   const std::string key = KeyOfHash(ShortHashOf(name));
   uint64_t rank = tree_.LowerBound(key);
-  for (; rank < tree_.size() && tree_.KeyAt(rank) == key; ++rank) {
-    if (const Item item = At(rank); item.name == name) return {rank, item.value};
+  for (; const std::optional<Tree::Entry> entry = tree_.AtIfKey(rank, key); ++rank) {
+    if (const Item item = ItemOf(*entry); item.name == name) return {rank, item.value};
   }
   return {rank, std::nullopt};
 }

@@ -18,24 +18,6 @@ void Append(std::string_view key, std::string_view value, bool is_link, std::str
 
 void FailAsDamaged() { Fail(kCollectionDamaged); }
 
-PageLink NodeEntry::link() const {
-  ByteReader in(value);
-  const PageLink link{in.Varint(), in.Varint(), in.U64()};
-  if (!is_link || !in.AtEnd()) FailAsDamaged();
-  return link;
-}
-
-NodeEntry EntryReader::Next() {
-  ByteReader in(rest_);
-  const std::string_view key = in.Bytes();
-  const uint64_t tag = in.Varint();
-  const std::string_view value = in.Raw(tag / 2);
-  if (!in.ok()) FailAsDamaged();
-  const std::string_view bytes = rest_.substr(0, rest_.size() - in.remaining());
-  rest_.remove_prefix(bytes.size());
-  return {key, value, bytes, tag % 2 == 1};
-}
-
 std::string MakeNode(uint8_t level, std::string_view entries) {
   std::string node;
   if (entries.empty()) return node;

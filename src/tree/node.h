@@ -17,8 +17,30 @@
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
+#include "base/bytes.h"
 
 namespace kindred {
+
+[[noreturn]] void FailAsDamaged();
+
+// Most of the time of a command on a large collection goes into reading entries, so that is inline.
+inline uint64_t TakeVarint(std::string_view* bytes) {
+  uint64_t number = 0;
+  for (unsigned shift = 0; shift < 64 && !bytes->empty(); shift += 7) {
+    const auto byte = static_cast<uint8_t>(bytes->front());
+    bytes->remove_prefix(1);
+    number |= uint64_t{byte & 0x7fu} << shift;
+    if (byte < 0x80) return number;
+  }
+  FailAsDamaged();
+}
+
+inline std::string_view TakeBytes(uint64_t count, std::string_view* bytes) {
+  if (count > bytes->size()) FailAsDamaged();
+  const std::string_view taken(bytes->data(), count);
+  bytes->remove_prefix(count);
+  return taken;
+}
 
 struct PageLink {
   uint64_t number = 0;
@@ -33,7 +55,12 @@ struct NodeEntry {
   std::string_view bytes;  // all of it
   bool is_link = false;
 
-  PageLink link() const;
+  PageLink link() const {
+    std::string_view rest = value;
+    const uint64_t number = TakeVarint(&rest), size = TakeVarint(&rest);
+    if (!is_link || rest.size() != sizeof(uint64_t)) FailAsDamaged();
+    return {number, size, ByteReader(rest).U64()};
+  }
 };
 
 // Walks over entries, without the node's first byte.
@@ -41,7 +68,13 @@ class EntryReader {
  public:
   explicit EntryReader(std::string_view entries) : rest_(entries) {}
   bool AtEnd() const { return rest_.empty(); }
-  NodeEntry Next();
+  NodeEntry Next() {
+    const char* const begin = rest_.data();
+    const std::string_view key = TakeBytes(TakeVarint(&rest_), &rest_);
+    const uint64_t tag = TakeVarint(&rest_);
+    const std::string_view value = TakeBytes(tag / 2, &rest_);
+    return {key, value, {begin, rest_.data()}, tag % 2 == 1};
+  }
   std::string_view rest() const { return rest_; }
 
  private:
@@ -64,8 +97,6 @@ uint64_t CountOf(std::string_view node);
 
 void AppendEntry(std::string_view key, std::string_view value, std::string* entries);
 void AppendLink(std::string_view key, const PageLink& link, std::string* entries);
-
-[[noreturn]] void FailAsDamaged();
 
 }  // namespace kindred
 

@@ -47,6 +47,12 @@ Tree::Entry Tree::Loaded(const NodeEntry& entry) {
 Tree::Entry Tree::At(uint64_t rank) { return Loaded(EntryAt(rank)); }
 std::string_view Tree::KeyAt(uint64_t rank) { return EntryAt(rank).key; }
 
+std::optional<Tree::Entry> Tree::AtIfKey(uint64_t rank, std::string_view key) {
+  if (rank >= size()) return std::nullopt;
+  const NodeEntry entry = EntryAt(rank);
+  return entry.key == key ? std::optional(Loaded(entry)) : std::nullopt;
+}
+
 uint64_t Tree::LowerBound(std::string_view key) { return Bound(key, false); }
 uint64_t Tree::UpperBound(std::string_view key) { return Bound(key, true); }
 

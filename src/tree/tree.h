@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -45,6 +46,8 @@ class Tree {
   bool empty() const { return size() == 0; }
 
   Entry At(uint64_t rank);
+  // Nothing, and no large value is loaded, if the entry there has another key, or there is none.
+  std::optional<Entry> AtIfKey(uint64_t rank, std::string_view key);
   // Without loading a large value.
   std::string_view KeyAt(uint64_t rank);
   // The rank of the first entry whose key is not less than `key`, and is greater; else size().
