@@ -160,7 +160,9 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
   RenewDeadline(turn);
-  needs_->is_slow = needs_->is_slow || wants.time;
+  // The first time its thread may just have lost the processor, and a slow script loses to all
+  // others.
+  if (wants.time && std::exchange(has_wanted_time_, true)) needs_->is_slow = true;
   const std::string_view refusal =
       wants.source ? AddSource(wants.command, turn) : AddKeys(wants.keys);
   if (!refusal.empty()) return Refuse(refusal, turn);

@@ -60,6 +60,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
   uint32_t runs_ = 0;  // that wanted more
   bool has_discovered_ = false;
+  bool has_wanted_time_ = false;
 };
 
 }  // namespace kindred

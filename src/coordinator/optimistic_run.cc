@@ -292,9 +292,10 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
-  return wants.AreOnlyKeys() && !is_heavy_ && !is_first_miss &&
-         discoveries_ <
-             (computation_->has_begun_to_write() ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
+  const bool writes = computation_->has_begun_to_write();
+  const bool is_only_slow = !is_large_ && job.needs->queries == nullptr;
+  return wants.AreOnlyKeys() && (!is_heavy_ || (writes && is_only_slow)) && !is_first_miss &&
+         discoveries_ < (writes ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
          job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
          keys_.size() < kDiscoveredTogetherMax;
 }
@@ -316,12 +317,13 @@ void OptimisticRun::Discover(const Turn& turn) {
     staying.push_back(std::move(jobs_[i]));
   }
   jobs_ = std::move(staying);
+  RenewDeadline(turn);
   ++discoveries_;
   ++round_;
   if (jobs_.empty()) TellVerdict(false, turn);
   for (auto& [then, result] : leaving) then(std::move(result), turn);
   if (jobs_.empty()) return;
-  if (decision_.empty()) return Read(known_keys, true, turn);
+  if (decision_.empty()) return Read(known_keys, !is_heavy_, turn);
   // While it holds keys it must not wait for others, except as a part that can give way.
   const size_t known_parts = split_.size();
   split_.AddNewKeys(turn.topology());
@@ -358,6 +360,8 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
   if (--open_ > 0) return;
   if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
+  // However long it has waited: to run out of time now would leave the outcome unknown.
+  RenewDeadline(turn);
   may_be_decided_ = false;
   Decide(turn);
 }

@@ -176,7 +176,8 @@ void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Ca
                       ReplyWriter& writer, KeyEvents* misses) const {
   if (row.kind == RowKind::kRecordRead) return row.read_record(record, args, call, writer);
   if (row.run != nullptr || NeedsMerge(record)) {
-    const Record root = record;  // one that is borrowed lasts only until a page is looked up
+    // A record that is borrowed lasts only until a page is looked up.
+    const Record root = record;  // NOLINT(performance-unnecessary-copy-initialization)
     Draft draft(root, call.now_ms);
     if (parts_.settings.rules.merge_edits)
       MergeSiblings({args[KeysOf(row, args).first], call.db, &draft}, call);
