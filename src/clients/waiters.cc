@@ -44,6 +44,9 @@ void Waiters::Remove(Client* client) {
     if (line.empty()) lines.erase(waiter.line);
     if (lines.empty()) lines_.erase(key);
   }
+  const auto starves = [](const auto& each) { return each.second.losses >= kLossesMax; };
+  if (waiter.losses < kLossesMax || std::ranges::any_of(waiters_, starves)) return;
+  if (std::exchange(turn_seconds_left_, 0) != 0) directory_.Wish(kWantsTurn, 0);
 }
 
 std::vector<std::string> Waiters::KeysWhereFirst(Client* client) const {
@@ -64,8 +67,8 @@ void Waiters::OnLost(Client* client) {
 
 bool Waiters::OthersWantTurn() const {
   if ((directory_.wished() & kWantsTurn) == 0) return false;
-  return std::ranges::any_of(directory_.PeersThatWish(kWantsTurn),
-                             [](Peer peer) { return peer != kSelf; });
+  std::lock_guard lock(mutex_);
+  return turn_seconds_left_ == 0;  // who wants one itself does not hold back
 }
 
 void Waiters::OnChanged(const KeysChanged& changed) {

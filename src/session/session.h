@@ -182,6 +182,7 @@ class Session {
     uint64_t until_ms = UINT64_MAX;
     uint64_t poll_ms = 0, poll_at_ms = 0;  // 0: the first try has not ended
     bool was_woken = false;                // for the next try, or the one in flight
+    size_t alone = 0;  // not 0: a key has another type, so they are tried one by one; this one next
   };
 
   // Whether a command has run, or waits for a reply and is to be tried again.

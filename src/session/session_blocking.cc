@@ -42,7 +42,7 @@ std::vector<std::string> WithKeys(const CommandRow& row, Args args,
     if (std::binary_search(kept.begin(), kept.end(), args[range.At(i)])) continue;
     --count;
     is_dropped[range.At(i)] = true;
-    if (row.name == "xreadgroup") is_dropped[range.At(i) + range.count] = true;  // its id
+    if (row.name.starts_with("xread")) is_dropped[range.At(i) + range.count] = true;  // its id
   }
   std::vector<std::string> words;
   for (size_t i = 0; i < args.size(); ++i) {
@@ -83,8 +83,14 @@ void Session::TryBlocked(uint64_t now_ms) {
   std::vector<std::string_view> args(blocked_->args.begin(), blocked_->args.end());
   std::vector<std::string> words;
   if (blocked_->poll_ms != 0) {
-    const std::vector<std::string> keys = server_.waiters().KeysWhereFirst(&client_);
-    if (keys.empty()) return;
+    std::vector<std::string> keys = server_.waiters().KeysWhereFirst(&client_);
+    if (keys.empty() || blocked_->alone > keys.size()) {
+      blocked_->alone = 0;
+      blocked_->was_woken = false;
+      blocked_->poll_at_ms = now_ms + blocked_->poll_ms;
+      return;
+    }
+    if (blocked_->alone != 0) keys = {keys[blocked_->alone - 1]};
     words = WithKeys(*blocked_->row, args, keys);
     args.assign(words.begin(), words.end());
   }
@@ -109,6 +115,12 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
       if (index < blocked.args.size()) blocked.args[index] = word;
     }
     client_.blocked = client_.awaits_element = true;
+  }
+  if (blocked.alone != 0 || reply.starts_with("-WRONGTYPE")) {
+    ++blocked.alone;
+    blocked.poll_at_ms = now_ms;
+    client_.is_woken = true;
+    return;
   }
   if (std::exchange(blocked.was_woken, false) && blocked.row->name != "xread")
     server_.waiters().OnLost(&client_);

@@ -130,6 +130,15 @@ def test_the_first_key_with_an_element_is_taken(directory):
             assert client("exists", key) == 0 and client("del", "b", "c") == 1
 
 
+def test_a_key_that_has_got_another_type_does_not_hide_the_others(directory):
+    cluster = start(directory)
+    client = waiter(cluster[1], "blpop", "a", "b", FOR_EVER)
+    with cluster[0].client() as writer:
+        writer("set", "a", "text")
+        writer("rpush", "b", "x")
+    assert client.read() == [b"b", b"x"]
+
+
 def test_timeouts(directory):
     cluster = start(directory)
     with cluster[0].client() as client:
