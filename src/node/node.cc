@@ -36,6 +36,7 @@ void Node::OnSecond(uint64_t now_ms) {
   members_.OnSecond(turn);
   remover_.OnSecond(turn);
   roster_changes_.OnSecond(turn);
+  announcer_.Tell(turn.out);  // wishes that have run out
   SettleHandovers(turn);
 }
 

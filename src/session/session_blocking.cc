@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/hash.h"
 #include "command/blocking.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
@@ -18,7 +17,7 @@ namespace {
 
 constexpr uint64_t kFirstPollMs = 50;  // the primary may not know yet that this node listens
 constexpr uint64_t kPollMsMax = 1000;
-constexpr uint64_t kYieldMsMax = 10;
+constexpr uint64_t kYieldMs = 10;  // for a client of another node to hear of a push and take it
 
 // Those with the same line take each other's elements.
 std::string LineOf(const CommandRow& row, Args args, uint8_t db, uint64_t client) {
@@ -74,6 +73,7 @@ void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency&
     keys.emplace_back(args[range.At(i)]);
   client_.unblock = Client::Unblock::kNo;
   server_.waiters().Add(&client_, std::move(keys), LineOf(row, args, db_, client_.id));
+  node_.announcer().Tell(&node_.outbox());  // that this node wants to hear of pushes
   TryBlocked(now_ms);
 }
 
@@ -122,8 +122,10 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
     client_.is_woken = true;
     return;
   }
-  if (std::exchange(blocked.was_woken, false) && blocked.row->name != "xread")
+  if (std::exchange(blocked.was_woken, false) && blocked.row->name != "xread") {
     server_.waiters().OnLost(&client_);
+    node_.announcer().Tell(&node_.outbox());
+  }
   blocked.poll_ms = std::clamp(2 * blocked.poll_ms, kFirstPollMs, kPollMsMax);
   blocked.poll_at_ms = now_ms + blocked.poll_ms;
 }
@@ -151,12 +153,12 @@ void Session::TickBlocked(uint64_t now_ms) {
   if (is_due) return TryBlocked(now_ms);
   if (std::exchange(blocked_->was_woken, true)) return;
   if (!server_.waiters().OthersWantTurn()) return TryBlocked(now_ms);
-  blocked_->poll_at_ms =
-      now_ms + 2 + Hash64(blocked_->args.front(), now_ms ^ writer()) % kYieldMsMax;
+  blocked_->poll_at_ms = now_ms + kYieldMs;
 }
 
 void Session::EndBlocked(std::string_view reply, uint64_t after) {
   server_.waiters().Remove(&client_);
+  node_.announcer().Tell(&node_.outbox());
   client_.blocked = client_.awaits_element = false;
   if (reply.starts_with('-')) {  // The call has been counted already.
     server_.command_statistics().OfLoop(node_.loop()).Of(*blocked_->row).AddUntimed(0, 1, 0);

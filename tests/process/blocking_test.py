@@ -214,6 +214,25 @@ def test_no_waiter_starves_beside_a_quick_consumer_at_the_primary(directory):
     print(f"    6 waiters of other nodes were served within {pushes} pushes")
 
 
+def test_consumers_that_stay_connected_take_turns(directory):
+    """No connection ends meanwhile, which would also tell the primary what a node wants."""
+    cluster = start(directory)
+    writer = cluster[0].client()
+    clients = [server.client(timeout=30) for server in cluster]
+    for client in clients:
+        client.send("blpop", "q", FOR_EVER)
+    served = [0, 0, 0]
+    for push in range(120):
+        writer("rpush", "q", push)
+        [client] = answered(clients)
+        assert client.read() == [b"q", b"%d" % push]
+        served[clients.index(client)] += 1
+        client.send("blpop", "q", FOR_EVER)
+        time.sleep(0.01)
+    if min(served) < 6:  # The nodes race, so this can be chance.
+        raise TooSlow(f"the consumers got {served}")
+
+
 def test_each_element_goes_to_one_of_many_consumers(directory):
     cluster = start(directory)
     count = 120
