@@ -36,21 +36,23 @@ bool HasExpiredValue(const Record& record, uint64_t now_ms) {
   return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
 }
 
-// FindAllOrDefer, but a group that lacks any record waits at its first key, as if that were being
-// loaded, too. So it is not overtaken by the news that it is decided, nor by the next write of its
-// collection.
+// FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
+// were being loaded, too. So it is not overtaken by the news that it is decided, nor by the next
+// write of its collection. A key that only seems to be loaded is no reason for that, or two groups
+// would keep each other waiting.
 template <typename Later>
 std::optional<HeldRecords> FindGroupInOrder(RecordLoader& loader, Stripe& stripe,
                                             std::span<const std::string> keys, const Later& later) {
-  const auto is_missing = [&](const std::string& key) {
-    return loader.IsLoading(key) || stripe.Find(key) == nullptr;
-  };
-  if (keys.size() == 1 || std::ranges::none_of(keys, is_missing))
+  if (keys.size() == 1 || std::ranges::none_of(keys, IsPageKey))
     return loader.FindAllOrDefer(stripe, keys, later);
-  for (const std::string& key : keys) {
-    if (&key != &keys.front() && is_missing(key)) loader.Load(stripe, key);
+  bool lacks_any = false;
+  for (const std::string& key : keys.subspan(1)) {
+    if (stripe.Find(key) != nullptr) continue;
+    loader.Load(stripe, key);
+    lacks_any = true;
   }
-  loader.Load(stripe, keys.front());
+  if (lacks_any) loader.Load(stripe, keys.front());
+  if (!loader.IsLoading(keys.front())) return loader.FindAllOrDefer(stripe, keys, later);
   const std::vector<std::string> first_last(keys.rbegin(), keys.rend());
   return loader.FindAllOrDefer(stripe, first_last, later);
 }

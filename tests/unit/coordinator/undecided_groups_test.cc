@@ -274,13 +274,15 @@ TEST_F(GroupsOfOthers, ShowWhenTheirWriterSaysThatTheyAreDecided) {
   EXPECT_EQ(store_.Load(Column::kRecords, group_.items[1].key, &bytes), Found::kFound);
 }
 
-TEST_F(GroupsOfOthers, AreNotOvertakenByTheirDecisionWhileARecordIsLoaded) {
+TEST_F(GroupsOfOthers, AreNotOvertakenByTheirDecisionWhileAPageIsLoaded) {
   TellDecided();
   ServeDisk();
   store_.set_not_in_memory_chance(1);
   Guarded::Item &cached = group_.items[0], &cold = group_.items[1];
   cached.base.Add(cached.dot);
-  LocateKey(node_->view().topology(), tag_ + "cold", 0, &cold.key);
+  const std::string owner = tag_ + "a";
+  LocateKey(node_->view().topology(), PageName{cached.dot, 1, owner}.Encode(), kPageFlag,
+            &cold.key);
   for (Guarded::Item& item : group_.items) item.dot.time += 10;
   Receive(1, group_);
   TellDecided();
