@@ -39,6 +39,7 @@ TEST_P(Sabotage, IsCaught) {
 // stand-ins keep each write: see stand_ins_test.cc. Nor is CleanFirst, as vnodes come back to a
 // node too rarely: see moving_test.cc. DiscoverFresh, ComputeFromDecided and DoubtEndsStep need
 // rare timings: batch_test.cc and vnode_step_test.cc tell their stories with and without them.
+// So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(Variant{"AckAfterSync", false, 2000},
@@ -65,13 +66,12 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100},
                     Variant{"BatchInOrder", false, 500}, Variant{"BatchWatches", false, 500},
                     Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},
-                    Variant{"MarkReads", true, 2000}, Variant{"MarkKnownOnly", false, 2000},
-                    Variant{"StepByRoots", false, 2000}, Variant{"QueueInOrder", false, 500},
-                    Variant{"AckOnlyTaken", true, 2000}, Variant{"RestoreParts", false, 2000},
-                    Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
-                    Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", false, 2000},
-                    Variant{"ConfirmOwners", false, 2000}, Variant{"MergeEdits", false, 2000},
-                    Variant{"StandInActors", false, 2000}),
+                    Variant{"MarkReads", true, 2000}, Variant{"StepByRoots", false, 2000},
+                    Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000},
+                    Variant{"RestoreParts", false, 2000}, Variant{"CheckPages", false, 2000},
+                    Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
+                    Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
+                    Variant{"MergeEdits", false, 2000}, Variant{"StandInActors", false, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -189,5 +189,44 @@ TEST_F(ThreeNodesGroups, WhatNobodyTookIsRunAgain) {
   EXPECT_EQ(Sent<Ask>().size(), 2u);
 }
 
+// A marker's dot would cover that write, and replace nothing of what it has replaced.
+class AfterAWriteOfUnknownOutcome : public ThreeNodesWrites {
+ protected:
+  // Of a key that a group only reads.
+  bool GetsAMarker(const std::string& key) {
+    Submit({"PFMERGE", tag_ + "sum", tag_ + key}, &reply_);
+    for (int round = 0; round < 6; ++round) {
+      node_->OnTick(now_ms_ += 5);
+      const Outbox out = ServeDisk();
+      if (const auto sent = SentIn<Guarded>(out); !sent.empty())
+        return sent[0].second.items.at(1).is_marker();
+      for (const auto& [peer, prepare] : SentIn<Prepare>(out)) {
+        Prepared prepared{prepare.id, {}};
+        for (const auto& item : prepare.items) prepared.items.push_back({item.vnode, 1, 0});
+        Answer(peer, prepared);
+      }
+      for (const auto& [peer, ask] : SentIn<Ask>(out)) Answer(peer, Same(ask.id, ask.items.size()));
+    }
+    ADD_FAILURE() << "nothing was written: " << reply_;
+    return false;
+  }
+  void LetASetTimeOut() {
+    StartSet();
+    Refuse(1);
+    node_->OnTick(now_ms_ += settings_.request_timeout_ms + 100);
+    GrantAll();
+  }
+};
+
+TEST_F(AfterAWriteOfUnknownOutcome, ItsKeyIsWrittenAgainAndNotMarked) {
+  LetASetTimeOut();
+  EXPECT_FALSE(GetsAMarker("a"));
+}
+
+TEST_F(AfterAWriteOfUnknownOutcome, OtherKeysAreMarked) {
+  LetASetTimeOut();
+  EXPECT_TRUE(GetsAMarker("other"));
+}
+
 }  // namespace
 }  // namespace kindred
