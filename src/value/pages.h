@@ -62,7 +62,7 @@ class PageSource {
 // For a collection that has to stay in one value. It misses every page that is read or made.
 class NoPages final : public PageSource {
  public:
-  static constexpr size_t kRootBytesMax = 8192;
+  static constexpr size_t kPageBytes = 8192;  // a root may have twice that
 
   Found Read(const PageName&, uint8_t, uint64_t, SharedBytes*) override {
     ++missed_;
@@ -70,7 +70,7 @@ class NoPages final : public PageSource {
   }
   size_t missed() const override { return missed_; }
   Dot NameTree() override { return {0, ++missed_}; }
-  size_t page_bytes() const override { return kRootBytesMax; }
+  size_t page_bytes() const override { return kPageBytes; }
   Random& random() override { return random_; }
 
  private:
