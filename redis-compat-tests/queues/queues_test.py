@@ -8,10 +8,8 @@ any other line, a question, on its standard output. All append what happens to t
 "acknowledged N", "refused N WHY", "held N", "done N". While the file `hold` exists, a worker
 stays in its job.
 
-BullMQ and Laravel reserve a job until it is done, so they must lose none. Sidekiq, RQ and Celery
-fetch with a plain pop. They must lose none that is in the queue when the node dies. A job that is
-being fetched then can be lost, as on Redis when the connection drops, but only by a worker that was
-told that a write's outcome is unknown.
+No acknowledged job may be lost. The one exception is RQ's own: its worker ends on an error reply to
+any write, such as that of its heartbeat, and drops the job that it has in hand.
 """
 
 import contextlib
@@ -149,12 +147,12 @@ class Application(contextlib.ExitStack):
         self.primary.start()
         self.cluster.wait_ready()
 
-    def kill_while_jobs_run(self, jobs, reserves):
+    def kill_while_jobs_run(self, jobs, drops_on_error=False):
         numbers = self.enqueue(jobs)
         self.wait(lambda: len(numbers & self.noted("done")) >= jobs // 10, "jobs are being done")
         self.kill_primary()
         self.wait(lambda: len(self.missing()) <= (
-            0 if reserves else sum(worker.was_told_unknown() for worker in self.workers)),
+            sum(worker.was_told_unknown() for worker in self.workers) if drops_on_error else 0),
             "each acknowledged job is done")
         print(f"    {len(self.noted('acknowledged'))} acknowledged, {len(self.noted('refused'))} "
               f"not; at most {len(self.missing())} lost; {self.restarts} workers restarted")
@@ -169,7 +167,7 @@ def test_bullmq(directory):
     command = ["node", FOLDER.parent / "node" / "queues" / "bullmq_app.js"]
     with Application(directory, command, "bull:jobs:wait") as app:
         app.expect("workers", 2)
-        app.kill_while_jobs_run(JOBS, reserves=True)
+        app.kill_while_jobs_run(JOBS)
         app.expect("workers", 2)
         app.expect("unfinished", 0)
         assert app.ask("result") == -1
@@ -177,7 +175,7 @@ def test_bullmq(directory):
 
 def test_laravel_queue_and_cache_tags(directory):
     with Application(directory, ["/usr/bin/php", FOLDER / "laravel_app.php"], "queues:jobs") as app:
-        app.kill_while_jobs_run(JOBS, reserves=True)
+        app.kill_while_jobs_run(JOBS)
         app.expect("unfinished", 0)
         assert app.ask("tagged") == len(app.noted("acknowledged"))
         assert app.ask("left after a flush") == 0
@@ -187,7 +185,7 @@ def test_sidekiq(directory):
     with Application(directory, ["/usr/bin/ruby", FOLDER / "sidekiq_app.rb"], "queue:jobs") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(JOBS)
-        app.kill_while_jobs_run(JOBS, reserves=False)
+        app.kill_while_jobs_run(JOBS)
         app.expect("unfinished", 0)
         app.expect_none_done_twice()
 
@@ -196,7 +194,7 @@ def test_rq(directory):
     with Application(directory, ["/usr/bin/python3", FOLDER / "rq_app.py"], "rq:queue:jobs") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(FEW_JOBS)
-        app.kill_while_jobs_run(FEW_JOBS, reserves=False)
+        app.kill_while_jobs_run(FEW_JOBS, drops_on_error=True)
         assert app.ask("result") == -1
         app.expect_none_done_twice()
 
@@ -205,7 +203,7 @@ def test_celery(directory):
     with Application(directory, ["/usr/bin/python3", FOLDER / "celery_app.py"], "celery") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(FEW_JOBS)
-        app.kill_while_jobs_run(FEW_JOBS, reserves=False)
+        app.kill_while_jobs_run(FEW_JOBS)
         assert app.ask("result") == -1
 
 

@@ -54,7 +54,7 @@ Collection::Collection(Kind kind, const ValueView* value, PageSource& source,
                        const CollectionWrite& write)
     : kind_(kind),
       before_(Split(value)),
-      pages_(source, owner, db, HeadOf(before_), earlier),
+      pages_(source, owner, db, HeadOf(before_), earlier, write.pages_max),
       write_(write) {
   if (!before_.empty()) header_ = before_[kHeaderSection];
 }
@@ -126,12 +126,13 @@ Tree& Collection::tree(size_t index) {
 // Pages do not name their tree, so their hashes stay as they are.
 void Collection::CopyFrom(Collection& other) {
   CHECK(before_.empty() && kind_ == other.kind_);
-  if (other.head().pages > PageSet::kChangedMax) Fail(kTooManyPages);
+  const auto roots = std::span(other.before_).subspan(kFirstTreeSection);
+  const bool has_pages = pages_.LeaveCopyToSource(other.pages_, roots);
   header_ = other.header_;
   if (!other.before_[kHistorySection].empty()) history_ = other.history();
   pages_.head().due_ms = other.head().due_ms;
   for (size_t i = 0; i < other.stored_trees(); ++i) {
-    other.tree(i).CopyPages(pages_);
+    if (!has_pages) other.tree(i).CopyPages(pages_);
     const bool is_queue = i == 0 && (kind_ == Kind::kList || kind_ == Kind::kStream);
     trees_[i] = std::make_unique<Tree>(pages_, other.tree(i).Finish(), is_queue);
   }

@@ -33,7 +33,8 @@ struct CollectionWrite {
   // Of an unguarded one, which makes an edit (causal/collection_head.h).
   Dot dot = {};
   uint64_t ancestor = 0;
-  bool continues_edit = false;  // what it changes is one already
+  bool continues_edit = false;          // what it changes is one already
+  size_t pages_max = kChangedPagesMax;  // that it may change
 
   bool is_edit() const { return ancestor != 0; }
 };

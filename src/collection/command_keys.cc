@@ -32,6 +32,7 @@ Collection* CommandKey::Find(Kind kind) {
   if (value_->kind != kind && CollectionHead::Of(value_->kind, value_->payload).is_empty)
     return nullptr;
   if (value_->kind != kind) Fail(kWrongType);
+  if (key_.draft->has_unmerged_edits()) FailAsDamaged();
   if (!found_.has_value())
     found_.emplace(kind, value_, *call_.pages, key_.name, key_.db, key_.draft->pages(), WriteOf());
   return &*found_;
@@ -55,8 +56,10 @@ void CommandKey::CountLookup() {
 
 Collection& CommandKey::Replace(Kind kind, uint64_t expires_ms) {
   if (!call_.has_collections) Fail(kNoCollectionsYet);
+  CollectionWrite write = WriteOf();
+  if (MakesCollection(*call_.row)) write.pages_max = call_.made_pages_max;
   created_ = std::make_unique<Collection>(kind, nullptr, *call_.pages, key_.name, key_.db,
-                                          key_.draft->pages(), WriteOf());
+                                          key_.draft->pages(), write);
   expires_ms_ = expires_ms;
   change_ = Change::None();
   return *created_;

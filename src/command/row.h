@@ -52,6 +52,7 @@ struct Call {
   int frequency = -1;
   const CommandRow* row = nullptr;  // for its `run`,
   PageSource* pages = nullptr;      // which needs this, too
+  size_t made_pages_max = kChangedPagesMax;  // of a new collection, if the row MakesCollection
   bool has_collections = true;      // every member of the cluster knows them
   bool may_block = false;           // the command comes by itself, not from MULTI or a script
   // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
@@ -256,6 +257,11 @@ struct CommandRow {
   }
   bool IsSubcommand() const { return name.find('|') != std::string_view::npos; }
 };
+
+// It may give a key a whole new collection, as RENAME, RESTORE and the STORE commands do.
+inline bool MakesCollection(const CommandRow& row) {
+  return row.run != nullptr && ((row.key_use | row.rest_use) & kKeyOverwrite) != 0;
+}
 
 // For CommandRow::blind.
 inline bool WithAnyArguments(Args) { return true; }

@@ -7,6 +7,8 @@
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
 #include "coordinator/script_requests.h"
+#include "coordinator/staged_run.h"
+#include "keys/key_families.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "routing/forward.h"
@@ -85,8 +87,10 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
           ReplyToClient(id),
           {},
           request.connection};
+  if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
-  if (many_slots || joined_as_one) {
+  const bool pops = IsDecidedPop(*job.commands, parts_.settings.rules) && !turn.view->is_alone();
+  if (many_slots || joined_as_one || pops) {
     RunAsOne(request, std::move(job), turn);
   } else if (as_one || row.kind == RowKind::kWrite) {
     parts_.router.Send(std::move(job), {}, turn);
@@ -144,6 +148,13 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           ReplyToClient(id),
           request.caller,
           request.connection};
+  if (!request.multi && request.commands.size() == 1 && request.commands[0].row->name == "move") {
+    const auto& [row, args, db] = request.commands.front();
+    const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
+    StagedRun::IfTooLarge(parts_, transactions_,
+                          LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
+                          &job);
+  }
   if (std::ranges::any_of(request.commands,
                           [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
     job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);

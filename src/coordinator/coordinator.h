@@ -6,7 +6,7 @@
 //   a write of one key, or of one slot      Router, to the primary
 //   several keys, each for itself           SplitRun, with the three above
 //   MULTI, scripts, several slots as one    GroupRun
-
+//   a copy that is too large for these      StagedRun
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_COORDINATOR_H_

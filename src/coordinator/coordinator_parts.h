@@ -25,6 +25,7 @@
 #include "state/event_feed.h"
 #include "state/eviction.h"
 #include "state/flush_watermarks.h"
+#include "state/info_counters.h"
 #include "state/min_replicas.h"
 #include "state/patience.h"
 #include "state/stripes.h"
@@ -60,6 +61,7 @@ struct CoordinatorParts {
   KeyReader& reader;
   Concluder& concluder;
   Keyspace& keyspace;
+  InfoCounters& counters;
 };
 
 }  // namespace kindred

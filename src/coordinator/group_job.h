@@ -11,6 +11,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
+#include "request/settings.h"
 #include "routing/job.h"
 #include "script/script_context.h"
 #include "script/script_queries.h"
@@ -39,6 +40,10 @@ struct GroupJob {
 
   size_t keys() const { return job.commands->keys.size() + needs->keys.size(); }
 };
+
+// A blocking pop. If its primary ran it and died, the element would be gone with the reply. So it
+// runs as a transaction with a decision: its coordinator has the reply, and learns the outcome.
+bool IsDecidedPop(const Commands& commands, const Rules& rules);
 
 // Whether `next` has the terms of `first`, and can run behind it on the same drafts.
 bool MayRunTogether(const Job& first, const Job& next);

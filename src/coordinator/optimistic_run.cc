@@ -412,7 +412,10 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   split_ = TransactionParts(keys_.all(), turn.topology());
   if (since_.time == 0)
     since_ = {parts_.clock.actor(), queues_ ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
-  if (holds || split_.size() > 1) {
+  const auto pops = [this](const GroupJob& each) {
+    return IsDecidedPop(*each.job.commands, parts_.settings.rules);
+  };
+  if (holds || split_.size() > 1 || std::ranges::any_of(jobs_, pops)) {
     decision_ = NewDecision(parts_, since_, ExtraMs(), turn);
   }
 }

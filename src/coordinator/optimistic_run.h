@@ -1,7 +1,7 @@
 // Jobs that no primary can run: their keys are of several vnodes, or there are none, or a script
-// among them takes too long for a loop. All keys are read, the jobs run here, back to back, and
-// what they want is written as one transaction if what was read is still so (state/decisions.h);
-// else all begins anew, and queues for the keys that have changed.
+// among them takes too long for a loop, or they are blocking pops. All keys are read, the jobs run
+// here, back to back, and what they want is written as one transaction if what was read is still so
+// (state/decisions.h); else all begins anew, and queues for the keys that have changed.
 //
 //   read -> hold? -> compute -> keep the parts -> decide
 //     ^                 |

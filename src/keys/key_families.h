@@ -21,6 +21,8 @@ std::span<const CommandRow> ExtensionCommands();  // SIBLINGS
 // part of: COMMAND tells that DEBUG has no keys, and DEBUG OBJECT has one.
 std::span<const CommandRow> UnlistedCommands();
 const CommandRow& DebugObjectRow();
+// `_move key key DB db`: MOVE without its script, for a staged copy. It is never sent to a peer.
+const CommandRow& MoveRow();
 
 }  // namespace kindred
 

@@ -8,12 +8,12 @@
 namespace kindred {
 namespace {
 
-void MoveValue(CommandKey& from, CommandKey& to) {
+void MoveValue(CommandKey& from, CommandKey& to, const std::string& verb = "rename") {
   to.CopyFrom(from);
   from.Delete();
   from.tells_deletion = false;
-  from.Notify('g', "rename_from");
-  to.Notify('g', "rename_to");
+  from.Notify('g', verb + "_from");
+  to.Notify('g', verb + "_to");
 }
 
 void Rename(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -76,7 +76,24 @@ void Copy(CommandKeys& keys, Args args, ReplyWriter& reply) {
   reply.Integer(1);
 }
 
+void MoveToDatabase(CommandKeys& keys, Args, ReplyWriter& reply) {
+  if (keys[0].value() == nullptr || keys[1].value() != nullptr) return reply.Integer(0);
+  MoveValue(keys[0], keys[1], "move");
+  reply.Integer(1);
+}
+
 constexpr KeyPositions kTwoKeys = {1, 2, 1};
+
+constexpr CommandRow kMoveRow = {.name = "_move",
+                                 .arity = 5,
+                                 .flags = kFlagWrite,
+                                 .keys = kTwoKeys,
+                                 .key_use = kKeyReadWrite | kKeyAccess | kKeyDelete,
+                                 .rest_use = kKeyOverwrite | kKeyInsert,
+                                 .kind = RowKind::kManyKeys,
+                                 .run = Run<MoveToDatabase>,
+                                 .check = CheckCopy,
+                                 .db_of_key = CopyDbOfKey};
 
 constexpr CommandRow kRenameRows[] = {
     {.name = "rename",
@@ -129,5 +146,6 @@ constexpr CommandRow kRenameRows[] = {
 }  // namespace
 
 std::span<const CommandRow> RenameCommands() { return kRenameRows; }
+const CommandRow& MoveRow() { return kMoveRow; }
 
 }  // namespace kindred

@@ -11,6 +11,7 @@
 #include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/staged_trees.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -106,7 +107,24 @@ void Reaper::OnPage(const Page& entries, const Turn& turn) {
     if (IsLivePage(entry)) pages_.push_back(entry.key);
   }
   if (pages_.empty()) return GoOnBehind(entries.back().key);
-  TreePrefixOf(pages_.front()) == dead_tree_ ? DeletePages(turn) : AskOwner(turn);
+  TreePrefixOf(pages_.front()) == dead_tree_ ? DeletePages(turn) : AskAnchor(turn);
+}
+
+// If the node that stages the tree dies, nothing tells of that: it has to be looked at again.
+void Reaper::AskAnchor(const Turn& turn) {
+  if (!parts_.settings.rules.heed_anchors) return AskOwner(turn);
+  const RecordKeyParts page = *SplitRecordKey(pages_.front());
+  const PageName name = *PageName::Decode(page.key);
+  const std::string anchor = AnchorOf(name.tree, name.owner);
+  const std::string_view args[] = {UnstageRow().name, anchor};
+  const auto hear = [this](JobResult&& result, const Turn& then) {
+    if (result.reply == ":1\r\n") return AskOwner(then);
+    if (result.reply == ":0\r\n")
+      pass_at_ms_ = std::min(pass_at_ms_, then.now_ms + parts_.settings.decide_ms);
+    OnToldOfTree(result.reply, then);
+  };
+  parts_.router.SendOwn(LocateCommand(turn.topology(), {&UnstageRow(), args, page.db}),
+                        {.when_durable = true}, hear, turn);
 }
 
 void Reaper::AskOwner(const Turn& turn) {

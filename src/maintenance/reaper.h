@@ -5,6 +5,7 @@
 // majority (`_reap`). If no version names the tree, it deletes the pages by ordinary writes. It
 // looks at a slot when a tree of it has been replaced, and at all of them now and then and when the
 // cluster has changed, for what a restart or a change of primary has made it miss.
+// It leaves a tree alone while that is being staged (request/staged_trees.h).
 //
 // Owned by loop 0.
 #ifndef KINDRED_MAINTENANCE_REAPER_H_
@@ -48,6 +49,7 @@ class Reaper {
   std::string OwnWordOnTree(const Commands& reap);
   void OnToldOfTree(std::string_view reply, const Turn& turn);
   void OnPage(const Page& entries, const Turn& turn);
+  void AskAnchor(const Turn& turn);
   void AskOwner(const Turn& turn);
   void DeletePages(const Turn& turn);
   void GoOnBehind(std::string record_key);

@@ -126,7 +126,7 @@ void WriteElements(Collection& collection, uint64_t now_ms, ReplyWriter& reply) 
 
 void MergeSiblings(const KeyDraft& key, Call call) {
   Draft& draft = *key.draft;
-  if (draft.changed() || !NeedsMerge(draft.record())) return;
+  if (draft.changed() || draft.has_unmerged_edits() || !NeedsMerge(draft.record())) return;
   call.row = &kMergeRow;
   call.db = key.db;
   call.lookups = nullptr;
@@ -135,6 +135,7 @@ void MergeSiblings(const KeyDraft& key, Call call) {
   std::string reply;
   ReplyWriter writer(&reply, 2);
   CommandKeys::RunHandler(MergeEdits, {&key.draft, 1}, args, call, writer);
+  if (reply.starts_with('-')) draft.NoteUnmergedEdits();
   if (reply != ":1\r\n") return;
   // Whole: replicas that have not buried the same siblings may differ about which is the newest.
   const ValueView* const value = draft.value();

@@ -16,7 +16,8 @@
 namespace kindred {
 
 // The draft gets the merged value, if it is unchanged and its record NeedsMerge. Like a command, it
-// changes nothing if `call.pages` misses a page.
+// changes nothing if `call.pages` misses a page. If the value is damaged, commands on its elements
+// fail from then on.
 void MergeSiblings(const KeyDraft& key, Call call);
 
 // Whether the value has been made from the edit, or has been merged with it.

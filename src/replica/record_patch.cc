@@ -1,5 +1,7 @@
 #include "replica/record_patch.h"
 
+#include <algorithm>
+
 #include "base/edits.h"
 #include "store/patch.h"
 
@@ -10,6 +12,8 @@ constexpr size_t kPatchedBytesMin = 8u << 10;
 constexpr size_t kEditedPart = 8;  // at most one of so many bytes
 // To come to a patch costs a reader about as much as so many bytes do.
 constexpr size_t kPatchCostBytes = 512;
+constexpr size_t kMarkedBytesMin = 16;
+constexpr size_t kMarkersInRowMin = 16;  // on average, before the record is written whole
 
 bool HasValueOf(size_t bytes_min, const Record& record) {
   return record.versions.size() == 1 && record.versions.front().payload.size() >= bytes_min;
@@ -26,12 +30,22 @@ std::string HeadOf(Record record) {
   return head;
 }
 
+// Only the context has changed.
+std::optional<std::string> PatchOfMarker(const Record& before, const Record& after) {
+  const size_t bytes = after.versions.front().payload.size();
+  if (after.Digest() % std::max(bytes / kPatchCostBytes, kMarkersInRowMin) == 0) return {};
+  const std::string head = HeadOf(before);
+  if (bytes <= head.size()) return {};  // the patch would be larger than the record
+
+  return MakePatch(head, HeadOf(after), {});
+}
+
 }  // namespace
 
 std::optional<std::string> PatchBetween(const Record& before, const Record& after) {
-  // A marker changes nothing but the context, so a patch pays for smaller values.
-  const size_t bytes_min = before.versions == after.versions ? kPatchCostBytes : kPatchedBytesMin;
-  if (!HasValueOf(bytes_min, before) || !HasValueOf(bytes_min, after)) return {};
+  if (HasValueOf(kMarkedBytesMin, after) && before.versions == after.versions)
+    return PatchOfMarker(before, after);
+  if (!HasValueOf(kPatchedBytesMin, before) || !HasValueOf(kPatchedBytesMin, after)) return {};
   const SharedBytes& value = after.versions.front().payload;
   const auto edits =
       EditsBetween(before.versions.front().payload, value, value.size() / kEditedPart);

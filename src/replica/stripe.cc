@@ -13,6 +13,7 @@
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
 #include "store/keys.h"
+#include "value/pages.h"
 
 namespace kindred {
 namespace {
@@ -55,6 +56,8 @@ bool IsDead(const Record& record) {
 
 bool LeavesTree(const Record& before, const Record& after) {
   return std::ranges::any_of(before.versions, [&](const Version& version) {
+    if (version.kind == Kind::kPage)
+      return std::string_view(version.payload).starts_with(kAnchorPrefix) && IsDead(after);
     const Dot tree = CollectionHead::Of(version).tree;
     return tree.time != 0 && std::ranges::none_of(after.versions, [&](const Version& next) {
              return CollectionHead::Of(next).tree == tree;

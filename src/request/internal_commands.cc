@@ -12,6 +12,7 @@
 #include "hashes/hash_families.h"
 #include "request/decision_key.h"
 #include "request/roster_key.h"
+#include "request/staged_trees.h"
 #include "resp/errors.h"
 #include "script/eval_commands.h"
 #include "script/script_call.h"
@@ -205,6 +206,7 @@ const CommandTable& NodeCommands() {
     std::vector<std::span<const CommandRow>> families = DataCommandFamilies();
     families.push_back(UnlistedCommands());
     families.push_back(InternalCommands());
+    families.push_back(StagingCommands());
     families.push_back({&TrimRow(), 1});
     families.push_back({&ScriptRow(), 1});
     families.push_back(EvalCommands());

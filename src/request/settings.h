@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "message/message_version.h"
+#include "value/pages.h"
 
 namespace kindred {
 
@@ -58,6 +59,9 @@ struct Rules {
   bool confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
   bool merge_edits = true;        // siblings of a hash or a set are merged by element
   bool stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
+  bool heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
+  bool watch_sources = true;      // it is committed only if what it was made from is unchanged
+  bool decide_pops = true;        // a blocking pop is decided at its client's node
   // Leases (state/steps.h, replica/leases.h).
   bool step_under_grant = true;    // records join a step only where all have granted to the primary
   bool step_by_roots = true;       // a whole vnode joins only where the roots are equal,
@@ -127,11 +131,12 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
-  size_t page_bytes = 2048;            // of collections (tree/tree.h)
-  uint64_t reap_every_ms = 3'600'000;  // how often the reaper looks at all slots
-  uint32_t batch_ops_max = 512;        // operations that travel as one write
-  uint32_t waiting_ops_max = 10000;    // operations that wait for one key; more are refused
-  bool active_expiry = true;           // the sweeper runs
+  size_t page_bytes = 2048;                      // of collections (tree/tree.h)
+  size_t unstaged_pages_max = kChangedPagesMax;  // of a copy (coordinator/staged_run.h)
+  uint64_t reap_every_ms = 3'600'000;            // how often the reaper looks at all slots
+  uint32_t batch_ops_max = 512;                  // operations that travel as one write
+  uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
+  bool active_expiry = true;         // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.
   uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;

@@ -44,9 +44,12 @@ inline constexpr std::string_view kNoCollectionsYet =
     "done";
 inline constexpr std::string_view kCollectionDamaged =
     "ERR a part of this collection is damaged on all replicas that answered; nothing was done";
-inline constexpr std::string_view kTooManyPages =
-    "ERR the command would read more than 250000 pages of a collection, or change more than 50000; "
-    "nothing was done";
+inline constexpr std::string_view kTooManyPagesRead =
+    "ERR the command would read more than 250000 pages of a collection; nothing was done";
+// The limit follows (tree/page_set.cc).
+inline constexpr std::string_view kTooManyPagesChanged = "ERR the command would change more than ";
+inline constexpr std::string_view kSourceChanges =
+    "TRYAGAIN the keys change while the collection is copied; nothing was done";
 inline constexpr std::string_view kContextOfCollection =
     "ERR this write needs a majority and takes no CONTEXT; only adds and removes of a small hash "
     "or set do; nothing was done";

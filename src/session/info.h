@@ -98,6 +98,7 @@ struct InfoFacts {
   uint64_t healed_keys = 0;
   uint64_t settled_keys = 0;
   uint64_t reaped_pages = 0;
+  uint64_t staged_pages = 0;
   uint64_t floor_age_ms = 0;  // of the oldest floor that is held; 0: none is
   std::string floor_held_by;  // "id=...,addr=HOST:PORT"; empty: nobody
   // Of one node that is, or was, away: what this one keeps for it.

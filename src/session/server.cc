@@ -547,6 +547,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->healed_keys = shared_.counters().healed_keys();
   facts->settled_keys = shared_.counters().settled_keys();
   facts->reaped_pages = shared_.counters().reaped_pages();
+  facts->staged_pages = shared_.counters().staged_pages();
   FillFloor(shared_, *view, facts);
   FillHints(shared_, *view, facts);
   FillMembers(shared_, *view, facts);

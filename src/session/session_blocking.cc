@@ -1,5 +1,5 @@
-// Blocking is a retry at the client's node. Each try is an ordinary command, so an element is taken
-// by an ordinary write. A client tries again when it is woken (clients/waiters.h), and now and then
+// Blocking is a retry at the client's node. Each try is an ordinary command to the rest of the
+// node. A client tries again when it is woken (clients/waiters.h), and now and then
 // by itself, since the feed of changed keys loses messages when a link drops.
 #include <algorithm>
 #include <string>

@@ -313,7 +313,8 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   touch.any_key = is_script && MayTouchAnyKey(row, args);
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
-    const uint32_t route = !touch.write || is_atomic ? KeysInFlight::kNoRoute : node_.PathOf(key);
+    const bool has_route = touch.write && !is_atomic && !MakesCollection(row);  // it may be staged
+    const uint32_t route = !has_route ? KeysInFlight::kNoRoute : node_.PathOf(key);
     touch.keys.push_back({KeysInFlight::HashOf(key, db_), route});
   }
   return touch;

@@ -34,6 +34,7 @@ class CallMaker {
     call.now_ms = turn.time_ms;
     call.db = db;
     call.value_bytes_max = settings_.value_bytes_max;
+    call.made_pages_max = settings_.unstaged_pages_max;
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();

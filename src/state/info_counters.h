@@ -37,6 +37,8 @@ class InfoCounters {
   uint64_t settled_keys() const { return settled_keys_.load(std::memory_order_relaxed); }
 
   // Pages of collections that are gone, which this node has had deleted (maintenance/reaper.h).
+  void NoteStaged(size_t n) { staged_pages_.fetch_add(n, std::memory_order_relaxed); }
+  uint64_t staged_pages() const { return staged_pages_.load(std::memory_order_relaxed); }
   void NoteReaped(size_t n) { reaped_pages_.fetch_add(n, std::memory_order_relaxed); }
   uint64_t reaped_pages() const { return reaped_pages_.load(std::memory_order_relaxed); }
 
@@ -56,6 +58,7 @@ class InfoCounters {
   std::atomic<uint64_t> compared_keys_{0};
   std::atomic<uint64_t> filled_keys_{0};
   std::atomic<uint64_t> settled_keys_{0};
+  std::atomic<uint64_t> staged_pages_{0};
   std::atomic<uint64_t> reaped_pages_{0};
   std::atomic<size_t> to_compare_{0};
   mutable std::mutex mutex_;  // guards far_keys_

@@ -25,7 +25,7 @@ std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
   }
   const auto [page, is_new] = read_.try_emplace(link.number);
   if (is_new) {
-    if (read_.size() > kReadMax) Fail(kTooManyPages);
+    if (read_.size() > kReadMax) Fail(kTooManyPagesRead);
     const PageSource::Found found =
         source_.Read({head_.tree, link.number, owner_}, db_, link.hash, &page->second);
     if (found == PageSource::Found::kDamaged) FailAsDamaged();
@@ -36,13 +36,12 @@ std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
 }
 
 PageLink PageSet::Write(uint64_t number, std::string bytes) {
-  if (owner_.size() > kOwnerBytesMax) Fail(kOwnerTooLong);
-  if (head_.tree.time == 0) head_.tree = source_.NameTree();
+  NameTree();
   const PageLink link{number != 0 ? number : head_.next_page++, 0, Hash64(bytes)};
   ++head_.pages;
   head_.page_bytes += bytes.size();
   changes_.pages[link.number] = std::make_shared<const std::string>(std::move(bytes));
-  CountChange();
+  CheckChanged(changes_.pages.size());
   return link;
 }
 
@@ -53,12 +52,30 @@ void PageSet::Free(uint64_t number, size_t bytes) {
     changes_.pages.erase(number);
   } else {
     changes_.pages[number] = nullptr;
-    CountChange();
+    CheckChanged(changes_.pages.size());
   }
 }
 
-void PageSet::CountChange() const {
-  if (changes_.pages.size() > kChangedMax) Fail(kTooManyPages);
+void PageSet::CheckChanged(size_t pages) const {
+  if (pages <= changed_max_) return;
+  Fail(std::string(kTooManyPagesChanged) + std::to_string(changed_max_) +
+       " pages of a collection; nothing was done");
+}
+
+void PageSet::NameTree() {
+  if (owner_.size() > kOwnerBytesMax) Fail(kOwnerTooLong);
+  if (head_.tree.time == 0) head_.tree = source_.NameTree();
+}
+
+bool PageSet::LeaveCopyToSource(const PageSet& other, std::span<const std::string_view> nodes) {
+  if (!source_.CopyPages({other.head_.tree, 0, other.owner_}, other.db_, nodes)) {
+    CheckChanged(other.head_.pages);
+    return false;
+  }
+  NameTree();
+  head_.pages = other.head_.pages;
+  head_.page_bytes = other.head_.page_bytes;
+  return true;
 }
 
 PageChanges PageSet::TakeChanges() {

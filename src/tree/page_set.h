@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,16 +21,20 @@ namespace kindred {
 
 class PageSet {
  public:
-  // What one command may read, and change, of one collection.
+  // What one command may read of one collection.
   static constexpr size_t kReadMax = 250'000;
-  static constexpr size_t kChangedMax = 50'000;
   // Every page has the name in its own.
   static constexpr size_t kOwnerBytesMax = 16'384;
 
   // `source`, `owner` and `earlier` outlive it.
   PageSet(PageSource& source, std::string_view owner, uint8_t db, const CollectionHead& head,
-          const PageChanges& earlier)
-      : source_(source), owner_(owner), db_(db), head_(head), earlier_(earlier) {}
+          const PageChanges& earlier, size_t changed_max = kChangedPagesMax)
+      : source_(source),
+        owner_(owner),
+        db_(db),
+        changed_max_(changed_max),
+        head_(head),
+        earlier_(earlier) {}
 
   size_t page_bytes() const { return source_.page_bytes(); }
   Random& random() { return source_.random(); }
@@ -46,14 +51,20 @@ class PageSet {
   PageLink Write(uint64_t number, std::string bytes);
   void Free(uint64_t number, size_t bytes);
 
+  // True: the source copies the pages of `other`, whose roots are `nodes`, and this has them now.
+  // False: they are few enough to be written here. REQUIRES: it has no tree yet
+  bool LeaveCopyToSource(const PageSet& other, std::span<const std::string_view> nodes);
+
   PageChanges TakeChanges();
 
  private:
-  void CountChange() const;
+  void CheckChanged(size_t pages) const;
+  void NameTree();
 
   PageSource& source_;
   const std::string_view owner_;
   const uint8_t db_;
+  const size_t changed_max_;
   CollectionHead head_;
   const PageChanges& earlier_;
   const uint64_t first_new_page_ = head_.next_page;

@@ -110,6 +110,7 @@ void Draft::Take(Change next, bool buries) {
   if (next.what == Change::What::kNone) return;
   if (next.what == Change::What::kDelete && !exists_ && !buries) return;
   exists_ = next.what != Change::What::kDelete;
+  if (next.what != Change::What::kPart) has_unmerged_edits_ = false;
   const bool leaves_pages = !pages_.pages.empty() && next.what != Change::What::kPart &&
                             CollectionHead::Of(next.kind, next.bytes).tree != pages_.tree;
   if (leaves_pages) {

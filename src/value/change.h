@@ -77,6 +77,11 @@ class Draft {
   size_t change_bytes() const { return std::string_view(change_.bytes).size() + page_bytes_; }
   Change TakeChange() { return std::move(change_); }
 
+  // Its siblings could not be merged into it, so that a change of its elements would drop theirs.
+  // That lasts until the value is replaced.
+  bool has_unmerged_edits() const { return has_unmerged_edits_; }
+  void NoteUnmergedEdits() { has_unmerged_edits_ = true; }
+
   // Of the collection that it holds now; they go when another value is taken. Who takes the change
   // has to write these with it.
   const PageChanges& pages() const { return pages_; }
@@ -87,6 +92,7 @@ class Draft {
   const Record* record_;
   const Version* base_;
   bool exists_;
+  bool has_unmerged_edits_ = false;
   Change change_;
   // The base's bytes after so much of the operations. Made only if somebody looks.
   std::string changed_;

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,11 @@ struct PageName {
   // `owner` is a view into `name`.
   static std::optional<PageName> Decode(std::string_view name);
 };
+
+// What one command may change of one collection, in one group or transaction.
+inline constexpr size_t kChangedPagesMax = 50'000;
+// With this the anchor of a staged tree begins (request/staged_trees.h).
+inline constexpr std::string_view kAnchorPrefix = "\xffstaged until ";
 
 // What commands have done to the pages of one tree, by number. Null: it is deleted.
 struct PageChanges {
@@ -57,6 +63,11 @@ class PageSource {
   virtual size_t page_bytes() const = 0;
   // The same numbers in every run of a command, so that a repeated run wants the same pages.
   virtual Random& random() = 0;
+  // True: the source itself gives the new tree all pages below these nodes of the tree `from`.
+  virtual bool CopyPages(const PageName& /*from*/, uint8_t /*db*/,
+                         std::span<const std::string_view> /*nodes*/) {
+    return false;
+  }
 };
 
 // For a collection that has to stay in one value. It misses every page that is read or made.

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A collection that is larger than the cache. `tests/bench/large_collection.py` prints a table.
 
-On three nodes it grows, is scanned, and is scanned again after all nodes were killed. Then a fourth
-node takes the place of one of them, and is scanned while it is the only one that runs. The exit
+On three nodes it grows, is scanned and copied, and is scanned again after all nodes were killed.
+Then a fourth node takes the place of one of them, and is scanned while it is the only one that runs. The exit
 status is 1 if an element is lost or a node needs more memory than docs/configuration.md states.
 All is on the loopback address, and is gone when the script ends.
 """
@@ -47,15 +47,32 @@ def step(name, servers, peaks):
           flush=True)
 
 
+def list_values(numbers, options):
+    return [b"%0*d" % (options.value_bytes, number) for number in numbers]
+
+
 def grow(server, options):
     with server.client(timeout=120.0) as client:
         for first in range(0, options.elements, FILLED_TOGETHER):
             numbers = range(first, min(first + FILLED_TOGETHER, options.elements))
+            if options.type == "list":
+                assert client("rpush", KEY, *list_values(numbers, options)) == numbers.stop
+                continue
             (command,) = commands_that_add(options.type, KEY, numbers, "x" * options.value_bytes)
             assert client(*command) == len(numbers)
 
 
+def scan_list(server, options, *level):
+    with server.client(timeout=120.0) as client:
+        assert client(*level, "llen", KEY) == options.elements
+        for first in range(0, options.elements, SCANNED_TOGETHER):
+            numbers = range(first, min(first + SCANNED_TOGETHER, options.elements))
+            assert client(*level, "lrange", KEY, first, numbers[-1]) == list_values(numbers, options)
+
+
 def scan(server, options, *level):
+    if options.type == "list":
+        return scan_list(server, options, *level)
     seen = bytearray(options.elements)
     command = {"hash": "hscan", "zset": "zscan"}[options.type]
     cursor = None
@@ -92,6 +109,9 @@ def measure(folder, options):
         grow(cluster[0], options)
     with step("it is scanned", servers, peaks):
         scan(cluster[1], options)
+    with step("it is copied into another slot", servers, peaks), \
+            cluster[0].client(timeout=STEP_SECONDS_MAX) as client:
+        assert client("copy", KEY, "copy") == client("del", "copy") == 1
     with step("all nodes are killed and started", servers, peaks):
         for server in cluster:
             server.kill()
@@ -115,7 +135,8 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("elements", type=int, nargs="?", default=10_000_000,
                         help="default: 10000000")
-    parser.add_argument("--type", choices=("hash", "zset"), default="hash", help="default: hash")
+    parser.add_argument("--type", choices=("hash", "zset", "list"), default="hash",
+                        help="default: hash")
     parser.add_argument("--value-bytes", type=int, default=100, help="of a field (default: 100)")
     parser.add_argument("--cache-mib", type=int, default=256, help="cache-bytes (default: 256)")
     options = parser.parse_args()

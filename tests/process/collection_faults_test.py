@@ -2,6 +2,7 @@
 job is handed out twice, and the pages of deleted collections are freed."""
 
 import collections
+import concurrent.futures
 import itertools
 import threading
 import time
@@ -133,6 +134,34 @@ def test_queues_and_a_hash_survive_the_death_of_each_node_and_of_all(directory):
         workers.work()
     for server in cluster:
         workers.check(server)
+
+
+def test_blocking_pops_lose_no_job_when_the_primary_dies(directory):
+    cluster = Cluster(directory, 3, OPTIONS).start()
+    with cluster[0].client(timeout=40.0) as client:
+        port = client("owners", "jobs")[5][0][5]
+    primary = next(server for server in cluster if server.port == port)
+    others = [server for server in cluster if server is not primary]
+
+    def work(server, taken):
+        with server.client(timeout=40.0) as worker:
+            while (job := worker("blpop", "jobs", 0)[1]) != b"end":
+                taken.append(job)
+
+    for _ in range(3):
+        taken = []
+        with others[0].client(timeout=40.0) as client, \
+                concurrent.futures.ThreadPoolExecutor(8) as pool:
+            fill(client, "list", "jobs", 1000)
+            client("rpush", "jobs", *["end"] * 8)
+            workers = [pool.submit(work, others[number % 2], taken) for number in range(8)]
+            wait_until(lambda: len(taken) >= 50, 30.0, "jobs are taken")
+            primary.kill()
+            for worker in workers:
+                worker.result()
+        assert sorted(taken) == sorted(map(element, range(1000)))
+        primary.start()
+        cluster.wait_ready()
 
 
 def test_they_move_to_a_node_that_joins_while_another_leaves(directory):

@@ -119,6 +119,10 @@ def test_many_pages_do_not_hold_up_the_search_for_keys_to_evict(directory):
     server = Cluster(directory, 1, (*OPTIONS, "--maxmemory", "1gb")).start()[0]
     values = ["v" * 40] * 10_000  # each has a page of its own
     with server.client(timeout=60.0) as client:
+        # A write during the node's first count of its data can be missed by that estimate.
+        wait_until(lambda: client("append", "probe", "x") and
+                   info(server, "memory")["maxmemory_data"] != "0", 30.0, "the first count ends")
+        client("flushall")
         for number in range(24):
             client("rpush", f"old:{number % 6}", *values)
     limit = info(server, "memory")["maxmemory_data"]
@@ -214,8 +218,8 @@ def test_what_passes_a_limit_is_refused_quickly_and_changes_nothing(directory):
         for _ in range(6):
             client("rpush", "list", *values)
         slowest = 0
-        for command, words in ((("copy", "list", "other"), "change more than 50000"),
-                               (("rename", "list", "other"), "change more than 50000"),
+        for command, words in ((("eval", "return redis.pcall('copy', 'list', 'other')", 0),
+                                "change more than 50000"),
                                (("lpop", "list", 59_000), "change more than 50000"),
                                (("rpush", "list", *values * 6), "change more than 50000"),
                                (("rpush", "n" * 16_385, *values[:200]), "longer than 16384 bytes")):

@@ -1,6 +1,6 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
-  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc
+  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
@@ -21,7 +21,7 @@ target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)
 kindred_use_precompiled_headers(kindred_headers gossip_table)
 
-add_executable(sim_test expiry_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
+add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
   sabotage_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 1200 sim_test --gtest_filter=-*Sabotage*)

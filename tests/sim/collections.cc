@@ -40,6 +40,7 @@ std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
 
 void Collections::Run(size_t node) {
   Random& random = world_.random();
+  if (random.Chance(0.15)) return copies_.Run(node);
   const uint64_t kind = random.Below(world_.stand_ins() ? 16 : 10);
   for (uint64_t left = 1 + random.Below(3); left > 0; --left) {
     if (kind < 3) {
@@ -103,13 +104,14 @@ std::string Collections::WrongPages() {
 void Collections::Finish() {
   const uint64_t begin_us = world_.now_us();
   const auto is_audited = [&] {
-    return std::min(queue_.audited_us(), carts_.audited_us()) >= begin_us;
+    return std::min({queue_.audited_us(), carts_.audited_us(), copies_.audited_us()}) >= begin_us;
   };
   for (int round = 0; round < kLastRoundsMax && !is_audited(); ++round) {
     size_t node = world_.random().Below(world_.size());
     while (!world_.can_serve_clients(node)) node = (node + 1) % world_.size();
     queue_.Audit(node);
     carts_.Audit(node);
+    copies_.Audit(node);
     registers_.ReadAll(node, true, false);
     registers_.ReadAll(node, false, false);
     ReadPassingSet(node);

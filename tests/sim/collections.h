@@ -1,6 +1,7 @@
-// Clients of collections with tiny pages: a job queue, a hash and a sorted set, shopping carts, and
-// a set that comes and goes. That one, kx, has a database of its own. It gets members by the dozen,
-// and is deleted, flushed or left to expire; a reader finds all members of a dozen or none.
+// Clients of collections with tiny pages: a job queue, a hash and a sorted set, shopping carts,
+// sets that are copied, and a set that comes and goes. That one, kx, has a database of its own. It
+// gets members by the dozen, and is deleted, flushed or left to expire; a reader finds all members
+// of a dozen or none.
 //
 // No reply may say that a page is lost, and in the end no replica has a page that no root names.
 #ifndef KINDRED_TESTS_SIM_COLLECTIONS_H_
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/carts.h"
+#include "tests/sim/copies.h"
 #include "tests/sim/element_registers.h"
 #include "tests/sim/job_queue.h"
 #include "tests/sim/open_calls.h"
@@ -26,7 +28,8 @@ class Collections {
         calls_(world),
         queue_(world, calls_, timeout_ms),
         registers_(world, calls_, timeout_ms),
-        carts_(world, calls_, timeout_ms) {}
+        carts_(world, calls_, timeout_ms),
+        copies_(world, calls_, timeout_ms) {}
 
   // Of database 0.
   static std::vector<std::string> Keys() {
@@ -56,6 +59,7 @@ class Collections {
   JobQueue queue_;
   ElementRegisters registers_;
   Carts carts_;
+  Copies copies_;
   uint64_t last_dozen_ = 0;
 };
 

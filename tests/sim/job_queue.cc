@@ -44,21 +44,23 @@ void JobQueue::Push(size_t node) {
 }
 
 void JobQueue::Pop(size_t node) {
-  const uint64_t kind = world_.random().Below(3);
-  const bool moves = kind == 0;
-  const size_t count = moves ? 0 : 1 + world_.random().Below(6);
+  const uint64_t kind = world_.random().Below(4);
+  const bool moves = kind == 0, blocks = kind == 3;
+  const size_t count = moves ? 0 : blocks ? 1 : 1 + world_.random().Below(6);
   unknown_pops_ += count;
-  const auto note = [this, moves, count, start_us = world_.now_us()](OpOutcome outcome,
-                                                                     const ReplyNode& reply) {
+  const auto note = [this, moves, blocks, count, start_us = world_.now_us()](
+                        OpOutcome outcome, const ReplyNode& reply) {
     if (outcome != OpOutcome::kUnknown) unknown_pops_ -= count;
     if (outcome != OpOutcome::kDone) return;
     const Span span{start_us, world_.now_us()};
     if (reply.type == ReplyNode::Type::kNil) return empty_pops_.push_back(span);
+    if (blocks) return OnTaken(reply.items.at(1).text, span, false);
     if (moves) OnTaken(reply.text, span, true);
     for (const ReplyNode& token : reply.items) OnTaken(token.text, span, false);
   };
   std::vector<std::string> args = {"lmove", "kq{t}", "kd{t}", "left", "right"};
   if (kind == 1) args = {"lpop", "kq{t}", std::to_string(count)};
+  if (blocks) args = {"blpop", "kq{t}", "0"};
   if (kind == 2) args = {"eval", kPopScript, "1", "kq{t}", std::to_string(count)};
   world_.Command(node, args, Consistency(), timeout_ms_, calls_.Hear(node, note));
 }

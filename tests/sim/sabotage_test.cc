@@ -71,6 +71,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"RestoreParts", false, 2000}, Variant{"CheckPages", false, 2000},
                     Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
                     Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
+                    Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
                     Variant{"MergeEdits", false, 2000}, Variant{"StandInActors", false, 2000}),
     [](const auto& variant) { return variant.param.rule; });
 

@@ -77,6 +77,8 @@ inline constexpr RuleName kRuleNames[] = {
     {"VoidMissedPages", &Rules::void_missed_pages},
     {"FlushTrees", &Rules::flush_trees},
     {"ConfirmOwners", &Rules::confirm_owners},
+    {"HeedAnchors", &Rules::heed_anchors},
+    {"WatchSources", &Rules::watch_sources},
     {"MergeEdits", &Rules::merge_edits},
     {"StandInActors", &Rules::stand_in_actors},
 };
@@ -142,7 +144,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->clocks = !rules.share_time && !granters_only;
     options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
                            !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
-                           !rules.stand_in_actors;
+                           !rules.stand_in_actors || !rules.heed_anchors || !rules.watch_sources;
     options->stand_ins = options->stand_ins || !rules.stand_in_actors;
     return true;
   }

@@ -143,6 +143,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     Random pages(Hash64("pages", seed));
     settings.page_bytes = OneOf<size_t>(pages, {64, 64, 128, 256, 1024});
     settings.reap_every_ms = 200;
+    settings.unstaged_pages_max = OneOf<size_t>(pages, {1, 8, 1000});
   }
   if (options.healing) settings.anti_entropy_ms = 300;
   if (options.settling) {

@@ -11,6 +11,7 @@
 #include "command/run_command.h"
 #include "command/table.h"
 #include "families/families.h"
+#include "resp/errors.h"
 #include "resp/reply_parser.h"
 #include "tests/fixtures/fake_pages.h"
 
@@ -142,6 +143,17 @@ TEST_F(MergeSiblingsTest, AStandInsEditJoinsALargeSet) {
   const Record both = Merge(large, Edited({}, kLeft, {"sadd", "k", "late"}));
   EXPECT_EQ(Read(both, {"scard", "k"}), "101");
   EXPECT_EQ(Read(Guarded(both, {"srem", "k", "7"}), {"sismember", "k", "late"}), "1");
+}
+
+TEST_F(MergeSiblingsTest, AMergeIntoADamagedTreeFailsCommandsOnElements) {
+  pages_.bytes_of_page = 64;
+  Record large;
+  for (int i = 0; i < 100; ++i) large = Guarded(large, {"sadd", "k", std::to_string(i)});
+  const Record both =
+      Merge(Edited({}, kLeft, {"sadd", "k", "late"}), Guarded(large, {"srem", "k", "7"}));
+  pages_.stored.clear();
+  EXPECT_EQ(Read(both, {"scard", "k"}), kCollectionDamaged);
+  EXPECT_EQ(Read(both, {"del", "k"}), "1");
 }
 
 TEST_F(MergeSiblingsTest, AnExpiredEditHidesNothing) {

@@ -534,6 +534,22 @@ TEST_F(StripeTest, SmallChangesOfALargeValueArePatchesButNowAndThen) {
   EXPECT_LT(patches, 500);
 }
 
+TEST_F(StripeTest, AMarkerDoesNotLogTheValueAgainButNowAndThen) {
+  const std::string key = Key("k"), value(100, '.');
+  Record record = RecordOf(StringAt({kMe, 1}, value));
+  stripe_.Write(Entry(key), record);
+  int patches = 0;
+  for (uint64_t time = 2; time < 502; ++time) {
+    record.context.Add({kMe, time});
+    const auto patch = PatchBetween(Entry(key).record, record);
+    patches += patch.has_value() && patch->find(value) == std::string::npos ? 1 : 0;
+    stripe_.Write(Entry(key), record);
+    ASSERT_EQ(OnDisk(key), record);
+  }
+  EXPECT_GT(patches, 450);
+  EXPECT_LT(patches, 500);
+}
+
 TEST_F(StripeTest, WhatAFlushHasChangedInMemoryOnlyIsWrittenWhole) {
   const std::string key = Key("k"), value(1'000'000, '.');
   Record record = RecordOf(StringAt({kMe, 9}, value));

@@ -1,0 +1,287 @@
+#include "coordinator/staged_run.h"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <utility>
+
+#include "causal/collection_head.h"
+#include "coordinator/group_run.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "request/shared_drafts.h"
+#include "request/staged_trees.h"
+#include "resp/errors.h"
+#include "store/keys.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint32_t kStagedTriesMax = 3;
+constexpr uint32_t kAsksMax = 5;  // of one step, which is enough for a failover
+// Of a result that is computed, and so has to fit into memory. A copy has no limit.
+constexpr size_t kComputedPagesMax = 250'000;
+
+bool IsError(std::string_view reply, std::string_view error) {
+  return reply.starts_with('-') && reply.substr(1).starts_with(error);
+}
+
+std::string BytesOf(const Change& change) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  change.Encode(out);
+  return bytes;
+}
+
+}  // namespace
+
+void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
+                           std::shared_ptr<const Commands> command, Job* job) {
+  job->then = [&parts, &transactions, command = std::move(command), whole = *job](
+                  JobResult&& result, const Turn& turn) {
+    if (!IsError(result.reply, kTooManyPagesChanged)) return whole.then(std::move(result), turn);
+    std::make_shared<StagedRun>(parts, transactions, command, whole)->Begin(turn);
+  };
+}
+
+StagedRun::StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
+                     std::shared_ptr<const Commands> command, Job job)
+    : parts_(parts),
+      transactions_(transactions),
+      command_(std::move(command)),
+      job_(std::move(job)) {}
+
+void StagedRun::Begin(const Turn& turn) {
+  seen_.clear();
+  tree_ = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  pages_.emplace(tree_, parts_.settings.page_bytes);
+  ReadNextKey(turn);
+}
+
+void StagedRun::ReadNextKey(const Turn& turn) {
+  seen_ms_ = turn.time_ms;
+  if (seen_.size() == command_->keys.size()) return Run(turn);
+  const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
+  const auto take = [this](std::vector<Record> records, const Turn& then) {
+    // A merge would change pages of the source. Its primary stores it in a moment.
+    if (NeedsMerge(records.front())) return Refuse(ErrorReply(kSourceChanges, 2), then);
+    seen_.push_back(std::move(records.front()));
+    ReadNextKey(then);
+  };
+  ReadRecords({key.key}, key.db, take, turn);
+}
+
+void StagedRun::Run(const Turn& turn) {
+  result_ = {};
+  const std::shared_ptr<const ClusterView> view = parts_.cluster.view();
+  Call call = parts_.calls.Make(0, &result_.lookups, turn);
+  call.now_ms = seen_ms_;
+  call.topology = &view->topology();
+  call.events = &result_.events;  // somebody may subscribe before it ends
+  call.pages = &*pages_;
+  call.made_pages_max = kComputedPagesMax;
+  parts_.waits.UntilComputed([self = shared_from_this(), view, call] { self->RunOnWorker(call); },
+                             [self = shared_from_this()](const Turn& then) { self->OnRan(then); },
+                             turn);
+}
+
+void StagedRun::RunOnWorker(Call call) {
+  SharedDrafts drafts(parts_.settings.rules, call.now_ms);
+  for (size_t i = 0; i < seen_.size(); ++i) drafts.Add(command_->keys[i], seen_[i]);
+  pages_->BeginRun();
+  drafts.Run(*command_, call, {}, &result_.reply);
+  if (pages_->missed() > 0) return;
+  for (size_t i = 0; i < seen_.size(); ++i) {
+    const ValueView* const value = drafts[i].value();
+    if (value == nullptr || CollectionHead::Of(value->kind, value->payload).tree != tree_) continue;
+    result_.made = i;
+    pages_->EndRuns(drafts[i].pages());
+  }
+  result_.changes = drafts.TakeChanges();
+}
+
+// Without a new tree the keys have changed since the command was found too large.
+void StagedRun::OnRan(const Turn& turn) {
+  if (pages_->missed() > 0) return FetchForRun(turn);
+  if (result_.made.has_value()) return MakeAnchor(turn);
+  if (IsError(result_.reply, kTooManyPagesChanged) || IsError(result_.reply, kTooManyPagesRead))
+    return Refuse(result_.reply, turn);
+  RunUnstaged(turn);
+}
+
+void StagedRun::FetchForRun(const Turn& turn) {
+  Fetch(&StagedRun::FetchForRun, &StagedRun::Run, turn);
+}
+
+void StagedRun::Fetch(Step next, Step last, const Turn& turn) {
+  const std::vector<StagedPages::Wanted> wanted = pages_->TakeWanted();
+  if (wanted.empty()) return (this->*last)(turn);
+  std::vector<std::string_view> names;
+  names.reserve(wanted.size());
+  for (const StagedPages::Wanted& page : wanted) names.push_back(page.name);
+  const auto take = [this, wanted, next](const std::vector<Record>& records, const Turn& then) {
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      if (!pages_->OnFetched(wanted[i], records[i])) return BeginAnew(then);
+    }
+    (this->*next)(then);
+  };
+  ReadRecords(names, wanted.front().db | kPageFlag, take, turn);
+}
+
+// It is asked for once only: a late repeat could bring back an anchor that the reaper has deleted.
+void StagedRun::MakeAnchor(const Turn& turn) {
+  const RecordKeyParts owner = *SplitRecordKey(command_->keys[result_.made.value_or(0)]);
+  owner_ = owner.key;
+  page_db_ = owner.db | kPageFlag;
+  anchor_ = AnchorOf(tree_, owner_);
+  const auto go_on = [this](std::string_view, const Turn& then) { WriteBatch(then); };
+  Ask(ChangeOfAnchor(AnchorUntil(turn.time_ms + parts_.settings.decide_ms), turn), go_on, turn,
+      kAsksMax);
+}
+
+void StagedRun::WriteBatch(const Turn& turn) {
+  const StagedPages::Batch batch = pages_->TakeBatch();
+  if (batch.empty()) return Fetch(&StagedRun::WriteBatch, &StagedRun::ReadAnchor, turn);
+  const std::string until_ms = std::to_string(turn.time_ms + parts_.settings.decide_ms);
+  std::deque<std::string> names;
+  std::vector<std::string_view> args = {StageRow().name, anchor_, until_ms};
+  for (const auto& [number, bytes] : batch) {
+    args.push_back(names.emplace_back(PageName{tree_, number, owner_}.Encode()));
+    args.push_back(bytes);
+  }
+  const auto go_on = [this, pages = batch.size()](std::string_view reply, const Turn& then) {
+    if (reply != ":1\r\n") return BeginAnew(then);
+    parts_.counters.NoteStaged(pages);
+    WriteBatch(then);
+  };
+  Ask(LocateCommand(turn.topology(), {&StageRow(), args, page_db_}), go_on, turn);
+}
+
+// A flush between the naming of the tree and its anchor leaves the anchor, but ends the tree.
+void StagedRun::ReadAnchor(const Turn& turn) {
+  const auto go_on = [this](const std::vector<Record>& records, const Turn& then) {
+    const bool is_there = NewestLive(records.front(), then.time_ms) != nullptr &&
+                          tree_.time > parts_.flushes.flushed(WithoutPageFlag(page_db_));
+    is_there ? Commit(records.front(), then) : BeginAnew(then);
+  };
+  ReadRecords({anchor_}, page_db_, go_on, turn);
+}
+
+void StagedRun::Commit(const Record& anchor, const Turn& turn) {
+  std::deque<std::string> bytes;
+  std::deque<std::array<std::string_view, 3>> args;
+  std::vector<GroupRequest::Command> writes;
+  const auto write = [&](std::string_view name, uint8_t db, const Change& change) {
+    args.push_back({ChangeRow().name, name, bytes.emplace_back(BytesOf(change))});
+    writes.push_back({&ChangeRow(), args.back(), db});
+  };
+  write(anchor_, page_db_, Change::Delete());
+  std::vector<GroupRequest::Watch> watches = {
+      {anchor_, page_db_, WatchedState::Of(anchor, turn.time_ms)}};
+  for (size_t i = 0; i < seen_.size(); ++i) {
+    const RecordKeyParts key = *SplitRecordKey(command_->keys[i]);
+    if (DependsOn(i)) watches.push_back({key.key, key.db, WatchedState::Of(seen_[i], seen_ms_)});
+    if (result_.changes[i].what != Change::What::kNone) write(key.key, key.db, result_.changes[i]);
+  }
+  const auto end = [self = shared_from_this()](JobResult&& result, const Turn& then) {
+    self->OnCommitted(std::move(result), then);
+  };
+  const auto all = LocateCommands(turn.topology(), writes, watches, true, 2);
+  std::make_shared<GroupRun>(parts_, transactions_, Part(all, end, turn))->Run(turn);
+}
+
+// A command that has overwritten one value would overwrite any, so that key may change meanwhile.
+bool StagedRun::DependsOn(size_t key) const {
+  if (!parts_.settings.rules.watch_sources) return false;
+  if (key != result_.made || NewestLive(seen_[key], seen_ms_) == nullptr) return true;
+  return std::ranges::count(command_->list.front().keys, key) > 1;  // it is a source, too
+}
+
+void StagedRun::OnCommitted(JobResult&& result, const Turn& turn) {
+  if (result.reply == "*-1\r\n") return BeginAnew(turn);
+  if (!result.reply.starts_with('*')) {
+    DropAnchor(turn);
+    return job_.then(std::move(result), turn);
+  }
+  parts_.events.TellEvents(result_.events, job_.writer, turn.loop, turn.out);
+  job_.then({Outcome::kDone, result.after, std::move(result_.reply), result_.lookups}, turn);
+}
+
+void StagedRun::Ask(const std::shared_ptr<const Commands>& commands, const OnReply& then,
+                    const Turn& turn, uint32_t tries) {
+  const auto hear = [self = shared_from_this(), commands, then, tries](JobResult&& result,
+                                                                       const Turn& later) {
+    if (!result.reply.starts_with('-')) return then(result.reply, later);
+    const bool lacks_quorum =
+        result.outcome == Outcome::kUnknown || IsError(result.reply, "NOQUORUM");
+    if (!lacks_quorum) return self->Refuse(result.reply, later);
+    if (tries + 1 < kAsksMax) return self->Ask(commands, then, later, tries + 1);
+    // Whatever has become of that step, the keys are as they were.
+    self->Refuse(ErrorReply(NoQuorumRefused(0, self->job_.WriteNeed(*later.view)), 2), later);
+  };
+  parts_.router.Send(Part(commands, hear, turn), {.when_durable = true}, turn);
+}
+
+void StagedRun::ReadRecords(const std::vector<std::string_view>& names, uint8_t db,
+                            const OnRecords& then, const Turn& turn) {
+  std::deque<std::array<std::string_view, 2>> args;
+  std::vector<GroupRequest::Command> reads;
+  for (std::string_view name : names) {
+    args.push_back({RecordRow().name, name});
+    reads.push_back({&RecordRow(), args.back(), db});
+  }
+  const auto take = [this, count = names.size(), then](std::string_view reply, const Turn& later) {
+    const std::vector<std::string_view> replies = ReplyElements(reply);
+    std::vector<Record> records(count);
+    for (size_t i = 0; i < count; ++i) {
+      if (i >= replies.size() || !RecordOfReply(replies[i], &records[i])) return BeginAnew(later);
+    }
+    then(std::move(records), later);
+  };
+  Ask(LocateCommands(turn.topology(), reads, {}, true, 2), take, turn);
+}
+
+std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
+                                                          const Turn& turn) const {
+  const std::string bytes = BytesOf(change);
+  const std::string_view args[] = {ChangeRow().name, anchor_, bytes};
+  return LocateCommand(turn.topology(), {&ChangeRow(), args, page_db_});
+}
+
+// Each step has a request timeout of its own.
+Job StagedRun::Part(std::shared_ptr<const Commands> commands, Job::Then then,
+                    const Turn& turn) const {
+  Job part = job_.Part(std::move(commands), std::move(then));
+  part.deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  part.consistency.strict = true;
+  part.consistency.context.reset();
+  return part;
+}
+
+// If that fails, the reaper waits for the anchor's deadline.
+void StagedRun::DropAnchor(const Turn& turn) {
+  if (anchor_.empty()) return;
+  parts_.router.SendOwn(
+      ChangeOfAnchor(Change::Delete(), turn), {}, [](JobResult&&, const Turn&) {}, turn);
+  anchor_.clear();
+}
+
+void StagedRun::BeginAnew(const Turn& turn) {
+  DropAnchor(turn);
+  ++tries_ < kStagedTriesMax ? Begin(turn) : Refuse(ErrorReply(kSourceChanges, 2), turn);
+}
+
+void StagedRun::RunUnstaged(const Turn& turn) {
+  const auto hear = [self = shared_from_this()](JobResult&& result, const Turn& then) {
+    if (IsError(result.reply, kTooManyPagesChanged)) return self->BeginAnew(then);
+    self->job_.then(std::move(result), then);
+  };
+  std::make_shared<GroupRun>(parts_, transactions_, Part(job_.commands, hear, turn))->Run(turn);
+}
+
+void StagedRun::Refuse(std::string_view reply, const Turn& turn) {
+  DropAnchor(turn);
+  job_.then({Outcome::kRefused, 0, std::string(reply)}, turn);
+}
+
+}  // namespace kindred

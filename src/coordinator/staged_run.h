@@ -1,0 +1,103 @@
+// A RENAME, COPY, MOVE, RESTORE or STORE command whose new collection has too many pages for one
+// group or transaction. The pages are *staged*: they are written in batches under a tree that no
+// root names yet (request/staged_trees.h). One small transaction then commits the root, if the keys
+// are still as they were read. Nobody sees anything before that, and no key is held meanwhile.
+//
+//   read the keys -> run -> make the anchor -> write a batch -> commit
+//                    ^ |                          ^ |
+//                    fetch                       fetch
+//
+// If a key has changed it begins anew, a few times. What it has staged is left to the reaper, also
+// if this node dies.
+//
+// Kept alive by what it waits for; of one loop. While the command runs a worker alone has it.
+#ifndef KINDRED_COORDINATOR_STAGED_RUN_H_
+#define KINDRED_COORDINATOR_STAGED_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "coordinator/coordinator_parts.h"
+#include "coordinator/group_queue.h"
+#include "coordinator/staged_pages.h"
+#include "routing/job.h"
+
+namespace kindred {
+
+class StagedRun : public std::enable_shared_from_this<StagedRun> {
+ public:
+  // If `job` is refused for the pages that it would change, `command` is staged in its place. That
+  // does the same, and MakesCollection.
+  static void IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
+                         std::shared_ptr<const Commands> command, Job* job);
+
+  StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
+            std::shared_ptr<const Commands> command, Job job);
+
+ private:
+  using Step = void (StagedRun::*)(const Turn& turn);
+  using OnReply = std::function<void(std::string_view reply, const Turn& turn)>;
+  using OnRecords = std::function<void(std::vector<Record> records, const Turn& turn)>;
+
+  // What the command has made of its keys.
+  struct Result {
+    std::string reply;
+    Lookups lookups;
+    KeyEvents events;
+    std::vector<Change> changes;  // by key
+    std::optional<size_t> made;   // the key that gets the tree
+  };
+
+  void Begin(const Turn& turn);
+  void ReadNextKey(const Turn& turn);
+  void Run(const Turn& turn);
+  void RunOnWorker(Call call);
+  void OnRan(const Turn& turn);
+  // Then it runs `next`; or `last` if no page is wanted.
+  void Fetch(Step next, Step last, const Turn& turn);
+  void FetchForRun(const Turn& turn);
+  void MakeAnchor(const Turn& turn);
+  void WriteBatch(const Turn& turn);
+  void ReadAnchor(const Turn& turn);
+  void Commit(const Record& anchor, const Turn& turn);
+  bool DependsOn(size_t key) const;
+  void OnCommitted(JobResult&& result, const Turn& turn);
+
+  // These repeat what finds no quorum, so it has to do no harm twice.
+  void Ask(const std::shared_ptr<const Commands>& commands, const OnReply& then, const Turn& turn,
+           uint32_t tries = 0);
+  void ReadRecords(const std::vector<std::string_view>& names, uint8_t db, const OnRecords& then,
+                   const Turn& turn);
+  std::shared_ptr<const Commands> ChangeOfAnchor(const Change& change, const Turn& turn) const;
+  Job Part(std::shared_ptr<const Commands> commands, Job::Then then, const Turn& turn) const;
+
+  void DropAnchor(const Turn& turn);
+  void BeginAnew(const Turn& turn);
+  void RunUnstaged(const Turn& turn);
+  void Refuse(std::string_view reply, const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  GroupQueue& transactions_;
+  const std::shared_ptr<const Commands> command_;
+  const Job job_;
+  uint32_t tries_ = 0;
+
+  // Of one try.
+  std::vector<Record> seen_;  // by key,
+  uint64_t seen_ms_ = 0;      // and when the command first ran on them
+  Dot tree_;
+  std::optional<StagedPages> pages_;
+  Result result_;
+  std::string owner_, anchor_;  // the anchor is empty until it may have been made
+  uint8_t page_db_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_STAGED_RUN_H_
