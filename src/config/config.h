@@ -31,6 +31,8 @@ struct Ports {
   int http = 0;
   int tls = 0;  // the plain face by TLS
   int tls_cluster = 0;
+  int sentinel = 0;
+  bool http_tls = false;  // the HTTP port speaks TLS
 };
 
 // In the node's directory.
@@ -91,6 +93,9 @@ class Config {
   // Once all is read: with such a file other paths are relative to dir, as Redis works there.
   void AnchorPaths();
 
+  // Another process has the default HTTP port: ports() has none from now on. No option changes.
+  void ForgoHttpPort() { forgoes_http_port_ = true; }
+
   // What no single option can tell: quorums against replicas, ports against each other.
   absl::Status Check() const;
 
@@ -138,6 +143,7 @@ class Config {
   std::vector<RenamedCommand> renamed_;
   std::string user_lines_;
   bool of_redis_ = false;  // A file in Redis's format was read.
+  bool forgoes_http_port_ = false;
 };
 
 }  // namespace kindred
