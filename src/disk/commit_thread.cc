@@ -141,6 +141,7 @@ bool CommitThread::CommitOnce() {
   const TimePoint ended = Clock::now();
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(ended - begun);
   if (listeners_.on_written) listeners_.on_written(took, sync);
+  if (sync && listeners_.on_synced) listeners_.on_synced(took);
   gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
@@ -227,7 +228,10 @@ void CommitThread::NoteWritten(bool sync) {
 
 void CommitThread::SyncIfDue() {
   if (sync_due_ == TimePoint::max() || Clock::now() < sync_due_) return;
+  const TimePoint begun = Clock::now();
   const rocksdb::Status status = database_.SyncLog();
+  const auto took = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - begun);
+  if (listeners_.on_synced) listeners_.on_synced(took);
   SetHealth(status);
   if (status.ok()) NoteWritten(true);
 }

@@ -53,6 +53,8 @@ struct CommitListeners {
   std::function<void(const std::string& error)> on_error;
   // After each group: how long the disk took for it, with the sync if there was one.
   std::function<void(std::chrono::microseconds took, bool synced)> on_written = {};
+  // After each sync of the log, with or without a group: how long it took.
+  std::function<void(std::chrono::microseconds took)> on_synced = {};
 };
 
 class CommitThread {

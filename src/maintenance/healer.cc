@@ -49,8 +49,14 @@ Healer::Healer(const Parts& parts, uint32_t loop)
 
 void Healer::OnLinkUp(Peer peer) {
   if (parts_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
+  CompareWithReturned(peer);
+}
+
+void Healer::CompareWithReturned(Peer peer) {
   ForgetSlotsWithDead(parts_.stripes);
   anti_entropy_.CompareWith(peer);
+  returned_.insert(peer);
+  parts_.counters.set_returned_peers(returned_.size());
 }
 
 // Who has not counted for a while has missed what was written then, though its links were up. Who
@@ -64,8 +70,7 @@ void Healer::NoteReturns(const ClusterView& view) {
     if (!view.alive(peer) || view.IsFilling(peer)) {
       passed_over_.insert(peer);
     } else if (passed_over_.erase(peer) > 0) {
-      ForgetSlotsWithDead(parts_.stripes);
-      anti_entropy_.CompareWith(peer);
+      CompareWithReturned(peer);
     }
   }
   std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
@@ -111,6 +116,11 @@ void Healer::OnTick(const Turn& turn) {
   if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle(), turn);
   anti_entropy_.OnTick(turn.now_ms);
   parts_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
+  // A comparison may also end with its link, without OnCompared.
+  std::erase_if(returned_, [&](Peer peer) {
+    return !turn.view->IsMember(peer) || anti_entropy_.vnodes_left() == 0;
+  });
+  parts_.counters.set_returned_peers(returned_.size());
   const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
   while (may_go_on && !to_mend_.empty() &&
          mending_ < (fills ? filler_.pace().at_once() : kMendedMax)) {
@@ -163,6 +173,7 @@ void Healer::EndRequested() {
 
 // Before this node took another's place it held nothing with anybody, and that was soon compared.
 void Healer::OnCompared(Peer peer) {
+  returned_.erase(peer);
   if (parts_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
   if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
   ++requested_->report.nodes;
@@ -258,6 +269,7 @@ void Healer::Mend(const RangeTell::Item& theirs) {
   const bool is_same = entry != nullptr && HashOf(theirs.key, entry->record) == theirs.hash;
   if (is_same || !parts_.settings.rules.mend_differences) return;
   to_mend_.push_back(theirs.key);
+  if (!parts_.cluster.view()->HasToFill(vnode)) parts_.counters.NoteDiffering();
   if (requested_.has_value()) ++requested_->report.differing;
 }
 

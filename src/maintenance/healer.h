@@ -118,6 +118,7 @@ class Healer : private AntiEntropy::Host {
   KeyHashes HashesOf(const Page& page) const;
   void Count(const Walk& walk, const Page& page);
   void NoteReturns(const ClusterView& view);
+  void CompareWithReturned(Peer peer);
   void Start(Walk walk);
   void ReadPage(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
@@ -138,6 +139,7 @@ class Healer : private AntiEntropy::Host {
   uint32_t timed_stripes_ = 0;     // whose numbers of live keys lack nothing
   std::set<Peer> passed_over_;     // by writers, when the view was this version
   uint64_t view_version_ = 0;
+  std::set<Peer> returned_;  // and not yet compared with
 };
 
 }  // namespace kindred

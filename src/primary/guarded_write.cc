@@ -36,6 +36,7 @@ void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
   if (!replicas_.IsMajority(targets)) targets = turn.view->ReachableOf(replicas_);
   Changes::Write write;
   write.vnode = vnode_;
+  write.sent_ms = turn.now_ms;
   write.lane = parts_.stripes.LaneOfVnode(vnode_);
   for (size_t i = 0; i < entries_.size(); ++i) {
     const Guarded::Item& item = message_->items[i];

@@ -47,6 +47,7 @@ Primary::~Primary() = default;
 void Primary::Run(OperationPtr operation, const Turn& turn) {
   const Commands& commands = *operation->commands;
   const ReplicaSet& replicas = turn.view->ReplicasOf(commands.vnode);
+  operation->arrived_us = turn.steady_us;
   operation->need = NeedOf(*operation, replicas);
   operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
   const bool is_part = !commands.decision.empty();
@@ -329,9 +330,24 @@ void Primary::BeginRound(Work& work, State state, const Turn& turn) {
   work.round = RoundOf(index_, ++last_round_);
   work.round_ms = turn.now_ms;
   rounds_[work.round] = &work;
+  if (state == State::kWrite || state == State::kUnguarded) TimeSent(work, turn);
   if (state == State::kBase || state == State::kCheck) {
     LookAt(turn.now_ms + AskAgainMs(work.asked_again));
   }
+}
+
+// An operation that is sent again is counted in the queue only once.
+void Primary::TimeSent(Work& work, const Turn& turn) {
+  work.sent_us = turn.steady_us;
+  for (const OperationPtr& operation : work.batch) {
+    const uint64_t arrived_us = std::exchange(operation->arrived_us, 0);
+    if (arrived_us != 0) stage_times_.queue.AddSpan(arrived_us, turn.steady_us);
+  }
+}
+
+void Primary::TimeReplicated(Work& work, const Turn& turn) {
+  const uint64_t sent_us = std::exchange(work.sent_us, 0);
+  if (sent_us != 0) stage_times_.replication.AddSpan(sent_us, turn.steady_us);
 }
 
 void Primary::EndRound(Work& work) {

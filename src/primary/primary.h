@@ -61,6 +61,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
+#include "base/duration_histogram.h"
 #include "primary/guarded_write.h"
 #include "primary/held_grants.h"
 #include "primary/key_queues.h"
@@ -122,6 +123,13 @@ class Primary final : private HeldGrants::Owner {
   void WantGrantForReads(uint32_t vnode, const Turn& turn) { grants_.WantForReads(vnode, turn); }
   // As a replica, this node has granted the vnode to `actor`.
   void OnGranted(uint32_t vnode, uint64_t actor, const Turn& turn);
+
+  // How long writes have waited before they were sent, and then for their quorum.
+  struct StageTimes {
+    DurationHistogram queue;
+    DurationHistogram replication;
+  };
+  const StageTimes& stage_times() const { return stage_times_; }
 
   bool idle() const { return queues_.empty(); }
   // Nothing is being written.
@@ -190,6 +198,8 @@ class Primary final : private HeldGrants::Owner {
   Work* WorkOf(uint64_t round, State state);
   void BeginRound(Work& work, State state, const Turn& turn);
   void EndRound(Work& work);
+  void TimeSent(Work& work, const Turn& turn);
+  void TimeReplicated(Work& work, const Turn& turn);
 
   Stripe& stripe_;
   const PrimaryParts& parts_;
@@ -205,6 +215,7 @@ class Primary final : private HeldGrants::Owner {
   absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
   absl::flat_hash_map<uint64_t, Work*> rounds_;
   uint64_t look_at_ms_ = 0;  // before that no tick has anything to do with a work
+  StageTimes stage_times_;
 };
 
 }  // namespace kindred

@@ -62,7 +62,9 @@ void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
     return Start(work, turn);
   }
   work.unguarded->Evaluate(turn);
-  work.answered() ? End(work) : LookAt(turn.now_ms);
+  if (!work.answered()) return LookAt(turn.now_ms);
+  TimeReplicated(work, turn);
+  End(work);
 }
 
 }  // namespace kindred

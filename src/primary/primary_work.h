@@ -47,6 +47,7 @@ struct PrimaryWork {
   WorkState state = WorkState::kGrant;
   uint64_t round = 0;  // what answers have to name; 0: none is out
   uint64_t round_ms = 0;
+  uint64_t sent_us = 0;      // when its write went out, by Turn::steady_us; 0: that is not timed
   uint32_t asked_again = 0;  // times; after the first a majority has to do
   uint32_t tries = 0;        // that nobody took
   bool has_asked = false;    // its base is what a majority has told it

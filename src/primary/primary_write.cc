@@ -59,6 +59,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
       if (work.write->tally().OwnWouldDo()) LookAt(turn.now_ms);
       return;
     case GuardedWrite::Outcome::kKept:
+      TimeReplicated(work, turn);
       replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
       return AwaitDecision(work, turn);
     case GuardedWrite::Outcome::kNobodyTook:
@@ -73,6 +74,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
     case GuardedWrite::Outcome::kDecided:
       break;
   }
+  TimeReplicated(work, turn);
   if (!unknown_.empty()) {
     for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
   }

@@ -175,6 +175,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
   Changes::Write write;
   write.vnode = operation_->commands->vnode;
   write.lane = parts_.stripes.LaneOfVnode(write.vnode);
+  write.sent_ms = turn.now_ms;
   write.keys.push_back({KeyNumber(entry_.key()), std::string(entry_.key()), {}});
   for (Peer peer : replicas_) {
     if (peer == kSelf) continue;

@@ -102,7 +102,21 @@ void Changes::EndWrite(uint64_t round, bool decided) {
 }
 
 void Changes::NoteMissed(Peer peer, const Write& write) {
-  for (const Write::Key& key : write.keys) missed_writes_.Add(peer, write.vnode, key.key);
+  for (const Write::Key& key : write.keys)
+    missed_writes_.Add(peer, write.vnode, key.key, write.sent_ms);
+}
+
+std::map<Peer, uint64_t> Changes::BehindSinceMs() const {
+  std::lock_guard lock(mutex_);
+  std::map<Peer, uint64_t> since_ms = missed_writes_.OldestMs();
+  for (const auto& [round, write] : writes_) {
+    if (write.state == Write::State::kAbandoned) continue;
+    for (Peer peer : write.unanswered) {
+      uint64_t& oldest = since_ms.try_emplace(peer, write.sent_ms).first->second;
+      oldest = std::min(oldest, write.sent_ms);
+    }
+  }
+  return since_ms;
 }
 
 // A write that was given up stays, as somebody may still take it.

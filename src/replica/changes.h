@@ -49,7 +49,8 @@ class Changes {
     absl::InlinedVector<Peer, 4> unanswered;
     absl::InlinedVector<Peer, 4> lacking;  // who was not sent it, has refused it, or was cut off
     State state = State::kOpen;
-    uint32_t sweeps = 0;  // that have found it over, and not answered by all
+    uint32_t sweeps = 0;   // that have found it over, and not answered by all
+    uint64_t sent_ms = 0;  // by the steady clock
   };
 
   using Keys = absl::InlinedVector<Write::Key, 1>;
@@ -73,6 +74,9 @@ class Changes {
   // So it has missed what it has left unanswered since the call before this one.
   void SweepUnanswered();
   MissedWrites& missed_writes() { return missed_writes_; }
+  // By peer: when the oldest write was sent that it has not answered, or has missed and not been
+  // repaired of. Peers without such a write are left out.
+  std::map<Peer, uint64_t> BehindSinceMs() const;
   // Whether a write of this key is open, or given up but not answered by all.
   bool HasUndecided(std::string_view record_key) const;
 

@@ -1,5 +1,6 @@
 #include "replica/missed_writes.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kindred {
@@ -12,10 +13,11 @@ size_t BytesOfMissedKey(std::string_view key) {
 
 }  // namespace
 
-void MissedWrites::Add(Peer peer, uint32_t vnode, std::string_view record_key) {
+void MissedWrites::Add(Peer peer, uint32_t vnode, std::string_view record_key, uint64_t sent_ms) {
   std::lock_guard lock(mutex_);
   Missed& missed = missed_[peer];
   missed.vnodes.insert(vnode);
+  missed.oldest_ms = std::min(missed.oldest_ms, sent_ms);
   const size_t bytes = BytesOfMissedKey(record_key);
   if (record_key.empty() || key_bytes_ + bytes > key_bytes_max_) return;
   if (missed.keys.emplace(record_key).second) key_bytes_ += bytes;
@@ -33,6 +35,15 @@ size_t MissedWrites::keys_of(Peer peer) const {
   std::lock_guard lock(mutex_);
   const auto found = missed_.find(peer);
   return found == missed_.end() ? 0 : found->second.keys.size();
+}
+
+std::map<Peer, uint64_t> MissedWrites::OldestMs() const {
+  std::lock_guard lock(mutex_);
+  std::map<Peer, uint64_t> oldest;
+  for (const auto& [peer, missed] : missed_) {
+    if (missed.oldest_ms != UINT64_MAX) oldest[peer] = missed.oldest_ms;
+  }
+  return oldest;
 }
 
 std::vector<std::string> MissedWrites::TakeKeys(Peer peer, size_t most) {

@@ -29,11 +29,15 @@ class MissedWrites {
   explicit MissedWrites(size_t key_bytes_max = kKeyBytesMax) : key_bytes_max_(key_bytes_max) {}
 
   // `peer` kSelf: this node may lack what the other replicas have. `record_key` may be empty.
-  void Add(Peer peer, uint32_t vnode, std::string_view record_key = {});
+  // `sent_ms`: when the write was made, by the steady clock.
+  void Add(Peer peer, uint32_t vnode, std::string_view record_key = {},
+           uint64_t sent_ms = UINT64_MAX);
 
   // For whom there is something.
   std::vector<Peer> peers() const;
   size_t keys_of(Peer peer) const;
+  // By peer: the earliest `sent_ms` since its vnodes were last taken.
+  std::map<Peer, uint64_t> OldestMs() const;
   std::vector<std::string> TakeKeys(Peer peer, size_t most);
   // Forgets the keys that are left, too.
   std::set<uint32_t> TakeVnodes(Peer peer);
@@ -42,6 +46,7 @@ class MissedWrites {
   struct Missed {
     std::set<uint32_t> vnodes;
     std::set<std::string, std::less<>> keys;
+    uint64_t oldest_ms = UINT64_MAX;
   };
 
   const size_t key_bytes_max_;

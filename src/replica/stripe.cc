@@ -224,6 +224,7 @@ uint64_t Stripe::WriteAll(std::vector<Writing> all) {
 
 // `next` is what the store gets with `sequence`, and what is shown from now on.
 void Stripe::Shown(CachedRecord& entry, Record next, uint64_t sequence) {
+  if (next.versions.size() > std::max<size_t>(entry.record.versions.size(), 1)) ++siblings_added_;
   entry.sequence = entry.logged_sequence = sequence;
   entry.logged.reset();
   entry.record = std::move(next);

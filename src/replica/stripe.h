@@ -179,6 +179,8 @@ class Stripe {
 
   const RecordCache& cache() const { return cache_; }
   uint64_t found_at_hand() const { return found_at_hand_; }  // look-ups that met a record there
+  // How often a write has left a key with more versions than it had, and with more than one.
+  uint64_t siblings_added() const { return siblings_added_; }
   // Gives way to other stripes, a little; where nothing is read or written nothing else does.
   void TrimCache() { cache_.Trim(store_.durable(), nullptr); }
   Store& store() { return store_; }
@@ -205,6 +207,7 @@ class Stripe {
   CachedRecord absent_{std::string_view()};  // what FindToRead lends for such a key
   Loads loads_;
   uint64_t found_at_hand_ = 0;
+  uint64_t siblings_added_ = 0;
   Grants grants_;
   uint64_t grants_sequence_ = 0;
   UndecidedGroups undecided_;

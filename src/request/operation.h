@@ -41,7 +41,8 @@ struct Operation {
   // and when it came there.
   CachedRecords entries = {};
   uint64_t number = 0;
-  uint32_t misses = 0;  // runs that were void, as it lacked records
+  uint64_t arrived_us = 0;  // by Turn::steady_us
+  uint32_t misses = 0;      // runs that were void, as it lacked records
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
   // While it runs.

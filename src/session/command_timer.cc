@@ -7,7 +7,9 @@
 namespace kindred {
 namespace {
 
-bool IsError(std::string_view reply) { return reply.starts_with("-"); }
+CommandOutcome OutcomeOfReply(std::string_view reply) {
+  return reply.starts_with("-") ? OutcomeOfError(reply.substr(1)) : CommandOutcome::kOk;
+}
 
 }  // namespace
 
@@ -27,7 +29,7 @@ void CommandTimer::Answered(std::string_view reply, uint64_t after) {
 
 void CommandTimer::Ran(const CommandRow& row, Args args, Span span, std::string_view reply,
                        uint64_t after) {
-  Running running{&row, span.begun_ns, IsError(reply), after, {}};
+  Running running{&row, span.begun_ns, OutcomeOfReply(reply), after, {}};
   if (IsToldLater(after)) {
     running.packed_args = PackArgs(row, args);
     TellLater(std::move(running), span.ended_ns);
@@ -40,7 +42,8 @@ void CommandTimer::Ran(const CommandRow& row, Args args, Span span, std::string_
 
 void CommandTimer::Pending(uint64_t request) {
   last_ns_ = server_.host().SteadyNs();
-  pending_.emplace(request, Running{row_, begun_ns_, false, 0, PackArgs(*row_, args_)});
+  pending_.emplace(request,
+                   Running{row_, begun_ns_, CommandOutcome::kOk, 0, PackArgs(*row_, args_)});
 }
 
 void CommandTimer::OnReply(uint64_t request, std::string_view reply, uint64_t after) {
@@ -48,7 +51,7 @@ void CommandTimer::OnReply(uint64_t request, std::string_view reply, uint64_t af
   if (found == pending_.end()) return;
   Running running = std::move(found->second);
   pending_.erase(found);
-  running.failed = IsError(reply);
+  running.outcome = OutcomeOfReply(reply);
   running.after = after;
   const uint64_t now_ns = server_.host().SteadyNs();
   if (IsToldLater(after)) {
@@ -86,7 +89,7 @@ std::string CommandTimer::PackArgs(const CommandRow& row, Args args) const {
 
 void CommandTimer::Finish(const Running& running, uint64_t now_ns) {
   const uint64_t ns = now_ns - running.begun_ns;
-  CountersOf(*running.row).AddCall(ns, running.failed, server_.tracks_latency());
+  CountersOf(*running.row).AddCall(ns, running.outcome, server_.tracks_latency());
   const bool fast = (running.row->flags & kFlagFast) != 0;
   server_.NoteLatency(fast ? "fast-command" : "command", ns / 1000);
   if (!running.packed_args.empty() && server_.IsSlow(ns / 1000)) LogSlow(running, ns / 1000);

@@ -51,7 +51,7 @@ class CommandTimer {
   struct Running {
     const CommandRow* row = nullptr;
     uint64_t begun_ns = 0;
-    bool failed = false;
+    CommandOutcome outcome = CommandOutcome::kOk;
     uint64_t after = 0;
     std::string packed_args;  // As the slow log would have them; empty if it is off.
     uint64_t ended_ns = 0;    // 0: it waits for the disk.

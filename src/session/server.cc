@@ -478,10 +478,8 @@ ProcessFacts Server::Measure() {
   return facts;
 }
 
-std::string Server::Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
-                         uint64_t now_ms) {
+InfoFacts Server::BasicFacts(uint64_t now_ms) {
   InfoFacts facts;
-  facts.face = face;
   facts.identity = identity_;
   facts.totals = statistics_.total();
   facts.rates = statistics_.rates();
@@ -510,6 +508,14 @@ std::string Server::Info(Face face, std::span<const std::string_view> sections, 
   facts.used_memory_peak_bytes = used_memory_peak_bytes();
   facts.startup_memory_bytes = startup_memory_bytes_;
   FillRecords(shared_, &facts);
+  FillCluster(&facts);
+  return facts;
+}
+
+std::string Server::Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
+                         uint64_t now_ms) {
+  InfoFacts facts = BasicFacts(now_ms);
+  facts.face = face;
   if (ShowsInfo(sections, "commandstats") || ShowsInfo(sections, "latencystats")) {
     facts.commands = command_statistics_.totals();
   }
@@ -523,7 +529,6 @@ std::string Server::Info(Face face, std::span<const std::string_view> sections, 
   for (size_t kind = 0; kind < kChannelKinds; ++kind) {
     facts.channels[kind] = shared_.channels().CountNames(static_cast<ChannelKind>(kind), counts);
   }
-  FillCluster(&facts);
   std::vector<Counts::Number> keyspace = CountKeys(face);
   facts.keyspace = keyspace;
   return InfoText(facts, sections);

@@ -156,6 +156,8 @@ class Server {
   uint64_t used_memory_peak_bytes() const { return Load(used_memory_peak_bytes_); }
   uint64_t startup_memory_bytes() const { return startup_memory_bytes_; }
 
+  // What INFO shows, but for commands, hot keys, channels and the keyspace, which cost more.
+  InfoFacts BasicFacts(uint64_t now_ms);
   // `tells_keys`: the client may see names of keys.
   std::string Info(Face face, std::span<const std::string_view> sections, bool tells_keys,
                    uint64_t now_ms);

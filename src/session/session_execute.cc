@@ -364,7 +364,7 @@ bool Session::IsPaused(const CommandRow& row, uint64_t now_ms) {
 }
 
 Session::Ran Session::Reject(const CommandRow& row, Args args, std::string_view error) {
-  server_.command_statistics().OfLoop(node_.loop()).Of(row).AddRejected();
+  server_.command_statistics().OfLoop(node_.loop()).Of(row).AddRejected(error);
   if (row.name != "exec") return Refuse(error);
   // Of EXEC, MONITOR tells even so: it ends the transaction.
   Tell(row, args, db_);

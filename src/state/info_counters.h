@@ -1,4 +1,4 @@
-// What the background work of this node has done, for INFO.
+// What the background work of this node has done, for INFO and /metrics.
 //
 // Any thread.
 #ifndef KINDRED_STATE_INFO_COUNTERS_H_
@@ -29,6 +29,12 @@ class InfoCounters {
   uint64_t healed_keys() const { return healed_keys_.load(std::memory_order_relaxed); }
   void set_vnodes_to_compare(size_t n) { to_compare_.store(n, std::memory_order_relaxed); }
   size_t vnodes_to_compare() const { return to_compare_.load(std::memory_order_relaxed); }
+  // Keys that a comparison has found to differ, but for those that this node is being filled with.
+  void NoteDiffering() { differing_keys_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t differing_keys() const { return differing_keys_.load(std::memory_order_relaxed); }
+  // Members that were away, or that this node was away from, and that it has not compared with yet.
+  void set_returned_peers(size_t n) { returned_peers_.store(n, std::memory_order_relaxed); }
+  size_t returned_peers() const { return returned_peers_.load(std::memory_order_relaxed); }
   // Keys that were taken over from other nodes (maintenance/filler.h).
   void NoteFilled() { filled_keys_.fetch_add(1, std::memory_order_relaxed); }
   uint64_t filled_keys() const { return filled_keys_.load(std::memory_order_relaxed); }
@@ -57,7 +63,9 @@ class InfoCounters {
   std::atomic<uint64_t> filled_keys_{0};
   std::atomic<uint64_t> settled_keys_{0};
   std::atomic<uint64_t> reaped_pages_{0};
+  std::atomic<uint64_t> differing_keys_{0};
   std::atomic<size_t> to_compare_{0};
+  std::atomic<size_t> returned_peers_{0};
   mutable std::mutex mutex_;  // guards far_keys_
   std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
 };

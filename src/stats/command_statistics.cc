@@ -13,12 +13,21 @@ TableTotals NoCallsOf(const CommandTable& table) {
 
 }  // namespace
 
+CommandOutcome OutcomeOfError(std::string_view error) {
+  constexpr std::string_view kServersFault[] = {"NOQUORUM", "TRYAGAIN", "MISCONF",     "NOREPLICAS",
+                                                "OOM",      "BUSY",     "CLUSTERDOWN", "LOADING"};
+  const std::string_view code = error.substr(0, error.find(' '));
+  return std::ranges::count(kServersFault, code) > 0 ? CommandOutcome::kUnavailable
+                                                     : CommandOutcome::kError;
+}
+
 void TableTotals::Subtract(const TableTotals& other) {
   for (size_t i = 0; i < rows.size(); ++i) {
     rows[i].calls -= other.rows[i].calls;
     rows[i].ns -= other.rows[i].ns;
     rows[i].rejected -= other.rows[i].rejected;
     rows[i].failed -= other.rows[i].failed;
+    for (size_t k = 0; k < kCommandOutcomes; ++k) rows[i].outcomes[k] -= other.rows[i].outcomes[k];
     rows[i].times.Subtract(other.rows[i].times);
   }
 }
@@ -28,14 +37,16 @@ void CommandCounters::AddTo(CommandTotals* totals) const {
   totals->ns += ns_.value();
   totals->rejected += rejected_.value();
   totals->failed += failed_.value();
+  for (size_t i = 0; i < kCommandOutcomes; ++i) totals->outcomes[i] += outcomes_[i].value();
   const LatencyHistogram* histogram = histogram_.load(std::memory_order_acquire);
   if (histogram != nullptr) totals->times.Add(*histogram);
 }
 
-void CommandCounters::AddCall(uint64_t ns, bool failed, bool tracked) {
+void CommandCounters::AddCall(uint64_t ns, CommandOutcome outcome, bool tracked) {
   calls_.Add(1);
   ns_.Add(ns);
-  if (failed) failed_.Add(1);
+  CounterOf(outcome).Add(1);
+  if (outcome != CommandOutcome::kOk) failed_.Add(1);
   if (!tracked) return;
   LatencyHistogram* histogram = histogram_.load(std::memory_order_relaxed);
   if (histogram == nullptr) {

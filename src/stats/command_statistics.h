@@ -2,9 +2,12 @@
 #ifndef KINDRED_STATS_COMMAND_STATISTICS_H_
 #define KINDRED_STATS_COMMAND_STATISTICS_H_
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -14,12 +17,20 @@
 
 namespace kindred {
 
+// kError is the client's fault, such as WRONGTYPE. kUnavailable is the server's, such as NOQUORUM.
+enum class CommandOutcome : uint8_t { kOk, kError, kUnavailable };
+inline constexpr size_t kCommandOutcomes = 3;
+
+// `error` without its "-".
+CommandOutcome OutcomeOfError(std::string_view error);
+
 struct CommandTotals {
   const CommandRow* row = nullptr;
   uint64_t calls = 0;
   uint64_t ns = 0;
   uint64_t rejected = 0;
   uint64_t failed = 0;
+  std::array<uint64_t, kCommandOutcomes> outcomes{};  // Of calls and rejected ones together.
   LatencyCounts times;
 };
 
@@ -38,21 +49,31 @@ class CommandCounters {
   CommandCounters& operator=(const CommandCounters&) = delete;
 
   // `tracked`: its time goes into the histogram, too.
-  void AddCall(uint64_t ns, bool failed, bool tracked);
-  void AddRejected() { rejected_.Add(1); }
+  void AddCall(uint64_t ns, CommandOutcome outcome, bool tracked);
+  void AddRejected(std::string_view error) {
+    rejected_.Add(1);
+    CounterOf(OutcomeOfError(error)).Add(1);
+  }
   // Of a script, whose own time has theirs in it.
   void AddUntimed(uint64_t calls, uint64_t failed, uint64_t rejected) {
     calls_.Add(calls);
     failed_.Add(failed);
     rejected_.Add(rejected);
+    CounterOf(CommandOutcome::kOk).Add(calls - std::min(calls, failed));
+    CounterOf(CommandOutcome::kError).Add(failed + rejected);
   }
   void AddTo(CommandTotals* totals) const;
 
  private:
+  LoopCounter& CounterOf(CommandOutcome outcome) { return outcomes_[static_cast<size_t>(outcome)]; }
+
   LoopCounter calls_;
   LoopCounter ns_;
   LoopCounter rejected_;
   LoopCounter failed_;
+  // Not derived from the others: a difference of counters that are read one after the other can
+  // fall, which Prometheus takes for a restart.
+  std::array<LoopCounter, kCommandOutcomes> outcomes_;
   std::atomic<LatencyHistogram*> histogram_{nullptr};  // From the first tracked call on.
 };
 

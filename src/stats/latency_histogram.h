@@ -43,6 +43,7 @@ class LatencyCounts {
   void Subtract(const LatencyCounts& other);
 
   uint64_t total() const { return total_; }
+  uint64_t CountOf(size_t bucket) const { return counts_.empty() ? 0 : counts_[bucket]; }
   // The time within which `percentile` percent of all were. REQUIRES: total() > 0
   uint64_t PercentileNs(double percentile) const;
   // (microseconds, how many took at most as long), at powers of two, as far as the number grows.

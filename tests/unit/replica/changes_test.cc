@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,26 @@ TEST(Changes, ALeaseNamesTheVnodesOfThoseThatTheAskerHasNotHeardOf) {
   EXPECT_FALSE(lease.all);
   EXPECT_EQ(lease.changed, (Numbers{4, 6, 9})) << "sorted, each once";
   EXPECT_EQ(lease.standing, (Standing{kLife, 5, 0}));
+}
+
+TEST(Changes, APeerIsBehindSinceItsOldestUnconfirmedWriteUntilThatIsRepaired) {
+  using Times = std::map<Peer, uint64_t>;
+  Changes changes(kLife);
+  for (uint64_t i = 0; i < 2; ++i) {
+    Changes::Write write;
+    write.keys.push_back({1, "k", {}});
+    write.unanswered = {kNearPeer, kFarPeer};
+    write.sent_ms = 1000 + i;
+    changes.BeginWrite(kRound + i, std::move(write));
+    changes.EndWrite(kRound + i, true);
+  }
+  changes.OnAck(kNearPeer, kRound);
+  EXPECT_EQ(changes.BehindSinceMs(), (Times{{kNearPeer, 1001}, {kFarPeer, 1000}}));
+  changes.OnAck(kNearPeer, kRound + 1);
+  changes.OnLinkDown(kFarPeer, 0);
+  EXPECT_EQ(changes.BehindSinceMs(), (Times{{kFarPeer, 1000}}));
+  changes.missed_writes().TakeVnodes(kFarPeer);
+  EXPECT_EQ(changes.BehindSinceMs(), Times{});
 }
 
 TEST(Changes, WhoHasHeardOfAllIsToldOfNone) {
