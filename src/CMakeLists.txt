@@ -58,7 +58,9 @@ kindred_layer(wal store system)
 kindred_layer(rocks wal)
 kindred_layer(disk rocks)
 kindred_layer(network session system)
-kindred_layer(process disk network server)
+kindred_layer(http network)
+kindred_layer(rest http)
+kindred_layer(process disk rest server)
 kindred_layer(tools base resp)
 
 # What comes from outside, and the lowest folder that may know it.
@@ -70,6 +72,10 @@ kindred_libraries(script OpenSSL::Crypto)
 kindred_libraries(system spdlog::spdlog Threads::Threads)
 kindred_libraries(wal RocksDB::rocksdb)
 kindred_libraries(network PkgConfig::libuv OpenSSL::SSL)
+kindred_libraries(http nlohmann_json::nlohmann_json)
+# Beast is slow to compile, so one source has it, and is compiled by itself.
+target_link_libraries(kindred_http PRIVATE Boost::headers)
+set_source_files_properties(http/http_codec.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)

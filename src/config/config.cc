@@ -217,6 +217,10 @@ Ports Config::ports() const {
   const int first = all.plain != 0 ? all.plain : all.tls;
   if (all.peer == 0 && first != 0) all.peer = first + 200;
   if (all.http == 0 && first != 0) all.http = first + 300;
+  if (!GetBool("http-enabled") || forgoes_http_port_) all.http = 0;
+  const std::string& http_tls = GetText("http-tls");
+  const bool has_tls_port = all.tls != 0 || all.tls_cluster != 0;
+  all.http_tls = all.http != 0 && (http_tls == "auto" ? has_tls_port : http_tls == "yes");
   if (GetBool("cluster-enabled")) {
     std::swap(all.plain, all.cluster);
     std::swap(all.tls, all.tls_cluster);
@@ -225,7 +229,8 @@ Ports Config::ports() const {
 }
 
 bool Config::uses_tls() const {
-  return GetNumber("tls-port") != 0 || GetNumber("tls-cluster-port") != 0 || GetBool("tls-cluster");
+  return GetNumber("tls-port") != 0 || GetNumber("tls-cluster-port") != 0 ||
+         GetBool("tls-cluster") || ports().http_tls;
 }
 
 std::vector<BindAddress> Config::bind() const {

@@ -94,8 +94,13 @@ constexpr std::array kRows = {
             "Where the other nodes connect to this one; 0 means port + 200, or tls-port + 200 if "
             "port is 0."),
     Integer("http-port", "0", {0, 65535}, kNetwork, kAtStart,
-            "Kept for metrics and health, nothing listens on it yet; 0 means port + 300, or "
-            "tls-port + 300 if port is 0."),
+            "The HTTP port; 0 means port + 300, or tls-port + 300 if port is 0, and the node then "
+            "starts without HTTP if that port is taken."),
+    OptionRow{"http-enabled", "", OptionType::kBool, "yes", 0, 0, "", kNetwork, kAtStart,
+              "Whether the node listens on http-port."},
+    Text("http-hosts", "", kNetwork,
+         "Host names that HTTP requests may be addressed to, as glob patterns separated by spaces. "
+         "IP addresses, localhost, advertise-host and the names in bind are always allowed."),
     Text("bind", "127.0.0.1 -::1", kNetwork,
          "Addresses to listen on, separated by spaces; one after a \"-\" may be missing on this "
          "machine."),
@@ -161,6 +166,9 @@ constexpr std::array kRows = {
             "The plain face for clients that speak TLS; 0 means none."),
     Integer("tls-cluster-port", "0", {0, 65535}, kTls, kAtStart,
             "The cluster face for clients that speak TLS; 0 means none."),
+    Enum("http-tls", "", "auto", "auto|yes|no", kTls, kAtStart,
+         "Whether http-port speaks HTTPS; auto means that it does if tls-port or tls-cluster-port "
+         "is set."),
     Changeable("tls-cert-file", kTls,
                "This server's certificate, and what lies between it and its CA's, as PEM; setting "
                "it, or any of the options that follow, reads all files again."),

@@ -21,8 +21,12 @@ bool HasHungUp(int socket) {
 
 }  // namespace
 
-Connection::Connection(LoopHost& loop, uint64_t id, Face face)
-    : loop_(loop), id_(id), face_(face), stream_(loop.uv(), loop.read_buffer(), *this) {}
+Connection::Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway)
+    : loop_(loop),
+      id_(id),
+      face_(face),
+      stream_(loop.uv(), loop.read_buffer(), *this),
+      gateway_(std::move(gateway)) {}
 
 Connection::~Connection() {
   loop_.server().clients().Leave();
@@ -37,11 +41,20 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   Session::Peername names{stream_.PeerName(), stream_.LocalName(), socket, encrypted,
                           [&loop = loop_, id = id_] { loop.Wake(id); }};
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
+  if (gateway_ != nullptr) {
+    gateway_->Open(
+        *session_,
+        [&loop = loop_](std::function<void()> task) { loop.RunOnWorker(std::move(task)); },
+        opened_ms_);
+  }
   stream_.StartReading();
   return true;
 }
 
-void Connection::OnBytes(std::string_view bytes) { loop_.OnClientBytes(*this, bytes); }
+void Connection::OnBytes(std::string_view bytes) {
+  if (gateway_ != nullptr) return FeedGateway(bytes);
+  loop_.OnClientBytes(*this, bytes);
+}
 
 void Connection::Run(std::string_view bytes) {
   heard_ms_ = loop_.now_ms();
@@ -112,6 +125,7 @@ bool Connection::IsOver() const {
 
 bool Connection::Flush(uint64_t durable) {
   turn_bytes_ = 0;
+  if (gateway_ != nullptr) return FlushGateway(durable);
   // A client that has gone takes no element.
   if (session_->IsWoken() && !ended_ && !broken_ && !session_->Killed() && !loop_.draining()) {
     OnTick();
@@ -204,6 +218,7 @@ bool Connection::TakesTooLittle(uint64_t now_ms) {
 }
 
 bool Connection::IsOverdue(uint64_t now_ms) {
+  if (gateway_ != nullptr) return IsGatewayOverdue(now_ms);
   if (stream_.unsent_bytes() > 0) loop_.Touch(*this);  // it may have been held for long enough
   if (TakesTooLittle(now_ms)) return true;
   if (stream_.handshaking() && now_ms > opened_ms_ + kClientHandshakeMsMax) {

@@ -8,6 +8,9 @@
 // their replies wait for it. Only while all clients together leave much waiting (clients/clients.h)
 // do the commands of slow readers wait instead, as most are shorter than their replies.
 //
+// A client of another protocol has a gateway between its socket and its session
+// (network/gateway.h, connection_gateway.cc).
+//
 // Owned by its loop. It never destroys itself: the loop does, when Flush says so.
 
 #include <cstdint>
@@ -17,6 +20,7 @@
 #include <string_view>
 
 #include "config/buffer_limits.h"
+#include "network/gateway.h"
 #include "network/loop_host.h"
 #include "network/tcp_stream.h"
 #include "session/session.h"
@@ -39,8 +43,8 @@ inline constexpr uint64_t kClientHandshakeMsMax = 10000;
 
 class Connection final : private TcpStream::Owner {
  public:
-  // REQUIRES: Server::Admit has let it in
-  Connection(LoopHost& loop, uint64_t id, Face face);
+  // `gateway` is null for RESP. REQUIRES: it has entered Server::clients()
+  Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -98,13 +102,20 @@ class Connection final : private TcpStream::Owner {
   bool TakesTooLittle(uint64_t now_ms);
   void NoteUnsent(uint64_t before);
 
+  // With a gateway (connection_gateway.cc).
+  void FeedGateway(std::string_view bytes);
+  bool FlushGateway(uint64_t durable);
+  bool AdvanceGateway(uint64_t durable);
+  bool IsGatewayOverdue(uint64_t now_ms);
+
   LoopHost& loop_;
   const uint64_t id_;
   const Face face_;
   TcpStream stream_;
-  std::optional<Session> session_;  // from Open on
-  std::string output_;              // of the turn; kept for its memory
-  size_t turn_bytes_ = 0;           // that have come in this turn
+  std::optional<Session> session_;    // from Open on
+  std::unique_ptr<Gateway> gateway_;  // null: the client speaks RESP
+  std::string output_;                // of the turn; kept for its memory
+  size_t turn_bytes_ = 0;             // that have come in this turn
   uint64_t opened_ms_ = 0;
   uint64_t heard_ms_ = 0;
   uint64_t taken_ms_ = 0;  // when it last took replies, or had none to take

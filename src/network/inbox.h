@@ -22,6 +22,7 @@
 #include "clients/clients.h"
 #include "message/handshake_messages.h"
 #include "message/outbox.h"
+#include "network/gateway.h"
 #include "network/tls_session.h"
 #include "store/store.h"
 
@@ -52,6 +53,7 @@ struct ClientEvent {
   int socket = -1;
   Face face = Face::kPlain;
   bool tls = false;
+  std::unique_ptr<Gateway> gateway = nullptr;  // null: the client speaks RESP
 };
 // A peer's connection after its handshake, but for the last word, which is `greeting`.
 struct PeerEvent {

@@ -117,7 +117,7 @@ void Loop::OnEvent(LoopEvent event) {
           [this](LoadedEvent& e) { OnLoaded(e); },
           [this](ScannedEvent& e) { node_.OnScanned(e.ticket, std::move(e.page), now_ms()); },
           [this](ComputedEvent& e) { node_.OnComputed(e.request, now_ms()); },
-          [this](ClientEvent& e) { AddClient(e); },
+          [this](ClientEvent& e) { AddClient(std::move(e)); },
           [this](PeerEvent& e) { links_.OnPeerEvent(std::move(e)); },
           [](CallEvent& e) { e.run(); },
       },

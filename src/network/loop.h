@@ -103,6 +103,8 @@ class Loop final : public LoopHost {
   void ListenForPeers(const std::vector<int>& listeners, bool loopback_only);
   // Accepts clients, for all loops.
   void ListenForClients(const std::vector<int>& listeners, Face face, bool tls);
+  // The same for clients of another protocol than RESP.
+  void ListenForGateway(const std::vector<int>& listeners, const GatewayPort& port, bool tls);
   // Dials these addresses, until this node is linked to all members of its cluster. `seeks`: it has
   // none yet. Before the loop has started.
   void BeginSearch(Seeds::Settings settings, bool seeks);
@@ -124,6 +126,7 @@ class Loop final : public LoopHost {
   void RunNextTurn(Connection& connection) override;
   void Expect(uint64_t request, Connection& connection) override;
   void OnInput() override;
+  void RunOnWorker(std::function<void()> task) override;
   std::unique_ptr<TlsSession> NewTlsToPeer() const override;
   void TellTlsTrouble(const std::string& address, const std::string& why) override;
   void TellHttp(const std::string& address) override;
@@ -158,7 +161,6 @@ class Loop final : public LoopHost {
   void TellOfFirstLink(Peer peer, bool up);
   void Route(Outbox::Reply reply);
   void RouteSends(std::vector<Outbox::Send>& sends);
-  void RunOnWorker(std::function<void()> task);
   void RunTask(Outbox::Task task);
   void LoadOnWorkers();
   void LoadAlone(std::string key);
@@ -168,6 +170,7 @@ class Loop final : public LoopHost {
   void ReleaseGated(uint64_t durable);
   void FlushConnections(uint64_t durable);
 
+  void DealClient(ClientEvent event);
   void AddClient(ClientEvent event);
   void RemoveClient(uint64_t id);
   void TurnAway(int socket, bool tls, std::string error);

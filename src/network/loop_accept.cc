@@ -23,7 +23,7 @@ constexpr uint64_t kMembersFirstMs = 1000;
 
 void Loop::AddClient(ClientEvent event) {
   const uint64_t id = ++last_connection_;
-  auto connection = std::make_unique<Connection>(*this, id, event.face);
+  auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway));
   auto tls = event.tls ? parts_.tls.ForClient() : nullptr;
   if (!connection->Open(event.socket, std::move(tls))) return;
   if (draining_) Touch(*connection);
@@ -49,10 +49,31 @@ void Loop::ListenForClients(const std::vector<int>& listeners, Face face, bool t
             parts_.server.statistics().OfLoop(index_).Add(Counter::kRejected);
             return TurnAway(socket, tls, fmt::format("-{}\r\n", *why));
           }
-          next_client_loop_ = (next_client_loop_ + 1) % loops_;
-          (*all_)[next_client_loop_]->inbox_.Post(ClientEvent{socket, face, tls});
+          DealClient({socket, face, tls});
         }));
   }
+}
+
+// The gateway refuses request by request, so that health checks pass while the node is loading or
+// in protected mode.
+void Loop::ListenForGateway(const std::vector<int>& listeners, const GatewayPort& port, bool tls) {
+  for (int listener : listeners) {
+    client_acceptors_.push_back(std::make_unique<Acceptor>(
+        &uv_, listener, [this, port, tls](int socket, const sockaddr_storage& from) {
+          const bool loopback = IsLoopback(reinterpret_cast<const sockaddr*>(&from));
+          auto gateway = port.make({.loopback = loopback, .loading = is_loading_});
+          if (gateway == nullptr || !server().clients().Enter(server().maxclients())) {
+            server().statistics().OfLoop(index_).Add(Counter::kRejected);
+            return TurnAway(socket, tls, port.too_many);
+          }
+          DealClient({socket, Face::kPlain, tls, std::move(gateway)});
+        }));
+  }
+}
+
+void Loop::DealClient(ClientEvent event) {
+  next_client_loop_ = (next_client_loop_ + 1) % loops_;
+  (*all_)[next_client_loop_]->inbox_.Post(std::move(event));
 }
 
 void Loop::TurnAway(int socket, bool tls, std::string error) {

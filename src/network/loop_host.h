@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -47,6 +48,7 @@ class LoopHost {
   virtual void Expect(uint64_t request, Connection& connection) = 0;
   // Something was fed to the Node: empties the outbox.
   virtual void OnInput() = 0;
+  virtual void RunOnWorker(std::function<void()> task) = 0;
   // What a link to a peer begins with; null: links are plain.
   virtual std::unique_ptr<TlsSession> NewTlsToPeer() const = 0;
   // The TLS of a client's connection has failed. Told at most once a second, as it costs the client

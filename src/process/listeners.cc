@@ -19,6 +19,7 @@ Listeners::~Listeners() {
   for (const ForClients& each : clients_) {
     for (int socket : each.sockets) close(socket);
   }
+  for (int socket : http_.sockets) close(socket);
   for (int socket : peers_) close(socket);
   if (!unix_socket_.empty()) unlink(unix_socket_.c_str());
 }
@@ -48,15 +49,33 @@ absl::Status Listeners::Open(const Config& config, bool has_secret) {
                         /*loopback_only=*/!has_secret);
   if (!peers.ok()) return peers.status();
   peers_ = *std::move(peers);
+  if (absl::Status status = OpenHttpPort(config); !status.ok()) return status;
   return OpenUnixSocket(config);
+}
+
+// Earlier versions did not listen on it, so something else may have had it for long.
+absl::Status Listeners::OpenHttpPort(const Config& config) {
+  const Ports ports = config.ports();
+  auto sockets =
+      OpenPort(config, ports.http, "http-port", ports.http_tls ? "HTTPS port" : "HTTP port");
+  if (sockets.ok()) {
+    http_.tls = ports.http_tls;
+    http_.sockets = *std::move(sockets);
+  } else if (config.GetNumber("http-port") == 0) {
+    http_trouble_ = std::string(sockets.status().message());
+  } else {
+    return sockets.status();
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<int>> Listeners::OpenPort(const Config& config, int port,
                                                      const std::string& option,
                                                      const std::string& name, bool loopback_only) {
   if (port == 0) return std::vector<int>();
-  ports_ += fmt::format("{} {}, ", name, port);
-  return ListenOn(config.bind(), port, option, Backlog(config), loopback_only);
+  auto sockets = ListenOn(config.bind(), port, option, Backlog(config), loopback_only);
+  if (sockets.ok()) ports_ += fmt::format("{} {}, ", name, port);
+  return sockets;
 }
 
 // It has the face of `port`.
@@ -73,7 +92,8 @@ absl::Status Listeners::OpenUnixSocket(const Config& config) {
 }
 
 void Listeners::AcceptClients(Loop& loop) {
-  loop.Call([&loop, clients = std::exchange(clients_, {})] {
+  loop.Call([&loop, clients = std::exchange(clients_, {}), http = std::exchange(http_, {})] {
+    loop.ListenForGateway(http.sockets, http.port, http.tls);
     for (const ForClients& each : clients) {
       loop.ListenForClients(each.sockets, each.face, each.tls);
     }

@@ -26,8 +26,12 @@ class Listeners {
   Listeners& operator=(const Listeners&) = delete;
 
   // Takes all that the configuration names. `has_secret`: nodes on other machines may come in. An
-  // error is one sentence for the user.
+  // error is one sentence for the user. A default HTTP port that cannot be had is no error.
   absl::Status Open(const Config& config, bool has_secret);
+  // Why there is no HTTP port although the configuration has one; empty otherwise.
+  const std::string& http_trouble() const { return http_trouble_; }
+  // Before AcceptClients.
+  void SetHttpPort(GatewayPort port) { http_.port = std::move(port); }
 
   // Whoever calls owns them.
   std::vector<int> TakePeers() { return std::exchange(peers_, {}); }
@@ -46,12 +50,21 @@ class Listeners {
     std::vector<int> sockets;
   };
 
+  struct ForHttp {
+    GatewayPort port;
+    bool tls = false;
+    std::vector<int> sockets;
+  };
+
   absl::StatusOr<std::vector<int>> OpenPort(const Config& config, int port,
                                             const std::string& option, const std::string& name,
                                             bool loopback_only = false);
+  absl::Status OpenHttpPort(const Config& config);
   absl::Status OpenUnixSocket(const Config& config);
 
   std::vector<ForClients> clients_;
+  ForHttp http_;
+  std::string http_trouble_;
   std::vector<int> peers_;
   std::string ports_;
   std::string unix_socket_;

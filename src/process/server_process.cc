@@ -16,6 +16,7 @@
 #include "base/random.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
+#include "http/http_port.h"
 #include "lua/meter.h"
 #include "network/acceptor.h"
 #include "network/hmac.h"
@@ -23,6 +24,7 @@
 #include "process/boot_node.h"
 #include "process/cluster_search.h"
 #include "process/directories.h"
+#include "process/http_routes.h"
 #include "process/process_facts.h"
 #include "process/service_manager.h"
 #include "process/succession.h"
@@ -122,6 +124,7 @@ absl::Status ServerProcess::Run() {
   if (absl::Status status = ConfigureTls(); !status.ok()) return status;
   const bool has_secret = !handshake_.secret.empty();
   if (absl::Status status = listeners_.Open(config_, has_secret); !status.ok()) return status;
+  if (!listeners_.http_trouble().empty()) config_.ForgoHttpPort();
   if (absl::Status status = OpenStore(); !status.ok()) return status;
   if (absl::Status status = BootNode(); !status.ok()) return status;
   LetLeasesEnd();
@@ -219,6 +222,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
                                      std::move(process));
+  listeners_.SetHttpPort(MakeHttpPort(*server_, AllHttpRoutes(*server_)));
 }
 
 void ServerProcess::StartLoops() {
@@ -284,6 +288,9 @@ void ServerProcess::ServeClients() {
   Loop& first = *loops_[0];
   first.Call([&first] { first.SetLoading(false); });
   listeners_.AcceptClients(first);
+  if (!listeners_.http_trouble().empty()) {
+    Log(LogLevel::kWarning, "this node runs without HTTP: {}", listeners_.http_trouble());
+  }
   Log(LogLevel::kNotice, "ready: {}{} loops, data in {}", listeners_.ports(), loops_.size(),
       config_.data_dir());
   const std::string& unix_socket = listeners_.unix_socket();

@@ -81,7 +81,7 @@ class ServerProcess {
   void ShareMemory();
   void Stop();
 
-  const Config config_;
+  Config config_;  // constant once the ports are open
   const ProcessIdentity process_;
   const int store_files_;
   Background& background_;

@@ -331,7 +331,8 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);
   lines("plain_port", facts.ports.plain)("cluster_port", facts.ports.cluster)(
-      "peer_port", facts.ports.peer)("http_port", facts.ports.http);
+      "peer_port", facts.ports.peer)("http_port", facts.ports.http)("http_tls",
+                                                                    facts.ports.http_tls ? 1 : 0);
   lines("tls_port", facts.ports.tls)("tls_cluster_port", facts.ports.tls_cluster);
 }
 

@@ -158,7 +158,9 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
       Record record;
       const bool is_record = RecordOfReply(elements[i], &record);
       CHECK(is_record);
-      watches[step.watched[i]].state = WatchedState::Of(record, time_ms);
+      Watched& watched = watches[step.watched[i]];
+      watched.state = WatchedState::Of(record, time_ms);
+      for (const Version& version : record.versions) watched.dots.Add(version.dot);
     }
     return;
   }

@@ -100,6 +100,7 @@ class LocalCluster {
   std::string WaitUntilReady(Node& node, size_t members);
   bool IsReady(const Node& node, size_t members) const;
   bool Interrupted(milliseconds wait);
+  std::string HttpAddress() const;
   void TellWhatToType() const;
   std::string Watch();  // until Ctrl-C, or says why it ends sooner
   void StopAll();
@@ -287,6 +288,19 @@ bool LocalCluster::Interrupted(milliseconds wait) {
   return interrupted_;
 }
 
+// Of the first node that serves HTTP; empty if none says so.
+std::string LocalCluster::HttpAddress() const {
+  for (const Node& node : nodes_) {
+    auto client = RedisClient::Connect({kHost, node.port}, kAskTimeoutMs);
+    if (!client.ok()) continue;
+    const auto info = client->AskText({"INFO", "kindred"});
+    if (!info.ok() || NumberOf(*info, "http_port") <= 0) continue;
+    return fmt::format("{}://{}:{}", NumberOf(*info, "http_tls") == 1 ? "https" : "http", kHost,
+                       NumberOf(*info, "http_port"));
+  }
+  return {};
+}
+
 void LocalCluster::TellWhatToType() const {
   const int first = nodes_.front().port;
   Say(fmt::format("{} nodes run on {}, ports {} to {}; their logs are in {}/node-*.log.",
@@ -299,6 +313,8 @@ void LocalCluster::TellWhatToType() const {
     Say(fmt::format("  redis-cli -p {} --tls --cacert … --cert … --key … get hello",
                     options_.tls_port));
   }
+  const std::string http = HttpAddress();
+  if (!http.empty()) Say(fmt::format("  curl {}/kv/hello", http));
   Say(fmt::format("  {} status {}:{}", options_.program, kHost, first));
   Say("Ctrl-C stops all of them; the data stays.");
 }

@@ -165,6 +165,10 @@ class Server:
         return self.port + 200
 
     @property
+    def http_port(self):
+        return self.port + 300
+
+    @property
     def pid(self):
         return self.process.pid
 

@@ -1,0 +1,64 @@
+#include "http/http_router.h"
+
+#include <utility>
+
+#include "fmt/format.h"
+#include "http/percent_encoding.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kKeyPlace = "{key}";
+
+// What stands in the place of {key}, or "" if the pattern has none. Nothing: it does not match.
+std::optional<std::string_view> MatchPath(std::string_view pattern, std::string_view path) {
+  const size_t place = pattern.find(kKeyPlace);
+  if (place == std::string_view::npos) {
+    return pattern == path ? std::optional(std::string_view()) : std::nullopt;
+  }
+  if (!path.starts_with(pattern.substr(0, place))) return std::nullopt;
+  const std::string_view rest = path.substr(place);
+  const std::string_view key = rest.substr(0, rest.find('/'));
+  if (rest.substr(key.size()) != pattern.substr(place + kKeyPlace.size())) return std::nullopt;
+  return key;
+}
+
+HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_view>& methods) {
+  if (methods.empty()) {
+    return HttpError(404, "no_route",
+                     fmt::format("there is no path {}; a / in a key is written %2F", request.path));
+  }
+  const std::string allowed = fmt::format("{}", fmt::join(methods, ", "));
+  HttpResponse response = HttpError(405, "method_not_allowed", "this path takes " + allowed);
+  response.headers.emplace_back("Allow", allowed);
+  return response;
+}
+
+}  // namespace
+
+std::variant<const HttpRoute*, HttpResponse> FindRoute(const HttpRoutes& routes,
+                                                       HttpRequest* request) {
+  if (const size_t mark = request->path.find('?'); mark != std::string::npos) {
+    std::optional<HttpFields> query = ParseQuery(std::string_view(request->path).substr(mark + 1));
+    if (!query) {
+      return HttpError(400, "bad_request", "the query has a malformed % escape, or a name twice");
+    }
+    request->query = *std::move(query);
+    request->path.resize(mark);
+  }
+  const std::string method = request->method == "HEAD" ? "GET" : request->method;
+  std::vector<std::string_view> methods;
+  for (const HttpRoute& route : routes) {
+    const std::optional<std::string_view> encoded = MatchPath(route.path, request->path);
+    if (!encoded) continue;
+    methods.push_back(route.method);
+    if (route.method != method) continue;
+    std::optional<std::string> key = PercentDecode(*encoded);
+    if (!key) return HttpError(400, "bad_request", "the key has a malformed % escape");
+    request->key = *std::move(key);
+    return &route;
+  }
+  return NoRoute(*request, methods);
+}
+
+}  // namespace kindred
