@@ -1,0 +1,220 @@
+"""The REST API for keys. Every request here is also checked against the OpenAPI file."""
+
+import base64
+import concurrent.futures
+import json
+import os
+import pathlib
+import time
+import urllib.parse
+
+import http_client
+from kindred import Cluster, Server, free_port, run, wait_until
+from openapi import OPERATIONS, SPEC, jsonschema, request
+
+BYTES = {"Accept": "application/octet-stream"}
+
+
+def one_node(directory, *options):
+    return Server(os.path.join(directory, "node"), free_port(), *options).start().wait_ready()
+
+
+def b64(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def values(server, key):
+    found = request(server, "GET", f"/kv/{key}").json.get("values", [])
+    return [each["value"] and base64.b64decode(each["value"]).decode() for each in found]
+
+
+def put(key, value, **more):
+    return {"op": "put", "key": key, "value": b64(value), **more}
+
+
+def get(key):
+    return {"op": "get", "key": key}
+
+
+def batch(server, *operations, atomic=False, **more):
+    return request(server, "POST", "/batch", json={"operations": list(operations), "atomic": atomic},
+                   **more)
+
+
+def statuses(response):
+    return [result["status"] for result in response.json["results"]]
+
+
+def test_the_file_is_valid_and_lists_the_methods_that_the_server_has(directory):
+    schema = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.json").read_text()
+    jsonschema.Draft4Validator(json.loads(schema)).validate(SPEC)
+    node = one_node(directory)
+    for path in SPEC["paths"]:
+        response = http_client.request(node, "PATCH", path.replace("{key}", "k"))
+        assert response.status == 405
+        assert set(response.headers["Allow"].split(", ")) == {m for m, p in OPERATIONS if p == path}
+
+
+def test_any_bytes_are_a_key_and_a_value_and_resp_sees_the_same(directory):
+    node, everything = one_node(directory), bytes(range(256))
+    path = "/kv/" + urllib.parse.quote(everything, safe="") + "?db=3"
+    assert request(node, "GET", path).status == 404
+    written = request(node, "PUT", path + "&ttl_sec=100", everything)
+    read = request(node, "GET", path, headers=BYTES)
+    assert read.body == everything and read.headers["ETag"] == f'"{written.json["context"]}"'
+    [sibling] = request(node, "GET", path).json["values"]
+    assert 40_000 < sibling["ttl_ms"] <= 100_000
+    assert abs(sibling["written_ms"] / 1000 - time.time()) < 60
+    with node.client() as client:
+        assert client.pipeline([("dbsize",), ("select", 3), ("get", everything)]) == [0, "OK", everything]
+    assert [request(node, "DELETE", path).json["deleted"] for _ in range(2)] == [True, False]
+    assert request(node, "GET", path).status == 404
+
+
+def test_a_context_replaces_only_what_it_has_seen(directory):
+    a, b, c = Cluster(directory).start()
+    seen = request(a, "PUT", "/kv/cart", "milk").json["context"]
+    assert request(b, "PUT", "/kv/cart", json={"value": b64("eggs"), "context": seen}).json["current"]
+    second = request(c, "PUT", f"/kv/cart?context={seen}", "bread").json
+    assert second == {"context": seen, "current": False}, "its context must not cover the eggs"
+    assert values(a, "cart") == ["bread", "eggs"]
+    both = request(a, "GET", "/kv/cart").json["context"]
+    request(b, "PUT", f"/kv/cart?context={both}", "all")
+    assert values(c, "cart") == ["all"]
+    for headers in ({}, {"If-Match": "*"}):
+        request(a, "PUT", "/kv/cart", "all")
+        request(a, "DELETE", f"/kv/cart?context={both}")
+        assert values(b, "cart") == [None, "all"]
+        assert request(b, "GET", "/kv/cart", headers=BYTES).status == 404
+        assert request(c, "DELETE", "/kv/cart", headers=headers).json["deleted"]
+        assert values(a, "cart") == []
+
+
+def test_conditions_are_a_compare_and_set(directory):
+    cluster = Cluster(directory).start()
+    node = cluster[0]
+    assert request(node, "PUT", "/kv/{a}n", "0", headers={"If-Match": "*"}).status == 412
+    tag = request(node, "PUT", "/kv/{a}n", "0", headers={"If-None-Match": "*"}).headers["ETag"]
+    refused = request(node, "PUT", "/kv/{a}n", "x", headers={"If-None-Match": "*"})
+    assert (refused.status, f'"{refused.json["context"]}"') == (412, tag)
+    for wrong in ('"nonsense"', "W/" + tag, request(node, "PUT", "/kv/{a}m", "1").headers["ETag"]):
+        assert request(node, "DELETE", "/kv/{a}n", headers={"If-Match": wrong}).status == 412
+    batch(node, get("{a}n"), put("{a}m", "2"), atomic=True)  # a read is no change
+    assert request(node, "PUT", "/kv/{a}n", "0", headers={"If-Match": tag}).status == 200
+    assert request(node, "PUT", "/kv/{a}n", "x", headers={"If-Match": tag}).status == 412
+
+    def count(server, done=0):
+        while done < 15:
+            read = request(server, "GET", "/kv/{a}n?r=1", headers=BYTES)
+            status = request(server, "PUT", "/kv/{a}n?r=1&w=1", str(int(read.body) + 1),
+                             headers={"If-Match": read.headers["ETag"]}).status
+            assert status in (200, 412)
+            done += status == 200
+
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        list(pool.map(count, [*cluster, *cluster]))
+    assert values(node, "{a}n") == ["90"]
+
+
+def test_incr_append_and_other_types(directory):
+    node = one_node(directory)
+    assert request(node, "POST", "/kv/n/incr").json == {"value": 1}
+    assert request(node, "POST", "/kv/n/incr", json={"by": -5}).json == {"value": -4}
+    assert request(node, "POST", f"/kv/n/incr?by={-2**63}").json["error"] == "overflow"
+    assert request(node, "POST", "/kv/n/append", "x").json == {"length": 3}
+    assert request(node, "POST", "/kv/n/append", json={"value": b64("y")}).json == {"length": 4}
+    assert request(node, "POST", "/kv/n/incr").json["error"] == "not_an_integer"
+    with node.client() as client:
+        client.pipeline([("hset", "hash", "f", "v"), ("rpush", "list", "e")])
+        for key in ("hash", "list"):
+            for method, more in (("GET", ""), ("PUT", ""), ("DELETE", ""), ("POST", "/incr"), ("POST", "/append")):
+                assert request(node, method, f"/kv/{key}{more}").status == 409
+        assert client("exists", "hash", "list") == 2
+
+
+def test_pages_list_each_key_of_the_prefix_once(directory):
+    node = one_node(directory)
+    wanted = [f"a%2A%2F{i}" for i in range(250)]
+    assert set(statuses(batch(node, *[put(key, "v") for key in [*wanted, "ab/1", "b"]]))) == {200}
+    keys, cursor = [], ""
+    while cursor is not None:
+        page = request(node, "GET", f"/kv?prefix=a*/&limit=40&cursor={cursor}").json
+        assert len(page["keys"]) <= 40
+        keys, cursor = keys + page["keys"], page["cursor"]
+    assert sorted(keys) == sorted(wanted)
+
+
+def test_batches_run_each_operation_or_all_as_one(directory):
+    node = Cluster(directory).start()[1]
+    with node.client() as client:
+        client("sadd", "set", "m")
+    each = batch(node, put("a", "1"), get("a"), put("set", "x"), put("a", "2", if_none_match="*"),
+                 get("b"), put("b", "1"), {"op": "delete", "key": "c"})
+    assert statuses(each) == [200, 200, 409, 412, 404, 200, 200]
+    a, b = (r["context"] for r in batch(node, get("a"), get("b"), atomic=True).json["results"])
+    for last, status in ((put("b", "2", if_match=a), 412), (put("set", "x"), 409)):
+        failed = batch(node, put("a", "2", if_match=a), last, atomic=True)
+        assert (failed.status, failed.json["index"], values(node, "a")) == (status, 1, ["1"])
+    done = batch(node, get("a"), put("a", "2", if_match=a), {"op": "delete", "key": "b", "if_match": b},
+                 get("a"), get("b"), atomic=True)
+    assert statuses(done) == [200, 200, 200, 200, 404]
+    assert [done.json["results"][i]["values"][0]["value"] for i in (0, 3)] == [b64("1"), b64("2")]
+    assert (values(node, "a"), values(node, "b")) == (["2"], [])
+
+
+def test_503_has_done_nothing_and_504_may_have(directory):
+    cluster = Cluster(directory).start()
+    node = cluster[0]
+    cluster[2].kill()
+    cluster.wait_ready(alive=2)
+    wait_until(lambda: request(node, "PUT", "/kv/k", "old").status == 200)
+    assert request(node, "PUT", "/kv/k?w=all", "new").status == 504
+    assert request(node, "GET", "/kv/k?r=all").status == 503
+    assert values(node, "k") == ["new"]
+    cluster[1].kill()
+    cluster.wait_ready(alive=1)
+    assert request(node, "PUT", "/kv/k", "lost").status == 503
+    assert request(node, "PUT", "/kv/k?r=1&w=1", "lost", headers={"If-Match": "*"}).status == 503
+    assert request(node, "POST", "/kv/n/incr").status == 503
+    assert request(node, "GET", "/kv/k?r=local", headers=BYTES).body == b"new"
+    assert request(node, "PUT", "/kv/alone?w=1", "yes").json["current"]
+
+
+def test_the_acl_holds(directory):
+    node = one_node(directory)
+    with node.client() as client:
+        client("config", "set", "requirepass", "secret")
+        client("acl", "setuser", "app", "on", ">p:w", "~app:*", "+@all", "-multi", "-select")
+    for method, path in OPERATIONS:
+        assert request(node, method, path.replace("{key}", "k")).status == 401
+    app, admin = ("app", "p:w"), ("default", "secret")
+    assert request(node, "GET", "/kv/app:1", auth=("app", "secret")).status == 401
+    assert request(node, "PUT", "/kv/app:1", "1", auth=app).status == 200
+    assert request(node, "PUT", "/kv/other", "2", auth=app).status == 403
+    assert request(node, "PUT", "/kv/app:1?db=1", "2", auth=app).status == 403
+    assert request(node, "PUT", "/kv/app:1", "2", headers={"If-Match": "*"}, auth=app).status == 403
+    assert statuses(batch(node, get("app:1"), get("other"), auth=app)) == [200, 403]
+    assert request(node, "GET", "/kv/app:1", headers=BYTES, auth=admin).body == b"1"
+
+
+def test_bad_requests_say_why_and_do_nothing(directory):
+    node = one_node(directory, "--proto-max-bulk-len", "1kb")
+    for target in ("/kv/%zz", "/kv/k?ttl=1", "/kv/k?ttl_sec=0", "/kv/k?context=x", "/kv/k?db=16",
+                   "/kv/k?db=x", "/kv/k?w=many", "/kv/k?w=1&w=2", "/kv/k?%ff=1"):
+        assert request(node, "PUT", target, "v").status == 400, target
+    for body in ("", "[]", "{}", '{"value":1}', '{"value":"!"}', '{"value":"","contxt":""}',
+                 '{"value":"","ttl_sec":1.5}', '{"value":1e999}', "[" * 100_000, "[" + "{}," * 100_000,
+                 b'{"value":"\xff"}'):
+        response = request(node, "PUT", "/kv/k", body, headers={"Content-Type": "application/json"})
+        assert response.status == 400, body[:40]
+    assert request(node, "PUT", "/kv/k", "v" * 1025).status == 413
+    assert request(node, "POST", "/batch", "{}").status == 415
+    assert "operations[1]" in batch(node, put("k", "v"), {"op": "pop", "key": "k"}).json["message"]
+    assert batch(node, put("k", "v", context=""), atomic=True).status == 400
+    assert [batch(node, *[get("k")] * count).status for count in (0, 1000, 1001)] == [200, 200, 400]
+    assert request(node, "GET", "/kv?cursor=x").status == 400
+    assert request(node, "GET", "/kv").json == {"keys": [], "cursor": None}
+
+
+if __name__ == "__main__":
+    run(globals())
