@@ -76,6 +76,7 @@ pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.1-c++)
 find_library(LUA_BITOP lua5.1-bitop REQUIRED)
+pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 
 include(PrecompiledHeaders)

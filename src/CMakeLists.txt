@@ -60,7 +60,8 @@ kindred_layer(disk rocks)
 kindred_layer(network session system)
 kindred_layer(http network)
 kindred_layer(rest http)
-kindred_layer(process disk rest server)
+kindred_layer(metrics http)
+kindred_layer(process disk metrics rest server)
 kindred_layer(tools base resp)
 
 # What comes from outside, and the lowest folder that may know it.
@@ -76,6 +77,7 @@ kindred_libraries(http nlohmann_json::nlohmann_json)
 # Beast is slow to compile, so one source has it, and is compiled by itself.
 target_link_libraries(kindred_http PRIVATE Boost::headers)
 set_source_files_properties(http/http_codec.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_link_libraries(kindred_metrics PRIVATE PkgConfig::prometheus)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)

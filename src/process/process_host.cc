@@ -5,6 +5,8 @@
 
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
+#include <system_error>
 
 #include "process/allocator.h"
 #include "process/process_facts.h"
@@ -33,6 +35,30 @@ ProcessFacts ProcessHost::Measure() {
   facts.memtable_bytes = memory.memtable_bytes;
   facts.store_lookups = memory.lookups;
   facts.store_loads = memory.loads;
+  return facts;
+}
+
+void ProcessHost::OnSynced(std::chrono::microseconds took) {
+  std::lock_guard lock(mutex_);
+  syncs_.Add(static_cast<uint64_t>(took.count()));
+}
+
+DiskFacts ProcessHost::MeasureStoreDisk() const {
+  const auto property = [this](const char* name) {
+    return std::strtoull(store_.Property(name).c_str(), nullptr, 10);
+  };
+  DiskFacts facts;
+  std::error_code error;
+  if (const auto space = std::filesystem::space(store_.dir(), error); !error) {
+    facts.size_bytes = space.capacity;
+    facts.free_bytes = space.available;
+  }
+  facts.compaction_pending_bytes = property("rocksdb.estimate-pending-compaction-bytes");
+  facts.is_compacting = property("rocksdb.num-running-compactions") > 0;
+  facts.stalls_writes =
+      property("rocksdb.is-write-stopped") > 0 || property("rocksdb.actual-delayed-write-rate") > 0;
+  std::lock_guard lock(mutex_);
+  facts.syncs = syncs_;
   return facts;
 }
 

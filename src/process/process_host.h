@@ -3,8 +3,12 @@
 
 // The process as its server sees it (config/host.h). Any thread.
 
+#include <chrono>
+#include <mutex>
+
 #include "config/host.h"
 #include "disk/rocks_store.h"
+#include "metrics/metric_facts.h"
 #include "network/tls_context.h"
 #include "process/join_request.h"
 #include "process/memory_plan.h"
@@ -31,11 +35,17 @@ class ProcessHost : public Host {
   }
   std::string JoinTrouble() const override { return joins_.trouble(); }
 
+  // For /metrics: the log was synced; and the figures of the disk, which may block on it.
+  void OnSynced(std::chrono::microseconds took);
+  DiskFacts MeasureStoreDisk() const;
+
  private:
   RocksStore& store_;
   TlsContext& tls_;
   const MemoryPlan memory_;
   JoinRequest& joins_;
+  mutable std::mutex mutex_;
+  DurationHistogram syncs_;  // Guarded by mutex_.
 };
 
 }  // namespace kindred

@@ -193,6 +193,9 @@ CommitListeners ServerProcess::ListenersOfStore() {
             if (!loops_ready_.load(std::memory_order_acquire)) return;
             server_->NoteLatency(synced ? "aof-fsync-always" : "aof-write",
                                  static_cast<uint64_t>(took.count()));
+          },
+          [this](std::chrono::microseconds took) {
+            if (loops_ready_.load(std::memory_order_acquire)) host_->OnSynced(took);
           }};
 }
 
@@ -222,7 +225,8 @@ void ServerProcess::MakeServer(uint32_t loops) {
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
                                      std::move(process));
-  listeners_.SetHttpPort(MakeHttpPort(*server_, AllHttpRoutes(*server_)));
+  const auto measure_disk = [this] { return host_->MeasureStoreDisk(); };
+  listeners_.SetHttpPort(MakeHttpPort(*server_, AllHttpRoutes(*server_, measure_disk)));
 }
 
 void ServerProcess::StartLoops() {

@@ -1,0 +1,119 @@
+# Alerts for Kindred. `promtool test rules alerts_test.yml` tests them.
+groups:
+  - name: kindred
+    rules:
+      - alert: KindredNodeDown
+        expr: up{job=~"kindred.*"} == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.instance }} is down."
+          action: >-
+            Restart it with its data directory. If its disk is lost, replace it (docs/failures.md,
+            Replacing a lost node). Stop no other node until it is back.
+
+      - alert: KindredPeerUnreachable
+        expr: kindred_peer_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.instance }} does not reach its peer {{ $labels.address }}."
+          action: >-
+            Run `kindred status`. If the peer is running, check the network to its peer port, its
+            clock and its cluster secret.
+
+      - alert: KindredMajorityLost
+        expr: max by (job) (kindred_vnodes_without_majority) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Some vnodes of {{ $labels.job }} have no majority, so requests for their keys fail."
+          action: >-
+            Run `kindred status`, and restart the nodes that are down or repair the network
+            between them.
+
+      - alert: KindredRedundancyLost
+        expr: max by (job) (kindred_vnodes_under_replicated) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some vnodes of {{ $labels.job }} are short of a copy."
+          action: >-
+            Run `kindred status`. Restart the missing node, replace it, or remove it with `kindred
+            leave`. If a node is filling, keep the others up until it is done.
+
+      - alert: KindredReplicationLag
+        expr: kindred_replication_lag_seconds > 0.5 and kindred_peer_up == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replica {{ $labels.address }} lags behind {{ $labels.instance }}."
+          action: >-
+            Check the replica's sync latency and CPU, and the network between the two. After a
+            long absence, it catches up by itself.
+
+      - alert: KindredDivergence
+        expr: rate(kindred_differing_keys_total[5m]) > 10
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.instance }} keeps finding keys that differ between replicas."
+          action: >-
+            The keys are repaired, but replicas keep missing writes. Look for broken links in
+            `kindred status`, and for restarts and disk errors in the logs. Then run `kindred
+            repair`.
+
+      - alert: KindredHotKey
+        expr: kindred_hottest_key_commands_per_second > 10000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "One key gets over 10000 commands per second at {{ $labels.instance }}."
+          action: >-
+            Find the key with `kindred hot`. Spread its readers over all nodes or cache it in the
+            clients. If it is written, split it into several keys.
+
+      - alert: KindredWriteFailures
+        expr: |
+          sum by (job, instance) (rate(kindred_commands_total{kind=~"write|script|transaction",outcome="unavailable"}[5m]))
+            / sum by (job, instance) (rate(kindred_commands_total{kind=~"write|script|transaction"}[5m])) > 0.01
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Over 1% of the writes at {{ $labels.instance }} fail."
+          action: >-
+            Read the error codes in `INFO errorstats`. NOQUORUM: nodes are down or slow. MISCONF:
+            a disk is full or fails. OOM: maxmemory is reached. TRYAGAIN: a key is overloaded.
+
+      - alert: KindredSlowLogSync
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(kindred_stage_duration_seconds_bucket{stage="sync"}[5m]))) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 1% of the log syncs at {{ $labels.instance }} take more than 100 ms."
+          action: >-
+            Check the disk's health and its I/O limits, and what else writes to it. Move the data
+            directory to a faster disk.
+
+      - alert: KindredDiskFilling
+        expr: |
+          kindred_disk_free_bytes / kindred_disk_size_bytes < 0.1
+            or (kindred_disk_free_bytes / kindred_disk_size_bytes < 0.4
+                and predict_linear(kindred_disk_free_bytes[1h], 6 * 3600) < 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full, or will be within six hours."
+          action: >-
+            Enlarge the disk, add a node, or delete keys. Deleted keys free no space while a node
+            is down.
+
+      - alert: KindredDiskRefusesWrites
+        expr: kindred_disk_writable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full or fails."
+          action: >-
+            Read the node's log. Free some space, or replace the disk (docs/failures.md, Disk
+            errors).

@@ -1,0 +1,46 @@
+#include "metrics/health.h"
+
+#include <algorithm>
+
+#include "fmt/format.h"
+#include "metrics/redundancy.h"
+
+namespace kindred {
+
+HealthFacts HealthFactsOf(Shared& shared, bool is_loading) {
+  return {shared.cluster().view(), is_loading, shared.cluster().stands_down(),
+          shared.counters().returned_peers()};
+}
+
+std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
+  if (facts.is_loading) return {"this node is looking for its cluster"};
+  if (facts.stands_down) return {"this node is starting or stopping"};
+  // While some vnodes have a majority, no other node would serve the rest either.
+  if (RedundancyOf(*facts.view).without_majority == facts.view->topology().vnode_count()) {
+    return {"this node reaches no majority of any vnode"};
+  }
+  return {};
+}
+
+std::vector<std::string> WhyNotReady(const HealthFacts& facts) {
+  std::vector<std::string> reasons = WhyNotServing(facts);
+  if (facts.is_loading || facts.stands_down) return reasons;
+  const ClusterView& view = *facts.view;
+  const auto add_members = [&](std::string_view trouble, const auto& has_it) {
+    const auto count = std::ranges::count_if(view.members(), has_it);
+    if (count == 0) return;
+    reasons.push_back(fmt::format("{} of {} nodes {}", count, view.members().size(), trouble));
+  };
+  add_members("down, or with a wrong clock", [&](Peer peer) { return !IsMemberUp(view, peer); });
+  add_members("starting, stopping, or with a disk that refuses writes",
+              [&](Peer peer) { return view.alive(peer) && view.refuses_writes(peer); });
+  add_members("being filled after a lost disk", [&](Peer peer) { return view.IsFilling(peer); });
+  if (!view.cuts().empty()) reasons.emplace_back("a link between two nodes is broken");
+  if (view.topology().is_moving()) reasons.emplace_back("data is moving between nodes");
+  if (facts.returned_peers > 0) {
+    reasons.emplace_back("this node is comparing its data with a node that it had lost");
+  }
+  return reasons;
+}
+
+}  // namespace kindred

@@ -1,0 +1,35 @@
+#ifndef KINDRED_METRICS_HEALTH_H_
+#define KINDRED_METRICS_HEALTH_H_
+
+// The answers of the health checks: why this node is not serving, or not ready, each reason in a
+// sentence. No reason means that it is. Anybody may ask, so the reasons name no node and no key.
+//
+// Any thread; nothing here waits for a stripe or the disk.
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/shared.h"
+
+namespace kindred {
+
+struct HealthFacts {
+  std::shared_ptr<const ClusterView> view;
+  bool is_loading = false;    // It has no cluster yet.
+  bool stands_down = false;   // It is starting or stopping.
+  size_t returned_peers = 0;  // See InfoCounters.
+};
+
+HealthFacts HealthFactsOf(Shared& shared, bool is_loading);
+
+// Serving: clients may be sent to this node.
+std::vector<std::string> WhyNotServing(const HealthFacts& facts);
+
+// Ready: the cluster is whole and this node has caught up, so that any one node may be restarted.
+std::vector<std::string> WhyNotReady(const HealthFacts& facts);
+
+}  // namespace kindred
+
+#endif  // KINDRED_METRICS_HEALTH_H_
