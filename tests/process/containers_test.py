@@ -1,0 +1,254 @@
+"""The Kubernetes manifest and the Compose file, without a container engine. The test takes their
+command lines and probes, and plays the platform's part: each container gets loopback addresses of
+its own, a folder for each volume, and a hosts file in the place of the platform's DNS."""
+
+import itertools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import yaml
+
+from kindred import BINARY, Client, Server, free_port, run, wait_until
+from load import Load
+from monitoring import ROOT, get
+
+NAMESPACE = "shop"
+PASSWORD = "sesame"
+SECRETS = {"kindred.toml": f'requirepass = "{PASSWORD}"\n', "cluster-secret": "0123456789abcdef" * 2}
+IN_OWN_MOUNTS = ["unshare", "--mount", "--map-root-user"]
+
+MANIFEST = {document["kind"]: document for document
+            in yaml.safe_load_all((ROOT / "conf/kubernetes/kindred.yaml").read_text())}
+SET = MANIFEST["StatefulSet"]["spec"]
+(CONTAINER,) = SET["template"]["spec"]["containers"]
+PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
+COMPOSE = yaml.safe_load((ROOT / "packaging/compose.yaml").read_text())["services"]
+CONTAINERFILE = (ROOT / "packaging/Containerfile").read_text()
+
+
+class Platform:
+    """Addresses, names and secrets. All ports of the files are moved by `shift`, to free ones."""
+
+    def __init__(self, directory, names):
+        self.root = pathlib.Path(directory)
+        self.shift = free_port() - PORTS["redis"]
+        self.addresses = (f"127.0.1.{number}" for number in itertools.count(1))
+        self.hosts = {name: next(self.addresses) for name in names}
+        self.lost_connections = []  # to containers that were not being stopped
+        (self.root / "nsswitch.conf").write_text("hosts: files\n")
+        (self.root / "secret").mkdir()
+        for name, text in SECRETS.items():
+            (self.root / "secret" / name).write_text(text)
+        self.publish()
+
+    def publish(self):
+        # In place, as the file is mounted; the padding overwrites what was there.
+        text = "".join(f"{address} {name} {name}.{NAMESPACE}.svc\n"
+                       for name, address in self.hosts.items())
+        (self.root / "hosts").touch()
+        with open(self.root / "hosts", "r+") as file:
+            file.write(text.ljust(500) + "\n")
+
+    def move(self, name):
+        self.hosts[name] = next(self.addresses)
+        self.publish()
+
+
+class Container(Server):
+    """One run of a container. `mounts` has a folder of the test for each path in the container."""
+
+    def __init__(self, platform, name, args, mounts):
+        super().__init__(str(platform.root / name), PORTS["redis"] + platform.shift)
+        self.platform, self.name, self.address = platform, name, platform.hosts[name]
+        self.is_stopping = False
+        os.makedirs(self.directory, exist_ok=True)
+        places = {"127.0.0.1": self.address.replace("127.0.1.", "127.0.2."), "0.0.0.0": self.address,
+                  str(PORTS["redis"]): str(self.port),
+                  **{path: str(platform.root / folder) for path, folder in mounts.items()}}
+        pattern = "|".join(map(re.escape, places))
+        self.args = [re.sub(pattern, lambda found: places[found[0]], arg) for arg in args]
+        for arg in self.args:
+            assert "=/" not in arg or f"={platform.root}/" in arg, f"{arg} is on no volume"
+
+    def command(self, *_):
+        mounts = "mount --bind $0/hosts /etc/hosts && mount --bind $0/nsswitch.conf /etc/nsswitch.conf"
+        return [*IN_OWN_MOUNTS, "sh", "-c", f'{mounts} && exec "$@"', self.platform.root, BINARY,
+                *self.args]
+
+    def client(self, **kwargs):
+        client = WatchedClient(self, **kwargs)
+        client("auth", PASSWORD)
+        return client
+
+    def answers_at(self, port, path):
+        assert self.process.poll() is None, self.log_text()[-2000:]
+        return get(port + self.platform.shift, path, host=self.address)[0] == 200
+
+    def nodes(self):
+        with self.client() as client:
+            return int(re.search(rb"\nnodes:(\d+)", client("info", "kindred"))[1])
+
+
+class WatchedClient(Client):
+    def __init__(self, container, **kwargs):
+        super().__init__(container.port, host=container.address, **kwargs)
+        self.container = container
+
+    def __call__(self, *args):
+        try:
+            return super().__call__(*args)
+        except OSError as error:
+            if not self.container.is_stopping:
+                self.container.platform.lost_connections.append((self.container.name, error))
+            raise
+
+
+class Pod:
+    """One ordinal of the StatefulSet: its name and its volume outlive its containers."""
+
+    port = PORTS["redis"]
+
+    def __init__(self, platform, name):
+        self.platform, self.name = platform, name
+        self.container = None
+
+    def start(self):
+        fields = {"metadata.name": self.name.partition(".")[0], "metadata.namespace": NAMESPACE,
+                  "status.podIP": self.platform.hosts[self.name]}
+        env = {variable["name"]: fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+               for variable in CONTAINER["env"]}
+        folders = {SET["volumeClaimTemplates"][0]["metadata"]["name"]: self.name,
+                   SET["template"]["spec"]["volumes"][0]["name"]: "secret"}
+        mounts = {mount["mountPath"]: folders[mount["name"]] for mount in CONTAINER["volumeMounts"]}
+        program, *args = [re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], word)
+                          for word in CONTAINER["command"] + CONTAINER["args"]]
+        assert program == "kindred"
+        self.container = Container(self.platform, self.name, args, mounts).start()
+
+    def delete(self):
+        self.container.is_stopping = True
+        assert self.container.stop(SET["template"]["spec"]["terminationGracePeriodSeconds"]) == 0
+
+    def start_elsewhere(self):
+        self.platform.move(self.name)
+        self.start()
+
+    def client(self, **kwargs):
+        return self.container.client(**kwargs)
+
+    def passes(self, probe):
+        request = CONTAINER[probe]["httpGet"]
+        return self.container.answers_at(PORTS[request["port"]], request["path"])
+
+    def wait_ready(self):
+        wait_until(lambda: self.passes("startupProbe"), 30.0, f"{self.name} has started")
+
+        def is_ready():
+            assert self.passes("livenessProbe"), f"{self.name} would be killed"
+            return self.passes("readinessProbe")
+
+        wait_until(is_ready, 60.0, f"{self.name} is ready")
+
+
+def pod_name(ordinal):
+    return f"{MANIFEST['StatefulSet']['metadata']['name']}-{ordinal}.{SET['serviceName']}"
+
+
+def has_mount_namespaces():
+    works = subprocess.run([*IN_OWN_MOUNTS, "true"], capture_output=True, check=False).returncode == 0
+    if not works:
+        print("    not run, as this machine allows no mount namespace")
+    return works
+
+
+def test_the_files_agree_with_each_other(_):
+    service, budget = MANIFEST["Service"], MANIFEST["PodDisruptionBudget"]["spec"]
+    labels = SET["template"]["metadata"]["labels"]
+    assert service["metadata"]["name"] == SET["serviceName"]
+    assert service["spec"]["selector"] == budget["selector"]["matchLabels"] == labels
+    assert SET["selector"]["matchLabels"] == labels
+    assert {port["name"]: port["port"] for port in service["spec"]["ports"]} == PORTS
+    # What the other tests take for granted when they play the platform.
+    assert service["spec"]["clusterIP"] == "None" and service["spec"]["publishNotReadyAddresses"]
+    assert SET["podManagementPolicy"] == "Parallel" and budget["maxUnavailable"] == 1
+    user = SET["template"]["spec"]["securityContext"]["runAsUser"]
+    assert f"\nUSER {user}:{user}\n" in CONTAINERFILE
+    assert f"\nEXPOSE {' '.join(map(str, PORTS.values()))}\n" in CONTAINERFILE
+    assert {node["image"] for node in COMPOSE.values()} == {CONTAINER["image"]}
+    assert f"-t {CONTAINER['image']} " in CONTAINERFILE
+
+
+def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
+    if not has_mount_namespaces():
+        return
+    names = [pod_name(ordinal) for ordinal in range(SET["replicas"])]
+    platform = Platform(directory, names)
+    pods = [Pod(platform, name) for name in names]
+    for pod in pods:
+        pod.start()
+    for pod in pods:
+        pod.wait_ready()
+    assert [pod.container.nodes() for pod in pods] == [3, 3, 3]
+
+    with Load(pods, threads=3) as load:
+        load.wait_for_acks(200, "at first")
+        pods[1].delete()
+        wait_until(lambda: not pods[0].passes("readinessProbe"), what="no further pod may go")
+        assert pods[0].passes("livenessProbe")
+        load.wait_for_acks(200, "without a pod")
+        pods[1].start_elsewhere()
+        pods[1].wait_ready()
+        # Unlike Kubernetes, this does not wait a moment longer than the probe says.
+        for pod in reversed(pods):
+            pod.delete()
+            pod.start_elsewhere()
+            pod.wait_ready()
+        load.wait_for_acks(200, "after the roll")
+    assert not load.errors, load.errors
+    assert not platform.lost_connections, platform.lost_connections
+
+    # All pods get new addresses at once.
+    for pod in pods:
+        pod.delete()
+    for pod in pods:
+        pod.start_elsewhere()
+    for pod in pods:
+        pod.wait_ready()
+
+    pods[2].delete()
+    shutil.rmtree(pods[2].container.directory)
+    pods[2].start_elsewhere()
+    pods[2].wait_ready()
+    assert [pod.container.nodes() for pod in pods] == [3, 3, 3], "it has not taken its own place"
+
+    pods.append(Pod(platform, pod_name(3)))
+    pods[3].start_elsewhere()
+    pods[3].wait_ready()
+    assert [pod.container.nodes() for pod in pods] == [4, 4, 4, 4]
+    load.check(pods)
+
+
+def test_the_services_of_the_compose_file_form_a_cluster(directory):
+    if not has_mount_namespaces():
+        return
+    platform = Platform(directory, COMPOSE)
+    nodes = []
+    for name, service in COMPOSE.items():
+        assert sorted(service["secrets"]) == sorted(SECRETS)
+        mounts = {service["volumes"][0].split(":")[1]: name, "/run/secrets": "secret"}
+        nodes.append(Container(platform, name, service["command"], mounts).start())
+    for node in nodes:
+        url = COMPOSE[node.name]["healthcheck"]["test"][-1]
+        port, path = re.fullmatch(r"http://127\.0\.0\.1:(\d+)(/.*)", url).groups()
+        wait_until(lambda: node.answers_at(int(port), path), 60.0, f"{node.name} is healthy")
+    wait_until(lambda: [node.nodes() for node in nodes] == [3, 3, 3], what="all are members")
+    with nodes[0].client() as first, nodes[2].client() as last:
+        assert first("set", "k", "v") == "OK"
+        assert last("get", "k") == b"v"
+
+
+if __name__ == "__main__":
+    run(globals())
