@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import os
 import re
+import resource
 import socket
 import ssl
 import time
@@ -95,6 +96,22 @@ def test_slow_senders_lose_their_connections(directory):
             assert [answer(head).status, answer(body).status] == [408, 408]
             wait_until(lambda: b"connected_clients:1\r" in client("info", "clients"))
         assert client("exists", "k") == 0
+
+
+def test_connections_beyond_1024_are_told_so(directory):
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    node = node_in(directory).start().wait_ready()
+    with contextlib.ExitStack() as connections:
+        for _ in range(1024):
+            last = connections.enter_context(send(node, b"HEAD /kv/k HTTP/1.1\r\nHost: localhost\r\n\r\n"))
+            head = last.recv(1000)
+            assert head.startswith(b"HTTP/1.1 404") and head.endswith(b"\r\n\r\n")
+        assert answer(connections.enter_context(send(node, b""))).status == 503
+        assert node.answers()
+        last.close()
+        wait_until(lambda: info(node, "clients")["connected_clients"] == "1024")
+        assert request(node, "GET", "/kv").status == 200
 
 
 def test_with_a_tls_port_it_speaks_tls(directory):

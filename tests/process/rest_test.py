@@ -180,11 +180,19 @@ def test_503_has_done_nothing_and_504_may_have(directory):
     assert request(node, "PUT", "/kv/alone?w=1", "yes").json["current"]
 
 
+def test_an_answered_write_survives_a_kill(directory):
+    node = one_node(directory)
+    assert set(statuses(batch(node, *[put(f"k{i}", "v") for i in range(1000)]))) == {200}
+    node.kill()
+    assert set(statuses(batch(node.start().wait_ready(), *[get(f"k{i}") for i in range(1000)]))) == {200}
+
+
 def test_the_acl_holds(directory):
     node = one_node(directory)
     with node.client() as client:
         client("config", "set", "requirepass", "secret")
         client("acl", "setuser", "app", "on", ">p:w", "~app:*", "+@all", "-multi", "-select")
+        client("acl", "setuser", "writer", "on", ">w", "%W~*", "+set")
     for method, path in OPERATIONS:
         assert request(node, method, path.replace("{key}", "k")).status == 401
     app, admin = ("app", "p:w"), ("default", "secret")
@@ -195,6 +203,8 @@ def test_the_acl_holds(directory):
     assert request(node, "PUT", "/kv/app:1", "2", headers={"If-Match": "*"}, auth=app).status == 403
     assert statuses(batch(node, get("app:1"), get("other"), auth=app)) == [200, 403]
     assert request(node, "GET", "/kv/app:1", headers=BYTES, auth=admin).body == b"1"
+    assert request(node, "PUT", "/kv/k", "v", auth=("writer", "w")).json == {"context": "", "current": False}
+    assert request(node, "GET", "/kv/k", auth=("writer", "w")).status == 403
 
 
 def test_bad_requests_say_why_and_do_nothing(directory):
