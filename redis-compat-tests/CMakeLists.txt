@@ -27,3 +27,5 @@ foreach(test map_changes totals)
 endforeach()
 kindred_test(redis_compat_queues "compat;process" 600
   ${CMAKE_CURRENT_SOURCE_DIR}/queues/queues_test.py)
+kindred_test(redis_compat_sentinel "compat;process" 300
+  ${CMAKE_CURRENT_SOURCE_DIR}/sentinel/failover_test.py)

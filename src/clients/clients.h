@@ -21,7 +21,11 @@
 
 namespace kindred {
 
-enum class Face : uint8_t { kPlain, kCluster };
+enum class Face : uint8_t { kPlain, kCluster, kSentinel };
+// As HELLO and INFO name it.
+constexpr std::string_view ModeOf(Face face) {
+  return face == Face::kPlain ? "standalone" : face == Face::kCluster ? "cluster" : "sentinel";
+}
 
 // Redis's classes of clients. There are no replicas here, and no masters: all that are connected
 // are normal ones, or have subscribed to something.

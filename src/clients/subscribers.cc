@@ -10,6 +10,7 @@ namespace {
 
 // Of changed keys: a client that leaves more of them lying has lost touch.
 constexpr uint64_t kNoticesBytesMax = uint64_t{256} << 20;
+constexpr uint64_t kSentinelBytesMax = uint64_t{1} << 20;  // Likewise, of changes of the master.
 
 size_t IndexOf(ChannelKind kind) { return static_cast<size_t>(kind); }
 
@@ -115,12 +116,22 @@ std::array<Subscribers::Names, kChannelKinds> Subscribers::Leave(Client* client)
 }
 
 void Subscribers::Deliver(Publish published, uint64_t bytes_max, const Accepts& on_cluster_port) {
+  DeliverTo(/*on_sentinel_port=*/false, std::move(published), bytes_max, on_cluster_port);
+}
+
+void Subscribers::DeliverOnSentinelPort(Publish published) {
+  DeliverTo(/*on_sentinel_port=*/true, std::move(published), kSentinelBytesMax, nullptr);
+}
+
+void Subscribers::DeliverTo(bool on_sentinel_port, Publish published, uint64_t bytes_max,
+                            const Accepts& on_cluster_port) {
   const auto shared = std::make_shared<const Publish>(std::move(published));
   std::lock_guard lock(mutex_);
   const auto post = [&](ChannelKind by, const Topic& topic) {
     const Message message{shared, by == ChannelKind::kPattern ? topic.name : nullptr};
     std::optional<bool> accepted;
     for (Client* client : topic.clients) {
+      if ((client->face == Face::kSentinel) != on_sentinel_port) continue;
       if (client->face == Face::kCluster && on_cluster_port != nullptr) {
         if (!accepted.has_value()) accepted = on_cluster_port(by, *topic.name);
         if (!*accepted) continue;

@@ -54,6 +54,8 @@ class Subscribers {
   // that is given.
   using Accepts = std::function<bool(ChannelKind kind, std::string_view name)>;
   void Deliver(Publish published, uint64_t bytes_max, const Accepts& on_cluster_port = nullptr);
+  // Clients of the Sentinel port get these messages only, and no other client gets them.
+  void DeliverOnSentinelPort(Publish published);
   // It need not have subscribed to anything.
   void Post(Client* client, std::shared_ptr<const CopiesNotice> notice);
   // Appends what lies here for the client.
@@ -80,6 +82,8 @@ class Subscribers {
     absl::flat_hash_set<Client*> clients;
   };
 
+  void DeliverTo(bool on_sentinel_port, Publish published, uint64_t bytes_max,
+                 const Accepts& on_cluster_port);
   void DropLocked(Client* client, ChannelKind kind, std::string_view name);
   void PostLocked(Client* client, Message message, uint64_t bytes_max);
 

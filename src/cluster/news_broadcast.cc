@@ -15,13 +15,13 @@ void NewsBroadcast::Send(ScriptNews news, uint64_t deadline_ms, Then then, const
   Begin(std::move(news), id, {{}, deadline_ms, end}, turn);
 }
 
-void NewsBroadcast::AskForClients(std::string type, uint64_t deadline_ms, ThenWithLines then,
-                                  const Turn& turn) {
+void NewsBroadcast::Ask(std::string question, uint64_t deadline_ms, ThenWithAnswers then,
+                        const Turn& turn) {
   const uint64_t id = NewNumber();
   const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {
-    then(sent.lines, later);
+    then(sent.answers, later);
   };
-  Begin(ClientsAsk{id, std::move(type)}, id, {{}, deadline_ms, end}, turn);
+  Begin(ClientsAsk{id, std::move(question)}, id, {{}, deadline_ms, end}, turn);
 }
 
 void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn) {
@@ -39,7 +39,7 @@ void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const 
 void NewsBroadcast::OnTell(Peer from, const ClientsTell& tell, const Turn& turn) {
   const auto found = sent_.find(tell.id);
   if (found == sent_.end() || found->second.open.erase(from) == 0) return;
-  found->second.lines += tell.lines;
+  found->second.answers[from] = tell.lines;
   EndThoseHeard(turn);
 }
 

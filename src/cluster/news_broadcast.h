@@ -1,6 +1,7 @@
-// Sends news of scripts, the roster, or the question of CLIENT LIST to all members that this node
-// is linked to, and waits until each has answered. A member is not waited for beyond the deadline,
-// or after its link has broken: it catches up when it can be reached again.
+// Sends news of scripts, the roster, or the question of CLIENT LIST or KINDRED REPORT to all
+// members that this node is linked to, and waits until each has answered. A member is not waited
+// for beyond the deadline, or after its link has broken: it catches up when it can be reached
+// again.
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_CLUSTER_NEWS_BROADCAST_H_
@@ -21,7 +22,8 @@ class NewsBroadcast {
  public:
   // `killed`: the news has ended a script at one of the members.
   using Then = std::function<void(bool killed, const Turn&)>;
-  using ThenWithLines = std::function<void(const std::string& lines, const Turn&)>;
+  using Answers = std::map<Peer, std::string>;
+  using ThenWithAnswers = std::function<void(const Answers&, const Turn&)>;
 
   explicit NewsBroadcast(uint32_t loop) : loop_(loop) {}
 
@@ -33,7 +35,7 @@ class NewsBroadcast {
   void Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn);
 
   // The same; members that are taken for dead are left out.
-  void AskForClients(std::string type, uint64_t deadline_ms, ThenWithLines then, const Turn& turn);
+  void Ask(std::string question, uint64_t deadline_ms, ThenWithAnswers then, const Turn& turn);
 
   void OnTell(Peer from, const ClientsTell& tell, const Turn& turn);
   void OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn);
@@ -46,7 +48,7 @@ class NewsBroadcast {
     uint64_t deadline_ms = 0;
     std::function<void(const Sent&, const Turn&)> then;
     bool killed = false;
-    std::string lines = {};
+    Answers answers = {};
   };
 
   void Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn);

@@ -146,10 +146,20 @@ absl::Status Config::Check() const {
   }
 
   Ports all = ports();
-  const std::pair<std::string_view, int> named[] = {
-      {"port", all.plain},     {"cluster-port", all.cluster},
-      {"peer-port", all.peer}, {"http-port", all.http},
-      {"tls-port", all.tls},   {"tls-cluster-port", all.tls_cluster}};
+  const std::pair<std::string_view, int> named[] = {{"port", all.plain},
+                                                    {"cluster-port", all.cluster},
+                                                    {"peer-port", all.peer},
+                                                    {"http-port", all.http},
+                                                    {"tls-port", all.tls},
+                                                    {"tls-cluster-port", all.tls_cluster},
+                                                    {"sentinel-port", all.sentinel}};
+  if (all.sentinel != 0 && all.plain == 0 && all.tls == 0) {
+    return Invalid("sentinel-port needs a standalone port to send clients to");
+  }
+  if (const std::string& name = GetText("sentinel-name");
+      name.empty() || name.find_first_of(" \t\r\n") != std::string::npos) {
+    return Invalid("sentinel-name must be one word");
+  }
   if (GetNumber("port") == 0 && GetNumber("tls-port") == 0 && GetText("unixsocket").empty()) {
     return Invalid("port is 0, and so is tls-port: one of the two is needed for clients");
   }
@@ -213,6 +223,7 @@ Ports Config::ports() const {
   all.http = port("http-port");
   all.tls = port("tls-port");
   all.tls_cluster = port("tls-cluster-port");
+  all.sentinel = port("sentinel-port");
   if (all.cluster == 0 && all.plain != 0) all.cluster = all.plain + 100;
   const int first = all.plain != 0 ? all.plain : all.tls;
   if (all.peer == 0 && first != 0) all.peer = first + 200;

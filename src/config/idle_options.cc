@@ -255,7 +255,7 @@ constexpr std::array kRefused = {
                    "a Kindred does not follow a Redis, and its nodes are equals: to have this one "
                    "in a cluster of Kindreds take the line out and say join", "no one"},
     RefusedSetting{"loadmodule", "", "there are no modules, and what they do would be missing"},
-    RefusedSetting{"sentinel", "", "this is no Sentinel, and a Kindred needs none"},
+    RefusedSetting{"sentinel", "", "a Kindred needs no Sentinel; for its clients, set sentinel-port"},
     RefusedSetting{"tls-auth-clients-user", "",
                    "a certificate logs nobody in, so its client would be the default user", "off"},
     RefusedSetting{"import-mode", "", "keys would expire and be evicted all the same", "no"},

@@ -101,6 +101,10 @@ constexpr std::array kRows = {
     Text("http-hosts", "", kNetwork,
          "Host names that HTTP requests may be addressed to, as glob patterns separated by spaces. "
          "IP addresses, localhost, advertise-host and the names in bind are always allowed."),
+    Integer("sentinel-port", "0", {0, 65535}, kNetwork, kAtStart,
+            "Where clients of Redis Sentinel ask which node to connect to; 0 means none."),
+    Text("sentinel-name", "mymaster", kNetwork,
+         "The name of the master that those clients ask for; the same on all nodes."),
     Text("bind", "127.0.0.1 -::1", kNetwork,
          "Addresses to listen on, separated by spaces; one after a \"-\" may be missing on this "
          "machine."),

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "fmt/format.h"
 #include "replica/valid_messages.h"
+#include "resp/reply_parser.h"
 #include "state/kept_wishes.h"
 #include "store/keys.h"
 
@@ -57,6 +59,9 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   if (request.row->channel_use != 0) return SubmitPublish(request, reply, turn);
   if (request.row->name == "client|list")
     return Settled(SubmitClientList(request, turn), reply, turn);
+  if (request.row->name == "kindred|report") {
+    return Settled(SubmitReport(request, turn), reply, turn);
+  }
   if (Members::Runs(*request.row)) {
     return Settled(members_.SubmitChange(request, reply, turn), reply, turn);
   }
@@ -97,12 +102,44 @@ Submitted Node::SubmitClientList(const Request& request, const Turn& turn) {
   std::string type(request.args.size() > 3 ? request.args[3] : "");
   const auto answer = [id, protocol = request.protocol,
                        own = shared_.client_lines(type, false, turn.now_ms)](
-                          const std::string& lines, const Turn& then) {
-    std::string reply;
-    ReplyWriter(&reply, protocol).Verbatim(own + lines);
+                          const NewsBroadcast::Answers& answers, const Turn& then) {
+    std::string lines = own, reply;
+    for (const auto& [peer, its_lines] : answers) lines += its_lines;
+    ReplyWriter(&reply, protocol).Verbatim(lines);
     then.out->replies.push_back({id, 0, std::move(reply), {}});
   };
-  broadcast_.AskForClients(std::move(type), request.deadline_ms, answer, turn);
+  broadcast_.Ask(std::move(type), request.deadline_ms, answer, turn);
+  return {.id = id};
+}
+
+// KINDRED REPORT topic count. A member that does not know the question answers with its clients,
+// which are no reply, and is left out.
+Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
+  const uint64_t id = broadcast_.NewNumber();
+  std::string question =
+      fmt::format("report {} {} {}", request.protocol, request.args[2], request.args[3]);
+  const auto answer = [id, protocol = request.protocol,
+                       own = shared_.client_lines(question, false, turn.now_ms)](
+                          NewsBroadcast::Answers answers, const Turn& then) {
+    answers[kSelf] = own;
+    std::erase_if(answers, [&then](const auto& each) {
+      const auto length = ReplyLength(each.second);
+      return !then.view->IsMember(each.first) || !length.ok() || *length != each.second.size();
+    });
+    std::string reply;
+    ReplyWriter writer(&reply, protocol);
+    writer.Map(answers.size());
+    for (const auto& [peer, report] : answers) {
+      writer.Bulk(then.topology().nodes()[then.view->NodeIndexOf(peer)].id);
+      writer.Raw(report);
+    }
+    then.out->replies.push_back({id, 0, std::move(reply), {}});
+  };
+  if (turn.view->peer_version() < kCollectionsVersion) {
+    answer({}, turn);
+  } else {
+    broadcast_.Ask(std::move(question), request.deadline_ms, answer, turn);
+  }
   return {.id = id};
 }
 

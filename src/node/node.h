@@ -125,6 +125,7 @@ class Node {
   Submitted Settled(const Submitted& submitted, std::string* reply, const Turn& turn);
   Submitted SubmitPublish(const Request& request, std::string* reply, const Turn& turn);
   Submitted SubmitClientList(const Request& request, const Turn& turn);
+  Submitted SubmitReport(const Request& request, const Turn& turn);
   void OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Turn& turn);
   void Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn);
   void DispatchEarly(const Turn& turn);

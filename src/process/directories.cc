@@ -4,6 +4,7 @@
 #include <string>
 #include <system_error>
 
+#include "disk/reserve.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -43,6 +44,18 @@ bool LogWaitsForData(const Config& config) {
   const fs::path dir = fs::absolute(config.data_dir()).lexically_normal();
   const fs::path log = fs::absolute(config.GetText("logfile")).lexically_normal();
   return log.string().starts_with((dir / "").string()) && !fs::exists(dir / "CURRENT", error);
+}
+
+uint64_t StoreBytes(const std::string& dir) {
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(dir, error), end; !error && file != end;
+       file.increment(error)) {
+    std::error_code is_gone;
+    const uint64_t size = file->file_size(is_gone);
+    if (!is_gone && file->path().filename() != kReserveName) bytes += size;
+  }
+  return bytes;
 }
 
 }  // namespace kindred

@@ -17,6 +17,10 @@ absl::Status CheckLeftByRedis(const Config& config);
 // as one that holds something else, so the log has to wait until it is there.
 bool LogWaitsForData(const Config& config);
 
+// The size of the store's files in `dir`, with its logs and without its reserve. Blocks on the
+// disk.
+uint64_t StoreBytes(const std::string& dir);
+
 }  // namespace kindred
 
 #endif  // KINDRED_PROCESS_DIRECTORIES_H_

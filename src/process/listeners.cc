@@ -38,7 +38,9 @@ absl::Status Listeners::Open(const Config& config, bool has_secret) {
        {Place{ports.plain, "port", plain, Face::kPlain, false},
         Place{ports.cluster, "cluster-port", "cluster port", Face::kCluster, false},
         Place{ports.tls, "tls-port", "TLS port", Face::kPlain, true},
-        Place{ports.tls_cluster, "tls-cluster-port", "TLS cluster port", Face::kCluster, true}}) {
+        Place{ports.tls_cluster, "tls-cluster-port", "TLS cluster port", Face::kCluster, true},
+        Place{ports.sentinel, "sentinel-port", "Sentinel port", Face::kSentinel,
+              ports.plain == 0}}) {
     auto sockets = OpenPort(config, place.port, place.option, place.name);
     if (!sockets.ok()) return sockets.status();
     clients_.push_back({place.face, place.tls, *std::move(sockets)});

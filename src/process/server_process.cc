@@ -328,12 +328,14 @@ absl::Status ServerProcess::WaitForTheEnd() {
     wish_ = TakeWish(joins_, *server_);
     if (wish_.has_value()) return absl::OkStatus();
     watch_->Look();
+    UpdateSentinel();
     wants_successor_ = role_ != Role::kDamaged && watch_->is_to_be_succeeded();
     if (wants_successor_) return absl::DataLossError(store_->error());
     ShareMemory();
     if (Clock::now() < next_second) continue;
     next_second = Clock::now() + milliseconds(1000);
     server_->OnSecond(SteadyTimeMs());
+    server_->SampleLoad(StoreBytes(store_->dir()), SteadyTimeMs());
     if (std::string now = server_->QuorumsBelowMajority(); now != below_majority) {
       below_majority = std::move(now);
       if (!below_majority.empty()) Log(LogLevel::kWarning, "{}", QuorumWarning(below_majority));
@@ -346,6 +348,12 @@ absl::Status ServerProcess::WaitForTheEnd() {
     }
   }
   return absl::OkStatus();
+}
+
+// Subscribers hear of a new master also when no client asks for it.
+void ServerProcess::UpdateSentinel() {
+  if (server_->ports().sentinel == 0) return;
+  server_->sentinel().Update(*shared_->cluster().view(), SteadyTimeMs());
 }
 
 void ServerProcess::ShareMemory() {
@@ -363,6 +371,7 @@ void ServerProcess::ShareMemory() {
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
   shared_->cluster().SetStandsDown(true);
+  UpdateSentinel();
   for (auto& loop : loops_) loop->BeginDrain();
   if (!shared_->cluster().links().empty()) std::this_thread::sleep_for(kStandDown);
   const auto deadline = Clock::now() + kDrainMax;

@@ -78,6 +78,7 @@ class ServerProcess {
   absl::Status SettleUsers(bool has_joined);
   void ServeClients();
   absl::Status WaitForTheEnd();
+  void UpdateSentinel();
   void ShareMemory();
   void Stop();
 

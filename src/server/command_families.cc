@@ -11,7 +11,8 @@ SessionFamilies SessionCommandFamilies() {
           ClusterAdminCommands(),   ConsistencyCommands(), AclCommands(),
           TransactionCommands(),    AclLogCommands(),      ObjectSessionCommands(),
           RepairCommands(),         PubsubCommands(),      ScriptCommands(),
-          MemberCommands(),         FunctionCommands(),    HotKeyCommands()};
+          MemberCommands(),         FunctionCommands(),    HotKeyCommands(),
+          SentinelCommands(),       ReportCommands()};
 }
 
 }  // namespace kindred

@@ -38,6 +38,8 @@ std::span<const SessionCommand> HotKeyCommands();         // KINDRED HOT
 std::span<const SessionCommand> ScriptCommands();         // SCRIPT
 std::span<const SessionCommand> FunctionCommands();       // FUNCTION
 std::span<const SessionCommand> PubsubCommands();         // SUBSCRIBE, PUBLISH, PUBSUB, ...
+std::span<const SessionCommand> SentinelCommands();       // SENTINEL
+std::span<const SessionCommand> ReportCommands();         // KINDRED REPORT
 
 // All of the above, for a Server.
 SessionFamilies SessionCommandFamilies();

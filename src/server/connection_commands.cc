@@ -28,7 +28,6 @@ void Hello(Session& session, Args args, ReplyWriter& old_reply, uint64_t now_ms)
 
   // The answer is the first in the protocol that was asked for.
   ReplyWriter reply(old_reply.out(), session.protocol());
-  bool cluster = session.face() == Face::kCluster;
   reply.Map(7);
   reply.Bulk("server");
   reply.Bulk("redis");
@@ -39,7 +38,7 @@ void Hello(Session& session, Args args, ReplyWriter& old_reply, uint64_t now_ms)
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(session.client().id));
   reply.Bulk("mode");
-  reply.Bulk(cluster ? "cluster" : "standalone");
+  reply.Bulk(ModeOf(session.face()));
   reply.Bulk("role");
   reply.Bulk("master");
   reply.Bulk("modules");

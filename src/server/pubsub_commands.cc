@@ -38,6 +38,9 @@ void Confirm(std::string_view word, std::optional<std::string_view> name, int64_
   reply.Integer(count);
 }
 
+// Other nodes publish nothing for the Sentinel port, so they are not told of its subscriptions.
+bool IsAnnounced(const Session& session) { return session.face() != Face::kSentinel; }
+
 // A client of a cluster expects the shard that it talks to to have just some of the slots.
 bool IsCrossSlot(Session& session, ChannelKind kind, Args names, ReplyWriter& reply) {
   if (kind != ChannelKind::kShard || session.face() != Face::kCluster) return false;
@@ -53,7 +56,7 @@ void SubscribeTo(Session& session, ChannelKind kind, std::string_view word, Args
                  ReplyWriter& reply) {
   if (IsCrossSlot(session, kind, names, reply)) return;
   for (std::string_view name : names) {
-    if (session.server().subscribers().Add(&session.client(), kind, name)) {
+    if (session.server().subscribers().Add(&session.client(), kind, name) && IsAnnounced(session)) {
       session.node().announcer().Add(kind, name);
     }
     Confirm(word, name, CountOf(session.client(), kind), reply);
@@ -88,7 +91,9 @@ void UnsubscribeFrom(Session& session, ChannelKind kind, std::string_view word, 
   }
   std::vector<int64_t> counts;
   for (std::string_view name : from) {
-    if (subscribers.Remove(&client, kind, name)) session.node().announcer().Remove(kind, name);
+    if (subscribers.Remove(&client, kind, name) && IsAnnounced(session)) {
+      session.node().announcer().Remove(kind, name);
+    }
     counts.push_back(CountOf(client, kind));
   }
   // Nothing of a channel comes behind its confirmation. Within EXEC's reply there is no place.

@@ -46,6 +46,8 @@ constexpr std::string_view kRepairHelp[] = {
     "    Returns at once; with STATUS it only tells how far the last one is.",
     "HOT [<count>]",
     "    Return the keys that this node's clients name most (default: 10).",
+    "REPORT LOAD|SLOWLOG|HOT <count>",
+    "    Return the load of the last seconds, the slow log or the hot keys of all nodes.",
     "JOIN <host:peerport>",
     "    Have this node, which runs alone and is empty, join the cluster of the member there.",
     "    Returns at once; join_trouble in INFO tells if nothing has come of it.",

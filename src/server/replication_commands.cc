@@ -5,12 +5,19 @@
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
+#include "session/server.h"
 #include "session/session.h"
 
 namespace kindred {
 namespace {
 
-void Role(Session&, Args, ReplyWriter& reply, uint64_t) {
+void Role(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  if (session.face() == Face::kSentinel) {
+    reply.Array(2);
+    reply.Bulk("sentinel");
+    reply.Array(1);
+    return reply.Bulk(session.server().sentinel().name());
+  }
   reply.Array(3);
   reply.Bulk("master");
   reply.Integer(0);

@@ -3,6 +3,7 @@
 #include "clients/session_errors.h"
 #include "server/command_families.h"
 #include "server/help.h"
+#include "session/node_report.h"
 #include "session/server.h"
 #include "session/session.h"
 
@@ -29,19 +30,7 @@ void Get(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     return;
   }
   if (args.size() == 3 && !ParseCount(args[2], &count, reply)) return;
-  const std::vector<SlowCommand> commands = session.server().slow_log().Newest(count);
-  reply.Array(commands.size());
-  for (const SlowCommand& command : commands) {
-    reply.Array(6);
-    reply.Integer(static_cast<int64_t>(command.id));
-    reply.Integer(static_cast<int64_t>(command.unix_s));
-    reply.Integer(static_cast<int64_t>(command.duration_us));
-    const std::vector<std::string> words = UnpackFromLog(command.packed_args);
-    reply.Array(words.size());
-    for (const std::string& word : words) reply.Bulk(word);
-    reply.Bulk(command.client_address);
-    reply.Bulk(command.client_name);
-  }
+  WriteSlowLog(session.server(), count, reply);
 }
 
 void Len(Session& session, Args, ReplyWriter& reply, uint64_t) {

@@ -41,10 +41,6 @@ std::string GccVersion() {
   return fmt::format("{}.{}.{}", __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__);
 }
 
-std::string_view Mode(const InfoFacts& facts) {
-  return facts.face == Face::kCluster ? "cluster" : "standalone";
-}
-
 // Redis numbers them by what they speak; 1 are those of Unix.
 std::string Listener(std::string_view name, int port, const InfoFacts& facts) {
   std::string text = fmt::format("name={}", name);
@@ -57,7 +53,8 @@ std::string Listener(std::string_view name, int port, const InfoFacts& facts) {
 void ServerSection(const InfoFacts& facts, Lines lines) {
   const ProcessIdentity& identity = facts.identity;
   lines("redis_version", kRedisVersion)("redis_git_sha1", "00000000")("redis_git_dirty", 0);
-  lines("redis_build_id", "0")("kindred_version", identity.version)("redis_mode", Mode(facts));
+  lines("redis_build_id", "0")("kindred_version", identity.version)("redis_mode",
+                                                                    ModeOf(facts.face));
   lines("os", identity.os)("arch_bits", 64)("monotonic_clock", "POSIX clock_gettime");
   lines("multiplexing_api", "libuv")("atomicvar_api", "c11-builtin")("gcc_version", GccVersion());
   lines("process_id", identity.pid)("process_supervised", "no")("run_id", identity.run_id);

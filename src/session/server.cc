@@ -195,6 +195,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       commands_(AllCommands(families)),
       with_row_(commands_.Find("with")),
       renamed_commands_(config.renamed_commands(), commands_),
+      sentinel_(config.GetText("sentinel-name"), /*tls=*/ports_.plain == 0, subscribers_),
       tracking_(clients_, subscribers_, shared.channels()),
       waiters_(shared.channels()),
       acl_(
@@ -222,6 +223,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
   shared.client_lines = [this](std::string_view name, bool is_for_peer, uint64_t now_ms) {
+    if (name.starts_with("report ")) return Report(name, now_ms);
     const std::optional<ClientType> type = ParseClientType(name);
     return is_for_peer ? clients_.Named(type, now_ms) : clients_.All(type, now_ms);
   };
@@ -467,6 +469,12 @@ void Server::OnSecond(uint64_t now_ms) {
   if (is_filling != was_filling) filling_since_ms_ = is_filling ? now_ms : 0;
   acl_.Now();  // Connections of users that were deleted elsewhere are to end, also silent ones.
   Measure();
+}
+
+void Server::SampleLoad(uint64_t disk_bytes, uint64_t now_ms) {
+  load_history_.Add(
+      command_statistics_.totals_since_start(),
+      {.at_ms = now_ms, .disk_bytes = disk_bytes, .memory_bytes = Measure().rss_bytes});
 }
 
 ProcessFacts Server::Measure() {

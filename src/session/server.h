@@ -23,6 +23,7 @@
 #include "clients/clients.h"
 #include "clients/monitors.h"
 #include "clients/pause.h"
+#include "clients/sentinel.h"
 #include "clients/slot_maps.h"
 #include "clients/subscribers.h"
 #include "clients/tracking.h"
@@ -40,6 +41,7 @@
 #include "stats/error_statistics.h"
 #include "stats/hot_keys.h"
 #include "stats/latency_events.h"
+#include "stats/load_history.h"
 #include "stats/slow_log.h"
 #include "stats/statistics.h"
 
@@ -67,6 +69,7 @@ class Server {
   const CommandRow* with_row() const { return with_row_; }
   Clients& clients() { return clients_; }
   Subscribers& subscribers() { return subscribers_; }
+  Sentinel& sentinel() { return sentinel_; }
   SlotMaps& slot_maps() { return slot_maps_; }
   Tracking& tracking() { return tracking_; }
   Waiters& waiters() { return waiters_; }
@@ -87,6 +90,7 @@ class Server {
   void ResetStatistics();
   Pause& pause() { return pause_; }
   Monitors& monitors() { return monitors_; }
+  const LoadHistory& load_history() const { return load_history_; }
   SlowLog& slow_log() { return slow_log_; }
   LatencyEvents& latency_events() { return latency_events_; }
   const ProcessIdentity& identity() const { return identity_; }
@@ -151,6 +155,8 @@ class Server {
 
   // Called by the edge once a second.
   void OnSecond(uint64_t now_ms);
+  // Likewise, for load_history().
+  void SampleLoad(uint64_t disk_bytes, uint64_t now_ms);
   // As of now.
   ProcessFacts Measure();
   uint64_t used_memory_peak_bytes() const { return Load(used_memory_peak_bytes_); }
@@ -166,6 +172,9 @@ class Server {
   std::vector<Counts::Number> CountKeys(Face face);
 
  private:
+  // `question` is "report PROTOCOL TOPIC COUNT". The answer is one reply in that protocol, or empty
+  // if the question is not understood (session/node_report.cc).
+  std::string Report(std::string_view question, uint64_t now_ms);
   void CountScript(const ScriptTally& tally);
   static uint64_t Load(const std::atomic<uint64_t>& number) {
     return number.load(std::memory_order_relaxed);
@@ -197,6 +206,7 @@ class Server {
   Clients clients_;  // Has its own lock, as those that follow.
   SlotMaps slot_maps_;
   Subscribers subscribers_;
+  Sentinel sentinel_;
   Tracking tracking_;
   Waiters waiters_;
   Acl acl_;
@@ -207,6 +217,7 @@ class Server {
   ErrorStatistics errors_;
   std::mutex scripts_mutex_;  // of who counts for them
   HotKeys hot_keys_;
+  LoadHistory load_history_;
   SlowLog slow_log_;
   LatencyEvents latency_events_;
   Monitors monitors_;

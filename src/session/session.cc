@@ -171,6 +171,7 @@ void Session::TakeMessages() {
 
 void Session::UnsubscribeFromAll() {
   const auto left = server_.subscribers().Leave(&client_);
+  if (face() == Face::kSentinel) return;  // The other nodes were never told.
   for (size_t kind = 0; kind < left.size(); ++kind) {
     for (const std::string& name : left[kind]) {
       node_.announcer().Remove(static_cast<ChannelKind>(kind), name);

@@ -1,4 +1,5 @@
 // How a session runs one command: here, at the node, or not at all.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,17 @@ KeysInFlight::Touch TouchOfPublish(Args args, uint8_t db) {
 // What HTTP says at once that is no command. A web page can have its visitor's browser send
 // requests to ports of his machine, with commands in their bodies.
 bool IsOfHttp(std::string_view word) { return SameWord(word, "post") || SameWord(word, "host:"); }
+
+// The Sentinel port serves no data. No other port knows SENTINEL: some clients take any server that
+// answers it for a Sentinel.
+bool ExistsOn(Face face, std::string_view command) {
+  constexpr std::string_view kOfSentinels[] = {
+      "sentinel", "auth", "client",    "hello",      "info",        "ping",
+      "quit",     "role", "subscribe", "psubscribe", "unsubscribe", "punsubscribe"};
+  const auto is_it = [command](std::string_view name) { return SameWord(command, name); };
+  if (face != Face::kSentinel) return !is_it("sentinel");
+  return IsOfHttp(command) || std::ranges::any_of(kOfSentinels, is_it);
+}
 
 // Whether a script does shows only when it runs: it waits for room, but is not refused here.
 bool MayAddData(const CommandRow& row) {
@@ -72,6 +84,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
     own_args[0] = *name;
     args = own_args;
   }
+  if (!ExistsOn(client_.face, args[0])) return Refuse(UnknownCommand(args));
   const CommandTable& commands = server_.commands();
   const CommandRow* row = commands.FindFor(args);
   if (row == nullptr) {

@@ -99,6 +99,7 @@ class CommandStatistics {
 
   // Of every row, in the order of the table.
   std::vector<CommandTotals> totals() const { return loops_.SinceReset().rows; }
+  std::vector<CommandTotals> totals_since_start() const { return loops_.SinceStart().rows; }
   void Reset() { loops_.Reset(); }
 
  private:

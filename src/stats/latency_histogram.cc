@@ -37,6 +37,12 @@ void LatencyCounts::Add(const LatencyHistogram& histogram) {
   }
 }
 
+void LatencyCounts::Add(const LatencyCounts& other) {
+  counts_.resize(std::max(counts_.size(), other.counts_.size()));
+  for (size_t i = 0; i < other.counts_.size(); ++i) counts_[i] += other.counts_[i];
+  total_ += other.total_;
+}
+
 void LatencyCounts::Subtract(const LatencyCounts& other) {
   for (size_t i = 0; i < other.counts_.size(); ++i) counts_[i] -= other.counts_[i];
   total_ -= other.total_;

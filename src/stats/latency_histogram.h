@@ -39,6 +39,7 @@ class LatencyHistogram {
 class LatencyCounts {
  public:
   void Add(const LatencyHistogram& histogram);
+  void Add(const LatencyCounts& other);
   // REQUIRES: `other` has been a part of this one.
   void Subtract(const LatencyCounts& other);
 

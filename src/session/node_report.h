@@ -1,0 +1,23 @@
+#ifndef KINDRED_SESSION_NODE_REPORT_H_
+#define KINDRED_SESSION_NODE_REPORT_H_
+
+// What a node reports of itself: to its own clients, and to the node that gathers the answer of
+// KINDRED REPORT (Server::Report).
+//
+// Any thread.
+
+#include <cstddef>
+
+#include "resp/reply_writer.h"
+
+namespace kindred {
+
+class Server;
+
+// The replies of SLOWLOG GET and KINDRED HOT.
+void WriteSlowLog(Server& server, size_t count, ReplyWriter& reply);
+void WriteHotKeys(Server& server, size_t count, ReplyWriter& reply);
+
+}  // namespace kindred
+
+#endif  // KINDRED_SESSION_NODE_REPORT_H_
