@@ -61,7 +61,8 @@ kindred_layer(network session system)
 kindred_layer(http network)
 kindred_layer(rest http)
 kindred_layer(metrics http)
-kindred_layer(process disk metrics rest server)
+kindred_layer(console http)
+kindred_layer(process console disk metrics rest server)
 kindred_layer(tools base resp)
 
 # What comes from outside, and the lowest folder that may know it.
@@ -79,6 +80,17 @@ target_link_libraries(kindred_http PRIVATE Boost::headers)
 set_source_files_properties(http/http_codec.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(kindred_metrics PRIVATE PkgConfig::prometheus)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
+
+# The console's page is compiled into the program.
+find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED)
+file(GLOB page_files CONFIGURE_DEPENDS console/*.html console/*.css console/*.js console/*.svg)
+add_custom_command(OUTPUT page_files.cc
+  COMMAND ${CMAKE_COMMAND} "-DFILES=${page_files};${CHART_JS}" -DOUTPUT=page_files.cc
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
+  DEPENDS ${page_files} ${CHART_JS} console/embed.cmake VERBATIM)
+target_sources(kindred_console PRIVATE page_files.cc)
+set_source_files_properties(page_files.cc PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(kindred main.cc)

@@ -100,7 +100,7 @@ kindred_test(structure "unit;check" 60
 kindred_test(include_rule "unit;check" 60 ${CMAKE_CURRENT_SOURCE_DIR}/include_rule.sh
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
 
-foreach(family cluster golden sim process fuzz bench)
+foreach(family cluster golden sim process console fuzz bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${family}/CMakeLists.txt)
     add_subdirectory(${family})
   endif()

@@ -316,6 +316,7 @@ void LocalCluster::TellWhatToType() const {
   const std::string http = HttpAddress();
   if (!http.empty()) Say(fmt::format("  curl {}/kv/hello", http));
   Say(fmt::format("  {} status {}:{}", options_.program, kHost, first));
+  if (!http.empty()) Say(fmt::format("The console is at {}/", http));
   Say("Ctrl-C stops all of them; the data stays.");
 }
 

@@ -74,6 +74,7 @@ def test_what_it_tells_to_type_works_and_the_data_stays(directory):
         assert f"redis-cli -p {local.port} set hello world" in local.text()
         assert f"redis-cli -p {local.port + 1} get hello" in local.text()
         assert f"curl http://127.0.0.1:{local.port + 300}/kv/hello" in local.text()
+        assert f"The console is at http://127.0.0.1:{local.port + 300}/" in local.text()
         with local.client(0) as first, local.client(1) as second, local.client(2) as third:
             assert first("set", "hello", "world") == "OK"
             assert second("get", "hello") == b"world"

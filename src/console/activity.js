@@ -1,0 +1,74 @@
+// What is moving or healing, and what keeps it from doing so.
+
+import { cluster, nodeById, numbered } from "./cluster.js";
+import { $, el, update } from "./dom.js";
+import { count, counted, duration } from "./text.js";
+
+const nameOf = (id) => nodeById(id)?.address ?? id.slice(0, 8);
+
+function* rebalancing() {
+  const { replicas, next } = cluster.ring;
+  if (next.length === 0) return;
+  const moving = next.flatMap((holders, vnode) => holders.filter((i) => !replicas[vnode].includes(i))).length;
+  yield { tone: "info", title: "Rebalancing", text: `${counted(moving, "vnode replica")} moving to other nodes` };
+}
+
+function* filling(node) {
+  const [done, all] = [Number(node.info.filling_keys), Number(node.info.filling_keys_total)];
+  yield { tone: "info", title: `${node.address} is receiving data`, done, all,
+          text: all > 0 ? `${count(done)} of about ${counted(all, "key")}` : `${counted(done, "key")} so far` };
+}
+
+function* repairing(node) {
+  const [all, left] = node.repair;
+  yield { tone: "info", title: `${node.address} is running a repair`, done: all - left, all,
+          text: `${count(all - left)} of ${counted(all, "vnode comparison")}` };
+}
+
+// A node tells only what is left, so progress counts from the most that the page has seen.
+function* comparing(node) {
+  const left = Number(node.info.vnodes_to_compare);
+  node.mostToCompare = left === 0 ? 0 : Math.max(left, node.mostToCompare ?? 0);
+  if (left === 0) return;
+  yield { tone: "info", title: `${node.address} is comparing replicas`, done: node.mostToCompare - left,
+          all: node.mostToCompare,
+          text: `${counted(left, "vnode")} left, ${counted(Number(node.info.healed_keys), "key")} healed` };
+}
+
+function* owed(node) {
+  for (const { id, hints, age_sec: age } of numbered(node.info, "hints_for")) {
+    yield { tone: "warn", title: `${node.address} holds hints for ${nameOf(id)}`,
+            text: `${counted(Number(hints), "write")}, the oldest ${duration(age)} old` };
+  }
+}
+
+function* outages() {
+  for (const node of cluster.nodes.filter((each) => !each.up)) {
+    const heard = node.gossip && `last heard ${duration(node.gossip.heard_sec)} ago; `;
+    yield { tone: "bad", title: `${node.address} is unavailable`, text: `${heard ?? ""}it catches up when it is back` };
+  }
+  const missed = cluster.nodes.reduce((sum, node) => sum + Number(node.info?.missed_keys ?? 0), 0);
+  if (missed > 0) yield { tone: "warn", title: "Missed writes", text: `${counted(missed, "key")} to be sent to a replica` };
+  for (const { from, to } of numbered(cluster.nodes.find((node) => node.self)?.info ?? {}, "broken_link")) {
+    yield { tone: "warn", title: "Broken link", text: `from ${nameOf(from)} to ${nameOf(to)}` };
+  }
+}
+
+function* activities() {
+  yield* outages();
+  yield* rebalancing();
+  for (const node of cluster.nodes.filter((each) => each.info)) {
+    if (node.info.filling === "1") yield* filling(node);
+    else if (node.repair.length > 0) yield* repairing(node);
+    else yield* comparing(node);
+    yield* owed(node);
+  }
+}
+
+export function renderActivity() {
+  const all = [...activities()];
+  if (all.length === 0) all.push({ tone: "good", title: "Nothing to do", text: "No data is moving or waiting to be healed" });
+  update($("#activity"), all.map(({ tone, title, text, done, all: total }) =>
+    el(`li.${tone}`, el("b", title), el("span", text),
+       total !== undefined && el("progress", total > 0 ? { max: total, value: done } : {}))));
+}

@@ -1,0 +1,168 @@
+#include "console/console_data.h"
+
+#include <string>
+#include <utility>
+
+#include "acl/acl_check.h"
+#include "nlohmann/json.hpp"
+#include "session/server.h"
+#include "session/session.h"
+
+namespace kindred {
+namespace {
+
+using Json = nlohmann::json;
+
+// Longer strings are cut: values of keys, and elements of collections.
+constexpr size_t kShownValueBytesMax = size_t{64} << 10;
+constexpr size_t kShownElementBytesMax = size_t{1} << 10;
+
+// --- replies as JSON
+
+std::string BytesAsCodePoints(std::string_view bytes) {
+  std::string utf8;
+  for (const char each : bytes) {
+    const auto byte = static_cast<unsigned char>(each);
+    if (byte >= 0x80) utf8 += static_cast<char>(0xc0 | byte >> 6);
+    utf8 += static_cast<char>(byte >= 0x80 ? byte & 0xbf : byte);
+  }
+  return utf8;
+}
+
+// A string that is cut becomes {"start", "bytes"}, a status {"status"}, an error {"error"}.
+Json JsonOfReply(const ReplyNode& reply, size_t bytes_max = SIZE_MAX) {
+  using Type = ReplyNode::Type;
+  if (reply.type == Type::kNil) return nullptr;
+  if (reply.type == Type::kInteger) return reply.integer;
+  if (reply.type == Type::kArray) {
+    Json items = Json::array();
+    for (const ReplyNode& item : reply.items) items.push_back(JsonOfReply(item, bytes_max));
+    return items;
+  }
+  std::string text = BytesAsCodePoints(std::string_view(reply.text).substr(0, bytes_max));
+  if (reply.type == Type::kError) return {{"error", std::move(text)}};
+  if (reply.type == Type::kSimple) return {{"status", std::move(text)}};
+  if (reply.text.size() <= bytes_max) return text;
+  return {{"start", std::move(text)}, {"bytes", reply.text.size()}};
+}
+
+HttpResponse ConsoleResponse(const Json& json) {
+  return {.body = json.dump(-1, ' ', false, Json::error_handler_t::replace)};
+}
+
+// --- the cluster
+
+Json JsonOfMembers(const ClusterView& view) {
+  Json members = Json::array();
+  for (size_t i = 0; i < view.members().size(); ++i) {
+    const NodeInfo& node = view.topology().nodes()[i];
+    const Peer peer = view.PeerOfNode(i);
+    members.push_back({{"id", node.id},
+                       {"host", node.host},
+                       {"port", node.port != 0 ? node.port : node.tls_port},
+                       {"http_port", node.http_port},
+                       {"zone", node.zone},
+                       {"self", peer == kSelf},
+                       {"up", view.alive(peer) || view.IsRelayed(peer)},
+                       {"filling", node.is_filling},
+                       {"leaving", node.is_leaving}});
+  }
+  return members;
+}
+
+// For each vnode, the indexes of its replicas among the members; `next` while data moves.
+Json JsonOfRing(const Topology& topology) {
+  Json replicas = Json::array(), next = Json::array();
+  for (uint32_t vnode = 0; !topology.nodes().empty() && vnode < topology.vnode_count(); ++vnode) {
+    replicas.emplace_back(topology.ReplicasOf(vnode));
+    if (topology.is_moving()) next.emplace_back(topology.NextReplicasOf(vnode));
+  }
+  return {{"replicas", std::move(replicas)}, {"next", std::move(next)}};
+}
+
+// `more` is added to {"reports"}. The reports of a large cluster take a while to convert.
+void RespondWithReports(HttpExchange& exchange, std::string topic, std::string count,
+                        void (*more)(const ClusterView&, std::string_view epoch, Json*) = nullptr) {
+  const auto respond = [more](HttpExchange& then, HttpExchange::Replies replies) {
+    if (replies[0].type == ReplyNode::Type::kError) {
+      return then.Respond(HttpErrorOfReply(replies[0].text));
+    }
+    then.RespondFromWorker([more, reports = std::move(replies[0]),
+                            view = then.session().server().shared().cluster().view(),
+                            epoch = std::string(then.request().Query("epoch").value_or(""))] {
+      Json json = {{"reports", JsonOfReply(reports)}};
+      if (more != nullptr) more(*view, epoch, &json);
+      return ConsoleResponse(json);
+    });
+  };
+  exchange.Run({{"kindred", "report", std::move(topic), std::move(count)}}, respond);
+}
+
+void AddTopology(const ClusterView& view, std::string_view known_epoch, Json* json) {
+  (*json)["epoch"] = view.epoch();
+  (*json)["members"] = JsonOfMembers(view);
+  if (known_epoch != std::to_string(view.epoch())) (*json)["ring"] = JsonOfRing(view.topology());
+}
+
+// --- a key
+
+// The commands for a collection's size and its first hundred elements; none for other types.
+std::vector<HttpExchange::Command> PreviewCommands(std::string_view type, const std::string& key) {
+  if (type == "hash") return {{"hlen", key}, {"hscan", key, "0", "count", "100"}};
+  if (type == "set") return {{"scard", key}, {"sscan", key, "0", "count", "100"}};
+  if (type == "list") return {{"llen", key}, {"lrange", key, "0", "99"}};
+  if (type == "zset") return {{"zcard", key}, {"zrange", key, "0", "99", "withscores"}};
+  if (type == "stream") return {{"xlen", key}, {"xrange", key, "-", "+", "count", "100"}};
+  return {};
+}
+
+// Only tells the page whether to offer a merge. The write itself is checked like any other.
+bool MayMerge(Session& session, std::string_view key) {
+  const auto may = [&session](Args args) {
+    const CommandRow& row = *session.server().commands().Find(args[0]);
+    return CheckAcl(session.user().user(), row, args).denied == AclDenied::kNothing;
+  };
+  const std::string_view write[] = {"with", "context", "", "set", key, ""};
+  return may(write) && may(Args(write).subspan(3));
+}
+
+void OnKeyRead(HttpExchange& exchange, HttpExchange::Replies replies) {
+  for (const ReplyNode& reply : replies) {
+    if (reply.type == ReplyNode::Type::kError)
+      return exchange.Respond(HttpErrorOfReply(reply.text));
+  }
+  const std::string key(exchange.request().Query("key").value_or(""));
+  Json json = {{"siblings", JsonOfReply(replies[0], kShownValueBytesMax)},
+               {"type", replies[1].text},
+               {"ttl_ms", replies[2].integer},
+               {"owners", JsonOfReply(replies[3])},
+               {"may_merge", MayMerge(exchange.session(), key)}};
+  const std::vector<HttpExchange::Command> preview = PreviewCommands(replies[1].text, key);
+  if (preview.empty()) return exchange.Respond(ConsoleResponse(json));
+  exchange.Run(preview, [json](HttpExchange& then, HttpExchange::Replies more) mutable {
+    json["size"] = JsonOfReply(more[0]);
+    json["elements"] = JsonOfReply(more[1], kShownElementBytesMax);
+    then.Respond(ConsoleResponse(json));
+  });
+}
+
+}  // namespace
+
+void ServeCluster(HttpExchange& exchange) {
+  const std::string samples(exchange.request().Query("samples").value_or("1"));
+  RespondWithReports(exchange, "load", samples, AddTopology);
+}
+
+void ServeSlowLog(HttpExchange& exchange) { RespondWithReports(exchange, "slowlog", "100"); }
+
+void ServeHotKeys(HttpExchange& exchange) { RespondWithReports(exchange, "hot", "50"); }
+
+void ServeKey(HttpExchange& exchange) {
+  const std::optional<std::string_view> named = exchange.request().Query("key");
+  if (!named) return exchange.Respond(HttpError(400, "bad_request", "the query names no key"));
+  const std::string key(*named);
+  exchange.Run({{"siblings", key, "withmeta"}, {"type", key}, {"pttl", key}, {"owners", key}},
+               OnKeyRead);
+}
+
+}  // namespace kindred

@@ -1,0 +1,59 @@
+// The overview: the cluster in a few numbers, and a row for each node.
+
+import { renderActivity } from "./activity.js";
+import { renderCharts } from "./charts.js";
+import { cluster, redundancy } from "./cluster.js";
+import { $, badge, el, fillTable, nodeLabel, update } from "./dom.js";
+import { highlightOnRing, renderRing } from "./ring.js";
+import { count, duration, latency, size } from "./text.js";
+
+const NONE = "–";
+
+function renderSummary() {
+  const up = cluster.nodes.filter((node) => node.up);
+  const total = (of) => up.reduce((sum, node) => sum + Number(of(node) ?? 0), 0);
+  const p99s = up.map((node) => node.load?.p99).filter((p99) => p99 != null);
+  const { unavailable, short } = redundancy();
+  const figures = [
+    ["Nodes up", `${up.length} of ${cluster.nodes.length}`, up.length < cluster.nodes.length && "warn"],
+    ["Operations/s", count(total((node) => node.load?.ops))],
+    ["Highest p99", p99s.length > 0 ? latency(Math.max(...p99s)) : NONE],
+    ["Keys", count(total((node) => node.gossip?.keys))],
+    ["Under-replicated vnodes", count(short), short > 0 && "warn"],
+    ["Unavailable vnodes", count(unavailable), unavailable > 0 && "bad"],
+  ];
+  update($("#summary"), figures.map(([name, value, tone]) =>
+    el("div", el("dt", name), el("dd", { className: tone || "" }, value))));
+}
+
+function nodeRow(node) {
+  const index = cluster.members.indexOf(node);
+  const held = cluster.ring.replicas.filter((replicas) => replicas.includes(index));
+  const first = held.filter((replicas) => replicas[0] === index);
+  const { info, load } = node;
+  const details = [node.id.slice(0, 8), node.zone, info && `v${info.kindred_version}`].filter(Boolean);
+  return {
+    dataset: { node: node.id },
+    cells: [
+      [nodeLabel(node), el("small.indented", details.join(" · "))],
+      badge(...node.state),
+      [count(held.length), el("small", `${count(first.length)} as first`)],
+      load ? count(load.ops) : NONE,
+      load?.p99 != null ? latency(load.p99) : NONE,
+      load ? size(load.disk) : NONE,
+      info ? count(info.connected_clients) : NONE,
+      info ? duration(info.uptime_in_seconds) : NONE,
+    ],
+  };
+}
+
+export function renderOverview() {
+  renderSummary();
+  fillTable($("#nodes"), cluster.nodes.map(nodeRow), "No nodes");
+  renderRing();
+  renderActivity();
+  renderCharts();
+}
+
+$("#nodes").addEventListener("pointerover", (event) => highlightOnRing(event.target.closest("tr")?.dataset.node));
+$("#nodes").addEventListener("pointerleave", () => highlightOnRing(undefined));

@@ -1,0 +1,63 @@
+// The hot keys and the slow log of all nodes.
+
+import { fields, pairs, request } from "./api.js";
+import { cluster, nodeById } from "./cluster.js";
+import { $, el, fillTable, nodeLabel } from "./dom.js";
+import { keyLink } from "./keys.js";
+import { count, latency, moment, readable } from "./text.js";
+
+const HOT_KEYS_MAX = 25;
+const SLOW_COMMANDS_MAX = 200;
+
+// Calls `rowsOf` with [node id, entry] for the entries of all nodes.
+async function showReport(name, table, rowsOf, whenEmpty) {
+  try {
+    const { reports } = await request(`/console/${name}`);
+    fillTable(table, rowsOf(pairs(reports).flatMap(([id, entries]) => entries.map((entry) => [id, entry]))), whenEmpty);
+  } catch (error) {
+    if (error.status !== 0) fillTable(table, [], error.message);
+  }
+}
+
+// Each node counts its own clients, so the rates of a key add up.
+function sumHotKeys(entries) {
+  const sums = new Map();
+  for (const hot of entries.map(([, entry]) => fields(entry))) {
+    const name = `${hot.db} ${hot.key}`;
+    if (!sums.has(name)) sums.set(name, { ...hot, all: 0, writes: 0 });
+    sums.get(name).all += Number(hot["per-second"]);
+    sums.get(name).writes += hot["per-second"] * hot.writes;
+  }
+  return [...sums.values()].filter((hot) => hot.all > 0).sort((a, b) => b.all - a.all).slice(0, HOT_KEYS_MAX);
+}
+
+function hotRows(entries) {
+  return sumHotKeys(entries).map((hot, _, [hottest]) => {
+    const part = (name, perSecond) => el(`i.${name}`, { style: { width: `${(100 * perSecond) / hottest.all}%` } });
+    const primary = cluster.nodes.find((node) => `${node.host}:${node.port}` === hot.primary);
+    return { cells: [
+      keyLink(hot.db, hot.key),
+      hot.all < 10 ? hot.all.toFixed(1) : count(hot.all),
+      el("div.bar", part("reads", hot.all - hot.writes), part("writes", hot.writes)),
+      `${Math.round((100 * hot.writes) / hot.all)}%`,
+      String(hot.db),
+      primary ? nodeLabel(primary) : hot.primary] };
+  });
+}
+
+function slowRows(entries) {
+  entries.sort(([, a], [, b]) => b[1] - a[1] || b[0] - a[0]);
+  return entries.slice(0, SLOW_COMMANDS_MAX).map(([id, [, seconds, us, [command, ...words], client, name]]) => ({
+    cells: [
+      el("code", el("b", readable(command).toUpperCase()), words.map((word) => ` ${readable(word)}`)),
+      latency(us),
+      moment(seconds * 1000),
+      nodeById(id) ? nodeLabel(nodeById(id)) : id.slice(0, 8),
+      [readable(client), name && el("small", readable(name))]],
+  }));
+}
+
+export const refreshHotKeys = () =>
+  showReport("hot", $("#view-hot table"), hotRows, "No key has been used in the last seconds.");
+export const refreshSlowLog = () =>
+  showReport("slowlog", $("#view-slow table"), slowRows, "No command has taken longer than slowlog-log-slower-than.");

@@ -1,0 +1,239 @@
+#!/usr/bin/python3
+"""The console in a real browser, against real nodes. The executable is in KINDRED_BINARY."""
+
+import base64
+import pathlib
+import re
+import sys
+import urllib.error
+import urllib.request
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+from browser import Console, origin  # noqa: E402  (the path has to be set first)
+from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
+from load import Load  # noqa: E402
+
+MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+STATES = "#nodes .badge"
+
+
+def address(server):
+    return f"127.0.0.1:{server.port}"
+
+
+def single_node(directory, *options):
+    return Server(f"{directory}/node", free_port(), *options).start().wait_ready()
+
+
+def make_siblings(client, key, *values):
+    client("set", key, "first")
+    context = client("siblings", key)[0]
+    for value in values:
+        client("with", "context", context, "set", key, value)
+
+
+def summary(console):
+    return dict(zip(console.texts("#summary dt"), console.texts("#summary dd")))
+
+
+def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
+    cluster = Cluster(directory).start()
+    victim = cluster[2]
+    victim_id = info(victim, "kindred")["node_id"]
+    with Console(cluster[0]) as console:
+        def ring_color():
+            return console.find(f"#ring [data-node='{victim_id}']").get_attribute("fill")
+
+        with Load(cluster, threads=3):
+            console.wait_for(STATES, ["Alive"] * 3)
+            assert console.texts("#nodes .node") == [address(server) for server in cluster]
+            assert console.texts("#health") == ["Healthy"]
+            for chart in ("ops", "p99", "disk"):
+                wait_until(lambda c=chart: [any(line) for line in console.lines(c).values()] == [True] * 3,
+                           20, f"the chart of {chart} shows three nodes")
+            color = ring_color()
+
+            victim.kill()
+            console.wait_for(STATES, ["Alive", "Alive", "Dead"], 40)
+            assert console.texts("#health") == ["Degraded"]
+            figures = summary(console)
+            assert (figures["Nodes up"], figures["Under-replicated vnodes"],
+                    figures["Unavailable vnodes"]) == ("2 of 3", "1,024", "0"), figures
+            assert f"{address(victim)} is unavailable" in console.texts("#activity b")
+            assert ring_color() != color
+            wait_until(lambda: [line[-1] is None for line in console.lines("ops").values()]
+                       == [False, False, True], 20, "only the dead node's line ends")
+
+        cluster[1].kill()
+        console.wait_for("#health", ["Data unavailable"])
+        cluster[1].start()
+        victim.start()
+        console.wait_for(STATES, ["Alive"] * 3)
+        console.wait_for("#activity b", ["Nothing to do"], 60)
+        assert ring_color() == color
+
+        cluster[0].kill()
+        console.wait_for("#health", ["Disconnected"])
+        console.find("#trouble a")
+        links = console.evaluate("[...document.querySelectorAll('#trouble a')].map((a) => a.href)")
+        assert links == [f"{origin(server)}/" for server in cluster[1:]], links
+        cluster[0].start()
+        console.wait_for("#health", ["Healthy"])
+        assert console.texts("#trouble") == []
+
+
+def test_a_joining_node_shows_its_progress(directory):
+    cluster = Cluster(directory, nodes=2, options=("--move-rate-bytes", "100kb"))
+    with cluster[0].start().wait_ready().client() as client:
+        client.pipeline([("set", f"key:{i}", "v" * 2000) for i in range(3000)])
+    with Console(cluster[0]) as console:
+        console.wait_for(STATES, ["Alive"])
+        cluster[1].start("--join", f"127.0.0.1:{cluster[0].peer_port}")
+        console.wait_for(STATES, ["Alive", "Filling"])
+        assert console.texts("#activity b")[0] == "Rebalancing"
+        console.wait_for("#activity span", lambda texts: any(
+            re.fullmatch(r"[1-9][\d,]* of about 3,000 keys", text) for text in texts))
+        assert 0 < console.evaluate("document.querySelector('#activity progress[max=\"3000\"]').position") < 1
+
+
+def test_hot_keys_and_slow_commands_of_all_nodes_are_shown_as_text(directory):
+    cluster = Cluster(directory).start()
+    with Console(cluster[0], "slow") as console, cluster[1].client() as client:
+        client("config", "set", "slowlog-log-slower-than", 0)
+        client("set", MARKUP, b"\xff\x00")
+        client("config", "set", "slowlog-log-slower-than", -1)
+        console.wait_for("#view-slow tbody tr", lambda rows: any(
+            f"SET {MARKUP} \\xff\\x00" in row and address(cluster[1]) in row for row in rows))
+
+        def is_hottest(keys):
+            for server in cluster[1:]:
+                with server.client() as other:
+                    other.pipeline([("get", MARKUP)] * 50 + [("get", "warm")] * 5)
+            return keys == [MARKUP, "warm"]
+
+        console.find("nav a[href='#hot']").click()
+        console.wait_for("#view-hot .key", is_hottest)
+        console.go(console.evaluate("document.querySelector('#view-hot .key').hash")[1:])
+        console.wait_for("#key-name", [MARKUP])
+        assert console.texts("#key pre") == ["\\xff\\x00"]
+        assert console.texts("#key .owner") == [
+            f"127.0.0.1:{replica[5]}" for replica in client("owners", MARKUP)[5]]
+        assert console.evaluate("document.querySelectorAll('main img, main script').length") == 0
+
+
+def test_siblings_are_shown_side_by_side_and_merged_by_hand(directory):
+    server = single_node(directory)
+    with Console(server, "keys") as console, server.client() as client:
+        key = "cart/ü?#%"
+        make_siblings(client, key, "milk, eggs", MARKUP)
+        client("set", "other", "x")
+        console.type("#prefix", "cart\n")
+        console.wait_for("#key-list a", [key])
+        console.find("#key-list a").click()
+        console.wait_for(".sibling pre", [MARKUP, "milk, eggs"])
+        left, right = (each.rect for each in console.driver.find_elements("css selector", ".sibling"))
+        assert left["y"] == right["y"] and left["x"] + left["width"] <= right["x"]
+
+        console.find(".sibling:nth-child(2) button").click()
+        console.find("#merged").send_keys(", crème")
+        client("with", "context", "", "set", key, "unseen")
+        console.find("#merge").click()
+        console.wait_for(".sibling pre", ["milk, eggs, crème", "unseen"])
+        console.find("#merge").click()
+        console.wait_for("#key pre", ["milk, eggs, crème"])
+        assert client("siblings", key)[1] == ["milk, eggs, crème".encode()]
+
+        make_siblings(client, "bytes", "a", b"\xff\r\n")
+        console.go("keys/0/bytes")
+        console.wait_for("#key-name", ["bytes"])
+        console.find("#merged").send_keys(" 0")
+        console.find("#merge").click()
+        console.wait_for(".merge .notice", ["Write each byte as two hex digits."])
+        console.find("#merged").send_keys("1")
+        console.type("#merged-ttl", "500")
+        console.find("#merge").click()
+        console.wait_for(".sibling", [])
+        assert client("siblings", "bytes")[1] == [b"\xff\r\n\x01"]
+        assert 400 < client("ttl", "bytes") <= 500
+
+
+def test_each_type_is_shown_and_no_view_is_wider_than_a_phone(directory):
+    server = single_node(directory, "--slowlog-log-slower-than", 0)
+    with Console(server) as console, server.client() as client:
+        client.pipeline([("select", 3), ("hset", "hash", "f", MARKUP), ("sadd", "set", "m"),
+                         ("rpush", "list", *range(150)), ("zadd", "zset", 1.5, "m"),
+                         ("xadd", "stream", "1-1", "f", "v"), ("set", "long" * 50, "x" * 100_000),
+                         *[("set", f"many:{i}", "") for i in range(300)]])
+        make_siblings(client, "two", "a" * 500, "b")
+        for key, cells in (("hash", ["f", MARKUP]), ("set", ["m"]), ("zset", ["m", "1.5"]),
+                           ("stream", ["1-1", "f: v"]),
+                           ("list", [str(i) for i in range(100) for _ in "ie"])):
+            console.go(f"keys/3/{key}")
+            console.wait_for(".elements td", cells)
+        assert "100 of 150 elements" in console.texts("#key small")
+        for _ in range(307):
+            console.wait_for("#key-count", lambda texts: texts[0][0].isdigit())
+            if console.texts("#more"):
+                console.find("#more").click()
+            else:
+                break
+        assert len(console.texts("#key-list a")) == 307
+        console.go("keys/0/hash")
+        console.wait_for("#key .empty", ["This key does not exist."])
+
+        console.resize(360, 740)
+        for view, shown in (("overview", STATES), ("slow", "td code"), ("hot", "#view-hot tbody td"),
+                            ("keys/3/two", ".sibling"), ("keys/3/" + "long" * 50, ".card > pre")):
+            console.go(view)
+            console.wait_for(shown, bool)
+            wait_until(lambda: console.evaluate("document.documentElement.scrollWidth") <= 360, 5, view)
+        assert console.texts("#key pre") == ["x" * 65536 + "… (97.7 KiB)"]
+
+
+def get(server, path, login=None):
+    """The status and the headers."""
+    headers = {"Authorization": f"Basic {base64.b64encode(login.encode()).decode()}"} if login else {}
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(urllib.request.Request(origin(server) + path, headers=headers)) as response:
+            return response.status, response.headers
+    except urllib.error.HTTPError as error:
+        return error.code, error.headers
+
+
+def test_a_user_sees_and_merges_only_what_the_acl_allows(directory):
+    server = single_node(directory)
+    with server.client() as client:
+        make_siblings(client, "public:a", "one", "two")
+        client("set", "secret", "hidden")
+        client("acl", "setuser", "reader", "on", ">pw", "%R~public:*", "+@read", "+@connection",
+               "+owners", "+info", "+kindred|report")
+        client("config", "set", "requirepass", "root")
+    for path in ("/", "/console/cluster", "/console/slowlog", "/console/hot", "/console/key?key=secret"):
+        assert get(server, path)[0] == 401, path
+    for path in ("/console/cluster?samples=x", "/console/cluster?samples=0", "/console/key"):
+        assert get(server, path, "default:root")[0] == 400, path
+    policy = get(server, "/", "reader:pw")[1]["Content-Security-Policy"]
+    assert policy.startswith("default-src 'none'; script-src 'self';") and "unsafe" not in policy
+
+    with Console(server, login="reader:pw") as console:
+        console.wait_for(STATES, ["Alive"])
+        for view, selector in (("slow", "#view-slow .empty"), ("hot", "#view-hot .empty"),
+                               ("keys/0/secret", "#key .notice")):
+            console.go(view)
+            console.wait_for(selector, lambda texts: "no permissions" in "".join(texts).lower())
+        console.go("keys/0/public:a")
+        console.wait_for(".sibling pre", ["two", "one"])
+        assert console.texts("#merge, .sibling button") == []
+
+        with server.client() as client:
+            client("auth", "root")
+            client("acl", "setuser", "reader", "%W~public:*", "+set", "+with")
+        console.driver.refresh()
+        console.find("#merge").click()
+        console.wait_for("#key pre", ["two"])
+
+
+if __name__ == "__main__":
+    run(globals())
