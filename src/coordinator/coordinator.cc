@@ -89,7 +89,9 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
           request.connection};
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
-  const bool pops = IsDecidedPop(*job.commands, parts_.settings.rules) && !turn.view->is_alone();
+  // If this node is the primary, its client would not outlive it anyway.
+  const bool pops = IsDecidedPop(*job.commands, parts_.settings.rules) &&
+                    parts_.router.PrimaryOf(job.commands->vnode, *turn.view) != kSelf;
   if (many_slots || joined_as_one || pops) {
     RunAsOne(request, std::move(job), turn);
   } else if (as_one || row.kind == RowKind::kWrite) {

@@ -157,8 +157,17 @@ void OptimisticRun::OnRead(size_t index, JobResult&& result, const Turn& turn) {
                        (is_large_ ? split_.ReadHeld(index, result.reply, seen_)
                                   : RecordOfReply(result.reply, &seen_[asked_[index]]));
   if (!is_read)
-    return Refuse(is_large_ ? split_.KeysOf(index) : std::span(&asked_[index], 1), result, turn);
+    return OnUnread(is_large_ ? split_.KeysOf(index) : std::span(&asked_[index], 1), result, turn);
   if (--open_ == 0) OnAllRead(turn);
+}
+
+// To read or hold keys writes nothing, so it does not matter whether a primary that is gone has.
+void OptimisticRun::OnUnread(std::span<const size_t> keys, const JobResult& result,
+                             const Turn& turn) {
+  if (result.outcome != Outcome::kUnknown) return Refuse(keys, result, turn);
+  if (HasTime(turn)) return BeginAnew(turn);
+  const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
+  Refuse(keys, terms_.Error(Outcome::kRefused, error), turn);
 }
 
 void OptimisticRun::OnAllRead(const Turn& turn) {
@@ -189,7 +198,7 @@ void OptimisticRun::OnQueued(size_t index, JobResult&& result, const Turn& turn)
   if (has_given_way_) return OnOvertaken(turn);
   const size_t part = asked_[index];
   if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, seen_)) {
-    return Refuse(split_.KeysOf(part), result, turn);
+    return OnUnread(split_.KeysOf(part), result, turn);
   }
   is_unchecked_ = true;
   // Jobs have gathered, so the keys are still in demand.
@@ -224,7 +233,7 @@ void OptimisticRun::OnHeld(size_t index, JobResult&& result, const Turn& turn) {
     return OnOvertaken(turn);
   }
   if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, seen_)) {
-    return Refuse(split_.KeysOf(part), result, turn);
+    return OnUnread(split_.KeysOf(part), result, turn);
   }
   if (--open_ == 0) Compute(turn);
 }

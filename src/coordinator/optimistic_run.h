@@ -61,6 +61,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // The keys from the `from`-th on; likewise the parts.
   void Read(size_t from, bool may_use_own, const Turn& turn);
   void OnRead(size_t index, JobResult&& result, const Turn& turn);
+  void OnUnread(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void OnAllRead(const Turn& turn);
   void Queue(size_t from, const Turn& turn);
   void OnQueued(size_t index, JobResult&& result, const Turn& turn);

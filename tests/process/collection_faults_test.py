@@ -152,14 +152,14 @@ def test_blocking_pops_lose_no_job_when_the_primary_dies(directory):
         taken = []
         with others[0].client(timeout=40.0) as client, \
                 concurrent.futures.ThreadPoolExecutor(8) as pool:
-            fill(client, "list", "jobs", 1000)
+            fill(client, "list", "jobs", BACKLOG)
             client("rpush", "jobs", *["end"] * 8)
             workers = [pool.submit(work, others[number % 2], taken) for number in range(8)]
             wait_until(lambda: len(taken) >= 50, 30.0, "jobs are taken")
             primary.kill()
             for worker in workers:
                 worker.result()
-        assert sorted(taken) == sorted(map(element, range(1000)))
+        assert sorted(taken) == sorted(map(element, range(BACKLOG)))
         primary.start()
         cluster.wait_ready()
 

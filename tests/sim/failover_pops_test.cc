@@ -28,6 +28,7 @@ class PoppingWorkers {
   void Pop(size_t node, const std::string& queue) {
     const auto hear = [this, node, queue](const std::string& reply) {
       if (reply.starts_with('*')) replies_.insert(reply);
+      unknown_ += reply.find("may still take effect") != std::string::npos ? 1 : 0;
       if (!reply.starts_with("-BLOCKED")) world_.After(100, [=, this] { Pop(node, queue); });
     };
     world_.Command(node, {"brpop", queue, "0"}, {}, kPopTimeoutMs, hear);
@@ -36,11 +37,13 @@ class PoppingWorkers {
     const size_t different = std::set(replies_.begin(), replies_.end()).size();
     return different == kPoppedQueues * kJobsOfQueue && replies_.size() == different;
   }
+  size_t unknown() const { return unknown_; }
   size_t jobs() const { return replies_.size(); }
 
  private:
   World& world_;
   std::multiset<std::string> replies_;
+  size_t unknown_ = 0;
 };
 
 bool HandsOutEachJobOnce(uint64_t seed, bool decides_pops) {
@@ -57,6 +60,9 @@ bool HandsOutEachJobOnce(uint64_t seed, bool decides_pops) {
   world.CrashNode(2);
   while (!workers.HasEachJobOnce() && world.now_us() < 20'000'000)
     world.RunUntil(world.now_us() + 100'000);
+  if (decides_pops) {
+    EXPECT_EQ(workers.unknown(), 0u) << seed;
+  }
   return workers.HasEachJobOnce();
 }
 
