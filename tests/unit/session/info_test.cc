@@ -114,9 +114,9 @@ TEST_F(InfoTest, CommandsAndErrorsHaveTheirFigures) {
   LatencyHistogram times;
   for (uint64_t ns : {1500, 2500}) times.Add(ns);
   facts_.commands.resize(3);
-  facts_.commands[0] = {&kGet, 2, 4000, 1, 1, {}};
+  facts_.commands[0] = {&kGet, 2, 4000, 1, 1, {}, {}};
   facts_.commands[0].times.Add(times);
-  facts_.commands[1] = {&kId, 0, 0, 3, 0, {}};
+  facts_.commands[1] = {&kId, 0, 0, 3, 0, {}, {}};
   facts_.commands[2].row = &kNever;
   facts_.errors = {{"ERR", 2}, {"WRONGTYPE", 1}};
   facts_.percentiles = {50, 99.9};
