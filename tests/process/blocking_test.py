@@ -268,9 +268,9 @@ def test_a_push_does_not_cost_a_round_for_every_waiter(directory):
     name_bytes, waiters, pushes = 8000, 200, 20
     clients = [server.client(timeout=30) for _ in range(waiters)]
     before = bytes_written(server)
-    for client in clients:
+    for number, client in enumerate(clients):  # one by one, or their tries would share a batch
         client.send("blpop", "{q}", "{q}" + "x" * name_bytes, FOR_EVER)
-    wait_for_blocked(server, waiters)
+        wait_for_blocked(server, number + 1)
     try_bytes = (bytes_written(server) - before) / waiters
     assert try_bytes >= name_bytes
     before, begun = bytes_written(server), time.monotonic()

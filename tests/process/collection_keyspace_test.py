@@ -119,17 +119,14 @@ def test_many_pages_do_not_hold_up_the_search_for_keys_to_evict(directory):
     server = Cluster(directory, 1, (*OPTIONS, "--maxmemory", "1gb")).start()[0]
     values = ["v" * 40] * 10_000  # each has a page of its own
     with server.client(timeout=60.0) as client:
-        # A write during the node's first count of its data can be missed by that estimate.
-        wait_until(lambda: client("append", "probe", "x") and
-                   info(server, "memory")["maxmemory_data"] != "0", 30.0, "the first count ends")
-        client("flushall")
         for number in range(24):
             client("rpush", f"old:{number % 6}", *values)
     limit = info(server, "memory")["maxmemory_data"]
     assert server.stop() == 0
     server.options = [*map(str, OPTIONS), "--maxmemory", limit, "--maxmemory-policy", "allkeys-lru"]
     with server.start().wait_ready().client(timeout=60.0) as client:
-        wait_until(lambda: info(server, "memory")["maxmemory_data"] == limit, 30.0, "all is counted")
+        # The count reaches the limit only with the last list, and then one is evicted at once.
+        wait_until(lambda: info(server, "stats")["evicted_keys"] == "1", 30.0, "all is counted")
         for number in range(6):
             assert client("rpush", f"new:{number}", *values) == len(values)
     wait_until(lambda: int(info(server, "stats")["evicted_keys"]) >= 2, 30.0, "keys are evicted")
