@@ -1,7 +1,11 @@
-"""The HTTP port itself: who is let in, its limits, TLS, and the start when it is taken."""
+"""The HTTP port itself: who is let in, its limits, TLS, shutdown, and the start when it is taken."""
 
+import base64
+import concurrent.futures
 import contextlib
 import http.client
+import itertools
+import json
 import os
 import re
 import resource
@@ -10,11 +14,15 @@ import ssl
 import time
 
 from http_client import basic, read_response, request
-from kindred import SLOWNESS, Server, free_port, info, run, wait_until
+from kindred import SLOWNESS, Server, check_time, free_port, info, run, wait_until
 from terminal import OTHER_ADDRESSES, enter_own_network
 from tls_test import TLS, Authority
 
 PUT = b"PUT /kv/k HTTP/1.1\r\nHost: localhost\r\n"
+GET = b"GET /kv/%s HTTP/1.1\r\nHost: localhost\r\n\r\n"
+# So long a node that is stopping waits for the requests in flight.
+DRAIN_SECONDS = 3.0
+NO_TIMEOUTS = ("--request-timeout-ms", 60_000)
 
 
 def node_in(directory, *options):
@@ -96,6 +104,130 @@ def test_slow_senders_lose_their_connections(directory):
             assert [answer(head).status, answer(body).status] == [408, 408]
             wait_until(lambda: b"connected_clients:1\r" in client("info", "clients"))
         assert client("exists", "k") == 0
+
+
+def stay_silent(node):
+    since = time.monotonic()
+    with send(node, b"") as connection:
+        connection.settimeout(140)
+        assert connection.recv(1) == b""
+    return time.monotonic() - since
+
+
+def stay_idle(node):
+    with send(node, GET % b"none") as connection:
+        assert answer(connection).status == 404
+        time.sleep(3)  # the time counts from the last request
+        since = time.monotonic()
+        connection.sendall(GET % b"none")
+        assert answer(connection).status == 404
+        connection.settimeout(140)
+        assert connection.recv(1) == b""
+    return time.monotonic() - since
+
+
+@contextlib.contextmanager
+def large_response(node):
+    """A connection, and the response to it, of which the kernel can hold only a small part."""
+    with socket.socket() as connection:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 64 << 10)
+        connection.settimeout(60)
+        connection.connect(("127.0.0.1", node.http_port))
+        connection.sendall(GET % b"large")
+        with http.client.HTTPResponse(connection) as response:
+            response.begin()
+            assert response.status == 200
+            yield connection, response
+
+
+def stop_reading(node):
+    since = time.monotonic()
+    with large_response(node) as (connection, response), node.client(timeout=60.0) as client:
+        # The node is asked, because a read from the connection would extend its time.
+        address = b" addr=127.0.0.1:%d " % connection.getsockname()[1]
+        while address in client("client", "list"):
+            assert time.monotonic() < since + 140, "a client that does not read stays connected"
+            time.sleep(0.2)
+        seconds = time.monotonic() - since
+        with contextlib.suppress(http.client.IncompleteRead, ConnectionResetError):
+            raise AssertionError(f"all {len(response.read())} bytes have arrived")
+    return seconds
+
+
+def read_slowly(node):
+    """Takes a minute for the response. Returns its body."""
+    with large_response(node) as (_, response):
+        part_bytes, parts = response.length // 60 + 1, []
+        while part := response.read(part_bytes):
+            parts.append(part)
+            time.sleep(1)
+    return b"".join(parts)
+
+
+def test_silent_idle_and_stalled_connections_are_closed_but_not_slow_readers(directory):
+    node, large = node_in(directory, *NO_TIMEOUTS).start().wait_ready(), os.urandom(16 << 20)
+    assert request(node, "PUT", "/kv/large", large).status == 200
+    limits = {stay_silent: 10, stop_reading: 30, stay_idle: 75}
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        slow = pool.submit(read_slowly, node)
+        closed_after = list(pool.map(lambda client: client(node), limits))
+    assert base64.b64decode(json.loads(slow.result())["values"][0]["value"]) == large
+    for (client, limit), seconds in zip(limits.items(), closed_after):
+        assert seconds > limit - 0.01, f"{client.__name__}: closed after {seconds:.3f} s"
+    for (client, limit), seconds in zip(limits.items(), closed_after):
+        check_time(seconds, limit + 15 * SLOWNESS, f"closing after {client.__name__}")
+
+
+def write_until_closed(node, prefix, answered):
+    """Sends one batch after the other, and adds the keys of each 200 to `answered`. Returns the keys
+    of a request that got no response: none if the last response said that it was the last."""
+    with send(node, b"") as connection:
+        for number in itertools.count():
+            keys = [f"{prefix}:{number}:{i}" for i in range(50)]
+            body = json.dumps({"operations": [{"op": "put", "key": key, "value": "dg=="} for key in keys]})
+            try:
+                connection.sendall(b"POST /batch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json"
+                                   b"\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body.encode()))
+                if not connection.recv(1, socket.MSG_PEEK):
+                    return keys
+            except ConnectionError:
+                return keys
+            response = answer(connection)  # raises if it is cut short
+            assert response.status == 200, response
+            assert [result["status"] for result in response.json["results"]] == [200] * len(keys)
+            answered += keys
+            if response.headers["Connection"] == "close":
+                return []
+
+
+def stop_during_writes(node, prefix):
+    """Stops and starts the node. Returns how many requests it answered while it was stopping."""
+    answered = [[] for _ in range(8)]
+    with concurrent.futures.ThreadPoolExecutor(len(answered)) as pool:
+        writers = [pool.submit(write_until_closed, node, f"{prefix}:{i}", keys)
+                   for i, keys in enumerate(answered)]
+        try:
+            wait_until(lambda: all(answered) or any(writer.done() for writer in writers), 60.0,
+                       "all clients write")
+            since = time.monotonic()
+            assert node.stop(60.0) == 0
+            seconds = time.monotonic() - since
+        finally:
+            node.kill()  # ends the writers if the node has not stopped
+    unanswered = [writer.result() for writer in writers]
+    with node.start().wait_ready(60.0).client(timeout=60.0) as client:
+        for keys in answered:
+            assert client("mget", *keys) == [b"v"] * len(keys)
+        written = [keys[0] for keys in unanswered if keys and client("exists", *keys)]
+    if written:
+        check_time(seconds, DRAIN_SECONDS, "the shutdown")
+    assert not written, f"written, but not answered: {written}"
+    return unanswered.count([])
+
+
+def test_a_shutdown_answers_the_writes_in_flight_and_keeps_them(directory):
+    node, rounds = node_in(directory, *NO_TIMEOUTS).start().wait_ready(), itertools.count()
+    wait_until(lambda: stop_during_writes(node, next(rounds)), 60.0, "a shutdown meets a request")
 
 
 def test_connections_beyond_1024_are_told_so(directory):

@@ -180,6 +180,24 @@ def test_503_has_done_nothing_and_504_may_have(directory):
     assert request(node, "PUT", "/kv/alone?w=1", "yes").json["current"]
 
 
+def test_at_maxmemory_writes_get_507_and_deletes_make_room(directory):
+    node = one_node(directory)
+    assert request(node, "PUT", "/kv/large", os.urandom(2 << 20)).status == 200
+    assert request(node, "PUT", "/kv/n", "1").status == 200
+    with node.client() as client:
+        client("config", "set", "maxmemory", "1mb")
+    wait_until(lambda: request(node, "PUT", "/kv/probe", "v").status == 507, 30.0, "it is full")
+    for refused in (request(node, "PUT", "/kv/n", "2"), request(node, "POST", "/kv/n/incr"),
+                    request(node, "POST", "/kv/n/append", "2"),
+                    request(node, "PUT", "/kv/n", "2", headers={"If-Match": "*"}),
+                    batch(node, {"op": "delete", "key": "n"}, put("new", "v"), atomic=True)):
+        assert (refused.status, refused.json.get("error")) == (507, "out_of_memory"), refused
+    assert statuses(batch(node, put("new", "v"), get("n"))) == [507, 200]
+    assert (values(node, "n"), values(node, "new")) == (["1"], [])
+    assert request(node, "DELETE", "/kv/large").json["deleted"]
+    wait_until(lambda: request(node, "PUT", "/kv/new", "v").status == 200, 30.0, "there is room")
+
+
 def test_an_answered_write_survives_a_kill(directory):
     node = one_node(directory)
     assert set(statuses(batch(node, *[put(f"k{i}", "v") for i in range(1000)]))) == {200}
