@@ -11,6 +11,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process"))
 from browser import Console, origin  # noqa: E402  (the path has to be set first)
+from faulty_network import RELAY_HOST, RelayedCluster  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
 from load import Load  # noqa: E402
 
@@ -95,6 +96,68 @@ def test_a_joining_node_shows_its_progress(directory):
         console.wait_for("#activity span", lambda texts: any(
             re.fullmatch(r"[1-9][\d,]* of about 3,000 keys", text) for text in texts))
         assert 0 < console.evaluate("document.querySelector('#activity progress[max=\"3000\"]').position") < 1
+
+
+def wait_for_activities(console, word, pattern):
+    """Waits until the rows with `word` match, as sorted lines of "title: text"."""
+    def fits(texts):
+        rows = [f"{title}: {text}" for title, text in zip(texts[::2], texts[1::2]) if word in title]
+        return re.fullmatch(pattern, "\n".join(sorted(rows)))
+
+    console.wait_for("#activity b, #activity span", fits, 60)
+
+
+def test_hints_are_shown_until_they_are_delivered(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64)).start()
+    holder, gone = cluster[1], cluster.servers[2:]
+    with Console(cluster[0]) as console, cluster[0].client(timeout=60.0) as client:
+        tag = next(tag for tag in range(1000)
+                   if holder.port not in [replica[5] for replica in client("owners", tag)[5]])
+        for server in gone:
+            server.kill()
+        cluster.wait_ready(60.0, alive=2)
+        writes = [("set", f"{{{tag}}}:{i}", "v") for i in range(7)]
+        wait_until(lambda: client.pipeline(writes) == ["OK"] * 7, 60.0, "a fallback node takes the writes")
+        wait_for_activities(console, "hints", "\n".join(
+            rf"{address(holder)} holds hints for {address(server)}: 7 writes, the oldest \d+ s old"
+            for server in gone))
+        for server in gone:
+            server.start()
+        console.wait_for("#activity b", ["Nothing to do"], 90)
+
+
+def test_a_repair_shows_its_progress_until_it_ends(directory):
+    options = ("--anti-entropy-interval", 0, "--suspect-after-ms", 10_000)
+    with (RelayedCluster(directory, 2, options) as cluster, Console(cluster[0]) as console,
+          cluster[0].client(timeout=60.0) as client):
+        title = f"{RELAY_HOST}:{cluster[0].port} is running a repair"
+
+        def progress_beyond(least):
+            client("kindred", "repair")  # joins the one that runs, or replaces one that lost its link
+            for text, value, most in console.evaluate(
+                    "[...document.querySelectorAll('#activity progress')].map((bar) => "
+                    "[bar.parentNode.innerText, bar.value, bar.max])"):
+                if title in text and value > least:
+                    assert most == 1024 and text.split("\n")[1] == f"{value:,} of 1,024 vnode comparisons", text
+                    return value
+            return None
+
+        # 16 vnodes are compared in each round trip, so the repair would take two minutes.
+        cluster.delay(cluster[0], cluster[1], 1.0)
+        first = wait_until(lambda: progress_beyond(0), 60.0, "the repair is shown")
+        wait_until(lambda: progress_beyond(first), 60.0, "its progress grows")
+        cluster.heal()
+        console.wait_for("#activity b", ["Nothing to do"], 90)
+
+
+def test_a_broken_link_is_shown_until_it_heals(directory):
+    with RelayedCluster(directory, options=("--vnodes", 64)) as cluster, Console(cluster[1]) as console:
+        cluster.cut(cluster[0], cluster[2])
+        one, other = (f"{RELAY_HOST}:{server.port}" for server in (cluster[0], cluster[2]))
+        wait_for_activities(console, "link",
+                            f"Broken link: from {one} to {other}\nBroken link: from {other} to {one}")
+        cluster.heal()
+        console.wait_for("#activity b", ["Nothing to do"], 90)
 
 
 def test_hot_keys_and_slow_commands_of_all_nodes_are_shown_as_text(directory):
