@@ -136,7 +136,7 @@ paths:
                 properties:
                   context: *context
                   current: *current
-                  deleted: &deleted {type: boolean, description: The key had a value.}
+                  deleted: &deleted {type: boolean, description: The key had a value before. One that the context does not cover stays.}
         '400': *bad
         '401': *unauthorized
         '403': *forbidden
@@ -274,7 +274,9 @@ components:
     ifMatch:
       name: If-Match
       in: header
-      description: Write only if the key is unchanged since this context, or with * if it has a value.
+      description: >
+        Write only if the key is unchanged since this context, or with * if it has a value. A tag that
+        is weak or is not a context matches nothing.
       schema: {type: string}
     ifNoneMatch:
       name: If-None-Match
