@@ -14,7 +14,8 @@ destdir=${4:+$(realpath -ms -- "$4")}
 
 if [[ $what == uninstall ]]; then
   for file in bin/kindred lib/systemd/system/kindred.service lib/sysusers.d/kindred.conf \
-    share/bash-completion/completions/kindred share/man/man1/kindred.1.gz; do
+    share/bash-completion/completions/kindred share/doc/kindred/copyright \
+    share/man/man1/kindred.1.gz; do
     rm -fv -- "$destdir$prefix/$file"
   done
   exit

@@ -62,7 +62,7 @@ def test_destdir_goes_before_the_places_that_files_name(directory):
     assert files_below(os.path.join(directory, "stage")) == [
         "etc/kindred/kindred.toml", "usr/bin/kindred", "usr/lib/systemd/system/kindred.service",
         "usr/lib/sysusers.d/kindred.conf", "usr/share/bash-completion/completions/kindred",
-        "usr/share/man/man1/kindred.1.gz"]
+        "usr/share/doc/kindred/copyright", "usr/share/man/man1/kindred.1.gz"]
     with open(os.path.join(directory, "stage/etc/kindred/kindred.toml")) as settings:
         assert '\ndir = "/var/lib/kindred"\n' in settings.read()
     with open(os.path.join(directory, "stage/usr/lib/systemd/system/kindred.service")) as unit:
@@ -81,6 +81,17 @@ def test_the_manual_page_is_well_formed(directory):
     shown = re.sub(".\b", "", shown)
     assert "--appendfsync always|everysec|no" in shown
     assert "kindred status HOST:PORT" in shown
+
+
+def test_the_copyright_file_has_the_notices_of_the_code_that_is_compiled_in(directory):
+    install("install", directory)
+    with open(os.path.join(directory, "share/doc/kindred/copyright"), encoding="utf-8") as file:
+        text = file.read()
+    assert text.startswith("Format: ") and text.count("Format: ") == 1
+    for notice in ("Chart.js Contributors", "Niels Lohmann", "University of Cincinnati",
+                   "Permission is hereby granted", "Redistribution and use"):
+        assert notice in text, notice
+    assert "Files: *" not in text, "that would put Kindred under the licence of a library"
 
 
 def completions(script, *words):
