@@ -378,8 +378,11 @@ void Healer::OnScanned(const Page& page, const Turn& turn) {
     }
   } else {
     Count(walks_.front(), page);
-    walks_.front().from = page.next;
-    if (page.next.empty()) walks_.pop_front();
+    if (page.next.empty()) {
+      walks_.pop_front();
+    } else if (walks_.size() > 1 && walks_[1].counts.empty()) {
+      std::swap(walks_[0], walks_[1]);  // a peer does not wait for the count of a large slot
+    }
   }
   ReadPage(turn);
 }
@@ -393,7 +396,7 @@ KeyHashes Healer::HashesOf(const Page& page) const {
   return hashes;
 }
 
-void Healer::Count(const Walk& walk, const Page& page) {
+void Healer::Count(Walk& walk, const Page& page) {
   const uint32_t vnode = parts_.cluster.view()->topology().VnodeOf(walk.counts.front().first);
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::vector<SlotDigests::Item> items;  // before others have to wait for the lock
@@ -410,8 +413,10 @@ void Healer::Count(const Walk& walk, const Page& page) {
   }
   stripe.DropFlushed(walk.after, flushed);
   for (const auto& [slot, count] : walk.counts) {
-    if (page.next.empty()) stripe.EndCount(count, slot);
+    page.next.empty() ? stripe.EndCount(count, slot) : stripe.CountedUpTo(count, slot, page.next);
   }
+  walk.from = page.next;
+  walk.after = parts_.store.last_sequence();
 }
 
 }  // namespace kindred

@@ -116,7 +116,7 @@ class Healer : private AntiEntropy::Host {
   void CountUntimed();
   void CountFlushed();
   KeyHashes HashesOf(const Page& page) const;
-  void Count(const Walk& walk, const Page& page);
+  void Count(Walk& walk, const Page& page);
   void NoteReturns(const ClusterView& view);
   void CompareWithReturned(Peer peer);
   void Start(Walk walk);

@@ -4,6 +4,16 @@
 
 namespace kindred {
 
+void SlotDigests::Totals::Add(const Item& item, int sign) {
+  sum += static_cast<uint64_t>(sign) * item.hash;  // modulo 2^64
+  if (item.is_dead()) dead += static_cast<uint32_t>(sign);
+  if (!item.is_live) return;
+  Live& of_db = live[item.db];
+  of_db.keys += sign;
+  if (item.expires_ms != 0) of_db.with_expiry += sign;
+  of_db.expires_sum += absl::int128(item.expires_ms) * sign;
+}
+
 SlotDigests::Run& SlotDigests::RunOf(uint16_t slot) {
   std::unique_ptr<Run>& run = runs_[slot / kRunSlots];
   if (run == nullptr) run = std::make_unique<Run>();
@@ -18,7 +28,13 @@ SlotDigests::State SlotDigests::StateOf(uint16_t slot) const {
 void SlotDigests::OnChange(uint16_t slot, std::string_view key, const Item& before,
                            const Item& after) {
   if (counting_ != 0 && StateOf(slot) == State::kCounting) {
-    items_[slot].insert_or_assign(std::string(key), after);
+    Counting& counting = countings_[slot];
+    if (key >= counting.next) {
+      counting.items.insert_or_assign(std::string(key), after);
+    } else {
+      counting.totals.Add(before, -1);
+      counting.totals.Add(after, 1);
+    }
     return;
   }
   gathered_.push_back(
@@ -88,25 +104,37 @@ bool SlotDigests::IsCounting(uint64_t number, uint16_t slot) const {
 }
 
 void SlotDigests::Count(uint64_t number, uint16_t slot, std::string_view key, const Item& item) {
-  // Not yet in the sum, as the record may still change before the count ends.
-  if (IsCounting(number, slot)) items_[slot].try_emplace(std::string(key), item);
+  // Not yet in the totals, as the record may have changed since it was read.
+  if (IsCounting(number, slot)) countings_[slot].items.try_emplace(std::string(key), item);
 }
 
-std::optional<SlotDigests::Items> SlotDigests::EndCount(uint64_t number, uint16_t slot) {
+std::vector<std::string> SlotDigests::CountedUpTo(uint64_t number, uint16_t slot,
+                                                  const std::string& next) {
+  if (!IsCounting(number, slot) || (next.empty() && !countings_.contains(slot))) return {};
+  Counting& counting = countings_[slot];
+  counting.next = next;
+  std::vector<std::string> dead;
+  for (const auto& [key, item] : std::exchange(counting.items, {})) {
+    if (!next.empty() && key >= next) break;
+    counting.totals.Add(item, 1);
+    if (item.is_dead()) dead.push_back(key);
+  }
+  return dead;
+}
+
+std::optional<SlotDigests::Totals> SlotDigests::EndCount(uint64_t number, uint16_t slot) {
   if (!IsCounting(number, slot)) return std::nullopt;
   AddGathered();  // from before the count
-  Items items;
-  if (const auto found = items_.extract(slot)) items = std::move(found.mapped());
+  CountedUpTo(number, slot, {});
+  Totals totals;
+  if (const auto found = countings_.extract(slot)) totals = std::move(found.mapped().totals);
   --counting_;
   Run& run = RunOf(slot);
   const size_t at = slot % kRunSlots;
   run.states[at] = State::kCounted;
-  run.sums[at] = run.dead[at] = 0;
-  for (const auto& [key, item] : items) {
-    run.sums[at] += item.hash;
-    run.dead[at] += static_cast<uint32_t>(item.is_dead());
-  }
-  return items;
+  run.sums[at] = totals.sum;
+  run.dead[at] = totals.dead;
+  return totals;
 }
 
 void SlotDigests::Forget() {
@@ -114,14 +142,14 @@ void SlotDigests::Forget() {
   gathered_.clear();
   runs_ = {};
   counting_ = 0;
-  items_.clear();
+  countings_.clear();
 }
 
 void SlotDigests::Forget(uint16_t slot) {
   State& state = RunOf(slot).states[slot % kRunSlots];
   if (std::exchange(state, State::kUnknown) != State::kCounting) return;
   --counting_;
-  items_.erase(slot);
+  countings_.erase(slot);
 }
 
 void SlotDigests::ForgetDead() {

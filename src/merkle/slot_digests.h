@@ -4,8 +4,8 @@
 //
 // A slot is counted when somebody asks for it first, and followed from then on. While it is counted
 // writes go on: what they have made of a record is counted, and not what the walk has read of it.
-// So at its end a count knows all records of one moment, and whoever keeps other sums of them can
-// set those right.
+// So at its end a count has the totals of one moment, and whoever keeps other sums of the records
+// can set those right. It holds only the keys of one page of the walk, however large the slot is.
 //
 // Each write comes here, and waits for memory that nobody else needs. So changes are gathered, and
 // many are added to their sums together, which waits for all of that at once.
@@ -26,6 +26,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/numeric/int128.h"
+
 namespace kindred {
 
 class SlotDigests {
@@ -34,10 +36,22 @@ class SlotDigests {
     uint64_t hash = 0;  // of a record; 0: there is none
     bool is_live = false;
     uint64_t expires_ms = 0;  // 0: never
+    uint8_t db = 0;
 
     bool is_dead() const { return hash != 0 && !is_live; }
   };
-  using Items = std::map<std::string, Item, std::less<>>;
+  struct Totals {
+    struct Live {
+      int64_t keys = 0;
+      int64_t with_expiry = 0;
+      absl::int128 expires_sum = 0;
+    };
+    void Add(const Item& item, int sign);
+
+    uint64_t sum = 0;
+    uint32_t dead = 0;
+    std::map<uint8_t, Live> live;  // by database
+  };
 
   // Whether changes are to be told.
   bool follows() const { return follows_; }
@@ -57,8 +71,11 @@ class SlotDigests {
   // slot has been counted, or somebody is about it.
   uint64_t BeginCount(uint16_t slot);
   void Count(uint64_t number, uint16_t slot, std::string_view key, const Item& item);
-  // Returns what the slot holds, by key. Nothing: that count was worth nothing.
-  std::optional<Items> EndCount(uint64_t number, uint16_t slot);
+  // All keys before `next` have been counted; empty: all. Returns those that were found dead since
+  // the last call. REQUIRES: the others are read after the changes that were told so far.
+  std::vector<std::string> CountedUpTo(uint64_t number, uint16_t slot, const std::string& next);
+  // Nothing: that count was worth nothing.
+  std::optional<Totals> EndCount(uint64_t number, uint16_t slot);
 
   // Much has changed at once: nothing is known any more, nor what is being counted.
   void Forget();
@@ -81,6 +98,11 @@ class SlotDigests {
     uint32_t dead = 0;
     uint16_t slot = 0;
   };
+  struct Counting {
+    std::string next;  // keys before it are in the totals
+    Totals totals;
+    std::map<std::string, Item, std::less<>> items;  // the others: as read, or changed since
+  };
   static constexpr size_t kGatheredMax = 128;
   Run& RunOf(uint16_t slot);
   State StateOf(uint16_t slot) const;
@@ -90,8 +112,8 @@ class SlotDigests {
   bool follows_ = false;
   std::vector<Change> gathered_;  // of slots that are not being counted
   std::array<std::unique_ptr<Run>, kSlots / kRunSlots> runs_;
-  size_t counting_ = 0;              // slots
-  std::map<uint16_t, Items> items_;  // of those that have any: as read, or changed since
+  size_t counting_ = 0;                     // slots
+  std::map<uint16_t, Counting> countings_;  // but for those that have nothing to keep
   uint64_t last_count_ = 0;
 };
 

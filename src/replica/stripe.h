@@ -165,6 +165,8 @@ class Stripe {
   // All that it holds of these slots, as one number. Nothing: they have not been counted, or it
   // keeps groups of them aside.
   std::optional<uint64_t> RootOf(std::pair<uint16_t, uint16_t> slots);
+  // As SlotDigests::CountedUpTo. What is dead is to be settled.
+  void CountedUpTo(uint64_t number, uint16_t slot, const std::string& next);
   // Ends such a count, which also sets the slot's numbers of live keys right.
   void EndCount(uint64_t number, uint16_t slot);
 

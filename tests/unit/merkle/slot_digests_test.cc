@@ -2,6 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/random.h"
+
 namespace kindred {
 namespace {
 
@@ -98,19 +105,76 @@ TEST(SlotDigests, WhoForgetsTheDeadKnowsTheOtherSlots) {
   EXPECT_EQ(digests.Of(kSlot + 1), 8u);
 }
 
-TEST(SlotDigests, ACountEndsWithAllThatTheSlotHolds) {
+TEST(SlotDigests, ACountEndsWithTheTotalsOfTheSlot) {
   SlotDigests digests;
   const uint64_t count = digests.BeginCount(kSlot);
-  digests.Count(count, kSlot, "a", {10, true, 1000});
-  digests.Count(count, kSlot, "b", {20, true, 2000});
-  digests.OnChange(kSlot, "a", {10}, {11, true, 3000});
-  digests.OnChange(kSlot, "b", {20}, {21, false, 0});
-  const auto items = digests.EndCount(count, kSlot);
-  ASSERT_TRUE(items.has_value());
-  ASSERT_EQ(items->size(), 2u);
-  EXPECT_EQ(items->at("a").expires_ms, 3000u);
-  EXPECT_FALSE(items->at("b").is_live);
+  digests.Count(count, kSlot, "a", {10, true, 1000, 3});
+  digests.Count(count, kSlot, "b", {20, true, 2000, 3});
+  digests.OnChange(kSlot, "a", {10}, {11, true, 3000, 3});
+  digests.OnChange(kSlot, "b", {20}, {21, false, 0, 3});
+  const auto totals = digests.EndCount(count, kSlot);
+  ASSERT_TRUE(totals.has_value());
+  EXPECT_EQ(totals->dead, 1u);
+  EXPECT_EQ(totals->live.at(3).keys, 1);
+  EXPECT_EQ(totals->live.at(3).expires_sum, 3000);
   EXPECT_FALSE(digests.EndCount(count, kSlot).has_value()) << "it is over";
+}
+
+TEST(SlotDigests, DeadKeysAreHandedOverPageByPage) {
+  SlotDigests digests;
+  const uint64_t count = digests.BeginCount(kSlot);
+  digests.Count(count, kSlot, "a", {10, false});
+  digests.Count(count, kSlot, "b", {20, true});
+  digests.OnChange(kSlot, "z", {30, true}, {31, false});
+  EXPECT_EQ(digests.CountedUpTo(count, kSlot, "c"), std::vector<std::string>{"a"});
+  digests.Count(count, kSlot, "z", {31, false});
+  EXPECT_EQ(digests.CountedUpTo(count, kSlot, ""), std::vector<std::string>{"z"});
+}
+
+// Keys change behind the walk, ahead of it, and between the reading and the counting of a page.
+TEST(SlotDigests, ACountInPagesAgreesWithTheRecordsUnderRandomWrites) {
+  for (uint64_t seed = 1; seed <= 200; ++seed) {
+    Random random(seed);
+    SlotDigests digests;
+    std::map<std::string, SlotDigests::Item> records;
+    const auto write = [&](int times) {
+      for (int i = 0; i < times; ++i) {
+        const std::string key(1, static_cast<char>('a' + random.Below(26)));
+        SlotDigests::Item next;
+        if (random.Below(4) != 0) next.hash = 1 + random.Below(UINT64_MAX);
+        next.is_live = next.hash != 0 && random.Below(2) == 0;
+        next.expires_ms = next.is_live ? random.Below(3) : 0;
+        if (digests.follows()) digests.OnChange(kSlot, key, records[key], next);
+        records[key] = next;
+      }
+    };
+    write(30);
+    const uint64_t count = digests.BeginCount(kSlot);
+    for (char from = 'a'; from <= 'z'; from += 5) {
+      const std::string next(1, static_cast<char>(from + 5));
+      const std::vector<std::pair<std::string, SlotDigests::Item>> page(
+          records.lower_bound(std::string(1, from)), records.lower_bound(next));
+      write(8);
+      for (const auto& [key, item] : page) digests.Count(count, kSlot, key, item);
+      digests.CountedUpTo(count, kSlot, next);
+      write(3);
+    }
+    SlotDigests::Totals totals = digests.EndCount(count, kSlot).value();
+    SlotDigests::Totals expected;
+    for (const auto& [key, item] : records) {
+      expected.sum += item.hash;
+      expected.dead += item.is_dead() ? 1 : 0;
+      expected.live[0].keys += item.is_live ? 1 : 0;
+      expected.live[0].with_expiry += item.expires_ms != 0 ? 1 : 0;
+      expected.live[0].expires_sum += item.expires_ms;
+    }
+    SCOPED_TRACE(seed);
+    ASSERT_EQ(digests.Of(kSlot), expected.sum);
+    ASSERT_EQ(totals.dead, expected.dead);
+    ASSERT_EQ(totals.live[0].keys, expected.live[0].keys);
+    ASSERT_EQ(totals.live[0].with_expiry, expected.live[0].with_expiry);
+    ASSERT_EQ(totals.live[0].expires_sum, expected.live[0].expires_sum);
+  }
 }
 
 }  // namespace
