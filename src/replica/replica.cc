@@ -15,7 +15,7 @@ std::vector<Guarded> UnknownGroups(const Stripe& stripe, const CachedRecord& ent
                                    const Context& base, const std::vector<Dot>& concluded) {
   std::vector<Guarded> unknown;
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
-    const Dot& kept = ItemOf(*group, entry.key())->dot;
+    const Dot& kept = stripe.undecided().WriteOf(group, entry.key()).dot;
     if (!base.Covers(kept) && !IsConcluded(*group, concluded)) unknown.push_back(*group);
   }
   return unknown;

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
@@ -320,16 +321,23 @@ void Stripe::ShowGroup(std::span<CachedRecord* const> entries, const Guarded& gr
 
 // What the group has concluded, and what it was computed from if it writes all of its keys.
 void Stripe::ForgetEarlier(const Guarded& group, Batch* batch) {
-  const auto contains = [&](const Guarded& earlier) {
-    return std::ranges::all_of(earlier.items, [&](const Guarded::Item& item) {
-      const Guarded::Item* ours = ItemOf(group, item.key);
-      return ours != nullptr && ours->base.Covers(item.dot);
-    });
-  };
+  std::vector<UndecidedGroup> others;
   for (const Guarded::Item& item : group.items) {
-    for (const UndecidedGroup& earlier : undecided_.Of(item.key)) {
-      if (IsConcluded(*earlier, group.concluded) || contains(*earlier)) Forget(*earlier, batch);
+    for (const UndecidedGroup& other : undecided_.Of(item.key)) {
+      const bool is_same = other->items.front().dot == group.items.front().dot;
+      if (!is_same && std::ranges::count(others, other) == 0) others.push_back(other);
     }
+  }
+  if (others.empty()) return;
+  absl::flat_hash_map<std::string_view, const Context*> bases;
+  for (const Guarded::Item& item : group.items) bases.try_emplace(item.key, &item.base);
+  const auto is_covered = [&bases](const Guarded::Item& item) {
+    const auto base = bases.find(item.key);
+    return base != bases.end() && base->second->Covers(item.dot);
+  };
+  for (const UndecidedGroup& earlier : others) {
+    if (IsConcluded(*earlier, group.concluded) || std::ranges::all_of(earlier->items, is_covered))
+      Forget(*earlier, batch);
   }
 }
 
@@ -356,7 +364,7 @@ std::vector<UndecidedGroup> Stripe::UndecidedOf(const CachedRecord& entry) const
   if (undecided_.empty()) return {};
   std::vector<UndecidedGroup> groups = undecided_.Of(entry.key());
   std::erase_if(groups, [&](const UndecidedGroup& group) {
-    const Dot& dot = ItemOf(*group, entry.key())->dot;
+    const Dot& dot = undecided_.WriteOf(group, entry.key()).dot;
     return dot.time <= flushed_[DbOf(entry.key())] || entry.record.context.Covers(dot);
   });
   return groups;
@@ -374,7 +382,7 @@ bool Stripe::IsOver(const Guarded& group) {
 Record Stripe::Latest(const CachedRecord& entry) const {
   Record latest = entry.record;
   for (const UndecidedGroup& group : UndecidedOf(entry)) {
-    const Guarded::Item& item = *ItemOf(*group, entry.key());
+    const Guarded::Item& item = undecided_.WriteOf(group, entry.key());
     if (!item.is_marker()) latest = Applied(latest, item);
   }
   return latest;
@@ -549,22 +557,24 @@ std::optional<uint64_t> Stripe::RootOf(std::pair<uint16_t, uint16_t> slots) {
   return std::accumulate(sums->begin(), sums->end(), uint64_t{0});
 }
 
+void Stripe::CountedUpTo(uint64_t number, uint16_t slot, const std::string& next) {
+  std::vector<std::string> dead = digests_.CountedUpTo(number, slot, next);
+  if (!is_alone_) std::ranges::move(dead, std::back_inserter(to_settle_));
+}
+
 void Stripe::EndCount(uint64_t number, uint16_t slot) {
-  const auto items = digests_.EndCount(number, slot);
-  if (!items.has_value()) return;
+  CountedUpTo(number, slot, {});
+  const auto totals = digests_.EndCount(number, slot);
+  if (!totals.has_value()) return;
   if (is_alone_) digests_.Forget(slot);  // nobody compares
-  DigestChange digest{.slot = slot, .what = DigestChange::What::kSet};
   std::array<Counts::Number, kDatabases> by_db{};
-  for (const auto& [key, item] : *items) {
-    digest.sum += item.hash;
-    digest.dead += item.is_dead() ? 1 : 0;
-    if (!is_alone_ && item.is_dead()) to_settle_.push_back(key);
-    if (!item.is_live || FlaggedDbOf(key) >= kDatabases) continue;
-    by_db[DbOf(key)].AddTotal({1, item.expires_ms != kNever ? 1 : 0, 0, item.expires_ms});
+  for (const auto& [db, live] : totals->live) {
+    if (db < kDatabases) by_db[db] = {live.keys, live.with_expiry, 0, live.expires_sum};
   }
   Batch batch;
-  if (!is_alone_) batch.digests.push_back(digest);
-  const bool may_have_keys = !items->empty() || counts_.MayHave(slot);
+  if (!is_alone_)
+    batch.digests.push_back({totals->sum, totals->dead, slot, DigestChange::What::kSet});
+  const bool may_have_keys = !totals->live.empty() || counts_.MayHave(slot);
   for (uint8_t db = 0; may_have_keys && db < kDatabases; ++db) {
     if (by_db[db] == counts_.Of(slot, db)) continue;
     batch.counts.push_back(CountChangeOf(slot, db, by_db[db]));
@@ -598,7 +608,8 @@ uint64_t HashOf(std::string_view record_key, const Record& record) {
 SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record) {
   const Version* newest = Newest(record);
   const bool is_live = newest != nullptr && newest->kind != Kind::kTombstone;
-  return {HashOf(record_key, record), is_live, is_live ? newest->expires_ms : kNever};
+  return {HashOf(record_key, record), is_live, is_live ? newest->expires_ms : kNever,
+          FlaggedDbOf(record_key)};
 }
 
 Record Applied(const Record& record, const Guarded::Item& item) {

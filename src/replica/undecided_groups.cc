@@ -15,24 +15,39 @@ bool IsConcluded(const Guarded& group, const std::vector<Dot>& concluded) {
   return std::ranges::find(concluded, group.items.front().dot) != concluded.end();
 }
 
-std::vector<UndecidedGroup> UndecidedGroups::Of(std::string_view record_key) const {
+std::span<const UndecidedGroups::Write> UndecidedGroups::WritesOf(
+    std::string_view record_key) const {
   if (by_key_.empty()) return {};
   const auto found = by_key_.find(record_key);
-  return found == by_key_.end() ? std::vector<UndecidedGroup>() : found->second;
+  return found == by_key_.end() ? std::span<const Write>() : found->second;
+}
+
+std::vector<UndecidedGroup> UndecidedGroups::Of(std::string_view record_key) const {
+  std::vector<UndecidedGroup> groups;
+  for (const Write& write : WritesOf(record_key)) groups.push_back(write.group);
+  return groups;
 }
 
 UndecidedGroup UndecidedGroups::Find(std::string_view record_key, const Dot& dot) const {
-  for (const UndecidedGroup& group : Of(record_key)) {
-    if (ItemOf(*group, record_key)->dot == dot) return group;
+  for (const Write& write : WritesOf(record_key)) {
+    if (write.item->dot == dot) return write.group;
   }
   return nullptr;
 }
 
+const Guarded::Item& UndecidedGroups::WriteOf(const UndecidedGroup& group,
+                                              std::string_view record_key) const {
+  const std::span<const Write> writes = WritesOf(record_key);
+  const auto found = std::ranges::find(writes, group, &Write::group);
+  CHECK(found != writes.end());
+  return *found->item;
+}
+
 std::vector<UndecidedGroup> UndecidedGroups::All() const {
   std::vector<UndecidedGroup> all;
-  for (const auto& [key, groups] : by_key_) {
-    for (const UndecidedGroup& group : groups) {
-      if (group->items.front().key == key) all.push_back(group);
+  for (const auto& [key, writes] : by_key_) {
+    for (const Write& write : writes) {
+      if (write.group->items.front().key == key) all.push_back(write.group);
     }
   }
   return all;
@@ -40,16 +55,15 @@ std::vector<UndecidedGroup> UndecidedGroups::All() const {
 
 void UndecidedGroups::Add(const UndecidedGroup& group) {
   CHECK(!group->items.empty());
-  for (const Guarded::Item& item : group->items) by_key_[item.key].push_back(group);
+  for (const Guarded::Item& item : group->items) by_key_[item.key].push_back({group, &item});
 }
 
 void UndecidedGroups::Remove(const Guarded& group) {
   for (const Guarded::Item& item : group.items) {
     const auto found = by_key_.find(item.key);
     if (found == by_key_.end()) continue;
-    std::erase_if(found->second, [&](const UndecidedGroup& each) {
-      const bool is_same = each->items.front().dot == group.items.front().dot;
-      return is_same || ItemOf(*each, item.key)->dot == item.dot;
+    std::erase_if(found->second, [&](const Write& each) {
+      return each.group->items.front().dot == group.items.front().dot || each.item->dot == item.dot;
     });
     if (found->second.empty()) by_key_.erase(found);
   }

@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,6 +40,8 @@ class UndecidedGroups {
   std::vector<UndecidedGroup> Of(std::string_view record_key) const;
   // The group whose write of this record key has this dot; null if there is none.
   UndecidedGroup Find(std::string_view record_key, const Dot& dot) const;
+  // As ItemOf, but without a search through the group. REQUIRES: it is one of Of(key).
+  const Guarded::Item& WriteOf(const UndecidedGroup& group, std::string_view record_key) const;
   std::vector<UndecidedGroup> All() const;
 
   void Add(const UndecidedGroup& group);
@@ -50,12 +53,18 @@ class UndecidedGroups {
   void ForRange(const std::string& from, const std::string& until, const Act& act) const {
     for (auto it = by_key_.lower_bound(from);
          it != by_key_.end() && (until.empty() || it->first < until); ++it) {
-      act(it->first, it->second);
+      act(it->first, Of(it->first));
     }
   }
 
  private:
-  std::map<std::string, std::vector<UndecidedGroup>, std::less<>> by_key_;
+  struct Write {
+    UndecidedGroup group;
+    const Guarded::Item* item = nullptr;  // of that
+  };
+  std::span<const Write> WritesOf(std::string_view record_key) const;
+
+  std::map<std::string, std::vector<Write>, std::less<>> by_key_;
 };
 
 }  // namespace kindred
