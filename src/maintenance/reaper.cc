@@ -32,6 +32,17 @@ std::string FirstPageKeyOf(uint32_t slot) {
   return RecordKeyOf({static_cast<uint16_t>(slot), kPagePlace, kPageFlag, {}});
 }
 
+// Deletions that need only a majority outrun the slowest replica, which holds its backlog in
+// memory. So they wait for all replicas while all take writes.
+Level LevelOfDeletions(const ClusterView& view, uint32_t vnode) {
+  const auto takes_writes = [&view](Peer peer) {
+    return view.alive(peer) && !view.refuses_writes(peer) && !view.IsFilling(peer);
+  };
+  const bool is_whole = view.cuts().empty() && !view.topology().is_moving() &&
+                        std::ranges::all_of(view.ReplicasOf(vnode), takes_writes);
+  return is_whole ? Level::All() : Level::Quorum();
+}
+
 }  // namespace
 
 Reaper::Reaper(const Parts& parts)
@@ -171,7 +182,10 @@ void Reaper::DeletePages(const Turn& turn) {
     parts_.counters.NoteReaped(pages_.size());
     GoOnBehind(pages_.back());
   };
-  parts_.router.SendOwn(LocateCommands(turn.topology(), deletions, {}, true, 2), {}, hear, turn);
+  const auto commands = LocateCommands(turn.topology(), deletions, {}, true, 2);
+  Job job{commands, {}, turn.now_ms + parts_.settings.request_timeout_ms, 0, hear};
+  job.consistency.write = LevelOfDeletions(*turn.view, commands->vnode);
+  parts_.router.Send(std::move(job), {}, turn);
 }
 
 void Reaper::GoOnBehind(std::string record_key) {
