@@ -64,6 +64,7 @@ struct KeyReader::Reading {
   const For what_for;
   Awaits awaits = Awaits::kDisk;
   uint8_t attempt = 0;
+  uint8_t page_runs = 0;  // that have missed pages
   std::optional<QuorumRead> read;
   uint64_t hedge_at_ms = 0;
   std::unique_ptr<HintedRead> hinted;
@@ -196,22 +197,26 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   Answer(reading, record, read.own_after(), turn);
 }
 
-// Pages that are only on this node's disk are loaded. Where it has none, or others than the record
-// names, the primary runs the read.
-void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn) {
+// Pages that are only on this node's disk are loaded, and the read goes on with the same record.
+// Where the node has none, or others than the record names, the primary runs the read. But a record
+// that has waited may just be outdated, so it is read anew.
+void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn,
+                       bool has_waited) {
   std::vector<std::string> missed, missed_before;
-  for (uint8_t runs = reading.attempt;; ++runs) {
+  while (true) {
     JobResult result = parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
                                                   reading.id ^ parts_.clock.actor(), &missed, turn);
     if (missed.empty()) return End(reading, std::move(result), turn);
-    if (missed == missed_before || runs >= kPageLoadsMax || !turn.view->IsReplica(reading.vnode()))
+    if (missed == missed_before && has_waited) return Begin(reading, turn);
+    if (missed == missed_before || ++reading.page_runs > kPageLoadsMax ||
+        !turn.view->IsReplica(reading.vnode()))
       break;
     Stripe& stripe = parts_.stripes.OfVnode(reading.vnode());
     std::lock_guard lock(stripe.mutex());
     reading.awaits = Awaits::kDisk;
     const auto later = [&] {
-      return [this, id = reading.id](const Turn& then) {
-        if (Reading* loaded = readings_.Find(id)) Begin(*loaded, then);
+      return [this, id = reading.id, record, after](const Turn& then) {
+        if (Reading* loaded = readings_.Find(id)) Answer(*loaded, record, after, then, true);
       };
     };
     if (!parts_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;

@@ -35,7 +35,7 @@ void Carts::Run(size_t node) {
   world_.Command(node, args, consistency, timeout_ms_, calls_.Hear(node, note));
 }
 
-void Carts::Audit(size_t node, uint64_t timeouts) {
+void Carts::Audit(size_t node) {
   Consistency consistency;
   consistency.read = Level::All();
   for (const bool is_hash : {false, true}) {
@@ -47,7 +47,7 @@ void Carts::Audit(size_t node, uint64_t timeouts) {
       for (const ReplyNode& name : reply.items) found_[is_hash].insert(name.text);
     };
     world_.Command(node, {is_hash ? "hkeys" : "smembers", CartKey(is_hash)}, consistency,
-                   timeouts * timeout_ms_, calls_.Hear(node, note));
+                   timeout_ms_, calls_.Hear(node, note));
   }
 }
 

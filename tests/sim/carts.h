@@ -23,7 +23,7 @@ class Carts {
 
   void Run(size_t node);
   // Reads both at all replicas.
-  void Audit(size_t node, uint64_t timeouts = 1);
+  void Audit(size_t node);
   uint64_t audited_us() const { return std::min(audited_us_[0], audited_us_[1]); }
   void Check();
 

@@ -14,7 +14,6 @@ namespace {
 constexpr uint8_t kPassingDb = 2;
 constexpr size_t kDozen = 12;
 constexpr int kLastRoundsMax = 25;
-constexpr uint64_t kSlowReadTimeouts = 10;
 constexpr uint64_t kLastRoundUs = 400'000;
 
 void IgnoreReply(OpOutcome, const ReplyNode&) {}
@@ -116,16 +115,6 @@ void Collections::Finish() {
     registers_.ReadAll(node, true, false);
     registers_.ReadAll(node, false, false);
     ReadPassingSet(node);
-    world_.RunUntil(world_.now_us() + kLastRoundUs);
-  }
-  // A read asks for the root again whenever it has loaded pages. In a slow world with tiny, cold
-  // pages that takes more than one timeout.
-  for (int round = 0; round < kLastRoundsMax && !is_audited(); ++round) {
-    size_t node = world_.random().Below(world_.size());
-    while (!world_.can_serve_clients(node)) node = (node + 1) % world_.size();
-    if (queue_.audited_us() < begin_us) queue_.Audit(node);
-    if (carts_.audited_us() < begin_us) carts_.Audit(node, kSlowReadTimeouts);
-    if (copies_.audited_us() < begin_us) copies_.Audit(node);
     world_.RunUntil(world_.now_us() + kLastRoundUs);
   }
   // Such nodes keep their hints, and take no writes, for minutes.
