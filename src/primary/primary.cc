@@ -283,7 +283,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
   }
   const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again);
   if (asks) LookAt(ask_at_ms);
-  if (!asks || turn.now_ms < ask_at_ms) return;
+  // With patience: an answer may hold a large group, which each question brings once more.
+  if (!asks || over_ms < ask_at_ms) return;
   ++work.asked_again;
   EndRound(work);
   if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts

@@ -224,6 +224,9 @@ bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
   if (routed.lost || !turn.view->alive(routed.target)) return true;
   // It may be sent, or store, something large.
   if (parts_.patience.MoreMs(turn.now_ms) > 0) return false;
+  // Or it copies a collection, and a second primary would only contend with it.
+  const auto& list = routed.job.commands->list;
+  if (list.size() == 1 && MakesCollection(*list.front().row)) return false;
   const Settings& settings = parts_.settings;
   const uint64_t heard_ms = std::max(routed.sent_ms, parts_.timings.heard_ms(routed.target));
   if (turn.now_ms >= heard_ms + settings.hedge_ms_max) parts_.timings.Probe(routed.target, turn);

@@ -17,12 +17,24 @@ TEST(Patience, LastsAsLongAsWhatMovesIsLarge) {
   patience.OnLargeMoved(size_t{5} << 20, kMovedMs + 10);  // something smaller beside it
   EXPECT_EQ(patience.MoreMs(kMovedMs + 10), more_ms);
 
-  const uint64_t end_ms = kMovedMs + 10 + more_ms;
+  const uint64_t end_ms = kMovedMs + more_ms;
   EXPECT_EQ(patience.MoreMs(end_ms - 1), more_ms);
   EXPECT_EQ(patience.MoreMs(end_ms), 0u);
   // What is small by itself never adds up.
   for (uint64_t ms = 0; ms < 100; ++ms) patience.OnLargeMoved(size_t{5} << 20, end_ms + ms);
   EXPECT_LT(patience.MoreMs(end_ms + 100), 2000u);
+}
+
+TEST(Patience, EndsThoughSmallerMessagesAndShortStallsFollow) {
+  constexpr uint64_t kMovedMs = 1'000'000;
+  Patience patience;
+  patience.OnLargeMoved(size_t{200} << 20, kMovedMs);
+  const uint64_t end_ms = kMovedMs + 2 * patience.MoreMs(kMovedMs);
+  for (uint64_t now_ms = kMovedMs; now_ms <= end_ms; now_ms += 1000) {
+    patience.OnLook(now_ms - 250, now_ms);
+    patience.OnLargeMoved(size_t{5} << 20, now_ms);
+  }
+  EXPECT_LT(patience.MoreMs(end_ms), 2000u);
 }
 
 TEST(Patience, GoesOnForWhoHasStoodStillMeanwhile) {
