@@ -6,6 +6,9 @@
 // drops repeats, also those of another sender: a primary that does not know whether its write has
 // taken effect tells the event, and so may the next primary.
 //
+// Each loop of a member tells its subscriptions when its own link is up. So a member that this node
+// has only just met gets all notifications, whether or not it is known to have subscribers.
+//
 // All of it is in memory. What is kept for a node is dropped when that node restarts, as its
 // subscribers are gone, and from the oldest on beyond kKeptBytesMax.
 //
@@ -19,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -32,6 +36,7 @@ namespace kindred {
 class EventDelivery {
  public:
   static constexpr uint64_t kResendMs = 250;
+  static constexpr uint64_t kMeetingMs = 5000;  // so long a member is one that was just met
   static constexpr size_t kKeptBytesMax = size_t{64} << 20;  // for each node
   static constexpr size_t kRememberedMin = 400'000;          // ids; up to twice as many are
 
@@ -49,7 +54,8 @@ class EventDelivery {
   void OnPublished(Peer from, uint64_t id);
 
   using PeerTest = std::function<bool(Peer)>;
-  void OnTick(uint64_t now_ms, const PeerTest& is_member, const PeerTest& is_alive, Outbox* out);
+  void OnTick(uint64_t now_ms, std::span<const Peer> members, const PeerTest& is_alive,
+              Outbox* out);
   // Whether a node that is alive has not answered something yet.
   bool IsWaiting(const PeerTest& is_alive) const;
 
@@ -71,15 +77,18 @@ class EventDelivery {
     size_t bytes() const { return sizeof(Kept) + publish.channel.size() + publish.message.size(); }
   };
   struct Queue {
-    uint64_t life = 0;                   // of the node
+    uint64_t life = 0;                   // of the node; 0: not known yet
     std::deque<Kept> kept;               // in the order of sending; the first one is open
     absl::flat_hash_set<uint64_t> open;  // ids that are not answered
     size_t bytes = 0;
 
     void Trim();
+    // Forgets what was kept for an earlier life.
+    void Follow(uint64_t its_life);
   };
 
   bool IsRepeatLocked(uint64_t id);
+  void MeetLocked(std::span<const Peer> members, uint64_t now_ms);
 
   const ChannelDirectory& directory_;
   const bool resends_;
@@ -87,6 +96,8 @@ class EventDelivery {
   mutable std::mutex mutex_;
   std::map<Peer, Queue> queues_;  // guarded by mutex_, as all below
   absl::flat_hash_set<uint64_t> recent_, older_;
+  std::map<Peer, uint64_t> met_ms_;  // of the other members
+  std::vector<Peer> just_met_;
   KeyEvents doubted_;
   uint64_t round_ = 0;  // of resending
   uint64_t next_round_ms_ = 0;

@@ -21,7 +21,7 @@ void NewsBroadcast::Ask(std::string question, uint64_t deadline_ms, ThenWithAnsw
   const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {
     then(sent.answers, later);
   };
-  Begin(ClientsAsk{id, std::move(question)}, id, {{}, deadline_ms, end}, turn);
+  Begin(ReportAsk{id, std::move(question)}, id, {{}, deadline_ms, end}, turn);
 }
 
 void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn) {
@@ -36,10 +36,10 @@ void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const 
   sent_.emplace(id, std::move(sent));
 }
 
-void NewsBroadcast::OnTell(Peer from, const ClientsTell& tell, const Turn& turn) {
+void NewsBroadcast::OnTell(Peer from, const ReportTell& tell, const Turn& turn) {
   const auto found = sent_.find(tell.id);
   if (found == sent_.end() || found->second.open.erase(from) == 0) return;
-  found->second.answers[from] = tell.lines;
+  found->second.answers[from] = tell.text;
   EndThoseHeard(turn);
 }
 

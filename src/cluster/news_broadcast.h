@@ -37,7 +37,7 @@ class NewsBroadcast {
   // The same; members that are taken for dead are left out.
   void Ask(std::string question, uint64_t deadline_ms, ThenWithAnswers then, const Turn& turn);
 
-  void OnTell(Peer from, const ClientsTell& tell, const Turn& turn);
+  void OnTell(Peer from, const ReportTell& tell, const Turn& turn);
   void OnHeard(Peer from, const ScriptNewsHeard& heard, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);

@@ -19,18 +19,28 @@ constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
 constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
-constexpr uint64_t kAfterStartMs = 250;      // until all loops of all members have told who listens
 }  // namespace
 
 Sweeper::Sweeper(const Parts& parts)
     : parts_(parts),
       pages_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
+// A node that starts or stops may not reach the subscribers. One that has just joined does not know
+// yet whether anybody wants events, nor that the members' version delivers them. What it buried
+// would spread to the primary, and nobody would tell of it.
+bool Sweeper::Pauses(const Turn& turn) const {
+  const ClusterView& view = *turn.view;
+  if (parts_.cluster.stands_down() && parts_.events.DeliveryIn(view) != nullptr) return true;
+  const auto is_stranger = [&](Peer peer) {
+    return peer != kSelf && (!view.link_up(peer) || parts_.channels.LifeOf(peer) == 0);
+  };
+  return alone_ms_ != 0 && turn.now_ms < alone_ms_ + EventDelivery::kMeetingMs &&
+         std::ranges::any_of(view.members(), is_stranger);
+}
+
 void Sweeper::OnTick(const Turn& turn) {
-  // A node that starts or stops may not reach the subscribers.
-  if (parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr) {
-    next_ms_ = turn.now_ms + kAfterStartMs;
-  }
+  if (turn.view->is_alone()) alone_ms_ = turn.now_ms;
+  if (Pauses(turn)) next_ms_ = turn.now_ms + kIdleMs;
   if (scanning_) return;
   if (parts_.eviction.TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
   if (turn.now_ms >= decisions_ms_ && !turn.view->is_alone()) BeginDecisions(turn);
@@ -93,9 +103,7 @@ void Sweeper::AskForTrim(const std::string& record_key, const Turn& turn) {
 // A pass goes as far as keys had expired when it began, so that it ends, however many expire
 // meanwhile.
 void Sweeper::NextPage(const Turn& turn) {
-  const bool pauses =
-      parts_.cluster.stands_down() && parts_.events.DeliveryIn(*turn.view) != nullptr;
-  scanning_ = parts_.eviction.active_expiry() && !parts_.disk.failed() && !pauses;
+  scanning_ = parts_.eviction.active_expiry() && !parts_.disk.failed() && !Pauses(turn);
   if (scanning_) {
     // It need not wait for what has been written last, least of all by the page before.
     page_sequence_ = parts_.store.durable();

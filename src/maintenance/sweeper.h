@@ -69,6 +69,7 @@ class Sweeper {
   void OnTick(const Turn& turn);
 
  private:
+  bool Pauses(const Turn& turn) const;
   void BeginExpired(const Turn& turn);
   void BeginDecisions(const Turn& turn);
   bool TakeHasMergesDue();
@@ -96,6 +97,7 @@ class Sweeper {
   uint64_t next_ms_ = 0;              // when the next one does,
   uint64_t from_start_ms_ = 0;        // and from when on that is one from the start
   uint64_t decisions_ms_ = 0;         // when it is the decisions' turn
+  uint64_t alone_ms_ = 0;             // when this node last was alone; 0: never
   uint64_t began_ms_ = 0;             // when this pass began
   uint64_t left_ms_ = UINT64_MAX;     // the earliest expiry that it has left for the next one
   bool lacks_majority_ = false;       // for some of these

@@ -718,16 +718,16 @@ struct Acks {
   bool heard = false;
 };
 
-// --- CLIENT LIST (cluster/news_broadcast.h); since version 26
+// --- CLIENT LIST and KINDRED REPORT (cluster/news_broadcast.h); since version 26
 
-struct ClientsAsk {
+struct ReportAsk {
   uint64_t id = 0;
-  std::string type;  // as in CLIENT LIST TYPE; empty: any
+  std::string question;  // see Shared::report
 };
 
-struct ClientsTell {
+struct ReportTell {
   uint64_t id = 0;
-  std::string lines;  // of those that have a name
+  std::string text;
 };
 
 using AnyMessage =
@@ -739,7 +739,7 @@ using AnyMessage =
                  AudienceSeen, Publish, Published, ScriptNews, ScriptNewsHeard, KeysChanged, UseAsk,
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
-                 CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ClientsAsk, ClientsTell>;
+                 CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

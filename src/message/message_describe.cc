@@ -89,8 +89,8 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "StepTell",
                                                                                   "Writes",
                                                                                   "Acks",
-                                                                                  "ClientsAsk",
-                                                                                  "ClientsTell"};
+                                                                                  "ReportAsk",
+                                                                                  "ReportTell"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

@@ -565,14 +565,14 @@ void Fields(auto& io, Is<Acks> auto& acks) {
   io.Flag("heard", acks.heard);
 }
 
-void Fields(auto& io, Is<ClientsAsk> auto& ask) {
+void Fields(auto& io, Is<ReportAsk> auto& ask) {
   io.Id(ask.id);
-  io.Text("type", ask.type);
+  io.Text("question", ask.question);
 }
 
-void Fields(auto& io, Is<ClientsTell> auto& tell) {
+void Fields(auto& io, Is<ReportTell> auto& tell) {
   io.Id(tell.id);
-  io.Text("lines", tell.lines);
+  io.Text("text", tell.text);
 }
 
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }

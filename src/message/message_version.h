@@ -11,7 +11,7 @@
 //   24  LinkReport, Relayed, CatchingUp and RemovalVote
 //   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
 //       _queue
-//   26  collections and their pages; their commands, _trim and _reap; ClientsAsk and ClientsTell
+//   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

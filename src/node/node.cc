@@ -101,7 +101,7 @@ Submitted Node::SubmitClientList(const Request& request, const Turn& turn) {
   const uint64_t id = broadcast_.NewNumber();
   std::string type(request.args.size() > 3 ? request.args[3] : "");
   const auto answer = [id, protocol = request.protocol,
-                       own = shared_.client_lines(type, false, turn.now_ms)](
+                       own = shared_.report(type, false, turn.now_ms)](
                           const NewsBroadcast::Answers& answers, const Turn& then) {
     std::string lines = own, reply;
     for (const auto& [peer, its_lines] : answers) lines += its_lines;
@@ -119,7 +119,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
   std::string question =
       fmt::format("report {} {} {}", request.protocol, request.args[2], request.args[3]);
   const auto answer = [id, protocol = request.protocol,
-                       own = shared_.client_lines(question, false, turn.now_ms)](
+                       own = shared_.report(question, false, turn.now_ms)](
                           NewsBroadcast::Answers answers, const Turn& then) {
     answers[kSelf] = own;
     std::erase_if(answers, [&then](const auto& each) {
@@ -304,12 +304,12 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
           [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
           [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
           [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
-          [&](ClientsAsk& m) {
+          [&](ReportAsk& m) {
             if (!turn.view->IsMember(from)) return;
             turn.out->answers.push_back(
-                {link, 0, ClientsTell{m.id, shared_.client_lines(m.type, true, turn.now_ms)}});
+                {link, 0, ReportTell{m.id, shared_.report(m.question, true, turn.now_ms)}});
           },
-          [&](ClientsTell& m) { broadcast_.OnTell(from, m, turn); },
+          [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
           [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
           [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
           [&](Settle& m) { settler_.OnSettle(m, turn); },
@@ -505,8 +505,7 @@ void Node::OnTick(uint64_t now_ms) {
   const auto alive = [&turn](Peer peer) { return turn.view->alive(peer); };
   announcer_.OnTick(now_ms, alive, turn.out);
   publisher_.OnTick(now_ms, alive, turn.out);
-  const auto is_member = [&turn](Peer peer) { return turn.view->IsMember(peer); };
-  if (loop_ == 0) shared_.events().delivery().OnTick(now_ms, is_member, alive, turn.out);
+  if (loop_ == 0) shared_.events().delivery().OnTick(now_ms, turn.view->members(), alive, turn.out);
   SettleHandovers(turn);
 }
 

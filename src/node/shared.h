@@ -83,11 +83,11 @@ class Shared {
   CurrentRoster& roster() { return roster_; }
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
-  // The lines of CLIENT LIST of this node's clients of a type (empty: any); for another node only
-  // those with a name. In place of a type it takes a question of KINDRED REPORT
-  // (session/node_report.h). Set before the loops run, by whoever has clients.
-  std::function<std::string(std::string_view type, bool is_for_peer, uint64_t now_ms)>
-      client_lines = [](std::string_view, bool, uint64_t) { return std::string(); };
+  // Answers a question of KINDRED REPORT (session/node_report.h). Any other question is a type of
+  // CLIENT LIST (empty: any), answered with this node's clients; for a peer, only with named ones.
+  // Set before the loops run, by whoever has clients.
+  std::function<std::string(std::string_view question, bool is_for_peer, uint64_t now_ms)> report =
+      [](std::string_view, bool, uint64_t) { return std::string(); };
 
  private:
   const Settings settings_;

@@ -222,7 +222,7 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   CHECK(with_row_ != nullptr);
   CHECK(config_.Set("notify-keyspace-events", kept_events_.value()).ok());
   PublishConfigLocked();
-  shared.client_lines = [this](std::string_view name, bool is_for_peer, uint64_t now_ms) {
+  shared.report = [this](std::string_view name, bool is_for_peer, uint64_t now_ms) {
     if (name.starts_with("report ")) return Report(name, now_ms);
     const std::optional<ClientType> type = ParseClientType(name);
     return is_for_peer ? clients_.Named(type, now_ms) : clients_.All(type, now_ms);

@@ -30,7 +30,7 @@ class EventDeliveryTest : public testing::Test {
       out = Outbox();
       now_ms_ += EventDelivery::kResendMs;
       delivery_.OnTick(
-          now_ms_, [](Peer) { return true; }, [is_alive](Peer) { return is_alive; }, &out);
+          now_ms_, members_, [is_alive](Peer) { return is_alive; }, &out);
     }
     std::vector<std::string> keys;
     keys.reserve(out.sends.size());
@@ -40,6 +40,7 @@ class EventDeliveryTest : public testing::Test {
 
   ChannelDirectory directory_;
   EventDelivery delivery_{directory_, true, true};
+  std::vector<Peer> members_ = {kSelf, kListener};
   uint64_t now_ms_ = 0;
 };
 
@@ -55,6 +56,26 @@ TEST_F(EventDeliveryTest, WhatIsNotAnsweredIsSentAgainWhenTheNodeIsBack) {
 TEST_F(EventDeliveryTest, ANodeThatHasRestartedGetsNothingOfItsEarlierLife) {
   Send("a");
   Subscribe(/*life=*/2);
+  EXPECT_TRUE(Resent().empty());
+}
+
+TEST_F(EventDeliveryTest, AMemberThatWasJustMetGetsAllUntilItsSubscriptionsAreKnown) {
+  members_.push_back(2);
+  Resent();
+  delivery_.OnPublished(kListener, Send("a"));
+  directory_.OnNews(2, {.life = 7});
+  EXPECT_EQ(Resent(), std::vector<std::string>{"a"});
+  now_ms_ += EventDelivery::kMeetingMs;
+  Resent();
+  delivery_.OnPublished(kListener, Send("b"));
+  EXPECT_EQ(Resent(), std::vector<std::string>{"a"});
+}
+
+TEST_F(EventDeliveryTest, NothingIsKeptForAMemberThatNeverTellsOfItself) {
+  members_.push_back(2);
+  Resent();
+  delivery_.OnPublished(kListener, Send("a"));
+  now_ms_ += EventDelivery::kMeetingMs;
   EXPECT_TRUE(Resent().empty());
 }
 

@@ -6,6 +6,7 @@
 
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
+#include "topology/planner.h"
 
 namespace kindred {
 namespace {
@@ -107,6 +108,25 @@ TEST_F(SweeperTest, AfterAPauseItBeginsAtTheStart) {
   shared_->eviction().set_active_expiry(true);
   EXPECT_EQ(Tick(1000).front(), "");
   EXPECT_EQ(ExpiryEntries(), 0u);
+}
+
+TEST_F(SweeperTest, ANodeThatHasJoinedWaitsUntilTheMembersHaveToldWhoListens) {
+  Start(1);
+  Tick(1000);
+  NodeInfo member = InfoAt(7002);
+  member.id = std::string(40, '1');
+  shared_->cluster().Install(*PlanJoin(shared_->cluster().view()->topology(), member));
+  const Peer peer = shared_->cluster().PeerOf(member.id);
+  node_->OnLinkUp(peer, now_ms_);
+  const auto sweeps = [this] {
+    node_->OnTick(now_ms_ += 200);
+    const bool scans = std::ranges::any_of(node_->outbox().scans, &Outbox::Scan::expiry);
+    ServeDisk();
+    return scans;
+  };
+  EXPECT_FALSE(sweeps());
+  Receive(peer, Audience{.life = 1});
+  EXPECT_TRUE(sweeps());
 }
 
 TEST_F(SweeperTest, ATimeWithoutTicksIsMadeUpFor) {
