@@ -87,6 +87,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
           ReplyToClient(id),
           {},
           request.connection};
+  if (StagedRun::IfLargeRestore(parts_, transactions_, &job, turn)) return {.id = id};
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
   // If this node is the primary, its client would not outlive it anyway.

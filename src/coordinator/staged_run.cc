@@ -19,6 +19,7 @@ namespace {
 
 constexpr uint32_t kStagedTriesMax = 3;
 constexpr uint32_t kAsksMax = 5;  // of one step, which is enough for a failover
+constexpr size_t kUnstagedPayloadBytesMax = size_t{256} << 10;
 // Of a result that is computed, and so has to fit into memory. A copy has no limit.
 constexpr size_t kComputedPagesMax = 250'000;
 
@@ -42,6 +43,17 @@ void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactio
     if (!IsError(result.reply, kTooManyPagesChanged)) return whole.then(std::move(result), turn);
     std::make_shared<StagedRun>(parts, transactions, command, whole)->Begin(turn);
   };
+}
+
+bool StagedRun::IfLargeRestore(const CoordinatorParts& parts, GroupQueue& transactions, Job* job,
+                               const Turn& turn) {
+  constexpr char kTypeOfStrings = 0;  // with which a payload begins
+  const std::shared_ptr<const Commands> command = job->commands;
+  if (command->list.front().row->name != "restore") return false;
+  const std::string_view payload = command->list.front().args.args()[3];
+  if (payload.size() <= kUnstagedPayloadBytesMax || payload.front() == kTypeOfStrings) return false;
+  std::make_shared<StagedRun>(parts, transactions, command, std::move(*job))->Begin(turn);
+  return true;
 }
 
 StagedRun::StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,

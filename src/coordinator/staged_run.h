@@ -37,6 +37,11 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   static void IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
                          std::shared_ptr<const Commands> command, Job* job);
 
+  // Stages a large RESTORE without a first try. It has no source that could change, and as one
+  // group it would hold up the primary. False: `job` is no such one, and is left as it was.
+  static bool IfLargeRestore(const CoordinatorParts& parts, GroupQueue& transactions, Job* job,
+                             const Turn& turn);
+
   StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
             std::shared_ptr<const Commands> command, Job job);
 

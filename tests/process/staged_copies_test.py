@@ -68,6 +68,25 @@ def test_a_copy_survives_the_death_of_its_primary_and_nobody_sees_a_part(directo
         assert elements_of(other, "copy") == VALUES
 
 
+def test_a_large_restore_is_staged_at_any_node(directory):
+    cluster = Cluster(directory, 3, OPTIONS).start()
+    members = [b"member:%d" % number for number in range(30_000)]
+    with cluster[0].client(timeout=120.0) as client:
+        for first in range(0, len(members), 1000):
+            client("zadd", "source", *(word for number in range(first, first + 1000)
+                                       for word in (number, members[number])))
+        payload = client("dump", "source")
+    for server in cluster:
+        with server.client(timeout=120.0) as client:
+            assert client("restore", "restored", 1_000_000, payload, "replace") == "OK"
+            assert staged_pages(server) > 100
+            assert client("zrange", "restored", 0, -1) == members
+            assert 0 < client("pttl", "restored") <= 1_000_000
+            assert error_of(client, "restore", "restored", 0, payload).startswith("BUSYKEY")
+            assert "checksum" in error_of(client, "restore", "cut", 0, payload[:-1])
+            assert client("exists", "cut") == 0
+
+
 def test_a_source_that_keeps_changing_is_not_renamed_and_leaves_no_pages(directory):
     server = Cluster(directory, 1, OPTIONS).start()[0]
     with server.client(timeout=120.0) as client, server.client(timeout=120.0) as other, \
