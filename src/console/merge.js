@@ -1,6 +1,6 @@
 // Merges siblings by hand. The write carries their context, so it replaces only what was shown.
 
-import { request } from "./api.js";
+import { ApiError, request } from "./api.js";
 import { el } from "./dom.js";
 import { bytesOfHex, bytesOfText, hexOfBytes, percentEncoded, textOfBytes } from "./text.js";
 
@@ -35,11 +35,14 @@ export function mergeEditor({ db, key, context, newest, ttlMs, onMerged }) {
     event.preventDefault();
     const bytes = bytesIn(hex.checked);
     if (bytes === null) return complain("Write each byte as two hex digits.");
-    const body = { value: btoa(bytes), context, ttl_sec: ttl.value === "" ? undefined : Number(ttl.value) };
+    const put = { op: "put", key: percentEncoded(key), value: btoa(bytes), context,
+                  ttl_sec: ttl.value === "" ? undefined : Number(ttl.value) };
     write.disabled = true;
     try {
-      await request(`/kv/${percentEncoded(key)}?db=${db}`,
-                    { method: "PUT", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+      // As a batch, because a browser removes the keys . and .. from a path.
+      const { results: [result] } = await request(`/batch?db=${db}`, {
+        method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ operations: [put] }) });
+      if (result.status !== 200) throw new ApiError(result.status, result.message);
       onMerged();
     } catch (error) {
       complain(error.status === 0 ? `${error.message} The write may still take effect.` : error.message);

@@ -220,6 +220,13 @@ def test_siblings_are_shown_side_by_side_and_merged_by_hand(directory):
         assert client("siblings", "bytes")[1] == [b"\xff\r\n\x01"]
         assert 400 < client("ttl", "bytes") <= 500
 
+        make_siblings(client, ".", "older", "newer")
+        console.go("keys/0/.")
+        console.wait_for(".sibling pre", ["newer", "older"])
+        console.find("#merge").click()
+        console.wait_for(".sibling", [])
+        assert client("siblings", ".")[1] == [b"newer"] and client("exists", "") == 0
+
 
 def test_each_type_is_shown_and_no_view_is_wider_than_a_phone(directory):
     server = single_node(directory, "--slowlog-log-slower-than", 0)
