@@ -227,6 +227,10 @@ int Main(int argc, char** argv) {
       ->add_option("--tls-cluster-port", local_options.tls_cluster_port,
                    "Cluster face of the first node for clients that speak TLS; 0 means none")
       ->capture_default_str();
+  local
+      ->add_option("--sentinel-port", local_options.sentinel_port,
+                   "Sentinel port of the first node; the others follow; 0 means none")
+      ->capture_default_str();
   local->add_option("--dir", local_options.dir, "Where their data and their logs go")
       ->capture_default_str();
   local->allow_extras();

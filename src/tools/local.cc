@@ -139,7 +139,7 @@ std::string LocalCluster::Prepare() {
     return fmt::format("--port {} leaves no room for the nodes' ports, which go up to {}",
                        options_.port, last_port);
   }
-  for (const int port : {options_.tls_port, options_.tls_cluster_port}) {
+  for (const int port : {options_.tls_port, options_.tls_cluster_port, options_.sentinel_port}) {
     if (port < 0 || port + options_.nodes - 1 > 65535) {
       return fmt::format("from {} on there are no ports for {} nodes", port, options_.nodes);
     }
@@ -201,6 +201,7 @@ std::vector<std::string> LocalCluster::ServerArgs(int index,
   };
   add_port("--tls-port", options_.tls_port);
   add_port("--tls-cluster-port", options_.tls_cluster_port);
+  add_port("--sentinel-port", options_.sentinel_port);
   args.insert(args.end(), {"--join", JoinList()});  // a member does not heed it
   if (!Has(options_.server_options, "--threads")) {
     const int threads = std::max(1, options_.cores / options_.nodes);

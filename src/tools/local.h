@@ -17,6 +17,7 @@ struct LocalOptions {
   int port = 7001;           // of the first node's plain face; the others follow
   int tls_port = 0;          // the same by TLS; 0: none
   int tls_cluster_port = 0;  // of the first node's cluster face by TLS
+  int sentinel_port = 0;     // of the first node; 0: none
   std::string dir = "data";
   std::vector<std::string> server_options;  // passed on to every node as they are
 };
