@@ -25,8 +25,8 @@ std::optional<std::string_view> MatchPath(std::string_view pattern, std::string_
 
 HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_view>& methods) {
   if (methods.empty()) {
-    return HttpError(404, "no_route",
-                     fmt::format("there is no path {}; a / in a key is written %2F", request.path));
+    const char* hint = request.path.starts_with("/kv/") ? "; a / in a key is written %2F" : "";
+    return HttpError(404, "no_route", fmt::format("there is no path {}{}", request.path, hint));
   }
   const std::string allowed = fmt::format("{}", fmt::join(methods, ", "));
   HttpResponse response = HttpError(405, "method_not_allowed", "this path takes " + allowed);
