@@ -9,6 +9,7 @@ import time
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
+from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
 from large_collections import TYPES, error_of, fill, is_whole  # noqa: E402
@@ -123,6 +124,26 @@ def check_new_commands_are_refused(servers: Any) -> None:
                 assert client("exists", "new") == 0
 
 
+def check_http(servers: Any) -> None:
+    """Of the upgraded nodes. Some of the keys have an old node as their primary."""
+    for server in servers:
+        if server.binary != BINARY:
+            continue
+        for path in ("/metrics", "/console/cluster", "/console/slowlog", "/console/hot",
+                     "/console/key?key=old:1", "/kv?limit=5"):
+            assert request(server, "GET", path).status == 200, path
+        wait_until(lambda s=server: request(s, "GET", "/health/ready").status == 200, 30.0)
+        for number in range(12):
+            path = f"/kv/http:{number}"
+            first = request(server, "PUT", path, "first")
+            assert first.status == 200, first
+            unchanged = {"If-Match": f'"{first.json["context"]}"'}
+            assert request(server, "PUT", path, "second", headers=unchanged).status == 200
+            assert request(server, "PUT", path, "third", headers=unchanged).status == 412
+            raw = {"Accept": "application/octet-stream"}
+            assert request(server, "GET", path, headers=raw).body == b"second"
+
+
 def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     cluster = released_cluster(directory)
     with cluster[0].client() as client:
@@ -135,6 +156,7 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
         for server in cluster:
             assert protocols(cluster) == oldest, "nothing new is used beside an old node"
             check_new_commands_are_refused(cluster)
+            check_http(cluster)
             for each in cluster:
                 names.append(f"name{len(names)}")
                 add_user_and_function(each, names[-1])
