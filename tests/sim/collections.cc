@@ -117,6 +117,9 @@ void Collections::Finish() {
     ReadPassingSet(node);
     world_.RunUntil(world_.now_us() + kLastRoundUs);
   }
+  // An audit may have been begun again before the earlier one was answered.
+  for (int round = 0; round < kLastRoundsMax && open() > 0; ++round)
+    world_.RunUntil(world_.now_us() + kLastRoundUs);
   // Such nodes keep their hints, and take no writes, for minutes.
   if (world_.has_nodes_aside()) return;
   if (!is_audited()) return calls_.Complain("the collections cannot be read in the end");
