@@ -87,10 +87,13 @@ def scan(server, options, *level):
     assert seen.count(0) == 0, f"{seen.count(0)} elements are missing at port {server.port}"
 
 
-def replace_last_node(cluster, new):
+def join(cluster, new):
     new.start("--join", f"127.0.0.1:{cluster[0].peer_port}").wait_ready(STEP_SECONDS_MAX)
     kindred.wait_until(lambda: kindred.nodes_alive(cluster[0]) == 4 and not kindred.moves(new),
                        STEP_SECONDS_MAX, "the new node has its part")
+
+
+def remove_last_node(cluster):
     code, out, errors = kindred.run_binary(
         "leave", f"127.0.0.1:{cluster[0].port}", kindred.info(cluster[2], "kindred")["node_id"],
         seconds=STEP_SECONDS_MAX)
@@ -120,8 +123,10 @@ def measure(folder, options):
         scan(cluster[2], options)
     new = kindred.Server(os.path.join(folder, "node-4"), kindred.free_port(), *settings)
     servers.append(new)
-    with step("a new node joins, and an old one leaves", servers, peaks):
-        replace_last_node(cluster, new)
+    with step("a new node joins", servers, peaks):
+        join(cluster, new)
+    with step("an old node leaves", servers, peaks):
+        remove_last_node(cluster)
     for server in running(cluster):
         server.kill()
     with step("it is scanned at the new node alone", servers, peaks):
