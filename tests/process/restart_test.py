@@ -174,7 +174,8 @@ def write_expiring(client, seconds):
 
 
 def test_keys_that_expire_together_are_gone_soon(directory):
-    server = Server(os.path.join(directory, "node"), free_port()).start().wait_ready()
+    server = Server(os.path.join(directory, "node"), free_port(),
+                    "--request-timeout-ms", int(1000 * SLOWNESS)).start().wait_ready()
     with server.client(timeout=60.0) as client:
         assert client("set", "stays", "v") == "OK"
         second = write_expiring(client, 4) or write_expiring(client, 15 * SLOWNESS)
