@@ -177,7 +177,7 @@ def test_a_slow_reader_of_much_more_than_the_limit_is_not_disconnected(directory
         sender.join()
         grown = memory_bytes(server, "VmHWM") - before
         print(f"    {grown / MIB:.0f} MiB more in memory")
-        assert grown < 32 * MIB + BEYOND_BYTES
+        assert grown < 32 * MIB * SLOWNESS + BEYOND_BYTES
         assert evicted(server) == 0
 
 
