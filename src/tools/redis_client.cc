@@ -1,8 +1,16 @@
 #include "tools/redis_client.h"
 
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <utility>
 
+#include "base/check.h"
 #include "base/number.h"
 #include "fmt/format.h"
 
@@ -10,12 +18,22 @@ namespace kindred {
 namespace {
 
 constexpr const char* kPasswordVariable = "REDISCLI_AUTH";
+// The parser moves its whole buffer for each kilobyte that it consumes, so chunks are small.
+constexpr size_t kReplyChunkBytes = 16384;
 
 // What to do about an error of a server that has a password.
 std::string_view HintFor(std::string_view error) {
   if (error.starts_with("NOAUTH")) return " Set REDISCLI_AUTH to the default user's password.";
   if (error.starts_with("WRONGPASS")) return " REDISCLI_AUTH is not the default user's password.";
   return "";
+}
+
+void SetNonBlocking(int fd) { fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK); }
+
+// False after the timeout.
+bool WaitForSocket(int fd, int16_t events, int timeout_ms) {
+  pollfd watched{.fd = fd, .events = events, .revents = 0};
+  return poll(&watched, 1, timeout_ms) != 0;
 }
 
 }  // namespace
@@ -35,7 +53,8 @@ absl::StatusOr<HostAndPort> ParseHostAndPort(std::string_view text) {
 }
 
 absl::StatusOr<RedisClient> RedisClient::Connect(const HostAndPort& address, int timeout_ms,
-                                                 const TlsOptions& tls) {
+                                                 const TlsOptions& tls,
+                                                 const std::optional<Credentials>& credentials) {
   const std::string name = fmt::format("{}:{}", address.host, address.port);
   const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
   Context context(redisConnectWithTimeout(address.host.c_str(), address.port, timeout), &redisFree);
@@ -44,7 +63,7 @@ absl::StatusOr<RedisClient> RedisClient::Connect(const HostAndPort& address, int
                                               context == nullptr ? "no memory" : context->errstr));
   }
   redisSetTimeout(context.get(), timeout);
-  RedisClient client(std::move(context), name);
+  RedisClient client(std::move(context), name, timeout_ms);
   if (tls.tls) {
     auto stream = TlsStream::Connect(client.context_->fd, tls);
     if (!stream.ok()) {
@@ -53,53 +72,143 @@ absl::StatusOr<RedisClient> RedisClient::Connect(const HostAndPort& address, int
     }
     client.tls_ = *std::move(stream);
   }
-  if (const char* password = std::getenv(kPasswordVariable); password != nullptr) {
-    const auto login = client.AskText({"AUTH", "default", password});
-    if (!login.ok()) return login.status();
-  }
+  SetNonBlocking(client.context_->fd);
+  if (absl::Status login = client.LogIn(credentials); !login.ok()) return login;
   return client;
 }
 
-absl::StatusOr<RedisClient::Reply> RedisClient::Ask(const std::vector<std::string>& args) {
-  std::vector<const char*> texts;
-  std::vector<size_t> sizes;
-  for (const std::string& arg : args) {
-    texts.push_back(arg.data());
-    sizes.push_back(arg.size());
-  }
-  const int count = static_cast<int>(args.size());
-  if (tls_) {
-    char* command = nullptr;
-    const int size = redisFormatCommandArgv(&command, count, texts.data(), sizes.data());
-    const std::unique_ptr<char, decltype(&redisFreeCommand)> owner(command, &redisFreeCommand);
-    return AskByTls({command, static_cast<size_t>(size)});
-  }
-  Reply reply(
-      static_cast<redisReply*>(redisCommandArgv(context_.get(), count, texts.data(), sizes.data())),
-      &freeReplyObject);
-  if (reply != nullptr) return reply;
-  // What a port for TLS says to one who does not speak it.
-  const bool strange = context_->err == REDIS_ERR_PROTOCOL || context_->err == REDIS_ERR_EOF;
-  return absl::UnavailableError(fmt::format("{} does not answer: {}{}", name_, context_->errstr,
-                                            strange ? "; if it is a port for TLS, say --tls" : ""));
+RedisClient RedisClient::Adopt(int fd, std::string name, int timeout_ms) {
+  SetNonBlocking(fd);
+  Context context(redisConnectFd(fd), &redisFree);
+  CHECK(context != nullptr);
+  return {std::move(context), std::move(name), timeout_ms};
 }
 
-// Debian's hiredis knows no TLS: only its reader is used here.
-absl::StatusOr<RedisClient::Reply> RedisClient::AskByTls(std::string_view command) {
-  const auto silent = [this](const absl::Status& why) {
-    return absl::UnavailableError(
-        fmt::format("{} does not answer: {}", name_, std::string(why.message())));
-  };
-  if (absl::Status sent = tls_->Write(command); !sent.ok()) return silent(sent);
+absl::Status RedisClient::LogIn(const std::optional<Credentials>& credentials) {
+  if (!credentials) {
+    const char* password = std::getenv(kPasswordVariable);
+    return password == nullptr ? absl::OkStatus() : AskText({"AUTH", "default", password}).status();
+  }
+  const auto& [user, password] = *credentials;
+  if (user.empty() && password.empty()) return absl::OkStatus();
+  // Before version 6, Redis knows only the first form.
+  const auto reply = user.empty() ? Ask({"AUTH", password}) : Ask({"AUTH", user, password});
+  if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply.status();
+  // The error for an unknown command repeats its arguments.
+  const std::string_view error((*reply)->str, (*reply)->len);
+  return absl::FailedPreconditionError(
+      fmt::format("{} refuses the login: {}", name_, error.substr(0, error.find(", with args"))));
+}
+
+void RedisClient::FormatLength(char type, size_t length, std::string* out) {
+  const fmt::format_int digits(length);
+  out->push_back(type);
+  out->append(digits.data(), digits.size()).append("\r\n");
+}
+
+absl::Status RedisClient::NoAnswer(std::string_view why) const {
+  return absl::UnavailableError(fmt::format("{} does not answer: {}", name_, why));
+}
+
+// For what a TLS port does to a client that does not speak TLS.
+absl::Status RedisClient::NotUnderstood(std::string_view why) const {
+  if (tls_ || has_replied_) return NoAnswer(why);
+  return NoAnswer(fmt::format("{}; if it is a port for TLS, say --tls", why));
+}
+
+absl::StatusOr<size_t> RedisClient::WriteSome(std::string_view bytes) {
+  if (tls_) {
+    auto sent = tls_->Write(bytes);
+    if (!sent.ok()) return NoAnswer(std::string(sent.status().message()));
+    return sent;
+  }
+  const ssize_t sent = send(context_->fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  if (sent < 0 && errno != EAGAIN) return NoAnswer(std::strerror(errno));
+  return sent < 0 ? 0 : static_cast<size_t>(sent);
+}
+
+absl::StatusOr<size_t> RedisClient::ReadSome() {
+  std::array<char, kReplyChunkBytes> room;
+  size_t size = 0;
+  if (tls_) {
+    const auto got = tls_->Read(room);
+    if (!got.ok()) return NoAnswer(std::string(got.status().message()));
+    size = *got;
+  } else {
+    const ssize_t got = recv(context_->fd, room.data(), room.size(), 0);
+    if (got == 0) return NotUnderstood("Server closed the connection");
+    if (got < 0 && errno != EAGAIN) return NoAnswer(std::strerror(errno));
+    size = got < 0 ? 0 : static_cast<size_t>(got);
+  }
+  if (size > 0) chunks_.emplace_back(room.data(), size);
+  return size;
+}
+
+absl::Status RedisClient::Send(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const auto sent = WriteSome(bytes);
+    if (!sent.ok()) return sent.status();
+    bytes.remove_prefix(*sent);
+    if (*sent > 0) continue;
+    const auto got = ReadSome();
+    if (!got.ok()) return got.status();
+    if (*got == 0 && !WaitForSocket(context_->fd, POLLIN | POLLOUT, timeout_ms_)) {
+      return NoAnswer("it takes too long");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> RedisClient::WaitForChunk(int wait_ms) {
+  while (chunks_.empty()) {
+    const auto got = ReadSome();
+    if (!got.ok()) return got.status();
+    if (*got == 0 && !WaitForSocket(context_->fd, POLLIN, wait_ms)) return false;
+  }
+  return true;
+}
+
+absl::StatusOr<std::string> RedisClient::NextChunk() {
+  const auto arrived = WaitForChunk(timeout_ms_);
+  if (!arrived.ok()) return arrived.status();
+  if (!*arrived) return NoAnswer("it takes too long");
+  std::string chunk = std::move(chunks_.front());
+  chunks_.pop_front();
+  return chunk;
+}
+
+absl::StatusOr<bool> RedisClient::WaitForInput(int wait_ms) {
+  if (context_->reader->pos < context_->reader->len) return true;
+  return WaitForChunk(wait_ms);
+}
+
+absl::StatusOr<std::string> RedisClient::ReadRaw() {
+  redisReader& reader = *context_->reader;
+  if (reader.pos == reader.len) return NextChunk();
+  const size_t start = std::exchange(reader.pos, reader.len);
+  return std::string(reader.buf + start, reader.len - start);
+}
+
+absl::StatusOr<RedisClient::Reply> RedisClient::Receive() {
   redisReader& reader = *context_->reader;
   void* reply = nullptr;
   while (redisReaderGetReply(&reader, &reply) == REDIS_OK) {
-    if (reply != nullptr) return Reply(static_cast<redisReply*>(reply), &freeReplyObject);
-    const auto bytes = tls_->Read();
-    if (!bytes.ok()) return silent(bytes.status());
-    redisReaderFeed(&reader, bytes->data(), bytes->size());
+    if (reply != nullptr) {
+      has_replied_ = true;
+      return Reply(static_cast<redisReply*>(reply), &freeReplyObject);
+    }
+    const auto chunk = NextChunk();
+    if (!chunk.ok()) return chunk.status();
+    redisReaderFeed(&reader, chunk->data(), chunk->size());
   }
-  return silent(absl::UnavailableError(reader.errstr));
+  return NotUnderstood(reader.errstr);
+}
+
+absl::StatusOr<RedisClient::Reply> RedisClient::Ask(const std::vector<std::string>& args) {
+  std::string command;
+  Format(args, &command);
+  if (absl::Status sent = Send(command); !sent.ok()) return sent;
+  return Receive();
 }
 
 absl::StatusOr<std::string> RedisClient::AskText(const std::vector<std::string>& args) {

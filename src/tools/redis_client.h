@@ -1,13 +1,14 @@
 #ifndef KINDRED_TOOLS_REDIS_CLIENT_H_
 #define KINDRED_TOOLS_REDIS_CLIENT_H_
 
-// One blocking conversation with a server, over hiredis: for the admin subcommands. Like redis-cli
-// it logs in with the password in the environment's REDISCLI_AUTH, if there is one, as the default
-// user. One thread.
+// One blocking conversation with a server, for the admin subcommands and for moving data. Commands
+// are asked one by one, or pipelined with Send and Receive. A broken or silent connection is an
+// Unavailable error, after which the client is of no use. One thread.
 
 #include <hiredis/hiredis.h>
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,13 +29,36 @@ struct HostAndPort {
 // "127.0.0.1:7001", "[::1]:7001", ":7001" or "7001": without a host it is this machine.
 absl::StatusOr<HostAndPort> ParseHostAndPort(std::string_view text);
 
+struct Credentials {
+  std::string user;      // empty: the default user
+  std::string password;  // if both are empty, there is no login
+};
+
 class RedisClient {
  public:
   using Reply = std::unique_ptr<redisReply, decltype(&freeReplyObject)>;
 
-  // For the connection and for each reply. An error is one sentence.
+  static constexpr int kNoTimeout = -1;
+
+  // The timeout is for the connection, and for each wait for the socket. An error is one sentence.
+  // Without `credentials` it logs in like redis-cli, with the password in the environment's
+  // REDISCLI_AUTH if there is one. A refused login is a FailedPrecondition.
   static absl::StatusOr<RedisClient> Connect(const HostAndPort& address, int timeout_ms,
-                                             const TlsOptions& tls = {});
+                                             const TlsOptions& tls = {},
+                                             const std::optional<Credentials>& credentials = {});
+
+  // Takes over a connected socket, and does not log in. Errors call the server `name`.
+  static RedisClient Adopt(int fd, std::string name, int timeout_ms);
+
+  // Appends one command to `out`, for Send. `args` holds strings or views.
+  template <typename Args = std::initializer_list<std::string_view>>
+  static void Format(const Args& args, std::string* out) {
+    FormatLength('*', args.size(), out);
+    for (const std::string_view arg : args) {
+      FormatLength('$', arg.size(), out);
+      out->append(arg).append("\r\n");
+    }
+  }
 
   // The reply, error replies too; an error if there is none.
   absl::StatusOr<Reply> Ask(const std::vector<std::string>& args);
@@ -43,16 +67,42 @@ class RedisClient {
   // FailedPrecondition.
   absl::StatusOr<std::string> AskText(const std::vector<std::string>& args);
 
+  // Sends all of `bytes`. What arrives meanwhile is kept, so a pipeline cannot deadlock.
+  absl::Status Send(std::string_view bytes);
+
+  // The next reply, error replies too.
+  absl::StatusOr<Reply> Receive();
+
+  // What follows the last reply, unparsed: at least one byte.
+  absl::StatusOr<std::string> ReadRaw();
+
+  // Whether unread bytes are here, or arrive within `wait_ms`.
+  absl::StatusOr<bool> WaitForInput(int wait_ms);
+
+  const std::string& name() const { return name_; }
+  void set_timeout_ms(int timeout_ms) { timeout_ms_ = timeout_ms; }
+
  private:
   using Context = std::unique_ptr<redisContext, decltype(&redisFree)>;
-  RedisClient(Context context, std::string name)
-      : context_(std::move(context)), name_(std::move(name)) {}
+  RedisClient(Context context, std::string name, int timeout_ms)
+      : context_(std::move(context)), name_(std::move(name)), timeout_ms_(timeout_ms) {}
 
-  absl::StatusOr<Reply> AskByTls(std::string_view command);
+  static void FormatLength(char type, size_t length, std::string* out);
+  absl::Status LogIn(const std::optional<Credentials>& credentials);
+  // These two do not wait, and return the number of bytes moved.
+  absl::StatusOr<size_t> WriteSome(std::string_view bytes);
+  absl::StatusOr<size_t> ReadSome();
+  absl::StatusOr<bool> WaitForChunk(int wait_ms);
+  absl::StatusOr<std::string> NextChunk();
+  absl::Status NoAnswer(std::string_view why) const;
+  absl::Status NotUnderstood(std::string_view why) const;
 
-  Context context_;
+  Context context_;  // for its socket and its reply parser; Debian's hiredis knows no TLS
   std::optional<TlsStream> tls_;  // over context_'s socket
   std::string name_;
+  int timeout_ms_;
+  std::deque<std::string> chunks_;  // received, and not yet given to the parser
+  bool has_replied_ = false;
 };
 
 // The value of "name:value" in a text of such lines; empty if there is none.

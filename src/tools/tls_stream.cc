@@ -3,7 +3,6 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -79,6 +78,13 @@ absl::Status Judge(SSL* ssl, int result) {
   }
 }
 
+absl::StatusOr<size_t> BytesMoved(SSL* ssl, int result, size_t bytes) {
+  if (result == 1) return bytes;
+  const int error = SSL_get_error(ssl, result);
+  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return size_t{0};
+  return Judge(ssl, result);
+}
+
 }  // namespace
 
 absl::StatusOr<TlsStream> TlsStream::Connect(int fd, const TlsOptions& options) {
@@ -86,6 +92,7 @@ absl::StatusOr<TlsStream> TlsStream::Connect(int fd, const TlsOptions& options) 
   const ContextPtr context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   if (context == nullptr) return Trouble(TakeErrors());
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE);
   SSL_CTX_set_verify(context.get(), options.insecure ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
   if (absl::Status loaded = LoadFiles(context.get(), options); !loaded.ok()) return loaded;
 
@@ -103,20 +110,18 @@ absl::StatusOr<TlsStream> TlsStream::Connect(int fd, const TlsOptions& options) 
                   X509_verify_cert_error_string(verified)));
 }
 
-absl::Status TlsStream::Write(std::string_view bytes) {
+absl::StatusOr<size_t> TlsStream::Write(std::string_view bytes) {
   ERR_clear_error();
   size_t done = 0;
   const int result = SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &done);
-  return result == 1 ? absl::OkStatus() : Judge(ssl_.get(), result);
+  return BytesMoved(ssl_.get(), result, done);
 }
 
-absl::StatusOr<std::string> TlsStream::Read() {
+absl::StatusOr<size_t> TlsStream::Read(std::span<char> room) {
   ERR_clear_error();
-  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> room;
   size_t got = 0;
   const int result = SSL_read_ex(ssl_.get(), room.data(), room.size(), &got);
-  if (result != 1) return Judge(ssl_.get(), result);
-  return std::string(room.data(), got);
+  return BytesMoved(ssl_.get(), result, got);
 }
 
 }  // namespace kindred

@@ -1,10 +1,11 @@
 #ifndef KINDRED_TOOLS_TLS_STREAM_H_
 #define KINDRED_TOOLS_TLS_STREAM_H_
 
-// The client's side of TLS over a blocking socket, for the admin subcommands. Like redis-cli it
+// The client's side of TLS over a socket, for the admin subcommands. Like redis-cli it
 // wants a certificate of the CA, and does not compare the name in it with the address. One thread.
 
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -26,13 +27,13 @@ struct TlsOptions {
 
 class TlsStream {
  public:
-  // Shakes hands over `fd`, which has its own timeouts and outlives the stream. Like the errors of
-  // the others, this one's says what is wrong and what to do, but not with whom.
+  // Shakes hands over `fd`, which blocks meanwhile, has its own timeouts and outlives the stream.
+  // Like the errors of the others, this one's says what is wrong and what to do, but not with whom.
   static absl::StatusOr<TlsStream> Connect(int fd, const TlsOptions& options);
 
-  absl::Status Write(std::string_view bytes);
-  // What arrives next: at least a byte.
-  absl::StatusOr<std::string> Read();
+  // These return the number of bytes moved, which is 0 if the socket would block.
+  absl::StatusOr<size_t> Write(std::string_view bytes);
+  absl::StatusOr<size_t> Read(std::span<char> room);
 
  private:
   using Ssl = std::unique_ptr<ssl_st, void (*)(ssl_st*)>;
