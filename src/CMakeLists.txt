@@ -28,7 +28,7 @@ kindred_layer(sort hashes lists sorted_sets)
 kindred_layer(merging hashes sets)
 kindred_layer(rdb hashes lists sorted_sets streams)
 kindred_layer(keys lists merging sorted_sets)
-# Only keys/ knows Redis's format; the folders above it do not see rdb/.
+# The core above keys/ does not see Redis's format.
 target_link_libraries(kindred_keys PRIVATE kindred_rdb)
 kindred_layer(families bitmaps geo hyperloglog keys sort streams)
 kindred_layer(replica store message)
@@ -64,6 +64,7 @@ kindred_layer(metrics http)
 kindred_layer(console http)
 kindred_layer(process console disk metrics rest server)
 kindred_layer(tools base resp)
+kindred_layer(import families rdb system tools)
 
 # What comes from outside, and the lowest folder that may know it.
 kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat_hash_set
@@ -94,7 +95,7 @@ set_source_files_properties(page_files.cc PROPERTIES
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(kindred main.cc)
-  target_link_libraries(kindred PRIVATE kindred_process kindred_tools)
+  target_link_libraries(kindred PRIVATE kindred_import kindred_process kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   if(NOT KINDRED_SANITIZER)

@@ -119,6 +119,13 @@ void AddTlsOptions(CLI::App* app, TlsOptions* tls) {
   app->add_flag("--insecure", tls->insecure, "Any certificate of the nodes will do")->needs(on);
 }
 
+[[maybe_unused]] void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
+  app->add_option("--rate", *bytes_per_s, "At most so many bytes per second, such as 10mb")
+      ->transform(CLI::AsSizeValue(false).description(""))
+      ->option_text("BYTES")
+      ->type_name("BYTES");
+}
+
 // The subcommands that deal a cluster's data anew, and what is said after them.
 struct Changes {
   struct Each {
