@@ -62,7 +62,7 @@ kindred_layer(http network)
 kindred_layer(rest http)
 kindred_layer(metrics http)
 kindred_layer(console http)
-kindred_layer(process console disk metrics rest server)
+kindred_layer(process console disk metrics rest server tools)
 kindred_layer(tools base resp)
 kindred_layer(import families rdb system tools)
 

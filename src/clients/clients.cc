@@ -169,7 +169,7 @@ Clients::Killed Clients::Kill(const ClientFilter& filter, uint64_t self) {
   Killed killed;
   std::lock_guard lock(mutex_);
   for (const auto& [id, client] : clients_) {
-    if (!Fits(filter, *client, client->words_)) continue;
+    if (client->is_internal || !Fits(filter, *client, client->words_)) continue;
     if (filter.spares_changing_users && client->changes_users) continue;
     if (id == self) {
       killed.self = true;

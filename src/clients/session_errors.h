@@ -22,6 +22,8 @@ inline constexpr std::string_view kBusyFunction =
 // Clients try again after this code.
 inline constexpr std::string_view kHasNoCluster =
     "LOADING this node looks for the other nodes of its cluster; its log says more";
+inline constexpr std::string_view kLoadingDataset =
+    "LOADING Redis is loading the dataset in memory";
 inline constexpr std::string_view kProtectedMode =
     "DENIED Redis is running in protected mode because protected mode is enabled and no password "
     "is set for the default user. In this mode connections are only accepted from the loopback "

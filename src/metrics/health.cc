@@ -7,13 +7,15 @@
 
 namespace kindred {
 
-HealthFacts HealthFactsOf(Shared& shared, bool is_loading) {
+HealthFacts HealthFactsOf(Server& server, bool is_loading) {
+  Shared& shared = server.shared();
   return {shared.cluster().view(), is_loading, shared.cluster().stands_down(),
-          shared.counters().returned_peers()};
+          shared.counters().returned_peers(), server.loading().is_active()};
 }
 
 std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
   if (facts.is_loading) return {"this node is looking for its cluster"};
+  if (facts.is_importing) return {"this node is importing the files of a Redis"};
   if (facts.stands_down) return {"this node is starting or stopping"};
   // While some vnodes have a majority, no other node would serve the rest either.
   if (RedundancyOf(*facts.view).without_majority == facts.view->topology().vnode_count()) {

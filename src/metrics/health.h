@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/shared.h"
+#include "session/server.h"
 
 namespace kindred {
 
@@ -20,9 +20,10 @@ struct HealthFacts {
   bool is_loading = false;    // It has no cluster yet.
   bool stands_down = false;   // It is starting or stopping.
   size_t returned_peers = 0;  // See InfoCounters.
+  bool is_importing = false;  // It loads the files of a Redis.
 };
 
-HealthFacts HealthFactsOf(Shared& shared, bool is_loading);
+HealthFacts HealthFactsOf(Server& server, bool is_loading);
 
 // Serving: clients may be sent to this node.
 std::vector<std::string> WhyNotServing(const HealthFacts& facts);

@@ -49,7 +49,7 @@ uint64_t GossipedKeys(Shared& shared) {
 
 MetricFacts GatherMetrics(Server& server, const MeasureDisk& measure_disk, uint64_t now_ms) {
   Shared& shared = server.shared();
-  const HealthFacts health = HealthFactsOf(shared, /*is_loading=*/false);
+  const HealthFacts health = HealthFactsOf(server, /*is_loading=*/false);
   MetricFacts facts;
   facts.info = server.BasicFacts(now_ms);
   facts.info.commands = server.command_statistics().totals();

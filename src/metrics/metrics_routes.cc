@@ -18,7 +18,7 @@ std::vector<std::string> WhyNotLive(const HealthFacts&) { return {}; }
 HttpRoute HealthRoute(Server& server, std::string_view path, HealthCheck check) {
   const auto handle = [&server, check](HttpExchange& exchange) {
     std::string reasons;
-    for (const std::string& reason : check(HealthFactsOf(server.shared(), exchange.loading()))) {
+    for (const std::string& reason : check(HealthFactsOf(server, exchange.loading()))) {
       reasons += reason + "\n";
     }
     exchange.Respond({.status = reasons.empty() ? 200 : 503,

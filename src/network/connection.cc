@@ -21,15 +21,17 @@ bool HasHungUp(int socket) {
 
 }  // namespace
 
-Connection::Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway)
+Connection::Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway,
+                       bool is_internal)
     : loop_(loop),
       id_(id),
       face_(face),
+      is_internal_(is_internal),
       stream_(loop.uv(), loop.read_buffer(), *this),
       gateway_(std::move(gateway)) {}
 
 Connection::~Connection() {
-  loop_.server().clients().Leave();
+  if (!is_internal_) loop_.server().clients().Leave();
   if (session_ && session_->heard_http()) loop_.TellHttp(session_->client().address);
 }
 
@@ -40,6 +42,7 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   opened_ms_ = heard_ms_ = loop_.now_ms();
   Session::Peername names{stream_.PeerName(), stream_.LocalName(), socket, encrypted,
                           [&loop = loop_, id = id_] { loop.Wake(id); }};
+  names.is_internal = is_internal_;
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
   if (gateway_ != nullptr) {
     gateway_->Open(
@@ -206,6 +209,7 @@ void Connection::NoteUnsent(uint64_t before) {
 }
 
 bool Connection::TakesTooLittle(uint64_t now_ms) {
+  if (is_internal_) return false;
   const Client& client = session_->client();
   const uint64_t waiting = stream_.unsent_bytes() + session_->output_bytes() +
                            client.message_bytes.load(std::memory_order_relaxed);
@@ -227,7 +231,7 @@ bool Connection::IsOverdue(uint64_t now_ms) {
   }
   const uint64_t timeout_ms = loop_.server().idle_timeout_s() * 1000;
   const Client& client = session_->client();
-  if (timeout_ms == 0 || client.monitor || client.is_subscriber()) return false;
+  if (timeout_ms == 0 || is_internal_ || client.monitor || client.is_subscriber()) return false;
   return session_->Done() && now_ms > heard_ms_ + timeout_ms;
 }
 

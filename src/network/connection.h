@@ -43,8 +43,9 @@ inline constexpr uint64_t kClientHandshakeMsMax = 10000;
 
 class Connection final : private TcpStream::Owner {
  public:
-  // `gateway` is null for RESP. REQUIRES: it has entered Server::clients()
-  Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway);
+  // `gateway` is null for RESP. REQUIRES: it has entered Server::clients(), or is internal
+  Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway,
+             bool is_internal);
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
@@ -111,6 +112,7 @@ class Connection final : private TcpStream::Owner {
   LoopHost& loop_;
   const uint64_t id_;
   const Face face_;
+  const bool is_internal_;  // see Client
   TcpStream stream_;
   std::optional<Session> session_;    // from Open on
   std::unique_ptr<Gateway> gateway_;  // null: the client speaks RESP

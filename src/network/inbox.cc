@@ -1,10 +1,20 @@
 #include "network/inbox.h"
 
+#include <unistd.h>
+
 #include <utility>
 
 #include "base/check.h"
 
 namespace kindred {
+namespace {
+
+// A client that no loop will serve must not wait for replies.
+void HangUpOn(const LoopEvent& event) {
+  if (const auto* client = std::get_if<ClientEvent>(&event)) close(client->socket);
+}
+
+}  // namespace
 
 Inbox::Inbox(uv_loop_t* loop, std::function<void()> on_wake) : on_wake_(std::move(on_wake)) {
   CHECK(uv_async_init(loop, &wake_,
@@ -14,7 +24,7 @@ Inbox::Inbox(uv_loop_t* loop, std::function<void()> on_wake) : on_wake_(std::mov
 
 void Inbox::Post(LoopEvent event) {
   std::lock_guard lock(mutex_);
-  if (closed_) return;
+  if (closed_) return HangUpOn(event);
   events_.push_back(std::move(event));
   // Who posted the first has woken the loop for the others, too.
   if (events_.size() == 1) uv_async_send(&wake_);
@@ -40,6 +50,7 @@ void Inbox::WaitFor(uint64_t sequence) { waits_for_.exchange(sequence, std::memo
 void Inbox::Close() {
   std::lock_guard lock(mutex_);
   closed_ = true;
+  for (const LoopEvent& event : std::exchange(events_, {})) HangUpOn(event);
   uv_close(reinterpret_cast<uv_handle_t*>(&wake_), nullptr);
 }
 

@@ -54,6 +54,7 @@ struct ClientEvent {
   Face face = Face::kPlain;
   bool tls = false;
   std::unique_ptr<Gateway> gateway = nullptr;  // null: the client speaks RESP
+  bool is_internal = false;                    // see Client
 };
 // A peer's connection after its handshake, but for the last word, which is `greeting`.
 struct PeerEvent {

@@ -23,7 +23,8 @@ constexpr uint64_t kMembersFirstMs = 1000;
 
 void Loop::AddClient(ClientEvent event) {
   const uint64_t id = ++last_connection_;
-  auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway));
+  auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway),
+                                                 event.is_internal);
   auto tls = event.tls ? parts_.tls.ForClient() : nullptr;
   if (!connection->Open(event.socket, std::move(tls))) return;
   if (draining_) Touch(*connection);

@@ -157,10 +157,23 @@ void MemorySection(const InfoFacts& facts, Lines lines) {
   lines("lazyfree_pending_objects", 0)("lazyfreed_objects", 0);
 }
 
+void LoadingLines(const InfoFacts& facts, Lines& lines) {
+  const auto [started_us, total, loaded] = facts.loading;
+  lines("loading", started_us == 0 ? 0 : 1);
+  if (started_us == 0) return;
+  const uint64_t took_s = (std::max(facts.wall_us, started_us) - started_us) / 1'000'000;
+  const double share = total == 0 ? 0 : static_cast<double>(loaded) / static_cast<double>(total);
+  lines("loading_start_time", started_us / 1'000'000)("loading_total_bytes", total);
+  lines("loading_loaded_bytes", loaded)("loading_loaded_perc", fmt::format("{:.2f}", 100 * share));
+  lines("loading_eta_seconds",
+        loaded == 0 || loaded > total ? 1 : took_s * (total - loaded) / loaded);
+}
+
 // All that was acknowledged is on the disk: it was saved just now, and nothing waits.
 void PersistenceSection(const InfoFacts& facts, Lines lines) {
   const std::string_view disk = facts.disk_failed ? "err" : "ok";
-  lines("loading", 0)("async_loading", 0)("current_cow_peak", 0)("current_cow_size", 0);
+  LoadingLines(facts, lines);
+  lines("async_loading", 0)("current_cow_peak", 0)("current_cow_size", 0);
   lines("current_cow_size_age", 0)("current_fork_perc", "0.00");
   lines("current_save_keys_processed", 0)("current_save_keys_total", 0);
   lines("rdb_changes_since_last_save", 0)("rdb_bgsave_in_progress", 0);

@@ -18,6 +18,7 @@
 #include "config/config.h"
 #include "config/host.h"
 #include "request/settings.h"
+#include "session/loading.h"
 #include "stats/command_statistics.h"
 #include "stats/hot_table.h"
 #include "stats/statistics.h"
@@ -48,6 +49,7 @@ struct InfoFacts {
   uint64_t startup_memory_bytes = 0;
   uint64_t record_bytes = 0;   // of records at hand,
   uint64_t found_at_hand = 0;  // and how many look-ups they have answered
+  Loading::Figures loading;
   Totals totals;
   Statistics::Rates rates;
   Ports ports;

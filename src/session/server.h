@@ -36,6 +36,7 @@
 #include "config/user_lines.h"
 #include "node/shared.h"
 #include "session/info.h"
+#include "session/loading.h"
 #include "session/session_command.h"
 #include "stats/command_statistics.h"
 #include "stats/error_statistics.h"
@@ -89,6 +90,7 @@ class Server {
   // CONFIG RESETSTAT.
   void ResetStatistics();
   Pause& pause() { return pause_; }
+  Loading& loading() { return loading_; }
   Monitors& monitors() { return monitors_; }
   const LoadHistory& load_history() const { return load_history_; }
   SlowLog& slow_log() { return slow_log_; }
@@ -222,6 +224,7 @@ class Server {
   LatencyEvents latency_events_;
   Monitors monitors_;
   Pause pause_;
+  Loading loading_;
 
   mutable std::mutex mutex_;
   Config config_;             // Guarded by mutex_.

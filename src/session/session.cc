@@ -33,7 +33,7 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
       node_(node),
       statistics_(server.statistics().OfLoop(node.loop())),
       hot_keys_(server.hot_keys().OfLoop(node.loop())),
-      user_(server.acl()),
+      user_(server.acl(), names.is_internal),
       timer_(server, node.loop(), client_),
       parser_(LimitsOf(server)),
       consistency_(server.DefaultConsistency()),
@@ -43,6 +43,8 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
   client_.local_address = std::move(names.local);
   client_.fd = names.fd;
   client_.tls = names.tls;
+  client_.is_internal = names.is_internal;
+  client_.no_evict = names.is_internal;
   client_.wake = std::move(names.wake);
   client_.connected_ms = now_ms;
   client_.active_ms = now_ms;

@@ -59,6 +59,7 @@ class Session {
     int fd = -1;
     bool tls = false;
     std::function<void()> wake = {};  // Client::wake
+    bool is_internal = false;
   };
   // `server` and `node` outlive the session.
   Session(Server& server, Node& node, Face face, Peername names, uint64_t now_ms);

@@ -77,7 +77,7 @@ bool LeavesDatabaseZero(const CommandRow& row, Args args, Node& node) {
 Session::Ran Session::Execute(Args args, const Consistency& consistency, bool within_with,
                               uint64_t now_ms) {
   std::vector<std::string_view> own_args;  // with the command's own name, if it has another
-  if (server_.renamed_commands().any()) {
+  if (server_.renamed_commands().any() && !client_.is_internal) {
     const auto name = server_.renamed_commands().OwnNameOf(args[0]);
     if (!name) return Refuse(UnknownCommand(args));
     own_args.assign(args.begin(), args.end());
@@ -182,6 +182,9 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
 }
 
 std::optional<Session::Ran> Session::HoldBack(const CommandRow& row, Args args, uint64_t now_ms) {
+  if (server_.loading().is_active() && (row.flags & kFlagLoading) == 0 && !client_.is_internal) {
+    return Reject(row, args, kLoadingDataset);
+  }
   const SlowScripts::Busy busy = server_.shared().slow_scripts().BusyAt(now_ms);
   if (busy != SlowScripts::Busy::kNot) {
     const bool is_function = busy == SlowScripts::Busy::kFunction;
@@ -213,7 +216,8 @@ std::optional<Session::Ran> Session::HoldBackWrite(const CommandRow& writes, Arg
     if (room_wait_.is_waiting()) client_.blocked.store(false, std::memory_order_relaxed);
     room_wait_.Reset();
   }
-  if (!is_write || !shared.min_replicas().AreLacking(node_.view(), writes, its_args)) return {};
+  if (!is_write || client_.is_internal) return {};
+  if (!shared.min_replicas().AreLacking(node_.view(), writes, its_args)) return {};
   return Reject(row, args, kNoReplicas);
 }
 
@@ -372,7 +376,8 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
 // CLIENT PAUSE, or more is written than can be evicted: the command stays in the input, and is
 // tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, uint64_t now_ms) {
-  const bool paused = server_.pause().Holds(row, now_ms) || IsThrottled(server_.shared(), row);
+  const bool paused = (server_.pause().Holds(row, now_ms) && !client_.is_internal) ||
+                      IsThrottled(server_.shared(), row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);
   return paused;
 }

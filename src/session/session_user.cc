@@ -27,7 +27,7 @@ bool SessionUser::LogIn(std::string_view name, std::string_view password) {
 void SessionUser::Reset() {
   const Acl::Snapshot now = acl_.Now();
   user_ = now.users->Find(kDefaultUser);
-  authenticated_ = user_->nopass && user_->on;
+  authenticated_ = is_internal_ || (user_->nopass && user_->on);
   Settle(now);
 }
 

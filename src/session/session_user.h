@@ -18,11 +18,15 @@ namespace kindred {
 
 class SessionUser {
  public:
-  // `acl` outlives it.
-  explicit SessionUser(Acl& acl) : acl_(acl) { Reset(); }
+  // `acl` outlives it. An internal client may do anything, whatever the users are.
+  explicit SessionUser(Acl& acl, bool is_internal = false) : acl_(acl), is_internal_(is_internal) {
+    Reset();
+  }
 
   // Whatever the command, it is allowed. The one thing to ask where the user may do anything.
-  bool MayDoAnything() const { return may_do_anything_ && generation_ == acl_.generation(); }
+  bool MayDoAnything() const {
+    return (may_do_anything_ && generation_ == acl_.generation()) || is_internal_;
+  }
 
   // Looks at the users again if they have changed. False: this one is gone.
   bool Refresh();
@@ -44,6 +48,7 @@ class SessionUser {
   void Settle(const Acl::Snapshot& now);
 
   Acl& acl_;
+  const bool is_internal_;
   std::shared_ptr<const AclUser> user_;
   uint64_t generation_ = 0;
   bool authenticated_ = false;
