@@ -278,15 +278,20 @@ std::optional<std::vector<PeerAddress>> Config::join() const {
 
 std::string Config::acl_file() const {
   if (const std::string& file = GetText("aclfile"); !file.empty()) return file;
-  return fmt::format("{}/{}", data_dir(), kAclFileName);
+  return fmt::format("{}/{}", of_redis_ ? data_dir() : GetText("dir"), kAclFileName);
 }
 
 std::string Config::data_dir() const {
   const std::string& dir = GetText("dir");
-  return of_redis_ ? fmt::format("{}/{}", dir, kDataFolder) : dir;
+  return of_redis_ || uses_data_folder_ ? fmt::format("{}/{}", dir, kDataFolder) : dir;
 }
 
 std::string Config::fsync() const { return GetBool("appendonly") ? GetText("appendfsync") : "no"; }
+
+// Redis's default is no, and Kindred's is yes.
+bool Config::prefers_aof() const {
+  return GetBool("appendonly") && (!of_redis_ || named_[IndexOf(*FindOption("appendonly"))]);
+}
 
 BufferLimits Config::buffer_limits() const {
   BufferLimits limits;

@@ -96,6 +96,9 @@ class Config {
   // Another process has the default HTTP port: ports() has none from now on. No option changes.
   void ForgoHttpPort() { forgoes_http_port_ = true; }
 
+  // dir holds the files of a Redis: data_dir() is a folder in it, whatever file was read.
+  void UseDataFolder() { uses_data_folder_ = true; }
+
   // What no single option can tell: quorums against replicas, ports against each other.
   absl::Status Check() const;
 
@@ -128,6 +131,8 @@ class Config {
   const std::string& user_lines() const { return user_lines_; }
   // What the log has to tell of settings that do less here than on Redis.
   std::vector<std::string> Notes() const;
+  // Whether a Redis with these settings would load its AOF, and not its RDB file.
+  bool prefers_aof() const;
   std::vector<double> percentiles() const;
   EvictionSettings eviction() const;
   // What the core works with; `loops` is the number of threads, which only the edge can count.
@@ -144,6 +149,7 @@ class Config {
   std::string user_lines_;
   bool of_redis_ = false;  // A file in Redis's format was read.
   bool forgoes_http_port_ = false;
+  bool uses_data_folder_ = false;
 };
 
 }  // namespace kindred

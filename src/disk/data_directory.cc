@@ -90,9 +90,9 @@ absl::Status CheckNothingForeign(const std::string& dir, const std::string& expe
                       dir, name));
     }
     bool left_by_a_start = name == "LOCK" || name == "IDENTITY" || name == "lost+found" ||
-                           name == kReserveName || StartsWith(name, "LOG") ||
-                           StartsWith(name, "MANIFEST-") || StartsWith(name, "OPTIONS-") ||
-                           EndsWith(name, ".dbtmp");
+                           name == kReserveName || name == kImportMarkerName ||
+                           StartsWith(name, "LOG") || StartsWith(name, "MANIFEST-") ||
+                           StartsWith(name, "OPTIONS-") || EndsWith(name, ".dbtmp");
     if (!left_by_a_start && name != expected_file) {
       return Refuse(
           fmt::format("the data directory {} holds something else, such as {}; choose an "

@@ -26,6 +26,9 @@
 
 namespace kindred {
 
+// A file that is made before the database, and is there until an import into it is complete.
+inline constexpr const char* kImportMarkerName = "IMPORTING";
+
 // A database that is there opens on a full disk, too, as on one that refuses writes for another
 // reason: but it can only be read, and `errors` has why from the start. Otherwise nobody could tell
 // a node to give space back.
