@@ -40,9 +40,9 @@ inline constexpr Tables kTables = MakeTables();
 
 }  // namespace crc64_internal
 
-constexpr uint64_t Crc64(std::string_view bytes) {
+// `crc` is the checksum of what came before.
+constexpr uint64_t Crc64(std::string_view bytes, uint64_t crc = 0) {
   using crc64_internal::kTables;
-  uint64_t crc = 0;
   while (bytes.size() >= 8) {
     uint64_t word = crc;
     for (size_t i = 0; i < 8; ++i) word ^= uint64_t{static_cast<uint8_t>(bytes[i])} << 8 * i;

@@ -10,8 +10,7 @@ namespace {
 
 constexpr size_t kLiteralMax = 32;
 constexpr size_t kLongCopy = 7;
-// The longest copy is 264 bytes, and takes three.
-constexpr size_t kExpansionMax = 88;
+constexpr size_t kLzfDistanceMax = 8192;
 
 // Byte by byte, because a copy may overlap what it makes: that is how runs are written.
 bool AppendCopy(size_t distance, size_t length, size_t size, std::string* out) {
@@ -20,27 +19,39 @@ bool AppendCopy(size_t distance, size_t length, size_t size, std::string* out) {
   return true;
 }
 
-}  // namespace
-
-bool LzfDecompress(std::string_view compressed, size_t size, std::string* out) {
-  out->clear();
-  if (size / kExpansionMax > compressed.size()) return false;
-  out->reserve(size);
-  ByteReader in(compressed);
+// Takes the whole pieces from `*compressed`. `*out` may grow to `size`.
+bool LzfAppend(std::string_view* compressed, size_t size, std::string* out) {
+  ByteReader in(*compressed);
   while (in.remaining() > 0) {
     const size_t control = in.U8();
     if (control < kLiteralMax) {
-      if (control + 1 > size - out->size()) return false;
-      out->append(in.Raw(control + 1));
+      const std::string_view literals = in.Raw(control + 1);
+      if (!in.ok()) break;
+      if (literals.size() > size - out->size()) return false;
+      out->append(literals);
     } else {
       size_t length = control >> 5;
       if (length == kLongCopy) length += in.U8();
       const size_t distance = ((control & 0x1f) << 8 | in.U8()) + 1;
-      if (!in.ok() || !AppendCopy(distance, length + 2, size, out)) return false;
+      if (!in.ok()) break;
+      if (!AppendCopy(distance, length + 2, size, out)) return false;
     }
-    if (!in.ok()) return false;
+    compressed->remove_prefix(compressed->size() - in.remaining());
   }
-  return out->size() == size;
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::string_view> LzfDecoder::Feed(std::string_view compressed) {
+  const size_t kept = std::min(plain_.size(), kLzfDistanceMax);
+  plain_.erase(0, plain_.size() - kept);
+  unfinished_ += compressed;
+  std::string_view rest = unfinished_;
+  if (!LzfAppend(&rest, kept + left_, &plain_)) return std::nullopt;
+  unfinished_.erase(0, unfinished_.size() - rest.size());
+  left_ -= plain_.size() - kept;
+  return std::string_view(plain_).substr(kept);
 }
 
 }  // namespace kindred

@@ -11,10 +11,11 @@
 //   kListQuicklist           := count:length ziplist*
 //   kListQuicklist2          := count:length (0x01 string | 0x02 listpack)*
 //   kHashListpackWithExpiry  := first:time listpack                  field, value, Unix time or 0
-//   the others               := listpack | ziplist | intset          field, value; member, score
+//   the two with "Rc"        := the same without `first`, and with Unix times
+//   kValkeyHash              := count:length (field:string value:string time)*     -1: never
+//   the others               := listpack | ziplist | intset | zipmap field, value; member, score
 //
-// The first four are written; all are read. A collection without elements, a name that is there
-// twice and a score that is NaN fail the command (tree/tree_stop.h). Pure functions.
+// The first four are written here; rdb/object_parser.h reads all. Pure functions.
 #ifndef KINDRED_RDB_COLLECTION_OBJECTS_H_
 #define KINDRED_RDB_COLLECTION_OBJECTS_H_
 
@@ -32,13 +33,6 @@ void WriteHashObject(Hash hash, const Call& call, RdbWriter& out);
 void WriteListObject(List list, RdbWriter& out);
 void WriteSetObject(Set set, RdbWriter& out);
 void WriteSortedSetObject(SortedSet set, RdbWriter& out);
-
-// Each reads the object into a new collection. REQUIRES: `type` is one of that kind
-// Expired fields are left out. False: no field is left.
-bool ReadHashObject(RdbType type, RdbReader& in, const Call& call, Hash hash);
-void ReadListObject(RdbType type, RdbReader& in, List list);
-void ReadSetObject(RdbType type, RdbReader& in, Set set);
-void ReadSortedSetObject(RdbType type, RdbReader& in, SortedSet set);
 
 }  // namespace kindred
 

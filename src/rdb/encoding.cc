@@ -1,8 +1,11 @@
 #include "rdb/encoding.h"
 
+#include <algorithm>
 #include <limits>
 #include <optional>
+#include <utility>
 
+#include "base/crc64.h"
 #include "base/lzf.h"
 #include "base/number.h"
 #include "resp/errors.h"
@@ -18,6 +21,8 @@ constexpr uint8_t kLength32 = 0x80;
 constexpr uint8_t kLength64 = 0x81;
 constexpr uint8_t kLzf = 0xc3;
 constexpr size_t kNumberTextMax = 11;  // "-2147483648"
+constexpr size_t kRecordingBytesMax = size_t{1} << 20;
+constexpr size_t kLzfStepBytes = size_t{16} << 10;
 
 struct NumberForm {
   uint8_t code;
@@ -90,13 +95,62 @@ size_t RdbStringBytes(std::string_view value) {
   return head.size() + value.size();
 }
 
-uint8_t RdbReader::Byte() { return static_cast<uint8_t>(ReadLittleEndian(in_, 1)); }
+void RdbReader::Consume() {
+  const std::string_view read = window_.substr(0, std::exchange(at_, 0));
+  if (read.empty()) return;
+  checksum_ = Crc64(read, checksum_);
+  is_recording_ = is_recording_ && recording_.size() + read.size() <= kRecordingBytesMax;
+  if (is_recording_) recording_ += read;
+  window_offset_ += read.size();
+  window_.remove_prefix(read.size());
+  source_->Consume(read.size());
+}
 
-uint64_t RdbReader::Fixed64() { return ReadLittleEndian(in_, sizeof(uint64_t)); }
+uint64_t RdbReader::Checksum() {
+  Consume();
+  return checksum_;
+}
+
+void RdbReader::StartRecording(RdbType type) {
+  Consume();
+  recording_.assign(1, static_cast<char>(type));
+  is_recording_ = true;
+}
+
+std::string_view RdbReader::EndRecording() {
+  if (is_recording_) Consume();
+  return std::exchange(is_recording_, false) ? recording_ : std::string_view();
+}
+
+bool RdbReader::Refill() {
+  if (source_ == nullptr) return false;
+  Consume();
+  const absl::StatusOr<std::string_view> bytes = source_->Peek();
+  if (!bytes.ok()) throw ReadStopped{bytes.status()};
+  window_ = *bytes;
+  return !window_.empty();
+}
+
+std::string_view RdbReader::Some(uint64_t bytes_max) {
+  is_truncated_ = AtEnd();
+  ExpectWellFormed(!is_truncated_);
+  const std::string_view bytes = window_.substr(at_, bytes_max);
+  at_ += bytes.size();
+  return bytes;
+}
+
+uint8_t RdbReader::Byte() { return static_cast<uint8_t>(Some(1).front()); }
+
+uint64_t RdbReader::Fixed64() {
+  ByteReader bytes(Raw(sizeof(uint64_t)));
+  return ReadLittleEndian(bytes, sizeof(uint64_t));
+}
 
 std::string_view RdbReader::Raw(uint64_t size) {
-  ExpectWellFormed(size <= in_.remaining());
-  return in_.Raw(size);
+  if (size > 0 && size <= window_.size() - at_) return Some(size);
+  joined_.clear();
+  while (joined_.size() < size) joined_ += Some(size - joined_.size());
+  return joined_;
 }
 
 uint64_t RdbReader::LengthFrom(uint8_t first) {
@@ -107,19 +161,55 @@ uint64_t RdbReader::LengthFrom(uint8_t first) {
   return ByteReader(Raw(sizeof(uint64_t))).U64();
 }
 
+void RdbReader::SkipLengths(int count) {
+  for (int i = 0; i < count; ++i) Length();
+}
+
+void RdbReader::SkipString() {
+  ReadString(SIZE_MAX, [this](std::string_view piece) {
+    if (source_ == nullptr) CountUnpacked(piece.size());
+  });
+}
+
 std::string RdbReader::StringUpTo(size_t bytes_max) {
+  if (source_ != nullptr) {
+    unpacked_bytes_ = 0;
+    bytes_max = kUnpackedBytesMax;
+  }
+  std::string whole;
+  ReadString(bytes_max, [&](std::string_view piece) { whole += piece; });
+  return whole;
+}
+
+void RdbReader::ReadString(size_t bytes_max, OnPiece on_piece) {
   const uint8_t first = Byte();
   for (const NumberForm form : kNumberForms) {
-    if (first == form.code) return std::to_string(ReadSignedLittleEndian(in_, form.bytes));
+    if (first != form.code) continue;
+    ByteReader number(Raw(form.bytes));
+    return on_piece(std::to_string(ReadSignedLittleEndian(number, form.bytes)));
   }
   const uint64_t stored_bytes = first == kLzf ? Length() : LengthFrom(first);
   const uint64_t plain_bytes = first == kLzf ? Length() : stored_bytes;
-  const std::string_view stored = Raw(stored_bytes);
+  ExpectWellFormed(source_ != nullptr || stored_bytes <= window_.size() - at_);
   if (plain_bytes > bytes_max) Fail(kStringTooLong);
-  if (first != kLzf) return std::string(stored);
-  std::string plain;
-  ExpectWellFormed(LzfDecompress(stored, plain_bytes, &plain));
-  return plain;
+  if (first == kLzf) return Decompress(stored_bytes, plain_bytes, on_piece);
+  for (uint64_t left = stored_bytes; left > 0;) {
+    const std::string_view piece = Some(left);
+    left -= piece.size();
+    on_piece(piece);
+  }
+}
+
+void RdbReader::Decompress(uint64_t stored_bytes, uint64_t plain_bytes, OnPiece on_piece) {
+  LzfDecoder decoder(plain_bytes);
+  for (uint64_t left = stored_bytes; left > 0;) {
+    const std::string_view stored = Some(std::min(left, kLzfStepBytes));
+    left -= stored.size();
+    const std::optional<std::string_view> plain = decoder.Feed(stored);
+    if (!plain.has_value()) Fail(kDumpFormat);
+    if (!plain->empty()) on_piece(*plain);
+  }
+  ExpectWellFormed(decoder.IsComplete());
 }
 
 std::string RdbReader::Element() {

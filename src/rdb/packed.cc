@@ -4,6 +4,8 @@
 #include <optional>
 #include <span>
 
+#include "base/number.h"
+
 namespace kindred {
 namespace {
 
@@ -13,6 +15,7 @@ constexpr size_t kListpackHeadBytes = 6;
 constexpr uint8_t kListpackLongString = 0xf0;
 constexpr uint8_t kZiplistLongString = 0x80;
 constexpr uint8_t kZiplistLongPrevious = 0xfe;
+constexpr uint8_t kZipmapLong = 0xfe;
 
 struct IntegerForm {
   uint8_t code;
@@ -129,6 +132,29 @@ std::vector<std::string> ReadIntset(RdbReader& in) {
     previous = number;
   }
   return elements;
+}
+
+std::vector<std::string> ReadZipmap(RdbReader& in) {
+  const std::string packed = in.Packed();
+  ByteReader bytes(packed);
+  const size_t pairs = bytes.U8();
+  std::vector<std::string> elements;
+  while (bytes.remaining() > 1) {
+    const uint8_t first = bytes.U8();
+    const size_t size = first == kZipmapLong ? ReadLittleEndian(bytes, 4) : first;
+    const size_t unused = elements.size() % 2 == 1 ? bytes.U8() : 0;
+    in.CountElement(elements.emplace_back(bytes.Raw(size)).size());
+    bytes.Raw(unused);
+    ExpectWellFormed(first != kPackedEnd && bytes.ok());
+  }
+  ExpectPackedEnd(bytes, pairs >= kZipmapLong ? kUntoldCount : 2 * pairs, elements.size());
+  return elements;
+}
+
+int64_t PackedInteger(std::string_view element) {
+  const std::optional<int64_t> number = ParseInt64(element);
+  ExpectWellFormed(number.has_value());
+  return number.value_or(0);
 }
 
 void ListpackWriter::Integer(int64_t number) {

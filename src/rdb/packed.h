@@ -14,6 +14,9 @@
 //
 //   intset   := width:u32 count:u32 number*                          ascending, 2, 4 or 8 bytes
 //
+//   zipmap   := count:u8 (size field size unused:u8 value unused*octet)* 0xff      before Redis 2.6
+//   size     := u8 | 0xfe u32                                        count 254, 255: it is not told
+//
 // Malformed input fails the command (tree/tree_stop.h). Pure functions and plain values.
 #ifndef KINDRED_RDB_PACKED_H_
 #define KINDRED_RDB_PACKED_H_
@@ -32,6 +35,10 @@ namespace kindred {
 std::vector<std::string> ReadListpack(RdbReader& in);
 std::vector<std::string> ReadZiplist(RdbReader& in);
 std::vector<std::string> ReadIntset(RdbReader& in);
+std::vector<std::string> ReadZipmap(RdbReader& in);
+
+// An element that has to be a number.
+int64_t PackedInteger(std::string_view element);
 
 class ListpackWriter {
  public:

@@ -5,6 +5,8 @@
 #include "base/crc64.h"
 #include "rdb/collection_objects.h"
 #include "rdb/encoding.h"
+#include "rdb/object_parser.h"
+#include "rdb/store_object.h"
 #include "rdb/stream_object.h"
 #include "resp/errors.h"
 
@@ -12,7 +14,6 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kVersionOfRedis70 = 10;
-constexpr uint64_t kVersionOfRedis72 = 11;
 constexpr uint64_t kVersionOfRedis74 = 12;
 constexpr size_t kVersionBytes = 2;
 constexpr size_t kChecksumBytes = kPayloadFooterBytes - kVersionBytes;
@@ -26,6 +27,10 @@ bool HasFieldExpiry(std::string_view object) {
 
 std::string WithPayloadFooter(std::string object) {
   const uint64_t version = HasFieldExpiry(object) ? kVersionOfRedis74 : kVersionOfRedis70;
+  return WithPayloadFooter(std::move(object), version);
+}
+
+std::string WithPayloadFooter(std::string object, uint64_t version) {
   AppendLittleEndian(version, kVersionBytes, &object);
   AppendLittleEndian(Crc64(object), kChecksumBytes, &object);
   return object;
@@ -35,11 +40,15 @@ std::string_view WithoutPayloadFooter(std::string_view payload) {
   if (payload.size() < kPayloadFooterBytes) Fail(kDumpChecksum);
   const std::string_view object = payload.substr(0, payload.size() - kPayloadFooterBytes);
   ByteReader footer(payload.substr(object.size()));
-  const uint64_t version_max = HasFieldExpiry(object) ? kVersionOfRedis74 : kVersionOfRedis72;
-  if (ReadLittleEndian(footer, kVersionBytes) > version_max) Fail(kDumpChecksum);
+  if (!IsKnownRdbVersion(ReadLittleEndian(footer, kVersionBytes))) Fail(kDumpChecksum);
   const uint64_t checksum = Crc64(payload.substr(0, payload.size() - kChecksumBytes));
   if (ReadLittleEndian(footer, kChecksumBytes) != checksum) Fail(kDumpChecksum);
   return object;
+}
+
+uint64_t PayloadVersion(std::string_view payload) {
+  ByteReader footer(payload.substr(payload.size() - kPayloadFooterBytes));
+  return ReadLittleEndian(footer, kVersionBytes);
 }
 
 std::string DumpPayload(CommandKey& key, const Call& call) {
@@ -67,43 +76,8 @@ std::string DumpPayload(CommandKey& key, const Call& call) {
 bool RestorePayload(std::string_view payload, uint64_t expires_ms, CommandKey& key,
                     const Call& call) {
   RdbReader in(WithoutPayloadFooter(payload), call.value_bytes_max);
-  switch (const auto type = static_cast<RdbType>(in.Byte())) {
-    case RdbType::kString:
-      key.Take(Change::Put({Kind::kString, expires_ms, in.String()}));
-      return true;
-    case RdbType::kHash:
-    case RdbType::kHashZiplist:
-    case RdbType::kHashListpack:
-    case RdbType::kHashWithExpiry:
-    case RdbType::kHashListpackWithExpiry:
-      return ReadHashObject(type, in, call,
-                            Hash(key.Replace(Kind::kHash, expires_ms), call.now_ms));
-    case RdbType::kList:
-    case RdbType::kListZiplist:
-    case RdbType::kListQuicklist:
-    case RdbType::kListQuicklist2:
-      ReadListObject(type, in, List(key.Replace(Kind::kList, expires_ms)));
-      return true;
-    case RdbType::kSet:
-    case RdbType::kSetIntset:
-    case RdbType::kSetListpack:
-      ReadSetObject(type, in, Set(key.Replace(Kind::kSet, expires_ms)));
-      return true;
-    case RdbType::kSortedSet:
-    case RdbType::kSortedSetOfText:
-    case RdbType::kSortedSetZiplist:
-    case RdbType::kSortedSetListpack:
-      ReadSortedSetObject(type, in, SortedSet(key.Replace(Kind::kSortedSet, expires_ms)));
-      return true;
-    case RdbType::kStream1:
-    case RdbType::kStream2:
-    case RdbType::kStream3:
-      ReadStreamObject(type, in, Stream(key.Replace(Kind::kStream, expires_ms)));
-      return true;
-    case RdbType::kFunctions:
-      break;
-  }
-  Fail(kDumpFormat);
+  const auto type = static_cast<RdbType>(in.Byte());
+  return StoreObject(ParseObject(type, PayloadVersion(payload), in), expires_ms, key, call);
 }
 
 }  // namespace kindred

@@ -5,8 +5,8 @@
 //                                                          is of all before it
 //
 // rdb/encoding.h has the types and the object of a string, rdb/collection_objects.h and
-// rdb/stream_object.h have the others. Payloads are written with the version of Redis 7.0, and read
-// up to that of Redis 7.2. Only a hash whose fields expire has the version of Redis 7.4.
+// rdb/stream_object.h have the others. Payloads are written with the version of Redis 7.0; only a
+// hash whose fields expire has that of Redis 7.4. They are read up to Redis 8.8 and Valkey 9.
 //
 // Malformed input fails the command with Redis's error (tree/tree_stop.h). Pure functions.
 #ifndef KINDRED_RDB_PAYLOAD_H_
@@ -25,8 +25,11 @@ inline constexpr size_t kPayloadFooterBytes = 10;
 
 // Adds version and checksum to a type and its object.
 std::string WithPayloadFooter(std::string object);
+std::string WithPayloadFooter(std::string object, uint64_t version);
 // The reverse; it checks them.
 std::string_view WithoutPayloadFooter(std::string_view payload);
+// REQUIRES: the payload has a footer
+uint64_t PayloadVersion(std::string_view payload);
 
 // REQUIRES: the key exists
 std::string DumpPayload(CommandKey& key, const Call& call);

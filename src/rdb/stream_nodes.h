@@ -11,7 +11,7 @@
 // `ms` and `sequence` are added to those of the base. Flag 1: the entry is deleted. Flag 2: it has
 // the node's fields, so only values follow. `element_count` counts the entry's elements before it.
 //
-// Malformed input fails the command (tree/tree_stop.h). Pure functions.
+// rdb/stream_parser.h reads them. Pure functions.
 #ifndef KINDRED_RDB_STREAM_NODES_H_
 #define KINDRED_RDB_STREAM_NODES_H_
 
@@ -25,13 +25,12 @@
 namespace kindred {
 
 inline constexpr size_t kRawStreamIdBytes = 16;
+inline constexpr int64_t kEntryIsDeleted = 1;
+inline constexpr int64_t kEntryHasNodeFields = 2;
 
 std::string EncodeRawStreamId(StreamId id);
-StreamId DecodeRawStreamId(std::string_view bytes);
 
 void WriteStreamNodes(Stream stream, RdbWriter& out);
-// Appends the entries. REQUIRES: the stream is new
-void ReadStreamNodes(RdbReader& in, Stream stream);
 
 }  // namespace kindred
 

@@ -7,9 +7,21 @@
 namespace kindred {
 namespace {
 
-std::string Plain(std::string_view compressed, size_t size) {
+std::string PlainInSteps(std::string_view compressed, size_t size, size_t step) {
+  LzfDecoder decoder(size);
   std::string out;
-  return LzfDecompress(compressed, size, &out) ? out : "(refused)";
+  for (size_t at = 0; at < compressed.size(); at += step) {
+    const auto plain = decoder.Feed(compressed.substr(at, step));
+    if (!plain.has_value()) return "(refused)";
+    out += *plain;
+  }
+  return decoder.IsComplete() ? out : "(refused)";
+}
+
+std::string Plain(std::string_view compressed, size_t size) {
+  std::string whole = PlainInSteps(compressed, size, compressed.size());
+  EXPECT_EQ(PlainInSteps(compressed, size, 1), whole);
+  return whole;
 }
 
 TEST(Lzf, LiteralsStandAsTheyAre) {

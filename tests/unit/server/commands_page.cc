@@ -89,7 +89,7 @@ constexpr CommandDifference kDifferences[] = {
     {"readonly", kReadsAnywhere, true},
     {"readwrite", kReadsAnywhere, true},
     {"publish", "On the cluster face it returns how many of the node's own clients got it."},
-    {"restore", "Takes the payloads of Redis 7."},
+    {"restore", "Takes the payloads of Redis 2.6 to 8.8 and Valkey 9."},
     {"swapdb", "All nodes have to be up, and no data may be moving."},
     {"role", "Always a master without replicas."},
     {"save", "Syncs what was written until now, whatever `appendfsync` says.", true},

@@ -1,0 +1,262 @@
+#include "rdb/file_parser.h"
+
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "base/quoted.h"
+#include "fmt/format.h"
+#include "rdb/object_parser.h"
+#include "resp/errors.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kSignatureBytes = 9;
+constexpr uint64_t kFirstVersionWithChecksum = 5;
+constexpr size_t kShownNameBytesMax = 200;
+
+enum class FileItem : uint8_t {
+  kKeyMetadataOrSlotImport = 0xf3,
+  kSlotSizes = 0xf4,
+  kLibrary = 0xf5,
+  kModuleData = 0xf7,
+  kIdleTime = 0xf8,
+  kFrequency = 0xf9,
+  kAux = 0xfa,
+  kDatabaseSizes = 0xfb,
+  kExpiryMs = 0xfc,
+  kExpirySeconds = 0xfd,
+  kDatabase = 0xfe,
+  kEnd = 0xff,
+};
+
+// Nine letters of six bits, and a version of ten.
+std::string ModuleTypeName(uint64_t id) {
+  constexpr std::string_view kLetters =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  std::string name;
+  for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 63];
+  return name;
+}
+
+void SkipModuleValues(RdbReader& in) {
+  while (const uint64_t tag = in.Length()) {
+    ExpectWellFormed(tag <= 5);
+    if (tag <= 2) in.Length();
+    if (tag == 3) in.Raw(sizeof(float));
+    if (tag == 4) in.Raw(sizeof(double));
+    if (tag == 5) in.SkipString();
+  }
+}
+
+void SkipArray(RdbReader& in) {
+  const uint64_t count = in.Length();
+  if (in.Length() != 0) in.Length();
+  for (uint64_t i = 0; i < count; ++i) {
+    in.Length();
+    const uint64_t tag = in.Length();
+    ExpectWellFormed(tag <= 3);
+    if (tag == 1 || tag == 2) in.Fixed64();
+    if (tag == 0 || tag == 3) in.SkipString();
+  }
+}
+
+void StopUnlessOk(absl::Status status) {
+  if (!status.ok()) throw ReadStopped{std::move(status)};
+}
+
+class FileParser {
+ public:
+  FileParser(ByteSource& source, RdbVisitor& visitor) : in_(source), visitor_(visitor) {}
+
+  absl::Status ParseFile() {
+    return Catch([&] {
+      ReadSignature();
+      while (ReadItem()) item_offset_ = in_.offset();
+      ReadChecksum();
+    });
+  }
+
+  absl::Status ParseValue(const RdbKey& key, uint64_t version) {
+    key_ = key;
+    version_ = version;
+    return Catch([&] { ReadValue(static_cast<RdbType>(in_.Byte())); });
+  }
+
+ private:
+  absl::Status Catch(absl::FunctionRef<void()> read) {
+    try {
+      read();
+      return absl::OkStatus();
+    } catch (const ReadStopped& stop) {
+      return stop.status;
+    } catch (const CommandError& error) {
+      return absl::DataLossError(fmt::format(
+          "the RDB is {} at offset {}{}",
+          in_.is_truncated()          ? "truncated"
+          : error.text == kDumpFormat ? "damaged"
+                                      : "damaged, or has an element of more than 512 MiB,",
+          in_.offset(), is_in_value_ ? ", in " + KeyText() : ""));
+    }
+  }
+
+  std::string KeyText() const {
+    return fmt::format("key {} of database {}", QuotedName(key_.name), key_.database);
+  }
+
+  void ReadSignature() {
+    const std::string signature(in_.Raw(kSignatureBytes));
+    const bool is_valkey = signature.starts_with("VALKEY");
+    if (!(is_valkey || signature.starts_with("REDIS")) ||
+        !absl::SimpleAtoi(signature.substr(is_valkey ? 6 : 5), &version_)) {
+      throw ReadStopped{absl::DataLossError("there is no RDB signature at offset 0")};
+    }
+    if (!IsKnownRdbVersion(version_)) {
+      throw ReadStopped{absl::UnimplementedError(fmt::format(
+          "the RDB has version {} at offset 0; Kindred reads those up to Redis 8.8 and Valkey 9.1",
+          version_))};
+    }
+    item_offset_ = in_.offset();
+  }
+
+  void ReadChecksum() {
+    const uint64_t offset = in_.offset(), computed = in_.Checksum();
+    const uint64_t stored = version_ >= kFirstVersionWithChecksum ? in_.Fixed64() : 0;
+    in_.Consume();
+    if (stored == 0 || stored == computed) return;
+    throw ReadStopped{absl::DataLossError(fmt::format(
+        "the checksum at offset {} is wrong, so any key of the RDB may be damaged", offset))};
+  }
+
+  // False: it was the last one.
+  bool ReadItem() {
+    const uint8_t code = in_.Byte();
+    switch (static_cast<FileItem>(code)) {
+      case FileItem::kKeyMetadataOrSlotImport:
+        version_ == kRdbVersionOfValkey9 ? SkipSlotImport() : SkipKeyMetadata();
+        return true;
+      case FileItem::kSlotSizes:
+        in_.SkipLengths(3);
+        return true;
+      case FileItem::kLibrary:
+        StopUnlessOk(visitor_.OnLibrary(in_.String()));
+        return true;
+      case FileItem::kModuleData:
+        SkipModuleData();
+        return true;
+      case FileItem::kIdleTime:
+        in_.Length();
+        return true;
+      case FileItem::kFrequency:
+        in_.Byte();
+        return true;
+      case FileItem::kAux: {
+        const std::string name = in_.String();
+        visitor_.OnAux(name, in_.String());
+        return true;
+      }
+      case FileItem::kDatabaseSizes:
+        in_.SkipLengths(2);
+        return true;
+      case FileItem::kExpiryMs:
+        ReadExpiry(sizeof(int64_t), 1);
+        return true;
+      case FileItem::kExpirySeconds:
+        ReadExpiry(sizeof(int32_t), 1000);
+        return true;
+      case FileItem::kDatabase:
+        key_.database = in_.Length();
+        return true;
+      case FileItem::kEnd:
+        return false;
+    }
+    key_.name = in_.String();
+    ReadValue(static_cast<RdbType>(code));
+    key_.expires_ms = kNever;
+    return true;
+  }
+
+  void ReadExpiry(size_t bytes, int64_t unit_ms) {
+    ByteReader time(in_.Raw(bytes));
+    const int64_t expires_ms = ReadSignedLittleEndian(time, bytes) * unit_ms;
+    key_.expires_ms = expires_ms == -1 ? kNever : std::max<int64_t>(expires_ms, 1);
+  }
+
+  void ReadValue(RdbType type) {
+    is_in_value_ = true;
+    KindOfRdbType(type, version_).has_value() ? ReadKnownValue(type) : SkipValue(type);
+    is_in_value_ = false;
+  }
+
+  void ReadKnownValue(RdbType type) {
+    if (type != RdbType::kString) in_.StartRecording(type);
+    RdbObject last = ParseObject(type, version_, in_, [this](RdbObject part) {
+      in_.EndRecording();
+      StopUnlessOk(visitor_.OnPart(key_, part));
+    });
+    StopUnlessOk(visitor_.OnValue(key_, last, {in_.EndRecording(), version_}));
+  }
+
+  void SkipValue(RdbType type) {
+    const bool is_module = type == RdbType::kModule || type == RdbType::kModuleRc;
+    const bool is_array = type == RdbType::kArray && version_ != kRdbVersionOfValkey9;
+    const std::string sentence =
+        fmt::format("{} at offset {} has {}", KeyText(), item_offset_,
+                    is_module  ? "the module type " + ModuleTypeName(in_.Length())
+                    : is_array ? "the type array"
+                               : fmt::format("the unknown type {}", static_cast<int>(type)));
+    if (type != RdbType::kModule && !is_array) {
+      throw ReadStopped{absl::UnimplementedError(
+          sentence + ", or the RDB is damaged; its size is not known, so it cannot be skipped")};
+    }
+    is_array ? SkipArray(in_) : SkipModuleValues(in_);
+    StopUnlessOk(visitor_.OnUnknownKey(sentence));
+  }
+
+  void SkipModuleData() {
+    const std::string name = ModuleTypeName(in_.Length());
+    SkipModuleValues(in_);
+    visitor_.OnModuleData(fmt::format("offset {} has data of the module {}", item_offset_, name));
+  }
+
+  void SkipKeyMetadata() {
+    for (uint64_t left = in_.Length(); left > 0; --left) {
+      in_.Raw(sizeof(uint32_t));
+      SkipModuleValues(in_);
+    }
+    if (std::exchange(has_told_metadata_, true)) return;
+    visitor_.OnModuleData("modules have attached metadata to keys");
+  }
+
+  void SkipSlotImport() {
+    in_.SkipString();
+    for (uint64_t left = in_.Length(); left > 0; --left) in_.SkipLengths(2);
+  }
+
+  RdbReader in_;
+  RdbVisitor& visitor_;
+  uint64_t version_ = 0;
+  uint64_t item_offset_ = 0;
+  RdbKey key_;
+  bool is_in_value_ = false;
+  bool has_told_metadata_ = false;
+};
+
+}  // namespace
+
+absl::Status ParseRdbFile(ByteSource& source, RdbVisitor& visitor) {
+  return FileParser(source, visitor).ParseFile();
+}
+
+absl::Status ParseRdbValue(const RdbKey& key, RawObject raw, RdbVisitor& visitor) {
+  StringSource source(raw.bytes);
+  return FileParser(source, visitor).ParseValue(key, raw.version);
+}
+
+std::string QuotedName(std::string_view name) {
+  return Quoted(name.substr(0, kShownNameBytesMax)) +
+         (name.size() > kShownNameBytesMax ? "..." : "");
+}
+
+}  // namespace kindred
