@@ -8,8 +8,9 @@
 #define KINDRED_IMPORT_TARGET_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,18 +26,73 @@ class ImportTarget {
   using Connect = std::function<absl::StatusOr<RedisClient>()>;
   using Words = absl::Span<const std::string_view>;
 
+  struct Transaction {
+    size_t commands = 0;
+    std::string bytes;
+
+    void Add(Words words) {
+      RedisClient::Format(words, &bytes);
+      ++commands;
+    }
+  };
+
   // It connects on first use. `is_cancelled` ends the retries with a Cancelled error.
   explicit ImportTarget(Connect connect, std::function<bool()> is_cancelled = nullptr);
-  ~ImportTarget();
 
   // The database of the following commands; 0 at first.
   absl::Status Select(uint64_t database);
   // Queues a command that may be run twice, and in any order with the others since Flush().
-  absl::Status Send(Words words);
+  // Errors that begin with `harmless`, which is a constant, count as success.
+  absl::Status Send(Words words, std::string_view harmless = {});
+  absl::Status Send(const Transaction& transaction, std::string_view harmless = {});
   // Waits until all commands have succeeded.
   absl::Status Flush();
   // Flushes, and runs a command that may be run twice. An error reply is a FailedPrecondition.
   absl::StatusOr<RedisClient::Reply> Ask(Words words);
+  absl::StatusOr<std::vector<RedisClient::Reply>> AskAll(
+      const std::vector<std::vector<std::string_view>>& commands);
+
+  // Flushes. Without retries, commands run in order and at most once, and a transient error is
+  // Aborted; later commands may have run by then.
+  absl::Status SetRetries(bool retries);
+
+ private:
+  // A command or a transaction, in the bytes of its batch.
+  struct Request {
+    size_t begin = 0;
+    size_t size = 0;
+    size_t replies = 1;
+    std::string_view harmless;
+    RedisClient::Reply* reply = nullptr;  // where to keep it
+  };
+  struct Batch {
+    std::string bytes;
+    std::vector<Request> requests;
+  };
+
+  absl::Status Queue(const Request& request);
+  void Reconnect();
+  void Disconnect(const absl::Status& why);
+  void Transmit(Batch batch);
+  void ReceiveBatch();
+  // False: it has failed.
+  bool Receive(const Request& request, std::string_view bytes);
+  // Receives all replies, and repeats what has failed.
+  absl::Status Settle();
+
+  Connect connect_;
+  std::function<bool()> is_cancelled_;
+  std::optional<RedisClient> client_;  // Invariant: between calls, nothing is in flight without it
+  bool has_answered_ = false;
+  bool retries_ = true;
+  uint64_t database_ = 0;
+  uint64_t greatest_database_ = 0;  // that is known to exist
+  Batch queued_;
+  std::deque<Batch> in_flight_;
+  size_t bytes_in_flight_ = 0;
+  Batch failed_;
+  std::string failure_;   // why the last of them has failed
+  absl::Status refusal_;  // the first error that is not transient
 };
 
 }  // namespace kindred

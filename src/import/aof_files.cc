@@ -1,0 +1,170 @@
+#include "import/aof_files.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "command/handler_tools.h"
+#include "fmt/format.h"
+#include "resp/command_parser.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kAnnotationBytesMax = 1024;
+
+// Nothing: the line is malformed.
+std::optional<std::pair<std::string, std::string>> NameAndTypeIn(std::string_view line) {
+  CommandParser parser({});
+  const std::string terminated = fmt::format(" {}\n", line);
+  if (parser.Parse(terminated) != ParseStatus::kCommand) return std::nullopt;
+  std::string name, type;
+  for (auto words = parser.args(); words.size() >= 2; words = words.subspan(2)) {
+    if (words[0] == "file") name = words[1];
+    if (words[0] == "type") type = words[1];
+  }
+  const bool is_plain = std::ranges::none_of(name, [](uint8_t c) { return c == '/' || c < ' '; });
+  if (name.empty() || !is_plain || (type != "b" && type != "i" && type != "h")) return std::nullopt;
+  return std::pair(name, type);
+}
+
+absl::StatusOr<std::string> FindManifest(const std::string& folder) {
+  std::vector<std::string> found;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(folder, error), end; !error && file != end;
+       file.increment(error)) {
+    const std::string name = file->path().filename();
+    if (name.ends_with(".manifest") && !name.starts_with("temp-")) found.push_back(file->path());
+  }
+  if (found.size() == 1) return found.front();
+  return absl::FailedPreconditionError(
+      error ? fmt::format("{} cannot be read: {}", folder, error.message())
+            : fmt::format("the folder {} has {} AOF manifests; name the file to import", folder,
+                          found.size()));
+}
+
+absl::StatusOr<std::vector<InputFile>> OpenFilesOf(InputFile& manifest) {
+  const auto text = manifest.Peek();
+  if (!text.ok()) return text.status();
+  if (text->size() < manifest.size()) return absl::DataLossError("the manifest exceeds 64 KiB");
+  const auto names = ParseAofManifest(*text);
+  if (!names.ok()) return names.status();
+  std::vector<InputFile> files;
+  for (const std::string& name : *names) {
+    auto file = InputFile::Open(std::filesystem::path(manifest.path()).replace_filename(name));
+    if (!file.ok()) return file.status();
+    files.push_back(*std::move(file));
+  }
+  return files;
+}
+
+class AofCommandReader {
+ public:
+  AofCommandReader(uint64_t offset, OnAofCommand on_command)
+      : on_command_(on_command), offset_(offset), whole_offset_(offset) {}
+
+  absl::Status Feed(std::string_view bytes) {
+    buffer_ += bytes;
+    std::string_view rest = buffer_;
+    while (!rest.empty()) {
+      const auto size = rest.front() == '#' ? SkipAnnotation(rest) : ReadCommand(rest);
+      if (!size.ok()) return size.status();
+      if (*size == 0) break;
+      rest.remove_prefix(*size);
+      offset_ += *size;
+      if (!is_in_transaction_) whole_offset_ = offset_;
+    }
+    buffer_.erase(0, buffer_.size() - rest.size());
+    return absl::OkStatus();
+  }
+
+  uint64_t whole_offset() const { return whole_offset_; }
+
+ private:
+  absl::Status Damaged() const {
+    return absl::DataLossError(fmt::format("the AOF is damaged at offset {}", offset_));
+  }
+
+  // Both return the size, or 0 if more input is needed.
+  absl::StatusOr<size_t> SkipAnnotation(std::string_view bytes) const {
+    const size_t end = bytes.substr(0, kAnnotationBytesMax).find('\n');
+    if (end != std::string_view::npos) return end + 1;
+    if (bytes.size() >= kAnnotationBytesMax) return Damaged();
+    return size_t{0};
+  }
+
+  absl::StatusOr<size_t> ReadCommand(std::string_view bytes) {
+    const ParseStatus parsed = bytes.front() == '*' ? parser_.Parse(bytes) : ParseStatus::kError;
+    if (parsed == ParseStatus::kNeedMore) return size_t{0};
+    if (parsed == ParseStatus::kError || parser_.args().empty() ||
+        !bytes.substr(0, parser_.consumed()).ends_with("\r\n")) {
+      return Damaged();
+    }
+    const std::string_view name = parser_.args().front();
+    if (SameWord(name, "multi") || SameWord(name, "exec")) {
+      is_in_transaction_ = SameWord(name, "multi");
+    } else if (absl::Status status = on_command_(parser_.args(), offset_); !status.ok()) {
+      return status;
+    }
+    return parser_.consumed();
+  }
+
+  const OnAofCommand on_command_;
+  CommandParser parser_{ParserLimits()};
+  std::string buffer_;
+  uint64_t offset_;
+  uint64_t whole_offset_;
+  bool is_in_transaction_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text) {
+  std::vector<std::string> names;
+  bool has_base = false;
+  for (int number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    if (line.empty() || line.starts_with('#')) continue;
+    const auto file = NameAndTypeIn(line);
+    if (!file.has_value() || (file->second == "b" && std::exchange(has_base, true)))
+      return absl::DataLossError(fmt::format("line {} of the manifest is damaged", number));
+    if (file->second == "b") names.insert(names.begin(), file->first);
+    if (file->second == "i") names.push_back(file->first);
+  }
+  if (names.empty()) return absl::DataLossError("the manifest names no file");
+  return names;
+}
+
+absl::StatusOr<std::vector<InputFile>> OpenImportFiles(const std::string& path) {
+  std::error_code error;
+  const auto name = std::filesystem::is_directory(path, error) ? FindManifest(path) : path;
+  if (!name.ok()) return name.status();
+  absl::StatusOr<InputFile> file = InputFile::Open(*name);
+  if (!file.ok()) return file.status();
+  if (name->ends_with(".manifest")) return OpenFilesOf(*file);
+  std::vector<InputFile> files;
+  files.push_back(*std::move(file));
+  return files;
+}
+
+AofEnd ReadAofCommands(ByteSource& source, uint64_t offset, uint64_t limit,
+                       OnAofCommand on_command) {
+  AofCommandReader reader(offset, on_command);
+  while (offset < limit) {
+    const absl::StatusOr<std::string_view> next = source.Peek();
+    if (!next.ok()) return {reader.whole_offset(), next.status()};
+    if (next->empty()) break;
+    const std::string_view bytes = next->substr(0, limit - offset);
+    if (absl::Status fed = reader.Feed(bytes); !fed.ok()) return {reader.whole_offset(), fed};
+    source.Consume(bytes.size());
+    offset += bytes.size();
+  }
+  if (reader.whole_offset() == offset) return {offset, absl::OkStatus()};
+  return {reader.whole_offset(),
+          absl::DataLossError(fmt::format(
+              "the AOF is truncated at offset {}, in the command or transaction at offset {}",
+              offset, reader.whole_offset())),
+          true};
+}
+
+}  // namespace kindred

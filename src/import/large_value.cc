@@ -1,0 +1,158 @@
+#include "import/large_value.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "fmt/format.h"
+#include "rdb/file_parser.h"
+#include "rdb/object_payloads.h"
+#include "rdb/encoding.h"
+#include "tools/rate_limiter.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+namespace {
+
+// Each of them may change another page, and a command has to end within the request timeout.
+constexpr size_t kUnorderedElementsMax = 1000;
+constexpr uint64_t kHpexpireatMax = (uint64_t{1} << 46) - 1;
+constexpr std::string_view kEntryIsThere = "ERR The ID specified in XADD is equal or smaller";
+
+}  // namespace
+
+template <typename Request>
+absl::Status LargeValue::SendInOrder(const Request& request, std::string_view harmless) {
+  absl::Status status = has_written_ ? target_.Flush() : target_.Ask({"DEL", key_}).status();
+  has_written_ = true;
+  return status.ok() ? target_.Send(request, harmless) : status;
+}
+
+absl::Status LargeValue::Add(const RdbObject& part) {
+  absl::Status status;
+  const size_t count = part.ElementCount();
+  if (part.kind == Kind::kString) {
+    status = SendInOrder({"SETRANGE", key_, std::to_string(size_), part.string});
+  } else if (part.kind == Kind::kList) {
+    status = AddToList(part);
+  } else if (part.kind == Kind::kStream) {
+    status = SpoolEntries(part);
+  } else {
+    for (size_t i = 0; i < count && status.ok(); i += kUnorderedElementsMax)
+      status = AddUnordered(part, i, std::min(count, i + kUnorderedElementsMax));
+  }
+  size_ += count + part.string.size();
+  return status;
+}
+
+absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms) {
+  absl::Status status = Add(last_part);
+  if (status.ok() && last_part.kind == Kind::kStream) status = FinishStream(last_part);
+  if (status.ok()) status = CheckSize(last_part.kind);
+  if (!status.ok() || expires_ms == kNever) return status;
+  return SendInOrder({"PEXPIREAT", key_, std::to_string(expires_ms)});
+}
+
+absl::Status LargeValue::Abandon() {
+  return has_written_ ? target_.Ask({"DEL", key_}).status() : absl::OkStatus();
+}
+
+// The first command removes what an earlier attempt has pushed.
+absl::Status LargeValue::AddToList(const RdbObject& part) {
+  ImportTarget::Transaction transaction;
+  size_ == 0 ? transaction.Add({"DEL", key_})
+             : transaction.Add({"LTRIM", key_, "0", std::to_string(size_ - 1)});
+  std::vector<std::string_view> words = {"RPUSH", key_};
+  words.insert(words.end(), part.elements.begin(), part.elements.end());
+  transaction.Add(words);
+  return SendInOrder(transaction);
+}
+
+absl::Status LargeValue::AddUnordered(const RdbObject& part, size_t begin, size_t end) {
+  const bool is_set = part.kind == Kind::kSet, is_hash = part.kind == Kind::kHash;
+  std::vector<std::string_view> words = {is_set ? "SADD" : is_hash ? "HSET" : "ZADD", key_};
+  std::deque<std::string> scores;
+  ImportTarget::Transaction transaction;
+  for (size_t i = begin; i < end; ++i) {
+    if (is_set) {
+      words.emplace_back(part.elements[i]);
+    } else if (!is_hash) {
+      words.emplace_back(scores.emplace_back(fmt::format("{}", part.members[i].score)));
+      words.emplace_back(part.members[i].member);
+    } else if (const DumpedField& field = part.fields[i]; field.expires_ms == kNever) {
+      words.insert(words.end(), {field.name, field.value});
+    } else {
+      const std::string time = std::to_string(std::min(field.expires_ms, kHpexpireatMax));
+      transaction.Add({"HSETEX", key_, "PXAT", time, "FIELDS", "1", field.name, field.value});
+    }
+  }
+  if (transaction.commands == 0) return SendInOrder(words);
+  if (words.size() > 2) transaction.Add(words);
+  return SendInOrder(transaction);
+}
+
+absl::Status LargeValue::SpoolEntries(const RdbObject& part) {
+  if (!spool_.has_value()) {
+    absl::StatusOr<InputFile> file = InputFile::Temporary();
+    if (!file.ok()) return file.status();
+    spool_.emplace(*std::move(file));
+  }
+  ImportTarget::Transaction transaction;
+  for (const DumpedEntry& entry : part.entries) {
+    const std::string id = entry.id.ToString();
+    std::vector<std::string_view> words = {"XADD", key_, id};
+    words.insert(words.end(), entry.words.begin(), entry.words.end());
+    transaction.Add(words);
+  }
+  std::string record;
+  RdbWriter out(&record);
+  out.Length(transaction.commands);
+  out.String(transaction.bytes);
+  return spool_->Append(record);
+}
+
+absl::Status LargeValue::SendSpooledEntries() {
+  if (!spool_.has_value()) return absl::OkStatus();
+  absl::Status status = spool_->Rewind();
+  try {
+    RateLimiter limiter(options_.bytes_per_s);
+    for (RdbReader in(*spool_); status.ok() && !in.AtEnd();) {
+      const ImportTarget::Transaction transaction = {in.Length(), in.String()};
+      limiter.Wait(transaction.bytes.size(), options_.is_cancelled);
+      status = CheckCancelled(options_);
+      if (status.ok()) status = SendInOrder(transaction, kEntryIsThere);
+    }
+  } catch (const ReadStopped& stop) {
+    return stop.status;
+  } catch (const CommandError&) {
+    return absl::DataLossError(fmt::format("an entry of {} is too large", QuotedName(key_)));
+  }
+  return status;
+}
+
+absl::Status LargeValue::FinishStream(const RdbObject& last_part) {
+  absl::Status status =
+      SendInOrder({"RESTORE", key_, "0", EmptyStreamPayload(last_part.groups), "REPLACE"});
+  if (status.ok()) status = SendSpooledEntries();
+  if (!status.ok()) return status;
+  const Stream::Counters& counters = last_part.counters;
+  return SendInOrder({"XSETID", key_, counters.last_id.ToString(), "ENTRIESADDED",
+                      std::to_string(counters.entries_added), "MAXDELETEDID",
+                      std::min(counters.max_deleted_id, counters.last_id).ToString()});
+}
+
+// Eviction or another client may have changed the key between two parts.
+absl::Status LargeValue::CheckSize(Kind kind) {
+  if (kind == Kind::kHash) return absl::OkStatus();  // Its fields may have expired.
+  const auto reply = target_.Ask({kind == Kind::kString   ? "STRLEN"
+                                  : kind == Kind::kList   ? "LLEN"
+                                  : kind == Kind::kSet    ? "SCARD"
+                                  : kind == Kind::kStream ? "XLEN"
+                                                          : "ZCARD",
+                                  key_});
+  if (!reply.ok() || static_cast<uint64_t>((*reply)->integer) == size_) return reply.status();
+  return absl::FailedPreconditionError(
+      fmt::format("key {} has the size {} instead of {}: it was changed meanwhile, or is damaged",
+                  QuotedName(key_), (*reply)->integer, size_));
+}
+
+}  // namespace kindred

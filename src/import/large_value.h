@@ -1,0 +1,53 @@
+// Writes a value part by part. Each request waits for the one before it, and has the same effect if
+// it is run twice. The key is visible meanwhile, and gets its expiry time last.
+//
+// A stream's groups follow its entries in RDB, but only RESTORE can create them exactly: no command
+// sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary
+// file until a stream without entries is restored.
+//
+// One thread.
+#ifndef KINDRED_IMPORT_LARGE_VALUE_H_
+#define KINDRED_IMPORT_LARGE_VALUE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "import/input_file.h"
+#include "import/load_options.h"
+#include "import/target.h"
+#include "rdb/object.h"
+
+namespace kindred {
+
+class LargeValue {
+ public:
+  LargeValue(ImportTarget& target, const LoadOptions& options, std::string key) : target_(target), options_(options), key_(std::move(key)) {}
+
+  absl::Status Add(const RdbObject& part);
+  absl::Status Finish(const RdbObject& last_part, uint64_t expires_ms);
+  // Deletes what has been written.
+  absl::Status Abandon();
+
+ private:
+  template <typename Request = ImportTarget::Words>
+  absl::Status SendInOrder(const Request& request, std::string_view harmless = {});
+  absl::Status AddToList(const RdbObject& part);
+  absl::Status AddUnordered(const RdbObject& part, size_t begin, size_t end);
+  absl::Status SpoolEntries(const RdbObject& part);
+  absl::Status SendSpooledEntries();
+  absl::Status FinishStream(const RdbObject& last_part);
+  absl::Status CheckSize(Kind kind);
+
+  ImportTarget& target_;
+  const LoadOptions& options_;
+  const std::string key_;
+  bool has_written_ = false;
+  uint64_t size_ = 0;               // elements, or bytes of a string
+  std::optional<InputFile> spool_;  // (commands:length bytes:string)*, as in rdb/encoding.h
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_LARGE_VALUE_H_

@@ -1,0 +1,35 @@
+// The function libraries that a file leaves behind. They are gathered and loaded last, so that a
+// FUNCTION FLUSH in an AOF removes only the file's own. One thread.
+#ifndef KINDRED_IMPORT_LIBRARIES_H_
+#define KINDRED_IMPORT_LIBRARIES_H_
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "import/target.h"
+
+namespace kindred {
+
+class ImportedLibraries {
+ public:
+  // Fails beyond 64 MiB, which is more than a cluster takes.
+  absl::Status Add(std::string_view code);
+  // A FUNCTION command that has succeeded in Redis.
+  absl::Status Apply(ImportTarget::Words command);
+  // They replace those of the same names.
+  absl::Status SendTo(ImportTarget& target) const;
+
+  size_t size() const { return code_by_name_.size(); }
+
+ private:
+  void Remove(const std::string& name);
+
+  std::map<std::string, std::string> code_by_name_;
+  size_t bytes_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_LIBRARIES_H_

@@ -1,0 +1,72 @@
+// What a load (import/load.h) is told and what it reports. Plain values.
+#ifndef KINDRED_IMPORT_LOAD_OPTIONS_H_
+#define KINDRED_IMPORT_LOAD_OPTIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+
+namespace kindred {
+
+struct LoadSummary {
+  // Empty while data is loaded; else the other step of an AOF. `bytes` starts at 0 in each.
+  std::string_view step;
+  uint64_t bytes = 0;        // read so far
+  uint64_t total_bytes = 0;  // 0: not known, as in LoadRdb
+  uint64_t keys = 0;
+  uint64_t expired_keys = 0;  // these and the skipped ones do not count as `keys`
+  uint64_t skipped_keys = 0;
+  uint64_t libraries = 0;                  // of functions
+  uint64_t commands = 0;                   // of an AOF
+  uint64_t skipped_commands = 0;
+  std::map<std::string, std::string> aux;  // the first 64 auxiliary fields, such as "repl-id"
+};
+
+// Each function may be empty.
+struct LoadOptions {
+  // Keys of a module's type, or of another that Kindred lacks, are left out.
+  bool skip_unknown = false;
+  // An AOF that ends within a command or a transaction is only a warning, as at a start of Redis.
+  bool accepts_truncated_aof = false;
+  uint64_t bytes_per_s = 0;  // of the input; 0: no limit
+  // Both are called at least once for each 64 KiB of input.
+  std::function<bool()> is_cancelled;
+  std::function<void(const LoadSummary&)> on_progress;
+  // A sentence about something that was left out.
+  std::function<void(std::string_view)> on_warning;
+  // LoadRdb only: the expiry time to write for that of a key or a hash field, both in Unix
+  // milliseconds. What has expired by the result is left out.
+  std::function<uint64_t(uint64_t)> map_expiry;
+};
+
+inline absl::Status CheckCancelled(const LoadOptions& options) {
+  const bool is_cancelled = options.is_cancelled && options.is_cancelled();
+  return is_cancelled ? absl::CancelledError("interrupted") : absl::OkStatus();
+}
+
+// Fails if the load is cancelled.
+inline absl::Status ReportProgress(const LoadOptions& options, const LoadSummary& summary) {
+  if (options.on_progress) options.on_progress(summary);
+  return CheckCancelled(options);
+}
+
+// For both, `sentence` ends with the name of a type, a command or a module.
+inline absl::Status UnknownToKindred(std::string_view sentence) {
+  return absl::UnimplementedError(
+      std::string(sentence) + ", which Kindred lacks (kindred import --skip-unknown skips it)");
+}
+inline void WarnOfSkipped(const LoadOptions& options, std::string_view sentence) {
+  if (options.on_warning) options.on_warning("skipped: " + std::string(sentence));
+}
+
+inline bool IsFaultOfInput(const absl::Status& status) {
+  return absl::IsDataLoss(status) || absl::IsUnimplemented(status);
+}
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_LOAD_OPTIONS_H_

@@ -1,0 +1,107 @@
+#include "import/rdb_loader.h"
+
+#include "rdb/object_payloads.h"
+#include "rdb/payload.h"
+#include "system/wall_clock.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kAuxFieldsMax = 64;
+constexpr size_t kAuxBytesMax = size_t{32} << 20;
+
+}  // namespace
+
+RdbLoader::RdbLoader(ImportTarget& target, const LoadOptions& options, LoadSummary& summary,
+                     MapExpiry map_expiry)
+    : target_(target),
+      options_(options),
+      summary_(summary),
+      map_expiry_(std::move(map_expiry)),
+      began_ms_(WallClockMs()) {}
+
+void RdbLoader::OnAux(std::string_view name, std::string_view value) {
+  if (summary_.aux.size() < kAuxFieldsMax && name.size() + value.size() <= kAuxBytesMax)
+    summary_.aux[std::string(name)] = value;
+}
+
+absl::Status RdbLoader::OnPart(const RdbKey& key, RdbObject& part) {
+  if (absl::Status status = CheckCancelled(options_); !status.ok()) return status;
+  if (HasPassed(Mapped(key, key.expires_ms))) return absl::OkStatus();
+  if (absl::Status status = target_.Select(key.database); !status.ok()) return status;
+  MapFields(key, part);
+  return Large(key).Add(part);
+}
+
+absl::Status RdbLoader::OnValue(const RdbKey& key, RdbObject& value, RawObject raw) {
+  if (absl::Status status = target_.Select(key.database); !status.ok()) return status;
+  const uint64_t expires_ms = Mapped(key, key.expires_ms);
+  const bool has_field_expiry = MapFields(key, value);
+  const bool is_string = value.kind == Kind::kString;
+  const bool is_empty =
+      !large_.has_value() && !is_string && value.kind != Kind::kStream && value.ElementCount() == 0;
+  if (HasPassed(expires_ms) || is_empty) {
+    ++summary_.expired_keys;
+    // A load that was killed may have left a part of it, without an expiry time.
+    return target_.Send({"DEL", key.name});
+  }
+  absl::Status status = !large_.has_value() && (is_string || !raw.bytes.empty())
+                            ? WriteWhole(key.name, expires_ms, value, raw, has_field_expiry)
+                            : Large(key).Finish(value, expires_ms);
+  if (!status.ok()) return status;
+  large_.reset();
+  ++summary_.keys;
+  return status;
+}
+
+absl::Status RdbLoader::OnUnknownKey(std::string_view sentence) {
+  if (!options_.skip_unknown) return UnknownToKindred(sentence);
+  ++summary_.skipped_keys;
+  WarnOfSkipped(options_, sentence);
+  return absl::OkStatus();
+}
+
+void RdbLoader::OnModuleData(std::string_view sentence) { WarnOfSkipped(options_, sentence); }
+
+absl::Status RdbLoader::Finish(const absl::Status& outcome) {
+  absl::Status status = target_.Flush();
+  if (large_.has_value()) large_->Abandon().IgnoreError();
+  large_.reset();
+  if (status.ok() && (outcome.ok() || IsFaultOfInput(outcome))) {
+    status = libraries_.SendTo(target_);
+    if (status.ok()) summary_.libraries = libraries_.size();
+  }
+  return status.ok() ? outcome : status;
+}
+
+uint64_t RdbLoader::Mapped(const RdbKey& key, uint64_t expires_ms) const {
+  return expires_ms == kNever ? kNever : map_expiry_(key.name, expires_ms);
+}
+
+bool RdbLoader::MapFields(const RdbKey& key, RdbObject& object) const {
+  bool has_expiry = false;
+  for (DumpedField& field : object.fields) {
+    has_expiry = has_expiry || field.expires_ms != kNever;
+    field.expires_ms = Mapped(key, field.expires_ms);
+  }
+  std::erase_if(object.fields, [&](const auto& field) { return HasPassed(field.expires_ms); });
+  return has_expiry;
+}
+
+absl::Status RdbLoader::WriteWhole(std::string_view key, uint64_t expires_ms,
+                                   const RdbObject& value, RawObject raw, bool has_field_expiry) {
+  if (value.kind == Kind::kString) {
+    if (expires_ms == kNever) return target_.Send({"SET", key, value.string});
+    return target_.Send({"SET", key, value.string, "PXAT", std::to_string(expires_ms)});
+  }
+  const std::string payload = has_field_expiry
+                                  ? ExpiringHashPayload(value.fields)
+                                  : WithPayloadFooter(std::string(raw.bytes), raw.version);
+  return target_.Send({"RESTORE", key, std::to_string(expires_ms), payload, "REPLACE", "ABSTTL"});
+}
+
+LargeValue& RdbLoader::Large(const RdbKey& key) {
+  return large_.has_value() ? *large_ : large_.emplace(target_, options_, key.name);
+}
+
+}  // namespace kindred

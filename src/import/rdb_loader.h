@@ -1,0 +1,60 @@
+// Writes what is read from RDB to the target: a string by SET, a collection by RESTORE, and a large
+// value in parts. One thread.
+#ifndef KINDRED_IMPORT_RDB_LOADER_H_
+#define KINDRED_IMPORT_RDB_LOADER_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "import/large_value.h"
+#include "import/libraries.h"
+#include "import/load_options.h"
+#include "import/target.h"
+#include "rdb/file_parser.h"
+
+namespace kindred {
+
+class RdbLoader final : public RdbVisitor {
+ public:
+  // The time to write for an expiry time of the key, or of one of its fields.
+  using MapExpiry = std::function<uint64_t(std::string_view key, uint64_t expires_ms)>;
+
+  // The first three outlive it.
+  RdbLoader(ImportTarget& target, const LoadOptions& options, LoadSummary& summary,
+            MapExpiry map_expiry);
+
+  void OnAux(std::string_view name, std::string_view value) override;
+  absl::Status OnLibrary(std::string_view code) override { return libraries_.Add(code); }
+  absl::Status OnPart(const RdbKey& key, RdbObject& part) override;
+  absl::Status OnValue(const RdbKey& key, RdbObject& value, RawObject raw) override;
+  absl::Status OnUnknownKey(std::string_view sentence) override;
+  void OnModuleData(std::string_view sentence) override;
+
+  // Waits for all writes, and deletes a value that is incomplete. Returns the target's error if it
+  // has one, and else `outcome`, which is that of the reading.
+  absl::Status Finish(const absl::Status& outcome);
+
+  ImportedLibraries& libraries() { return libraries_; }
+
+ private:
+  uint64_t Mapped(const RdbKey& key, uint64_t expires_ms) const;
+  bool HasPassed(uint64_t time_ms) const { return time_ms != kNever && time_ms <= began_ms_; }
+  // Leaves out expired fields. Returns whether any field had an expiry time.
+  bool MapFields(const RdbKey& key, RdbObject& object) const;
+  absl::Status WriteWhole(std::string_view key, uint64_t expires_ms, const RdbObject& value,
+                          RawObject raw, bool has_field_expiry);
+  LargeValue& Large(const RdbKey& key);
+
+  ImportTarget& target_;
+  const LoadOptions& options_;
+  LoadSummary& summary_;
+  const MapExpiry map_expiry_;
+  const uint64_t began_ms_;
+  ImportedLibraries libraries_;
+  std::optional<LargeValue> large_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_RDB_LOADER_H_

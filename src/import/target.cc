@@ -1,0 +1,197 @@
+#include "import/target.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "fmt/format.h"
+#include "rdb/file_parser.h"
+#include "resp/command_parser.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kBatchRequestsMax = 1024;
+constexpr size_t kBatchBytes = size_t{128} << 10;
+constexpr size_t kBatchesInFlightMax = 16;
+constexpr size_t kBytesInFlightMax = size_t{8} << 20;
+constexpr std::chrono::seconds kRetryFor(60);
+constexpr std::chrono::milliseconds kRetryPause(100);
+
+bool IsTransientReply(std::string_view error) {
+  constexpr std::string_view kCodes[] = {"NOQUORUM ", "TRYAGAIN ",   "LOADING ",
+                                         "BUSY ",     "NOREPLICAS ", "CLUSTERDOWN "};
+  return std::ranges::any_of(kCodes, [&](auto code) { return error.starts_with(code); });
+}
+
+// The first error in a reply, which may be that of a transaction. Empty: there is none.
+std::string_view ErrorIn(const redisReply& reply, std::string_view harmless) {
+  for (size_t i = 0; i < reply.elements; ++i) {
+    const std::string_view error = ErrorIn(*reply.element[i], harmless);
+    if (!error.empty()) return error;
+  }
+  if (reply.type != REDIS_REPLY_ERROR) return {};
+  const std::string_view error(reply.str, reply.len);
+  return !harmless.empty() && error.starts_with(harmless) ? std::string_view() : error;
+}
+
+// The name and the first argument, which is mostly the key.
+std::string RequestName(std::string_view bytes) {
+  CommandParser parser({});
+  if (parser.Parse(bytes) != ParseStatus::kCommand) return "a command";
+  const std::string name = absl::AsciiStrToUpper(std::string(parser.args()[0]));
+  if (name == "MULTI") return RequestName(bytes.substr(parser.consumed()));
+  return parser.args().size() > 1 ? name + " " + QuotedName(parser.args()[1]) : name;
+}
+
+}  // namespace
+
+ImportTarget::ImportTarget(Connect connect, std::function<bool()> is_cancelled)
+    : connect_(std::move(connect)), is_cancelled_(std::move(is_cancelled)) {}
+
+absl::Status ImportTarget::Select(uint64_t database) {
+  if (database == database_) return absl::OkStatus();
+  // What follows a refused SELECT would go to the wrong database, and so would a retry.
+  const bool may_pipeline = !retries_ && client_.has_value() && database <= greatest_database_;
+  const std::string number = std::to_string(database);
+  absl::Status status = may_pipeline ? Send({"SELECT", number}) : Ask({"SELECT", number}).status();
+  if (!status.ok()) return status;
+  database_ = database;
+  greatest_database_ = std::max(greatest_database_, database);
+  return status;
+}
+
+absl::Status ImportTarget::Send(Words words, std::string_view harmless) {
+  const size_t begin = queued_.bytes.size();
+  RedisClient::Format(words, &queued_.bytes);
+  return Queue({begin, queued_.bytes.size() - begin, 1, harmless});
+}
+
+absl::Status ImportTarget::Send(const Transaction& transaction, std::string_view harmless) {
+  const size_t begin = queued_.bytes.size();
+  RedisClient::Format({"MULTI"}, &queued_.bytes);
+  queued_.bytes += transaction.bytes;
+  RedisClient::Format({"EXEC"}, &queued_.bytes);
+  return Queue({begin, queued_.bytes.size() - begin, transaction.commands + 2, harmless});
+}
+
+absl::Status ImportTarget::Flush() {
+  Transmit(std::exchange(queued_, {}));
+  return Settle();
+}
+
+absl::StatusOr<RedisClient::Reply> ImportTarget::Ask(Words words) {
+  auto replies = AskAll({std::vector<std::string_view>(words.begin(), words.end())});
+  if (!replies.ok()) return replies.status();
+  return std::move(replies->front());
+}
+
+absl::StatusOr<std::vector<RedisClient::Reply>> ImportTarget::AskAll(
+    const std::vector<std::vector<std::string_view>>& commands) {
+  if (absl::Status status = Flush(); !status.ok()) return status;
+  std::vector<RedisClient::Reply> replies;
+  replies.reserve(commands.size());
+  for (const auto& words : commands) {
+    const size_t begin = queued_.bytes.size();
+    RedisClient::Format(words, &queued_.bytes);
+    RedisClient::Reply& reply = replies.emplace_back(nullptr, &freeReplyObject);
+    queued_.requests.push_back({begin, queued_.bytes.size() - begin, 1, {}, &reply});
+  }
+  if (absl::Status status = Flush(); !status.ok()) return status;
+  return replies;
+}
+
+absl::Status ImportTarget::SetRetries(bool retries) {
+  absl::Status status = Flush();
+  retries_ = retries;
+  return status;
+}
+
+absl::Status ImportTarget::Queue(const Request& request) {
+  queued_.requests.push_back(request);
+  if (queued_.requests.size() < kBatchRequestsMax && queued_.bytes.size() < kBatchBytes)
+    return absl::OkStatus();
+  Transmit(std::exchange(queued_, {}));
+  while (in_flight_.size() > kBatchesInFlightMax || bytes_in_flight_ > kBytesInFlightMax)
+    ReceiveBatch();
+  return client_.has_value() && failed_.requests.empty() && refusal_.ok() ? absl::OkStatus()
+                                                                          : Settle();
+}
+
+void ImportTarget::Reconnect() {
+  absl::StatusOr<RedisClient> client = connect_();
+  absl::Status status = client.status();
+  if (status.ok() && database_ != 0)
+    status = client->AskText({"SELECT", std::to_string(database_)}).status();
+  if (!status.ok()) return Disconnect(status);
+  client_.emplace(*std::move(client));
+}
+
+// A node that has never answered is more likely a wrong address than one that restarts.
+void ImportTarget::Disconnect(const absl::Status& why) {
+  client_.reset();
+  failure_ = std::string(why.message());
+  if (!has_answered_) refusal_.Update(why);
+}
+
+// Without a connection, the batch fails when it is received.
+void ImportTarget::Transmit(Batch batch) {
+  if (batch.requests.empty()) return;
+  if (!client_.has_value()) Reconnect();
+  if (client_.has_value()) {
+    if (const absl::Status sent = client_->Send(batch.bytes); !sent.ok()) Disconnect(sent);
+  }
+  bytes_in_flight_ += batch.bytes.size();
+  in_flight_.push_back(std::move(batch));
+}
+
+void ImportTarget::ReceiveBatch() {
+  const Batch& batch = in_flight_.front();
+  for (const Request& request : batch.requests) {
+    const auto bytes = std::string_view(batch.bytes).substr(request.begin, request.size);
+    if (Receive(request, bytes)) continue;
+    failed_.requests.emplace_back(request).begin = failed_.bytes.size();
+    failed_.bytes += bytes;
+  }
+  bytes_in_flight_ -= batch.bytes.size();
+  in_flight_.pop_front();
+}
+
+bool ImportTarget::Receive(const Request& request, std::string_view bytes) {
+  if (!client_.has_value()) return false;
+  std::string error;
+  for (size_t i = 0; i < request.replies; ++i) {
+    absl::StatusOr<RedisClient::Reply> reply = client_->Receive();
+    if (!reply.ok()) return Disconnect(reply.status()), false;
+    has_answered_ = true;
+    if (error.empty()) error = ErrorIn(**reply, request.harmless);
+    if (request.reply != nullptr) *request.reply = *std::move(reply);
+  }
+  if (error.empty()) return true;
+  failure_ = fmt::format("{} answers {} with: {}", client_->name(), RequestName(bytes), error);
+  if (!IsTransientReply(error)) refusal_.Update(absl::FailedPreconditionError(failure_));
+  return false;
+}
+
+absl::Status ImportTarget::Settle() {
+  using Clock = std::chrono::steady_clock;
+  size_t failed_before = SIZE_MAX;
+  for (Clock::time_point deadline;;) {
+    while (!in_flight_.empty()) ReceiveBatch();
+    Batch failed = std::exchange(failed_, {});
+    if (failed.requests.empty()) return absl::OkStatus();
+    if (!retries_) client_.reset();  // A SELECT may be among the failed.
+    if (!refusal_.ok()) return std::exchange(refusal_, absl::OkStatus());
+    if (!retries_) return absl::AbortedError(failure_);
+    if (failed.requests.size() < failed_before) deadline = Clock::now() + kRetryFor;
+    if (Clock::now() > deadline) return absl::UnavailableError(failure_);
+    if (is_cancelled_ && is_cancelled_()) return absl::CancelledError("interrupted");
+    failed_before = failed.requests.size();
+    std::this_thread::sleep_for(kRetryPause);
+    Transmit(std::move(failed));
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,63 @@
+#include "rdb/object_payloads.h"
+
+#include "rdb/encoding.h"
+#include "rdb/payload.h"
+#include "rdb/stream_nodes.h"
+
+namespace kindred {
+namespace {
+
+// The nodes, the size, three ids, and the entries added.
+constexpr size_t kEmptyStreamZeros = 9;
+
+void WriteGroupWithActiveTimes(const DumpedGroup& group, RdbWriter& out) {
+  out.String(group.name);
+  out.Length(group.position.last_delivered_id.ms);
+  out.Length(group.position.last_delivered_id.sequence);
+  out.Length(group.position.entries_read.value_or(UINT64_MAX));
+  std::vector<std::string> ids(group.consumers.size());
+  out.Length(group.pending.size());
+  for (const PendingEntry& entry : group.pending) {
+    const std::string id = EncodeRawStreamId(entry.id);
+    out.Raw(id);
+    out.Fixed64(entry.delivery_ms);
+    out.Length(entry.deliveries);
+    ids[entry.consumer] += id;
+  }
+  out.Length(ids.size());
+  for (size_t i = 0; i < ids.size(); ++i) {
+    out.String(group.consumers[i].name);
+    out.Fixed64(group.consumers[i].seen_ms);
+    out.Fixed64(group.consumers[i].active_ms.value_or(UINT64_MAX));
+    out.Length(ids[i].size() / kRawStreamIdBytes);
+    out.Raw(ids[i]);
+  }
+}
+
+}  // namespace
+
+std::string ExpiringHashPayload(const std::vector<DumpedField>& fields) {
+  std::string object;
+  RdbWriter out(&object);
+  out.Type(RdbType::kHashWithExpiry);
+  out.Fixed64(1);  // With this as the first time, each expiry is a Unix time.
+  out.Length(fields.size());
+  for (const DumpedField& field : fields) {
+    out.Length(field.expires_ms);
+    out.String(field.name);
+    out.String(field.value);
+  }
+  return WithPayloadFooter(std::move(object));
+}
+
+std::string EmptyStreamPayload(const std::vector<DumpedGroup>& groups) {
+  std::string object;
+  RdbWriter out(&object);
+  out.Type(RdbType::kStream3);
+  out.Raw(std::string(kEmptyStreamZeros, '\0'));
+  out.Length(groups.size());
+  for (const DumpedGroup& group : groups) WriteGroupWithActiveTimes(group, out);
+  return WithPayloadFooter(std::move(object));
+}
+
+}  // namespace kindred

@@ -1,0 +1,19 @@
+// Payloads for RESTORE of the values that an import cannot pass on as they stood in their file.
+// rdb/collection_objects.h and rdb/stream_object.h have the formats. Pure functions.
+#ifndef KINDRED_RDB_OBJECT_PAYLOADS_H_
+#define KINDRED_RDB_OBJECT_PAYLOADS_H_
+
+#include <string>
+#include <vector>
+
+#include "rdb/object.h"
+
+namespace kindred {
+
+std::string ExpiringHashPayload(const std::vector<DumpedField>& fields);
+// A stream that has never had an entry, so that any can be added.
+std::string EmptyStreamPayload(const std::vector<DumpedGroup>& groups);
+
+}  // namespace kindred
+
+#endif  // KINDRED_RDB_OBJECT_PAYLOADS_H_
