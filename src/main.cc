@@ -14,6 +14,7 @@
 #include "config/server_flags.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
+#include "import/import_file.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
 #include "system/resource_limits.h"
@@ -119,11 +120,28 @@ void AddTlsOptions(CLI::App* app, TlsOptions* tls) {
   app->add_flag("--insecure", tls->insecure, "Any certificate of the nodes will do")->needs(on);
 }
 
-[[maybe_unused]] void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
+void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
   app->add_option("--rate", *bytes_per_s, "At most so many bytes per second, such as 10mb")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->option_text("BYTES")
       ->type_name("BYTES");
+}
+
+CLI::App* AddImport(CLI::App* app, ImportOptions* options, TlsOptions* tls) {
+  CLI::App* command = app->add_subcommand("import", "Load the data of a Redis into a cluster");
+  command->add_option("source", options->source, "An RDB file, an AOF, or an AOF's folder")
+      ->option_text("FILE")
+      ->type_name("FILE")
+      ->required();
+  command->add_option("address", options->address, "The standalone port of any node")
+      ->option_text("HOST:PORT")
+      ->type_name("HOST:PORT")
+      ->required();
+  command->add_flag("--skip-unknown", options->skip_unknown,
+                    "Leave out the keys and commands of modules, and of other unknown types");
+  AddRateOption(command, &options->bytes_per_s);
+  AddTlsOptions(command, tls);
+  return command;
 }
 
 // The subcommands that deal a cluster's data anew, and what is said after them.
@@ -278,6 +296,9 @@ int Main(int argc, char** argv) {
       ->type_name("DIR")
       ->required();
 
+  ImportOptions import_options;
+  CLI::App* imports = AddImport(&app, &import_options, &tls);
+
   JoinOptions join_options;
   const Joins joins = AddJoins(&app, &join_options, &tls);
   const Changes changes = AddChanges(&app, &tls);
@@ -293,6 +314,7 @@ int Main(int argc, char** argv) {
   if (*status) return RunStatus(address, tls);
   if (*hot) return RunHot(address, hot_keys, tls);
   if (*repair) return RunRepair(address, tls);
+  if (*imports) return RunImportFile(import_options, tls);
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, tls);
   for (const auto& change : changes.all) {

@@ -31,7 +31,8 @@ class InputFile final : public ByteSource {
   uint64_t offset() const { return buffer_offset_ + at_; }
 
  private:
-  InputFile(std::FILE* file, std::string path) : file_(file, &std::fclose), path_(std::move(path)) {}
+  InputFile(std::FILE* file, std::string path)
+      : file_(file, &std::fclose), path_(std::move(path)) {}
 
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
   std::string path_;

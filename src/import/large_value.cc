@@ -4,9 +4,9 @@
 #include <deque>
 
 #include "fmt/format.h"
+#include "rdb/encoding.h"
 #include "rdb/file_parser.h"
 #include "rdb/object_payloads.h"
-#include "rdb/encoding.h"
 #include "tools/rate_limiter.h"
 #include "tree/tree_stop.h"
 

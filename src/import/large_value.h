@@ -23,7 +23,8 @@ namespace kindred {
 
 class LargeValue {
  public:
-  LargeValue(ImportTarget& target, const LoadOptions& options, std::string key) : target_(target), options_(options), key_(std::move(key)) {}
+  LargeValue(ImportTarget& target, const LoadOptions& options, std::string key)
+      : target_(target), options_(options), key_(std::move(key)) {}
 
   absl::Status Add(const RdbObject& part);
   absl::Status Finish(const RdbObject& last_part, uint64_t expires_ms);

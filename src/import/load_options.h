@@ -13,15 +13,16 @@
 namespace kindred {
 
 struct LoadSummary {
-  // Empty while data is loaded; else the other step of an AOF. `bytes` starts at 0 in each.
+  // Empty while data is loaded; else the other step of an AOF. `bytes` starts at 0 in each, and
+  // counts keys in the last.
   std::string_view step;
   uint64_t bytes = 0;        // read so far
   uint64_t total_bytes = 0;  // 0: not known, as in LoadRdb
   uint64_t keys = 0;
   uint64_t expired_keys = 0;  // these and the skipped ones do not count as `keys`
   uint64_t skipped_keys = 0;
-  uint64_t libraries = 0;                  // of functions
-  uint64_t commands = 0;                   // of an AOF
+  uint64_t libraries = 0;  // of functions
+  uint64_t commands = 0;   // of an AOF
   uint64_t skipped_commands = 0;
   std::map<std::string, std::string> aux;  // the first 64 auxiliary fields, such as "repl-id"
 };
@@ -56,8 +57,8 @@ inline absl::Status ReportProgress(const LoadOptions& options, const LoadSummary
 
 // For both, `sentence` ends with the name of a type, a command or a module.
 inline absl::Status UnknownToKindred(std::string_view sentence) {
-  return absl::UnimplementedError(
-      std::string(sentence) + ", which Kindred lacks (kindred import --skip-unknown skips it)");
+  return absl::UnimplementedError(std::string(sentence) +
+                                  ", which Kindred lacks (kindred import --skip-unknown skips it)");
 }
 inline void WarnOfSkipped(const LoadOptions& options, std::string_view sentence) {
   if (options.on_warning) options.on_warning("skipped: " + std::string(sentence));

@@ -11,7 +11,8 @@
 //           | 0xf7 module:length values                        a module's own data
 //           | 0xf5 code:string                                 a library of functions
 //           | 0xf3 count:length (class:u32 values)*            Redis: modules' data on the next key
-//           | 0xf3 job:string count:length (2*length)*         Valkey: slots that are being imported
+//           | 0xf3 job:string count:length (2*length)*         Valkey: slots that are being
+//           imported
 //   values := ((1 | 2) length | 3 f32 | 4 f64 | 5 string)* 0
 //
 // These objects are only skipped:

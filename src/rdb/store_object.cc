@@ -70,8 +70,8 @@ bool StoreObject(RdbObject object, uint64_t expires_ms, CommandKey& key, const C
     for (const std::string& element : object.elements) list.Push(List::End::kRight, element);
   } else if (object.kind == Kind::kSet) {
     ExpectDistinct(object.elements, std::identity());
-    Set(collection).Fill(
-        std::vector<std::string_view>(object.elements.begin(), object.elements.end()));
+    Set(collection)
+        .Fill(std::vector<std::string_view>(object.elements.begin(), object.elements.end()));
   } else if (object.kind == Kind::kSortedSet) {
     ExpectDistinct(object.members, &ScoredMember::member);
     SortedSet(collection).Fill(std::move(object.members));

@@ -1,0 +1,17 @@
+// The commands of an AOF give the right result only if their keys are absent at first, so those are
+// deleted before each replay. A database that the AOF flushes or swaps must have no other keys.
+// One thread.
+#ifndef KINDRED_IMPORT_AOF_CLEARING_H_
+#define KINDRED_IMPORT_AOF_CLEARING_H_
+
+#include "import/aof_survey.h"
+#include "import/target.h"
+
+namespace kindred {
+
+absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, ImportTarget& target,
+                            const LoadOptions& options);
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_AOF_CLEARING_H_

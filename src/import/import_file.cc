@@ -1,0 +1,90 @@
+#include "import/import_file.h"
+
+#include "fmt/format.h"
+#include "import/load.h"
+#include "system/wall_clock.h"
+#include "tools/interrupt.h"
+#include "tools/progress.h"
+
+namespace kindred {
+namespace {
+
+constexpr int kFileImportTimeoutMs = 30'000;
+constexpr uint64_t kRedrawEveryMs = 100;
+
+// The time left is that of the current step.
+class LoadProgress {
+ public:
+  void Show(const LoadSummary& summary) {
+    const uint64_t now_ms = SteadyTimeMs();
+    if (std::exchange(step_, summary.step) != summary.step) began_ms_ = now_ms;
+    if (now_ms < shown_ms_ + kRedrawEveryMs) return;
+    shown_ms_ = now_ms;
+    line_.Show({static_cast<int64_t>(summary.bytes), static_cast<int64_t>(summary.total_bytes),
+                static_cast<int64_t>((now_ms - began_ms_ + 500) / 1000),
+                step_.empty() ? LoadedText(summary) : std::string(step_)});
+  }
+
+  void Warn(std::string_view sentence) {
+    line_.Clear();
+    fmt::print(stderr, "kindred: {}\n", sentence);
+  }
+
+  void Clear() { line_.Clear(); }
+
+ private:
+  ProgressLine line_;
+  std::string_view step_;
+  uint64_t began_ms_ = SteadyTimeMs();
+  uint64_t shown_ms_ = 0;
+};
+
+// The cluster port has one database, and scans only a part of it.
+absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
+                                                    const TlsOptions& tls) {
+  auto client = RedisClient::Connect(address, kFileImportTimeoutMs, tls);
+  if (!client.ok()) return client;
+  const auto info = client->AskText({"INFO", "cluster"});
+  if (!info.ok()) return info.status();
+  if (NumberOf(*info, "cluster_enabled") == 0) return client;
+  return absl::FailedPreconditionError(
+      fmt::format("{} is a cluster port; name the node's standalone port", client->name()));
+}
+
+absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOptions& tls) {
+  const auto address = ParseHostAndPort(options.address);
+  if (!address.ok()) return address.status();
+  ImportTarget target([&] { return ConnectToStandalonePort(*address, tls); }, IsInterrupted);
+  if (const auto pong = target.Ask({"PING"}); !pong.ok()) return pong.status();
+  LoadProgress progress;
+  LoadOptions load;
+  load.skip_unknown = options.skip_unknown;
+  load.bytes_per_s = options.bytes_per_s;
+  load.is_cancelled = IsInterrupted;
+  load.on_progress = [&](const LoadSummary& summary) { progress.Show(summary); };
+  load.on_warning = [&](std::string_view sentence) { progress.Warn(sentence); };
+  auto summary = LoadPath(options.source, target, load);
+  progress.Clear();
+  return summary;
+}
+
+}  // namespace
+
+int RunImportFile(const ImportOptions& options, const TlsOptions& tls) {
+  HeedInterrupts();
+  const auto summary = ImportFile(options, tls);
+  if (!summary.ok()) {
+    const bool is_interrupted = absl::IsCancelled(summary.status());
+    fmt::print(stderr, "kindred: {}{}\n", std::string(summary.status().message()),
+               is_interrupted ? "; run the same command again to complete the import" : "");
+    return is_interrupted ? kInterrupted : 1;
+  }
+  fmt::print("Imported {}.\n", LoadedText(*summary));
+  if (summary->expired_keys > 0) fmt::print("Expired keys left out: {}\n", summary->expired_keys);
+  if (summary->skipped_keys > 0) fmt::print("Keys skipped: {}\n", summary->skipped_keys);
+  if (summary->skipped_commands > 0)
+    fmt::print("Commands skipped: {}\n", summary->skipped_commands);
+  return 0;
+}
+
+}  // namespace kindred

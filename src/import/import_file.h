@@ -1,0 +1,25 @@
+// `kindred import FILE HOST:PORT`: loads a file (import/load.h), and shows the progress. The main
+// thread.
+#ifndef KINDRED_IMPORT_IMPORT_FILE_H_
+#define KINDRED_IMPORT_IMPORT_FILE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "tools/tls_stream.h"
+
+namespace kindred {
+
+struct ImportOptions {
+  std::string source;
+  std::string address;
+  bool skip_unknown = false;
+  uint64_t bytes_per_s = 0;  // 0: no limit
+};
+
+// Returns the exit code.
+int RunImportFile(const ImportOptions& options, const TlsOptions& tls);
+
+}  // namespace kindred
+
+#endif  // KINDRED_IMPORT_IMPORT_FILE_H_

@@ -1,0 +1,93 @@
+#include "import/load.h"
+
+#include <vector>
+
+#include "fmt/format.h"
+#include "import/aof_files.h"
+#include "import/aof_loader.h"
+#include "import/metered_source.h"
+#include "import/rdb_loader.h"
+
+namespace kindred {
+namespace {
+
+std::string CountedText(uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
+}
+
+absl::StatusOr<LoadSummary> WithWhatWasLoaded(const absl::Status& status, LoadSummary summary) {
+  if (status.ok()) return summary;
+  const std::string why(status.message()), loaded = LoadedText(summary);
+  if (IsFaultOfInput(status) || absl::IsCancelled(status) || summary.bytes == 0)
+    return absl::Status(status.code(), fmt::format("{}; loaded {}", why, loaded));
+  return absl::Status(status.code(), fmt::format("{}; read up to offset {}, and loaded at most {}",
+                                                 why, summary.bytes, loaded));
+}
+
+absl::Status LoadSnapshot(ByteSource& source, ImportTarget& target, const LoadOptions& options,
+                          LoadSummary& summary) {
+  MeteredSource metered(source, options, summary);
+  RdbLoader loader(target, options, summary, [&](std::string_view, uint64_t expires_ms) {
+    return options.map_expiry ? options.map_expiry(expires_ms) : expires_ms;
+  });
+  return loader.Finish(ParseRdbFile(metered, loader));
+}
+
+// By one of its first auxiliary fields.
+bool IsAofPreamble(std::string_view head) {
+  head = head.substr(0, 512);
+  return head.find("aof-preamble\xc0\x01") != std::string_view::npos ||
+         head.find("aof-base\xc0\x01") != std::string_view::npos;
+}
+
+absl::Status LoadFiles(std::vector<InputFile> files, ImportTarget& target,
+                       const LoadOptions& options, LoadSummary& summary) {
+  if (files.size() > 1) return LoadAof(std::move(files), target, options, summary);
+  InputFile& file = files.front();
+  const auto head = file.Peek();
+  if (!head.ok()) return head.status();
+  if (head->empty() && !file.path().ends_with(".aof"))
+    return absl::DataLossError("the file is empty: it ends at offset 0");
+  if (!head->empty() && !BeginsLikeRdb(*head) && !BeginsLikeCommands(*head))
+    return absl::DataLossError("the file has neither an RDB nor an AOF at offset 0");
+  if (BeginsLikeRdb(*head) && !IsAofPreamble(*head)) {
+    summary.total_bytes = file.size();
+    absl::Status status = LoadSnapshot(file, target, options, summary);
+    if (!status.ok()) return status;
+    // Commands follow if an RDB file was renamed to serve as an AOF. Redis ignores anything else.
+    const auto rest = file.Peek();
+    if (!rest.ok() || !BeginsLikeCommands(*rest)) return rest.status();
+  }
+  return LoadAof(std::move(files), target, options, summary);
+}
+
+}  // namespace
+
+absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, ImportTarget& target,
+                                    const LoadOptions& options) {
+  LoadSummary summary;
+  const absl::Status status = LoadSnapshot(source, target, options, summary);
+  return WithWhatWasLoaded(status, std::move(summary));
+}
+
+absl::StatusOr<LoadSummary> LoadPath(const std::string& path, ImportTarget& target,
+                                     const LoadOptions& options) {
+  auto files = OpenImportFiles(path);
+  if (!files.ok()) return files.status();
+  LoadSummary summary;
+  const absl::Status status = LoadFiles(*std::move(files), target, options, summary);
+  return WithWhatWasLoaded(status, std::move(summary));
+}
+
+std::string LoadedText(const LoadSummary& summary) {
+  std::vector<std::string> parts;
+  if (summary.keys > 0 || summary.commands == 0)
+    parts.push_back(CountedText(summary.keys, "key", "keys"));
+  if (summary.libraries > 0)
+    parts.push_back(CountedText(summary.libraries, "function library", "function libraries"));
+  if (summary.commands > 0) parts.push_back(CountedText(summary.commands, "command", "commands"));
+  if (parts.size() == 1) return parts.front();
+  return fmt::format("{} and {}", fmt::join(parts.begin(), parts.end() - 1, ", "), parts.back());
+}
+
+}  // namespace kindred
