@@ -4,12 +4,10 @@
 #include <utility>
 
 #include "fmt/format.h"
+#include "value/value.h"
 
 namespace kindred {
 namespace {
-
-// Of the target, and so the bound of a survey's sets.
-constexpr uint64_t kTargetDatabases = 16;
 
 class AofSurveyor final : public RdbVisitor {
  public:
@@ -42,7 +40,7 @@ class AofSurveyor final : public RdbVisitor {
       survey_.has_field_expiry = true;
     if (command.Is("flushdb")) survey_.flushed.insert(command.database);
     if (command.Is("flushall")) {
-      for (uint64_t i = 0; i < kTargetDatabases; ++i) Note(i, survey_.flushed);
+      for (uint64_t i = 0; i < kDatabases; ++i) Note(i, survey_.flushed);
     }
     if (command.Is("swapdb")) {
       for (const size_t i : {1, 2}) Note(command.DatabaseAt(i), survey_.swapped);
@@ -60,9 +58,9 @@ class AofSurveyor final : public RdbVisitor {
 
   absl::Status CheckDatabases() const {
     const uint64_t greatest = *survey_.databases.rbegin();
-    if (greatest < kTargetDatabases) return absl::OkStatus();
+    if (greatest < kDatabases) return absl::OkStatus();
     return absl::UnimplementedError(
-        fmt::format("the AOF uses database {}, and Kindred has {}", greatest, kTargetDatabases));
+        fmt::format("the AOF uses database {}, and Kindred has {}", greatest, kDatabases));
   }
 
   absl::Status OnUnknownCommand(const AofCommand& command) {
