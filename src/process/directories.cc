@@ -1,10 +1,13 @@
 #include "process/directories.h"
 
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <string>
 #include <system_error>
 
 #include "disk/reserve.h"
+#include "disk/successor.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -27,15 +30,38 @@ absl::Status CheckLeftByRedis(const Config& config) {
                     "empty one will do",
                     file));
   }
-  if (fs::exists(config.data_dir(), error)) return absl::OkStatus();
-  for (const char* name : {"dbfilename", "appenddirname", "appendfilename"}) {
-    if (config.GetText(name).empty() || !fs::exists(dir / config.GetText(name), error)) continue;
-    return Refuse(
-        fmt::format("{} has the keys of a Redis, in {}, which a Kindred cannot read: to begin "
-                    "without them choose another directory with --dir",
-                    dir.string(), config.GetText(name)));
-  }
   return absl::OkStatus();
+}
+
+bool HoldsStore(const std::string& dir) {
+  std::error_code error;
+  for (fs::directory_iterator file(dir, error), end; !error && file != end; file.increment(error)) {
+    const fs::path& path = file->path();
+    if (path.filename() == "CURRENT" || path.filename() == "IDENTITY" || path.extension() == ".sst")
+      return true;
+  }
+  return HasSuccessor(dir);
+}
+
+std::string FindRedisData(const Config& config) {
+  const fs::path dir = config.GetText("dir");
+  const std::string& rdb = config.GetText("dbfilename");
+  const std::string& aof = config.GetText("appendfilename");
+  std::array paths = {dir / (rdb.empty() ? "dump.rdb" : rdb),
+                      dir / config.GetText("appenddirname") / (aof + ".manifest"), dir / aof};
+  if (config.prefers_aof()) std::rotate(paths.begin(), paths.begin() + 1, paths.end());
+  for (const fs::path& path : paths) {
+    std::error_code error;
+    if (fs::is_regular_file(path, error)) return path;
+    // An AOF folder that may not be read must not look like an empty one.
+    if (error == std::errc::permission_denied && fs::exists(dir / ".", error)) return path;
+  }
+  return {};
+}
+
+bool NeedsDataFolder(const Config& config) {
+  const fs::path dir = config.GetText("dir");
+  return !HoldsStore(dir) && (HoldsStore(dir / kDataFolder) || !FindRedisData(config).empty());
 }
 
 bool LogWaitsForData(const Config& config) {

@@ -8,10 +8,18 @@
 
 namespace kindred {
 
-// With a Redis's settings: why the node must not start on what that Redis has left. To begin with
-// nothing beside its keys would look as if they were lost, and without its users everybody could
-// come in.
+// With a Redis's settings: refuses a missing aclfile, without which everybody could come in.
 absl::Status CheckLeftByRedis(const Config& config);
+
+// Whether `dir` has any part of a store, even a damaged one.
+bool HoldsStore(const std::string& dir);
+
+// The RDB file, AOF or AOF manifest in `dir`; empty if there is none. Of several it is the one that
+// a Redis with these settings would load.
+std::string FindRedisData(const Config& config);
+
+// Whether `dir` is or was a Redis's, so that the store belongs into a folder in it.
+bool NeedsDataFolder(const Config& config);
 
 // Whether the log file is to be in a data directory that is still to be made. That would be refused
 // as one that holds something else, so the log has to wait until it is there.

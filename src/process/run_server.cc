@@ -32,11 +32,11 @@ ProcessIdentity IdentityOf(const std::string& config_file, const std::string& ve
 
 }  // namespace
 
-absl::Status RunServer(const Config& config, const std::string& config_file,
-                       const std::string& version) {
+absl::Status RunServer(Config config, const std::string& config_file, const std::string& version) {
   if (const auto why = WhyNotServed(SessionCommandFamilies(), config))
     return absl::InvalidArgumentError(*why);
   absl::Status status = CheckLeftByRedis(config);
+  if (NeedsDataFolder(config)) config.UseDataFolder();
   Background background;
   if (status.ok() && Background::IsWanted(config)) status = background.Enter();
   const bool log_waits = LogWaitsForData(config);
@@ -58,16 +58,15 @@ absl::Status RunServer(const Config& config, const std::string& config_file,
         fmt::format("{} open files are allowed, and at least {} are needed: raise the limit",
                     allowed, kFilesOfNode + kFilesOfStoreMin + 1));
   }
-  Config fitting = config;
   if (files.clients < wanted) {
-    status = fitting.Set("maxclients", std::to_string(files.clients));
+    status = config.Set("maxclients", std::to_string(files.clients));
     if (!status.ok()) return status;
     Log(LogLevel::kWarning,
         "{} open files are allowed, so maxclients is lowered from {} to {}: raise the limit for "
         "more",
         allowed, wanted, files.clients);
   }
-  return Lives(fitting, IdentityOf(config_file, version), files.store, background).Run();
+  return Lives(config, IdentityOf(config_file, version), files.store, background).Run();
 }
 
 }  // namespace kindred

@@ -15,8 +15,7 @@ namespace kindred {
 
 // Returns when the process is to end; an error is one sentence for the user.
 // REQUIRES: config.Check() is OK, and no other thread runs yet.
-absl::Status RunServer(const Config& config, const std::string& config_file,
-                       const std::string& version);
+absl::Status RunServer(Config config, const std::string& config_file, const std::string& version);
 
 }  // namespace kindred
 

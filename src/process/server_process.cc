@@ -27,6 +27,7 @@
 #include "process/http_routes.h"
 #include "process/process_facts.h"
 #include "process/service_manager.h"
+#include "process/startup_import.h"
 #include "process/succession.h"
 #include "replica/valid_entries.h"
 #include "server/command_families.h"
@@ -125,6 +126,7 @@ absl::Status ServerProcess::Run() {
   const bool has_secret = !handshake_.secret.empty();
   if (absl::Status status = listeners_.Open(config_, has_secret); !status.ok()) return status;
   if (!listeners_.http_trouble().empty()) config_.ForgoHttpPort();
+  if (absl::Status status = PlanStartupImport(config_); !status.ok()) return status;
   if (absl::Status status = OpenStore(); !status.ok()) return status;
   if (absl::Status status = BootNode(); !status.ok()) return status;
   LetLeasesEnd();
@@ -274,8 +276,29 @@ absl::Status ServerProcess::EnterCluster() {
     absl::Status settled = SettleUsers(search.has_joined());
     if (!settled.ok()) return settled;
   }
+  if (IsStartupImportDue(config_)) {
+    absl::Status imported = signals_.told_to_end() ? absl::OkStatus() : ImportRedisFiles();
+    if (signals_.told_to_end()) return absl::OkStatus();
+    if (!imported.ok()) return imported;
+  }
   search.LetOthersJoin();
   return absl::OkStatus();
+}
+
+// Clients get -LOADING until it has succeeded.
+absl::Status ServerProcess::ImportRedisFiles() {
+  server_->loading().Begin(WallClockUs());
+  listeners_.AcceptClients(*loops_[0]);
+  auto next_look = Clock::now();
+  absl::Status status = RunStartupImport(config_, *loops_[0], *store_, [&] {
+    if (Clock::now() < next_look) return signals_.told_to_end();
+    next_look = Clock::now() + watch_->pause();
+    watch_->Look();
+    ShareMemory();
+    return signals_.Wait(milliseconds(0));
+  });
+  if (status.ok()) server_->loading().End();
+  return status;
 }
 
 // Before the first client, so that nobody slips in while no password is known yet.

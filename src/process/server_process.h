@@ -76,6 +76,7 @@ class ServerProcess {
   void StartLoops();
   absl::Status EnterCluster();
   absl::Status SettleUsers(bool has_joined);
+  absl::Status ImportRedisFiles();
   void ServeClients();
   absl::Status WaitForTheEnd();
   void UpdateSentinel();

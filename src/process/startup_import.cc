@@ -1,0 +1,138 @@
+#include "process/startup_import.h"
+
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "disk/data_directory.h"
+#include "fmt/format.h"
+#include "import/load.h"
+#include "process/directories.h"
+#include "process/internal_client.h"
+#include "system/log.h"
+#include "system/wall_clock.h"
+#include "tools/progress.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kImportLogEveryMs = 5000;
+constexpr std::chrono::seconds kImportSyncMax(300);
+
+std::string ImportMarker(const Config& config) {
+  return fmt::format("{}/{}", config.data_dir(), kImportMarkerName);
+}
+
+absl::Status MarkerError(const Config& config, const std::string& why) {
+  return absl::FailedPreconditionError(
+      fmt::format("the data directory {} cannot be written to: {}", config.data_dir(), why));
+}
+
+absl::Status MakeImportMarker(const Config& config) {
+  std::error_code error;
+  std::filesystem::create_directories(config.data_dir(), error);
+  if (error) return MarkerError(config, error.message());
+  if (!std::ofstream(ImportMarker(config))) return MarkerError(config, std::strerror(errno));
+  SyncDirectory(config.data_dir());
+  SyncDirectory(config.GetText("dir"));
+  return absl::OkStatus();
+}
+
+absl::Status RemoveImportMarker(const Config& config) {
+  std::error_code error;
+  std::filesystem::remove(ImportMarker(config), error);
+  if (error) return MarkerError(config, error.message());
+  SyncDirectory(config.data_dir());
+  return absl::OkStatus();
+}
+
+// A write to `meta` is synced whatever appendfsync says, and with it all earlier writes.
+absl::Status SyncImport(const Config& config, RocksStore& store) {
+  Batch batch;
+  batch.Delete(Column::kMeta, kImportMarkerName);
+  if (store.WaitDurable(store.Commit(std::move(batch)), kImportSyncMax)) return absl::OkStatus();
+  return MarkerError(config, store.error());
+}
+
+std::function<void(const LoadSummary&)> ImportReporter(Loading& loading) {
+  const uint64_t began_ms = SteadyTimeMs();
+  return [&loading, began_ms, logged_ms = began_ms](const LoadSummary& summary) mutable {
+    loading.SetProgress(summary.bytes, summary.total_bytes);
+    if (SteadyTimeMs() < logged_ms + kImportLogEveryMs) return;
+    logged_ms = SteadyTimeMs();
+    Log(LogLevel::kNotice, "importing: {}",
+        ProgressText({static_cast<int64_t>(summary.bytes),
+                      static_cast<int64_t>(summary.total_bytes),
+                      static_cast<int64_t>((logged_ms - began_ms) / 1000), LoadedText(summary)}));
+  };
+}
+
+absl::Status LoadRedisFiles(const Config& config, ImportTarget& target,
+                            const LoadOptions& options) {
+  const std::string path = FindRedisData(config);
+  if (path.empty()) {
+    Log(LogLevel::kWarning, "the files of an unfinished import are gone: this node starts empty");
+    return absl::OkStatus();
+  }
+  Log(LogLevel::kNotice, "importing {}", path);
+  const auto summary = LoadPath(path, target, options);
+  if (!summary.ok()) {
+    return absl::FailedPreconditionError(
+        fmt::format("{} cannot be imported: {}; the next start tries again, or starts empty if you "
+                    "move it away",
+                    path, std::string(summary.status().message())));
+  }
+  Log(LogLevel::kNotice, "imported {} from {}", LoadedText(*summary), path);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status PlanStartupImport(const Config& config) {
+  const bool joins = !config.join()->empty();
+  if (HoldsStore(config.data_dir())) {
+    if (!joins || !IsStartupImportDue(config)) return absl::OkStatus();
+    return absl::FailedPreconditionError(fmt::format(
+        "{} holds an unfinished import: start without join to finish it, or delete that directory",
+        config.data_dir()));
+  }
+  const std::string path = FindRedisData(config);
+  if (!path.empty() && !joins) return MakeImportMarker(config);
+  if (!path.empty()) {
+    Log(LogLevel::kWarning,
+        "{} is not imported, because this node joins a cluster; `kindred import` loads it", path);
+  }
+  return IsStartupImportDue(config) ? RemoveImportMarker(config) : absl::OkStatus();
+}
+
+bool IsStartupImportDue(const Config& config) {
+  std::error_code error;
+  return std::filesystem::exists(ImportMarker(config), error);
+}
+
+absl::Status RunStartupImport(const Config& config, Loop& loop, RocksStore& store,
+                              const std::function<bool()>& is_cancelled) {
+  if (loop.shared().cluster().view()->members().size() > 1) {
+    return absl::FailedPreconditionError(
+        fmt::format("this node is a member of a cluster, so it imports nothing: delete {}",
+                    ImportMarker(config)));
+  }
+  ImportTarget target([&loop] { return ConnectInternally(loop); }, is_cancelled);
+  LoadOptions options;
+  options.is_cancelled = is_cancelled;
+  options.on_progress = ImportReporter(loop.server().loading());
+  options.on_warning = [](std::string_view text) { Log(LogLevel::kWarning, "{}", text); };
+
+  absl::Status status = target.Ask({"FLUSHALL"}).status();
+  if (status.ok()) status = target.Ask({"FUNCTION", "FLUSH"}).status();
+  if (status.ok()) status = LoadRedisFiles(config, target, options);
+  if (status.ok()) status = SyncImport(config, store);
+  return status.ok() ? RemoveImportMarker(config) : status;
+}
+
+}  // namespace kindred
