@@ -62,9 +62,10 @@ kindred_layer(http network)
 kindred_layer(rest http)
 kindred_layer(metrics http)
 kindred_layer(console http)
-kindred_layer(process console disk metrics rest server tools)
+kindred_layer(process console disk import metrics rest server)
 kindred_layer(tools base resp)
 kindred_layer(import families rdb system tools)
+kindred_layer(follow import)
 
 # What comes from outside, and the lowest folder that may know it.
 kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat_hash_set
@@ -95,7 +96,7 @@ set_source_files_properties(page_files.cc PROPERTIES
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(kindred main.cc)
-  target_link_libraries(kindred PRIVATE kindred_import kindred_process kindred_tools)
+  target_link_libraries(kindred PRIVATE kindred_follow kindred_process kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   if(NOT KINDRED_SANITIZER)

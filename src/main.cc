@@ -14,6 +14,8 @@
 #include "config/server_flags.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
+#include "follow/live_import.h"
+#include "follow/redis_url.h"
 #include "import/import_file.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
@@ -127,10 +129,53 @@ void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
       ->type_name("BYTES");
 }
 
-CLI::App* AddImport(CLI::App* app, ImportOptions* options, TlsOptions* tls) {
+constexpr const char* kLiveImportGroup = "From a running Redis";
+
+void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
+  const auto flag = [app](const std::string& name, bool& value, const std::string& text) {
+    app->add_flag(name, value, text)->group(kLiveImportGroup);
+  };
+  flag("--follow", options->follow,
+       "Keep applying its writes; Ctrl-C switches over once they stop");
+  flag("--verify", options->verify,
+       "Only compare both sides; with --follow, after the switch-over");
+  flag("--replace", options->replace, "Let --follow delete all that the cluster holds");
+  flag("--finish", options->finish, "End a paused --follow without asking the source");
+  flag("--scan", options->scan, "Use SCAN and DUMP, and do not try PSYNC");
+  app->get_option("--replace")->needs("--follow");
+  TlsOptions& tls = options->source_tls;
+  for (const auto& [name, value] : {std::pair{"cacert", &tls.cacert},
+                                    {"cert", &tls.cert},
+                                    {"key", &tls.key},
+                                    {"sni", &tls.sni}}) {
+    const std::string type = value == &tls.sni ? "HOST" : "FILE";
+    app->add_option(fmt::format("--source-{}", name), *value,
+                    fmt::format("Like --{}, for a rediss:// source", name))
+        ->option_text(type)
+        ->type_name(type)
+        ->group(kLiveImportGroup);
+  }
+  flag("--source-insecure", tls.insecure, "Like --insecure, for a rediss:// source");
+}
+
+int Import(const CLI::App& app, const LiveImportOptions& options) {
+  if (IsRedisUrl(options.source)) return RunLiveImport(options);
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_group() != kLiveImportGroup || option->empty()) continue;
+    fmt::print(stderr, "kindred: {} needs a source that begins with redis:// or rediss://\n",
+               option->get_name());
+    return 1;
+  }
+  return RunImportFile(options, options.target_tls);
+}
+
+CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
   CLI::App* command = app->add_subcommand("import", "Load the data of a Redis into a cluster");
-  command->add_option("source", options->source, "An RDB file, an AOF, or an AOF's folder")
-      ->option_text("FILE")
+  command
+      ->add_option(
+          "source", options->source,
+          "An RDB file, an AOF, an AOF's folder, or redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
+      ->option_text("FILE|URL")
       ->type_name("FILE")
       ->required();
   command->add_option("address", options->address, "The standalone port of any node")
@@ -140,7 +185,8 @@ CLI::App* AddImport(CLI::App* app, ImportOptions* options, TlsOptions* tls) {
   command->add_flag("--skip-unknown", options->skip_unknown,
                     "Leave out the keys and commands of modules, and of other unknown types");
   AddRateOption(command, &options->bytes_per_s);
-  AddTlsOptions(command, tls);
+  AddTlsOptions(command, &options->target_tls);
+  AddLiveImportOptions(command, options);
   return command;
 }
 
@@ -296,8 +342,8 @@ int Main(int argc, char** argv) {
       ->type_name("DIR")
       ->required();
 
-  ImportOptions import_options;
-  CLI::App* imports = AddImport(&app, &import_options, &tls);
+  LiveImportOptions import_options;
+  CLI::App* imports = AddImport(&app, &import_options);
 
   JoinOptions join_options;
   const Joins joins = AddJoins(&app, &join_options, &tls);
@@ -314,7 +360,7 @@ int Main(int argc, char** argv) {
   if (*status) return RunStatus(address, tls);
   if (*hot) return RunHot(address, hot_keys, tls);
   if (*repair) return RunRepair(address, tls);
-  if (*imports) return RunImportFile(import_options, tls);
+  if (*imports) return Import(*imports, import_options);
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, tls);
   for (const auto& change : changes.all) {

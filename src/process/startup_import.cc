@@ -124,6 +124,7 @@ absl::Status RunStartupImport(const Config& config, Loop& loop, RocksStore& stor
   }
   ImportTarget target([&loop] { return ConnectInternally(loop); }, is_cancelled);
   LoadOptions options;
+  options.accepts_truncated_aof = config.GetBool("aof-load-truncated");
   options.is_cancelled = is_cancelled;
   options.on_progress = ImportReporter(loop.server().loading());
   options.on_warning = [](std::string_view text) { Log(LogLevel::kWarning, "{}", text); };

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/check.h"
 #include "base/number.h"
 #include "fmt/format.h"
@@ -87,7 +88,11 @@ RedisClient RedisClient::Adopt(int fd, std::string name, int timeout_ms) {
 absl::Status RedisClient::LogIn(const std::optional<Credentials>& credentials) {
   if (!credentials) {
     const char* password = std::getenv(kPasswordVariable);
-    return password == nullptr ? absl::OkStatus() : AskText({"AUTH", "default", password}).status();
+    if (password == nullptr) return absl::OkStatus();
+    const absl::Status login = AskText({"AUTH", "default", password}).status();
+    // A node that is looking for its cluster answers so, and hangs up.
+    const bool is_starting = absl::StrContains(login.message(), "answers: LOADING");
+    return is_starting ? absl::UnavailableError(login.message()) : login;
   }
   const auto& [user, password] = *credentials;
   if (user.empty() && password.empty()) return absl::OkStatus();

@@ -100,8 +100,8 @@ def test_the_keys_of_a_redis_are_not_passed_over(directory):
     write(os.path.join(directory, "dump.rdb"), "REDIS0011")
     path = write(os.path.join(directory, "redis.conf"), f"port {free_port()}\ndir {directory}\n")
     code, _, err = run_binary("server", path)
-    assert code == 1 and "has the keys of a Redis, in dump.rdb" in err, (code, err)
-    assert sorted(os.listdir(directory)) == ["dump.rdb", "redis.conf"]
+    assert code == 1 and "dump.rdb cannot be imported" in err, (code, err)
+    assert sorted(os.listdir(directory)) == ["dump.rdb", "kindred", "redis.conf"]
 
 
 def test_a_missing_aclfile_lets_nobody_in(directory):

@@ -51,10 +51,10 @@ def test_a_directory_serves_one_process(directory):
 def test_foreign_data_is_left_alone(directory):
     foreign = os.path.join(directory, "foreign")
     os.mkdir(foreign)
-    with open(os.path.join(foreign, "dump.rdb"), "w") as dump:
-        dump.write("REDIS0011")
-    expect(refusal(directory, "--dir", foreign), foreign, "dump.rdb")
-    assert os.listdir(foreign) == ["dump.rdb"]
+    with open(os.path.join(foreign, "dump.sql"), "w") as dump:
+        dump.write("CREATE TABLE t ();")
+    expect(refusal(directory, "--dir", foreign), foreign, "dump.sql")
+    assert os.listdir(foreign) == ["dump.sql"]
 
 
 def test_unreadable_data_is_refused(directory):

@@ -1,0 +1,133 @@
+#include "follow/checkpoint.h"
+
+#include <random>
+#include <utility>
+
+#include "absl/strings/str_split.h"
+#include "base/number.h"
+#include "base/quoted.h"
+#include "fmt/format.h"
+#include "follow/import_state.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kRejectedBytesShown = 100;
+
+std::string RandomWriterName() {
+  std::random_device random;
+  return fmt::format("{:08x}{:08x}", random(), random());
+}
+
+StreamPosition PositionIn(const std::string& checkpoint) {
+  const std::vector<std::string> words = absl::StrSplit(checkpoint, ' ');
+  if (words.size() != 5) return {};
+  const auto offset = ParseInt64(words[3]), db = ParseInt64(words[4]);
+  return offset && db ? StreamPosition{words[2], *offset, *db} : StreamPosition{};
+}
+
+absl::Status RejectedWrite(const CommandWords& command, const absl::Status& why) {
+  const std::string shown = command[0] + (command.size() > 1 ? " " + command[1] : "");
+  return absl::InvalidArgumentError(
+      fmt::format("the source's write {} cannot be applied: {}; the next run makes a new full copy",
+                  Quoted(shown.substr(0, kRejectedBytesShown)), std::string(why.message())));
+}
+
+}  // namespace
+
+CheckpointWriter::CheckpointWriter(Connector connect, std::string key, IsCancelled is_cancelled)
+    : connect_(std::move(connect)),
+      key_(std::move(key)),
+      is_cancelled_(std::move(is_cancelled)),
+      writer_(RandomWriterName()) {}
+
+absl::StatusOr<StreamPosition> CheckpointWriter::Claim() {
+  absl::Status status = Retry([this] {
+    const auto found = Watch();
+    if (!found.ok()) return found.status();
+    std::vector<CommandWords> transaction;
+    const std::string next = Enclose(&transaction, PositionIn(*found));
+    absl::Status executed = Execute(transaction);
+    if (executed.ok()) stored_ = next;
+    return executed;
+  });
+  if (!status.ok()) return status;
+  return PositionIn(stored_);
+}
+
+absl::Status CheckpointWriter::Commit(std::vector<CommandWords> commands,
+                                      const StreamPosition& position) {
+  const bool has_writes = !commands.empty();
+  const std::string next = Enclose(&commands, position);
+  bool has_gone_back = false;
+  absl::Status status = Retry([&] {
+    const auto found = Watch();
+    if (!found.ok()) return found.status();
+    if (*found == stored_) return Execute(commands);
+    client_.reset();  // ends the open transaction
+    has_gone_back = *found != next;
+    return absl::OkStatus();
+  });
+  if (has_gone_back) return absl::UnavailableError("the target has lost its latest writes");
+  if (status.ok()) stored_ = next;
+  // The rest of the batch may be committed, and a resumed import would not miss the write.
+  if (absl::IsInvalidArgument(status) && has_writes && Claim().ok()) Invalidate().IgnoreError();
+  return status;
+}
+
+absl::Status CheckpointWriter::Retry(const std::function<absl::Status()>& attempt) {
+  return RetryWhileUnavailable(is_cancelled_, [&] {
+    if (!client_) {
+      auto client = connect_();
+      if (!client.ok()) return client.status();
+      client_ = *std::move(client);
+    }
+    absl::Status status = attempt();
+    if (!status.ok()) client_.reset();
+    return status;
+  });
+}
+
+absl::StatusOr<std::string> CheckpointWriter::Watch() {
+  const CommandWords commands[] = {
+      {"SELECT", std::to_string(kStateDatabase)}, {"WATCH", key_}, {"GET", key_}, {"MULTI"}};
+  const auto replies = AskAll(*client_, commands);
+  if (!replies.ok()) return replies.status();
+  for (const auto& reply : *replies) {
+    if (absl::Status error = ErrorFrom(client_->name(), *reply); !error.ok()) return error;
+  }
+  std::string found(StringIn(*(*replies)[2]));
+  if (stored_.empty() || found.starts_with(writer_)) return found;
+  return absl::FailedPreconditionError(fmt::format(
+      "another import has taken over, or the key {} was deleted from the target", key_));
+}
+
+std::string CheckpointWriter::Enclose(std::vector<CommandWords>* commands,
+                                      const StreamPosition& position) {
+  std::string checkpoint = fmt::format("{} {} {} {} {}", writer_, ++sequence_, position.id,
+                                       position.offset, position.db);
+  commands->insert(commands->begin(), CommandWords{"SET", key_, checkpoint});
+  commands->push_back({"EXEC"});
+  return checkpoint;
+}
+
+absl::Status CheckpointWriter::Execute(const std::vector<CommandWords>& transaction) {
+  const auto replies = AskAll(*client_, transaction);
+  if (!replies.ok()) return replies.status();
+  for (size_t i = 0; i < transaction.size(); ++i) {
+    absl::Status error = ErrorFrom(client_->name(), *(*replies)[i]);
+    if (!error.ok())
+      return absl::IsUnavailable(error) ? error : RejectedWrite(transaction[i], error);
+  }
+  const redisReply& results = *replies->back();
+  if (results.elements + 1 != transaction.size())
+    return absl::UnavailableError("the checkpoint has changed");
+  for (size_t i = 0; i < results.elements; ++i) {
+    absl::Status error = ErrorFrom(client_->name(), ElementAt(results, i));
+    // The first result is the checkpoint's. Once that is written, nothing can be retried.
+    if (!error.ok()) return i == 0 ? error : RejectedWrite(transaction[i], error);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace kindred

@@ -1,0 +1,205 @@
+#include "follow/fingerprint.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/hash.h"
+#include "fmt/format.h"
+#include "import/held_expiry.h"
+
+namespace kindred {
+namespace {
+
+constexpr size_t kFingerprintPageElements = 200;
+constexpr size_t kFingerprintPageBytes = size_t{256} << 10;
+
+// Holding a held time changes nothing, so a running import can be checked.
+int64_t ComparableExpiry(const redisReply& time) {
+  return time.integer < 0 ? -1
+                          : static_cast<int64_t>(HeldExpiry(static_cast<uint64_t>(time.integer)));
+}
+
+// Reads one key. It asks questions, and each answer may lead to more.
+class KeyWalk {
+ public:
+  struct Question {
+    CommandWords command;
+    std::function<void(const redisReply&)> on_answer;
+  };
+
+  // The references outlive it.
+  KeyWalk(const std::string& key, ExpiryDetail detail, KeyFingerprint& print,
+          std::vector<Question>& questions)
+      : key_(key), detail_(detail), print_(print), questions_(questions) {}
+
+  void Begin() {
+    Ask({detail_.exact_times ? "PEXPIRETIME" : "PTTL", key_}, [this](const redisReply& time) {
+      print_.expiry_ms = ComparableExpiry(time);
+      if (!detail_.exact_times) print_.expiry_ms = std::min<int64_t>(print_.expiry_ms, 0);
+    });
+    Ask({"TYPE", key_}, [this](const redisReply& type) {
+      print_.type = StringIn(type);
+      if (print_.type == "string") ReadString(0);
+      if (print_.type == "list") ReadList(0);
+      if (print_.type == "zset") ReadSortedSet(0);
+      if (print_.type == "set") ReadSet("0");
+      if (print_.type == "hash") ReadHash("0");
+      if (print_.type == "stream") ReadStream();
+    });
+  }
+
+ private:
+  void Ask(CommandWords command, std::function<void(const redisReply&)> on_answer) {
+    questions_.push_back({std::move(command), std::move(on_answer)});
+  }
+
+  uint64_t HashOf(const redisReply& reply, uint64_t seed = 0) {
+    print_.bytes += reply.len;
+    uint64_t hash = Hash64(StringIn(reply), seed + static_cast<uint64_t>(reply.integer));
+    for (const redisReply* element : ElementsIn(reply)) hash = HashOf(*element, hash);
+    return hash;
+  }
+
+  CommandWords Range(const char* name, size_t from, size_t count) const {
+    return {name, key_, std::to_string(from), std::to_string(from + count - 1)};
+  }
+  static std::string PageSize() { return std::to_string(kFingerprintPageElements); }
+
+  void ReadString(size_t from) {
+    Ask(Range("GETRANGE", from, kFingerprintPageBytes), [this, from](const redisReply& page) {
+      print_.content += HashOf(page, from);
+      if (page.len == kFingerprintPageBytes) ReadString(from + page.len);
+    });
+  }
+
+  void ReadList(size_t from) {
+    Ask(Range("LRANGE", from, kFingerprintPageElements), [this, from](const redisReply& page) {
+      print_.content += HashOf(page, from);
+      if (page.elements == kFingerprintPageElements) ReadList(from + page.elements);
+    });
+  }
+
+  void ReadSortedSet(size_t from) {
+    CommandWords command = Range("ZRANGE", from, kFingerprintPageElements);
+    command.emplace_back("WITHSCORES");
+    Ask(std::move(command), [this, from](const redisReply& page) {
+      for (size_t i = 0; i < page.elements; i += 2) {
+        // Versions print scores differently, and adding zero drops the sign of -0.
+        const double score =
+            std::strtod(std::string(StringIn(ElementAt(page, i + 1))).c_str(), nullptr) + 0.0;
+        print_.content += Hash64(fmt::format("{}", score), HashOf(ElementAt(page, i)));
+      }
+      if (page.elements == 2 * kFingerprintPageElements)
+        ReadSortedSet(from + kFingerprintPageElements);
+    });
+  }
+
+  void ReadSet(std::string_view cursor) {
+    Ask({"SSCAN", key_, std::string(cursor), "COUNT", PageSize()}, [this](const redisReply& page) {
+      for (const redisReply* member : ElementsIn(ElementAt(page, 1)))
+        print_.content += HashOf(*member);
+      if (const std::string_view next = StringIn(ElementAt(page, 0)); next != "0") ReadSet(next);
+    });
+  }
+
+  void ReadHash(std::string_view cursor) {
+    Ask({"HSCAN", key_, std::string(cursor), "COUNT", PageSize()}, [this](const redisReply& page) {
+      const redisReply& pairs = ElementAt(page, 1);
+      std::vector<std::string> fields;
+      for (size_t i = 0; i < pairs.elements; i += 2) {
+        print_.content += HashOf(ElementAt(pairs, i + 1), HashOf(ElementAt(pairs, i)));
+        fields.emplace_back(StringIn(ElementAt(pairs, i)));
+      }
+      if (detail_.of_fields && !fields.empty()) ReadFieldExpiries(fields);
+      if (const std::string_view next = StringIn(ElementAt(page, 0)); next != "0") ReadHash(next);
+    });
+  }
+
+  void ReadFieldExpiries(const std::vector<std::string>& fields) {
+    CommandWords command = {"HPEXPIRETIME", key_, "FIELDS", std::to_string(fields.size())};
+    command.insert(command.end(), fields.begin(), fields.end());
+    Ask(std::move(command), [this, fields](const redisReply& times) {
+      for (size_t i = 0; i < fields.size(); ++i)
+        print_.content +=
+            Hash64(fields[i], static_cast<uint64_t>(ComparableExpiry(ElementAt(times, i))));
+    });
+  }
+
+  void ReadStream() {
+    ReadEntries("-");
+    Ask({"XINFO", "STREAM", key_}, [this](const redisReply& info) {
+      print_.content += HashOf(FieldIn(info, "last-generated-id"));
+    });
+    Ask({"XINFO", "GROUPS", key_}, [this](const redisReply& groups) {
+      for (const redisReply* group : ElementsIn(groups)) {
+        const redisReply& name = FieldIn(*group, "name");
+        print_.content += HashOf(FieldIn(*group, "last-delivered-id"), HashOf(name));
+        ReadPending(std::string(StringIn(name)), "-");
+      }
+    });
+  }
+
+  // Pages overlap by one entry, because Redis 5 has no exclusive ranges.
+  static std::string LastIdOf(const redisReply& page) {
+    return std::string(StringIn(ElementAt(ElementAt(page, page.elements - 1), 0)));
+  }
+
+  void ReadEntries(const std::string& from) {
+    Ask({"XRANGE", key_, from, "+", "COUNT", PageSize()}, [this](const redisReply& page) {
+      print_.content += HashOf(page);
+      if (page.elements == kFingerprintPageElements) ReadEntries(LastIdOf(page));
+    });
+  }
+
+  // Ids and consumers. Redis does not replicate every change of a delivery count.
+  void ReadPending(const std::string& group, const std::string& from) {
+    Ask({"XPENDING", key_, group, from, "+", PageSize()}, [this, group](const redisReply& page) {
+      for (const redisReply* entry : ElementsIn(page))
+        print_.content += HashOf(ElementAt(*entry, 1), HashOf(ElementAt(*entry, 0), Hash64(group)));
+      if (page.elements == kFingerprintPageElements) ReadPending(group, LastIdOf(page));
+    });
+  }
+
+  const std::string& key_;
+  const ExpiryDetail detail_;
+  KeyFingerprint& print_;
+  std::vector<Question>& questions_;
+};
+
+bool SaysKeyHasChanged(std::string_view error) {
+  return error.starts_with("WRONGTYPE") || error.starts_with("NOGROUP") ||
+         error.starts_with("ERR no such key");
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<KeyFingerprint>> FingerprintKeys(RetryingClient& server, int64_t db,
+                                                            std::span<const std::string> keys,
+                                                            ExpiryDetail detail) {
+  std::vector<KeyFingerprint> prints(keys.size());
+  std::vector<KeyWalk::Question> questions;
+  std::vector<KeyWalk> walks;
+  walks.reserve(keys.size());  // The questions point to them.
+  for (size_t i = 0; i < keys.size(); ++i)
+    walks.emplace_back(keys[i], detail, prints[i], questions).Begin();
+  while (!questions.empty()) {
+    std::vector<KeyWalk::Question> asked = std::exchange(questions, {});
+    std::vector<CommandWords> commands;
+    commands.reserve(asked.size());
+    for (KeyWalk::Question& question : asked) commands.push_back(std::move(question.command));
+    const auto replies = server.Run(db, commands, "");
+    if (!replies.ok()) return replies.status();
+    for (size_t i = 0; i < asked.size(); ++i) {
+      const redisReply& reply = *(*replies)[i];
+      if (reply.type != REDIS_REPLY_ERROR) {
+        asked[i].on_answer(reply);
+      } else if (!SaysKeyHasChanged(StringIn(reply))) {
+        return ErrorFrom(commands[i][0], reply);
+      }
+    }
+  }
+  return prints;
+}
+
+}  // namespace kindred

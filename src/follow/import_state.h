@@ -1,0 +1,46 @@
+#ifndef KINDRED_FOLLOW_IMPORT_STATE_H_
+#define KINDRED_FOLLOW_IMPORT_STATE_H_
+
+// What an import with --follow keeps in the target's last database until the switch-over:
+//
+//   kindred:import     the source's slot layout, or one of the words below
+//   kindred:import:N   the checkpoint of master N (follow/checkpoint.h)
+//
+// While the first key exists, all data in the target belongs to the import, which may delete it.
+
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "follow/pipeline.h"
+#include "follow/source.h"
+
+namespace kindred {
+
+inline constexpr int64_t kTargetDatabases = 16;
+inline constexpr int64_t kStateDatabase = kTargetDatabases - 1;
+
+inline constexpr std::string_view kStateRestarting = "restarting";  // the checkpoints are void
+inline constexpr std::string_view kStateFinishing = "finishing";    // the switch-over has begun
+
+std::string CheckpointKey(size_t master);
+bool IsStateKey(int64_t db, std::string_view key);
+
+// An error for a database of the source that the target lacks.
+absl::Status CheckSourceDatabase(int64_t db);
+
+// Empty: no import is under way.
+absl::StatusOr<std::string> ReadImportState(RetryingClient& target);
+// Any state but the empty one then deletes the checkpoints.
+absl::Status WriteImportState(RetryingClient& target, std::string_view state);
+
+// Of keys and functions.
+absl::StatusOr<bool> IsTargetEmpty(RetryingClient& target);
+
+// Deletes one master's keys, from one database or from all.
+absl::Status DeleteSlots(RetryingClient& target, const SlotSet& slots, int64_t db);
+absl::Status DeleteSlots(RetryingClient& target, const SlotSet& slots);
+
+}  // namespace kindred
+
+#endif  // KINDRED_FOLLOW_IMPORT_STATE_H_

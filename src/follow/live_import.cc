@@ -1,0 +1,215 @@
+#include "follow/live_import.h"
+
+#include <algorithm>
+#include <atomic>
+#include <csignal>
+#include <cstdlib>
+#include <utility>
+
+#include "fmt/format.h"
+#include "follow/import_state.h"
+#include "follow/release.h"
+#include "follow/supervisor.h"
+#include "follow/verify.h"
+#include "tools/interrupt.h"
+
+namespace kindred {
+namespace {
+
+constexpr int kLiveTargetTimeoutMs = 60000;
+constexpr const char* kSourcePasswordVariable = "KINDRED_SOURCE_AUTH";
+// The slots must stand still for so long before a new copy begins.
+constexpr std::chrono::milliseconds kReshardingPause(2000);
+
+// Ctrl-C counts once. SIGTERM counts twice, so that it never switches over.
+std::atomic<int> stop_requests{0};
+
+void CountStopRequests() {
+  std::signal(SIGPIPE, SIG_IGN);
+  for (const int number : {SIGINT, SIGTERM}) {
+    std::signal(number, [](int which) {
+      if (stop_requests.fetch_add(which == SIGINT ? 1 : 2) >= 2) std::_Exit(kInterrupted);
+    });
+  }
+}
+
+// The checkpoints need majorities, whatever the node's defaults are.
+absl::StatusOr<RedisClient> ConnectWithQuorum(const HostAndPort& address, const TlsOptions& tls) {
+  auto client = RedisClient::Connect(address, kLiveTargetTimeoutMs, tls);
+  if (!client.ok()) return client;
+  const CommandWords setup[] = {
+      {"CONSISTENCY", "R", "QUORUM", "W", "QUORUM"}, {"SELECT", "1"}, {"SELECT", "0"}};
+  const auto replies = AskAll(*client, setup);
+  if (!replies.ok()) return replies.status();
+  for (const auto& reply : *replies) {
+    absl::Status error = ErrorFrom(client->name(), *reply);
+    if (absl::IsUnavailable(error)) return error;
+    if (error.ok()) continue;
+    return absl::FailedPreconditionError(
+        fmt::format("{}; the target must be the standalone port of a Kindred, with any password in "
+                    "REDISCLI_AUTH",
+                    std::string(error.message())));
+  }
+  return client;
+}
+
+class LiveImport {
+ public:
+  LiveImport(const LiveImportOptions& options, RedisSource& source, const Connector& connect_target,
+             Reporter& reporter)
+      : options_(options),
+        source_(source),
+        reporter_(reporter),
+        is_interrupted_([this] { return stop_requests > heeded_requests_; }),
+        target_(connect_target, is_interrupted_) {
+    settings_.scans = options.scan;
+    settings_.skip_unknown = options.skip_unknown;
+    settings_.bytes_per_s = options.bytes_per_s;
+    settings_.connect_target = connect_target;
+    settings_.is_cancelled = is_interrupted_;
+  }
+
+  absl::Status Run() {
+    if (options_.verify && !options_.follow && !options_.finish) return Verify();
+    const auto state = ReadImportState(target_);
+    if (!state.ok()) return state.status();
+    state_ = *state;
+    if (options_.finish && state_.empty())
+      return absl::FailedPreconditionError("the target has no unfinished import");
+    settings_.follows = options_.follow || !state_.empty();
+    absl::Status status =
+        options_.finish || state_ == kStateFinishing ? absl::OkStatus() : Import();
+    if (status.ok() && settings_.follows) status = Finish();
+    if (!state_.empty()) {
+      reporter_.Say(
+          "The import is paused, and nothing expires in the target. Run the same command to resume "
+          "it, or add --finish to keep the target as it is.");
+    }
+    return status.ok() && options_.verify ? Verify() : status;
+  }
+
+ private:
+  absl::Status Import() {
+    auto masters = source_.Survey();
+    while (masters.ok()) {
+      absl::Status status = ImportFrom(*masters);
+      if (!absl::IsAborted(status)) return status;
+      reporter_.Say("the source is being resharded: a new full copy begins when that has ended");
+      status = state_.empty() ? absl::OkStatus() : SetState(kStateRestarting);
+      if (!status.ok()) return status;
+      if (heeded_requests_ > 0) return absl::CancelledError("interrupted");
+      masters = AwaitStableSlots();
+    }
+    return masters.status();
+  }
+
+  absl::StatusOr<SourceMasters> AwaitStableSlots() {
+    std::string layout;
+    do {
+      auto masters = source_.Survey();
+      const bool stands =
+          masters.ok() && std::ranges::none_of(*masters, &SourceMaster::is_migrating);
+      if (stands && SlotLayout(*masters) == layout) return masters;
+      layout = stands ? SlotLayout(*masters) : "";
+    } while (SleepUnlessCancelled(kReshardingPause, is_interrupted_));
+    return absl::CancelledError("interrupted");
+  }
+
+  absl::Status ImportFrom(const SourceMasters& masters) {
+    absl::Status status = settings_.follows ? TakeTarget(SlotLayout(masters)) : absl::OkStatus();
+    if (!status.ok()) return status;
+    Supervisor supervisor(source_, masters, settings_, reporter_);
+    if (!settings_.follows) return supervisor.WaitUntilEnded(is_interrupted_);
+    status = supervisor.WaitUntilCopied(is_interrupted_);
+    if (!status.ok()) return status;
+    if (options_.follow) {
+      reporter_.Say("following; to switch over, stop all writes to the source and press Ctrl-C");
+      status = supervisor.WaitUntilEnded(is_interrupted_);
+      if (!absl::IsCancelled(status) || stop_requests > 1) return status;
+      heeded_requests_ = 1;
+      reporter_.Say("applying the last writes; another Ctrl-C pauses the import");
+    }
+    return supervisor.WaitUntilCaughtUp(/*needs_quiet=*/options_.follow, is_interrupted_);
+  }
+
+  absl::Status TakeTarget(const std::string& layout) {
+    if (state_ == layout) return absl::OkStatus();
+    if (state_.empty() && !options_.replace) {
+      const auto is_empty = IsTargetEmpty(target_);
+      if (!is_empty.ok()) return is_empty.status();
+      if (*is_empty) return SetState(layout);
+      return absl::FailedPreconditionError(
+          "--follow needs an empty target; --replace deletes all its keys and functions first");
+    }
+    absl::Status status = SetState(kStateRestarting);
+    if (status.ok()) status = DeleteSlots(target_, SlotSet().set());
+    if (status.ok()) status = target_.Ask(0, {"FUNCTION", "FLUSH"}).status();
+    return status.ok() ? SetState(layout) : status;
+  }
+
+  absl::Status SetState(std::string_view state) {
+    absl::Status status = WriteImportState(target_, state);
+    if (status.ok()) state_ = state;
+    return status;
+  }
+
+  absl::Status Finish() {
+    absl::Status status = SetState(kStateFinishing);
+    if (status.ok()) status = ReleaseExpiries(settings_, reporter_);
+    if (status.ok()) status = SetState("");
+    if (status.ok())
+      reporter_.Say(fmt::format("switched over: point the clients to {}", options_.address));
+    return status;
+  }
+
+  absl::Status Verify() {
+    const auto masters = source_.Survey();
+    return masters.ok() ? VerifyImport(source_, *masters, settings_, reporter_) : masters.status();
+  }
+
+  const LiveImportOptions& options_;
+  RedisSource& source_;
+  Reporter& reporter_;
+  int heeded_requests_ = 0;  // of stop_requests: the one that asked for the switch-over
+  const IsCancelled is_interrupted_;
+  RetryingClient target_;
+  ShardSettings settings_;
+  std::string state_;  // in the target
+};
+
+absl::Status ImportLive(const LiveImportOptions& options, Reporter& reporter) {
+  auto url = ParseRedisUrl(options.source);
+  if (!url.ok()) return url.status();
+  const char* password = std::getenv(kSourcePasswordVariable);
+  if (password != nullptr && url->credentials.password.empty())
+    url->credentials.password = password;
+  TlsOptions tls = options.source_tls;
+  tls.tls = url->tls;
+  if (!tls.tls && (tls.insecure || !(tls.cacert + tls.cert + tls.key + tls.sni).empty())) {
+    return absl::InvalidArgumentError("the TLS options of the source need a rediss:// URL");
+  }
+  RedisSource source(*url, tls);
+
+  if (IsRedisUrl(options.address))
+    return absl::InvalidArgumentError("the target is a HOST:PORT, not a URL");
+  const auto address = ParseHostAndPort(options.address);
+  if (!address.ok()) return address.status();
+  const Connector connect = [&] { return ConnectWithQuorum(*address, options.target_tls); };
+  // A wrong address is not retried.
+  if (absl::Status reached = connect().status(); !reached.ok()) return reached;
+  return LiveImport(options, source, connect, reporter).Run();
+}
+
+}  // namespace
+
+int RunLiveImport(const LiveImportOptions& options) {
+  CountStopRequests();
+  Reporter reporter;
+  const absl::Status status = ImportLive(options, reporter);
+  reporter.Clear();
+  if (status.ok()) return 0;
+  fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
+  return absl::IsCancelled(status) ? kInterrupted : 1;
+}
+
+}  // namespace kindred

@@ -1,0 +1,158 @@
+#include "follow/pipeline.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "base/quoted.h"
+#include "fmt/format.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::chrono::seconds kRetryTimeMax(60);
+constexpr std::chrono::milliseconds kRetryPause(200);
+constexpr std::chrono::milliseconds kCancelCheckEvery(20);
+constexpr size_t kErrorBytesShown = 300;
+
+constexpr std::string_view kPassingErrors[] = {"NOQUORUM",
+                                               "TRYAGAIN",
+                                               "LOADING",
+                                               "BUSY ",
+                                               "CLUSTERDOWN",
+                                               "MASTERDOWN",
+                                               "NOMASTERLINK",
+                                               "NOREPLICAS",
+                                               "MISCONF",
+                                               "OOM",
+                                               "ERR max number of clients"};
+
+const redisReply& NilReply() {
+  static const redisReply nil = [] {
+    redisReply reply{};
+    reply.type = REDIS_REPLY_NIL;
+    return reply;
+  }();
+  return nil;
+}
+
+}  // namespace
+
+std::string_view StringIn(const redisReply& reply) { return {reply.str, reply.len}; }
+
+std::span<redisReply* const> ElementsIn(const redisReply& reply) {
+  return {reply.element, reply.elements};
+}
+
+const redisReply& ElementAt(const redisReply& reply, size_t index) {
+  return index < reply.elements ? *reply.element[index] : NilReply();
+}
+
+const redisReply& FieldIn(const redisReply& reply, std::string_view name) {
+  const redisReply* value = ValueOf(reply, name);
+  return value == nullptr ? NilReply() : *value;
+}
+
+absl::Status ErrorFrom(std::string_view server, std::string_view error) {
+  constexpr std::string_view kAborted = "EXECABORT Transaction discarded because of: ";
+  if (error.starts_with(kAborted)) error.remove_prefix(kAborted.size());
+  const bool passes = std::ranges::any_of(
+      kPassingErrors, [error](std::string_view code) { return error.starts_with(code); });
+  const std::string text =
+      fmt::format("{} answers {}", server, Quoted(error.substr(0, kErrorBytesShown)));
+  return passes ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
+}
+
+absl::Status ErrorFrom(std::string_view server, const redisReply& reply) {
+  return reply.type == REDIS_REPLY_ERROR ? ErrorFrom(server, StringIn(reply)) : absl::OkStatus();
+}
+
+absl::StatusOr<ReplyList> AskAll(RedisClient& client, std::span<const CommandWords> commands) {
+  std::string bytes;
+  for (const CommandWords& command : commands) RedisClient::Format(command, &bytes);
+  if (absl::Status sent = client.Send(bytes); !sent.ok()) return sent;
+  ReplyList replies;
+  while (replies.size() < commands.size()) {
+    auto reply = client.Receive();
+    if (!reply.ok()) return reply.status();
+    replies.push_back(*std::move(reply));
+  }
+  return replies;
+}
+
+bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_cancelled) {
+  const auto end = std::chrono::steady_clock::now() + time;
+  while (!is_cancelled() && std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(kCancelCheckEvery);
+  return !is_cancelled();
+}
+
+absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
+                                   const std::function<absl::Status()>& attempt) {
+  const auto end = std::chrono::steady_clock::now() + kRetryTimeMax;
+  while (!is_cancelled()) {
+    absl::Status status = attempt();
+    if (!absl::IsUnavailable(status) || std::chrono::steady_clock::now() > end) return status;
+    SleepUnlessCancelled(kRetryPause, is_cancelled);
+  }
+  return absl::CancelledError("interrupted");
+}
+
+absl::Status RetryingClient::Select(int64_t db) {
+  if (!client_) {
+    auto client = connect_();
+    if (!client.ok()) return client.status();
+    client_ = *std::move(client);
+    db_ = 0;
+  }
+  if (std::exchange(db_, db) == db) return absl::OkStatus();
+  const auto reply = client_->Ask({"SELECT", std::to_string(db)});
+  return reply.ok() ? ErrorFrom(client_->name(), **reply) : reply.status();
+}
+
+absl::StatusOr<ReplyList> RetryingClient::Run(int64_t db, std::span<const CommandWords> commands,
+                                              std::optional<std::string_view> tolerated) {
+  absl::StatusOr<ReplyList> replies;
+  absl::Status outcome = RetryWhileUnavailable(is_cancelled_, [&] {
+    absl::Status status = Select(db);
+    if (status.ok()) {
+      replies = AskAll(*client_, commands);
+      status = replies.status();
+    }
+    for (size_t i = 0; status.ok() && i < commands.size(); ++i) {
+      const redisReply& reply = *(*replies)[i];
+      status = ErrorFrom(client_->name(), reply);
+      if (absl::IsFailedPrecondition(status) && tolerated &&
+          StringIn(reply).starts_with(*tolerated))
+        status = absl::OkStatus();
+    }
+    if (!status.ok()) client_.reset();
+    return status;
+  });
+  if (!outcome.ok()) return outcome;
+  return replies;
+}
+
+absl::StatusOr<RedisClient::Reply> RetryingClient::Ask(int64_t db, const CommandWords& command,
+                                                       std::optional<std::string_view> tolerated) {
+  auto replies = Run(db, {&command, 1}, tolerated);
+  if (!replies.ok()) return replies.status();
+  return std::move(replies->front());
+}
+
+absl::Status RetryingClient::Scan(int64_t db, const OnKeys& on_keys) {
+  std::string cursor = "0";
+  do {
+    const auto page = Ask(db, {"SCAN", cursor, "COUNT", "500"});
+    if (!page.ok()) return page.status();
+    cursor = StringIn(ElementAt(**page, 0));
+    if (cursor.empty()) return absl::DataLossError("a reply to SCAN has no cursor");
+    std::vector<std::string> keys;
+    for (const redisReply* key : ElementsIn(ElementAt(**page, 1)))
+      keys.emplace_back(StringIn(*key));
+    if (absl::Status status = on_keys(keys); !status.ok()) return status;
+  } while (cursor != "0");
+  return absl::OkStatus();
+}
+
+}  // namespace kindred

@@ -1,0 +1,62 @@
+#include "follow/redis_url.h"
+
+#include <charconv>
+#include <optional>
+#include <string>
+
+namespace kindred {
+namespace {
+
+std::optional<std::string> DecodeUserInfo(std::string_view text) {
+  std::string decoded;
+  for (size_t i = 0; i < text.size(); ++i) {
+    auto byte = static_cast<uint8_t>(text[i]);
+    if (byte == '%') {
+      const char* digits = text.data() + i + 1;
+      i += 2;
+      if (i >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
+        return std::nullopt;
+    }
+    decoded.push_back(static_cast<char>(byte));
+  }
+  return decoded;
+}
+
+absl::Status BadUrl() {
+  return absl::InvalidArgumentError(
+      "the source must have the form redis://[[USER]:PASSWORD@]HOST[:PORT], without a database, "
+      "and with %25 for a % in the password");
+}
+
+}  // namespace
+
+bool IsRedisUrl(std::string_view text) {
+  return text.starts_with("redis://") || text.starts_with("rediss://");
+}
+
+absl::StatusOr<RedisUrl> ParseRedisUrl(std::string_view text) {
+  if (!IsRedisUrl(text)) return BadUrl();
+  RedisUrl url;
+  url.tls = text.starts_with("rediss");
+  text.remove_prefix(text.find("//") + 2);
+  if (const size_t at = text.rfind('@'); at != std::string_view::npos) {
+    const std::string_view login = text.substr(0, at);
+    const size_t colon = login.find(':');
+    const bool has_user = colon != std::string_view::npos;
+    const auto user = DecodeUserInfo(has_user ? login.substr(0, colon) : "");
+    const auto password = DecodeUserInfo(has_user ? login.substr(colon + 1) : login);
+    if (!user || !password) return BadUrl();
+    url.credentials = {*user, *password};
+    text.remove_prefix(at + 1);
+  }
+  if (text.ends_with("/0")) text.remove_suffix(1);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  if (text.empty() || text.find_first_of("/?#") != std::string_view::npos) return BadUrl();
+  const bool has_port = !text.ends_with(']') && text.find(':') != std::string_view::npos;
+  const auto address = ParseHostAndPort(std::string(text) + (has_port ? "" : ":6379"));
+  if (!address.ok()) return BadUrl();
+  url.address = *address;
+  return url;
+}
+
+}  // namespace kindred

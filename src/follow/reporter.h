@@ -1,0 +1,36 @@
+#ifndef KINDRED_FOLLOW_REPORTER_H_
+#define KINDRED_FOLLOW_REPORTER_H_
+
+// What a live import prints. On a terminal, progress and lag are one line that is redrawn;
+// elsewhere they are a line now and then. The main thread.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "tools/progress.h"
+
+namespace kindred {
+
+class Reporter {
+ public:
+  Reporter();
+
+  void Say(std::string_view line);
+  // The time left is estimated from the time since BeginStep.
+  void BeginStep();
+  void ShowProgress(int64_t done, int64_t all, std::string note);
+  void ShowState(const std::string& line);
+  void Clear();
+
+ private:
+  const bool is_terminal_;
+  ProgressLine progress_;
+  uint64_t step_began_ms_ = 0;
+  std::string state_;  // as last shown
+  uint64_t state_shown_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_FOLLOW_REPORTER_H_

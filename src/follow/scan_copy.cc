@@ -1,0 +1,196 @@
+#include "follow/scan_copy.h"
+
+#include <algorithm>
+#include <span>
+
+#include "base/quoted.h"
+#include "fmt/format.h"
+#include "follow/import_state.h"
+#include "system/wall_clock.h"
+#include "tools/rate_limiter.h"
+
+namespace kindred {
+namespace {
+
+// The payloads of one round trip are in memory together, on both sides.
+constexpr size_t kDumpsPerRoundTrip = 64;
+constexpr size_t kQuestionsPerDump = 4;
+
+// For RESTORE with ABSTTL. Before Redis 7, only PTTL is there.
+int64_t ExpiryOfDumped(const redisReply& expire_time, const redisReply& ttl) {
+  if (expire_time.type == REDIS_REPLY_INTEGER) return expire_time.integer;
+  return ttl.integer < 0 ? ttl.integer : static_cast<int64_t>(WallClockMs()) + ttl.integer;
+}
+
+class ScanPass {
+ public:
+  ScanPass(Shard& shard, RetryingClient& target)
+      : shard_(shard),
+        settings_(shard.settings()),
+        master_([&shard] { return shard.ConnectToMaster(); }, settings_.is_cancelled),
+        target_(target),
+        limiter_(settings_.bytes_per_s) {}
+
+  absl::Status Run() {
+    const auto databases = DatabasesInUse(master_);
+    if (!databases.ok()) return databases.status();
+    absl::Status status = CopyFunctions();
+    for (const int64_t db : *databases) {
+      if (status.ok())
+        status = master_.Scan(db, [&](const auto& keys) { return CopyPage(db, keys); });
+    }
+    for (int64_t db = 0; status.ok() && settings_.follows && db < kTargetDatabases; ++db) {
+      status = target_.Scan(db, [&](const auto& keys) { return DeleteMissing(db, keys); });
+    }
+    return status;
+  }
+
+ private:
+  absl::Status CopyFunctions() {
+    const auto wanted = FunctionLibraries(master_);
+    if (!wanted.ok()) return wanted.status();
+    auto present = FunctionLibraries(target_);
+    if (!present.ok()) return present.status();
+    std::vector<CommandWords> changes;
+    for (const auto& [name, code] : *present) {
+      // In a cluster, another master may have it.
+      if (settings_.follows && settings_.slots.all() && !wanted->contains(name))
+        changes.push_back({"FUNCTION", "DELETE", name});
+    }
+    for (const auto& [name, code] : *wanted) {
+      if ((*present)[name] != code) changes.push_back({"FUNCTION", "LOAD", "REPLACE", code});
+    }
+    return target_.Run(0, changes, "ERR Library not found").status();
+  }
+
+  absl::Status CopyPage(int64_t db, std::span<const std::string> keys) {
+    for (size_t i = 0; i < keys.size(); i += kDumpsPerRoundTrip) {
+      const auto restores =
+          Dump(db, keys.subspan(i, std::min(kDumpsPerRoundTrip, keys.size() - i)));
+      if (!restores.ok()) return restores.status();
+      const auto replies = target_.Run(db, *restores, "ERR");
+      if (!replies.ok()) return replies.status();
+      for (size_t k = 0; k < replies->size(); ++k) {
+        const redisReply& reply = *(*replies)[k];
+        if (reply.type != REDIS_REPLY_ERROR) continue;
+        return ErrorFrom(fmt::format("for the key {}, the target", Quoted((*restores)[k][1])),
+                         reply);
+      }
+      shard_.Update([&](ShardStatus& status) { status.keys += restores->size(); });
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns a RESTORE for each key that still exists.
+  absl::StatusOr<std::vector<CommandWords>> Dump(int64_t db, std::span<const std::string> keys) {
+    std::vector<CommandWords> questions, restores;
+    for (const std::string& key : keys) {
+      for (const char* name : {"TYPE", "DUMP", "PTTL", "PEXPIRETIME"})
+        questions.push_back({name, key});
+    }
+    const auto replies = master_.Run(db, questions, "ERR unknown command");
+    if (!replies.ok()) return replies.status();
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const auto answers = std::span(*replies).subspan(i * kQuestionsPerDump);
+      for (const auto& needed : answers.first(kQuestionsPerDump - 1)) {
+        if (absl::Status error = ErrorFrom("the source", *needed); !error.ok()) return error;
+      }
+      const std::string_view type = StringIn(*answers[0]), payload = StringIn(*answers[1]);
+      const int64_t expiry_ms = ExpiryOfDumped(*answers[3], *answers[2]);
+      if (type == "none" || payload.empty() || expiry_ms < -1) continue;
+      limiter_.Wait(keys[i].size() + payload.size(), settings_.is_cancelled);
+      if (IsTypeOfKindred(type)) {
+        restores.push_back({"RESTORE", keys[i], std::to_string(std::max<int64_t>(expiry_ms, 0)),
+                            std::string(payload), "REPLACE", "ABSTTL"});
+        continue;
+      }
+      const std::string what = fmt::format("the key {} has the type {}, which Kindred lacks",
+                                           Quoted(keys[i]), Quoted(type));
+      if (!settings_.skip_unknown)
+        return absl::UnimplementedError(what + "; --skip-unknown leaves such keys out");
+      shard_.Note(what + ", and is skipped");
+    }
+    return restores;
+  }
+
+  absl::Status DeleteMissing(int64_t db, const std::vector<std::string>& keys) {
+    const auto missing = KeysMissingAt(master_, settings_.slots, db, keys);
+    if (!missing.ok()) return missing.status();
+    std::vector<CommandWords> deletes;
+    for (const std::string& key : *missing) deletes.push_back({"DEL", key});
+    return target_.Run(db, deletes).status();
+  }
+
+  Shard& shard_;
+  const ShardSettings& settings_;
+  RetryingClient master_;
+  RetryingClient& target_;
+  RateLimiter limiter_;
+};
+
+}  // namespace
+
+absl::Status CopyByScan(Shard& shard, RetryingClient& target) {
+  shard.Update([](ShardStatus& status) {
+    status.keys = 0;
+    ++status.scans_begun;
+  });
+  if (absl::Status copied = ScanPass(shard, target).Run(); !copied.ok()) return copied;
+  shard.Update([](ShardStatus& status) {
+    if (status.last_whole_scan == 0)
+      status.notes.push_back(fmt::format("copied {} keys", status.keys));
+    status.phase = ShardStatus::Phase::kScanning;
+    status.last_whole_scan = status.scans_begun;
+  });
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<int64_t>> DatabasesInUse(RetryingClient& master) {
+  const auto info = master.Ask(0, {"INFO", "keyspace"});
+  if (!info.ok()) return info.status();
+  std::vector<int64_t> databases = {0};  // A proxy may list none.
+  for (const auto& [db, keys] : KeysByDatabase(StringIn(**info))) {
+    if (absl::Status status = CheckSourceDatabase(db); !status.ok()) return status;
+    if (db != 0) databases.push_back(db);
+  }
+  return databases;
+}
+
+absl::StatusOr<std::vector<std::string>> KeysMissingAt(RetryingClient& master, const SlotSet& slots,
+                                                       int64_t db,
+                                                       const std::vector<std::string>& keys) {
+  std::vector<CommandWords> questions;
+  for (const std::string& key : keys) {
+    if (slots[KeySlot(key)] && !IsStateKey(db, key)) questions.push_back({"EXISTS", key});
+  }
+  std::vector<std::string> missing;
+  if (questions.empty()) return missing;
+  // The master may refuse to select a database that it does not use.
+  const auto databases = DatabasesInUse(master);
+  if (!databases.ok()) return databases.status();
+  const auto replies =
+      std::ranges::count(*databases, db) > 0 ? master.Run(db, questions) : ReplyList();
+  if (!replies.ok()) return replies.status();
+  for (size_t i = 0; i < questions.size(); ++i) {
+    if (replies->empty() || (*replies)[i]->integer == 0) missing.push_back(questions[i][1]);
+  }
+  return missing;
+}
+
+absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingClient& server) {
+  const auto list = server.Ask(0, {"FUNCTION", "LIST", "WITHCODE"}, "");
+  if (!list.ok()) return list.status();
+  std::map<std::string, std::string> libraries;
+  for (const redisReply* library : ElementsIn(**list)) {
+    libraries.emplace(StringIn(FieldIn(*library, "library_name")),
+                      StringIn(FieldIn(*library, "library_code")));
+  }
+  return libraries;
+}
+
+bool IsTypeOfKindred(std::string_view type) {
+  constexpr std::string_view kTypeNames[] = {"string", "list", "set", "zset", "hash", "stream"};
+  return std::ranges::count(kTypeNames, type) > 0;
+}
+
+}  // namespace kindred

@@ -1,0 +1,62 @@
+#ifndef KINDRED_FOLLOW_SOURCE_H_
+#define KINDRED_FOLLOW_SOURCE_H_
+
+// The Redis or Redis Cluster that is imported: its masters, their slots and their replication
+// offsets. A standalone Redis is one master with all slots. One thread, except for Connect.
+
+#include <bitset>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "follow/pipeline.h"
+#include "follow/redis_url.h"
+#include "topology/slot.h"
+
+namespace kindred {
+
+using SlotSet = std::bitset<kSlots>;
+
+struct SourceMaster {
+  HostAndPort address;
+  SlotSet slots;
+  std::optional<int64_t> offset = {};  // none: it does not answer
+  int64_t keys = 0;
+  bool is_migrating = false;  // a slot, to or from another master
+};
+
+// The masters are ordered by their first slot, so a failover changes no index.
+using SourceMasters = std::vector<SourceMaster>;
+
+// A short name for how the slots are divided.
+std::string SlotLayout(const SourceMasters& masters);
+
+// The databases in a text of INFO, with their numbers of keys.
+std::map<int64_t, int64_t> KeysByDatabase(std::string_view info);
+
+class RedisSource {
+ public:
+  RedisSource(RedisUrl url, TlsOptions tls);
+
+  absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const;
+
+  // Asks any node that it has heard of. The result is not empty.
+  absl::StatusOr<SourceMasters> Survey();
+
+ private:
+  absl::StatusOr<RedisClient> Connect(const HostAndPort& address, int timeout_ms) const;
+  absl::StatusOr<RedisClient::Reply> Ask(const HostAndPort& node, const CommandWords& command);
+  absl::StatusOr<SourceMasters> SurveyAt(HostAndPort node);
+  SourceMasters ReadSlots(const redisReply& ranges, const HostAndPort& asked);
+
+  const RedisUrl url_;
+  const TlsOptions tls_;
+  std::vector<HostAndPort> nodes_;  // the one that answered last comes first
+  std::map<std::pair<std::string, int>, RedisClient> clients_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_FOLLOW_SOURCE_H_

@@ -1,0 +1,129 @@
+"""A node that starts in the dir of a Redis imports its files, once."""
+
+import os
+import pathlib
+
+from http_client import request
+from kindred import Client, ReplyError, Server, free_port, info, run, wait_until
+from live_import import assert_equal, fill, run_all, start_node, start_redis
+
+
+def files_of(redis):
+    root = pathlib.Path(redis.directory)
+    return {path: (path.read_bytes(), path.stat().st_mtime_ns) for path in root.rglob("*")
+            if path.is_file() and path.relative_to(root).parts[0] != "kindred"}
+
+
+def saved_redis(directory, *options):
+    redis = start_redis(directory, "redis", *options)
+    fill(redis)
+    run_all(redis, ("save",))
+    return redis
+
+
+def with_config(directory, data, text):
+    path = pathlib.Path(directory, "redis.conf")
+    path.write_text(f"bind 127.0.0.1\n{text}\n")
+    return Server(data, free_port(), "--config", path)
+
+
+def test_a_dump_is_imported_once_and_left_as_it_is(directory):
+    redis = saved_redis(directory)
+    before = files_of(redis)
+    node = Server(redis.directory, free_port(), "--appendfsync", "no").start().wait_ready()
+    node.kill()
+    assert_equal(directory, node.start().wait_ready(), redis)
+    run_all(node, ("flushall",), ("set", "own", 1))
+    assert node.stop() == 0
+    assert run_all(node.start().wait_ready(), ("keys", "*")) == [b"own"]
+    assert node.stop() == 0
+    assert files_of(redis) == before
+    os.remove(os.path.join(redis.directory, "dump.rdb"))
+    assert run_all(node.start().wait_ready(), ("keys", "*")) == [b"own"]
+
+
+def test_the_settings_choose_the_file_as_in_redis(directory):
+    for i, (text, wanted) in enumerate([("appendonly yes", b"2"), ("appendonly no", b"1"), ("", b"1")]):
+        redis = start_redis(directory, f"redis-{i}", "--appendonly", "yes", "--dbfilename", "my.rdb")
+        run_all(redis, ("incr", "n"), ("save",), ("incr", "n"))
+        redis.stop()
+        node = with_config(directory, redis.directory, f"dbfilename my.rdb\n{text}")
+        assert run_all(node.start().wait_ready(), ("get", "n")) == wanted, text
+
+
+def test_rules_for_clients_do_not_stop_the_import(directory):
+    redis = saved_redis(directory)
+    node = with_config(directory, redis.directory, "\n".join([
+        "user default off", "user reader on >pw ~* +@read", 'rename-command FLUSHALL ""',
+        'rename-command RESTORE ""', "maxclients 1", "min-replicas-to-write 1"])).start()
+    wait_until(lambda: "ready: " in node.log_text(), 30)
+    assert run_all(node, ("auth", "reader", "pw"), ("llen", "queue")) == 450
+
+
+def write_aof(directory, data):
+    path = pathlib.Path(directory, "data", "appendonly.aof")
+    path.parent.mkdir()
+    path.write_bytes(data)
+    return path
+
+
+def test_clients_wait_and_an_interrupted_import_starts_over(directory):
+    def has_loaded_some():
+        try:
+            return "db0" in info(node, "keyspace") and "cmdstat_incr" in info(node, "commandstats")
+        except OSError:
+            return False
+
+    count = Client.encode("incr", "n")
+    aof = write_aof(directory, count * 2_000_000)
+    node = Server(str(aof.parent), free_port())
+    for end in (node.kill, node.stop):
+        node.start()
+        wait_until(has_loaded_some, 60)
+        with node.client() as client:
+            for reply in client.pipeline([("get", "n"), ("set", "n", 0), ("ping",)]):
+                assert isinstance(reply, ReplyError) and str(reply).startswith("LOADING "), reply
+        figures = info(node, "persistence")
+        assert (figures["loading"], int(figures["loading_total_bytes"])) == ("1", aof.stat().st_size)
+        assert request(node, "GET", "/health/ready").status == 503
+        assert not end()
+    assert node.start("--join", f"127.0.0.1:{free_port()}").process.wait(30) == 1
+    assert "holds an unfinished import" in node.log_text()
+
+    aof.write_bytes(count * 10)
+    assert run_all(node.start().wait_ready(), ("get", "n")) == b"10"
+    assert info(node, "persistence")["loading"] == "0"
+    assert request(node, "GET", "/health/ready").status == 200
+
+
+def test_a_damaged_file_stops_every_start(directory):
+    redis = saved_redis(directory)
+    dump = pathlib.Path(redis.directory, "dump.rdb")
+    dump.write_bytes(dump.read_bytes()[:-20])
+    node = Server(redis.directory, free_port())
+    for starts in (1, 2):
+        assert node.start().process.wait(60) == 1
+        assert node.log_text().count("dump.rdb cannot be imported") == starts
+    dump.unlink()
+    assert run_all(node.start().wait_ready(), ("dbsize",)) == 0
+
+
+def test_a_truncated_aof_is_loaded_unless_that_is_turned_off(directory):
+    aof = write_aof(directory, (Client.encode("incr", "n") * 3)[:-4])
+    node = Server(str(aof.parent), free_port())
+    assert node.start("--aof-load-truncated", "no").process.wait(60) == 1
+    assert run_all(node.start().wait_ready(), ("get", "n")) == b"2"
+
+
+def test_existing_data_is_never_overwritten(directory):
+    redis, first = saved_redis(directory), start_node(directory)
+    run_all(first, ("set", "text", "own"))
+    assert first.stop() == 0
+    os.link(os.path.join(redis.directory, "dump.rdb"), os.path.join(first.directory, "dump.rdb"))
+    first.start().wait_ready()
+    second = Server(redis.directory, free_port(), "--join", f"127.0.0.1:{first.peer_port}")
+    assert "dump.rdb is not imported" in second.start().wait_ready(60).log_text()
+    assert run_all(second, ("mget", "text", b"\xff\r\n")) == [b"own", None]
+
+
+run(globals())
