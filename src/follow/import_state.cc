@@ -11,15 +11,10 @@ namespace {
 constexpr const char* kStateKey = "kindred:import";
 constexpr std::string_view kCheckpointPrefix = "kindred:import:";
 
-absl::Status DeleteKeysIf(RetryingClient& target, int64_t db,
-                          const std::function<bool(std::string_view)>& goes) {
-  return target.Scan(db, [&](const std::vector<std::string>& keys) {
-    std::vector<CommandWords> deletes;
-    for (const std::string& key : keys) {
-      if (goes(key)) deletes.push_back({"DEL", key});
-    }
-    return target.Run(db, deletes).status();
-  });
+CommandWords GetAllCheckpoints() {
+  CommandWords command = {"MGET"};
+  for (size_t i = 0; i < kSourceMastersMax; ++i) command.push_back(CheckpointKey(i));
+  return command;
 }
 
 bool IsCheckpointKey(std::string_view key) {
@@ -49,7 +44,23 @@ absl::StatusOr<std::string> ReadImportState(RetryingClient& target) {
 absl::Status WriteImportState(RetryingClient& target, std::string_view state) {
   if (state.empty()) return target.Ask(kStateDatabase, {"DEL", kStateKey}).status();
   const auto written = target.Ask(kStateDatabase, {"SET", kStateKey, std::string(state)});
-  return written.ok() ? DeleteKeysIf(target, kStateDatabase, IsCheckpointKey) : written.status();
+  if (!written.ok()) return written.status();
+  const auto checkpoints = target.Ask(kStateDatabase, GetAllCheckpoints());
+  if (!checkpoints.ok()) return checkpoints.status();
+  std::vector<CommandWords> deletes;
+  for (size_t i = 0; i < (*checkpoints)->elements; ++i) {
+    if (ElementAt(**checkpoints, i).len > 0) deletes.push_back({"DEL", CheckpointKey(i)});
+  }
+  return target.Run(kStateDatabase, deletes).status();
+}
+
+absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db,
+                             const RetryingClient::OnKeys& on_keys) {
+  const CommandWords questions[] = {{"DBSIZE"}, {"EXISTS", kStateKey}};
+  const auto counts = target.Run(db, questions);
+  if (!counts.ok()) return counts.status();
+  const int64_t own_keys = db == kStateDatabase ? (*counts)[1]->integer : 0;
+  return db != 0 && (*counts)[0]->integer == own_keys ? absl::OkStatus() : target.Scan(db, on_keys);
 }
 
 absl::StatusOr<bool> IsTargetEmpty(RetryingClient& target) {
@@ -68,8 +79,12 @@ absl::StatusOr<bool> IsTargetEmpty(RetryingClient& target) {
 
 absl::Status DeleteSlots(RetryingClient& target, const SlotSet& slots, int64_t db) {
   if (slots.all() && db != kStateDatabase) return target.Ask(db, {"FLUSHDB"}).status();
-  return DeleteKeysIf(target, db, [&](std::string_view key) {
-    return slots[KeySlot(key)] && !IsStateKey(db, key);
+  return ScanUnlessEmpty(target, db, [&](const std::vector<std::string>& keys) {
+    std::vector<CommandWords> deletes;
+    for (const std::string& key : keys) {
+      if (slots[KeySlot(key)] && !IsStateKey(db, key)) deletes.push_back({"DEL", key});
+    }
+    return target.Run(db, deletes).status();
   });
 }
 

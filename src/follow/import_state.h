@@ -34,6 +34,11 @@ absl::StatusOr<std::string> ReadImportState(RetryingClient& target);
 // Any state but the empty one then deletes the checkpoints.
 absl::Status WriteImportState(RetryingClient& target, std::string_view state);
 
+// A SCAN costs as much in an empty database as in a full one. So this leaves out any but the first
+// that DBSIZE calls empty, although a replica that is catching up may be wrong about that.
+absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db,
+                             const RetryingClient::OnKeys& on_keys);
+
 // Of keys and functions.
 absl::StatusOr<bool> IsTargetEmpty(RetryingClient& target);
 

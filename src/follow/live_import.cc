@@ -154,8 +154,11 @@ class LiveImport {
   }
 
   absl::Status Finish() {
+    const SourceMasters masters =
+        options_.finish ? SourceMasters() : source_.Survey().value_or(SourceMasters());
     absl::Status status = SetState(kStateFinishing);
-    if (status.ok()) status = ReleaseExpiries(settings_, reporter_);
+    if (status.ok()) reporter_.Say("no longer following; setting expiry times");
+    if (status.ok()) status = ReleaseExpiries(masters, settings_, reporter_);
     if (status.ok()) status = SetState("");
     if (status.ok())
       reporter_.Say(fmt::format("switched over: point the clients to {}", options_.address));

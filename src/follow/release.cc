@@ -10,55 +10,75 @@
 namespace kindred {
 namespace {
 
-// Large hashes, and small ones with a field that expires. This takes three round trips for all
-// keys, where releasing takes two for each hash.
-absl::StatusOr<std::vector<std::string>> HashesToRelease(RetryingClient& target, int64_t db,
-                                                         const std::vector<std::string>& keys) {
-  std::vector<CommandWords> of_types(keys.size()), of_fields, of_times;
-  for (size_t i = 0; i < keys.size(); ++i) of_types[i] = {"TYPE", keys[i]};
-  const auto types = target.Run(db, of_types);
-  if (!types.ok()) return types.status();
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (StringIn(*(*types)[i]) == "hash")
-      of_fields.push_back({"HSCAN", keys[i], "0", "COUNT", "200", "NOVALUES"});
-  }
-  const auto pages = target.Run(db, of_fields);
+// ARGV is the held time, the true time, and a field. A time that a client has set meanwhile stays.
+constexpr const char* kReleaseKeyScript =
+    "if redis.call('pexpiretime', KEYS[1]) == tonumber(ARGV[1]) then "
+    "redis.call('pexpireat', KEYS[1], ARGV[2]) end";
+constexpr const char* kReleaseFieldScript =
+    "if redis.pcall('hpexpiretime', KEYS[1], 'fields', 1, ARGV[3])[1] == tonumber(ARGV[1]) then "
+    "redis.call('hpexpireat', KEYS[1], ARGV[2], 'fields', 1, ARGV[3]) end";
+
+// Does nothing unless `time` is a held one.
+absl::Status SendRelease(ImportTarget& writer, const char* script, const redisReply& time,
+                         std::string_view key, std::string_view field = "") {
+  const auto held_ms = static_cast<uint64_t>(std::max<int64_t>(time.integer, 0));
+  const uint64_t true_ms = held_ms - HeldExpiry(0);
+  if (HeldExpiry(true_ms) != held_ms) return absl::OkStatus();
+  return writer.Send(
+      {"EVAL", script, "1", key, std::to_string(held_ms), std::to_string(true_ms), field});
+}
+
+CommandWords ScanOfFields(const std::string& key, std::string_view cursor) {
+  return {"HSCAN", key, std::string(cursor), "COUNT", "200", "NOVALUES"};
+}
+
+// Releases one page of each hash, and leaves in `scans` those of the next pages.
+absl::Status ReleaseFieldPages(RetryingClient& reader, ImportTarget& writer, int64_t db,
+                               std::vector<CommandWords>* scans) {
+  constexpr size_t kFirstField = 4;
+  const std::vector<CommandWords> asked = std::exchange(*scans, {});
+  const auto pages = reader.Run(db, asked, "WRONGTYPE");
   if (!pages.ok()) return pages.status();
-  std::vector<std::string> hashes;
-  for (size_t i = 0; i < pages->size(); ++i) {
-    const std::string& key = of_fields[i][1];
+  std::vector<CommandWords> questions;
+  for (size_t i = 0; i < asked.size(); ++i) {
+    const std::string_view cursor = StringIn(ElementAt(*(*pages)[i], 0));
+    if (!cursor.empty() && cursor != "0") scans->push_back(ScanOfFields(asked[i][1], cursor));
     const auto fields = ElementsIn(ElementAt(*(*pages)[i], 1));
-    if (StringIn(ElementAt(*(*pages)[i], 0)) != "0") {
-      hashes.push_back(key);
-    } else if (!fields.empty()) {
-      of_times.push_back({"HPEXPIRETIME", key, "FIELDS", std::to_string(fields.size())});
-      for (const redisReply* field : fields) of_times.back().emplace_back(StringIn(*field));
+    if (fields.empty()) continue;
+    questions.push_back({"HPEXPIRETIME", asked[i][1], "FIELDS", std::to_string(fields.size())});
+    for (const redisReply* field : fields) questions.back().emplace_back(StringIn(*field));
+  }
+  const auto times = reader.Run(db, questions, "WRONGTYPE");
+  absl::Status status = times.status();
+  for (size_t i = 0; i < questions.size(); ++i) {
+    for (size_t k = kFirstField; status.ok() && k < questions[i].size(); ++k) {
+      status = SendRelease(writer, kReleaseFieldScript, ElementAt(*(*times)[i], k - kFirstField),
+                           questions[i][1], questions[i][k]);
     }
   }
-  const auto times = target.Run(db, of_times);
-  if (!times.ok()) return times.status();
-  for (size_t i = 0; i < times->size(); ++i) {
-    const auto expires = [](const redisReply* time) { return time->integer > 0; };
-    if (std::ranges::any_of(ElementsIn(*(*times)[i]), expires)) hashes.push_back(of_times[i][1]);
-  }
-  return hashes;
+  return status;
 }
 
 absl::Status ReleasePage(RetryingClient& reader, ImportTarget& writer, int64_t db,
                          const std::vector<std::string>& keys) {
-  using Views = std::vector<std::string_view>;
-  const auto hashes = HashesToRelease(reader, db, keys);
-  absl::Status status = hashes.ok() ? writer.Select(static_cast<uint64_t>(db)) : hashes.status();
-  if (status.ok())
-    status = ReleaseExpiry(writer, Views(hashes->begin(), hashes->end()), /*has_fields=*/true);
-  if (status.ok())
-    status = ReleaseExpiry(writer, Views(keys.begin(), keys.end()), /*has_fields=*/false);
+  std::vector<CommandWords> questions, scans;
+  for (const std::string& key : keys) {
+    for (const char* name : {"PEXPIRETIME", "TYPE"}) questions.push_back({name, key});
+  }
+  const auto answers = reader.Run(db, questions);
+  absl::Status status = answers.ok() ? writer.Select(static_cast<uint64_t>(db)) : answers.status();
+  for (size_t i = 0; status.ok() && i < keys.size(); ++i) {
+    status = SendRelease(writer, kReleaseKeyScript, *(*answers)[2 * i], keys[i]);
+    if (StringIn(*(*answers)[2 * i + 1]) == "hash") scans.push_back(ScanOfFields(keys[i], "0"));
+  }
+  while (status.ok() && !scans.empty()) status = ReleaseFieldPages(reader, writer, db, &scans);
   return status;
 }
 
 }  // namespace
 
-absl::Status ReleaseExpiries(const ShardSettings& settings, Reporter& reporter) {
+absl::Status ReleaseExpiries(const SourceMasters& masters, const ShardSettings& settings,
+                             Reporter& reporter) {
   RetryingClient reader(settings.connect_target, settings.is_cancelled);
   ImportTarget writer(settings.connect_target, settings.is_cancelled);
   int64_t done = 0, all = 0;
@@ -69,11 +89,16 @@ absl::Status ReleaseExpiries(const ShardSettings& settings, Reporter& reporter) 
   }
   reporter.BeginStep();
   for (int64_t db = 0; db < kTargetDatabases; ++db) {
-    absl::Status status = reader.Scan(db, [&](const std::vector<std::string>& keys) {
+    const auto release = [&](const std::vector<std::string>& keys) {
       reporter.ShowProgress(std::exchange(done, done + std::ssize(keys)), all,
                             "setting expiry times");
       return ReleasePage(reader, writer, db, keys);
-    });
+    };
+    const auto may_use = [db](const SourceMaster& master) {
+      return !master.offset || std::ranges::count(master.databases, db) > 0;
+    };
+    const bool is_used = masters.empty() || std::ranges::any_of(masters, may_use);
+    absl::Status status = is_used ? reader.Scan(db, release) : ScanUnlessEmpty(reader, db, release);
     if (!status.ok()) return status;
   }
   return writer.Flush();

@@ -2,7 +2,8 @@
 #define KINDRED_FOLLOW_RELEASE_H_
 
 // The last step of a switch-over: one pass over the target, which gives its keys and hash fields
-// their true expiry times (import/held_expiry.h). It can be run again. The main thread.
+// their true expiry times (import/held_expiry.h). It can be run again. Unlike at the end of an AOF,
+// clients may already write, so each change is conditional. The main thread.
 
 #include "absl/status/status.h"
 #include "follow/reporter.h"
@@ -10,7 +11,10 @@
 
 namespace kindred {
 
-absl::Status ReleaseExpiries(const ShardSettings& settings, Reporter& reporter);
+// A database is left out only if it is empty in the target and in all `masters`. Without masters,
+// none is.
+absl::Status ReleaseExpiries(const SourceMasters& masters, const ShardSettings& settings,
+                             Reporter& reporter);
 
 }  // namespace kindred
 

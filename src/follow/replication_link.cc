@@ -50,6 +50,9 @@ absl::StatusOr<bool> ReplicationLink::Sync(StreamPosition* position) {
       error.starts_with("NOPERM") || error.starts_with("ERR unknown command")) {
     return absl::PermissionDeniedError(ErrorFrom(name_, error).message());
   }
+  // Valkey sends an old format to a replica of no version, and fails on what that cannot hold.
+  const auto version = client_.Ask({"REPLCONF", "version", "9.0.0"});
+  if (!version.ok()) return version.status();
   const bool resumes = !position->id.empty();
   std::string request;
   RedisClient::Format(

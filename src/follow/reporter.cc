@@ -28,7 +28,7 @@ void Reporter::BeginStep() { step_began_ms_ = SteadyTimeMs(); }
 
 void Reporter::ShowProgress(int64_t done, int64_t all, std::string note) {
   const auto took_s = static_cast<int64_t>((SteadyTimeMs() - step_began_ms_) / 1000);
-  progress_.Show({done, all, took_s, std::move(note)});
+  if (took_s > 0) progress_.Show({done, all, took_s, std::move(note)});
 }
 
 void Reporter::ShowState(const std::string& line) {

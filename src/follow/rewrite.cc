@@ -13,6 +13,11 @@ namespace {
 // Thirty million years: no sum with it overflows.
 constexpr int64_t kRelativeMsMax = int64_t{1} << 60;
 
+// Redis's PFCOUNT caches its result in the value, and is replicated for that. Kindred's only reads.
+constexpr const char* kCacheCardinalityScript =
+    "if redis.call('exists', KEYS[1]) == 1 then "
+    "redis.call('setrange', KEYS[1], 8, struct.pack('<I8', redis.call('pfcount', KEYS[1]))) end";
+
 void MakeTimeAbsolute(std::string& word, bool is_seconds, uint64_t now_ms) {
   const auto time = ParseInt64(word);
   if (!time) return;
@@ -67,6 +72,9 @@ void RewriteReplicated(CommandWords& command, uint64_t now_ms) {
   std::vector<std::string_view> words(command.begin(), command.end());
   words = TranslateWrite(words);
   if (!std::ranges::equal(words, command)) command = CommandWords(words.begin(), words.end());
+  if (command.size() == 2 && command[0] == "PFCOUNT") {
+    command = {"EVAL", kCacheCardinalityScript, "1", command[1]};
+  }
   if (command.size() < 3) return;
 
   const std::string name = command[0];

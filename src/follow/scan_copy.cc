@@ -40,7 +40,8 @@ class ScanPass {
         status = master_.Scan(db, [&](const auto& keys) { return CopyPage(db, keys); });
     }
     for (int64_t db = 0; status.ok() && settings_.follows && db < kTargetDatabases; ++db) {
-      status = target_.Scan(db, [&](const auto& keys) { return DeleteMissing(db, keys); });
+      status =
+          ScanUnlessEmpty(target_, db, [&](const auto& keys) { return DeleteMissing(db, keys); });
     }
     return status;
   }

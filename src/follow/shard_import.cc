@@ -19,6 +19,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kReconnectPause(500);
 constexpr std::chrono::milliseconds kScanPauseMin(1000), kScanPauseMax(10000);
+// Each full copy makes the master fork, so the pause doubles with each that fails, up to 64 s.
+constexpr int kPauseDoublingsMax = 7;
 constexpr int kSingleCopyAttempts = 5;
 
 constexpr std::string_view kScanCaveat =
@@ -51,7 +53,8 @@ class ShardImport {
         return status;
       if (std::exchange(noted_error_, status) != status)
         shard_.Note(fmt::format("{}; trying again", std::string(status.message())));
-      if (!SleepUnlessCancelled(kReconnectPause, settings_.is_cancelled))
+      const auto pause = kReconnectPause * (1 << std::min(failed_copies_, kPauseDoublingsMax));
+      if (!SleepUnlessCancelled(pause, settings_.is_cancelled))
         return absl::CancelledError("interrupted");
     }
   }
@@ -72,6 +75,7 @@ class ShardImport {
               ? "its backlog lacks the missed writes (repl-backlog-size): making a new full copy"
               : "making a full copy");
       absl::Status status = CopySnapshot(link, &*position);
+      failed_copies_ = status.ok() ? 0 : failed_copies_ + 1;
       if (!status.ok() || !settings_.follows) return status;
     } else {
       shard_.Note(fmt::format("resumed at offset {}", position->offset));
@@ -149,6 +153,7 @@ class ShardImport {
   RetryingClient target_;
   CheckpointWriter writer_;
   absl::Status noted_error_;
+  int failed_copies_ = 0;  // in a row
 };
 
 }  // namespace

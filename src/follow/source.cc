@@ -33,7 +33,10 @@ absl::Status WithSourceOptions(const absl::Status& error) {
 
 void ReadMasterInfo(std::string_view info, SourceMaster* master) {
   master->offset = NumberOf(info, "master_repl_offset");
-  for (const auto& [db, keys] : KeysByDatabase(info)) master->keys += keys;
+  for (const auto& [db, keys] : KeysByDatabase(info)) {
+    master->keys += keys;
+    master->databases.push_back(db);
+  }
 }
 
 }  // namespace
@@ -115,6 +118,10 @@ absl::StatusOr<SourceMasters> RedisSource::SurveyAt(HostAndPort node) {
   if (!ranges.ok()) return ranges.status();
   SourceMasters masters = ReadSlots(**ranges, node);
   if (masters.empty()) return absl::UnavailableError("the source cluster serves no slots");
+  if (masters.size() > kSourceMastersMax) {
+    return absl::OutOfRangeError(
+        fmt::format("the source has more than {} masters", kSourceMastersMax));
+  }
   for (SourceMaster& master : masters) {
     const auto its_info = Ask(master.address, {"INFO"});
     if (!its_info.ok()) continue;

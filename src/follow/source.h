@@ -17,6 +17,8 @@
 
 namespace kindred {
 
+inline constexpr size_t kSourceMastersMax = 1000;
+
 using SlotSet = std::bitset<kSlots>;
 
 struct SourceMaster {
@@ -24,7 +26,8 @@ struct SourceMaster {
   SlotSet slots;
   std::optional<int64_t> offset = {};  // none: it does not answer
   int64_t keys = 0;
-  bool is_migrating = false;  // a slot, to or from another master
+  std::vector<int64_t> databases = {};  // that have keys
+  bool is_migrating = false;            // a slot, to or from another master
 };
 
 // The masters are ordered by their first slot, so a failover changes no index.

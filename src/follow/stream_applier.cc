@@ -21,7 +21,7 @@ namespace {
 constexpr size_t kStreamBatchCommands = 500;
 constexpr int64_t kStreamBatchBytes = int64_t{1} << 20;
 // A transaction of the source is split when it is so many times as large as a batch.
-constexpr int kBatchesInTransactionMax = 20;
+constexpr int kBatchesInTransactionMax = 4;
 
 bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::ranges::find(names, name) != names.end();

@@ -28,7 +28,9 @@ std::string_view DifferenceOf(const KeyFingerprint& source, const KeyFingerprint
   return source.expiry_ms != target.expiry_ms ? "has another expiry time" : "";
 }
 
-absl::StatusOr<ExpiryDetail> ExpiryDetailOf(RetryingClient& master) {
+absl::StatusOr<ExpiryDetail> ExpiryDetailOf(RetryingClient& master, RetryingClient& target) {
+  const auto state = ReadImportState(target);
+  if (!state.ok()) return state.status();
   // Without arguments, a known command fails in another way than an unknown one.
   const CommandWords probes[] = {{"PEXPIRETIME"}, {"HPEXPIRETIME"}};
   const auto replies = master.Run(0, probes, "");
@@ -36,7 +38,7 @@ absl::StatusOr<ExpiryDetail> ExpiryDetailOf(RetryingClient& master) {
   const auto knows = [&](size_t i) {
     return StringIn(*(*replies)[i]).starts_with("ERR wrong number");
   };
-  return ExpiryDetail{knows(0), knows(1)};
+  return ExpiryDetail{knows(0), knows(1), !state->empty()};
 }
 
 class SideBySide {
@@ -62,9 +64,12 @@ class SideBySide {
       if (status.ok()) status = CompareMaster(master);
     }
     for (int64_t db = 0; status.ok() && db < kTargetDatabases; ++db) {
-      status = target_.Scan(db, [&](const auto& keys) { return FindExtraKeys(db, keys); });
+      status =
+          ScanUnlessEmpty(target_, db, [&](const auto& keys) { return FindExtraKeys(db, keys); });
     }
     if (!status.ok()) return status;
+    if (listed_ == 0 && compared_ > 0)
+      reporter_.Say("the target is empty: by itself, --verify imports nothing");
     if (differences_ > 0)
       return absl::FailedPreconditionError(fmt::format(
           "the two sides differ; keys compared: {}, differences: {}", compared_, differences_));
@@ -91,7 +96,7 @@ class SideBySide {
   }
 
   absl::Status CompareMaster(RetryingClient& master) {
-    const auto detail = ExpiryDetailOf(master);
+    const auto detail = ExpiryDetailOf(master, target_);
     if (!detail.ok()) return detail.status();
     const auto databases = DatabasesInUse(master);
     if (!databases.ok()) return databases.status();

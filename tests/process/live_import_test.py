@@ -100,6 +100,20 @@ def test_a_key_outlives_a_ttl_that_is_extended_during_the_lag(directory):
     assert_equal(directory, node, redis)
 
 
+def test_the_switch_over_releases_the_expiry_of_hash_fields(directory):
+    """Redis 7.0 has no such fields, so they are made in the target, with the held time of a key."""
+    redis, node = start_redis(directory), start_node(directory)
+    fill(redis)
+    running = Import(directory, redis, node, "--follow").wait_for("following")
+    held = run_all(node, ("pexpiretime", b"\xff\r\n"))
+    assert held > FAR_MS
+    fields = ("fields", 450, *range(450))
+    run_all(node, ("hpexpireat", "fields", held, *fields),
+            ("hpexpireat", "fields", FAR_MS + 1, "fields", 1, 0))
+    running.switch_over()
+    assert run_all(node, ("hpexpiretime", "fields", *fields)) == [FAR_MS + 1] + [FAR_MS] * 449
+
+
 def test_flushes_swaps_functions_and_scripts_are_followed(directory):
     redis, node = start_redis(directory), start_node(directory)
     fill(redis)
@@ -109,9 +123,10 @@ def test_flushes_swaps_functions_and_scripts_are_followed(directory):
             ("function", "delete", "first"), ("publish", "channel", "text"),
             ("eval", "redis.call('setex', 'c', 1000, redis.call('time')[2])", 0),
             ("restore", "d", 500_000, run_all(redis, ("dump", "queue"))),
+            ("pfadd", "visitors", 1, 2), ("pfcount", "visitors"), ("pfadd", "visitors", 3),
             ("select", 15), ("incr", "e"), ("flushdb",), ("incr", "f"))
     wait_applied(redis)
-    Import(directory, redis, node, "--verify").ends(0, "equal; keys compared: 6")
+    Import(directory, redis, node, "--verify").ends(0, "equal; keys compared: 7")
     assert full_copies(redis) == 1
     run_all(redis, ("swapdb", 15, 2))
     wait_applied(redis)

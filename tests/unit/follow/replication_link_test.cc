@@ -15,7 +15,7 @@ class ReplicationLinkTest : public testing::Test {
 
   // The master accepts the options, sends `answer`, and then ends its output.
   absl::StatusOr<bool> SyncWith(const std::string& answer) {
-    const std::string bytes = "+OK\r\n" + answer;
+    const std::string bytes = "+OK\r\n+OK\r\n" + answer;
     CHECK(socketpair(AF_UNIX, SOCK_STREAM, 0, ends_) == 0);
     CHECK(write(ends_[0], bytes.data(), bytes.size()) == std::ssize(bytes));
     shutdown(ends_[0], SHUT_WR);
