@@ -26,13 +26,13 @@
 #include "process/directories.h"
 #include "process/http_routes.h"
 #include "process/process_facts.h"
-#include "process/service_manager.h"
 #include "process/startup_import.h"
 #include "process/succession.h"
 #include "replica/valid_entries.h"
 #include "server/command_families.h"
 #include "system/log.h"
 #include "system/resource_limits.h"
+#include "system/service_manager.h"
 #include "system/wall_clock.h"
 
 namespace kindred {

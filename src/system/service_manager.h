@@ -1,5 +1,5 @@
-#ifndef KINDRED_PROCESS_SERVICE_MANAGER_H_
-#define KINDRED_PROCESS_SERVICE_MANAGER_H_
+#ifndef KINDRED_SYSTEM_SERVICE_MANAGER_H_
+#define KINDRED_SYSTEM_SERVICE_MANAGER_H_
 
 namespace kindred {
 
@@ -9,4 +9,4 @@ void TellServiceManagerReady();
 
 }  // namespace kindred
 
-#endif  // KINDRED_PROCESS_SERVICE_MANAGER_H_
+#endif  // KINDRED_SYSTEM_SERVICE_MANAGER_H_
