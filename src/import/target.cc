@@ -9,13 +9,16 @@
 #include "fmt/format.h"
 #include "rdb/file_parser.h"
 #include "resp/command_parser.h"
+#include "topology/colocation.h"
 
 namespace kindred {
 namespace {
 
-constexpr size_t kBatchRequestsMax = 1024;
-constexpr size_t kBatchBytes = size_t{128} << 10;
-constexpr size_t kBatchesInFlightMax = 16;
+constexpr size_t kQueuedRequestsMax = 32768;
+constexpr size_t kQueuedRequestBytesMax = size_t{4} << 20;
+constexpr std::chrono::milliseconds kQueuedFor(100);
+constexpr size_t kBatchRequestsMax = 256;
+constexpr size_t kBatchesInFlightMax = 48;
 constexpr size_t kBytesInFlightMax = size_t{8} << 20;
 constexpr std::chrono::seconds kRetryFor(60);
 constexpr std::chrono::milliseconds kRetryPause(100);
@@ -48,17 +51,23 @@ std::string RequestName(std::string_view bytes) {
 
 }  // namespace
 
+void ImportTarget::Batch::Add(Request request, const Batch& from) {
+  requests.emplace_back(request).begin = bytes.size();
+  bytes.append(from.bytes, request.begin, request.size);
+}
+
 ImportTarget::ImportTarget(Connect connect, std::function<bool()> is_cancelled)
     : connect_(std::move(connect)), is_cancelled_(std::move(is_cancelled)) {}
 
 absl::Status ImportTarget::Select(uint64_t database) {
   if (database == database_) return absl::OkStatus();
   // What follows a refused SELECT would go to the wrong database, and so would a retry.
-  const bool may_pipeline = !retries_ && client_.has_value() && database <= greatest_database_;
+  const bool may_pipeline =
+      !retries_ && connections_[0].client.has_value() && database <= greatest_database_;
   const std::string number = std::to_string(database);
   absl::Status status = may_pipeline ? Send({"SELECT", number}) : Ask({"SELECT", number}).status();
   if (!status.ok()) return status;
-  database_ = database;
+  database_ = connections_[0].database = database;
   greatest_database_ = std::max(greatest_database_, database);
   return status;
 }
@@ -66,7 +75,8 @@ absl::Status ImportTarget::Select(uint64_t database) {
 absl::Status ImportTarget::Send(Words words, std::string_view harmless) {
   const size_t begin = queued_.bytes.size();
   RedisClient::Format(words, &queued_.bytes);
-  return Queue({begin, queued_.bytes.size() - begin, 1, harmless});
+  const uint16_t slot = words.size() > 1 ? Colocation().SlotOf(words[1]) : 0;
+  return Queue({begin, queued_.bytes.size() - begin, 1, harmless, nullptr, slot});
 }
 
 absl::Status ImportTarget::Send(const Transaction& transaction, std::string_view harmless) {
@@ -78,7 +88,7 @@ absl::Status ImportTarget::Send(const Transaction& transaction, std::string_view
 }
 
 absl::Status ImportTarget::Flush() {
-  Transmit(std::exchange(queued_, {}));
+  Dispatch(std::exchange(queued_, {}));
   return Settle();
 }
 
@@ -110,79 +120,110 @@ absl::Status ImportTarget::SetRetries(bool retries) {
 }
 
 absl::Status ImportTarget::Queue(const Request& request) {
+  const Clock::time_point now = Clock::now();
+  if (queued_.requests.empty()) queued_since_ = now;
   queued_.requests.push_back(request);
-  if (queued_.requests.size() < kBatchRequestsMax && queued_.bytes.size() < kBatchBytes)
+  if (queued_.requests.size() < (retries_ ? kQueuedRequestsMax : kBatchRequestsMax) &&
+      queued_.bytes.size() < kQueuedRequestBytesMax && now < queued_since_ + kQueuedFor) {
     return absl::OkStatus();
-  Transmit(std::exchange(queued_, {}));
-  while (in_flight_.size() > kBatchesInFlightMax || bytes_in_flight_ > kBytesInFlightMax)
-    ReceiveBatch();
-  return client_.has_value() && failed_.requests.empty() && refusal_.ok() ? absl::OkStatus()
-                                                                          : Settle();
+  }
+  Dispatch(std::exchange(queued_, {}));
+  const bool is_well = connections_[0].client.has_value() && failed_.requests.empty();
+  return is_well ? absl::OkStatus() : Settle();
 }
 
-void ImportTarget::Reconnect() {
-  absl::StatusOr<RedisClient> client = connect_();
-  absl::Status status = client.status();
-  if (status.ok() && database_ != 0)
-    status = client->AskText({"SELECT", std::to_string(database_)}).status();
-  if (!status.ok()) return Disconnect(status);
-  client_.emplace(*std::move(client));
+// Opens the connection, and selects the database. A broken one stays so until its batches have
+// failed.
+void ImportTarget::Prepare(size_t index) {
+  if (std::ranges::count(in_flight_, index, &Batch::connection) > 0) return;
+  Connection& connection = connections_[index];
+  if (!connection.client.has_value()) {
+    absl::StatusOr<RedisClient> client = connect_();
+    if (!client.ok()) return Disconnect(connection, client.status());
+    connection.client.emplace(*std::move(client));
+    connection.database = 0;
+  }
+  if (std::exchange(connection.database, database_) == database_) return;
+  const auto reply = connection.client->AskText({"SELECT", std::to_string(database_)});
+  if (!reply.ok()) Disconnect(connection, reply.status());
 }
 
 // A node that has never answered is more likely a wrong address than one that restarts.
-void ImportTarget::Disconnect(const absl::Status& why) {
-  client_.reset();
+void ImportTarget::Disconnect(Connection& connection, const absl::Status& why) {
+  connection.client.reset();
   failure_ = std::string(why.message());
   if (!has_answered_) refusal_.Update(why);
+}
+
+// Each connection gets a range of slots, a batch at a time. After a failure, the rest waits for the
+// retry.
+void ImportTarget::Dispatch(Batch batch) {
+  std::vector<Request>& requests = batch.requests;
+  if (!retries_ || requests.size() <= kBatchRequestsMax) return Transmit(std::move(batch));
+  std::ranges::sort(requests, {}, &Request::slot);
+  const size_t share = (requests.size() + kConnections - 1) / kConnections;
+  for (size_t sent = 0; sent < share; sent += kBatchRequestsMax) {
+    for (size_t index = 0; index < kConnections; ++index) {
+      const size_t end = index * share + std::min(share, sent + kBatchRequestsMax);
+      Batch part;
+      part.connection = index;
+      for (size_t i = index * share + sent; i < std::min(end, requests.size()); ++i)
+        (failed_.requests.empty() ? part : failed_).Add(requests[i], batch);
+      Transmit(std::move(part));
+    }
+  }
 }
 
 // Without a connection, the batch fails when it is received.
 void ImportTarget::Transmit(Batch batch) {
   if (batch.requests.empty()) return;
-  if (!client_.has_value()) Reconnect();
-  if (client_.has_value()) {
-    if (const absl::Status sent = client_->Send(batch.bytes); !sent.ok()) Disconnect(sent);
+  Prepare(batch.connection);
+  if (Connection& connection = connections_[batch.connection]; connection.client.has_value()) {
+    const absl::Status sent = connection.client->Send(batch.bytes);
+    if (!sent.ok()) Disconnect(connection, sent);
   }
   bytes_in_flight_ += batch.bytes.size();
   in_flight_.push_back(std::move(batch));
+  while (in_flight_.size() > kBatchesInFlightMax || bytes_in_flight_ > kBytesInFlightMax)
+    ReceiveBatch();
 }
 
 void ImportTarget::ReceiveBatch() {
   const Batch& batch = in_flight_.front();
   for (const Request& request : batch.requests) {
-    const auto bytes = std::string_view(batch.bytes).substr(request.begin, request.size);
-    if (Receive(request, bytes)) continue;
-    failed_.requests.emplace_back(request).begin = failed_.bytes.size();
-    failed_.bytes += bytes;
+    if (!Receive(request, batch)) failed_.Add(request, batch);
   }
   bytes_in_flight_ -= batch.bytes.size();
   in_flight_.pop_front();
 }
 
-bool ImportTarget::Receive(const Request& request, std::string_view bytes) {
-  if (!client_.has_value()) return false;
+bool ImportTarget::Receive(const Request& request, const Batch& batch) {
+  Connection& connection = connections_[batch.connection];
+  if (!connection.client.has_value()) return false;
   std::string error;
   for (size_t i = 0; i < request.replies; ++i) {
-    absl::StatusOr<RedisClient::Reply> reply = client_->Receive();
-    if (!reply.ok()) return Disconnect(reply.status()), false;
+    absl::StatusOr<RedisClient::Reply> reply = connection.client->Receive();
+    if (!reply.ok()) return Disconnect(connection, reply.status()), false;
     has_answered_ = true;
     if (error.empty()) error = ErrorIn(**reply, request.harmless);
     if (request.reply != nullptr) *request.reply = *std::move(reply);
   }
   if (error.empty()) return true;
-  failure_ = fmt::format("{} answers {} with: {}", client_->name(), RequestName(bytes), error);
-  if (!IsTransientReply(error)) refusal_.Update(absl::FailedPreconditionError(failure_));
+  failure_ = fmt::format("{} answers {} with: {}", connection.client->name(),
+                         RequestName(std::string_view(batch.bytes).substr(request.begin)), error);
+  // Without retries, an error may be the consequence of an earlier, transient one.
+  if (!IsTransientReply(error) && (retries_ || failed_.requests.empty()))
+    refusal_.Update(absl::FailedPreconditionError(failure_));
   return false;
 }
 
 absl::Status ImportTarget::Settle() {
-  using Clock = std::chrono::steady_clock;
   size_t failed_before = SIZE_MAX;
   for (Clock::time_point deadline;;) {
     while (!in_flight_.empty()) ReceiveBatch();
     Batch failed = std::exchange(failed_, {});
     if (failed.requests.empty()) return absl::OkStatus();
-    if (!retries_) client_.reset();  // A SELECT may be among the failed.
+    if (!retries_) connections_[0].client.reset();  // A SELECT may be among the failed.
     if (!refusal_.ok()) return std::exchange(refusal_, absl::OkStatus());
     if (!retries_) return absl::AbortedError(failure_);
     if (failed.requests.size() < failed_before) deadline = Clock::now() + kRetryFor;
@@ -190,7 +231,7 @@ absl::Status ImportTarget::Settle() {
     if (is_cancelled_ && is_cancelled_()) return absl::CancelledError("interrupted");
     failed_before = failed.requests.size();
     std::this_thread::sleep_for(kRetryPause);
-    Transmit(std::move(failed));
+    Dispatch(std::move(failed));
   }
 }
 

@@ -2,11 +2,16 @@
 // pipelined, with a bounded number of them in flight. A command that fails with a transient error
 // such as NOQUORUM, or whose connection breaks, is sent again for up to a minute.
 //
+// A node runs a connection on one thread, with at most 1024 commands in flight. So a long run of
+// commands is spread over several connections, and sorted by slot, which saves the nodes CPU time.
+//
 // An error may be that of an earlier command, which it names. Nothing is in flight after an error,
 // and the target can be used again. One thread.
 #ifndef KINDRED_IMPORT_TARGET_H_
 #define KINDRED_IMPORT_TARGET_H_
 
+#include <array>
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -57,6 +62,9 @@ class ImportTarget {
   absl::Status SetRetries(bool retries);
 
  private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr size_t kConnections = 4;
+
   // A command or a transaction, in the bytes of its batch.
   struct Request {
     size_t begin = 0;
@@ -64,30 +72,40 @@ class ImportTarget {
     size_t replies = 1;
     std::string_view harmless;
     RedisClient::Reply* reply = nullptr;  // where to keep it
+    uint16_t slot = 0;
+  };
+  struct Connection {
+    std::optional<RedisClient> client;
+    uint64_t database = 0;
   };
   struct Batch {
     std::string bytes;
     std::vector<Request> requests;
+    size_t connection = 0;
+
+    void Add(Request request, const Batch& from);
   };
 
   absl::Status Queue(const Request& request);
-  void Reconnect();
-  void Disconnect(const absl::Status& why);
+  void Prepare(size_t index);
+  void Disconnect(Connection& connection, const absl::Status& why);
+  void Dispatch(Batch batch);
   void Transmit(Batch batch);
   void ReceiveBatch();
   // False: it has failed.
-  bool Receive(const Request& request, std::string_view bytes);
+  bool Receive(const Request& request, const Batch& batch);
   // Receives all replies, and repeats what has failed.
   absl::Status Settle();
 
   Connect connect_;
   std::function<bool()> is_cancelled_;
-  std::optional<RedisClient> client_;  // Invariant: between calls, nothing is in flight without it
+  std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool retries_ = true;
   uint64_t database_ = 0;
   uint64_t greatest_database_ = 0;  // that is known to exist
   Batch queued_;
+  Clock::time_point queued_since_;
   std::deque<Batch> in_flight_;
   size_t bytes_in_flight_ = 0;
   Batch failed_;
