@@ -7,7 +7,8 @@ if(NOT CLANGXX OR KINDRED_SANITIZER)
 endif()
 
 set(fuzz_flags -std=c++20 -O1 -g -Wall -Wextra -fno-omit-frame-pointer
-  -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -I${CMAKE_SOURCE_DIR}/src)
+  -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -I${CMAKE_SOURCE_DIR}/src
+  -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
   -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
   -llua5.1-c++)
@@ -42,10 +43,13 @@ endfunction()
 
 kindred_fuzzer(resp base resp)
 kindred_fuzzer(record base causal)
+kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/encoding.cc
+  rdb/packed.cc rdb/object.cc rdb/object_parser.cc rdb/stream_parser.cc rdb/file_parser.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
 
 # Never built: it gives clang-tidy the compile commands of the fuzzers' sources.
 file(GLOB fuzzer_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzzer.cc)
 add_library(fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzer_sources})
-target_link_libraries(fuzzer_sources PRIVATE kindred_script)
+target_link_libraries(fuzzer_sources PRIVATE kindred_rdb kindred_script)
+target_include_directories(fuzzer_sources PRIVATE ${CMAKE_SOURCE_DIR})

@@ -45,6 +45,16 @@ TEST_F(CollectionObjectsTest, ReadsTheZiplistsOfEarlierVersions) {
   EXPECT_EQ(Run({"zscore", "k", "ab"}), "$1 5");
 }
 
+TEST_F(CollectionObjectsTest, ReadsAZipmap) {
+  EXPECT_EQ(Restore(kZipmap), "+OK");
+  EXPECT_EQ(Run({"hgetall", "k"}), "*2 $1 a $1 1");
+}
+
+TEST_F(CollectionObjectsTest, ReadsTheHashOfValkey9) {
+  EXPECT_EQ(Restore("16020161c00100409452a30300000162c002ffffffffffffffff", 80), "+OK");
+  EXPECT_EQ(Run({"hpexpiretime", "k", "fields", "2", "a", "b"}), "*2 :4000000000000 :-1");
+}
+
 TEST_F(CollectionObjectsTest, ReadsScoresAsText) {
   EXPECT_EQ(Restore("0303016103322e350162fe0163ff"), "+OK");
   EXPECT_EQ(Run({"zrange", "k", "0", "-1", "withscores"}),
@@ -56,7 +66,7 @@ TEST_F(CollectionObjectsTest, ReadsTheExpiryOfFields) {
   for (const std::string_view object : {kHashWithExpiry, kListpackHashWithExpiry}) {
     EXPECT_EQ(Restore(object, 12), "+OK");
     EXPECT_EQ(Run({"hpexpiretime", "k", "fields", "2", "a", "b"}), "*2 :4000000000000 :-1");
-    EXPECT_EQ(Restore(object, 13), kBadChecksum);
+    EXPECT_EQ(Restore(object, 15), kBadChecksum);
   }
 }
 

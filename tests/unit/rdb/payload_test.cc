@@ -68,10 +68,13 @@ TEST_F(StringPayloadTest, TakesEveryFormOfALength) {
   EXPECT_EQ(Decoded(Payload("0081000000000000000161")), "a");
 }
 
-TEST_F(StringPayloadTest, TakesVersionsUpToThatOfRedis72) {
+TEST_F(StringPayloadTest, TakesVersionsUpToThoseOfRedis88AndValkey9) {
   EXPECT_EQ(Decoded(Payload("000161", 1)), "a");
   EXPECT_EQ(Decoded(Payload("000161", 11)), "a");
-  EXPECT_EQ(Decoded(Payload("000161", 12)), "(checksum)");
+  EXPECT_EQ(Decoded(Payload("000161", 14)), "a");
+  EXPECT_EQ(Decoded(Payload("000161", 15)), "(checksum)");
+  EXPECT_EQ(Decoded(Payload("000161", 80)), "a");
+  EXPECT_EQ(Decoded(Payload("000161", 81)), "(checksum)");
   EXPECT_EQ(Decoded(Payload("000161", 0x100)), "(checksum)");
 }
 
@@ -120,7 +123,8 @@ TEST_F(PayloadTest, AMutatedObjectIsRefusedOrMakesAValueThatCanBeDumpedAgain) {
   std::vector<std::string> objects = {HexDecode("0d" + std::string(kZiplist)).value()};
   for (const std::string_view hex :
        {kListpackHash, kCompressedQuicklist, kIntset, kListpackSet, kListpackSortedSet,
-        kListpackHashWithExpiry, kHashWithExpiry, kStreamOfRedis70, kStreamOfRedis72}) {
+        kListpackHashWithExpiry, kHashWithExpiry, kStreamOfRedis70, kStreamOfRedis72,
+        kStreamOfRedis88, kZipmap}) {
     objects.push_back(HexDecode(hex).value());
     Restore(hex);
     objects.push_back(Dump("k"));

@@ -38,6 +38,14 @@ TEST_F(StreamObjectTest, ReadsAStreamWithoutCounters) {
   EXPECT_EQ(Run({"xinfo", "groups", "k"}),
             "*1 *12 $4 name $1 g $9 consumers :0 $7 pending :0 $17 last-delivered-id $3 1-5 "
             "$12 entries-read :1 $3 lag :1");
+  EXPECT_EQ(Restore("0f" + nodes + "04030000", 9), "+OK");  // too great a size
+  EXPECT_EQ(Run({"xlen", "k"}), ":2");
+}
+
+TEST_F(StreamObjectTest, AReleasedEntryStaysPendingForAConsumerWithoutAName) {
+  EXPECT_EQ(Restore(kStreamOfRedis88, 14), "+OK");
+  EXPECT_EQ(Run({"xgroup", "delconsumer", "k", "g", ""}), ":1");
+  EXPECT_EQ(Run({"xpending", "k", "g"}), "*4 :1 $3 2-2 $3 2-2 *1 *2 $1 c $1 1");
 }
 
 TEST_F(StreamObjectTest, AnEmptyStreamComesBackWithItsLastId) {
