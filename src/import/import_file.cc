@@ -55,7 +55,9 @@ absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOp
   const auto address = ParseHostAndPort(options.address);
   if (!address.ok()) return address.status();
   ImportTarget target([&] { return ConnectToStandalonePort(*address, tls); }, IsInterrupted);
-  if (const auto pong = target.Ask({"PING"}); !pong.ok()) return pong.status();
+  const auto info = target.Ask({"INFO", "kindred"});
+  if (!info.ok()) return info.status();
+  if (NumberOf({(*info)->str, (*info)->len}, "nodes_alive") == 1) target.MergeSets();
   LoadProgress progress;
   LoadOptions load;
   load.skip_unknown = options.skip_unknown;

@@ -18,7 +18,10 @@ constexpr size_t kQueuedRequestsMax = 32768;
 constexpr size_t kQueuedRequestBytesMax = size_t{4} << 20;
 constexpr std::chrono::milliseconds kQueuedFor(100);
 constexpr size_t kBatchRequestsMax = 256;
-constexpr size_t kBatchesInFlightMax = 48;
+constexpr size_t kBatchesInFlightMax = 24;
+constexpr size_t kMergedSetsMax = 32;
+constexpr size_t kMergedSetBytesMax = 1024;
+constexpr std::string_view kPlainSet = "*3\r\n$3\r\nSET\r\n";
 constexpr size_t kBytesInFlightMax = size_t{8} << 20;
 constexpr std::chrono::seconds kRetryFor(60);
 constexpr std::chrono::milliseconds kRetryPause(100);
@@ -54,6 +57,27 @@ std::string RequestName(std::string_view bytes) {
 void ImportTarget::Batch::Add(Request request, const Batch& from) {
   requests.emplace_back(request).begin = bytes.size();
   bytes.append(from.bytes, request.begin, request.size);
+}
+
+void ImportTarget::Batch::AddMerged(absl::Span<const Request> more, const Batch& from) {
+  const auto is_small_set = [&](const Request& request) {
+    return request.reply == nullptr && request.size <= kMergedSetBytesMax &&
+           from.bytes.compare(request.begin, kPlainSet.size(), kPlainSet) == 0;
+  };
+  while (!more.empty()) {
+    const auto next = more.subspan(0, kMergedSetsMax);
+    const size_t count = std::find_if_not(next.begin(), next.end(), is_small_set) - next.begin();
+    if (count == 0) {
+      Add(more.front(), from);
+    } else {
+      const size_t begin = bytes.size();
+      bytes += fmt::format("*{}\r\n$4\r\nMSET\r\n", 1 + 2 * count);
+      for (const Request& set : next.first(count))
+        bytes.append(from.bytes, set.begin + kPlainSet.size(), set.size - kPlainSet.size());
+      requests.push_back({begin, bytes.size() - begin, 1, {}});
+    }
+    more.remove_prefix(std::max<size_t>(count, 1));
+  }
 }
 
 ImportTarget::ImportTarget(Connect connect, std::function<bool()> is_cancelled)
@@ -164,11 +188,16 @@ void ImportTarget::Dispatch(Batch batch) {
   const size_t share = (requests.size() + kConnections - 1) / kConnections;
   for (size_t sent = 0; sent < share; sent += kBatchRequestsMax) {
     for (size_t index = 0; index < kConnections; ++index) {
-      const size_t end = index * share + std::min(share, sent + kBatchRequestsMax);
+      const auto next = absl::MakeConstSpan(requests).subspan(index * share, share);
+      if (sent >= next.size()) continue;
       Batch part;
       part.connection = index;
-      for (size_t i = index * share + sent; i < std::min(end, requests.size()); ++i)
-        (failed_.requests.empty() ? part : failed_).Add(requests[i], batch);
+      if (merges_sets_ && failed_.requests.empty()) {
+        part.AddMerged(next.subspan(sent, kBatchRequestsMax), batch);
+      } else {
+        for (const Request& request : next.subspan(sent, kBatchRequestsMax))
+          (failed_.requests.empty() ? part : failed_).Add(request, batch);
+      }
       Transmit(std::move(part));
     }
   }
@@ -184,8 +213,9 @@ void ImportTarget::Transmit(Batch batch) {
   }
   bytes_in_flight_ += batch.bytes.size();
   in_flight_.push_back(std::move(batch));
-  while (in_flight_.size() > kBatchesInFlightMax || bytes_in_flight_ > kBytesInFlightMax)
-    ReceiveBatch();
+  // The cause of an abort may have been that commands queued for too long in a busy cluster.
+  const size_t batches_max = has_aborted_ && !retries_ ? 0 : kBatchesInFlightMax;
+  while (in_flight_.size() > batches_max || bytes_in_flight_ > kBytesInFlightMax) ReceiveBatch();
 }
 
 void ImportTarget::ReceiveBatch() {
@@ -225,6 +255,7 @@ absl::Status ImportTarget::Settle() {
     if (failed.requests.empty()) return absl::OkStatus();
     if (!retries_) connections_[0].client.reset();  // A SELECT may be among the failed.
     if (!refusal_.ok()) return std::exchange(refusal_, absl::OkStatus());
+    has_aborted_ = has_aborted_ || !retries_;
     if (!retries_) return absl::AbortedError(failure_);
     if (failed.requests.size() < failed_before) deadline = Clock::now() + kRetryFor;
     if (Clock::now() > deadline) return absl::UnavailableError(failure_);

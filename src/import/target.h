@@ -60,6 +60,8 @@ class ImportTarget {
   // Flushes. Without retries, commands run in order and at most once, and a transient error is
   // Aborted; later commands may have run by then.
   absl::Status SetRetries(bool retries);
+  // Sends small strings by MSET. That saves a single node CPU time, but costs a cluster more.
+  void MergeSets() { merges_sets_ = true; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -84,6 +86,8 @@ class ImportTarget {
     size_t connection = 0;
 
     void Add(Request request, const Batch& from);
+    // Runs of plain SETs become MSETs.
+    void AddMerged(absl::Span<const Request> more, const Batch& from);
   };
 
   absl::Status Queue(const Request& request);
@@ -101,6 +105,8 @@ class ImportTarget {
   std::function<bool()> is_cancelled_;
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
+  bool has_aborted_ = false;
+  bool merges_sets_ = false;
   bool retries_ = true;
   uint64_t database_ = 0;
   uint64_t greatest_database_ = 0;  // that is known to exist
