@@ -145,6 +145,7 @@ bool CommitThread::CommitOnce() {
   gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
+  freezes_.WaitUntilNone();  // a snapshot that is taken after this has the group
   Announce(group.last_sequence);
   queue_.Done(group);
   if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();

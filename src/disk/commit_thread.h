@@ -38,6 +38,7 @@
 
 #include "disk/commit_queue.h"
 #include "disk/database.h"
+#include "disk/freezes.h"
 #include "disk/gathering.h"
 #include "disk/mending.h"
 #include "disk/stored_keys.h"
@@ -74,6 +75,8 @@ class CommitThread {
   // Waits until `sequence` is durable. False if that has not happened after `timeout`.
   bool WaitDurable(uint64_t sequence, std::chrono::milliseconds timeout);
 
+  Freezes& freezes() { return freezes_; }
+
   bool healthy() const { return healthy_.load(std::memory_order_acquire); }
   // It is not, and will not be: RocksDB has met a damaged file.
   bool is_damaged() const { return is_damaged_.load(std::memory_order_acquire); }
@@ -101,6 +104,7 @@ class CommitThread {
   StoredKeys& stored_keys_;
   const RocksSettings settings_;
   CommitQueue queue_;
+  Freezes freezes_;
   std::atomic<uint64_t> durable_{0};
   std::atomic<bool> healthy_{true};
   std::atomic<bool> is_damaged_{false};

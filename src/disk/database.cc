@@ -45,6 +45,30 @@ void Database::FitLevels() {
   open_.pace->set_memtable_bytes(shape.memtable_bytes);
 }
 
+bool Database::TakeSnapshot(uint64_t name) {
+  const auto take = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
+    std::lock_guard lock(snapshots_mutex_);
+    snapshots_[name] = std::make_shared<rocksdb::ManagedSnapshot>(&db);
+    return rocksdb::Status::OK();
+  };
+  return Read(Column::kRecords, take).ok();
+}
+
+void Database::ReleaseSnapshot(uint64_t name) {
+  const auto release = [&](rocksdb::DB&, rocksdb::ColumnFamilyHandle*) {
+    std::lock_guard lock(snapshots_mutex_);
+    snapshots_.erase(name);
+    return rocksdb::Status::OK();
+  };
+  Read(Column::kRecords, release).PermitUncheckedError();
+}
+
+std::shared_ptr<rocksdb::ManagedSnapshot> Database::FindSnapshot(uint64_t name) const {
+  std::lock_guard lock(snapshots_mutex_);
+  const auto found = snapshots_.find(name);
+  return found == snapshots_.end() ? nullptr : found->second;
+}
+
 rocksdb::Status Database::Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch) {
   rocksdb::Status status = failure();
   if (!status.ok()) return status;
@@ -80,6 +104,7 @@ absl::Status Database::Reopen() {
   if (!disk.ok() && !failure().IsNoSpace()) return disk;
   reopening_.store(true, std::memory_order_release);
   std::unique_lock lock(mutex_);
+  snapshots_.clear();
   CloseDatabase(&open_);
   absl::Status status = OpenNow();
   reopening_.store(false, std::memory_order_release);
@@ -89,6 +114,7 @@ absl::Status Database::Reopen() {
 
 void Database::Close() {
   std::unique_lock lock(mutex_);
+  snapshots_.clear();
   CloseDatabase(&open_);
 }
 

@@ -15,9 +15,11 @@
 // and after it has ended. Blocks on the disk.
 
 #include <rocksdb/db.h>
+#include <rocksdb/snapshot.h>
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
@@ -47,6 +49,12 @@ class Database {
     if (open_.db == nullptr) return rocksdb::Status::Busy();
     return read(*open_.db, open_.handles[static_cast<size_t>(column)]);
   }
+
+  // Snapshots, by name; from any thread. They go when the database is closed or opened again.
+  bool TakeSnapshot(uint64_t name);
+  void ReleaseSnapshot(uint64_t name);
+  // Null: there is none. REQUIRES: it is called, and its result dropped, within a Read
+  std::shared_ptr<rocksdb::ManagedSnapshot> FindSnapshot(uint64_t name) const;
 
   rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch);
   rocksdb::Status SyncLog();
@@ -83,6 +91,9 @@ class Database {
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
   mutable std::shared_mutex mutex_;
   OpenDatabase open_;  // written under mutex_, by the one who writes
+  // Guarded by mutex_, and by snapshots_mutex_ where that is shared.
+  mutable std::mutex snapshots_mutex_;
+  std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_;
   // Of the one who writes.
   LevelShape shape_;             // of the records
   uint64_t unfitted_bytes_ = 0;  // written since that was looked at

@@ -24,7 +24,8 @@ std::string SomeSlotsBehind(const std::string& from) {
 
 }  // namespace
 
-rocksdb::Status PageReader::Read(Page* page) {
+rocksdb::Status PageReader::Read(Page* page, const rocksdb::Snapshot* snapshot) {
+  snapshot_ = snapshot;
   rocksdb::Status status = ReadRange(request_.from, request_.until,
                                      request_.column == Column::kRecords ? skipped_max_ : 0, page);
   if (!status.IsIncomplete()) return status;
@@ -46,6 +47,7 @@ rocksdb::Status PageReader::Read(Page* page) {
 rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string& until,
                                       uint64_t skipped_max, Page* page) {
   rocksdb::ReadOptions options;
+  options.snapshot = snapshot_;
   options.total_order_seek = true;
   options.fill_cache = false;
   options.max_skippable_internal_keys = skipped_max;

@@ -21,7 +21,7 @@ class PageReader {
              uint64_t skipped_max = 50'000)
       : db_(db), column_(column), request_(request), skipped_max_(skipped_max) {}
 
-  rocksdb::Status Read(Page* page);
+  rocksdb::Status Read(Page* page, const rocksdb::Snapshot* snapshot = nullptr);
 
  private:
   // Adds what lies in the range; `skipped_max` 0: all of it.
@@ -32,6 +32,7 @@ class PageReader {
   rocksdb::ColumnFamilyHandle* const column_;
   const ScanRequest& request_;
   const uint64_t skipped_max_;
+  const rocksdb::Snapshot* snapshot_ = nullptr;
   size_t bytes_ = 0;
 };
 

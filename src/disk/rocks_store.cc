@@ -70,6 +70,14 @@ rocksdb::Status CheckEntry(const RocksSettings& settings, Column column, std::st
                                                  kColumnNames[static_cast<size_t>(column)]));
 }
 
+rocksdb::Status CheckEntries(const RocksSettings& settings, Column column, const Page& page) {
+  rocksdb::Status status;
+  for (size_t i = 0; i < page.size() && status.ok(); ++i) {
+    status = CheckEntry(settings, column, page[i].key, page[i].value);
+  }
+  return status;
+}
+
 // A start needs all of these columns, so it cannot wait for other replicas to answer instead.
 // Errors that may pass are for its own reads to meet.
 absl::Status CheckColumnsOfStart(const Database& database, const RocksSettings& settings) {
@@ -220,13 +228,36 @@ Page RocksStore::Scan(const ScanRequest& request) {
   Page page;
   ReadForSure(request.column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
     page = Page();
-    rocksdb::Status status = PageReader(db, handle, request).Read(&page);
-    for (size_t i = 0; i < page.size() && status.ok(); ++i) {
-      status = CheckEntry(settings_, request.column, page[i].key, page[i].value);
-    }
-    return status;
+    const rocksdb::Status status = PageReader(db, handle, request).Read(&page);
+    return status.ok() ? CheckEntries(settings_, request.column, page) : status;
   });
   return page;
+}
+
+bool RocksStore::Freeze(uint64_t snapshot, uint64_t frozen_ms_max) {
+  commit_thread_->freezes().Begin(snapshot, std::chrono::milliseconds(frozen_ms_max));
+  if (database_->TakeSnapshot(snapshot)) return true;
+  Thaw(snapshot);
+  return false;
+}
+
+std::optional<Page> RocksStore::ScanSnapshot(uint64_t snapshot, const ScanRequest& request) {
+  Page page;
+  const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    const auto found = database_->FindSnapshot(snapshot);
+    if (found == nullptr) return rocksdb::Status::Expired();
+    const rocksdb::Status status = PageReader(db, handle, request).Read(&page, found->snapshot());
+    return status.ok() ? CheckEntries(settings_, request.column, page) : status;
+  };
+  const rocksdb::Status status = database_->Read(request.column, read);
+  if (status.IsCorruption()) NoteUnreadable(status);
+  if (!status.ok()) return std::nullopt;
+  return page;
+}
+
+void RocksStore::ReleaseSnapshot(uint64_t snapshot) {
+  Thaw(snapshot);
+  database_->ReleaseSnapshot(snapshot);
 }
 
 template <typename Function>

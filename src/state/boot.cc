@@ -20,7 +20,6 @@ constexpr char kTopologyKey[] = "topology";
 constexpr char kCleanKey[] = "clean";
 constexpr char kLifeKey[] = "life";
 constexpr char kTimeKey[] = "time";
-constexpr char kFlushedPrefix[] = "flushed/";
 constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsLifeKey[] = "digests-life";

@@ -22,6 +22,9 @@ inline constexpr size_t kRecordKeyPrefixBytes = 7;
 // Before the dot of a group of writes that is not known to be decided.
 inline constexpr std::string_view kUndecidedGroupPrefix = "group/";
 
+// Before the number of a database: its flush watermark.
+inline constexpr char kFlushedPrefix[] = "flushed/";
+
 // Of one byte, the format of the data directory. 1: no version has another time than its dot's.
 // 2: there are no patches. 3: there are no collections; the first one that is stored makes it 4.
 inline constexpr std::string_view kFormatKey = "format";

@@ -35,8 +35,27 @@ std::vector<std::string> MemoryStore::LoadAll(Column column,
   return values;
 }
 
-Page MemoryStore::Scan(const ScanRequest& request) {
-  const auto& entries = columns_[static_cast<size_t>(request.column)];
+bool MemoryStore::Freeze(uint64_t snapshot, uint64_t) {
+  snapshots_[snapshot] = columns_;
+  frozen_for_.insert(snapshot);
+  return true;
+}
+
+std::optional<Page> MemoryStore::ScanSnapshot(uint64_t snapshot, const ScanRequest& request) {
+  const auto found = snapshots_.find(snapshot);
+  if (found == snapshots_.end()) return std::nullopt;
+  return ScanColumns(found->second, request);
+}
+
+void MemoryStore::ReleaseSnapshot(uint64_t snapshot) {
+  Thaw(snapshot);
+  snapshots_.erase(snapshot);
+}
+
+Page MemoryStore::Scan(const ScanRequest& request) { return ScanColumns(columns_, request); }
+
+Page MemoryStore::ScanColumns(const Columns& columns, const ScanRequest& request) {
+  const auto& entries = columns[static_cast<size_t>(request.column)];
   Page page;
   size_t bytes = 0;
   for (auto it = entries.lower_bound(request.from); it != entries.end(); ++it) {
@@ -53,6 +72,7 @@ Page MemoryStore::Scan(const ScanRequest& request) {
 
 void MemoryStore::SyncUpTo(uint64_t sequence) {
   CHECK(sequence <= queued_);
+  if (!frozen_for_.empty()) return;
   while (!queue_.empty() && queue_.front().sequence <= sequence) ApplyFront();
 }
 
@@ -60,6 +80,8 @@ void MemoryStore::Crash(Random& random) {
   size_t survivors = random.Below(queue_.size() + 1);
   for (size_t i = 0; i < survivors; ++i) ApplyFront();
   queue_.clear();
+  snapshots_.clear();
+  frozen_for_.clear();
 }
 
 void MemoryStore::ApplyFront() {

@@ -10,6 +10,7 @@
 #include <array>
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,10 @@ class MemoryStore : public Store {
   Found Load(Column column, std::string_view key, std::string* value) override;
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
+  bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
+  bool Thaw(uint64_t snapshot) override { return frozen_for_.erase(snapshot) > 0; }
+  std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) override;
+  void ReleaseSnapshot(uint64_t snapshot) override;
   Counts LoadCounts() override { return counts_; }
   std::vector<DigestChange> LoadDigests() override { return digests_.Known(); }
 
@@ -52,10 +57,13 @@ class MemoryStore : public Store {
     Batch batch;
   };
 
+  using Columns = std::array<std::map<std::string, std::string, std::less<>>, kColumns>;
+
+  static Page ScanColumns(const Columns& columns, const ScanRequest& request);
   void ApplyFront();
 
   // What is on the disk.
-  std::array<std::map<std::string, std::string, std::less<>>, kColumns> columns_;
+  Columns columns_;
   Counts counts_;
   StoredDigests digests_;
   uint64_t durable_ = 0;
@@ -63,6 +71,9 @@ class MemoryStore : public Store {
   // What is not on the disk yet. Invariant: sequences are in (durable_, queued_] and increasing.
   std::deque<Queued> queue_;
   uint64_t queued_ = 0;
+
+  std::map<uint64_t, Columns> snapshots_;
+  std::set<uint64_t> frozen_for_;  // nothing is synced meanwhile
 
   Random random_;
   double not_in_memory_chance_ = 0;

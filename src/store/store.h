@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -102,6 +103,18 @@ class Store {
   // Reads a page, with I/O: for worker threads. Sees all batches that were durable when it was
   // called. Ends early where it has had to pass over too much that is deleted.
   virtual Page Scan(const ScanRequest& request) = 0;
+
+  // Takes a snapshot that has all durable batches, and freezes the store: durable() does not go
+  // beyond the snapshot until Thaw. As a full queue blocks the caller's thread, the store may thaw
+  // by itself after `frozen_ms_max`. False: it cannot take one now. REQUIRES: the name is not in
+  // use
+  virtual bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) = 0;
+  // False: it has thawed before.
+  virtual bool Thaw(uint64_t snapshot) = 0;
+  // As Scan. Nothing: the snapshot is gone, or cannot be read.
+  virtual std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) = 0;
+  // It thaws, too.
+  virtual void ReleaseSnapshot(uint64_t snapshot) = 0;
 
   // Much has been deleted: its space is to be free soon. Does not wait for that.
   virtual void FreeDeleted() {}
