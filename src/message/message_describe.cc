@@ -90,7 +90,11 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "Writes",
                                                                                   "Acks",
                                                                                   "ReportAsk",
-                                                                                  "ReportTell"};
+                                                                                  "ReportTell",
+                                                                                  "SnapshotFreeze",
+                                                                                  "SnapshotRead",
+                                                                                  "SnapshotTell",
+                                                                                  "SnapshotKeep"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

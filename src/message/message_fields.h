@@ -575,6 +575,40 @@ void Fields(auto& io, Is<ReportTell> auto& tell) {
   io.Text("text", tell.text);
 }
 
+void Fields(auto& io, Is<SnapshotFreeze> auto& freeze) {
+  io.Id(freeze.id);
+  io.Word("snapshot", freeze.snapshot);
+  io.Flag("thaws", freeze.thaws);
+  io.Number("epoch", freeze.epoch);
+}
+
+void Fields(auto& io, Is<SnapshotRead> auto& read) {
+  io.Id(read.id);
+  io.Word("snapshot", read.snapshot);
+  io.Number("column", read.column);
+  io.Text("from", read.from);
+  io.Text("until", read.until);
+  io.Number("entries", read.entries_max);
+  io.List("keys", read.keys, kAsText);
+}
+
+void Fields(auto& io, Is<SnapshotTell::Item> auto& item) {
+  io.Text("", item.key);
+  io.Blob("", item.value);
+}
+
+void Fields(auto& io, Is<SnapshotTell> auto& tell) {
+  io.Id(tell.id);
+  io.Flag("ok", tell.ok);
+  io.List("", tell.items, kAsFields);
+  io.Text("next", tell.next);
+}
+
+void Fields(auto& io, Is<SnapshotKeep> auto& keep) {
+  io.Word("snapshot", keep.snapshot);
+  io.Flag("keeps", keep.keeps);
+}
+
 void Fields(auto& io, Is<RosterAsk> auto& ask) { io.Id(ask.id); }
 
 void Fields(auto& io, Is<RosterTell> auto& tell) {

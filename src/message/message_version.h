@@ -12,6 +12,7 @@
 //   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
 //       _queue
 //   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
+//   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -19,13 +20,14 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 26;
+inline constexpr uint8_t kMessageVersion = 27;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 
 // From it on groups have markers, and are logged with their parts (replica/stored_group.h).
 inline constexpr uint8_t kMarkersVersion = 25;
 inline constexpr uint8_t kCollectionsVersion = 26;
+inline constexpr uint8_t kSnapshotsVersion = 27;
 
 }  // namespace kindred
 

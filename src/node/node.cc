@@ -62,6 +62,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   if (request.row->name == "kindred|report") {
     return Settled(SubmitReport(request, turn), reply, turn);
   }
+  if (request.row == &kSnapshotRow) return Settled(snapshots_.Submit(request, turn), reply, turn);
   if (Members::Runs(*request.row)) {
     return Settled(members_.SubmitChange(request, reply, turn), reply, turn);
   }
@@ -219,7 +220,8 @@ constexpr bool IsForMembers = requires(M m) {
 }
 || requires(M m) { m.at_epoch; }
 || std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, Tell> ||
-    std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared>;
+    std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
+    std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -310,6 +312,14 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
                 {link, 0, ReportTell{m.id, shared_.report(m.question, true, turn.now_ms)}});
           },
           [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
+          [&](SnapshotFreeze& m) {
+            if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+          },
+          [&](SnapshotRead& m) {
+            if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+          },
+          [&](SnapshotTell& m) { snapshot_rounds_.OnTell(from, std::move(m), turn); },
+          [&](SnapshotKeep& m) { shared_.snapshots().OnKeep(m, turn.now_ms); },
           [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
           [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
           [&](Settle& m) { settler_.OnSettle(m, turn); },
@@ -422,6 +432,7 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   router_.OnLinkDown(peer, turn);
   reader_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
+  snapshot_rounds_.OnLinkDown(peer);
   broadcast_.OnLinkDown(peer, turn);
   members_.OnLinkDown(peer, turn);
   seeker_.OnLinkDown(peer);
@@ -490,6 +501,8 @@ void Node::OnTick(uint64_t now_ms) {
   });
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
+  snapshot_rounds_.OnTick(turn);
+  snapshots_.OnTick(turn);
   broadcast_.OnTick(turn);
   roster_changes_.OnTick(turn);
   members_.OnTick(turn);

@@ -40,6 +40,7 @@
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/step_joiner.h"
+#include "snapshot/client_snapshots.h"
 
 namespace kindred {
 
@@ -70,6 +71,8 @@ class Node {
 
   // The session that waited for request `id` is gone; its reply is not wanted any more.
   void Abandon(uint64_t id);
+  // The session with this Request::connection has ended.
+  void OnDisconnect(uint64_t connection) { snapshots_.OnDisconnect(connection); }
 
   // Where a write to this key would run now. Writes of one connection to one key stay in order as
   // long as it is the same peer.
@@ -177,6 +180,9 @@ class Node {
   Keyspace keyspace_;
   Coordinator coordinator_;
   FarCounts far_counts_;
+
+  SnapshotRounds snapshot_rounds_;
+  ClientSnapshots snapshots_;
 
   Sweeper sweeper_;
   Reaper reaper_;

@@ -63,6 +63,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     keyspace_,
                     shared.counters()}),
       far_counts_(shared.counters()),
+      snapshot_rounds_({shared.snapshots(), shared.patience(), ids_, waits_}),
+      snapshots_({shared.settings(), shared.clock(), shared.time(), ids_, snapshot_rounds_}),
       sweeper_({shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
                 shared.disk(), shared.decisions(), shared.eviction(), shared.channels(),
                 shared.events(), shared.counters(), waits_, loader_, router_}),

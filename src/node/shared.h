@@ -21,6 +21,7 @@
 #include "request/settings.h"
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
+#include "snapshot/held_snapshots.h"
 #include "state/call_maker.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
@@ -83,6 +84,7 @@ class Shared {
   CurrentRoster& roster() { return roster_; }
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
+  HeldSnapshots& snapshots() { return snapshots_; }
   // Answers a question of KINDRED REPORT (session/node_report.h). Any other question is a type of
   // CLIENT LIST (empty: any), answered with this node's clients; for a peer, only with named ones.
   // Set before the loops run, by whoever has clients.
@@ -121,6 +123,7 @@ class Shared {
   CurrentRoster roster_;
   CallMaker calls_;
   Primaries primaries_;
+  HeldSnapshots snapshots_{settings_, store_};
 };
 
 // What an orderly stop leaves: the next start goes on as the same actor, if it may.

@@ -47,6 +47,12 @@ bool Hints::IsValidEntry(std::string_view key, std::string_view value) {
   return Decode(key, value, &kept);
 }
 
+std::pair<std::string, Record> Hints::DecodeEntry(const Entry& entry) {
+  Kept kept;
+  Decode(entry.key, entry.value, &kept);
+  return {entry.key.substr(kTargetBytes), std::move(kept.record)};
+}
+
 void Hints::Load() {
   ScanRequest request;
   request.column = Column::kHints;

@@ -23,6 +23,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -60,6 +61,8 @@ class Hints {
 
   // Whether an entry of the column `hints` decodes.
   static bool IsValidEntry(std::string_view key, std::string_view value);
+  // Its record key and its record. REQUIRES: it does
+  static std::pair<std::string, Record> DecodeEntry(const Entry& entry);
 
   // Merges a record into what is kept of the key for these nodes. Returns the sequence of all that
   // is kept; nothing: it is refused, and nothing has changed.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "replica/stored_entries.h"
 #include "replica/valid_messages.h"
 #include "store/keys.h"
 
@@ -86,6 +87,11 @@ bool DecodeGroup(std::string_view bytes, Guarded* group) {
   }
   if (format >= kFormatWithDecision) group->decision = in.Bytes();
   return in.ok() && in.AtEnd() && HasValidItems(*group);
+}
+
+bool CompleteStoredPart(std::string_view stored_record, Guarded::Item* item) {
+  const Record base = DropUpTo(DecodeStoredRecord(stored_record).value_or(Record()), item->flushed);
+  return base.context == item->base && item->change.Complete(Newest(base));
 }
 
 }  // namespace kindred

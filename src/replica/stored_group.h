@@ -26,6 +26,9 @@ std::string EncodeGroup(const Guarded& group, std::span<const Change> patches = 
 // Its changes may be parts.
 bool DecodeGroup(std::string_view bytes, Guarded* group);
 
+// Makes a part whole. False: `stored_record` is not the one that it was made for.
+bool CompleteStoredPart(std::string_view stored_record, Guarded::Item* item);
+
 }  // namespace kindred
 
 #endif  // KINDRED_REPLICA_STORED_GROUP_H_

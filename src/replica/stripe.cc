@@ -292,8 +292,7 @@ void Stripe::RestoreStoredGroup(Guarded group) {
     has_parts = true;
     std::string bytes;
     store_.Load(Column::kRecords, item.key, &bytes);
-    const Record base = DropUpTo(DecodeStoredRecord(bytes).value_or(Record()), item.flushed);
-    if (base.context != item.base || !item.change.Complete(Newest(base))) return DropGroup(group);
+    if (!CompleteStoredPart(bytes, &item)) return DropGroup(group);
   }
   const auto whole = std::make_shared<const Guarded>(std::move(group));
   undecided_.Add(whole);

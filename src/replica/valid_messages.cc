@@ -78,6 +78,7 @@ bool HasValidFields(const Settle& m) {
   return HaveRecordKeys(m.items) && HaveDistinctKeys(m.items);
 }
 
+bool HasValidFields(const SnapshotRead& m) { return m.column < kColumns; }
 bool HasValidFields(const Verdict& m) { return IsRecordKey(m.decision); }
 bool HasValidFields(const UseAsk& m) { return std::ranges::all_of(m.keys, IsRecordKey); }
 bool HasValidFields(const Filled& m) { return IsRecordKeyOrEmpty(m.displaced); }

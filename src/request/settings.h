@@ -62,6 +62,11 @@ struct Rules {
   bool heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
   bool watch_sources = true;      // it is committed only if what it was made from is unchanged
   bool decide_pops = true;        // a blocking pop is decided at its client's node
+  // Snapshots (snapshot/cluster_snapshot.h).
+  bool freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
+  bool snapshot_majority = true;   // each vnode is read from a majority
+  bool snapshot_groups = true;     // undecided groups are concluded,
+  bool snapshot_decisions = true;  // the parts of transactions as their decisions say
   // Leases (state/steps.h, replica/leases.h).
   bool step_under_grant = true;    // records join a step only where all have granted to the primary
   bool step_by_roots = true;       // a whole vnode joins only where the roots are equal,

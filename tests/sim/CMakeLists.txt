@@ -32,6 +32,11 @@ if(NOT KINDRED_SANITIZER)
   endforeach()
 endif()
 
+# SNAPSHOT_SEEDS in the environment runs more seeds.
+add_executable(snapshot_test snapshot_test.cc)
+target_link_libraries(snapshot_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
+kindred_test(sim_snapshots sim 1200 snapshot_test)
+
 if(KINDRED_SANITIZER)
   set(KINDRED_SIM_SEEDS 60)
 else()

@@ -1,0 +1,162 @@
+#include "snapshot/client_snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.h"
+#include "base/number.h"
+#include "causal/collection_head.h"
+#include "command/handler_tools.h"
+#include "resp/errors.h"
+#include "store/keys.h"
+#include "topology/slot.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kSnapshotIdleMs = 3'600'000;
+constexpr uint64_t kSnapshotRenewMs = HeldSnapshots::kKeptMs / 10;
+constexpr int64_t kSnapshotCountMax = 10'000;
+
+constexpr std::string_view kSnapshotOldMembers =
+    "ERR snapshots are available when all nodes have been upgraded";
+constexpr std::string_view kSnapshotNotTaken =
+    "NOQUORUM a snapshot needs a majority of each key's replicas; nothing was done";
+constexpr std::string_view kSnapshotLost = "NOQUORUM too few replicas still have the snapshot";
+constexpr std::string_view kSnapshotUnread = "TRYAGAIN too few replicas have answered";
+constexpr std::string_view kSnapshotBusy = "ERR the last snapshot command has not been answered";
+constexpr std::string_view kSnapshotNone = "ERR this connection has no snapshot";
+
+void RefuseSnapshot(uint64_t request, std::string_view error, const Turn& turn) {
+  std::string reply;
+  ReplyWriter(&reply, 2).Error(error);
+  turn.out->replies.push_back({request, 0, std::move(reply)});
+}
+
+// Of the guarded versions only the first counts: it has overtaken the others.
+Record WithoutHistory(Record record) {
+  bool has_guarded = false;
+  for (auto it = record.versions.begin(); it != record.versions.end();) {
+    it = !it->IsClients() && std::exchange(has_guarded, true) ? record.versions.erase(it) : it + 1;
+  }
+  if (record.versions.size() != 1 || AncestorOf(record.versions.front()) != 0) return record;
+  Version& only = record.versions.front();
+  return Put({}, {},
+             {.dot = {1, 1},
+              .expires_ms = only.expires_ms,
+              .kind = only.kind,
+              .guarded = true,
+              .payload = std::move(only.payload)});
+}
+
+std::string EncodeSnapshotPage(RecordsByKey records, uint64_t time_ms) {
+  const auto is_dead = [time_ms](const Version& version) { return version.DeadAt(time_ms); };
+  std::string page, bytes;
+  ByteWriter out(&page);
+  for (auto& [key, stored] : records) {
+    const Record record = WithoutHistory(std::move(stored));
+    if (DbOf(key) == kOwnDatabase || std::ranges::all_of(record.versions, is_dead)) continue;
+    bytes.clear();
+    ByteWriter record_out(&bytes);
+    record.Encode(record_out);
+    out.Bytes(key);
+    out.Bytes(bytes);
+  }
+  return page;
+}
+
+}  // namespace
+
+Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
+  const Args args = request.args;
+  const uint64_t id = parts_.ids.Next();
+  const auto found = open_.find(request.connection);
+  const int64_t count = args.size() == 4 ? ParseInt64(args[3]).value_or(0) : 0;
+  if (found != open_.end() && found->second.is_busy) {
+    RefuseSnapshot(id, kSnapshotBusy, turn);
+  } else if (args.size() == 3 && SameWord(args[2], "begin")) {
+    Begin(request.connection, id, turn);
+  } else if (count <= 0 || !SameWord(args[2], "next")) {
+    RefuseSnapshot(id, kSyntax, turn);
+  } else if (found == open_.end()) {
+    RefuseSnapshot(id, kSnapshotNone, turn);
+  } else {
+    Next(request.connection, id, static_cast<uint32_t>(std::min(count, kSnapshotCountMax)), turn);
+  }
+  return {.id = id};
+}
+
+void ClientSnapshots::Begin(uint64_t connection, uint64_t request, const Turn& turn) {
+  if (turn.view->peer_version() < kSnapshotsVersion)
+    return RefuseSnapshot(request, kSnapshotOldMembers, turn);
+  End(connection, turn);
+  const uint64_t name =
+      Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor());
+  const auto snapshot =
+      std::make_shared<ClusterSnapshot>(parts_.rounds, parts_.settings.rules, name, turn);
+  open_[connection] = {snapshot, turn.time_ms, turn.now_ms + kSnapshotIdleMs,
+                       turn.now_ms + kSnapshotRenewMs};
+  const auto answer = [this, connection, request](bool is_taken, const Turn& then) {
+    if (!is_taken) {
+      End(connection, then);
+      return RefuseSnapshot(request, kSnapshotNotTaken, then);
+    }
+    Open& open = open_.at(connection);
+    open.is_busy = false;
+    std::string databases, reply;
+    ByteWriter out(&databases);
+    open.snapshot->topology().databases().Encode(out);
+    ReplyWriter writer(&reply, 2);
+    writer.Array(3);
+    writer.Integer(static_cast<int64_t>(open.time_ms));
+    writer.Integer(static_cast<int64_t>(parts_.time.set_back_ms()));
+    writer.Bulk(databases);
+    then.out->replies.push_back({request, 0, std::move(reply)});
+  };
+  snapshot->Take(answer, turn);
+}
+
+void ClientSnapshots::Next(uint64_t connection, uint64_t request, uint32_t count,
+                           const Turn& turn) {
+  Open& open = open_.at(connection);
+  open.is_busy = true;
+  open.ends_ms = turn.now_ms + kSnapshotIdleMs;
+  const auto answer = [this, connection, request, &open](absl::StatusOr<RecordsByKey> page,
+                                                         const Turn& then) {
+    open.is_busy = false;
+    if (!page.ok()) {
+      return RefuseSnapshot(
+          request, absl::IsDataLoss(page.status()) ? kSnapshotLost : kSnapshotUnread, then);
+    }
+    std::string reply;
+    ReplyWriter writer(&reply, 2);
+    writer.Array(2);
+    writer.Integer(open.snapshot->slot());
+    writer.Bulk(EncodeSnapshotPage(*std::move(page), open.time_ms));
+    then.out->replies.push_back({request, 0, std::move(reply)});
+    if (open.snapshot->slot() == kSlots) End(connection, then);
+  };
+  open.snapshot->ReadPage(count, answer, turn);
+}
+
+void ClientSnapshots::End(uint64_t connection, const Turn& turn) {
+  if (const auto open = open_.extract(connection)) open.mapped().snapshot->Keep(false, turn);
+}
+
+void ClientSnapshots::OnDisconnect(uint64_t connection) {
+  if (const auto found = open_.find(connection); found != open_.end()) found->second.ends_ms = 0;
+}
+
+void ClientSnapshots::OnTick(const Turn& turn) {
+  for (auto it = open_.begin(); it != open_.end();) {
+    auto& [connection, open] = *it++;
+    if (turn.now_ms >= open.ends_ms && !open.is_busy) {
+      End(connection, turn);
+    } else if (turn.now_ms >= open.renew_ms) {
+      open.renew_ms = turn.now_ms + kSnapshotRenewMs;
+      open.snapshot->Keep(true, turn);
+    }
+  }
+}
+
+}  // namespace kindred

@@ -1,0 +1,65 @@
+// KINDRED SNAPSHOT, by which backups and exports read the cluster. A connection has at most one
+// snapshot. It ends with its last page, with the connection, or after an hour without a command.
+//
+//   BEGIN      -> [time_ms, epoch_ms, databases]     the times of Call; DatabaseMap::Encode
+//   NEXT count -> [slot, page]                       where the next page begins; 16384: at the end
+//
+//   page := (record_key:bytes record:bytes)*         ascending; without dead and internal keys
+//
+// A record without siblings has a constant dot, so its bytes change only with its value.
+//
+// Owned by its loop.
+#ifndef KINDRED_SNAPSHOT_CLIENT_SNAPSHOTS_H_
+#define KINDRED_SNAPSHOT_CLIENT_SNAPSHOTS_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "request/request.h"
+#include "snapshot/cluster_snapshot.h"
+#include "state/cluster_time.h"
+#include "state/dot_clock.h"
+
+namespace kindred {
+
+inline constexpr CommandRow kSnapshotRow = {
+    .name = "kindred|snapshot", .arity = -3, .kind = RowKind::kKeyspace};
+
+class ClientSnapshots {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    DotClock& clock;
+    const ClusterTime& time;
+    JobIds& ids;
+    SnapshotRounds& rounds;
+  };
+  explicit ClientSnapshots(const Parts& parts) : parts_(parts) {}
+
+  Submitted Submit(const Request& request, const Turn& turn);
+  void OnDisconnect(uint64_t connection);
+  void OnTick(const Turn& turn);
+
+ private:
+  struct Open {
+    std::shared_ptr<ClusterSnapshot> snapshot;
+    uint64_t time_ms = 0;  // the cluster's, when it began
+    uint64_t ends_ms = 0;
+    uint64_t renew_ms = 0;
+    bool is_busy = true;  // with a command; it stays until that is answered
+  };
+
+  void Begin(uint64_t connection, uint64_t request, const Turn& turn);
+  void Next(uint64_t connection, uint64_t request, uint32_t count, const Turn& turn);
+  void End(uint64_t connection, const Turn& turn);
+
+  const Parts parts_;
+  std::map<uint64_t, Open> open_;  // by connection
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_SNAPSHOT_CLIENT_SNAPSHOTS_H_

@@ -1,0 +1,83 @@
+// A snapshot of the whole cluster at one moment, as its coordinator takes and reads it.
+//
+//   1. Freeze. Each reachable node takes a snapshot of its store, and from then on reports nothing
+//      more as durable. To the rest of the node that is a slow disk.
+//   2. Thaw. When they have answered, all go on, and confirm that they were frozen until then.
+//   3. Recover. In between there was a moment at which each of these snapshots was its node's disk.
+//      So they are what a power failure would have left, and the rules that survive one make them
+//      consistent (recovery.h). That takes a majority of each vnode's replicas.
+//   4. Read. Page by page, the records of all replicas that still answer are merged.
+//
+// Writes wait for one round trip. Nothing is stored, and the write path knows nothing of it.
+//
+// Kept alive by what it waits for; of one loop.
+#ifndef KINDRED_SNAPSHOT_CLUSTER_SNAPSHOT_H_
+#define KINDRED_SNAPSHOT_CLUSTER_SNAPSHOT_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "snapshot/recovery.h"
+#include "snapshot/snapshot_rounds.h"
+
+namespace kindred {
+
+class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
+ public:
+  using OnTaken = std::function<void(bool is_taken, const Turn&)>;
+  // Unavailable: too few replicas answer just now. DataLoss: too few still have the snapshot.
+  using OnPage = std::function<void(absl::StatusOr<RecordsByKey>, const Turn&)>;
+
+  // `rounds` and `rules` outlive it. No other snapshot has this name.
+  ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name, const Turn& turn);
+
+  void Take(OnTaken then, const Turn& turn);
+  // A page may be empty. REQUIRES: it is taken, not at its end, and no page is being read
+  void ReadPage(uint32_t entries_max, OnPage then, const Turn& turn);
+  // The nodes keep their snapshots for another while, or release them.
+  void Keep(bool keeps, const Turn& turn);
+
+  const Topology& topology() const { return view_.topology(); }
+  // Where the next page begins; kSlots at the end.
+  uint32_t slot() const;
+
+ private:
+  using Answers = SnapshotRounds::Answers;
+  using Step = void (ClusterSnapshot::*)(const Turn&);
+
+  void AskToFreeze(bool thaws, Step next, const Turn& turn);
+  void Thaw(const Turn& turn);
+  void ReadInFlight(const Turn& turn);
+  void ReadTheirKeys(const Turn& turn);
+  void Recover(const Turn& turn);
+  // Reads all pages into the inputs of all nodes.
+  void Gather(const std::vector<SnapshotRead>& reads, Step next, const Turn& turn);
+  void GatherFrom(Peer peer, SnapshotRead read, Step next, const Turn& turn);
+  void Drop(Peer peer, const Turn& turn);
+
+  std::set<Peer> SourcesOf(uint32_t vnode) const;
+  bool Suffice(const std::set<Peer>& sources, uint32_t vnode) const;
+  absl::StatusOr<RecordsByKey> MergePages(const Answers& answers, std::string until,
+                                          const Turn& turn);
+
+  SnapshotRounds& rounds_;
+  const Rules& rules_;
+  const uint64_t name_;
+  const ClusterView view_;  // when it began
+  std::set<Peer> nodes_;    // that take part
+  OnTaken on_taken_;
+  size_t open_reads_ = 0;  // of Gather
+  Recovery::Inputs inputs_;
+  std::optional<Recovery> recovery_;
+  std::string position_;  // a record key
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_SNAPSHOT_CLUSTER_SNAPSHOT_H_

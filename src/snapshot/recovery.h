@@ -1,0 +1,57 @@
+// What the cluster would make of the writes that were in flight, had it lost its power at the
+// moment of a snapshot: undecided groups are taken or dropped whole (primary/conclusion.h), the
+// parts of a transaction follow its decision (state/decisions.h), hints are delivered, and flushes
+// apply.
+//
+// A plain value.
+#ifndef KINDRED_SNAPSHOT_RECOVERY_H_
+#define KINDRED_SNAPSHOT_RECOVERY_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "request/cluster_view.h"
+#include "request/settings.h"
+#include "store/store.h"
+#include "value/value.h"
+
+namespace kindred {
+
+using RecordsByKey = std::map<std::string, Record, std::less<>>;
+
+// What has been read of one node's snapshot. All of it is valid (replica/valid_entries.h).
+struct RecoveryInput {
+  std::vector<Entry> meta;  // flush watermarks and undecided groups
+  std::vector<Entry> hints;
+  std::map<std::string, std::string> records;  // of Recovery::KeysToRead
+};
+
+class Recovery {
+ public:
+  using Inputs = std::map<Peer, RecoveryInput>;
+
+  // The record keys of all undecided groups, and of their decisions.
+  static std::set<std::string> KeysToRead(const Inputs& inputs);
+
+  // REQUIRES: the inputs are of a majority of each vnode's replicas
+  Recovery(const Inputs& inputs, const ClusterView& view, const Rules& rules);
+
+  // `records`: what the replicas have stored in the range, merged.
+  void ApplyTo(std::string_view from, std::string_view until, RecordsByKey* records) const;
+
+ private:
+  void ConcludeGroups(const Inputs& inputs, const ClusterView& view, const Rules& rules);
+
+  std::array<uint64_t, kDatabases + 1> flushed_{};  // the own database's stays 0
+  RecordsByKey concluded_;
+  RecordsByKey hinted_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_SNAPSHOT_RECOVERY_H_

@@ -1,0 +1,223 @@
+// Snapshots under all faults of the swarm. Clients move money between accounts, each transfer with
+// an entry in a list of tiny pages, and write single keys. Meanwhile snapshots are
+// taken and read at any node. Each must hold whole transfers, whole trees, and all that was
+// acknowledged before it began.
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/hash.h"
+#include "lists/list.h"
+#include "replica/stored_entries.h"
+#include "resp/reply_parser.h"
+#include "store/keys.h"
+#include "tests/sim/swarm.h"
+#include "topology/slot.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+namespace {
+
+// The newest versions that a snapshot has.
+class SnapshotContents final : public PageSource {
+ public:
+  void AddPage(std::string_view page) {
+    for (ByteReader in(page); !in.AtEnd();) {
+      const std::string key(in.Bytes().substr(kRecordKeyPrefixBytes));
+      const Record record = DecodeStoredRecord(in.Bytes()).value();
+      if (const Version* newest = NewestLive(record, 0)) versions_[key] = *newest;
+    }
+  }
+  bool Has(const std::string& key) const { return versions_.contains(key); }
+  int64_t Number(const std::string& key) const {
+    return Has(key) ? std::stoll(versions_.at(key).payload) : 0;
+  }
+  // Throws if the tree is torn.
+  std::set<std::string> Elements(const std::string& key) {
+    std::set<std::string> elements;
+    if (!Has(key)) return elements;
+    const ValueView value = ViewOf(versions_.at(key));
+    const PageChanges none;
+    Collection collection(Kind::kList, &value, *this, key, 0, none);
+    List list(collection);
+    list.Scan(0, list.size(), Tree::Order::kAscending,
+              [&](std::string_view each) { elements.emplace(each); });
+    return elements;
+  }
+
+ private:
+  Found Read(const PageName& name, uint8_t, uint64_t hash, SharedBytes* bytes) override {
+    *bytes = versions_[name.Encode()].payload;
+    return Hash64(*bytes) == hash ? Found::kYes : Found::kDamaged;
+  }
+  size_t missed() const override { return 0; }
+  Dot NameTree() override { return {}; }
+  size_t page_bytes() const override { return 2048; }
+  Random& random() override { return random_; }
+
+  std::map<std::string, Version> versions_;
+  Random random_{0};
+};
+
+class SnapshotStory {
+ public:
+  SnapshotStory(uint64_t seed, const WorldOptions& options) : world_(seed, options) {
+    Every(20'000, &SnapshotStory::Transfer);
+    Every(40'000, &SnapshotStory::WriteOnce);
+    Every(150'000, &SnapshotStory::TakeSnapshot);
+    world_.RunUntil(2'000'000);
+  }
+
+  std::string wrong;
+  int checked = 0;
+
+ private:
+  struct Reading {
+    size_t node = 0;
+    uint64_t connection = 0;
+    std::set<std::string> acknowledged;  // when it began
+    SnapshotContents contents;
+  };
+  struct Payment {
+    std::string from, to;
+  };
+
+  void Every(uint64_t us_max, void (SnapshotStory::*act)(size_t)) {
+    world_.After(world_.random().Below(us_max), [this, us_max, act] {
+      const size_t node = world_.random().Below(world_.size());
+      if (world_.can_serve_clients(node)) (this->*act)(node);
+      Every(us_max, act);
+    });
+  }
+
+  // The tag {t} holds them in one slot, except in worlds with `slots`.
+  std::string Name(const std::string& kind, uint64_t number) const {
+    return world_.NameOf(kind + "{t}" + std::to_string(number));
+  }
+
+  void Transfer(size_t node) {
+    Random& random = world_.random();
+    const std::string id = "the transfer number " + std::to_string(payments_.size());
+    const Payment& payment =
+        payments_[id] = {Name("a", random.Below(kAccounts)), Name("a", random.Below(kAccounts))};
+    world_.CommandGroup(node,
+                        {{"decr", payment.from},
+                         {"incr", payment.to},
+                         {"rpush", Name("j", random.Below(kJournals)), id}},
+                        Consistency(), 300, [this, id](const std::string& reply) {
+                          if (reply.starts_with("*3")) acknowledged_.insert(id);
+                        });
+  }
+
+  void WriteOnce(size_t node) {
+    const std::string key = "h" + std::to_string(++last_number_);
+    world_.Command(node, {"set", key, "x"}, Consistency(), 300,
+                   [this, key](const std::string& reply) {
+                     if (reply == "+OK\r\n") acknowledged_.insert(key);
+                   });
+  }
+
+  void TakeSnapshot(size_t node) {
+    const auto reading = std::make_shared<Reading>();
+    reading->node = node;
+    reading->connection = ++last_number_;
+    reading->acknowledged = acknowledged_;
+    Ask(reading, {"kindred", "snapshot", "begin"});
+  }
+
+  void Ask(const std::shared_ptr<Reading>& reading, const std::vector<std::string_view>& args) {
+    if (!world_.can_serve(reading->node)) return;
+    const Request request{.row = &kSnapshotRow, .args = args, .connection = reading->connection};
+    world_.node(reading->node)
+        .Submit(request, world_.NowMs(reading->node), [this, reading](const std::string& bytes) {
+          ReplyNode reply;
+          ASSERT_TRUE(ParseReply(bytes, &reply).ok());
+          if (reply.items.empty() && !bytes.starts_with("-TRYAGAIN")) return;
+          if (reply.items.size() == 2) reading->contents.AddPage(reply.items[1].text);
+          if (bytes.starts_with("*2\r\n:" + std::to_string(kSlots))) return Check(*reading);
+          world_.After(1000, [this, reading] {
+            Ask(reading, {"kindred", "snapshot", "next", "20"});
+          });
+        });
+  }
+
+  void Check(Reading& reading) {
+    ++checked;
+    std::set<std::string> journal;
+    try {
+      for (uint64_t i = 0; i < kJournals; ++i)
+        journal.merge(reading.contents.Elements(Name("j", i)));
+    } catch (const CommandError&) {
+      wrong = "a list is torn";
+      return;
+    }
+    std::map<std::string, int64_t> balances;
+    for (const std::string& id : journal) {
+      --balances[payments_.at(id).from];
+      ++balances[payments_.at(id).to];
+    }
+    for (uint64_t i = 0; i < kAccounts; ++i) {
+      const std::string account = Name("a", i);
+      if (reading.contents.Number(account) != balances[account])
+        wrong = account + " has a part of a transfer";
+    }
+    for (const std::string& id : reading.acknowledged) {
+      if (!journal.contains(id) && !reading.contents.Has(id) && !MayBeOutOfReach(id))
+        wrong = id + " is missing";
+    }
+  }
+
+  // A sloppy quorum need not meet the nodes of the snapshot.
+  bool MayBeOutOfReach(const std::string& id) const {
+    return id.starts_with('h') && world_.stand_ins();
+  }
+
+  static constexpr uint64_t kAccounts = 12;
+  static constexpr uint64_t kJournals = 4;
+
+  World world_;
+  uint64_t last_number_ = 0;
+  std::map<std::string, Payment> payments_;
+  std::set<std::string> acknowledged_;
+};
+
+WorldOptions SnapshotWorld(uint64_t seed) {
+  WorldOptions options = DrawOptions(seed, {});
+  options.collections = true;
+  options.slots = seed % 4 != 0;
+  return options;
+}
+
+TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
+  const char* asked = std::getenv("SNAPSHOT_SEEDS");
+  const int seeds = asked != nullptr ? std::stoi(asked) : 150;
+  int checked = 0;
+  for (int seed = 1; seed <= seeds; ++seed) {
+    const SnapshotStory story(seed, SnapshotWorld(seed));
+    EXPECT_EQ(story.wrong, "") << "seed " << seed << Describe(SnapshotWorld(seed));
+    checked += story.checked;
+  }
+  EXPECT_GT(checked, 3 * seeds);
+}
+
+bool SnapshotsFailWithout(bool Rules::*rule) {
+  for (uint64_t seed = 1; seed <= 4000; ++seed) {
+    WorldOptions options = SnapshotWorld(seed);
+    options.rules.*rule = false;
+    if (!SnapshotStory(seed, options).wrong.empty()) return true;
+  }
+  return false;
+}
+
+TEST(SnapshotSabotage, FreezeStores) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::freeze_stores)); }
+TEST(SnapshotSabotage, Majority) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_majority)); }
+TEST(SnapshotSabotage, Groups) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_groups)); }
+TEST(SnapshotSabotage, Decisions) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_decisions)); }
+
+}  // namespace
+
+}  // namespace kindred
