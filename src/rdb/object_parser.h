@@ -1,7 +1,23 @@
-// Reads a value of any type and encoding from RDB, for RESTORE and for files. The formats are in
-// rdb/encoding.h, rdb/collection_objects.h and rdb/stream_object.h.
+// Reads a value of any type and encoding from RDB, for RESTORE and for files.
 //
 // Malformed input fails the command (tree/tree_stop.h). Pure functions.
+//
+// Hashes, lists, sets and sorted sets in RDB. rdb/encoding.h has `length`, `string` and `time`, and
+// rdb/packed.h has `listpack`, `ziplist` and `intset`. By their RdbType:
+//
+//   kList, kSet              := count:length string*
+//   kHash                    := count:length (field:string value:string)*
+//   kHashWithExpiry          := first:time count:length (expiry:length field:string value:string)*
+//                                             expiry 0: never; else `first` plus expiry minus 1
+//   kSortedSet               := count:length (member:string score:f64)*            little-endian
+//   kSortedSetOfText         := count:length (member:string score)*
+//   score                    := size:u8 octets | 0xfd | 0xfe | 0xff                NaN, inf, -inf
+//   kListQuicklist           := count:length ziplist*
+//   kListQuicklist2          := count:length (0x01 string | 0x02 listpack)*
+//   kHashListpackWithExpiry  := first:time listpack                  field, value, Unix time or 0
+//   the two with "Rc"        := the same without `first`, and with Unix times
+//   kValkeyHash              := count:length (field:string value:string time)*     -1: never
+//   the others               := listpack | ziplist | intset | zipmap field, value; member, score
 #ifndef KINDRED_RDB_OBJECT_PARSER_H_
 #define KINDRED_RDB_OBJECT_PARSER_H_
 

@@ -1,5 +1,5 @@
 // Payloads for RESTORE of the values that an import cannot pass on as they stood in their file.
-// rdb/collection_objects.h and rdb/stream_object.h have the formats. Pure functions.
+// rdb/object_parser.h and rdb/stream_parser.h have the formats. Pure functions.
 #ifndef KINDRED_RDB_OBJECT_PAYLOADS_H_
 #define KINDRED_RDB_OBJECT_PAYLOADS_H_
 

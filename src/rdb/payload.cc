@@ -3,11 +3,10 @@
 #include <utility>
 
 #include "base/crc64.h"
-#include "rdb/collection_objects.h"
 #include "rdb/encoding.h"
 #include "rdb/object_parser.h"
+#include "rdb/object_writer.h"
 #include "rdb/store_object.h"
-#include "rdb/stream_object.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -59,16 +58,11 @@ std::string DumpPayload(CommandKey& key, const Call& call) {
     object.reserve(1 + RdbStringBytes(value.payload) + kPayloadFooterBytes);
     out.Type(RdbType::kString);
     out.String(value.payload);
-  } else if (value.kind == Kind::kHash) {
-    WriteHashObject(Hash(*key.Find(value.kind), call.now_ms), call, out);
-  } else if (value.kind == Kind::kList) {
-    WriteListObject(List(*key.Find(value.kind)), out);
-  } else if (value.kind == Kind::kSet) {
-    WriteSetObject(Set(*key.Find(value.kind)), out);
-  } else if (value.kind == Kind::kSortedSet) {
-    WriteSortedSetObject(SortedSet(*key.Find(value.kind)), out);
   } else {
-    WriteStreamObject(Stream(*key.Find(Kind::kStream)), out);
+    const auto open = [&]() -> Collection& { return *key.Find(value.kind); };
+    ObjectWriter writer(open, {call.now_ms, call.epoch_ms}, out);
+    out.Type(writer.type());
+    writer.Write();
   }
   return WithPayloadFooter(std::move(object));
 }

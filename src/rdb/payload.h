@@ -4,8 +4,8 @@
 //   payload := type:u8 object version:u16 crc64:u64        the last two little-endian; the checksum
 //                                                          is of all before it
 //
-// rdb/encoding.h has the types and the object of a string, rdb/collection_objects.h and
-// rdb/stream_object.h have the others. Payloads are written with the version of Redis 7.0; only a
+// rdb/encoding.h has the types and the object of a string, rdb/object_parser.h and
+// rdb/stream_parser.h have the others. Payloads are written with the version of Redis 7.0; only a
 // hash whose fields expire has that of Redis 7.4. They are read up to Redis 8.8 and Valkey 9.
 //
 // Malformed input fails the command with Redis's error (tree/tree_stop.h). Pure functions.

@@ -11,7 +11,7 @@
 // `ms` and `sequence` are added to those of the base. Flag 1: the entry is deleted. Flag 2: it has
 // the node's fields, so only values follow. `element_count` counts the entry's elements before it.
 //
-// rdb/stream_parser.h reads them. Pure functions.
+// rdb/stream_parser.h reads them, and rdb/object_writer.h writes them. Pure functions.
 #ifndef KINDRED_RDB_STREAM_NODES_H_
 #define KINDRED_RDB_STREAM_NODES_H_
 
@@ -28,9 +28,13 @@ inline constexpr size_t kRawStreamIdBytes = 16;
 inline constexpr int64_t kEntryIsDeleted = 1;
 inline constexpr int64_t kEntryHasNodeFields = 2;
 
-std::string EncodeRawStreamId(StreamId id);
-
-void WriteStreamNodes(Stream stream, RdbWriter& out);
+inline std::string EncodeRawStreamId(StreamId id) {
+  std::string bytes;
+  ByteWriter out(&bytes);
+  out.U64(id.ms);
+  out.U64(id.sequence);
+  return bytes;
+}
 
 }  // namespace kindred
 
