@@ -13,11 +13,6 @@ namespace {
 // Thirty million years: no sum with it overflows.
 constexpr int64_t kRelativeMsMax = int64_t{1} << 60;
 
-// Redis's PFCOUNT caches its result in the value, and is replicated for that. Kindred's only reads.
-constexpr const char* kCacheCardinalityScript =
-    "if redis.call('exists', KEYS[1]) == 1 then "
-    "redis.call('setrange', KEYS[1], 8, struct.pack('<I8', redis.call('pfcount', KEYS[1]))) end";
-
 void MakeTimeAbsolute(std::string& word, bool is_seconds, uint64_t now_ms) {
   const auto time = ParseInt64(word);
   if (!time) return;
@@ -55,33 +50,18 @@ void RewriteRestoreTime(CommandWords& command, uint64_t now_ms) {
       std::to_string(HeldExpiry(static_cast<uint64_t>(ParseInt64(command[2]).value_or(0))));
 }
 
-// Redis 8 also takes options behind the fields.
-void MoveFieldsLast(CommandWords& command, int64_t words_per_field) {
-  const auto fields = std::find_if(command.begin() + 2, command.end(), [](const std::string& word) {
-    return SameWord(word, "fields");
-  });
-  if (command.end() - fields < 2) return;
-  const int64_t count = ParseInt64(fields[1]).value_or(-1);
-  if (count < 0 || count > (command.end() - fields - 2) / words_per_field) return;
-  std::rotate(fields, fields + 2 + count * words_per_field, command.end());
-}
-
 }  // namespace
 
 void RewriteReplicated(CommandWords& command, uint64_t now_ms) {
   std::vector<std::string_view> words(command.begin(), command.end());
   words = TranslateWrite(words);
   if (!std::ranges::equal(words, command)) command = CommandWords(words.begin(), words.end());
-  if (command.size() == 2 && command[0] == "PFCOUNT") {
-    command = {"EVAL", kCacheCardinalityScript, "1", command[1]};
-  }
   if (command.size() < 3) return;
 
   const std::string name = command[0];
   if (name == "SET" || name == "SETEX" || name == "PSETEX") RewriteSetTime(command, now_ms);
   if (name.starts_with("EXPIRE") || name.starts_with("PEXPIRE")) RewriteExpire(command, now_ms);
   if (name == "RESTORE") RewriteRestoreTime(command, now_ms);
-  if (name == "HSETEX" || name == "HPEXPIREAT") MoveFieldsLast(command, name == "HSETEX" ? 2 : 1);
 
   words.assign(command.begin(), command.end());
   std::string held_time;

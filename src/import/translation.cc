@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/number.h"
 #include "command/handler_tools.h"
 
 namespace kindred {
@@ -113,14 +114,33 @@ void TranslateTrimming(WordViews& words) {
   if (needs_script) WrapInStreamScript(words);
 }
 
+// Redis's PFCOUNT caches its result in the value, and is replicated for that. Kindred's only reads.
+constexpr const char* kCacheCardinalityScript =
+    "if redis.call('exists', KEYS[1]) == 1 then "
+    "redis.call('setrange', KEYS[1], 8, struct.pack('<I8', redis.call('pfcount', KEYS[1]))) end";
+
+// Redis 8 also takes options behind the fields.
+void MoveFieldsLast(WordViews& command, int64_t words_per_field) {
+  const auto fields = std::find_if(command.begin() + 2, command.end(),
+                                   [](std::string_view word) { return SameWord(word, "fields"); });
+  if (command.end() - fields < 2) return;
+  const int64_t count = ParseInt64(fields[1]).value_or(-1);
+  if (count < 0 || count > (command.end() - fields - 2) / words_per_field) return;
+  std::rotate(fields, fields + 2 + count * words_per_field, command.end());
+}
+
 }  // namespace
 
 WordViews TranslateWrite(std::span<const std::string_view> command) {
   const std::string_view name = command.front();
   if (IsAnyWord(name, {"ping", "publish", "spublish", "xcfgset", "xidmprecord"})) return {};
   WordViews words(command.begin(), command.end());
+  if (words.size() == 2 && SameWord(name, "pfcount"))
+    return {"EVAL", kCacheCardinalityScript, "1", words[1]};
   if (words.size() < 4) return words;
   if (SameWord(name, "set")) TranslateSet(words);
+  if (SameWord(name, "hsetex")) MoveFieldsLast(words, 2);
+  if (SameWord(name, "hpexpireat")) MoveFieldsLast(words, 1);
   if (SameWord(name, "restore-asking")) words.front() = "RESTORE";
   if (IsAnyWord(name, {"xadd", "xtrim"})) TranslateTrimming(words);
   if (IsAnyWord(name, {"xdelex", "xackdel", "xnack"})) WrapInStreamScript(words);

@@ -225,6 +225,16 @@ def test_the_stream_commands_of_redis_8_are_translated(directory):
         (b"2-0", b"c", 2), (b"4-0", b"", 1)]
 
 
+def test_an_aof_may_have_options_behind_fields_and_cached_cardinalities(directory):
+    node, redis = start_node(directory), start_redis(directory)
+    counts = [("pfadd", "visitors", 1, 2), ("pfcount", "visitors")]
+    ask(redis, *counts)
+    aof = aof_of(*counts, ("hsetex", "hash", "fields", 1, "field", "value", "keepttl"))
+    imported(written(directory, aof), node.port)
+    assert node.client()("hget", "hash", "field") == b"value"
+    assert node.client()("get", "visitors") == redis.client()("get", "visitors")
+
+
 def files_with_a_long_list(directory):
     redis = start_redis(directory, *AOF)
     ask(redis, *[("rpush", "list", os.urandom(200)) for _ in range(10_000)], "select 1",
