@@ -40,7 +40,12 @@ void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactio
                            std::shared_ptr<const Commands> command, Job* job) {
   job->then = [&parts, &transactions, command = std::move(command), whole = *job](
                   JobResult&& result, const Turn& turn) {
-    if (!IsError(result.reply, kTooManyPagesChanged)) return whole.then(std::move(result), turn);
+    // Only a large transaction gets so much more time than a request.
+    const bool was_too_slow = result.outcome == Outcome::kRefused &&
+                              IsError(result.reply, "NOQUORUM") &&
+                              turn.now_ms > whole.deadline_ms + parts.settings.request_timeout_ms;
+    if (!IsError(result.reply, kTooManyPagesChanged) && !was_too_slow)
+      return whole.then(std::move(result), turn);
     std::make_shared<StagedRun>(parts, transactions, command, whole)->Begin(turn);
   };
 }

@@ -32,8 +32,8 @@ namespace kindred {
 
 class StagedRun : public std::enable_shared_from_this<StagedRun> {
  public:
-  // If `job` is refused for the pages that it would change, `command` is staged in its place. That
-  // does the same, and MakesCollection.
+  // If `job` is refused for the pages that it would change, or they take too long, `command` is
+  // staged in its place. That does the same, and MakesCollection.
   static void IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
                          std::shared_ptr<const Commands> command, Job* job);
 
