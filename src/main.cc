@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/backup_commands.h"
 #include "config/server_flags.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
@@ -258,6 +259,59 @@ Joins AddJoins(CLI::App* app, JoinOptions* options, TlsOptions* tls) {
               true)};
 }
 
+// The subcommands that take data out of a cluster, and put it back.
+struct Backups {
+  CLI::App* backup;
+  CLI::App* restore;
+  CLI::App* rdb;
+};
+
+Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
+  const auto argument = [](CLI::App* command, const std::string& name, std::string* value,
+                           const std::string& type, const std::string& text) {
+    return command->add_option(name, *value, text)->option_text(type)->type_name(type)->required();
+  };
+  CLI::App* backup = app->add_subcommand(
+      "backup", "Back up a running cluster into a folder; later backups there are incremental");
+  argument(backup, "address", &options->address, "HOST:PORT",
+           "Any client port of any node; left out, --verify only reads the folder");
+  const CLI::Option* dir =
+      argument(backup, "dir", &options->path, "DIR", "The folder")->required(false);
+  backup->callback([dir, options] {
+    if (dir->empty()) options->path.swap(options->address);
+  });
+  backup->add_flag("--full", options->is_full, "Do not build on earlier backups");
+  backup->add_flag("--verify", options->verifies, "Read all backups in the folder, and check them");
+
+  CLI::App* restore = app->add_subcommand("restore", "Restore a backup into an empty cluster");
+  argument(restore, "dir", &options->path, "DIR", "The backup folder");
+  argument(restore, "address", &options->address, "HOST:PORT", "The standalone port of any node");
+
+  CLI::App* rdb =
+      app->add_subcommand("export", "Write all keys and functions into an RDB file for Redis");
+  argument(rdb, "source", &options->address, "HOST:PORT",
+           "Any client port of any node, or a backup folder");
+  argument(rdb, "file", &options->path, "FILE", "The RDB file");
+  rdb->add_option("--redis", options->redis_version,
+                  "The oldest Redis that has to load it; 7.4 keeps the expiry of hash fields")
+      ->check(CLI::IsMember({"7.0", "7.4"}).description(""))
+      ->type_name("7.0|7.4")
+      ->capture_default_str();
+
+  for (CLI::App* reads : {restore, rdb}) {
+    reads->add_option("--backup", options->number, "Which backup of the folder; else the latest")
+        ->check(CLI::Range(1, 999'999).description(""))
+        ->option_text("NUMBER")
+        ->type_name("NUMBER");
+  }
+  for (CLI::App* each : {backup, restore, rdb}) {
+    each->add_option("--user", options->user, "The user whose password is in REDISCLI_AUTH");
+    AddRateOption(each, &options->bytes_per_s);
+    AddTlsOptions(each, tls);
+  }
+  return {backup, restore, rdb};
+}
+
 // What an installation has beside the program, made by the build. Hidden from --help.
 struct Described {
   CLI::App* manual;
@@ -345,6 +399,8 @@ int Main(int argc, char** argv) {
   LiveImportOptions import_options;
   CLI::App* imports = AddImport(&app, &import_options);
 
+  BackupOptions backup_options;
+  const Backups backups = AddBackups(&app, &backup_options, &tls);
   JoinOptions join_options;
   const Joins joins = AddJoins(&app, &join_options, &tls);
   const Changes changes = AddChanges(&app, &tls);
@@ -357,6 +413,9 @@ int Main(int argc, char** argv) {
     local_options.server_options = local->remaining();
     return RunLocal(local_options);
   }
+  if (*backups.backup) return RunBackup(backup_options, tls);
+  if (*backups.restore) return RunRestore(backup_options, tls);
+  if (*backups.rdb) return RunExport(backup_options, tls);
   if (*status) return RunStatus(address, tls);
   if (*hot) return RunHot(address, hot_keys, tls);
   if (*repair) return RunRepair(address, tls);

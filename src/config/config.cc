@@ -124,6 +124,7 @@ bool Config::GetBool(std::string_view name) const { return GetNumber(name) != 0;
 const std::string& Config::TextOf(const OptionRow& row) const { return texts_[IndexOf(row)]; }
 
 std::string Config::ShownValueOf(const OptionRow& row) const {
+  if (row.name == "dbfilename" && TextOf(row).empty()) return "dump.rdb";  // Redis's default
   const std::string& text = TextOf(row);
   if (row.type == OptionType::kLevel && text == kAutoLevel) {
     return std::to_string(Level::Auto().Of(static_cast<uint32_t>(GetNumber("replicas"))));

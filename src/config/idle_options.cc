@@ -10,8 +10,10 @@ constexpr int64_t kIntMax = std::numeric_limits<int32_t>::max();
 constexpr int64_t kIntMin = std::numeric_limits<int32_t>::min();
 constexpr int64_t kUnbounded = std::numeric_limits<int64_t>::max();
 
-constexpr std::string_view kSnapshots = "every write is logged, and there are no snapshots";
-constexpr std::string_view kLogFiles = "the log of writes sees to itself";
+constexpr std::string_view kSnapshots =
+    "every write is logged, and RDB files are saved only on request";
+constexpr std::string_view kLogFiles =
+    "the log of writes sees to itself; an AOF is only imported, at the first start";
 constexpr std::string_view kEviction =
     "eviction goes on beside the commands, as fast as they add data";
 constexpr std::string_view kReplicas =
@@ -65,7 +67,6 @@ constexpr OptionRow IdleText(std::string_view name, std::string_view alias, std:
 // clang-format off
 constexpr std::array kIdleRows = {
     IdleText("save", "", "", kSnapshots),
-    IdleText("dbfilename", "", "dump.rdb", kSnapshots, kFixed),
     Bool("rdbcompression", "", "yes", kSnapshots),
     Bool("rdbchecksum", "", "yes", kSnapshots, kFixed),
     Bool("rdb-del-sync-files", "", "no", kSnapshots),

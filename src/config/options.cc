@@ -282,6 +282,9 @@ constexpr std::array kRows = {
             "A node whose clock is further from the others' than this stands aside."),
 
     Text("dir", "data", kStorage, "The directory that holds everything this node keeps."),
+    Text("dbfilename", "", kStorage,
+         "The RDB file in dir that SAVE and BGSAVE write, with the keys of the whole cluster; "
+         "without a name they write none."),
     Enum("appendfsync", "", "always", "always|everysec|no", kStorage, kAtStart,
          "When writes are synced to disk: before they are answered, every second, or when the "
          "system likes."),

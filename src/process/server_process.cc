@@ -25,6 +25,7 @@
 #include "process/cluster_search.h"
 #include "process/directories.h"
 #include "process/http_routes.h"
+#include "process/internal_client.h"
 #include "process/process_facts.h"
 #include "process/startup_import.h"
 #include "process/succession.h"
@@ -90,6 +91,15 @@ RocksSettings StoreSettings(const Config& config, const MemoryPlan& memory) {
                    : fsync == "everysec" ? AppendFsync::kEverysec
                                          : AppendFsync::kNo;
   return settings;
+}
+
+uint64_t WriteCommandsOf(Server& server) {
+  uint64_t writes = 0;
+  for (const CommandTotals& each : server.command_statistics().totals_since_start()) {
+    if ((each.row->flags & kFlagWrite) != 0)
+      writes += each.outcomes[static_cast<size_t>(CommandOutcome::kOk)];
+  }
+  return writes;
 }
 
 uint32_t LoopCount(const Config& config) {
@@ -227,6 +237,11 @@ void ServerProcess::MakeServer(uint32_t loops) {
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
                                      std::move(process));
+  saver_ = std::make_unique<BackgroundSaver>(BackgroundSaver::Parts{
+      config_.GetText("dir"), config_.GetText("dbfilename"),
+      [this] { return ConnectInternally(*loops_.back()); }, [this] { return store_->RoomBytes(); },
+      [this] { return WriteCommandsOf(*server_); }});
+  server_->set_saver(saver_.get());
   const auto measure_disk = [this] { return host_->MeasureStoreDisk(); };
   listeners_.SetHttpPort(MakeHttpPort(*server_, AllHttpRoutes(*server_, measure_disk)));
 }
@@ -393,6 +408,7 @@ void ServerProcess::ShareMemory() {
 
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
+  saver_->Stop();
   shared_->cluster().SetStandsDown(true);
   UpdateSentinel();
   for (auto& loop : loops_) loop->BeginDrain();

@@ -30,6 +30,7 @@
 #include "process/node_watch.h"
 #include "process/process_host.h"
 #include "process/signals.h"
+#include "save/background_saver.h"
 #include "session/server.h"
 #include "system/worker_pool.h"
 
@@ -109,6 +110,7 @@ class ServerProcess {
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ProcessHost> host_;
   std::unique_ptr<Server> server_;
+  std::unique_ptr<BackgroundSaver> saver_;
   std::unique_ptr<WorkerPool> workers_, script_workers_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::atomic<bool> loops_ready_{false};  // the commit thread may look at loops_

@@ -12,7 +12,7 @@ SessionFamilies SessionCommandFamilies() {
           TransactionCommands(),    AclLogCommands(),      ObjectSessionCommands(),
           RepairCommands(),         PubsubCommands(),      ScriptCommands(),
           MemberCommands(),         FunctionCommands(),    HotKeyCommands(),
-          SentinelCommands(),       ReportCommands()};
+          SentinelCommands(),       ReportCommands(),      SnapshotCommands()};
 }
 
 }  // namespace kindred

@@ -1,5 +1,5 @@
 // SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE, WAIT, WAITAOF, SHUTDOWN: what is said about writes that are
-// durable here before they are answered.
+// durable here before they are answered. An RDB file is saved only if `dbfilename` is set.
 #include "base/bytes.h"
 #include "base/number.h"
 #include "clients/session_errors.h"
@@ -13,9 +13,21 @@
 namespace kindred {
 namespace {
 
+constexpr std::string_view kSaveInProgress = "ERR Background save already in progress";
+
+// Null: no file is configured.
+RdbSaver* FileSaverOf(Session& session) {
+  RdbSaver* saver = session.server().saver();
+  return saver != nullptr && saver->has_file() ? saver : nullptr;
+}
+
 // A group of writes that changes `meta` is synced whatever appendfsync says, and with it all that
 // was written before.
 void Save(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
+  if (RdbSaver* saver = FileSaverOf(session)) {
+    const auto pipe = std::make_shared<BytePipe>();
+    return saver->Start({.reply = pipe}) ? session.ReplyFrom(pipe) : reply.Error(kSaveInProgress);
+  }
   std::string when;
   ByteWriter(&when).U64(now_ms);
   Batch batch;
@@ -24,14 +36,12 @@ void Save(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
   reply.Simple("OK");
 }
 
-// Nothing is left to be done in the background: what was answered is on the disk.
-void BgSave(Session&, Args args, ReplyWriter& reply, uint64_t) {
+void BgSave(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   const bool schedule = args.size() == 2 && SameWord(args[1], "schedule");
-  if (args.size() == 1 || schedule) {
-    reply.Simple("Background saving started");
-  } else {
-    reply.Error(kSyntax);
-  }
+  if (args.size() != 1 && !schedule) return reply.Error(kSyntax);
+  RdbSaver* saver = FileSaverOf(session);
+  if (saver != nullptr && !saver->Start({})) return reply.Error(kSaveInProgress);
+  reply.Simple("Background saving started");
 }
 
 void BgRewriteAof(Session&, Args, ReplyWriter& reply, uint64_t) {
@@ -39,6 +49,9 @@ void BgRewriteAof(Session&, Args, ReplyWriter& reply, uint64_t) {
 }
 
 void LastSave(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  if (RdbSaver* saver = FileSaverOf(session)) {
+    return reply.Integer(static_cast<int64_t>(saver->figures().last_save_s));
+  }
   reply.Integer(static_cast<int64_t>(session.server().host().WallUs() / 1'000'000));
 }
 
@@ -126,7 +139,8 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .group = "server",
              .complexity = "O(1)",
              .arguments = "[SCHEDULE]"},
-     .run = BgSave},
+     .run = BgSave,
+     .after_all = true},
     {.row = {.name = "bgrewriteaof",
              .arity = 1,
              .flags = kAdminFlags,

@@ -169,16 +169,28 @@ void LoadingLines(const InfoFacts& facts, Lines& lines) {
         loaded == 0 || loaded > total ? 1 : took_s * (total - loaded) / loaded);
 }
 
-// All that was acknowledged is on the disk: it was saved just now, and nothing waits.
+// Without a dbfilename they tell of the log: all that was acknowledged has just been saved.
+void SaveLines(const InfoFacts& facts, Lines& lines) {
+  const RdbSaver::Figures& saves = facts.saves;
+  const bool has_failed = saves.is_configured ? !saves.last_error.empty() : facts.disk_failed;
+  lines("current_save_keys_processed", saves.keys_written)("current_save_keys_total",
+                                                           saves.keys_total);
+  lines("rdb_changes_since_last_save", saves.changes)("rdb_bgsave_in_progress",
+                                                      saves.running_s >= 0 ? 1 : 0);
+  lines("rdb_last_save_time", saves.is_configured ? saves.last_save_s : facts.wall_us / 1'000'000);
+  lines("rdb_last_bgsave_status", has_failed ? "err" : "ok");
+  lines("rdb_last_bgsave_time_sec", saves.last_took_s)("rdb_current_bgsave_time_sec",
+                                                       saves.running_s);
+  lines("rdb_saves", saves.saves);
+  if (!saves.last_omitted.empty()) lines("rdb_last_omitted", saves.last_omitted);
+}
+
 void PersistenceSection(const InfoFacts& facts, Lines lines) {
   const std::string_view disk = facts.disk_failed ? "err" : "ok";
   LoadingLines(facts, lines);
   lines("async_loading", 0)("current_cow_peak", 0)("current_cow_size", 0);
   lines("current_cow_size_age", 0)("current_fork_perc", "0.00");
-  lines("current_save_keys_processed", 0)("current_save_keys_total", 0);
-  lines("rdb_changes_since_last_save", 0)("rdb_bgsave_in_progress", 0);
-  lines("rdb_last_save_time", facts.wall_us / 1'000'000)("rdb_last_bgsave_status", disk);
-  lines("rdb_last_bgsave_time_sec", -1)("rdb_current_bgsave_time_sec", -1)("rdb_saves", 0);
+  SaveLines(facts, lines);
   lines("rdb_last_cow_size", 0)("rdb_last_load_keys_expired", 0)("rdb_last_load_keys_loaded", 0);
   lines("aof_enabled", 1)("aof_rewrite_in_progress", 0)("aof_rewrite_scheduled", 0);
   lines("aof_last_rewrite_time_sec", -1)("aof_current_rewrite_time_sec", -1);

@@ -19,6 +19,7 @@
 #include "config/host.h"
 #include "request/settings.h"
 #include "session/loading.h"
+#include "session/rdb_saver.h"
 #include "stats/command_statistics.h"
 #include "stats/hot_table.h"
 #include "stats/statistics.h"
@@ -50,6 +51,7 @@ struct InfoFacts {
   uint64_t record_bytes = 0;   // of records at hand,
   uint64_t found_at_hand = 0;  // and how many look-ups they have answered
   Loading::Figures loading;
+  RdbSaver::Figures saves;
   Totals totals;
   Statistics::Rates rates;
   Ports ports;

@@ -494,6 +494,7 @@ InfoFacts Server::BasicFacts(uint64_t now_ms) {
   facts.ports = ports_;
   facts.bind = bind_;
   facts.loading = loading_.figures();
+  if (saver_ != nullptr) facts.saves = saver_->figures();
   facts.now_ms = now_ms;
   facts.wall_us = host_.WallUs();
   facts.clients = clients_.size();

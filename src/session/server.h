@@ -91,6 +91,9 @@ class Server {
   void ResetStatistics();
   Pause& pause() { return pause_; }
   Loading& loading() { return loading_; }
+  // Null: there is none. It is set before the loops run, and outlives them.
+  RdbSaver* saver() { return saver_; }
+  void set_saver(RdbSaver* saver) { saver_ = saver; }
   Monitors& monitors() { return monitors_; }
   const LoadHistory& load_history() const { return load_history_; }
   SlowLog& slow_log() { return slow_log_; }
@@ -225,6 +228,7 @@ class Server {
   Monitors monitors_;
   Pause pause_;
   Loading loading_;
+  RdbSaver* saver_ = nullptr;
 
   mutable std::mutex mutex_;
   Config config_;             // Guarded by mutex_.

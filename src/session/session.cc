@@ -64,6 +64,8 @@ Session::~Session() {
   server_.clients().Remove(&client_);
   server_.tracking().Leave(&client_);
   UnsubscribeFromAll();
+  if (piped_reply_ != nullptr) piped_reply_->Close(BytePipe::State::kBroken);
+  node_.OnDisconnect(client_.id);
   for (uint64_t request : flight_.requests()) node_.Abandon(request);
   if (transaction_->request != 0) node_.Abandon(transaction_->request);
 }
@@ -146,10 +148,22 @@ bool Session::CloseAfterOutput() const { return closing_ && chain_.empty(); }
 
 void Session::OnTick(uint64_t now_ms) {
   if (AwaitsElement()) TickBlocked(now_ms);
+  if (piped_reply_ != nullptr) TakePipedReply();
   if (sleeps_until_ms_ == 0) return RunInput(now_ms);
   if (now_ms < sleeps_until_ms_) return;
   sleeps_until_ms_ = 0;
   OnReply({kSleepRequest, 0, "+OK\r\n"}, now_ms);
+}
+
+void Session::TakePipedReply() {
+  if (client_.unsent_bytes + chain_.bytes() >= kOutputWaitingBytesMax) return;
+  const BytePipe::Piece piece = piped_reply_->Read(/*waits=*/false);
+  if (!piece.bytes.empty()) {
+    chain_.Open()->append(piece.bytes);
+    chain_.Written();
+  }
+  if (piece.state == BytePipe::State::kBroken) closing_ = true;
+  if (piece.state != BytePipe::State::kOpen) piped_reply_.reset();
 }
 
 void Session::Monitor() {
@@ -250,8 +264,8 @@ void Session::ResetState() {
 
 bool Session::CanRun() const {
   return commands_left_ > 0 && !closing_ && waits_for_ == 0 && sleeps_until_ms_ == 0 &&
-         blocked_ == nullptr && !transaction_->running && chain_.pending() < window_.replies() &&
-         chain_.bytes() < kOutputWaitingBytesMax;
+         blocked_ == nullptr && piped_reply_ == nullptr && !transaction_->running &&
+         chain_.pending() < window_.replies() && chain_.bytes() < kOutputWaitingBytesMax;
 }
 
 void Session::RunInput(uint64_t now_ms) {

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/byte_pipe.h"
 #include "clients/clients.h"
 #include "clients/tracking.h"
 #include "node/node.h"
@@ -94,7 +95,9 @@ class Session {
   bool WaitsForTurn() const { return stalled_ && commands_left_ == 0; }
 
   // Something waits for time to pass: a pause, or a sleep. The loop calls OnTick now and then.
-  bool WantsTicks() const { return sleeps_until_ms_ != 0 || is_paused() || blocked_ != nullptr; }
+  bool WantsTicks() const {
+    return sleeps_until_ms_ != 0 || is_paused() || blocked_ != nullptr || piped_reply_ != nullptr;
+  }
   void OnTick(uint64_t now_ms);
 
   // A blocking command has found nothing, and no try of it is in flight.
@@ -149,6 +152,16 @@ class Session {
   // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
   // client only; others go on.
   void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }
+  // The handler writes no reply: another thread does, and the next command waits for that. If the
+  // pipe breaks, the connection is closed. REQUIRES: the command is `after_all`, and not in MULTI
+  void ReplyFrom(std::shared_ptr<BytePipe> pipe) { piped_reply_ = std::move(pipe); }
+  // What REPLCONF has said.
+  struct SyncOptions {
+    bool knows_end_mark = false;
+    bool is_replica = false;
+    bool only_functions = false;
+  };
+  SyncOptions& sync_options() { return sync_options_; }
   // What the handler writes may leave when the other nodes know to what this client subscribes.
   void HoldReplyUntilHeard() { reply_when_heard_ = true; }
   // Also what was published for it before, and has not left, is dropped.
@@ -262,6 +275,7 @@ class Session {
   void BeginUntold(const CommandRow& row, Args args);
   void CountCommand(const CommandRow& row, Args args, uint8_t db);
   void Tell(const CommandRow& row, Args args, uint8_t db);
+  void TakePipedReply();
   void TakeMonitored();
   bool HasMessages() const { return client_.message_bytes.load(std::memory_order_relaxed) > 0; }
   void TakeMessages();
@@ -338,6 +352,8 @@ class Session {
   std::shared_ptr<ScriptCaller> script_caller_;  // Null until the first script.
   RoomWait room_wait_;
   std::unique_ptr<Blocked> blocked_;
+  std::shared_ptr<BytePipe> piped_reply_;
+  SyncOptions sync_options_;
 };
 
 }  // namespace kindred

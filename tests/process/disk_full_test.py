@@ -107,6 +107,25 @@ def is_refused(client):
     return isinstance(reply, ReplyError)
 
 
+def test_a_save_without_room_fails_and_harms_nothing(directory):
+    with small_disk(directory) as disk:
+        disk.grow(500)
+        server = Server(os.path.join(disk.path, "node"), free_port(), "--dbfilename", "dump.rdb")
+        client = server.start().wait_ready().client(timeout=60)
+        assert client("save") == "OK"
+        file = os.path.join(server.directory, "dump.rdb")
+        size = os.path.getsize(file)
+        for number in range(300):
+            client("set", number, os.urandom(100_000))
+        disk.leave(140)  # enough for the temporary file, but not for both
+        assert "not enough room" in str(client.pipeline([("save",)])[0])
+        assert info(server)["rdb_last_bgsave_status"] == "err"
+        assert os.path.getsize(file) == size and not os.path.exists(file + ".partial")
+        assert client("set", "key", "value") == "OK"
+        disk.make_room()
+        assert client("save") == "OK" and os.path.getsize(file) > 30_000_000
+
+
 def test_writes_are_refused_and_go_on_when_there_is_room(directory):
     with small_disk(directory) as disk, server_on(disk) as server:
         with server.client() as client:

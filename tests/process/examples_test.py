@@ -19,6 +19,7 @@ SHAPES = (
     # `kindred hot`: per second, writes, database, primary, key.
     (r'^ +[\d.]+ +\d+ % +(\d+)  \S+ +(".*")$', r"HOT \1 \2"),
     (r"^epoch \d+,", "EPOCH"),  # the last node may have found the others, or have joined them
+    (r"(backup \d+ of) .* UTC(.*) \d+ bytes$", r"\1 TIME\2 SIZE"),
     # kindred_load's measurements.
     (r'("(operations|seconds|rate|\w+_ms)": )[\d.]+', r"\1FIGURE"),
 )

@@ -1,0 +1,255 @@
+#include "backup/backup_commands.h"
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "backup/backup_folder.h"
+#include "backup/files.h"
+#include "backup/rdb_export.h"
+#include "backup/restore.h"
+#include "fmt/chrono.h"
+#include "fmt/format.h"
+#include "tools/interrupt.h"
+#include "tools/members.h"
+#include "tools/progress.h"
+#include "tools/rate_limiter.h"
+
+namespace kindred {
+namespace {
+
+constexpr int kBackupConnectMs = 5000;
+constexpr int kBackupReplyMs = 60'000;
+
+std::string DescribeBackup(const BackupManifest& backup) {
+  return fmt::format("backup {} of {:%Y-%m-%d %H:%M:%S} UTC: {} {}, {}, {} bytes", backup.number,
+                     fmt::gmtime(static_cast<std::time_t>(backup.time_ms / 1000)), backup.keys,
+                     backup.keys == 1 ? "key" : "keys", backup.parent == 0 ? "full" : "incremental",
+                     backup.bytes);
+}
+
+class BackupCommand {
+ public:
+  BackupCommand(const BackupOptions& options, const TlsOptions& tls)
+      : options_(options), tls_(tls) {
+    HeedInterrupts();
+    control_.bytes_per_s = options.bytes_per_s;
+    control_.on_progress = [this](auto... progress) { return ShowProgress(progress...); };
+    control_.on_warning = [this](std::string_view sentence) { Warn(sentence); };
+  }
+
+  int ExitCode(const absl::Status& status) {
+    if (status.ok()) return 0;
+    Warn(IsInterrupted() ? "interrupted; the same command starts it again"
+                         : std::string(status.message()));
+    return IsInterrupted() ? kInterrupted : 1;
+  }
+
+  absl::Status Backup() {
+    const BackupFolder folder(options_.path, control_);
+    if (!options_.address.empty()) {
+      if (absl::Status status = FindNodes(); !status.ok()) return status;
+      const auto backup =
+          folder.Add({.connect = ToAnyNode(), .with_users = true}, options_.is_full);
+      if (!backup.ok()) return backup.status();
+      Say(DescribeBackup(*backup));
+    } else if (!options_.verifies) {
+      return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; --help says more");
+    }
+    return options_.verifies ? Verify(folder) : absl::OkStatus();
+  }
+
+  absl::Status Restore() {
+    if (absl::Status status = FindNodes(); !status.ok()) return status;
+    if (is_cluster_port_)
+      return absl::InvalidArgumentError("a restore needs a standalone port, not a cluster port");
+    BackupManifest backup;
+    auto files = OpenBackup(options_.path, &backup);
+    if (!files.ok()) return files.status();
+    const auto loaded = RestoreBackup(
+        *files, std::to_string(backup.checksum), [this] { return Connect(nodes_.front()); },
+        options_.user.empty() ? "default" : options_.user, control_);
+    if (loaded.ok()) Say(fmt::format("restored backup {}: {}", backup.number, LoadedText(*loaded)));
+    return loaded.status();
+  }
+
+  absl::Status Export() {
+    auto file = NewFile::Create(options_.path);
+    if (!file.ok()) return file.status();
+    const auto written = ExportTo(*file);
+    if (absl::Status status = written.ok() ? file->Commit() : written.status(); !status.ok())
+      return status;
+    Say(fmt::format("exported {} {} to {}: {} bytes", written->keys,
+                    written->keys == 1 ? "key" : "keys", options_.path, written->bytes));
+    if (const std::string omitted = written->Omitted(); !omitted.empty()) {
+      Warn(fmt::format("a file for Redis {} cannot hold {}", options_.redis_version, omitted));
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  absl::StatusOr<ExportSummary> ExportTo(NewFile& file) {
+    const RdbVersion version =
+        options_.redis_version == "7.0" ? RdbVersion::kRedis70 : RdbVersion::kRedis74;
+    const ByteSink append = [&file](std::string_view bytes) { return file.Append(bytes); };
+    if (std::error_code error; std::filesystem::is_directory(options_.address, error))
+      return ExportBackup(options_.address, version, append);
+    if (options_.number != 0)
+      return absl::InvalidArgumentError("--backup needs a backup folder as the source");
+    if (absl::Status status = FindNodes(); !status.ok()) return status;
+    return ExportCluster({ToAnyNode()}, file.dir(), version, append, control_);
+  }
+
+  absl::StatusOr<ExportSummary> ExportBackup(const std::string& dir, RdbVersion version,
+                                             const ByteSink& sink) {
+    BackupManifest backup;
+    auto files = OpenBackup(dir, &backup);
+    if (!files.ok()) return files.status();
+    RateLimiter limiter(options_.bytes_per_s);
+    const auto limited = [&](std::string_view bytes) {
+      limiter.Wait(bytes.size(), IsInterrupted);
+      return sink(bytes);
+    };
+    return WriteRdb(*files, version, limited, control_);
+  }
+
+  absl::StatusOr<RecordFiles> OpenBackup(const std::string& dir, BackupManifest* backup) {
+    const BackupFolder folder(dir, control_);
+    const auto chain = folder.ChainOf(options_.number);
+    if (!chain.ok()) return chain.status();
+    *backup = chain->back();
+    return folder.Open(*chain);
+  }
+
+  // The checksums of all backups, and every value of the latest.
+  absl::Status Verify(const BackupFolder& folder) {
+    const auto numbers = folder.List();
+    if (!numbers.ok()) return numbers.status();
+    std::set<uint64_t> unusable;
+    for (uint64_t number : *numbers) {
+      const auto chain = folder.ChainOf(number);
+      absl::Status status = chain.ok() ? folder.Check(chain->back()) : chain.status();
+      if (status.ok() && unusable.contains(chain->back().parent))
+        status = absl::DataLossError("it builds on a damaged backup");
+      if (status.ok() && number == numbers->back()) {
+        status = ExportBackup(options_.path, RdbVersion::kRedis74, [](std::string_view) {
+                   return absl::OkStatus();
+                 }).status();
+      }
+      if (absl::IsCancelled(status)) return status;
+      if (status.ok()) {
+        Say("verified " + DescribeBackup(chain->back()));
+      } else {
+        unusable.insert(number);
+        Warn(fmt::format("backup {}: {}", number, std::string(status.message())));
+      }
+    }
+    if (unusable.empty()) return absl::OkStatus();
+    return absl::DataLossError(
+        fmt::format("{} of {} backups cannot be restored", unusable.size(), numbers->size()));
+  }
+
+  absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const {
+    const char* password = std::getenv("REDISCLI_AUTH");
+    std::optional<Credentials> login;
+    if (!options_.user.empty()) login = {options_.user, password != nullptr ? password : ""};
+    auto client = RedisClient::Connect(address, kBackupConnectMs, tls_, login);
+    if (client.ok()) client->set_timeout_ms(kBackupReplyMs);
+    return client;
+  }
+
+  // The other members are only a fallback, so it is no error if they cannot be listed.
+  absl::Status FindNodes() {
+    const auto address = ParseHostAndPort(options_.address);
+    auto client = address.ok() ? Connect(*address) : address.status();
+    const auto info =
+        client.ok() ? client->AskText({"INFO", "kindred", "cluster"}) : client.status();
+    if (!info.ok()) return info.status();
+    if (FieldOf(*info, "cluster_port").empty())
+      return absl::InvalidArgumentError(client->name() + " is no Kindred server");
+    is_cluster_port_ = NumberOf(*info, "cluster_enabled") != 0;
+    nodes_ = {*address};
+    const auto port =
+        static_cast<int>(NumberOf(*info, tls_.tls ? "tls_cluster_port" : "cluster_port"));
+    if (port == 0) return absl::OkStatus();
+    auto face = Connect({address->host, port});
+    const auto members = face.ok() ? AskForMembers(*face) : face.status();
+    for (const Member& member : members.value_or(std::vector<Member>())) {
+      if (!member.is_asked && member.cluster_face.port != 0) nodes_.push_back(member.cluster_face);
+    }
+    return absl::OkStatus();
+  }
+
+  // Each call begins with the node behind the last one.
+  ImportTarget::Connect ToAnyNode() {
+    return [this] {
+      absl::StatusOr<RedisClient> client;
+      for (size_t i = 0; i < nodes_.size() && !client.ok(); ++i)
+        client = Connect(nodes_[next_node_++ % nodes_.size()]);
+      return client;
+    };
+  }
+
+  absl::Status ShowProgress(JobControl::Stage stage, uint64_t done, uint64_t all) {
+    constexpr const char* kNotes[] = {"checking a file", "copying the snapshot", "converting keys"};
+    if (IsInterrupted()) return absl::CancelledError();
+    const Clock::time_point now = Clock::now();
+    if (stage != stage_ || done < done_) begun_ = now;
+    stage_ = stage;
+    done_ = done;
+    if (now < next_shown_) return absl::OkStatus();
+    next_shown_ = now + std::chrono::milliseconds(100);
+    line_.Show({static_cast<int64_t>(done), static_cast<int64_t>(all),
+                std::chrono::round<std::chrono::seconds>(now - begun_).count(),
+                kNotes[static_cast<size_t>(stage)]});
+    return absl::OkStatus();
+  }
+
+  void Say(std::string_view text) {
+    line_.Clear();
+    fmt::print("{}\n", text);
+    std::fflush(stdout);
+  }
+
+  void Warn(std::string_view sentence) {
+    line_.Clear();
+    fmt::print(stderr, "kindred: {}\n", sentence);
+  }
+
+  const BackupOptions& options_;
+  const TlsOptions& tls_;
+  JobControl control_;
+  std::vector<HostAndPort> nodes_;  // the one that was named first
+  size_t next_node_ = 0;
+  bool is_cluster_port_ = false;
+
+  ProgressLine line_;
+  std::optional<JobControl::Stage> stage_;
+  uint64_t done_ = 0;
+  Clock::time_point begun_, next_shown_;
+};
+
+}  // namespace
+
+int RunBackup(const BackupOptions& options, const TlsOptions& tls) {
+  BackupCommand command(options, tls);
+  return command.ExitCode(command.Backup());
+}
+
+int RunRestore(const BackupOptions& options, const TlsOptions& tls) {
+  BackupCommand command(options, tls);
+  return command.ExitCode(command.Restore());
+}
+
+int RunExport(const BackupOptions& options, const TlsOptions& tls) {
+  BackupCommand command(options, tls);
+  return command.ExitCode(command.Export());
+}
+
+}  // namespace kindred

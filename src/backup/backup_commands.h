@@ -1,0 +1,29 @@
+// `kindred backup`, `restore` and `export`. Each returns the exit code. The main thread.
+#ifndef KINDRED_BACKUP_BACKUP_COMMANDS_H_
+#define KINDRED_BACKUP_BACKUP_COMMANDS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "tools/tls_stream.h"
+
+namespace kindred {
+
+struct BackupOptions {
+  std::string address;  // backup: empty to only verify. export: it may be a backup folder.
+  std::string path;     // the folder; of export, the file
+  std::string user;     // empty: the default user
+  uint64_t number = 0;  // of the backup that is read; 0: the latest
+  uint64_t bytes_per_s = 0;
+  bool is_full = false;
+  bool verifies = false;
+  std::string redis_version = "7.0";
+};
+
+int RunBackup(const BackupOptions& options, const TlsOptions& tls);
+int RunRestore(const BackupOptions& options, const TlsOptions& tls);
+int RunExport(const BackupOptions& options, const TlsOptions& tls);
+
+}  // namespace kindred
+
+#endif  // KINDRED_BACKUP_BACKUP_COMMANDS_H_

@@ -1,0 +1,178 @@
+#include "backup/rdb_export.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "backup/files.h"
+#include "backup/snapshot_keys.h"
+#include "base/crc64.h"
+#include "base/quoted.h"
+#include "fmt/format.h"
+#include "merging/merge_siblings.h"
+#include "rdb/object_writer.h"
+#include "rdb/payload.h"
+#include "tree/tree_stop.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kAuxOpcode = "\xfa";
+constexpr std::string_view kExpiryOpcode = "\xfc";
+constexpr std::string_view kSelectOpcode = "\xfe";
+constexpr std::string_view kEndOpcode = "\xff";
+
+constexpr uint64_t kExportSliceBytes = 256u << 10;
+constexpr uint64_t kSliceElementsMax = 1000;
+
+uint64_t SliceElementsOf(Collection& collection) {
+  const uint64_t element_bytes = 1 + collection.head().page_bytes / (1 + collection.tree().size());
+  return std::clamp<uint64_t>(kExportSliceBytes / element_bytes, 1, kSliceElementsMax);
+}
+
+class RdbExport {
+ public:
+  RdbExport(RecordFiles& files, const SnapshotSummary& snapshot, RdbVersion version,
+            const ByteSink& sink, const JobControl& control)
+      : files_(files), snapshot_(snapshot), version_(version), sink_(sink), control_(control) {}
+
+  absl::StatusOr<ExportSummary> Run() {
+    const auto functions = files_.Get(kFunctionsEntry);
+    if (!functions.ok()) return functions.status();
+    out_.Raw(fmt::format("REDIS{:04}", static_cast<int>(version_)));
+    out_.Raw(kAuxOpcode);
+    out_.String(kKindredAuxField);
+    out_.String("1");
+    out_.Raw(kAuxOpcode);
+    out_.String("ctime");
+    out_.String(std::to_string((snapshot_.time_ms - snapshot_.epoch_ms) / 1000));
+    out_.Raw(functions->substr(0, functions->size() - kPayloadFooterBytes));
+    status_.Update(ForEachSnapshotKey(files_, snapshot_,
+                                      [this](const auto&... each) { return TryKey(each...); }));
+    out_.Raw(kEndOpcode);
+    out_.Fixed64(Crc64(buffer_, crc_));
+    Flush();
+    if (!status_.ok()) return status_;
+    return summary_;
+  }
+
+ private:
+  void Flush() {
+    if (status_.ok())
+      status_ = control_.on_progress(JobControl::Stage::kKeys, summary_.keys, snapshot_.keys);
+    if (status_.ok()) status_ = sink_(buffer_);
+    crc_ = Crc64(buffer_, crc_);
+    summary_.bytes += buffer_.size();
+    buffer_.clear();
+  }
+
+  absl::Status TryKey(const RecordKeyParts& key, uint8_t db, const Record& record) {
+    if (std::exchange(db_, db) != db) {
+      out_.Raw(kSelectOpcode);
+      out_.Length(db);
+    }
+    const auto damaged = [&] {
+      return absl::DataLossError(
+          fmt::format("the key {} of database {} is damaged", Quoted(key.key), db));
+    };
+    try {
+      WriteKey(key, record);
+    } catch (const CommandError&) {
+      status_.Update(damaged());
+    } catch (const PageMissing&) {
+      status_.Update(damaged());
+    }
+    if (buffer_.size() >= kExportSliceBytes) Flush();
+    return status_;
+  }
+
+  void WriteKey(const RecordKeyParts& key, const Record& record) {
+    summary_.with_siblings += HasConflict(record) ? 1 : 0;
+    SnapshotPages pages(files_, key.slot);
+    Draft draft(record, snapshot_.time_ms);
+    MergeSiblings({key.key, key.db, &draft}, {.now_ms = snapshot_.time_ms, .pages = &pages});
+    const ValueView* value = draft.value();
+    if (value == nullptr) return;
+    if (IsCollection(value->kind)) return WriteCollection(key, *value, pages, draft.pages());
+    BeginKey(key.key, RdbType::kString, value->expires_ms);
+    out_.String(value->payload);
+  }
+
+  void WriteCollection(const RecordKeyParts& key, const ValueView& value, PageSource& pages,
+                       const PageChanges& merged) {
+    std::optional<Collection> collection;
+    const auto open = [&]() -> Collection& {
+      if (buffer_.size() >= kExportSliceBytes) Flush();
+      if (!status_.ok()) Fail("ERR the export has ended");
+      return collection.emplace(value.kind, &value, pages, key.key, key.db, merged);
+    };
+    const bool holds_all = version_ == RdbVersion::kRedis74;
+    ObjectWriter object(
+        open,
+        {snapshot_.time_ms, snapshot_.epoch_ms, holds_all, holds_all, SliceElementsOf(open())},
+        out_);
+    if (object.is_empty()) return;
+    BeginKey(key.key, object.type(), value.expires_ms);
+    object.Write();
+    summary_.with_field_expiry += object.omits_field_expiry() ? 1 : 0;
+    summary_.with_active_times += object.has_omitted_active_times() ? 1 : 0;
+  }
+
+  void BeginKey(std::string_view key, RdbType type, uint64_t expires_ms) {
+    ++summary_.keys;
+    if (expires_ms != kNever) {
+      out_.Raw(kExpiryOpcode);
+      out_.Fixed64(expires_ms - snapshot_.epoch_ms);
+    }
+    out_.Type(type);
+    out_.String(key);
+  }
+
+  RecordFiles& files_;
+  const SnapshotSummary& snapshot_;
+  const RdbVersion version_;
+  const ByteSink& sink_;
+  const JobControl& control_;
+  std::string buffer_;
+  RdbWriter out_{&buffer_};
+  uint64_t crc_ = 0;  // of what has left the buffer
+  std::optional<uint8_t> db_;
+  ExportSummary summary_;
+  absl::Status status_;  // the first error
+};
+
+}  // namespace
+
+std::string ExportSummary::Omitted() const {
+  std::vector<std::string> parts;
+  const auto add = [&](std::string_view what, uint64_t count, const char* one, const char* many) {
+    if (count > 0)
+      parts.push_back(fmt::format("the {} of {} {}", what, count, count == 1 ? one : many));
+  };
+  add("field expiry", with_field_expiry, "hash", "hashes");
+  add("consumers' active times", with_active_times, "stream", "streams");
+  add("older siblings", with_siblings, "key", "keys");
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,
+                                       const JobControl& control) {
+  const auto snapshot = files.Summary();
+  if (!snapshot.ok()) return snapshot.status();
+  return RdbExport(files, *snapshot, version, sink, control).Run();
+}
+
+absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,
+                                            RdbVersion version, const ByteSink& sink,
+                                            const JobControl& control) {
+  const auto temporary = CreateTemporaryFile(dir);
+  if (!temporary.ok()) return temporary.status();
+  RecordFiles no_base;
+  const auto snapshot = DownloadSnapshot(source, temporary->path(), no_base, control);
+  if (!snapshot.ok()) return snapshot.status();
+  auto files = RecordFiles::Open({temporary->path()});
+  if (!files.ok()) return files.status();
+  return WriteRdb(*files, version, sink, control);
+}
+
+}  // namespace kindred

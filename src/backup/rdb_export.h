@@ -1,0 +1,46 @@
+// Turns a snapshot into an RDB file, in bounded memory.
+//
+// Errors are sentences for the user. Runs on the calling thread.
+#ifndef KINDRED_BACKUP_RDB_EXPORT_H_
+#define KINDRED_BACKUP_RDB_EXPORT_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "backup/snapshot_download.h"
+
+namespace kindred {
+
+// The first auxiliary field of the files that are written here.
+inline constexpr std::string_view kKindredAuxField = "kindred-export";
+
+enum class RdbVersion : uint8_t { kRedis70 = 10, kRedis74 = 12 };
+
+struct ExportSummary {
+  uint64_t keys = 0;
+  uint64_t bytes = 0;
+  // Keys of which the file lacks something.
+  uint64_t with_field_expiry = 0;
+  uint64_t with_active_times = 0;
+  uint64_t with_siblings = 0;
+
+  // "the field expiry of 2 hashes, the older siblings of 1 key"; empty: nothing.
+  std::string Omitted() const;
+};
+
+using ByteSink = std::function<absl::Status(std::string_view bytes)>;
+
+absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,
+                                       const JobControl& control);
+
+// The snapshot passes through a temporary file in `dir`, since a collection's pages arrive in
+// another order than they are read.
+absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,
+                                            RdbVersion version, const ByteSink& sink,
+                                            const JobControl& control);
+
+}  // namespace kindred
+
+#endif  // KINDRED_BACKUP_RDB_EXPORT_H_

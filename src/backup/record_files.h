@@ -1,0 +1,90 @@
+// A snapshot on disk: RocksDB table files, of which each holds what has changed since those before
+// it. An empty value is a deletion.
+//
+//   record key            -> record                        snapshot/client_snapshots.h
+//   0xff "functions"      -> the payload of FUNCTION DUMP
+//   0xff "summary"        -> time_ms:u64 epoch_ms:u64 keys:u64 used_dbs:u16 databases
+//   0xff "users"          -> the lines of ACL LIST
+//
+// Errors are sentences for the user. Blocks on the disk; each object is of one thread.
+#ifndef KINDRED_BACKUP_RECORD_FILES_H_
+#define KINDRED_BACKUP_RECORD_FILES_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "topology/database_map.h"
+
+namespace kindred {
+
+inline constexpr std::string_view kFunctionsEntry = "\377functions";
+inline constexpr std::string_view kSummaryEntry = "\377summary";
+inline constexpr std::string_view kUsersEntry = "\377users";
+
+struct SnapshotSummary {
+  uint64_t time_ms = 0;  // as in Call
+  uint64_t epoch_ms = 0;
+  uint64_t keys = 0;
+  uint16_t used_dbs = 0;  // a bit for each stored number
+  DatabaseMap databases;
+
+  std::string Encode() const;
+};
+
+class RecordFiles {
+ public:
+  // The oldest first; there may be none.
+  static absl::StatusOr<RecordFiles> Open(const std::vector<std::string>& paths);
+
+  // Empty: there is none.
+  absl::StatusOr<std::string> Get(std::string_view key);
+  absl::StatusOr<SnapshotSummary> Summary();
+
+  // A cursor, which Get does not move. It also ends with an error.
+  void Seek(std::string_view key);
+  bool valid() const { return current_ != nullptr; }
+  std::string_view key() const;
+  std::string_view value() const;
+  void Next();
+  const absl::Status& status() const { return status_; }
+
+ private:
+  struct File;
+
+  void FindCurrent();
+  void PassCurrent();
+
+  std::vector<std::shared_ptr<File>> files_;  // the newest first
+  File* current_ = nullptr;
+  absl::Status status_;
+};
+
+// Is given a whole snapshot, and writes where that differs from `base`.
+class RecordFileWriter {
+ public:
+  // `base` outlives it.
+  RecordFileWriter(const std::string& path, RecordFiles& base);
+  ~RecordFileWriter();
+
+  // The keys must ascend.
+  absl::Status Add(std::string_view key, std::string_view value);
+  absl::Status Finish();
+
+ private:
+  struct Table;
+
+  void Put(std::string_view key, std::string_view value);
+  absl::Status status() const;
+
+  RecordFiles& base_;
+  const std::unique_ptr<Table> table_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_BACKUP_RECORD_FILES_H_

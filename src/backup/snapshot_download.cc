@@ -1,0 +1,154 @@
+#include "backup/snapshot_download.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <vector>
+
+#include "fmt/format.h"
+#include "replica/stored_entries.h"
+#include "store/keys.h"
+#include "tools/rate_limiter.h"
+#include "topology/slot.h"
+
+namespace kindred {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::steady_clock;
+
+constexpr int kDownloadsMax = 3;
+constexpr milliseconds kRetryFor(10'000);
+constexpr milliseconds kRetryAfter(500);
+// A page occupies an event loop, so it is short, unless the round trip is what takes the time.
+constexpr int kNearPageEntries = 200;
+constexpr int kFarPageEntries = 10'000;
+constexpr milliseconds kFarFrom(10);
+constexpr int kRestPerWork = 3;
+constexpr milliseconds kRestMax(20);
+
+std::string_view TextOfReply(const redisReply& reply) {
+  return reply.str == nullptr ? std::string_view() : std::string_view(reply.str, reply.len);
+}
+
+class Download {
+ public:
+  Download(RedisClient& client, RecordFileWriter& file, const JobControl& control)
+      : client_(client), file_(file), control_(control), limiter_(control.bytes_per_s) {}
+
+  absl::StatusOr<SnapshotSummary> Run(const SnapshotSource& source) {
+    const auto functions = client_.AskText({"FUNCTION", "DUMP"});
+    if (!functions.ok()) return functions.status();
+    const auto users = source.with_users ? AskForUsers() : std::string();
+    absl::Status status = users.status();
+    if (status.ok() && source.with_keys) status = Begin();
+    while (status.ok() && source.with_keys && slot_ < kSlots) status = CopyPage();
+    if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
+    if (status.ok()) status = file_.Add(kSummaryEntry, summary_.Encode());
+    if (status.ok()) status = file_.Add(kUsersEntry, *users);
+    if (status.ok()) status = file_.Finish();
+    if (!status.ok()) return status;
+    return summary_;
+  }
+
+  bool has_begun() const { return summary_.time_ms != 0; }
+
+ private:
+  absl::Status Progress() const {
+    return control_.on_progress(JobControl::Stage::kSnapshot, slot_, kSlots);
+  }
+  absl::Status Malformed() const {
+    return absl::FailedPreconditionError(client_.name() + " has sent a malformed snapshot");
+  }
+
+  // The reply is an array. It asks again for a while if the error has the code `transient`.
+  absl::StatusOr<RedisClient::Reply> Ask(const std::vector<std::string>& words,
+                                         std::string_view transient) {
+    const auto deadline = steady_clock::now() + kRetryFor;
+    while (true) {
+      if (absl::Status status = Progress(); !status.ok()) return status;
+      auto reply = client_.Ask(words);
+      if (!reply.ok() || (*reply)->type == REDIS_REPLY_ARRAY) return reply;
+      const std::string_view error = TextOfReply(**reply);
+      if (!error.starts_with(transient) || steady_clock::now() > deadline) {
+        return absl::UnavailableError(fmt::format("{} answers: {}", client_.name(), error));
+      }
+      std::this_thread::sleep_for(kRetryAfter);
+    }
+  }
+
+  absl::StatusOr<std::string> AskForUsers() {
+    const auto reply = Ask({"ACL", "LIST"}, "LOADING");
+    if (!reply.ok()) return reply.status();
+    std::string lines;
+    for (size_t i = 0; i < (*reply)->elements; ++i)
+      lines.append(TextOfReply(*(*reply)->element[i])).append("\n");
+    return lines;
+  }
+
+  absl::Status Begin() {
+    const auto reply = Ask({"KINDRED", "SNAPSHOT", "BEGIN"}, "NOQUORUM");
+    if (!reply.ok()) return reply.status();
+    if ((*reply)->elements < 3) return Malformed();
+    summary_.time_ms = (*reply)->element[0]->integer;
+    summary_.epoch_ms = (*reply)->element[1]->integer;
+    ByteReader in(TextOfReply(*(*reply)->element[2]));
+    return DatabaseMap::Decode(in, &summary_.databases) ? absl::OkStatus() : Malformed();
+  }
+
+  absl::Status CopyPage() {
+    const auto begun = steady_clock::now();
+    const int entries = slot_ > 0 && quickest_ > kFarFrom ? kFarPageEntries : kNearPageEntries;
+    const auto reply = Ask({"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)}, "TRYAGAIN");
+    if (!reply.ok()) return reply.status();
+    if ((*reply)->elements < 2) return Malformed();
+    const auto took = steady_clock::now() - begun;
+    quickest_ = std::min(quickest_, took);
+    slot_ = (*reply)->element[0]->integer;
+    const std::string_view page = TextOfReply(*(*reply)->element[1]);
+    if (absl::Status status = AddPage(page); !status.ok()) return status;
+    limiter_.Wait(page.size(), [this] { return !Progress().ok(); });
+    if (control_.bytes_per_s == 0)
+      std::this_thread::sleep_for(std::min<steady_clock::duration>(kRestPerWork * took, kRestMax));
+    return absl::OkStatus();
+  }
+
+  absl::Status AddPage(std::string_view page) {
+    for (ByteReader in(page); !in.AtEnd();) {
+      const std::string_view key = in.Bytes(), record = in.Bytes();
+      if (!in.ok() || !IsRecordKey(key)) return Malformed();
+      if (absl::Status status = file_.Add(key, record); !status.ok()) return status;
+      if (IsPageKey(key)) continue;
+      ++summary_.keys;
+      summary_.used_dbs |= 1u << DbOf(key);
+    }
+    return absl::OkStatus();
+  }
+
+  RedisClient& client_;
+  RecordFileWriter& file_;
+  const JobControl& control_;
+  RateLimiter limiter_;
+  SnapshotSummary summary_;
+  uint64_t slot_ = 0;
+  steady_clock::duration quickest_ = steady_clock::duration::max();  // page
+};
+
+}  // namespace
+
+absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
+                                                 const std::string& path, RecordFiles& base,
+                                                 const JobControl& control) {
+  for (int downloads = 1;; ++downloads) {
+    auto client = source.connect();
+    if (!client.ok()) return client.status();
+    RecordFileWriter file(path, base);
+    Download download(*client, file, control);
+    auto summary = download.Run(source);
+    const bool is_lost = absl::IsUnavailable(summary.status()) && download.has_begun();
+    if (!is_lost || downloads == kDownloadsMax) return summary;
+    control.on_warning(std::string(summary.status().message()) + "; starting again");
+  }
+}
+
+}  // namespace kindred

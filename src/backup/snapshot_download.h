@@ -1,0 +1,34 @@
+// Has a node take a snapshot of its cluster, and writes that into a record file. If the node or the
+// snapshot is lost meanwhile, it starts again.
+//
+// Without a rate limit it rests after each page for a multiple of the time that the page took, so
+// that it slows down when the nodes are busy.
+//
+// Errors are sentences for the user. Runs on the calling thread.
+#ifndef KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_
+#define KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "backup/job_control.h"
+#include "backup/record_files.h"
+#include "tools/redis_client.h"
+
+namespace kindred {
+
+struct SnapshotSource {
+  // To any client port of any node.
+  std::function<absl::StatusOr<RedisClient>()> connect;
+  bool with_keys = true;
+  bool with_users = false;
+};
+
+absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
+                                                 const std::string& path, RecordFiles& base,
+                                                 const JobControl& control);
+
+}  // namespace kindred
+
+#endif  // KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_

@@ -1,0 +1,193 @@
+#include "save/background_saver.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <fstream>
+#include <utility>
+
+#include "acl/secrets.h"
+#include "backup/files.h"
+#include "base/hex.h"
+#include "fmt/format.h"
+#include "resp/reply_writer.h"
+#include "system/log.h"
+#include "system/start_thread.h"
+#include "system/wall_clock.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kSaveLeavesBytes = 32u << 20;  // of the room for writes
+constexpr uint64_t kRoomCheckUs = 10'000;
+
+uint64_t UnixSeconds() { return static_cast<uint64_t>(std::time(nullptr)); }
+
+std::string ReplyOfSave(const absl::Status& status) {
+  std::string reply;
+  ReplyWriter writer(&reply, 2);
+  status.ok() ? writer.Simple("OK") : writer.Error("ERR " + std::string(status.message()));
+  return reply;
+}
+
+// `dir` may also hold the store's files, and the last dump of a Redis, which is kept.
+absl::Status PrepareToReplace(const std::string& path) {
+  std::string head(64, '\0');
+  std::ifstream file(path, std::ios::binary);
+  if (file.read(head.data(), 64).gcount() == 0 || head.find(kKindredAuxField) != std::string::npos)
+    return absl::OkStatus();
+  if (!head.starts_with("REDIS") && !head.starts_with("VALKEY"))
+    return absl::FailedPreconditionError(path + " exists, and is no RDB file");
+  const std::string kept = path + ".redis";
+  return link(path.c_str(), kept.c_str()) == 0 || errno == EEXIST ? absl::OkStatus()
+                                                                  : FileError(kept, "written");
+}
+
+}  // namespace
+
+BackgroundSaver::BackgroundSaver(Parts parts) : parts_(std::move(parts)) {
+  figures_.is_configured = !parts_.file_name.empty();
+  figures_.last_save_s = UnixSeconds();
+}
+
+BackgroundSaver::~BackgroundSaver() { Stop(); }
+
+void BackgroundSaver::Stop() {
+  {
+    std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+  }
+  for (Lane* lane : {&save_, &stream_}) {
+    if (lane->reply != nullptr) lane->reply->Close(BytePipe::State::kBroken);
+    if (lane->thread.joinable()) lane->thread.join();
+  }
+}
+
+bool BackgroundSaver::Start(Job job) {
+  const bool is_file = job.what == Job::What::kFile;
+  std::lock_guard lock(mutex_);
+  Lane& lane = is_file ? save_ : stream_;
+  if (lane.is_busy || is_stopping_) return false;
+  if (lane.thread.joinable()) lane.thread.join();  // it has nothing left to wait for
+  if (is_file) begun_s_ = UnixSeconds();
+  lane.is_busy = true;
+  lane.reply = job.reply;
+  lane.thread = StartThread(
+      [this, is_file, job = std::move(job)] { is_file ? RunSave(job) : RunStream(job); });
+  return true;
+}
+
+RdbSaver::Figures BackgroundSaver::figures() const {
+  const uint64_t writes = has_file() ? parts_.writes() : 0;
+  std::lock_guard lock(mutex_);
+  Figures figures = figures_;
+  figures.changes = writes - std::min(writes, saved_writes_);
+  if (save_.is_busy)
+    figures.running_s = static_cast<int64_t>(std::max(UnixSeconds(), begun_s_) - begun_s_);
+  return figures;
+}
+
+absl::Status BackgroundSaver::MayGoOn(uint64_t bytes) {
+  if (is_stopping_) return absl::CancelledError("the node is stopping");
+  const uint64_t now_us = SteadyClockUs();
+  if (now_us < had_room_us_ + kRoomCheckUs && bytes < kSaveLeavesBytes / 16)
+    return absl::OkStatus();
+  if (parts_.room_bytes() < kSaveLeavesBytes + bytes) {
+    return absl::ResourceExhaustedError(fmt::format("there is not enough room in {}", parts_.dir));
+  }
+  had_room_us_ = now_us;
+  return absl::OkStatus();
+}
+
+void BackgroundSaver::NoteOmitted(const ExportSummary& summary) {
+  const std::string omitted = summary.Omitted();
+  if (!omitted.empty()) Log(LogLevel::kWarning, "a file for Redis 7.0 cannot hold {}", omitted);
+  std::lock_guard lock(mutex_);
+  figures_.last_omitted = omitted;
+}
+
+void BackgroundSaver::RunSave(const Job& job) {
+  const uint64_t writes = parts_.writes();
+  const auto written = WriteFile();
+  const std::string error(written.status().message());
+  if (written.ok()) {
+    Log(LogLevel::kNotice, "saved {} keys in {}", written->keys, parts_.file_name);
+    NoteOmitted(*written);
+  } else {
+    Log(LogLevel::kWarning, "{} was not saved: {}", parts_.file_name, error);
+  }
+  std::lock_guard lock(mutex_);
+  figures_.last_error = error;
+  figures_.last_took_s = static_cast<int64_t>(std::max(UnixSeconds(), begun_s_) - begun_s_);
+  figures_.keys_written = figures_.keys_total = 0;
+  if (written.ok()) {
+    ++figures_.saves;
+    figures_.last_save_s = UnixSeconds();
+    saved_writes_ = writes;
+  }
+  save_.is_busy = false;
+  if (job.reply == nullptr) return;
+  job.reply->Write(ReplyOfSave(written.status()));
+  job.reply->Close(BytePipe::State::kComplete);
+}
+
+absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
+  const std::string path = parts_.dir + "/" + parts_.file_name;
+  if (parts_.file_name.find('/') != std::string::npos)
+    return absl::InvalidArgumentError("dbfilename can't be a path, just a filename");
+  if (absl::Status status = PrepareToReplace(path); !status.ok()) return status;
+  auto file = NewFile::Create(path);
+  if (!file.ok()) return file.status();
+  JobControl control;
+  control.on_progress = [this](JobControl::Stage stage, uint64_t done, uint64_t all) {
+    if (stage != JobControl::Stage::kKeys) return MayGoOn(0);
+    std::lock_guard lock(mutex_);
+    figures_.keys_written = done;
+    figures_.keys_total = all;
+    return absl::OkStatus();
+  };
+  const auto append = [&](std::string_view bytes) {
+    absl::Status status = MayGoOn(bytes.size());
+    return status.ok() ? file->Append(bytes) : status;
+  };
+  auto written = ExportCluster({parts_.connect}, parts_.dir, RdbVersion::kRedis70, append, control);
+  if (!written.ok()) return written;
+  if (absl::Status status = file->Commit(); !status.ok()) return status;
+  return written;
+}
+
+// As in Redis's diskless replication: line feeds while the client waits, and then the file between
+// two copies of a random mark.
+void BackgroundSaver::RunStream(const Job& job) {
+  const std::string mark = HexEncode(SecretRandomBytes(20));
+  const auto send = [&job](std::string_view bytes) {
+    return job.reply->Write(bytes) ? absl::OkStatus() : absl::CancelledError("the client has gone");
+  };
+  bool has_begun = false;
+  JobControl control;
+  control.on_progress = [&, second = UnixSeconds()](JobControl::Stage stage, uint64_t,
+                                                    uint64_t) mutable {
+    if (stage == JobControl::Stage::kKeys)
+      return std::exchange(has_begun, true) ? absl::OkStatus() : send("$EOF:" + mark + "\r\n");
+    const uint64_t now = UnixSeconds();
+    return std::exchange(second, now) != now ? send("\n") : MayGoOn(0);
+  };
+  const auto written = ExportCluster({parts_.connect, job.what == Job::What::kStream}, parts_.dir,
+                                     RdbVersion::kRedis70, send, control);
+  if (written.ok()) {
+    NoteOmitted(*written);
+  } else {
+    Log(LogLevel::kWarning, "an RDB file was not sent: {}",
+        std::string(written.status().message()));
+  }
+  const bool is_whole = written.ok() || !has_begun;
+  job.reply->Write("");  // waits for room, so that the last write does not
+  std::lock_guard lock(mutex_);
+  stream_.is_busy = false;
+  if (is_whole) job.reply->Write(written.ok() ? mark : ReplyOfSave(written.status()));
+  job.reply->Close(is_whole ? BytePipe::State::kComplete : BytePipe::State::kBroken);
+}
+
+}  // namespace kindred

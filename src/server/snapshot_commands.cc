@@ -1,0 +1,96 @@
+// KINDRED SNAPSHOT, and as much of REPLCONF and SYNC as `redis-cli --rdb` needs.
+#include <memory>
+
+#include "acl/acl_check.h"
+#include "command/handler_tools.h"
+#include "resp/errors.h"
+#include "server/command_families.h"
+#include "session/server.h"
+#include "session/session.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kSyncIsForFiles =
+    "ERR SYNC serves only redis-cli --rdb, version 6 or later; Kindred cannot be the master of a "
+    "Redis";
+constexpr std::string_view kSyncInProgress = "ERR another client is receiving an RDB file";
+
+void ReplConf(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (args.size() % 2 == 0) return reply.Error(kSyntax);
+  Session::SyncOptions& options = session.sync_options();
+  for (size_t i = 1; i < args.size(); i += 2) {
+    if (SameWord(args[i], "capa")) {
+      options.knows_end_mark = options.knows_end_mark || SameWord(args[i + 1], "eof");
+    } else if (SameWord(args[i], "rdb-filter-only") && SameWord(args[i + 1], "functions")) {
+      options.only_functions = true;
+    } else if (!SameWord(args[i], "rdb-only")) {
+      options.is_replica = options.is_replica || SameWord(args[i], "listening-port");
+      return reply.Error(kSyncIsForFiles);
+    }
+  }
+  reply.Simple("OK");
+}
+
+void SyncRdb(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  using What = RdbSaver::Job::What;
+  const Session::SyncOptions& options = session.sync_options();
+  RdbSaver* saver = session.server().saver();
+  if (saver == nullptr || options.is_replica || !options.knows_end_mark)
+    return reply.Error(kSyncIsForFiles);
+  const auto pipe = std::make_shared<BytePipe>();
+  if (!saver->Start({options.only_functions ? What::kStreamOfFunctions : What::kStream, pipe}))
+    return reply.Error(kSyncInProgress);
+  session.ReplyFrom(pipe);
+}
+
+// It reads every key, whatever the user's patterns. So does SYNC, which an ACL may already deny.
+const CommandRow* SnapshotAtNode(Session& session, Args args) {
+  const bool may_sync =
+      session.user().MayDoAnything() ||
+      CheckAcl(session.user().user(), *session.server().commands().Find("sync"), args.first(1))
+              .denied == AclDenied::kNothing;
+  return may_sync ? &kSnapshotRow : nullptr;
+}
+
+void RefuseSnapshotToUser(Session&, Args, ReplyWriter& reply, uint64_t) {
+  reply.Error("NOPERM a snapshot needs the permission to run the 'sync' command");
+}
+
+constexpr SessionCommand kSnapshotCommands[] = {
+    {.row = {.name = "replconf",
+             .arity = -1,
+             .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale | kFlagAllowBusy,
+             .summary = "An internal command for configuring the replication stream.",
+             .since = "3.0.0",
+             .group = "server",
+             .complexity = "O(1)"},
+     .run = ReplConf},
+    {.row = {.name = "sync",
+             .arity = 1,
+             .flags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript | kFlagNoMulti,
+             .summary = "Sends an RDB file of the whole cluster to redis-cli --rdb.",
+             .since = "1.0.0",
+             .group = "server",
+             .complexity = "O(N) where N is the total number of keys in all databases"},
+     .run = SyncRdb,
+     .after_all = true},
+    {.row = {.name = "kindred|snapshot",
+             .arity = -3,
+             .flags = kFlagAdmin | kFlagNoScript | kFlagNoMulti | kFlagSkipSlowlog,
+             .summary = "Takes a snapshot of the cluster, or reads its next page, for kindred "
+                        "backup and kindred export.",
+             .since = "0.2.0",
+             .group = "server",
+             .complexity = "O(N) where N is the count.",
+             .arguments = "action=BEGIN|NEXT [count:integer]",
+             .tips = "nondeterministic_output"},
+     .run = RefuseSnapshotToUser,
+     .at_node = SnapshotAtNode},
+};
+
+}  // namespace
+
+std::span<const SessionCommand> SnapshotCommands() { return kSnapshotCommands; }
+
+}  // namespace kindred

@@ -1,0 +1,219 @@
+"""`kindred backup` and `kindred restore`: whole transactions under load and failures, increments,
+damage, interruptions, and the round trip from Redis and back."""
+
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import threading
+
+from kindred import BINARY, Cluster, ReplyError, run, run_binary, wait_until
+from live_import import Import, writing
+from snapshots import address, digest, fill_all_types, fill_strings, redis_in, succeeds
+
+ACCOUNTS = [f"account:{i}" for i in range(20)]
+
+
+def cluster_in(directory, name, nodes, *options):
+    cluster = Cluster(directory, nodes, ("--vnodes", 64, "--threads", 1, *options))
+    for server in cluster:
+        server.directory += name
+        server.log = server.directory + ".log"
+    return cluster.start()
+
+
+def fails(words, *args):
+    code, _, errors = run_binary(*args, seconds=60)
+    assert code == 1 and words in errors, (code, errors)
+
+
+def started(*args):
+    """Returns when it has shown its progress."""
+    process = subprocess.Popen([BINARY, *map(str, args)], stdout=subprocess.PIPE,
+                               stderr=subprocess.STDOUT, text=True)
+    line = process.stdout.readline()
+    assert " %, " in line, line
+    return process
+
+
+def round_trip(directory, bring_in):
+    source = redis_in(directory, "source")
+    fill_all_types(source)
+    first = cluster_in(directory, "a", 3, "--collection-page-bytes", 512)
+    bring_in(source, first[0])
+    for server in (source, first[1]):
+        server.client()("swapdb", 0, 5)
+    first[1].client()("acl", "setuser", "app", "on", ">secret", "~app:*", "+get", "(~log +rpush)")
+    users = first[1].client()("acl", "list")
+    first[2].kill()
+    assert "verified backup 1" in succeeds("backup", address(first[1]), f"{directory}/b", "--verify")
+
+    second = cluster_in(directory, "b", 2)
+    succeeds("restore", f"{directory}/b", address(second[0]))
+    assert second[1].client()("acl", "list") == users
+    fails("only into an empty cluster", "restore", f"{directory}/b", address(second[0]))
+    os.mkdir(f"{directory}/back")
+    succeeds("export", address(second[1]), f"{directory}/back/dump.rdb")
+    assert digest(redis_in(directory, "back")) == digest(source)
+
+
+def test_a_round_trip_through_two_clusters_keeps_the_digest(directory):
+    def import_file(redis, node):
+        redis.client()("save")
+        succeeds("import", f"{redis.directory}/dump.rdb", address(node))
+    round_trip(directory, import_file)
+
+
+def test_so_does_one_that_follows_a_redis_under_writes(directory):
+    def follow(redis, node):
+        with writing(redis):
+            running = Import(directory, redis, node, "--follow").wait_for("lag ")
+        running.switch_over()
+    round_trip(directory, follow)
+
+
+class Bank(threading.Thread):
+    """Transfers money, adds jobs, and moves jobs from one list to another."""
+
+    def __init__(self, server, name):
+        super().__init__(name=name, daemon=True)
+        self.client, self.acknowledged, self.goes_on = server.client(timeout=30), [], True
+        self.start()
+
+    def run(self):
+        draw = random.Random(self.name)
+        for number in range(1_000_000):
+            if not self.goes_on:
+                return
+            (payer, payee), job = draw.sample(ACCOUNTS, 2), f"{self.name}:{number:0200}".encode()
+            *_, done, _ = self.client.pipeline([
+                ("multi",), ("decrby", payer, number), ("incrby", payee, number),
+                ("rpush", "waiting", job), ("incr", "jobs"), ("exec",),
+                ("lmove", "waiting", "taken", "left", "right") if number % 2 else ("ping",)])
+            if isinstance(done, list):
+                self.acknowledged.append(job)
+
+
+def test_backups_under_load_hold_whole_transactions_also_when_nodes_die(directory):
+    cluster = cluster_in(directory, "a", 3)
+    fill_strings(cluster[0], 5000)
+    banks = [Bank(cluster[i % 2], f"bank{i}") for i in range(4)]
+    wait_until(lambda: all(len(bank.acknowledged) > 30 for bank in banks), 60)
+    promised = []
+    for asked, is_killed in ((0, False), (1, False), (2, False), (0, True), (2, True)):
+        promised.append({job for bank in banks for job in list(bank.acknowledged)})
+        if not is_killed:
+            succeeds("backup", address(cluster[asked]), f"{directory}/b")
+            continue
+        backup = started("backup", address(cluster[asked]), f"{directory}/b", "--rate", "250kb")
+        cluster[2].kill()
+        output = backup.communicate(timeout=120)[0]
+        assert backup.returncode == 0 and ("starting again" in output) == (asked == 2), output
+        cluster[2].start()
+        cluster.wait_ready()
+    for bank in banks:
+        assert bank.is_alive()
+        bank.goes_on = False
+        bank.join()
+
+    target = cluster_in(directory, "b", 1)[0]
+    for number, acknowledged in enumerate(promised, 1):
+        succeeds("restore", f"{directory}/b", address(target), "--backup", number)
+        with target.client() as client:
+            assert sum(int(balance or 0) for balance in client("mget", *ACCOUNTS)) == 0
+            jobs = client("lrange", "waiting", 0, -1) + client("lrange", "taken", 0, -1)
+            assert len(jobs) == len(set(jobs)) == int(client("get", "jobs"))
+            assert acknowledged <= set(jobs)
+            assert len(client("keys", "key:*")) == 5000
+            client("flushall")
+
+
+def test_an_increment_holds_only_the_changes_and_damage_is_found(directory):
+    node, folder = cluster_in(directory, "a", 1)[0], pathlib.Path(directory, "b")
+    client = node.client()
+    fill_strings(node, 10_000)
+    client("rpush", "list", *(random.randbytes(100) for _ in range(10_000)))
+    assert "10001 keys, full" in succeeds("backup", address(node), folder)
+    client.pipeline([("set", f"key:{i}", "new") for i in range(100)] +
+                    [("del", "key:100"), ("lset", "list", 5000, "new")])
+    assert "10000 keys, incremental" in succeeds("backup", address(node), folder)
+    first, second = folder / "000001.data", folder / "000002.data"
+    assert second.stat().st_size < first.stat().st_size / 50
+    client("flushall")
+    assert "0 keys, incremental" in succeeds("backup", address(node), folder)
+    succeeds("restore", folder, address(node), "--backup", 2)
+    assert client("mget", "key:99", "key:100") == [b"new", None]
+    assert client("lindex", "list", 5000) == b"new" and client("dbsize") == 10_000
+
+    client("flushall")
+    damaged = bytearray(first.read_bytes())
+    damaged[len(damaged) // 2] ^= 1
+    first.write_bytes(damaged)
+    fails("3 of 3 backups cannot be restored", "backup", folder, "--verify")
+    fails("000001.data is damaged", "restore", folder, address(node))
+    assert client("dbsize") == 0
+    assert "0 keys, full" in succeeds("backup", address(node), folder)
+    for old in folder.glob("00000[123].*"):
+        old.unlink()
+    succeeds("backup", folder, "--verify")
+
+
+def test_interrupted_commands_spoil_nothing_and_run_again(directory):
+    node, folder = cluster_in(directory, "a", 1)[0], f"{directory}/b"
+    fill_strings(node, 10_000)
+    backup = started("backup", address(node), folder, "--rate", "20kb")
+    fails("another backup", "backup", address(node), folder)
+    backup.kill()
+    backup.wait()
+    fails("no complete backup", "restore", folder, address(node))
+    succeeds("backup", address(node), folder)
+    backup = started("backup", address(node), folder, "--rate", "20kb")
+    backup.send_signal(signal.SIGINT)
+    assert backup.wait(30) == 130
+    assert sorted(os.listdir(folder)) == ["000001.data", "000001.manifest", "lock"]
+
+    node.client()("flushall")
+    restore = started("restore", folder, address(node), "--rate", "50kb")
+    restore.send_signal(signal.SIGINT)
+    assert restore.wait(30) == 130 and node.client()("exists", "kindred:restoring") == 1
+    succeeds("restore", folder, address(node))
+    assert node.client()("dbsize") == 10_000
+
+
+def test_siblings_and_field_expiry_are_restored_and_a_password_stays(directory):
+    client = (node := cluster_in(directory, "a", 1)[0]).client()
+    for key, value in (("cart", "milk"), ("cart", "eggs"), ("cart", "tea"), ("gone", "x")):
+        client("with", "context", "", "set", key, value)
+    client("with", "context", "", "del", "gone")
+    client("hset", "hash", "field", 1)
+    client("hpexpireat", "hash", 4_000_000_000_000, "fields", 1, "field")
+    siblings = [client("siblings", key)[1] for key in ("cart", "gone")]
+    assert siblings[0] == [b"tea", b"eggs", b"milk"]
+    succeeds("backup", address(node), f"{directory}/b")
+    client("flushall")
+    client("acl", "setuser", "admin", "on", "nopass", "~*", "+@all")
+    client("config", "set", "requirepass", "secret")
+    fails("NOAUTH", "restore", f"{directory}/b", address(node))
+    succeeds("restore", f"{directory}/b", address(node), "--user", "admin")
+    assert [client("siblings", key)[1] for key in ("cart", "gone")] == siblings
+    assert client("hpexpiretime", "hash", "fields", 1, "field") == [4_000_000_000_000]
+    assert not node.answers()
+
+
+def test_a_snapshot_needs_a_majority_and_the_permission_and_ends_with_its_connection(directory):
+    cluster = cluster_in(directory, "a", 3)
+    begin = ("kindred", "snapshot", "begin")
+    for _ in range(20):  # more than a node holds at a time
+        with cluster[0].client() as client:
+            wait_until(lambda: not isinstance(client.pipeline([begin])[0], ReplyError))
+    client = cluster[0].client()
+    client("acl", "setuser", "app", "on", "nopass", "+@all", "-sync")
+    assert "NOPERM" in str(cluster[0].client().pipeline([("auth", "app", "x"), begin])[1])
+    cluster[1].kill()
+    cluster[2].kill()
+    refused, unread = client.pipeline([begin, ("kindred", "snapshot", "next", 10)])
+    assert "NOQUORUM" in str(refused) and isinstance(unread, ReplyError)
+
+
+run(globals())

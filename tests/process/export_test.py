@@ -1,0 +1,103 @@
+"""RDB files for Redis, from `kindred export`, `redis-cli --rdb`, SAVE and BGSAVE."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+
+from kindred import Cluster, ReplyError, info, run, run_binary, wait_until
+from snapshots import address, digest, fill_all_types, fill_strings, redis_in, succeeds
+
+
+def redis_cli(server, *args):
+    subprocess.run(["redis-cli", "-p", str(server.port), *args], check=True, capture_output=True,
+                   timeout=120)
+
+
+def test_redis_loads_the_same_data_from_each_kind_of_file(directory):
+    cluster = Cluster(directory, 4, ("--vnodes", 64, "--dbfilename", "saved.rdb")).start()
+    reference = redis_in(directory, "reference")
+    for server in (cluster[0], reference):
+        fill_all_types(server)
+    assert cluster[3].client(timeout=60).pipeline([("save",), ("ping",)]) == ["OK", "PONG"]
+    succeeds("backup", f"127.0.0.1:{cluster[0].cluster_port}", f"{directory}/folder")
+    for name, write in (
+            ("export", lambda path: succeeds("export", address(cluster[1]), path)),
+            ("backup", lambda path: succeeds("export", f"{directory}/folder", path)),
+            ("sync", lambda path: redis_cli(cluster[2], "--rdb", path)),
+            ("save", lambda path: shutil.copy(f"{cluster[3].directory}/saved.rdb", path))):
+        os.mkdir(f"{directory}/{name}")
+        write(f"{directory}/{name}/dump.rdb")
+        assert digest(redis_in(directory, name)) == digest(reference), name
+    os.mkdir(f"{directory}/functions")
+    redis_cli(cluster[2], "--functions-rdb", f"{directory}/functions/dump.rdb")
+    with redis_in(directory, "functions").client() as client:
+        assert client("dbsize") == 0 and client("fcall", "answer", 0) == 42
+
+
+def test_what_redis_cannot_hold_is_named(directory):
+    client = (node := Cluster(directory, 1).start()[0]).client()
+    client("hset", "hash", "field", "value")
+    client("hexpire", "hash", 1000, "fields", 1, "field")
+    for value in ("old", "new"):
+        client("with", "context", "", "set", "key", value)
+    os.mkdir(f"{directory}/redis")
+    path = f"{directory}/redis/dump.rdb"
+    assert "field expiry" not in succeeds("export", address(node), path, "--redis", "7.4")
+    omitted = "the field expiry of 1 hash, the older siblings of 1 key"
+    assert omitted in succeeds("export", address(node), path)
+    redis_cli(node, "--rdb", path)
+    assert info(node, "persistence")["rdb_last_omitted"] == omitted
+    with redis_in(directory, "redis").client() as redis:
+        assert (redis("hget", "hash", "field"), redis("get", "key")) == (b"value", b"new")
+    assert run_binary("export", address(node), directory)[0] == 1
+    replica = [("replconf", "listening-port", 1), ("replconf", "capa", "eof"), ("sync",)]
+    assert isinstance(client.pipeline(replica)[2], ReplyError)
+
+
+def test_info_and_lastsave_tell_of_the_file(directory):
+    node = Cluster(directory, 1, ("--dbfilename", "dump.rdb")).start()[0]
+    client, file = node.client(), pathlib.Path(node.directory, "dump.rdb")
+    started = client("lastsave")
+    fill_strings(node, 20_000)
+    wait_until(lambda: int(client("time")[0]) > started)
+    assert client("lastsave") == started and info(node)["rdb_changes_since_last_save"] == "20000"
+    _, second, text = client.pipeline([("bgsave",), ("bgsave",), ("info", "persistence")])
+    assert "already in progress" in str(second) and b"rdb_bgsave_in_progress:1" in text
+    wait_until(lambda: client("lastsave") > started, 60)
+    facts = info(node)
+    assert (facts["rdb_saves"], facts["rdb_changes_since_last_save"]) == ("1", "0")
+    saved = file.read_bytes()
+
+    client("del", "key:0")
+    client("bgsave")
+    assert node.stop() == 0
+    subprocess.run(["redis-check-rdb", file], check=True, capture_output=True)
+    file.write_bytes(saved)
+    client = node.start().wait_ready().client()
+    assert client("dbsize") == 19_999, "its own file is not imported"
+
+    file.write_text("something else")
+    assert "no RDB file" in str(client.pipeline([("save",)])[0])
+    assert info(node)["rdb_last_bgsave_status"] == "err" and file.read_text() == "something else"
+
+
+def test_the_first_save_keeps_the_file_of_a_redis(directory):
+    redis = redis_in(directory, "node-1")
+    redis.client().pipeline([("set", "key", "value"), ("save",)])
+    redis.stop()
+    original = pathlib.Path(redis.directory, "dump.rdb").read_bytes()
+    client = Cluster(directory, 1, ("--dbfilename", "dump.rdb")).start()[0].client()
+    assert client.pipeline([("del", "key"), ("save",), ("save",)]) == [1, "OK", "OK"]
+    assert pathlib.Path(redis.directory, "dump.rdb.redis").read_bytes() == original
+    assert b"value" not in pathlib.Path(redis.directory, "dump.rdb").read_bytes()
+
+
+def test_without_a_dbfilename_no_file_is_saved(directory):
+    client = (node := Cluster(directory, 1).start()[0]).client()
+    assert client.pipeline([("bgsave",), ("save",)]) == ["Background saving started", "OK"]
+    assert client("config", "get", "dbfilename") == [b"dbfilename", b"dump.rdb"]
+    assert not list(pathlib.Path(node.directory).glob("*rdb*"))
+
+
+run(globals())
