@@ -268,8 +268,8 @@ components:
   parameters:
     key: {name: key, in: path, required: true, schema: {type: string}}
     db: {name: db, in: query, schema: {type: integer, minimum: 0, maximum: 15, default: 0}}
-    r: {name: r, in: query, description: 'A number, ONE, QUORUM, ALL or LOCAL.', schema: {type: string}}
-    w: {name: w, in: query, description: 'A number, ONE, QUORUM or ALL.', schema: {type: string}}
+    r: {name: r, in: query, description: 'A number, ONE, QUORUM, LOCAL_QUORUM, ALL or LOCAL.', schema: {type: string}}
+    w: {name: w, in: query, description: 'A number, ONE, QUORUM, LOCAL_QUORUM or ALL.', schema: {type: string}}
     context: {name: context, in: query, schema: *context}
     ifMatch:
       name: If-Match

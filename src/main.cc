@@ -229,6 +229,8 @@ Changes AddChanges(CLI::App* app, TlsOptions* tls) {
               {node, {"weight", "Twice as much gets twice the data"}}, tls);
   changes.Add(app, "zone", "Say where a node stands: replicas of a key go to different zones",
               {node, {"zone", "Its name"}}, tls);
+  changes.Add(app, "primary-zone", "Keep the primaries of all keys in one zone while it is up",
+              {{"zone", "Its name; empty for none"}}, tls);
   changes.Add(app, "replicas", "Have each key kept by so many nodes", {{"number", "1 to 7"}}, tls);
   changes.Add(app, "rebalance", "Deal the data to the nodes by their weights", {}, tls);
   return changes;

@@ -1,5 +1,6 @@
 #include "cluster/link_watcher.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -24,6 +25,8 @@ void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Tu
   if (turn.loop != 0 || !turn.view->IsMember(from) || parts_.patience.MoreMs(turn.now_ms) > 0)
     return;
   links_.OnRoundTrip(turn.view->NumberOf(from), seen.clocks.asked_ms, turn.now_ms);
+  parts_.cluster.OnRoundTrip(from, turn.now_ms - std::min(turn.now_ms, seen.clocks.asked_ms),
+                             turn.now_ms);
 }
 
 void LinkWatcher::OnReport(Peer from, LinkId link, LinkReport report, const Turn& turn) {

@@ -93,7 +93,11 @@ void Members::OnTick(const Turn& turn) {
     TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);
   }
   if (turn.loop == 0 && parts_.clock.TakeGuardedSent()) {
-    TellMembers(DecidedNews{parts_.clock.decided(parts_.store.durable())}, turn);
+    const DecidedNews news{parts_.clock.decided(parts_.store.durable())};
+    if (!turn.view->is_large()) TellMembers(news, turn);
+    for (Peer peer : parts_.clock.TakeGuardedSentTo()) {
+      if (peer != kSelf && turn.view->link_up(peer)) turn.out->sends.push_back({peer, 0, news});
+    }
   }
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
     EndJoin("the members did not answer in time; nothing was changed; try again", turn);

@@ -33,7 +33,6 @@ constexpr uint64_t kInstallMs = 500;        // and for members that do not answe
 constexpr uint64_t kPausedMs = 300;         // who hears no more goes on by himself
 constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
-constexpr uint64_t kLeasesEndMs = Leases::kMsMax / 2 * 3;
 
 constexpr uint8_t kCleanAskVersion = 23;  // of the peer protocol
 
@@ -197,7 +196,7 @@ void Members::BeginPause(const Turn& turn) {
   Running& change = *running_;
   change.step = Running::Step::kPauses;
   change.deadline_ms = UINT64_MAX;
-  change.install_at_ms = turn.now_ms + kAtRestMs;
+  change.install_at_ms = turn.now_ms + kAtRestMs + 3 * turn.view->longest_round_trip_ms();
   change.id = ++last_id_;
   Pause(turn);
   change.open = TellMembers(Freeze{change.id, {}, true}, turn);
@@ -206,7 +205,7 @@ void Members::BeginPause(const Turn& turn) {
 // --- each member
 
 void Members::Pause(const Turn& turn) {
-  paused_until_ms_ = turn.now_ms + kPausedMs;
+  paused_until_ms_ = turn.now_ms + kPausedMs + 4 * turn.view->longest_round_trip_ms();
   parts_.cluster.SetPaused(true);
 }
 
@@ -283,7 +282,7 @@ void Members::TickMoves(const Turn& turn) {
 
 // Those that were given by an older epoch than the present one. REQUIRES: it is called again
 void Members::StartWhenLeasesHaveEnded(Topology next, const Turn& turn) {
-  if (moved_ms_ == 0) moved_ms_ = turn.now_ms + kLeasesEndMs;
+  if (moved_ms_ == 0) moved_ms_ = turn.now_ms + Leases::AllEndedMs(turn.topology());
   if (turn.now_ms >= moved_ms_) StartByItself(std::move(next), turn);
 }
 

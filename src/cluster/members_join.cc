@@ -11,12 +11,10 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kReplaceMs = 1000;  // what takes longer is given up
 constexpr uint64_t kAgreeAgainMs = 50;
-// After so long no lease is left that was given before, though clocks may differ in how fast they
-// run; and so long nobody gives any.
-constexpr uint64_t kJoinLeasesEndMs = Leases::kMsMax / 2 * 3;
-constexpr uint64_t kSuspendedMs = kReplaceMs + kJoinLeasesEndMs;
+
+// A replacement that takes longer is given up. With sites it waits for longer leases.
+uint64_t ReplaceMs(const Topology& topology) { return topology.HasSites() ? 4000 : 1000; }
 
 bool HasAddressOf(const NodeInfo& node, const NodeInfo& member) {
   return node.host == member.host && node.peer_port == member.peer_port;
@@ -121,7 +119,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   }
   const auto next = PlanReplace(view.topology(), gone, node);
   if (!next.ok()) return refuse(std::string(next.status().message()));
-  running_ = {joiner, *next, ++last_id_, turn.now_ms + kReplaceMs, gone};
+  running_ = {joiner, *next, ++last_id_, turn.now_ms + ReplaceMs(turn.topology()), gone};
   SuspendLeases(turn);
   running_->open = TellMembers(Freeze{running_->id, gone}, turn);
   GoOn(turn);
@@ -129,7 +127,8 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
 
 // The node that is replaced may have been alive a moment ago, and read under a lease.
 void Members::SuspendLeases(const Turn& turn) {
-  parts_.leases.Suspend(turn.steady_us + kSuspendedMs * 1000);
+  const uint64_t suspended_ms = ReplaceMs(turn.topology()) + Leases::AllEndedMs(turn.topology());
+  parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
 }
 
 void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn) {
@@ -172,7 +171,8 @@ void Members::GoOn(const Turn& turn) {
   if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
     return EndJoin(std::move(why), turn);
   }
-  if (running_->install_at_ms == 0) running_->install_at_ms = turn.now_ms + kJoinLeasesEndMs;
+  if (running_->install_at_ms == 0)
+    running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology());
   if (turn.now_ms < running_->install_at_ms) return;
   if (!running_->is_agreed) {
     // Two replicas are no majority without the one that is gone: nobody else can agree on anything.

@@ -190,7 +190,7 @@ void RosterChanges::OnSecond(const Turn& turn) {
   if (!is_idle || !IsOrdered(*turn.view) || !IsBehindKey(turn)) return;
   RosterChange nothing;
   nothing.edit = [](RosterParts*, ReplyWriter&) { return true; };
-  nothing.deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  nothing.deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
   waiting_.push_back({0, std::move(nothing)});
   GoOn(turn);
 }

@@ -12,6 +12,7 @@ uint32_t Level::Of(uint32_t replicas) const {
     case Name::kNumber:
       return std::min<uint32_t>(number_, replicas);
     case Name::kQuorum:
+    case Name::kLocalQuorum:
       return replicas / 2 + 1;
     case Name::kAll:
       return replicas;
@@ -31,6 +32,8 @@ std::string Level::ToString() const {
       return "ALL";
     case Name::kLocal:
       return "LOCAL";
+    case Name::kLocalQuorum:
+      return "LOCAL_QUORUM";
   }
   return {};
 }
@@ -38,6 +41,7 @@ std::string Level::ToString() const {
 std::optional<Level> Level::Parse(std::string_view text, bool local_allowed) {
   if (SameWord(text, "one")) return Number(1);
   if (SameWord(text, "quorum")) return Quorum();
+  if (SameWord(text, "local_quorum")) return LocalQuorum();
   if (SameWord(text, "all")) return All();
   if (SameWord(text, "local") && local_allowed) return Local();
   const std::optional<int64_t> number = ParseInt64(text);

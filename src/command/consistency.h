@@ -12,10 +12,10 @@
 
 namespace kindred {
 
-// A level as it was asked for: 1..N, ONE, QUORUM, ALL; R also LOCAL.
+// A level as it was asked for: 1..N, ONE, QUORUM, LOCAL_QUORUM, ALL; R also LOCAL.
 class Level {
  public:
-  enum class Name : uint8_t { kNumber, kQuorum, kAll, kLocal };
+  enum class Name : uint8_t { kNumber, kQuorum, kAll, kLocal, kLocalQuorum };
   constexpr Level() = default;
   static constexpr Level Number(uint8_t n) { return Level(Name::kNumber, n); }
   static constexpr Level Quorum() { return Level(Name::kQuorum, 0); }
@@ -23,14 +23,18 @@ class Level {
   static constexpr Level Auto() { return Level(Name::kQuorum, 1); }
   static constexpr Level All() { return Level(Name::kAll, 0); }
   static constexpr Level Local() { return Level(Name::kLocal, 0); }
+  // A majority of the replicas in the coordinator's zone. Only plain commands can stay there
+  // (Job::SiteToRead, Job::SiteToWrite). For everything else, Of() included, it is QUORUM.
+  static constexpr Level LocalQuorum() { return Level(Name::kLocalQuorum, 0); }
 
   // How many of `replicas` that is; a number larger than that is clipped. LOCAL counts as one.
   uint32_t Of(uint32_t replicas) const;
   bool IsAuto() const { return *this == Auto(); }
   bool IsLocal() const { return name_ == Name::kLocal; }
+  bool IsLocalQuorum() const { return name_ == Name::kLocalQuorum; }
   Name name() const { return name_; }
   uint8_t number() const { return number_; }
-  std::string ToString() const;  // "2", "QUORUM", "ALL", "LOCAL"
+  std::string ToString() const;  // "2", "QUORUM", "ALL", "LOCAL", "LOCAL_QUORUM"
   static std::optional<Level> Parse(std::string_view text, bool local_allowed);
   bool operator==(const Level&) const = default;
 

@@ -64,8 +64,9 @@ absl::Status Apply(Option option, std::string_view value, Consistency* out) {
   const std::optional<Level> level = Level::Parse(value, option == kRead);
   if (!level) {
     return option == kRead
-               ? Refusal({}, "R takes ONE, QUORUM, ALL, LOCAL or a number from 1 to 255")
-               : Refusal({}, "W takes ONE, QUORUM, ALL or a number from 1 to 255");
+               ? Refusal({},
+                         "R takes ONE, QUORUM, LOCAL_QUORUM, ALL, LOCAL or a number from 1 to 255")
+               : Refusal({}, "W takes ONE, QUORUM, LOCAL_QUORUM, ALL or a number from 1 to 255");
   }
   (option == kRead ? out->read : out->write) = *level;
   return absl::OkStatus();

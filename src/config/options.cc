@@ -217,14 +217,15 @@ constexpr std::array kRows = {
             "N: how many nodes keep each key, as far as there are as many."),
     QuorumLevel("write-quorum", kAutoLevel,
           "W: how many replicas must hold a write durably before it is answered: 1 to N, ONE, "
-          "QUORUM, ALL, or auto, which is a majority of N; holds for new connections."),
+          "QUORUM, LOCAL_QUORUM, ALL, or auto, which is a majority of N; holds for new "
+          "connections."),
     OptionRow{"min-replicas-to-write", "min-slaves-to-write", OptionType::kInteger, "0", 0,
               std::numeric_limits<int32_t>::max(), "", kCluster, kRunTime,
               "So many replicas of a key must be alive besides its primary, or writes of it are "
               "answered -NOREPLICAS."},
     QuorumLevel("read-quorum", kAutoLevel,
-          "R: how many replicas a read asks: 1 to N, ONE, QUORUM, ALL, or auto, which is a "
-          "majority of N; holds for new connections."),
+          "R: how many replicas a read asks: 1 to N, ONE, QUORUM, LOCAL_QUORUM, ALL, or auto, "
+          "which is a majority of N; holds for new connections."),
     Integer("vnodes", "1024", {1, 16384}, kCluster, kAtStart,
             "Runs of slots that are placed as one, a power of two; fixed when the cluster is "
             "made."),
@@ -234,7 +235,7 @@ constexpr std::array kRows = {
                "heeded by the node that founds it, and changed only while no key is there that would "
                "get another slot."),
     Text("zone", "", kCluster,
-         "Where this node stands; replicas of a key go to distinct zones where there are enough."),
+         "This node's site or rack; the replicas of a key are spread evenly over the zones."),
     Integer("weight", "1", {1, 1000}, kCluster, kAtStart,
             "This node's share of the data, in relation to the others' weights."),
     Text("cluster-secret-file", "", kCluster,
@@ -497,7 +498,8 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
     case OptionType::kLevel:
       if (AsLower(text) == kAutoLevel) return std::nullopt;
       if (Level::Parse(text, /*local_allowed=*/false)) return std::nullopt;
-      return "argument must be a number of replicas from 1, or one of ONE, QUORUM, ALL";
+      return "argument must be a number of replicas from 1, or one of ONE, QUORUM, LOCAL_QUORUM, "
+             "ALL";
     case OptionType::kText:
       if (text.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos) {
         return std::nullopt;

@@ -2,7 +2,7 @@
 
 import { renderActivity } from "./activity.js";
 import { renderCharts } from "./charts.js";
-import { cluster, redundancy } from "./cluster.js";
+import { cluster, numbered, redundancy } from "./cluster.js";
 import { $, badge, el, fillTable, nodeLabel, update } from "./dom.js";
 import { highlightOnRing, renderRing } from "./ring.js";
 import { count, duration, latency, size } from "./text.js";
@@ -47,9 +47,34 @@ function nodeRow(node) {
   };
 }
 
+function lossOf(site) {
+  if (site.loss_keeps_majority === "1") return ["good", "Majority remains"];
+  return site.loss_keeps_copy === "1" ? ["warn", "No majority"] : ["bad", "No copy"];
+}
+
+// The sites as this node sees them, each with the longest lag that any node reports.
+function renderSites() {
+  const sitesOf = (node) => numbered(node?.info ?? {}, "site");
+  const told = cluster.nodes.flatMap(sitesOf);
+  const rows = sitesOf(cluster.nodes.find((node) => node.self)).map((site) => ({
+    dataset: { site: site.name },
+    cells: [
+      site.primary === "1" ? `${site.name} (primary)` : site.name,
+      badge(...lossOf(site)),
+      `${site.up} of ${site.nodes}`,
+      site.replicas,
+      `${site.round_trip_ms} ms`,
+      `${count(Math.max(...told.filter((each) => each.name === site.name).map((each) => each.lag_ms)))} ms`,
+    ],
+  }));
+  $("#sites").parentElement.hidden = rows.length === 0;
+  fillTable($("#sites"), rows, "No sites");
+}
+
 export function renderOverview() {
   renderSummary();
   fillTable($("#nodes"), cluster.nodes.map(nodeRow), "No nodes");
+  renderSites();
   renderRing();
   renderActivity();
   renderCharts();

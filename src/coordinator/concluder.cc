@@ -50,7 +50,7 @@ void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
   auto operation = std::make_shared<Operation>();
   operation->commands = std::move(commands);
   operation->need = turn.view->ReplicasOf(*vnode).Majority();
-  operation->deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  operation->deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
   operation->concludes = std::move(decided);
   operation->entries = held->entries();
   // Once a decision is known a majority has to be asked again: it may have gone since.
@@ -63,7 +63,8 @@ void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
 // Who waits for what is not taken here is refused in time.
 void Concluder::Doubt(std::vector<Guarded> groups, const Turn& turn) {
   if (doubts_.size() >= kDoubtsMax) return;
-  doubts_.push_back({std::move(groups), turn.now_ms + parts_.settings.doubt_ms});
+  doubts_.push_back(
+      {std::move(groups), turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms()});
   tick_doubts_.Want();
 }
 
@@ -118,7 +119,7 @@ void Concluder::TickDoubts(const Turn& turn) {
     }
     if (turn.now_ms >= doubt.ask_ms) {
       AskForDecisions(doubt.groups, turn);
-      doubt.ask_ms = turn.now_ms + parts_.settings.doubt_ms;
+      doubt.ask_ms = turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms();
     }
     doubts_.push_back(std::move(doubt));
     tick_doubts_.Want();

@@ -93,6 +93,8 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   // If this node is the primary, its client would not outlive it anyway.
   const bool pops = IsDecidedPop(*job.commands, parts_.settings.rules) &&
                     parts_.router.PrimaryOf(job.commands->vnode, *turn.view) != kSelf;
+  job.is_plain = !as_one && !joined_as_one && !pops;
+  if (as_one || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
   if (many_slots || joined_as_one || pops) {
     RunAsOne(request, std::move(job), turn);
   } else if (as_one || row.kind == RowKind::kWrite) {
@@ -151,6 +153,8 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           ReplyToClient(id),
           request.caller,
           request.connection};
+  if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
+  job.ExplainNoQuorum(*turn.view);
   if (!request.multi && request.commands.size() == 1 && request.commands[0].row->name == "move") {
     const auto& [row, args, db] = request.commands.front();
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};

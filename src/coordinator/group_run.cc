@@ -233,7 +233,8 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
 
 // The time that earlier runs, queries or dry runs took is not counted.
 void GroupRun::RenewDeadline(const Turn& turn) {
-  job_.deadline_ms = std::max(job_.deadline_ms, turn.now_ms + parts_.settings.request_timeout_ms);
+  job_.deadline_ms =
+      std::max(job_.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
 }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {

@@ -119,7 +119,7 @@ void KeyDiscovery::ReadUnchecked(const Turn& turn) {
   FanOut::Plan plan{
       .jobs = open_,
       .keys = read_.size(),
-      .job_ms = parts_.settings.request_timeout_ms,
+      .job_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms(),
       .commands_of = [self](size_t part,
                             const Turn& then) { return self->split_.HoldOf(part, {}, then); },
       .on_answer = [self](size_t part, JobResult&& result,

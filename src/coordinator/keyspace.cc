@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordinator/far_counts.h"
+#include "membership/round_trip.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -12,8 +13,10 @@ namespace {
 constexpr uint64_t kFlushRoomMs = 10;   // so far ahead of the cluster's time a flush is at first;
 constexpr uint32_t kFlushTimesMax = 5;  // each further one has four times as much room
 constexpr uint64_t kSuspendedAfterMs = 1000;
-// Clocks may differ in how fast they run.
-constexpr uint64_t kLeasesEndUs = Leases::kMsMax / 2 * 3 * 1000;
+// With sites, the first step of a flush may wait for long leases, and has a longer timeout.
+constexpr uint64_t kFarLeasesEndMs = 2 * Leases::kFarMsMax;
+constexpr uint64_t kSuspendedForSitesMs =
+    kFarLeasesEndMs + ClusterView::kRoundTripsOfRequest * RoundTrip::kMsMax;
 
 bool MajorityEverywhere(const std::set<Peer>& peers, const ClusterView& view) {
   const std::vector<Peer> who(peers.begin(), peers.end());
@@ -44,6 +47,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
     job.dbs = name == "flushall" ? UINT16_MAX : static_cast<uint16_t>(1u << request.db);
     const bool leases = parts_.settings.lease_ms != 0 && turn.view->members().size() > 1;
     job.times = leases ? 0 : 1;
+    if (leases && turn.topology().HasSites()) job.step_ms += kFarLeasesEndMs;
   }
   if (job.what == Job::What::kKeys && !ReadArguments(request, &job)) {
     Finish(job, turn);  // with the error
@@ -207,12 +211,14 @@ void Keyspace::TellFlush(Job& job, const Turn& turn) {
 uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
   if (turn.view->members().size() == 1) return parts_.clock.Name(turn.now_ms);
   const uint64_t next = parts_.clock.Peek(turn.now_ms);
-  if (job.times > 1) return next + TimeOfMs(kFlushRoomMs << (2 * (job.times - 1)));
-  return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + kFlushRoomMs));
+  const uint64_t away_ms = turn.view->longest_round_trip_ms();
+  if (job.times > 1) return next + TimeOfMs(away_ms + (kFlushRoomMs << (2 * (job.times - 1))));
+  return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + away_ms + kFlushRoomMs));
 }
 
 void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
-  const uint64_t suspended_ms = parts_.settings.request_timeout_ms + kSuspendedAfterMs;
+  const uint64_t suspended_ms = parts_.settings.request_timeout_ms + kSuspendedAfterMs +
+                                (turn.topology().HasSites() ? kSuspendedForSitesMs : 0);
   parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
   const bool may = !parts_.disk.failed() && parts_.clock.MayHear(flush.time, turn.now_ms);
   if (link != kOwnJob && !may) return;
@@ -229,7 +235,7 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   if (from == kSelf) job->after = parts_.store.last_sequence();
   job->answered.insert(from);
   job->latest = std::max(job->latest, flushed.clock);
-  job->leases_end_us = turn.steady_us + kLeasesEndUs;
+  job->leases_end_us = turn.steady_us + Leases::AllEndedMs(turn.topology()) * 1000;
   parts_.clock.Hear(flushed.clock, turn.now_ms);
   GoOnWithFlush(*job, turn);
 }

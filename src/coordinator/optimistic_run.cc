@@ -94,7 +94,7 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
   };
   // Keys are held until the deadline of the job that holds them; and with very many keys this turn
   // may itself have taken longer than a request timeout.
-  const uint64_t timeout_ms = parts_.settings.request_timeout_ms;
+  const uint64_t timeout_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms();
   const uint64_t held_ms = timeout_ms * std::min(1 + tries_ / 2, kHeldTimeoutsMax);
   const bool is_queueing = on_answer == &OptimisticRun::OnQueued;
   FanOut::Plan plan{.jobs = count,
@@ -120,7 +120,7 @@ bool OptimisticRun::HasTime(const Turn& turn) const {
 
 void OptimisticRun::RenewDeadline(const Turn& turn) {
   terms_.deadline_ms =
-      std::max(terms_.deadline_ms, turn.now_ms + parts_.settings.request_timeout_ms);
+      std::max(terms_.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
 }
 
 // A key that a transaction has, this one waits for here, while it has none itself.
@@ -432,7 +432,7 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
 void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
   if (decision_.empty()) return;
   const Verdict verdict{std::exchange(decision_, {}), done};
-  for (Peer peer : turn.view->members()) {
+  for (Peer peer : split_.NodesToTell(*turn.view)) {
     const Peer hop = turn.view->FirstHopTo(peer);
     if (peer == kSelf || !turn.view->link_up(hop)) continue;
     Message message = verdict;

@@ -269,7 +269,7 @@ std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
 Job StagedRun::Part(std::shared_ptr<const Commands> commands, Job::Then then,
                     const Turn& turn) const {
   Job part = job_.Part(std::move(commands), std::move(then));
-  part.deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  part.deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
   part.consistency.strict = true;
   part.consistency.context.reset();
   return part;

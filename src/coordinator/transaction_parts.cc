@@ -3,6 +3,7 @@
 #include <array>
 #include <deque>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "request/internal_commands.h"
@@ -106,6 +107,17 @@ std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std
   }
   if (!writes.empty() && !rules.keep_unchanged) watches.clear();
   return LocateCommands(turn.view->topology(), writes, watches, true, whole_->protocol, decision);
+}
+
+std::vector<Peer> TransactionParts::NodesToTell(const ClusterView& view) const {
+  if (!view.is_large() || view.topology().is_moving())
+    return {view.members().begin(), view.members().end()};
+  std::set<Peer> peers;
+  for (const auto& part : parts_) {
+    const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(whole_->keys[part.front()]));
+    peers.insert(replicas.begin(), replicas.end());
+  }
+  return {peers.begin(), peers.end()};
 }
 
 }  // namespace kindred

@@ -28,6 +28,9 @@ class TransactionParts {
   // The keys that have been added to the whole since get parts of their own.
   void AddNewKeys(const Topology& topology);
 
+  // Whom the verdict is sent. A node that is left out and keeps a part asks for it.
+  std::vector<Peer> NodesToTell(const ClusterView& view) const;
+
   size_t size() const { return parts_.size(); }
   std::span<const size_t> KeysOf(size_t part) const { return parts_[part]; }
 

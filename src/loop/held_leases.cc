@@ -9,6 +9,7 @@ namespace {
 // A node is asked for a lease no sooner again than this; than that, if it gave none.
 constexpr uint64_t kPauseUs = 5000;
 constexpr uint64_t kNonePauseUs = 50'000;
+constexpr uint64_t kFarKeptUs = 10'000'000;  // after the last read
 
 }  // namespace
 
@@ -37,6 +38,7 @@ bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
   const auto vouchers = turn.view->VouchersOf(vnode);
   if (parts_.settings.lease_ms == 0 || vouchers.size() != 1) return false;
   Held& held = Of(vouchers.front());
+  held.used_us = turn.steady_us;
   const bool is_closed = std::ranges::binary_search(held.closed, vnode);
   if (turn.steady_us >= held.ask_again_us && (is_closed || EndsSoon(held, turn))) {
     held.wanted = wanted_ = true;
@@ -46,7 +48,17 @@ bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
 }
 
 bool HeldLeases::EndsSoon(const Held& held, const Turn& turn) const {
-  return held.until_us < turn.steady_us + parts_.settings.lease_ms * 1000 / 4;
+  const uint64_t renewal_us = turn.view->round_trip_ms(held.peer) * 1000 * 5 / 4;
+  return held.until_us < turn.steady_us + renewal_us + parts_.settings.lease_ms * 1000 / 4;
+}
+
+void HeldLeases::OnTick(const Turn& turn) {
+  for (Held& held : held_) {
+    const bool is_kept = turn.view->round_trip_ms(held.peer) > 0 && held.used_us != 0 &&
+                         turn.steady_us < held.used_us + kFarKeptUs;
+    if (is_kept && turn.steady_us >= held.ask_again_us && EndsSoon(held, turn))
+      held.wanted = wanted_ = true;
+  }
 }
 
 HeldLeases::Held& HeldLeases::Of(Peer peer) {
@@ -67,7 +79,8 @@ void HeldLeases::EndTurn(const Turn& turn) {
     if (!std::exchange(held.wanted, false) || !turn.view->link_up(held.peer)) continue;
     held.question = ++last_question_;
     held.asked_us = turn.steady_us;
-    held.ask_again_us = turn.steady_us + kNonePauseUs;
+    held.ask_again_us =
+        turn.steady_us + kNonePauseUs + 2 * turn.view->round_trip_ms(held.peer) * 1000;
     turn.out->sends.push_back(
         {held.peer, turn.loop,
          LeaseAsk{held.question, parts_.steps.Known(held.peer), lease, turn.view->epoch()}});

@@ -60,6 +60,8 @@ class HeldLeases {
   // How long the answer has taken, in ms; nothing if it answers no question.
   std::optional<uint64_t> OnLease(Peer from, Lease&& lease, const Turn& turn);
   void OnLinkDown(Peer peer);
+  // Renews the leases from other sites that were used lately: a read would wait long for a new one.
+  void OnTick(const Turn& turn);
 
  private:
   struct Held {
@@ -70,6 +72,7 @@ class HeldLeases {
     uint64_t question = 0;  // the last one
     uint64_t asked_us = 0;
     uint64_t ask_again_us = 0;
+    uint64_t used_us = 0;
   };
 
   Held& Of(Peer peer);

@@ -31,10 +31,11 @@ void PeerTimings::NoteLatency(Peer peer, uint64_t ms) {
   slow += static_cast<double>(ms) > slow ? 99 * step : -step;
 }
 
-uint64_t PeerTimings::HedgeMs(Peer peer) const {
+uint64_t PeerTimings::HedgeMs(Peer peer, const ClusterView& view) const {
   const double slow = peer < slow_ms_.size() ? slow_ms_[peer] : 0;
-  return std::clamp(static_cast<uint64_t>(slow) + 1, settings_.hedge_ms_min,
-                    settings_.hedge_ms_max);
+  const uint64_t away_ms = view.round_trip_ms(peer);
+  return std::clamp(static_cast<uint64_t>(slow) + 1, away_ms + settings_.hedge_ms_min,
+                    away_ms + settings_.hedge_ms_max);
 }
 
 }  // namespace kindred

@@ -31,7 +31,7 @@ class PeerTimings {
 
   void NoteLatency(Peer peer, uint64_t ms);
   // When to stop waiting for a peer's answer and ask another one as well.
-  uint64_t HedgeMs(Peer peer) const;
+  uint64_t HedgeMs(Peer peer, const ClusterView& view) const;
 
  private:
   const Settings& settings_;

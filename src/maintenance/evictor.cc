@@ -169,7 +169,7 @@ bool Evictor::Ask(const Turn& turn) {
   }
   spared_above_ = 0;
   for (const Victims::Key& key : chosen_) spared_above_ = std::max(spared_above_, key.worth);
-  ask_until_ms_ = turn.now_ms + kUseAnswerMs;
+  ask_until_ms_ = turn.now_ms + kUseAnswerMs + turn.view->longest_round_trip_ms();
   ++last_ask_;
   for (const auto& [peer, indexes] : asked_) {
     UseAsk ask{last_ask_, settings_.by == By::kFrequency, {}};

@@ -121,9 +121,11 @@ void Healer::OnTick(const Turn& turn) {
     return !turn.view->IsMember(peer) || anti_entropy_.vnodes_left() == 0;
   });
   parts_.counters.set_returned_peers(returned_.size());
+  const uint64_t away_ms = turn.view->longest_round_trip_ms();
+  filler_.pace().set_round_trip_ms(away_ms);
   const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
   while (may_go_on && !to_mend_.empty() &&
-         mending_ < (fills ? filler_.pace().at_once() : kMendedMax)) {
+         mending_ < (fills ? filler_.pace().at_once() : kMendedMax * WindowFactor(away_ms))) {
     const std::string key = std::move(to_mend_.front());
     to_mend_.pop_front();
     filler_.pace().OnBegun(key, turn.steady_us);

@@ -97,6 +97,9 @@ class Healer : private AntiEntropy::Host {
   };
 
   bool IsReachable(Peer peer) const override;
+  uint64_t RoundTripMs(Peer peer) const override {
+    return parts_.cluster.view()->round_trip_ms(peer);
+  }
   std::vector<uint32_t> VnodesSharedWith(Peer peer) override;
   std::optional<VnodeDigests> DigestsOf(uint32_t vnode) override;
   void Read(uint64_t id, const std::string& from, const std::string& until) override;

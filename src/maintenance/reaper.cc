@@ -183,7 +183,7 @@ void Reaper::DeletePages(const Turn& turn) {
     GoOnBehind(pages_.back());
   };
   const auto commands = LocateCommands(turn.topology(), deletions, {}, true, 2);
-  Job job{commands, {}, turn.now_ms + parts_.settings.request_timeout_ms, 0, hear};
+  Job job{commands, {}, turn.DeadlineMs(parts_.settings.request_timeout_ms), 0, hear};
   job.consistency.write = LevelOfDeletions(*turn.view, commands->vnode);
   parts_.router.Send(std::move(job), {}, turn);
 }

@@ -12,6 +12,12 @@ namespace {
 constexpr uint32_t kSettleTriesMax = 5;
 constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
 constexpr uint64_t kSettleAnswerMs = 1000;
+constexpr uint64_t kPollEveryMs = 250;
+
+// An older node would say that it has none of no items.
+bool PollsForHints(const ClusterView& view) {
+  return view.is_large() && view.peer_version() >= kSitesVersion;
+}
 
 }  // namespace
 
@@ -30,7 +36,8 @@ void Settler::Take(Stripe& stripe, const Turn& turn) {
 
 void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
   if (keys.empty()) return;
-  const uint64_t at_ms = turn.now_ms + parts_.settings.settle_after_ms;
+  uint64_t at_ms = turn.DeadlineMs(parts_.settings.settle_after_ms);
+  if (PollsForHints(*turn.view)) at_ms += kPollEveryMs - at_ms % kPollEveryMs;
   Waiting* last = waiting_.empty() ? nullptr : &waiting_.back();
   if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
     last = &waiting_.emplace_back(Waiting{at_ms, tries, {}});
@@ -136,15 +143,43 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
     round->items.push_back({std::move(key), *digest});
   }
   Wait(std::move(again), waiting.tries + 1, turn);
+  if (!rounds.empty()) AskForRounds(std::move(rounds), turn);
+}
+
+void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
+  const uint64_t poll = PollsForHints(*turn.view) ? ++last_id_ : 0;
   for (Round& round : rounds) {
+    round.poll = poll;
     round.fence = parts_.clock.Name(turn.now_ms) + 1;
     round.until_ms = turn.now_ms + kSettleAnswerMs;
     const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
     for (Peer peer : round.replicas) {
       if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
     }
-    for (Peer peer : round.silent) turn.out->sends.push_back({peer, turn.loop, ask});
+    for (Peer peer : round.silent) {
+      if (poll == 0) turn.out->sends.push_back({peer, turn.loop, ask});
+    }
     rounds_.emplace(ask.id, std::move(round));
+  }
+  if (poll == 0) return;
+  const SettleAsk ask{poll, {}, rounds_.rbegin()->second.fence, turn.view->dealt_epoch()};
+  for (Peer peer : turn.view->members()) {
+    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
+  }
+}
+
+// The rounds of a poll have the ids that follow its own.
+void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
+  for (auto each = rounds_.upper_bound(tell.id); each != rounds_.end(); ++each) {
+    const auto& [id, round] = *each;
+    if (round.poll == 0 || round.poll != tell.id) return;
+    if (std::ranges::count(round.silent, from) == 0) continue;
+    if (tell.others.empty() || !parts_.settings.rules.heed_polls) {
+      OnSettleTell(from, {id, {}, tell.clock}, turn);
+    } else {
+      turn.out->sends.push_back(
+          {from, turn.loop, SettleAsk{id, round.items, round.fence, round.replicas.epoch()}});
+    }
   }
 }
 
@@ -155,6 +190,7 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   if (!parts_.clock.Hear(ask.clock, turn.now_ms)) return;
   parts_.hints.RefuseBefore(parts_.clock.Name(turn.now_ms));
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
+  if (ask.items.empty() && !parts_.hints.IsEmpty()) answer->tell.others.push_back(0);
   for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
   SendIfWhole(*answer, turn);
 }
@@ -193,7 +229,7 @@ bool Settler::HasAll(const Round& round) const {
 
 void Settler::OnSettleTell(Peer from, const SettleTell& tell, const Turn& turn) {
   const auto found = rounds_.find(tell.id);
-  if (found == rounds_.end()) return;
+  if (found == rounds_.end()) return OnPolled(from, tell, turn);
   Round& round = found->second;
   if (round.told.Has(from) || HasAll(round) || !parts_.clock.Hear(tell.clock, turn.now_ms)) {
     return;

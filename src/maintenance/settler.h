@@ -12,6 +12,8 @@
 //   5. Who reads leaves out what was told before the fence of another who has told.
 //   6. All other nodes are asked, too, whether they keep a hint of the key (replica/hints.h): it
 //      could bring back what was buried, or be refused though nobody else has what it holds.
+//      A large cluster asks them for many rounds at once whether they keep any hints: a *poll*,
+//      which is a SettleAsk without items. Only a node that does is asked about the keys.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|
@@ -86,6 +88,7 @@ class Settler {
     uint64_t fence = 0;
     uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
     uint32_t tries = 0;
+    uint64_t poll = 0;  // its id; 0: none
   };
   // To another's round.
   struct Answer {
@@ -96,6 +99,8 @@ class Settler {
 
   void Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn);
   void Begin(const Waiting& waiting, const Turn& turn);
+  void AskForRounds(std::vector<Round> rounds, const Turn& turn);
+  void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
   void End(Round& round, const Turn& turn);
   bool HasAll(const Round& round) const;
   std::vector<Peer> OthersThan(const ReplicaSet& replicas, const ClusterView& view) const;

@@ -19,6 +19,14 @@ constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
 constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
+// To store a merged value takes a majority across the sites. Local writes of the key would wait for
+// that, and spoil it. So it is put off until the key has been left alone for a while.
+bool MayBeEditedElsewhere(const Record& record, const Turn& turn) {
+  constexpr uint64_t kLeftAloneMs = 2000;
+  return turn.view->longest_round_trip_ms() > 0 &&
+         turn.time_ms < MsOfTime(record.versions.front().dot.time) + kLeftAloneMs;
+}
+
 }  // namespace
 
 Sweeper::Sweeper(const Parts& parts)
@@ -170,7 +178,7 @@ bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const
   if (has_fields_due || (ms == kMergeDueMs && IsMergeDue(entry->record))) {
     if (has_fields_due) left_ms_ = std::min(left_ms_, ms);
     if (!has_fields_due) LookForMerges(turn);
-    to_trim_.push_back(key);
+    if (has_fields_due || !MayBeEditedElsewhere(entry->record, turn)) to_trim_.push_back(key);
     return true;
   }
   const bool by_write = ExpiresByWrite(key, turn);

@@ -42,16 +42,22 @@ bool Liveness::OnTick(uint64_t now_ms) {
   bool changed = false;
   for (size_t i = lanes_; i < links_.size(); ++i) {  // behind those to this node itself
     Link& link = links_[i];
-    if (link.up && !link.silent && now_ms > link.heard_ms + suspect_after_ms_) {
+    const uint64_t silence_ms = suspect_after_ms_ + round_trip_ms(static_cast<Peer>(i / lanes_));
+    if (link.up && !link.silent && now_ms > link.heard_ms + silence_ms) {
       link.silent = true;
       changed = true;
     }
     if (link.up || link.gone) continue;
     if (link.missed_ms == 0) link.missed_ms = now_ms;
-    link.gone = now_ms > link.missed_ms + suspect_after_ms_;
+    link.gone = now_ms > link.missed_ms + silence_ms;
     changed = changed || link.gone;
   }
   return changed;
+}
+
+uint64_t Liveness::round_trip_ms(Peer peer) const {
+  const auto found = round_trips_.find(peer);
+  return found == round_trips_.end() ? 0 : found->second.ms();
 }
 
 bool Liveness::alive(Peer peer) const {

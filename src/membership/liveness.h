@@ -6,8 +6,10 @@
 #define KINDRED_MEMBERSHIP_LIVENESS_H_
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
+#include "membership/round_trip.h"
 #include "message/outbox.h"
 
 namespace kindred {
@@ -22,6 +24,11 @@ class Liveness {
   bool OnDown(Peer peer, uint32_t lane);
   bool OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
   bool OnTick(uint64_t now_ms);
+  // A peer of another site may be silent for a round trip longer. Whether that has changed.
+  bool OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
+    return round_trips_[peer].Add(ms, now_ms);
+  }
+  uint64_t round_trip_ms(Peer peer) const;
   // Links to all of them are wanted from now on.
   void Expect(size_t peers) {
     if (links_.size() < peers * lanes_) links_.resize(peers * lanes_);
@@ -46,6 +53,7 @@ class Liveness {
   const uint32_t lanes_;
   const uint64_t suspect_after_ms_;
   std::vector<Link> links_;  // peer after peer, `lanes_` each
+  std::map<Peer, RoundTrip> round_trips_;
 };
 
 }  // namespace kindred

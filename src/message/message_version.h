@@ -12,7 +12,8 @@
 //   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
 //       _queue
 //   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
-//   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep
+//   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep;
+//       LOCAL_QUORUM in Forward; the primary zone in the topology; longer leases between sites
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -28,6 +29,7 @@ inline constexpr uint8_t kOldestMessageVersion = 22;
 inline constexpr uint8_t kMarkersVersion = 25;
 inline constexpr uint8_t kCollectionsVersion = 26;
 inline constexpr uint8_t kSnapshotsVersion = 27;
+inline constexpr uint8_t kSitesVersion = 27;
 
 }  // namespace kindred
 

@@ -9,14 +9,20 @@ namespace kindred {
 
 HealthFacts HealthFactsOf(Server& server, bool is_loading) {
   Shared& shared = server.shared();
-  return {shared.cluster().view(), is_loading, shared.cluster().stands_down(),
-          shared.counters().returned_peers(), server.loading().is_active()};
+  return {shared.cluster().view(),        is_loading,
+          shared.cluster().stands_down(), shared.counters().returned_peers(),
+          server.loading().is_active(),   server.DefaultConsistency().read.IsLocalQuorum()};
 }
 
 std::vector<std::string> WhyNotServing(const HealthFacts& facts) {
   if (facts.is_loading) return {"this node is looking for its cluster"};
   if (facts.is_importing) return {"this node is importing the files of a Redis"};
   if (facts.stands_down) return {"this node is starting or stopping"};
+  for (uint32_t vnode = 0; facts.reads_locally && vnode < facts.view->topology().vnode_count();
+       ++vnode) {
+    const ReplicaSet* const site = facts.view->LocalReplicasOf(vnode);
+    if (site != nullptr && site->IsMajority(facts.view->AliveOf(*site))) return {};
+  }
   // While some vnodes have a majority, no other node would serve the rest either.
   if (RedundancyOf(*facts.view).without_majority == facts.view->topology().vnode_count()) {
     return {"this node reaches no majority of any vnode"};

@@ -17,10 +17,11 @@ namespace kindred {
 
 struct HealthFacts {
   std::shared_ptr<const ClusterView> view;
-  bool is_loading = false;    // It has no cluster yet.
-  bool stands_down = false;   // It is starting or stopping.
-  size_t returned_peers = 0;  // See InfoCounters.
-  bool is_importing = false;  // It loads the files of a Redis.
+  bool is_loading = false;     // It has no cluster yet.
+  bool stands_down = false;    // It is starting or stopping.
+  size_t returned_peers = 0;   // See InfoCounters.
+  bool is_importing = false;   // It loads the files of a Redis.
+  bool reads_locally = false;  // Its `read-quorum` is LOCAL_QUORUM.
 };
 
 HealthFacts HealthFactsOf(Server& server, bool is_loading);

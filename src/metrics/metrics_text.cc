@@ -1,6 +1,7 @@
 #include "metrics/metrics_text.h"
 
 #include <algorithm>
+#include <functional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -142,6 +143,25 @@ void AddPeerMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.info.broken_links.size());
 }
 
+void AddSiteMetrics(const std::vector<SiteFacts>& sites, Metrics& metrics) {
+  if (sites.empty()) return;
+  const auto add = [&](std::string_view name, std::string_view help, const auto& value_of) {
+    Series series = metrics.Gauge(name, help);
+    for (const SiteFacts& site : sites)
+      series.Add(std::invoke(value_of, site), {{"site", site.name}});
+  };
+  add("site_nodes", "Members in the site.", &SiteFacts::nodes);
+  add("site_nodes_up", "Members in the site that this node reaches.", &SiteFacts::nodes_up);
+  add("site_round_trip_seconds", "Round trip from this node to the site.",
+      [](const SiteFacts& site) { return SecondsOfMs(site.round_trip_ms); });
+  add("site_lag_seconds", "Age of the oldest write of this node that the site has not confirmed.",
+      [](const SiteFacts& site) { return SecondsOfMs(site.lag_ms); });
+  add("site_loss_keeps_majority", "Whether every vnode has a majority up outside the site.",
+      &SiteFacts::loss_keeps_majority);
+  add("site_loss_keeps_copy", "Whether every vnode has a replica up outside the site.",
+      &SiteFacts::loss_keeps_copy);
+}
+
 void AddClusterMetrics(const MetricFacts& facts, Metrics& metrics) {
   const InfoFacts& info = facts.info;
   metrics.Gauge("ready", "Whether /health/ready answers 200.").Add(facts.is_ready);
@@ -238,6 +258,7 @@ std::string MetricsText(const MetricFacts& facts) {
   Metrics metrics;
   AddCommandMetrics(facts, metrics);
   AddPeerMetrics(facts, metrics);
+  AddSiteMetrics(facts.info.sites, metrics);
   AddClusterMetrics(facts, metrics);
   AddRepairMetrics(facts, metrics);
   AddStorageMetrics(facts, metrics);

@@ -52,6 +52,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return {true, 0, 0};
   }
   const Turn turn = TurnAt(now_ms);
+  request.deadline_ms += turn.view->extra_timeout_ms();
   request.db = turn.topology().databases().Stored(request.db);
   if (ScriptLibrary::Has(*request.row)) {
     return Settled(script_library_.Submit(request, reply, turn), reply, turn);
@@ -74,6 +75,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
 
 Submitted Node::ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
+  change.deadline_ms += turn.view->extra_timeout_ms();
   return Settled({.id = roster_changes_.Submit(std::move(change), turn)}, reply, turn);
 }
 
@@ -154,6 +156,7 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
 
 Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
+  request.deadline_ms += turn.view->extra_timeout_ms();
   const DatabaseMap& databases = turn.topology().databases();
   for (GroupRequest::Command& command : request.commands) command.db = databases.Stored(command.db);
   for (GroupRequest::Watch& watch : request.watches) {
@@ -492,6 +495,7 @@ void Node::OnTick(uint64_t now_ms) {
   coordinator_.OnTick(turn);
   router_.OnTick(turn);
   reader_.OnTick(turn);
+  held_leases_.OnTick(turn);
   waits_.OnTick(turn);
   concluder_.OnTick(turn);
   shared_.primaries().ForLoop(loop_, [&](Stripe& stripe, Primary& primary) {

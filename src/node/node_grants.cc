@@ -33,7 +33,9 @@ void Node::OnPrepareMessage(Peer from, LinkId link, Prepare prepare, const Turn&
   }
   const bool full = delayed_prepares_.size() >= kDelayedPreparesMax;
   if (full || MayGrantNow(from, prepare, turn)) return AnswerPrepare(from, link, prepare, turn);
-  delayed_prepares_.push_back({from, link, turn.now_ms + kYieldMs, std::move(prepare)});
+  delayed_prepares_.push_back({from, link,
+                               turn.now_ms + kYieldMs + turn.view->longest_round_trip_ms(),
+                               std::move(prepare)});
   retry_delayed_.Want();
 }
 

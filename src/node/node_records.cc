@@ -94,8 +94,15 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
 void Node::OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn) {
   std::vector<uint32_t> closed;
   // Who is no replica any more, though he does not know it, would not be told of what is written.
-  const bool may_read = ask.lease && turn.view->IsMember(from) && ask.epoch == turn.view->epoch();
-  const uint64_t lease_us = may_read ? shared_.leases().Give(from, turn.steady_us, &closed) : 0;
+  // With more than three replicas nobody reads under a lease, and it would only hold up local
+  // writes.
+  const bool is_of_use = !turn.view->has_sites() || turn.view->replicas() <= 3;
+  const bool may_read =
+      ask.lease && is_of_use && turn.view->IsMember(from) && ask.epoch == turn.view->epoch();
+  // While data moves some members may not know of the sites, and would not wait for a long lease.
+  const uint64_t away_ms = turn.topology().is_moving() ? 0 : turn.view->round_trip_ms(from);
+  const uint64_t lease_us =
+      may_read ? shared_.leases().Give(from, turn.steady_us, &closed, away_ms) : 0;
   Lease lease = shared_.changes().LeaseFor(from, ask.known);
   lease.id = ask.id;
   lease.lease_us = lease_us;

@@ -28,6 +28,7 @@ void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
   patches_ = std::move(patches);
   since_ = grants_.SinceOf(vnode_);
   LogOwn(turn);
+  if (turn.view->is_large()) parts_.clock.NoteGuardedSentTo(replicas_);
   parts_.clock.NoteGuardedSent();
   // Who is suspect is spared, unless it takes the suspects to make a majority.
   PeerList targets;

@@ -119,7 +119,7 @@ uint64_t HeldGrants::RenewalMs(const Held& held, const Turn& turn) const {
   const uint64_t now = parts_.clock.Peek(turn.now_ms);
   // Beyond the horizon a grant lasts until a takeover ends it, which the next write notices.
   if (now >= HorizonOf(parts_, turn)) return turn.now_ms + settings.grant_ms;
-  const uint64_t length_ms = LengthMs(held, now);
+  const uint64_t length_ms = LengthMs(held, now, turn);
   const uint64_t ends_ms = turn.now_ms + (held.until > now ? MsOfTime(held.until - now) : 0);
   const uint64_t apart_ms = length_ms / 2;
   if (length_ms < settings.grant_ms || apart_ms == 0) return ends_ms - apart_ms;
@@ -165,17 +165,19 @@ bool HeldGrants::IsWaitedFor(const Held& held) const {
 // How far ahead times are asked for: as long as the vnode has been ours without a break. Whoever
 // takes over names times above those, so two nodes that take a vnode from each other again and
 // again would push all clocks ahead of the time.
-uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now) const {
+uint64_t HeldGrants::LengthMs(const Held& held, uint64_t now, const Turn& turn) const {
   const uint64_t longest = parts_.settings.grant_ms;
   const uint64_t held_ms = held.until == 0 || now < held.since ? 0 : MsOfTime(now - held.since);
-  return std::clamp(held_ms, std::min(parts_.settings.grant_first_ms, longest), longest);
+  // Half of it has to outlast the question, a base read and the renewal.
+  const uint64_t first_ms = parts_.settings.grant_first_ms + 6 * turn.view->longest_round_trip_ms();
+  return std::clamp(held_ms, std::min(first_ms, longest), longest);
 }
 
 // A takeover moves the clocks to the end of the last grant, and the next grant of any vnode begins
 // there. So many takeovers in a row add up, until nodes take their clocks for wrong. Far ahead of
 // the time a clock does not run by itself, and a millisecond has room for 65,536 dots.
 uint64_t HeldGrants::UntilToAsk(const Held& held, uint64_t from, const Turn& turn) const {
-  const uint64_t until = from + TimeOfMs(LengthMs(held, from));
+  const uint64_t until = from + TimeOfMs(LengthMs(held, from, turn));
   if (!parts_.settings.rules.bound_takeovers) return until;
   return std::min(until, std::max(HorizonOf(parts_, turn), from + TimeOfMs(1)));
 }
@@ -353,7 +355,7 @@ void HeldGrants::OnTick(const Turn& turn) {
     const uint32_t vnode = held.vnode;
     if (held.round != 0) {
       const uint64_t apart_ms = parts_.clock.actor() % kApartMs;
-      const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again) + apart_ms;
+      const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again, *turn.view) + apart_ms;
       due_ms_ = std::min(due_ms_, again_ms);
       if (turn.now_ms < again_ms) continue;
       const bool go_on = ++held.asked_again < kAskedAgainMax || IsWaitedFor(held);

@@ -89,7 +89,7 @@ class HeldGrants {
 
   Held* Find(uint32_t vnode) const;  // null: it has never been wanted
   Held& Of(uint32_t vnode);
-  uint64_t LengthMs(const Held& held, uint64_t now) const;
+  uint64_t LengthMs(const Held& held, uint64_t now, const Turn& turn) const;
   uint64_t UntilToAsk(const Held& held, uint64_t from, const Turn& turn) const;
   uint64_t RenewalMs(const Held& held, const Turn& turn) const;
   bool IsPrimary(uint32_t vnode, const Turn& turn) const;

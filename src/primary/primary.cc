@@ -48,8 +48,10 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   const Commands& commands = *operation->commands;
   const ReplicaSet& replicas = turn.view->ReplicasOf(commands.vnode);
   operation->arrived_us = turn.steady_us;
-  operation->need = NeedOf(*operation, replicas);
-  operation->is_guarded = !operation->context.has_value() && operation->need >= replicas.Majority();
+  if (!operation->is_local) operation->need = NeedOf(*operation, replicas);
+  operation->is_guarded = !operation->is_local && !operation->context.has_value() &&
+                          operation->need >= replicas.Majority();
+  if (operation->is_local) LookAt(turn.now_ms);  // at what may hold it up
   const bool is_part = !commands.decision.empty();
   const bool was_held = is_part && EndHeld(*operation);
   if (is_part && !was_held && GivesWay(*operation)) {
@@ -111,6 +113,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   Gather(work, turn);
   if (parts_.cluster.is_replaced()) return PassOn(work, turn);
   for (const OperationPtr& operation : work.batch) LookAt(operation->deadline_ms);
+  if (HoldsUpLocal(work, turn)) LookAt(turn.now_ms);
   Start(work, turn);
 }
 
@@ -124,6 +127,7 @@ void Primary::TakeReplicas(Work& work, const Turn& turn) {
 }
 
 void Primary::Start(Work& work, const Turn& turn) {
+  if (work.batch.front()->is_local) return StartLocal(work, turn);
   TakeReplicas(work, turn);
   if (!work.batch.front()->is_guarded) return StartUnguarded(work, turn);
   if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) {
@@ -254,7 +258,12 @@ void Primary::Tick(Work& work, const Turn& turn) {
   if (!works_.contains(number)) return;
   const bool writes =
       (work.state == State::kWrite && !work.confirming) || work.state == State::kUnguarded;
-  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
+  const bool holds_up = HoldsUpLocal(work, turn);
+  if (holds_up) LookAt(turn.now_ms);
+  const bool gives_up = holds_up && !work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
+  const uint64_t over_ms =
+      gives_up ? UINT64_MAX : turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
   const bool is_kept = work.state == State::kWrite && work.write->kept();
   for (const OperationPtr& operation : work.batch) {
     if (operation->answered) continue;
@@ -281,12 +290,13 @@ void Primary::Tick(Work& work, const Turn& turn) {
     if (!turn.view->paused()) Start(work, turn);
     return;
   }
-  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again);
+  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view);
   if (asks) LookAt(ask_at_ms);
   // With patience: an answer may hold a large group, which each question brings once more.
   if (!asks || over_ms < ask_at_ms) return;
   ++work.asked_again;
   EndRound(work);
+  if (first.is_local) return StartLocal(work, turn);
   if (!grants_.Has(work.vnode, turn)) return NeedGrant(work, turn);  // without it no word counts
   work.state == State::kBase ? NeedBase(work, turn) : AskOthers(work, State::kCheck, turn);
 }
@@ -333,7 +343,7 @@ void Primary::BeginRound(Work& work, State state, const Turn& turn) {
   rounds_[work.round] = &work;
   if (state == State::kWrite || state == State::kUnguarded) TimeSent(work, turn);
   if (state == State::kBase || state == State::kCheck) {
-    LookAt(turn.now_ms + AskAgainMs(work.asked_again));
+    LookAt(turn.now_ms + AskAgainMs(work.asked_again, *turn.view));
   }
 }
 

@@ -189,10 +189,18 @@ class Primary final : private HeldGrants::Owner {
 
   // --- unguarded writes (primary_unguarded.cc)
   void StartUnguarded(Work& work, const Turn& turn);
+  // False: a time is too far ahead, and the work has ended.
+  bool HearsContext(Work& work, const Record& base, const Context& seen, const Turn& turn);
   void LetStandIn(Work& work, const Turn& turn);
   UnguardedWrite& BeginUnguarded(Work& work, const Turn& turn);
   void WriteUnguarded(Work& work, bool spread, const Turn& turn);
   void EvaluateUnguarded(Work& work, const Turn& turn);
+
+  // --- writes at LOCAL_QUORUM (primary_local.cc)
+  void StartLocal(Work& work, const Turn& turn);
+  void WriteLocal(Work& work, const Turn& turn);
+  void PassToAllSites(Work& work, const Turn& turn);
+  bool HoldsUpLocal(const Work& work, const Turn& turn) const;
 
   // --- rounds
   Work* WorkOf(uint64_t round, State state);

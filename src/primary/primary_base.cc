@@ -38,7 +38,7 @@ void Primary::AskOthers(Work& work, State state, const Turn& turn) {
                             : work.replicas.Majority();
   Ask ask;
   ask.id = work.round;
-  ask.primary = parts_.clock.actor();
+  if (!work.batch.front()->is_local) ask.primary = parts_.clock.actor();
   ask.of_epoch = work.replicas.epoch();
   work.base.BeginAsking(work.replicas, need, &ask);
   for (Peer peer : reachable) {
@@ -58,7 +58,9 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
   if (!work->base.OnTell(from, std::move(tell))) return;
   EndRound(*work);
   work->has_asked = true;
-  if (!AwaitsConclusion(*work, turn)) {
+  if (work->batch.front()->is_local) {
+    WriteLocal(*work, turn);
+  } else if (!AwaitsConclusion(*work, turn)) {
     const bool is_fresh = work->state == State::kBase && grants_.Has(work->vnode, turn);
     if (is_fresh) work->base.MarkFresh(grants_.SinceOf(work->vnode));
     Compute(*work, !work->base.AnyDiffers(), turn);

@@ -9,11 +9,7 @@ void Primary::StartUnguarded(Work& work, const Turn& turn) {
   Operation& operation = *work.batch.front();
   const Record& own = operation.entries.front()->record;
   const Context& seen = operation.context.has_value() ? *operation.context : own.context;
-  if (!parts_.clock.Hear(seen, turn.now_ms) || !parts_.clock.HearRecord(own, turn.now_ms)) {
-    replier_.Refuse(operation,
-                    "ERR the context names a time that is too far ahead; nothing was done", turn);
-    return End(work);
-  }
+  if (!HearsContext(work, own, seen, turn)) return;
   const PeerList reachable = turn.view->ReachableOf(work.replicas);
   if (!work.replicas.SufficeToKeep(reachable, operation.need)) return LetStandIn(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
@@ -25,6 +21,15 @@ void Primary::StartUnguarded(Work& work, const Turn& turn) {
   if (work.confirming) return NeedGrant(work, turn);
   operation.need == 1 ? WriteUnguarded(work, false, turn)
                       : EndWithoutQuorum(work, Outcome::kRefused, turn);
+}
+
+bool Primary::HearsContext(Work& work, const Record& base, const Context& seen, const Turn& turn) {
+  if (parts_.clock.Hear(seen, turn.now_ms) && parts_.clock.HearRecord(base, turn.now_ms))
+    return true;
+  replier_.Refuse(*work.batch.front(),
+                  "ERR the context names a time that is too far ahead; nothing was done", turn);
+  End(work);
+  return false;
 }
 
 void Primary::LetStandIn(Work& work, const Turn& turn) {
@@ -45,8 +50,10 @@ void Primary::LetStandIn(Work& work, const Turn& turn) {
 UnguardedWrite& Primary::BeginUnguarded(Work& work, const Turn& turn) {
   work.confirming = false;
   BeginRound(work, State::kUnguarded, turn);
+  const ReplicaSet& all =
+      work.batch.front()->is_local ? turn.view->ReplicasOf(work.vnode) : work.replicas;
   work.unguarded = std::make_unique<UnguardedWrite>(stripe_, parts_, replier_, work.batch.front(),
-                                                    work.replicas, work.round);
+                                                    all, work.round);
   return *work.unguarded;
 }
 
@@ -57,6 +64,7 @@ void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
 
 void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
   if (work.unguarded->needs_guard()) {
+    if (work.batch.front()->is_local) return PassToAllSites(work, turn);
     EndRound(work);
     work.batch.front()->is_guarded = work.batch.front()->strict = true;
     return Start(work, turn);

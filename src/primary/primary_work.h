@@ -40,7 +40,7 @@ struct PrimaryWork {
 
   uint64_t number = 0;
   uint32_t vnode = 0;
-  ReplicaSet replicas;
+  ReplicaSet replicas;  // of a local write: those of this site
   BaseRecords base;
   Operations batch;
 

@@ -90,9 +90,10 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
 void Primary::AwaitDecision(Work& work, const Turn& turn) {
   if (work.doubt_ms == 0) {
     const bool is_known = parts_.decisions.Find(work.write->message().decision).has_value();
-    work.doubt_ms = turn.now_ms + (is_known ? 0 : parts_.settings.doubt_ms);
+    work.doubt_ms =
+        turn.now_ms + (is_known ? 0 : parts_.settings.doubt_ms + turn.view->extra_timeout_ms());
   } else if (turn.now_ms >= work.doubt_ms) {
-    work.doubt_ms = turn.now_ms + parts_.settings.doubt_ms;
+    work.doubt_ms = turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms();
     turn.out->doubts.push_back({work.write->message().decision});
   }
   LookAt(work.doubt_ms);
@@ -142,6 +143,9 @@ void Primary::RunAgain(Work& work, const Turn& turn) {
   GiveUpWrite(work, false);
   EndRound(work);
   DoubtBase(work);
+  // Local writes of other sites may spoil every try. The coordinator sends it again.
+  if (work.tries > 0 && HoldsUpLocal(work, turn))
+    return EndWithoutQuorum(work, Outcome::kRefused, turn);
   if (++work.tries < kTriesMax) return NeedGrant(work, turn);
   AwaitReplicas(work, turn);
 }

@@ -21,6 +21,16 @@ bool TakesRoom(const Commands& commands) {
   });
 }
 
+// Whether a local read at the operation's coordinator could still miss the write, and waiting
+// helps.
+bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
+                      const ClusterView& view) {
+  if (!operation.awaits_site || tally.AllAnswered()) return false;
+  const auto site = view.ReplicasInSiteOf(operation.sender, operation.commands->vnode);
+  return site.has_value() && !site->IsMajority(tally.took()) &&
+         site->IsMajority(view.AliveOf(*site));
+}
+
 }  // namespace
 
 bool Replier::IsLate(const Operation& operation, const Turn& turn) const {
@@ -87,6 +97,7 @@ void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint
                           const Turn& turn) {
   for (const OperationPtr& operation : batch) {
     if (operation->answered || !tally.Suffices(operation->need)) continue;
+    if (IsOnItsWayToSite(*operation, tally, *turn.view)) continue;
     const uint64_t after = tally.OthersSuffice(operation->need) ? 0 : sequence;
     const bool may_come_sooner = after > parts_.store.durable() &&
                                  parts_.disk.log_is_slow(turn.now_ms) && !tally.AllAnswered();

@@ -90,6 +90,19 @@ void UnguardedWrite::Send(bool spread, const Turn& turn) {
   SendToReplicas(replicas_, entry_.record, spread, turn);
 }
 
+// A DEL that finds a tombstone on one replica must not be answered before a majority has that.
+void UnguardedWrite::SendLocal(const ReplicaSet& site, const Record& base, bool differs,
+                               bool follows_unknown, const Turn& turn) {
+  repairs_ = differs && !LeavesUndecided(parts_, base, {});
+  const bool buries = operation_->context.has_value() && !base.versions.empty();
+  Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
+  if (follows_unknown) dot = UnderSecondActor(dot);
+  auto next = Compute(base, dot, buries, entry_.sequence, turn);
+  if (!next.has_value()) return;
+  WriteOwn(*std::move(next));
+  SendToReplicas(parts_.settings.rules.local_acks ? site : replicas_, entry_.record, true, turn);
+}
+
 void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown,
                                       StandInActors& actors, const Turn& turn) {
   Operation& operation = *operation_;
@@ -153,6 +166,7 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot
     return {};
   }
   if (!drafts[0].changed()) {
+    if (repairs_) return base;
     replier_.AnswerDone(*operation_, after, turn);
     return {};
   }
@@ -196,8 +210,9 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
 
 void UnguardedWrite::Evaluate(const Turn& turn) {
   // Readers of a majority may count on it only if it was written to as many.
-  const bool holds_for_readers =
-      operation_->need >= replicas_.Majority() && parts_.settings.rules.leases_hold_writes;
+  const bool holds_for_readers = !operation_->is_local &&
+                                 operation_->need >= replicas_.Majority() &&
+                                 parts_.settings.rules.leases_hold_writes;
   if (holds_for_readers && tally_.MayBeReadStale(turn.steady_us)) return;
   replier_.AnswerReady({operation_}, tally_, std::max(entry_.sequence, hinted_), turn);
   if (operation_->answered || !tally_.AllAnswered()) return;

@@ -40,6 +40,11 @@ class UnguardedWrite {
   // `follows_unknown`: a guarded write of the key has come to an unknown end.
   void SendWithStandIns(const StandIns& with, bool follows_unknown, StandInActors& actors,
                         const Turn& turn);
+  // To all replicas, of which only `site` count. `base`: what a majority of these has together;
+  // `differs`: not each of them has it.
+  void SendLocal(const ReplicaSet& site, const Record& base, bool differs, bool follows_unknown,
+                 const Turn& turn);
+
   // Nothing was sent, as the key holds a large collection, or would.
   bool needs_guard() const { return needs_guard_; }
 
@@ -64,7 +69,8 @@ class UnguardedWrite {
   const uint64_t round_;
   WriteTally tally_;
   bool needs_guard_ = false;
-  uint64_t hinted_ = 0;  // sequence of this node's own hint, if it stands in
+  bool repairs_ = false;  // the base is sent even if the command changes nothing
+  uint64_t hinted_ = 0;   // sequence of this node's own hint, if it stands in
 };
 
 }  // namespace kindred

@@ -214,7 +214,8 @@ CommitListeners ServerProcess::ListenersOfStore() {
 // What this node had written last, and not yet told all who read under its leases, shows from now
 // on. They have to have stopped.
 void ServerProcess::LetLeasesEnd() const {
-  const auto lease_us = static_cast<uint64_t>(config_.GetNumber("read-lease-ms")) * 1000;
+  auto lease_us = static_cast<uint64_t>(config_.GetNumber("read-lease-ms")) * 1000;
+  if (lease_us != 0 && identity_.topology.HasSites()) lease_us = Leases::kFarMsMax * 1000;
   const uint64_t now_us = SteadyClockUs(), end_us = began_us_ + lease_us;
   if (!identity_.lived_before || now_us >= end_us) return;
   std::this_thread::sleep_for(std::chrono::microseconds(end_us - now_us));

@@ -23,6 +23,7 @@ class WriteTally {
   void AddOwn() { AddTo(&took_, kSelf); }
 
   uint32_t total() const { return static_cast<uint32_t>(took_.size()); }
+  const PeerList& took() const { return took_; }
   bool own() const { return HasAck(kSelf); }
   bool HasAck(Peer peer) const { return took_.Has(peer); }
   bool Suffices(uint32_t need) const { return replicas_.SufficeToKeep(took_, need); }

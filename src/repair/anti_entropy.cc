@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "repair/move_pace.h"
 #include "topology/slot.h"
 
 namespace kindred {
@@ -78,7 +79,8 @@ void AntiEntropy::OnTick(uint64_t now_ms) {
     if (!next.has_value()) return;
     BeginWalk(*next);
   }
-  while (steps_.size() < kStepsMax && !vnodes_.empty()) {
+  const size_t steps_max = kStepsMax * WindowFactor(host_.RoundTripMs(*peer_));
+  while (steps_.size() < steps_max && !vnodes_.empty()) {
     steps_[++last_id_].vnode = vnodes_.back();
     vnodes_.pop_back();
   }

@@ -53,6 +53,7 @@ class AntiEntropy {
     // Nothing: they are being counted.
     virtual std::optional<VnodeDigests> DigestsOf(uint32_t vnode) = 0;
     virtual bool IsReachable(Peer peer) const = 0;
+    virtual uint64_t RoundTripMs(Peer /*peer*/) const { return 0; }  // to another site
     // Reads a page of what this node holds of a range of record keys: OnRead.
     virtual void Read(uint64_t id, const std::string& from, const std::string& until) = 0;
     // A key of which the peer has this record, and this node another one.

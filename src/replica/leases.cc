@@ -4,22 +4,25 @@
 
 namespace kindred {
 
-uint64_t Leases::Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed) {
+uint64_t Leases::Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed,
+                      uint64_t round_trip_ms) {
   if (lease_us_ == 0 || IsSuspended(now_us)) return 0;
   std::lock_guard lock(mutex_);
   absl::erase_if(closed_,
                  [&](const auto& each) { return now_us >= each.second.wanted_us + kForgottenUs; });
   for (const auto& [vnode, until_us] : closed_) closed->push_back(vnode);
   uint64_t& until_us = until_us_[peer];
-  until_us = std::max(until_us, now_us + lease_us_);
-  return lease_us_;
+  // The reader's part has to outlast two round trips: this one, and that of the renewal.
+  const uint64_t length_us = std::min(lease_us_ + 3 * round_trip_ms * 1000, kFarMsMax * 1000);
+  until_us = std::max(until_us, now_us + length_us);
+  return length_us;
 }
 
 // When the leases of an earlier life have ended.
 uint64_t Leases::EarlierEndLocked(uint64_t now_us) {
   if (!lived_before_) return 0;
   if (!began_us_.has_value()) began_us_ = now_us;
-  return *began_us_ + kMsMax * 1000;
+  return *began_us_ + longest_us_;
 }
 
 bool Leases::IsYoung(uint64_t now_us) {

@@ -29,12 +29,19 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "message/outbox.h"
+#include "topology/topology.h"
 
 namespace kindred {
 
 class Leases {
  public:
-  static constexpr uint64_t kMsMax = 100;  // no node gives longer ones
+  // No node gives longer ones: within a site, and to another site.
+  static constexpr uint64_t kMsMax = 100, kFarMsMax = 600;
+  static uint64_t LongestMs(const Topology& topology) {
+    return topology.HasSites() ? kFarMsMax : kMsMax;
+  }
+  // After so long all have ended, though clocks may differ in how fast they run.
+  static uint64_t AllEndedMs(const Topology& topology) { return LongestMs(topology) / 2 * 3; }
   // A reader's clock and this node's may differ by a third in how fast they run: a reader uses
   // three quarters of a lease, from when it asked.
   static constexpr uint64_t ReaderPart(uint64_t lease_us) { return lease_us / 4 * 3; }
@@ -46,16 +53,17 @@ class Leases {
   using Readers = absl::InlinedVector<Reader, 4>;
 
   // `lease_ms`: how long leases last; 0: none is given, and none was given before this life.
-  // `lived_before`: this node may have given some.
-  Leases(uint64_t lease_ms, bool lived_before)
-      : lease_us_(lease_ms * 1000), lived_before_(lived_before) {}
+  // `lived_before`: this node may have given some, of up to `longest_ms`.
+  Leases(uint64_t lease_ms, bool lived_before, uint64_t longest_ms = kMsMax)
+      : lease_us_(lease_ms * 1000), longest_us_(longest_ms * 1000), lived_before_(lived_before) {}
 
   // When this life began; not known, it is when something is asked for first.
   void BeginAt(uint64_t began_us) { began_us_ = began_us; }
 
   // A lease from now on for all vnodes but these; 0: none. What this node tells beside it has to be
   // looked at afterwards: what comes about later than that sees the lease.
-  uint64_t Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed);
+  uint64_t Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed,
+                uint64_t round_trip_ms = 0);
 
   // Which of `others` may read under a lease; after a start, for a while, all of them, as an
   // earlier life may have given some.
@@ -86,6 +94,7 @@ class Leases {
   uint64_t EarlierEndLocked(uint64_t now_us);
 
   const uint64_t lease_us_;
+  const uint64_t longest_us_;
   const bool lived_before_;
   std::atomic<uint64_t> suspended_until_us_{0};
   std::mutex mutex_;

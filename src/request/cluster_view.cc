@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -30,6 +31,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
     if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
   }
   TakeCuts();
+  TakeSites();
   for (uint32_t number = 0; number < topology_->vnode_count(); ++number) {
     Vnode& vnode = vnodes_.emplace_back();
     const auto nodes = topology_->ReplicasOf(number);
@@ -45,6 +47,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
     vnode.primary = FindPrimary(number, vnode.replicas);
     vnode.asked = OrderToAsk(number);
     vnode.vouchers = FindVouchers(vnode);
+    if (has_sites_) local_.push_back(ReplicasInSiteOf(kSelf, number));
   }
 }
 
@@ -56,6 +59,44 @@ void ClusterView::TakeCuts() {
     if (!responds(cut.relay) || !IsMember(cut.relay)) cut.relay = kSelf;
     if (cut.relay != kSelf) states_[cut.to].alive = false;
   }
+}
+
+void ClusterView::TakeSites() {
+  has_sites_ = peer_version_ >= kSitesVersion && topology_->HasSites();
+  if (has_sites_) zones_.resize(std::ranges::max(members_) + size_t{1});
+  for (size_t i = 0; has_sites_ && i < members_.size(); ++i)
+    zones_[members_[i]] = topology_->nodes()[i].zone;
+  for (size_t peer = 0; peer < states_.size(); ++peer) {
+    if (!IsInOtherSite(static_cast<Peer>(peer))) states_[peer].round_trip_ms = 0;
+    longest_round_trip_ms_ = std::max(longest_round_trip_ms_, states_[peer].round_trip_ms);
+  }
+}
+
+bool ClusterView::IsInOtherSite(Peer peer) const {
+  return peer < zones_.size() && zones_[peer].has_value() && zones_[peer] != zones_[kSelf];
+}
+
+std::optional<ReplicaSet> ClusterView::ReplicasInSiteOf(Peer peer, uint32_t vnode) const {
+  if (peer >= zones_.size()) return {};
+  const auto in_site = [&](std::span<const uint16_t> nodes) {
+    PeerList peers;
+    for (uint16_t node : nodes) {
+      if (zones_[members_[node]] == zones_[peer]) peers.push_back(members_[node]);
+    }
+    return peers;
+  };
+  const PeerList next = in_site(topology_->NextReplicasOf(vnode));
+  const ReplicaSet site(dealt_epoch(), in_site(topology_->ReplicasOf(vnode)), filling_, next);
+  if (next.empty() || !site.IsMajority(site) || site.size() == ReplicasOf(vnode).size()) return {};
+  return site;
+}
+
+Peer ClusterView::LocalPrimaryOf(uint32_t vnode) const {
+  const ReplicaSet& site = *LocalReplicasOf(vnode);
+  const auto drawbacks = [&](Peer peer) {
+    return std::tuple(!site.Counts(peer), !link_up(peer), !alive(peer), refuses_writes(peer));
+  };
+  return *std::ranges::min_element(site, {}, drawbacks);
 }
 
 bool ClusterView::TakesWrites(Peer peer) const {
@@ -142,10 +183,11 @@ PeerList ClusterView::OrderToAsk(uint32_t vnode) const {
   const auto rank = [&](uint16_t node) {
     const bool holds = std::ranges::count(now, node) > 0,
                stays = std::ranges::count(next, node) > 0;
-    return std::pair(holds && stays ? 0
-                     : holds        ? 1
-                                    : 2,
-                     (node + members_.size() - self) % members_.size());
+    return std::tuple(holds && stays ? 0
+                      : holds        ? 1
+                                     : 2,
+                      round_trip_ms(members_[node]),
+                      (node + members_.size() - self) % members_.size());
   };
   std::ranges::sort(order, {}, rank);
   PeerList asked;

@@ -26,6 +26,7 @@ class ClusterView {
     bool link_up = false;
     bool refuses_writes = false;  // its disk does
     bool gone = false;            // its link has been down for a while
+    uint64_t round_trip_ms = 0;   // see membership/round_trip.h
   };
   // A broken link between two members that are both up (membership/broken_links.h).
   struct Cut {
@@ -75,6 +76,8 @@ class ClusterView {
   bool HasWayAround(uint32_t vnode) const;
   // There is no other member.
   bool is_alone() const { return members_.size() == 1; }
+  // Then news of a write goes only to whom it concerns, or writes would cost more with every node.
+  bool is_large() const { return members_.size() >= 10; }
   std::span<const Peer> members() const { return members_; }  // in the order of topology().nodes()
   Peer PeerOfNode(size_t node_index) const { return members_[node_index]; }
   bool IsMember(Peer peer) const;
@@ -109,6 +112,7 @@ class ClusterView {
   // The replicas but for this node, in the order in which it asks them for a record: whoever comes
   // next after it among the members first. So a node asks few others, its questions and their
   // answers travel together, and where clients are spread no node is asked much more than another.
+  // Nearer sites come before farther ones.
   const PeerList& AskedFor(uint32_t vnode) const { return vnodes_[vnode].asked; }
   // Who vouches for this node's records of the vnode: with this node a majority of its replicas,
   // the primary first unless that is this node. Empty: not all that it takes are alive, or this
@@ -118,6 +122,26 @@ class ClusterView {
   // as a majority of the replicas can take them. While links are broken it is the replica with the
   // fewest of these that reaches a majority, or else the first.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
+
+  // The members name several zones, and all of them speak kSitesVersion.
+  bool has_sites() const { return has_sites_; }
+  bool IsInOtherSite(Peer peer) const;
+  // The vnode's replicas in the zone of a peer, as a set with its own majority. Nothing where
+  // LOCAL_QUORUM means QUORUM: all replicas are there, or too few that count, or none will stay.
+  std::optional<ReplicaSet> ReplicasInSiteOf(Peer peer, uint32_t vnode) const;
+  // The same for this node's zone, or null; and the first of them that can run a write.
+  const ReplicaSet* LocalReplicasOf(uint32_t vnode) const {
+    return has_sites_ && local_[vnode].has_value() ? &*local_[vnode] : nullptr;
+  }
+  Peer LocalPrimaryOf(uint32_t vnode) const;  // REQUIRES: LocalReplicasOf(vnode)
+  // To a member of another site, and to the farthest one. 0 within a site.
+  uint64_t round_trip_ms(Peer peer) const {
+    return peer < states_.size() ? states_[peer].round_trip_ms : 0;
+  }
+  uint64_t longest_round_trip_ms() const { return longest_round_trip_ms_; }
+  // Added to a request's timeout: enough for a transaction whose primaries have no grants yet.
+  static constexpr uint64_t kRoundTripsOfRequest = 8;
+  uint64_t extra_timeout_ms() const { return kRoundTripsOfRequest * longest_round_trip_ms_; }
 
   // Where all that is said of a vnode lies, for who wants to have it at hand.
   std::span<const std::byte> MemoryOf(uint32_t vnode) const {
@@ -135,6 +159,7 @@ class ClusterView {
     PeerList vouchers;
   };
   void TakeCuts();
+  void TakeSites();
   Peer FindPrimary(uint32_t number, const ReplicaSet& replicas) const;
   size_t CutsOf(Peer peer) const;  // to or from how many others
   bool TakesWrites(Peer peer) const;
@@ -151,6 +176,11 @@ class ClusterView {
   std::vector<Peer> members_;
   PeerList filling_;  // most often nobody
   std::vector<Vnode> vnodes_;
+  // With sites only.
+  std::vector<std::optional<std::string_view>> zones_;  // by Peer, of members; into topology_
+  std::vector<std::optional<ReplicaSet>> local_;        // by vnode
+  uint64_t longest_round_trip_ms_ = 0;
+  bool has_sites_ = false;
   const uint64_t version_;
   const uint8_t peer_version_;
   bool paused_ = false;

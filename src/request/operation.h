@@ -7,11 +7,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "message/message.h"
 #include "message/outbox.h"
 #include "replica/record_cache.h"
+#include "request/cluster_view.h"
 #include "request/commands.h"
 #include "request/run_choices.h"
 #include "request/turn.h"
@@ -57,14 +59,23 @@ struct Operation {
   // of speed: nothing keeps two nodes from running it.
   // It stays as it began, also where the key comes to have more replicas meanwhile.
   bool is_guarded = true;
+  // At LOCAL_QUORUM: a plain write, for which only this site counts (primary/primary_local.cc);
+  // or another one, which also waits for the site of its sender.
+  bool is_local = false;
+  bool awaits_site = false;
 };
+// The reply of a local write that ends as kNotHere because it needs a majority of all replicas.
+inline constexpr std::string_view kNeedsAllSites = "all sites";
+
 using OperationPtr = std::shared_ptr<Operation>;
 // That run together, one after the other.
 using Operations = absl::InlinedVector<OperationPtr, 1>;
 
 // How long a question waits for answers before it is asked again, which makes late answers to it
 // worthless: longer each time, or peers that are slower than that would never be heard.
-constexpr uint64_t AskAgainMs(uint32_t times) { return uint64_t{100} << std::min(times, 3u); }
+inline uint64_t AskAgainMs(uint32_t times, const ClusterView& view) {
+  return (uint64_t{100} << std::min(times, 3u)) + 2 * view.longest_round_trip_ms();
+}
 
 }  // namespace kindred
 

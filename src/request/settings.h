@@ -88,6 +88,7 @@ struct Rules {
   bool hold_displaced = true;      // nobody writes a key while it may get another slot
   bool hints_until_ack = true;     // a hint is kept until its replica has it durably
   bool hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  bool heed_polls = true;          // also in a large cluster (maintenance/settler.h)
   bool hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
   bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
   bool roster_told_first = true;   // and answered when the nodes that can be reached have them
@@ -97,10 +98,18 @@ struct Rules {
   bool tell_unknown = true;     // it is told also if the outcome of that write is unknown
   bool resend_events = true;    // until the subscribers' node has answered,
   bool drop_repeats = true;     // which delivers each once
-  // Liveness (tests/sim/liveness_test.cc).
-  bool route_around = true;     // broken links (membership/broken_links.h)
-  bool repair_misses = true;    // at once (maintenance/catch_up.h)
-  bool bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
+  // Sites (primary/primary_local.cc, tests/sim/sites_test.cc).
+  bool local_base = true;        // a local write first reads a majority of its site
+  bool local_acks = true;        // only the acks of its site count
+  bool local_reads = true;       // a local read asks a majority of its site
+  bool local_plain_only = true;  // what reads before it writes needs a majority of all sites,
+  bool await_site = true;        // and waits for one of its client's site
+  bool yield_to_local = true;    // a write that is stuck does not hold up local ones
+  bool follow_links = true;      // timeouts grow with measured round trips
+                                 // Liveness (tests/sim/liveness_test.cc).
+  bool route_around = true;      // broken links (membership/broken_links.h)
+  bool repair_misses = true;     // at once (maintenance/catch_up.h)
+  bool bound_takeovers = true;   // they do not push clocks far ahead (primary/held_grants.h)
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
   bool first_alive_is_primary = true;

@@ -21,6 +21,10 @@ struct Turn {
   Outbox* out = nullptr;
   uint32_t loop = 0;
 
+  // Of a request that begins now, and may have to go to other sites.
+  uint64_t DeadlineMs(uint64_t timeout_ms) const {
+    return now_ms + timeout_ms + view->extra_timeout_ms();
+  }
   // By which keys are located.
   const Topology& topology() const { return view->topology(); }
 };

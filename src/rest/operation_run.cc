@@ -107,9 +107,11 @@ void OperationRun::Send(const std::vector<Command>& commands, Reads reads, Step 
   levels = asked_;
   if (is_transaction_) {
     levels.strict = true;
-    if (levels.read.IsLocal() || levels.read.Of(replicas) < majority) levels.read = Level::Quorum();
+    if (levels.read.IsLocal() || levels.read.IsLocalQuorum() || levels.read.Of(replicas) < majority)
+      levels.read = Level::Quorum();
   } else if (reads == Reads::kAroundWrites &&
-             levels.write.Of(replicas) < levels.read.Of(replicas)) {
+             (levels.write.IsLocalQuorum() ||
+              levels.write.Of(replicas) < levels.read.Of(replicas))) {
     levels.read = levels.write;
   }
   exchange_.Run(commands, [self = shared_from_this(), next](HttpExchange&, Replies replies) {

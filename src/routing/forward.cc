@@ -121,6 +121,9 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   job.consistency.context = forward.context;
   job.deadline_ms = now_ms + forward.deadline_in_ms;
   job.writer = forward.writer;
+  // At LOCAL_QUORUM, what its coordinator wants guarded comes with a time (Router::SendTo).
+  job.is_plain = forward.once.sent == 0 && !forward.confirm && forward.watches.empty() &&
+                 forward.decision.empty();
   return job;
 }
 

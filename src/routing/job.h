@@ -47,6 +47,7 @@ struct Job {
   std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
   uint64_t connection = 0;                          // see Request
   Peer sender = kSelf;                              // see Operation
+  bool is_plain = false;  // a client's command by itself, and no part of anything
 
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {
@@ -56,11 +57,27 @@ struct Job {
   JobResult Error(Outcome outcome, std::string_view error) const {
     return {outcome, 0, ErrorReply(error, commands->protocol)};
   }
+  // The replicas of which it takes a majority, if it stays in this site. Else null.
+  const ReplicaSet* SiteToRead(const ClusterView& view) const {
+    return is_plain && consistency.read.IsLocalQuorum() ? view.LocalReplicasOf(commands->vnode)
+                                                        : nullptr;
+  }
+  const ReplicaSet* SiteToWrite(const ClusterView& view) const {
+    const bool stays = is_plain && consistency.write.IsLocalQuorum() &&
+                       commands->keys.size() == 1 &&
+                       (commands->IsBlind() || consistency.context.has_value());
+    return stays ? view.LocalReplicasOf(commands->vnode) : nullptr;
+  }
+  // If it was asked for at LOCAL_QUORUM and cannot stay in this site, its NOQUORUM will say so.
+  void ExplainNoQuorum(const ClusterView& view);
+
   // How many replicas are asked for.
   int ReadNeed(const ClusterView& view) const {
+    if (const ReplicaSet* site = SiteToRead(view)) return static_cast<int>(site->Majority());
     return static_cast<int>(consistency.read.Of(view.replicas()));
   }
   int WriteNeed(const ClusterView& view) const {
+    if (const ReplicaSet* site = SiteToWrite(view)) return static_cast<int>(site->Majority());
     return static_cast<int>(consistency.write.Of(view.replicas()));
   }
 };

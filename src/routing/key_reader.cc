@@ -48,6 +48,14 @@ uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode) {
   return std::max(replicas.Count(read), 1u);
 }
 
+// A local read takes an undecided version as it is. It asks the primary only about a transaction
+// in flight, and only while that can be answered.
+bool NeedsPrimary(const QuorumRead& read, uint32_t vnode, const ClusterView& view) {
+  if (!read.is_local()) return read.HasToBeConfirmed();
+  const ReplicaSet& all = view.ReplicasOf(vnode);
+  return read.HasMetHiddenGroup() && all.IsMajority(view.AliveOf(all));
+}
+
 }  // namespace
 
 struct KeyReader::Reading {
@@ -94,7 +102,7 @@ void KeyReader::Mend(const std::string& record_key, OnMended then, const Turn& t
 }
 
 Job KeyReader::OwnJob(std::shared_ptr<const Commands> commands, const Turn& turn) const {
-  return {std::move(commands), {}, turn.now_ms + parts_.settings.request_timeout_ms};
+  return {std::move(commands), {}, turn.DeadlineMs(parts_.settings.request_timeout_ms)};
 }
 
 void KeyReader::Begin(Reading& reading, const Turn& turn) {
@@ -105,13 +113,18 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     return AskPrimary(reading, turn);
   }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
-  if (reading.what_for == For::kJob && IsCutOffFromMajority(*turn.view, commands.vnode, level)) {
+  const ReplicaSet* const site = reading.job.SiteToRead(*turn.view);
+  if (site != nullptr) {
+    replicas = *site;
+  } else if (reading.what_for == For::kJob &&
+             IsCutOffFromMajority(*turn.view, commands.vnode, level)) {
     return AskPrimary(reading, turn, /*delegates=*/true);
   }
   // Whatever this node has of it, even if it is no replica.
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
   const bool mends = reading.what_for == For::kMending;
   uint32_t need = mends ? ReplicasToMend(*turn.view, commands.vnode) : level.Of(replicas.n());
+  if (site != nullptr && !parts_.settings.rules.local_reads) need = 1;
   const bool leased =
       parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
   reading.awaits = Awaits::kDisk;
@@ -129,14 +142,17 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     const bool covered = leased && parts_.own_copy.IsCovered(stripe, *entry, commands.vnode, turn);
     if (covered) need = 1;
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, leased);
+    if (site != nullptr) reading.read->set_local();
     if (covered || !parts_.own_copy.LeavesToOthers(entry->sequence, replicas, need, turn)) {
       reading.read->AddOwn(stripe, *entry, turn);
     }
   } else {
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, false);
+    if (site != nullptr) reading.read->set_local();
   }
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
-  if (can_suffice || !AskStandIns(reading, need, turn)) AskQuorum(reading, need, turn);
+  if (can_suffice || site != nullptr || !AskStandIns(reading, need, turn))
+    AskQuorum(reading, need, turn);
 }
 
 void KeyReader::AskQuorum(Reading& reading, uint32_t need, const Turn& turn) {
@@ -155,7 +171,8 @@ void KeyReader::AskQuorum(Reading& reading, uint32_t need, const Turn& turn) {
 
 void KeyReader::AskMore(Reading& reading, uint32_t count, const Turn& turn) {
   reading.read->AskMore(count, reading.question(), turn.loop, turn);
-  reading.hedge_at_ms = turn.now_ms + parts_.timings.HedgeMs(reading.read->last_asked());
+  reading.hedge_at_ms =
+      turn.now_ms + parts_.timings.HedgeMs(reading.read->last_asked(), *turn.view);
 }
 
 void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
@@ -181,14 +198,14 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   const bool fills = mends && turn.view->HasToFill(reading.vnode());
   reading.is_filled = fills && repair.HasAllThatWasTold();
   if (reading.is_filled) return End(reading, {}, turn);
-  if (read.HasToBeConfirmed()) return AskPrimary(reading, turn);
+  if (NeedsPrimary(read, reading.vnode(), *turn.view)) return AskPrimary(reading, turn);
   read.JoinStep(turn);
   const bool differ = !read.tally().Agree() && read.tally().IsQuorum();
   const Record record = DropUpTo(differ ? read.tally().merged() : read.tally().TakeMerged(),
                                  parts_.flushes.flushed(reading.db()));
   if (differ && repair.MaySpread(record)) {
     repair.Spread(record, turn);
-  } else if (differ) {
+  } else if (differ && !read.is_local()) {
     if (mends) return AskPrimary(reading, turn);
     AskPrimary(readings_.Add(OwnJob(reading.job.commands, turn), For::kNobody), turn);
   }
@@ -304,7 +321,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   const QuorumRead& read = *reading.read;
   const bool has_left = reading.what_for == For::kJob && parts_.cluster.has_left();
   const bool is_cut_off =
-      reading.what_for == For::kJob &&
+      reading.what_for == For::kJob && !read.is_local() &&
       IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);
   if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off)
     return Begin(reading, turn);
@@ -313,7 +330,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   AskMore(reading, 1, turn);
   // Who has just joined may not have known of it when he was asked. Answers to the first question
   // are worth nothing then, so it waits longer each time.
-  const uint64_t again_ms = read.asked_ms() + AskAgainMs(reading.attempt);
+  const uint64_t again_ms = read.asked_ms() + AskAgainMs(reading.attempt, *turn.view);
   const bool is_to_ask_again =
       turn.view->topology().is_moving() && read.expected() == expected && turn.now_ms >= again_ms;
   if (is_to_ask_again) Begin(reading, turn);

@@ -35,6 +35,7 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
   if (keys.count < 2 || keys.count > StripeLocks::kKeysMax || consistency.context.has_value())
     return false;
   const Level& level = request.row->kind == RowKind::kWrite ? consistency.write : consistency.read;
+  if (level.IsLocalQuorum() && view.has_sites()) return false;
   const bool wants_majority = !level.IsLocal() && level.Of(view.replicas()) > view.replicas() / 2;
   return view.is_alone() || (request.is_atomic && wants_majority);
 }
@@ -193,6 +194,8 @@ void OwnCopy::RunRead(const CommandRow& row, const Record& record, Args args, Ca
 bool OwnCopy::MayBeLeased(const CommandRow& row, const Consistency& consistency,
                           const Turn& turn) const {
   const uint32_t replicas = turn.view->replicas();
+  // A local write does not wait for leases.
+  if (consistency.read.IsLocalQuorum() && turn.view->has_sites()) return false;
   return parts_.settings.lease_ms != 0 && row.kind == RowKind::kRead &&
          !consistency.read.IsLocal() && consistency.read.Of(replicas) == replicas / 2 + 1;
 }

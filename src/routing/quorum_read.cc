@@ -21,7 +21,7 @@ QuorumRead::QuorumRead(const ReadParts& parts, std::string_view key, uint32_t vn
 // Who is content with less than a majority sees also what this node has only heard of.
 void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const Turn& turn) {
   NoteTime(parts_.clock.Peek(turn.now_ms), stripe.fence());
-  tally_.Add(kSelf, IsQuorum() ? entry.record : stripe.Latest(entry));
+  tally_.Add(kSelf, IsQuorum() || is_local_ ? entry.record : stripe.Latest(entry));
   own_after_ = entry.sequence;
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
     NoteUndecided(*group);
@@ -105,8 +105,12 @@ bool QuorumRead::HasToBeConfirmed() const {
   const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
   const bool decided = tally_.Agree() || newest == nullptr || flushed ||
                        MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
-  const auto is_shown = [&](const Dot& dot) { return merged.context.Covers(dot); };
-  return !decided || !std::ranges::all_of(undecided_, is_shown);
+  return !decided || HasMetHiddenGroup();
+}
+
+bool QuorumRead::HasMetHiddenGroup() const {
+  const auto is_shown = [&](const Dot& dot) { return tally_.merged().context.Covers(dot); };
+  return !std::ranges::all_of(undecided_, is_shown);
 }
 
 // The own record is the same as those of all who vouch for its vnode. A group that is kept here is

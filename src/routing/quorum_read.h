@@ -49,6 +49,12 @@ class QuorumRead {
   // REQUIRES: Enough().
   void JoinStep(const Turn& turn);
 
+  // It has met a group that no replica shows yet, though its client may have been answered.
+  bool HasMetHiddenGroup() const;
+  // Its replicas are those of one site. REQUIRES: nothing has been added.
+  void set_local() { is_local_ = true; }
+  bool is_local() const { return is_local_; }
+
   ReadTally& tally() { return tally_; }
   const ReadTally& tally() const { return tally_; }
   bool IsWaitingFor(Peer peer) const { return asked_.Has(peer) && !tally_.Has(peer); }
@@ -67,6 +73,7 @@ class QuorumRead {
   const uint32_t vnode_;
   const ReplicaSet replicas_;
   const bool leased_;
+  bool is_local_ = false;
   ReadTally tally_;
   PeerList asked_;
   uint64_t asked_ms_ = 0;

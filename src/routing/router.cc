@@ -48,7 +48,7 @@ struct Router::Routed {
       : id(its_id), job(std::move(its_job)), how(its_how) {}
 
   const uint64_t id;
-  const Job job;
+  Job job;
   const How how;
   bool is_for_peer = false;
 
@@ -78,7 +78,7 @@ void Router::Send(Job&& job, How how, const Turn& turn) {
 
 void Router::SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then,
                      const Turn& turn) {
-  const uint64_t deadline_ms = turn.now_ms + parts_.settings.request_timeout_ms;
+  const uint64_t deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
   Send({std::move(commands), {}, deadline_ms, 0, std::move(then)}, how, turn);
 }
 
@@ -118,13 +118,17 @@ void Router::Route(Routed& routed, const Turn& turn) {
   }
   const uint32_t vnode = job.commands->vnode;
   const bool anyone = !parts_.settings.rules.first_alive_is_primary;
-  const Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : PrimaryOf(vnode, *turn.view);
+  if (job.consistency.write.IsLocalQuorum() && parts_.cluster.has_left())
+    routed.job.is_plain = false;
+  const bool is_local = job.SiteToWrite(*turn.view) != nullptr;
+  Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : PrimaryOf(vnode, *turn.view);
+  if (is_local) primary = turn.view->LocalPrimaryOf(vnode);
   // An unguarded write goes to one node only: nothing would keep two from running it.
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
   const Consistency& consistency = job.consistency;
   const bool others_may_stand_in = parts_.settings.hint_bytes_max != 0 && !consistency.strict &&
                                    !replicas.IsMajority(turn.view->ReachableOf(replicas));
-  const bool guarded = routed.how.writes && !consistency.context.has_value() &&
+  const bool guarded = routed.how.writes && !is_local && !consistency.context.has_value() &&
                        !others_may_stand_in &&
                        consistency.write.Of(replicas.n()) >= replicas.Majority();
   routed.once = {};
@@ -134,7 +138,7 @@ void Router::Route(Routed& routed, const Turn& turn) {
   }
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
-  const int need = static_cast<int>(consistency.write.Of(replicas.n()));
+  const int need = job.WriteNeed(*turn.view);
   const std::string error = routed.how.confirm ? NoQuorumRead(0, need) : NoQuorumRefused(0, need);
   End(routed, job.Error(Outcome::kRefused, error), turn);
 }
@@ -190,7 +194,13 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
   operation->request = routed.id;
   operation->sender = job.sender;
   operation->commands = job.commands;
-  operation->need = routed.how.confirm ? 1 : job.consistency.write.Of(turn.view->replicas());
+  operation->need = routed.how.confirm ? 1 : static_cast<uint32_t>(job.WriteNeed(*turn.view));
+  if (job.consistency.write.IsLocalQuorum() && !routed.how.confirm) {
+    const Rules& rules = parts_.settings.rules;
+    operation->is_local = (routed.once.sent == 0 && job.SiteToWrite(*turn.view) != nullptr) ||
+                          (!rules.local_plain_only && job.commands->keys.size() == 1);
+    operation->awaits_site = !operation->is_local && rules.await_site;
+  }
   operation->confirm = routed.how.confirm;
   operation->strict = job.consistency.strict;
   if (!routed.how.confirm) operation->context = job.consistency.context;
@@ -210,6 +220,11 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   forward.id = JobIds::Question(routed.id, ++routed.attempt);
   forward.once = routed.once;
   forward.confirm = routed.how.confirm;
+  // Older nodes do not know the level, and without a time the peer takes the write for a local one.
+  if (routed.job.consistency.write.IsLocalQuorum()) {
+    const bool is_clear = routed.once.sent != 0 || routed.job.SiteToWrite(*turn.view) != nullptr;
+    if (!turn.view->has_sites() || !is_clear) forward.write_level = Level::Quorum().ToString();
+  }
   if (routed.target == peer && !routed.how.delegates) {
     return turn.out->sends.push_back({peer, turn.loop, std::move(forward)});
   }
@@ -229,9 +244,11 @@ bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
   if (list.size() == 1 && MakesCollection(*list.front().row)) return false;
   const Settings& settings = parts_.settings;
   const uint64_t heard_ms = std::max(routed.sent_ms, parts_.timings.heard_ms(routed.target));
-  if (turn.now_ms >= heard_ms + settings.hedge_ms_max) parts_.timings.Probe(routed.target, turn);
-  return turn.now_ms >=
-         heard_ms + std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
+  const uint64_t away_ms = turn.view->round_trip_ms(routed.target);
+  if (turn.now_ms >= heard_ms + away_ms + settings.hedge_ms_max)
+    parts_.timings.Probe(routed.target, turn);
+  return turn.now_ms >= heard_ms + 2 * away_ms +
+                            std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
 }
 
 // The next one gets the command as well, unless there is none yet.
@@ -302,6 +319,8 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
   if (MayFindQuorum(routed, result, turn)) return Retry(routed, 0, turn);
   if (result.outcome != Outcome::kNotHere) return End(routed, std::move(result), turn);
   if (routed.job.deadline_ms <= turn.now_ms) return Refuse(routed, turn);
+  if (result.reply == kNeedsAllSites && std::exchange(routed.job.is_plain, false))
+    routed.job.ExplainNoQuorum(*turn.view);
   // Who was asked may go by a later epoch, of which this node hears in a moment.
   const uint64_t epoch = turn.view->dealt_epoch();
   const bool is_behind = ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) ||
@@ -314,7 +333,8 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
 bool Router::MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const {
   if (result.outcome != Outcome::kRefused || !result.reply.starts_with("-NOQUORUM")) return false;
   const Job& job = routed.job;
-  const ReplicaSet& replicas = turn.view->ReplicasOf(job.commands->vnode);
+  const ReplicaSet* const site = job.SiteToWrite(*turn.view);
+  const ReplicaSet& replicas = site != nullptr ? *site : turn.view->ReplicasOf(job.commands->vnode);
   const uint32_t need = std::max(job.consistency.write.Of(replicas.n()), replicas.Majority());
   return turn.now_ms + parts_.settings.hedge_ms_max < job.deadline_ms &&
          replicas.SufficeToKeep(turn.view->ReachableOf(replicas), need);

@@ -56,6 +56,7 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
   Job job{LocateCommand(turn.view->topology(), {&row_, args, db_}, protocol_), consistency_,
           turn.now_ms + timeout_ms_, writer_};
   job.connection = connection_;
+  job.is_plain = true;
   job.then = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
     --self->running_;
     self->Add(index, std::move(result));

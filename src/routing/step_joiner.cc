@@ -53,7 +53,8 @@ void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   if (!may_ask || parts_.steps.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];
   if (turn.now_ms < asked.again_ms) return;
-  asked.again_ms = turn.now_ms + std::min(++asked.times * kAskAgainStepMs, kAskAgainMsMax);
+  asked.again_ms = turn.now_ms + turn.view->round_trip_ms(vouchers.front()) +
+                   std::min(++asked.times * kAskAgainStepMs, kAskAgainMsMax);
   // A write that this node has given up may still reach all others.
   const std::optional<uint64_t> root = RootOf(vnode, turn);
   if (!root.has_value() || parts_.changes.HasAbandoned(vnode)) return;

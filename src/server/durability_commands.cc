@@ -58,8 +58,15 @@ void LastSave(Session& session, Args, ReplyWriter& reply, uint64_t) {
 // How many replicas beside one have each write that was answered: W - 1. It is no use to wait until
 // there are more, as nobody tells this node about those.
 int64_t ReplicasOfWrites(Session& session) {
-  const uint32_t replicas = session.node().view().replicas();
-  return std::max<int64_t>(0, int64_t{session.consistency().write.Of(replicas)} - 1);
+  const ClusterView& view = session.node().view();
+  const Level& level = session.consistency().write;
+  uint32_t copies = level.Of(view.replicas());
+  for (uint32_t vnode = 0; level.IsLocalQuorum() && vnode < view.topology().vnode_count();
+       ++vnode) {
+    if (const ReplicaSet* site = view.LocalReplicasOf(vnode))
+      copies = std::min(copies, site->Majority());
+  }
+  return std::max<int64_t>(0, int64_t{copies} - 1);
 }
 
 void Wait(Session& session, Args args, ReplyWriter& reply, uint64_t) {

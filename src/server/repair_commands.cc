@@ -57,6 +57,8 @@ constexpr std::string_view kRepairHelp[] = {
     "    Have a node hand over all that it holds, and leave the cluster.",
     "WEIGHT <node> <number> | ZONE <node> <zone> | REPLICAS <number> | REBALANCE",
     "    Deal the data to the nodes anew. A node is named by the beginning of its id.",
+    "PRIMARY-ZONE <zone>",
+    "    Keep the primaries of all keys in that zone while it is up. An empty name ends it.",
     "PLAN <change>",
     "    Tell what one of these would move, and change nothing.",
 };

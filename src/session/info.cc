@@ -348,6 +348,15 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   for (size_t i = 0; i < facts.broken_links.size(); ++i) {
     lines(fmt::format("broken_link{}", i), facts.broken_links[i]);
   }
+  for (size_t i = 0; i < facts.sites.size(); ++i) {
+    const SiteFacts& site = facts.sites[i];
+    lines(fmt::format("site{}", i),
+          fmt::format("name={},nodes={},up={},replicas={},primary={:d},round_trip_ms={},lag_ms={},"
+                      "loss_keeps_majority={:d},loss_keeps_copy={:d}",
+                      site.name, site.nodes, site.nodes_up, site.replicas, site.is_primary,
+                      site.round_trip_ms, site.lag_ms, site.loss_keeps_majority,
+                      site.loss_keeps_copy));
+  }
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
   lines("join_trouble", facts.join_trouble);

@@ -18,6 +18,7 @@
 #include "config/config.h"
 #include "config/host.h"
 #include "request/settings.h"
+#include "request/site_facts.h"
 #include "session/loading.h"
 #include "session/rdb_saver.h"
 #include "stats/command_statistics.h"
@@ -126,6 +127,7 @@ struct InfoFacts {
     bool is_filling = false;
   };
   std::vector<Member> members;
+  std::vector<SiteFacts> sites;
   uint64_t remove_dead_after_s = 0;
   std::vector<std::string> broken_links;  // "from=ID,to=ID"
   uint64_t missed_keys = 0;               // that other replicas are known to lack

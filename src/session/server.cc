@@ -567,6 +567,8 @@ void Server::FillCluster(InfoFacts* facts) {
   FillHints(shared_, *view, facts);
   FillMembers(shared_, *view, facts);
   FillFaults(shared_, *view, facts);
+  if (view->has_sites())
+    facts->sites = SiteFactsOf(*view, shared_.changes().BehindSinceMs(), facts->now_ms);
   const ClusterTime::OwnClock clock = shared_.time().own_clock();
   facts->clock = NameOf(clock.state);
   facts->clock_off_ms = clock.off_ms;

@@ -258,7 +258,7 @@ class Session {
   void NoteTransaction();
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
 
-  KeysInFlight::Touch TouchOf(const CommandRow& row, Args args);
+  KeysInFlight::Touch TouchOf(const CommandRow& row, Args args, const Consistency& consistency);
   bool MayTouchAnyKey(const CommandRow& row, Args args);
   // Whose permissions a script has; empty: all.
   std::string_view ScriptUser() {

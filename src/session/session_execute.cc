@@ -260,12 +260,18 @@ Session::Ran Session::ExecuteWith(Args args, uint64_t now_ms) {
 
 Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Args args,
                              const Consistency& consistency, uint64_t now_ms) {
+  // A transaction must not compute from an older value than WATCH has seen.
+  if (consistency.read.IsLocalQuorum() && !transaction_->watches.empty()) {
+    Consistency stronger = consistency;
+    stronger.read = Level::Quorum();
+    return Submit(called, row, args, stronger, now_ms);
+  }
   if (IsPaused(called, now_ms)) return Ran::kWaits;
   // Alone in flight, as most are, a command needs to know its keys only if it does not finish.
   bool alone = flight_.empty();
   KeysInFlight::Touch touch;
   if (!alone) {
-    touch = TouchOf(row, args);
+    touch = TouchOf(row, args, consistency);
     if (HasToWait(touch)) return Ran::kWaits;
   }
   BeginCommand(called, args);
@@ -288,7 +294,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   CHECK(submitted.id != 0);
   timer_.Pending(submitted.id);
   chain_.Pending(submitted.id);
-  flight_.Add(submitted.id, alone ? TouchOf(row, args) : touch);
+  flight_.Add(submitted.id, alone ? TouchOf(row, args, consistency) : touch);
   new_requests_.push_back(submitted.id);
   return Ran::kYes;
 }
@@ -312,7 +318,8 @@ Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& 
   return request;
 }
 
-KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
+KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args,
+                                     const Consistency& consistency) {
   if (row.channel_use != 0) return TouchOfPublish(args, db_);
   KeyRange keys = KeysOf(row, args);
   const bool is_script = row.kind == RowKind::kScript;
@@ -327,10 +334,13 @@ KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args) {
   touch.write = row.kind == RowKind::kWrite || is_script;
   touch.is_script = is_script;
   const bool is_atomic = keys.count > 1 && server_.atomic_multi_key();
+  // A write may go to the site's primary, or to the vnode's.
+  const bool has_two_ways = consistency.write.IsLocalQuorum() && node_.view().has_sites();
   touch.any_key = is_script && MayTouchAnyKey(row, args);
   for (size_t i = 0; i < keys.count; ++i) {
     std::string_view key = args[keys.At(i)];
-    const bool has_route = touch.write && !is_atomic && !MakesCollection(row);  // it may be staged
+    // What makes a collection may be staged.
+    const bool has_route = touch.write && !is_atomic && !has_two_ways && !MakesCollection(row);
     const uint32_t route = !has_route ? KeysInFlight::kNoRoute : node_.PathOf(key);
     touch.keys.push_back({KeysInFlight::HashOf(key, db_), route});
   }

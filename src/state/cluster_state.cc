@@ -56,7 +56,8 @@ void ClusterState::RebuildViewLocked() {
   for (size_t i = 1; i < states.size(); ++i) {
     const auto peer = static_cast<Peer>(i);
     states[peer] = {liveness_.alive(peer) && !aside_[peer], liveness_.link_up(peer),
-                    refuse_writes_.contains(peer), liveness_.gone(peer)};
+                    refuse_writes_.contains(peer), liveness_.gone(peer),
+                    liveness_.round_trip_ms(peer)};
     others = others || states[peer].alive;
   }
   // If nobody else is there it does what it can.
@@ -114,6 +115,12 @@ void ClusterState::OnLivenessTick(uint64_t now_ms) {
   const bool is_new =
       NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();
+}
+
+void ClusterState::OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  if (!view_->IsInOtherSite(peer) || !parts_.settings.rules.follow_links) return;
+  if (liveness_.OnRoundTrip(peer, ms, now_ms)) RebuildViewLocked();
 }
 
 void ClusterState::SetCuts(std::vector<ClusterView::Cut> cuts) {

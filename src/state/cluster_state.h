@@ -58,6 +58,8 @@ class ClusterState {
   void OnLinkDown(Peer peer, uint32_t lane);
   void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
   void OnLivenessTick(uint64_t now_ms);
+  // A member has answered a heartbeat after so long.
+  void OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms);
   // The broken links that are known now.
   void SetCuts(std::vector<ClusterView::Cut> cuts);
   // A node has told, on a link, which version of the peer protocol it speaks.

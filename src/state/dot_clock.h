@@ -15,11 +15,15 @@
 #include <cstdint>
 #include <deque>
 #include <mutex>
+#include <set>
+#include <span>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/hybrid_clock.h"
 #include "causal/dot.h"
 #include "message/message.h"
+#include "message/outbox.h"
 #include "request/settings.h"
 #include "store/store.h"
 
@@ -81,6 +85,15 @@ class DotClock {
   // next heartbeat.
   void NoteGuardedSent() { guarded_sent_.store(true, std::memory_order_relaxed); }
   bool TakeGuardedSent() { return guarded_sent_.exchange(false, std::memory_order_relaxed); }
+  // In a large cluster only their replicas are told.
+  void NoteGuardedSentTo(std::span<const Peer> replicas) {
+    std::lock_guard lock(mutex_);
+    sent_to_.insert(replicas.begin(), replicas.end());
+  }
+  std::set<Peer> TakeGuardedSentTo() {
+    std::lock_guard lock(mutex_);
+    return std::exchange(sent_to_, {});
+  }
 
  private:
   // Who does not know the time yet takes what others name after it.
@@ -109,6 +122,7 @@ class DotClock {
   std::atomic<bool> guarded_sent_{false};
   mutable std::mutex mutex_;
   HybridClock clock_;
+  std::set<Peer> sent_to_;
   std::deque<InFlight> in_flight_;  // by time
   Decided own_;                     // `below` is worked out when asked for
   absl::flat_hash_map<uint64_t, Decided> others_;

@@ -3,8 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 #include <utility>
+
+#include "absl/strings/str_split.h"
+#include "base/number.h"
 
 namespace kindred {
 namespace {
@@ -54,6 +58,30 @@ std::string BrokenLinksText(const std::set<std::string>& told) {
     if (is_mutual && to < from) continue;
     text += fmt::format("The link {} {} {} {} is down or very slow. Requests go around it.\n",
                         is_mutual ? "between" : "from", from, is_mutual ? "and" : "to", to);
+  }
+  return text;
+}
+
+std::string SitesText(const std::vector<std::string>& told) {
+  using Fields = std::map<std::string, std::string>;
+  std::map<std::string, Fields> sites;
+  std::map<std::string, int64_t> lags_ms;
+  for (const std::string& line : told) {
+    Fields fields = absl::StrSplit(line, absl::ByAnyChar(",="));
+    const std::string name = fields["name"];
+    lags_ms[name] = std::max(lags_ms[name], ParseInt64(fields["lag_ms"]).value_or(0));
+    sites.try_emplace(name, std::move(fields));
+  }
+  constexpr const char* kSiteRow = "{:<22}{:>9}{:>10}{:>12}{:>12}  {}\n";
+  std::string text = fmt::format(fmt::runtime(kSiteRow), "site", "nodes up", "replicas",
+                                 "round trip", "lag", "if it is lost");
+  for (auto& [name, site] : sites) {
+    std::string_view loss = "some keys have no copy";
+    if (site["loss_keeps_copy"] == "1") loss = "a copy remains, but no majority";
+    if (site["loss_keeps_majority"] == "1") loss = "a majority remains";
+    text += fmt::format(fmt::runtime(kSiteRow), name + (site["primary"] == "1" ? " (primary)" : ""),
+                        site["up"] + " of " + site["nodes"], site["replicas"],
+                        site["round_trip_ms"] + " ms", fmt::format("{} ms", lags_ms[name]), loss);
   }
   return text;
 }

@@ -1,5 +1,5 @@
-// Says for `kindred status` what a dead node means and what will become of it, and which links are
-// broken. Pure functions.
+// Says for `kindred status` what a dead node means and what will become of it, which links are
+// broken, and what the loss of a site would mean. Pure functions.
 #ifndef KINDRED_TOOLS_FAULTS_TEXT_H_
 #define KINDRED_TOOLS_FAULTS_TEXT_H_
 
@@ -25,6 +25,10 @@ std::string DeadNodeText(const DeadNodeFacts& facts);
 
 // A line for each pair of nodes. `told` are `broken_link` fields of INFO: "from=ID,to=ID".
 std::string BrokenLinksText(const std::set<std::string>& told);
+
+// A table of the sites. `told` are `site` fields of INFO, those of the asked node first. It shows
+// what that node sees, and the longest lag that any node has told.
+std::string SitesText(const std::vector<std::string>& told);
 
 }  // namespace kindred
 

@@ -25,17 +25,17 @@ constexpr int64_t kSlots = 16384;
 constexpr int64_t kDeadMinS = 10;  // who is back sooner was not missed
 
 struct NodeRow : Member {
-  bool writes = true;            // its disk takes them
-  bool is_filling = false;       // it was lost, and the node does not count yet
-  int64_t to_compare = 0;        // vnodes: so far it is from that,
-  Progress moves;                // and what it has got of its part
-  std::string clock = "right";   // or "off", or "waits"
-  int64_t first_slots = 0;       // of which it is the first replica
-  int64_t replica_slots = 0;     // of which it is any
-  std::string plain_port = "-";  // of the plain face; by TLS its TLS port
-  std::string keys = "-";        // of its first slots
-  int64_t floor_age_s = 0;       // so long it keeps what is dead,
-  std::string floor_held_by;     // as this node lacks that
+  bool writes = true;                          // its disk takes them
+  bool is_filling = false;                     // it was lost, and the node does not count yet
+  int64_t to_compare = 0;                      // vnodes: so far it is from that,
+  Progress moves;                              // and what it has got of its part
+  std::string clock = "right";                 // or "off", or "waits"
+  int64_t first_slots = 0;                     // of which it is the first replica
+  int64_t replica_slots = 0;                   // of which it is any
+  std::string plain_port = "-";                // of the plain face; by TLS its TLS port
+  std::string keys = "-";                      // of its first slots
+  int64_t floor_age_s = 0;                     // so long it keeps what is dead,
+  std::string floor_held_by;                   // as this node lacks that
   std::vector<std::string> hints_for;          // nodes that are away, as INFO tells them
   std::string below_majority;                  // as INFO tells it
   int64_t dead_s = 0;                          // so long no node has heard of it
@@ -50,6 +50,7 @@ struct ClusterStatus {
   int64_t replicas = 0;  // of a key
   bool is_moving = false;
   std::set<std::string> broken_links;  // as INFO tells them
+  std::vector<std::string> sites;      // likewise
 };
 
 // Also a node behind a broken link, which the asked one shows as suspect.
@@ -119,6 +120,14 @@ void NoteBrokenLinks(std::string_view info, ClusterStatus* status) {
   }
 }
 
+void NoteSites(std::string_view info, ClusterStatus* status) {
+  for (int i = 0;; ++i) {
+    std::string site = FieldOf(info, fmt::format("site{}", i));
+    if (site.empty()) return;
+    status->sites.push_back(std::move(site));
+  }
+}
+
 // What only the node itself knows.
 void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   auto client = RedisClient::Connect(node->cluster_face, kStatusTimeoutMs, tls);
@@ -142,6 +151,7 @@ void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   node->keys = std::to_string(KeysIn(*info));
   node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
   NoteBrokenLinks(*info, status);
+  NoteSites(*info, status);
   NoteDead(*info, &status->nodes);
 }
 
@@ -161,6 +171,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
   }
   NoteDead(*info, &status.nodes);
   NoteBrokenLinks(*info, &status);
+  NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
   const auto shards = face->Ask({"CLUSTER", "SHARDS"});
   if (!shards.ok()) return shards.status();
@@ -239,6 +250,7 @@ void Print(const ClusterStatus& status) {
                node.cluster_face.port, StateOf(node), vnodes(node.first_slots),
                vnodes(node.replica_slots), node.keys);
   }
+  if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
   for (const NodeRow& node : status.nodes) {
     if (node.dead_s >= kDeadMinS) PrintDead(node, status);
   }

@@ -61,7 +61,7 @@ Topology PlanMoves(const Topology& topology, const Topology& target) {
   std::vector<uint16_t> next = Replicas(target, Of::kNow, nodes);
   return Topology(topology.epoch() + 1, target.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(now), 0, topology.colocation(), std::move(next), {},
-                  topology.databases());
+                  topology.databases(), target.primary_zone());
 }
 
 bool IsSameButEpoch(const Topology& topology, const Topology& next) {
@@ -69,8 +69,9 @@ bool IsSameButEpoch(const Topology& topology, const Topology& next) {
     return std::ranges::equal(topology.ReplicasOf(vnode), next.ReplicasOf(vnode)) &&
            std::ranges::equal(topology.NextReplicasOf(vnode), next.NextReplicasOf(vnode));
   };
-  bool is_dealt_alike =
-      topology.nodes() == next.nodes() && topology.replicas_wanted() == next.replicas_wanted();
+  bool is_dealt_alike = topology.nodes() == next.nodes() &&
+                        topology.replicas_wanted() == next.replicas_wanted() &&
+                        topology.primary_zone() == next.primary_zone();
   for (uint32_t vnode = 0; is_dealt_alike && vnode < topology.vnode_count(); ++vnode) {
     is_dealt_alike = is_same(vnode);
   }
@@ -84,7 +85,7 @@ Topology PlanMoved(const Topology& topology) {
   std::vector<uint16_t> replicas = Replicas(topology, Of::kNext, nodes);
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(replicas), 0, topology.colocation(), {}, {},
-                  topology.databases());
+                  topology.databases(), topology.primary_zone());
 }
 
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words) {
@@ -93,6 +94,7 @@ absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const st
     return what == name && words.size() == count;
   };
   if (is("rebalance", 1)) return PlanRebalance(topology);
+  if (is("primary-zone", 2)) return PlanPrimaryZone(topology, words[1]);
   if (is("replicas", 2)) {
     const auto replicas = NumberOf(words[1]);
     return replicas.ok() ? PlanReplicas(topology, *replicas) : replicas.status();

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "topology/assignment.h"
 #include "topology/shares.h"
+#include "topology/zone_groups.h"
 
 namespace kindred {
 
@@ -76,12 +77,13 @@ std::vector<NodeInfo> NodesThatStay(const Topology& topology) {
   return nodes;
 }
 
-// The next epoch, with these nodes. REQUIRES: they are sorted by id; none is leaving
-Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t replicas_wanted) {
+// So many replicas of each vnode on these nodes, by their indexes. REQUIRES: they are sorted by id
+Assignment Deal(const Topology& topology, const std::vector<NodeInfo>& nodes,
+                uint32_t replicas_per_vnode) {
   uint32_t vnodes = topology.vnode_count();
   uint64_t epoch = topology.epoch() + 1;
   AssignmentInput input;
-  input.replicas_per_vnode = std::min(replicas_wanted, static_cast<uint32_t>(nodes.size()));
+  input.replicas_per_vnode = replicas_per_vnode;
   input.domains = Domains(nodes, input.replicas_per_vnode);
   input.now = Renumbered(topology, nodes);
   input.order = ShuffledVnodes(vnodes, epoch);
@@ -100,13 +102,31 @@ Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t re
   input.shares = ComputeShares(shares);
 
   Assignment assignment = Assign(input);
-  std::vector<uint16_t> flat;
-  for (uint32_t vnode = 0; vnode < vnodes; ++vnode) {
+  for (uint32_t vnode = 0; vnode < vnodes; ++vnode)
     OrderTheOthers(vnode, nodes, &assignment[vnode]);
-    flat.insert(flat.end(), assignment[vnode].begin(), assignment[vnode].end());
+  return assignment;
+}
+
+// The next epoch, with these nodes. REQUIRES: they are sorted by id; none is leaving
+Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t replicas_wanted,
+              const std::string& primary_zone) {
+  const uint32_t replicas = std::min(replicas_wanted, static_cast<uint32_t>(nodes.size()));
+  const Assignment now = Renumbered(topology, nodes);
+  std::vector<ZoneGroup> groups = GroupByZone(nodes, replicas, primary_zone, now.front());
+  for (ZoneGroup& group : groups) {
+    std::vector<NodeInfo> members;
+    members.reserve(group.nodes.size());
+    for (uint16_t index : group.nodes) members.push_back(nodes[index]);
+    group.dealt = Deal(topology, members, group.replicas);
   }
-  return Topology(epoch, replicas_wanted, vnodes, std::move(nodes), std::move(flat), epoch,
-                  topology.colocation(), {}, {}, topology.databases());
+  std::vector<uint16_t> flat = JoinGroups(groups, nodes, primary_zone, now);
+  const uint64_t epoch = topology.epoch() + 1;
+  return Topology(epoch, replicas_wanted, topology.vnode_count(), std::move(nodes), std::move(flat),
+                  epoch, topology.colocation(), {}, {}, topology.databases(), primary_zone);
+}
+
+Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t replicas_wanted) {
+  return Plan(topology, std::move(nodes), replicas_wanted, topology.primary_zone());
 }
 
 // With another one in the place of this member.
@@ -154,7 +174,7 @@ Topology WithNodes(const Topology& topology, std::vector<NodeInfo> nodes) {
   return Topology(topology.epoch(), topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), AllReplicas(topology), topology.dealt_epoch(),
                   topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
-                  topology.databases());
+                  topology.databases(), topology.primary_zone());
 }
 
 // The next epoch, where other keys may share a slot.
@@ -164,7 +184,7 @@ Topology WithColocation(const Topology& topology, Colocation colocation,
   const uint64_t epoch = topology.epoch() + 1;
   return Topology(epoch, topology.replicas_wanted(), topology.vnode_count(), topology.nodes(),
                   AllReplicas(topology), epoch, std::move(colocation), {}, std::move(change),
-                  topology.databases());
+                  topology.databases(), topology.primary_zone());
 }
 
 size_t PlaceOf(const std::vector<NodeInfo>& nodes, std::string_view id) {
@@ -242,6 +262,14 @@ absl::StatusOr<Topology> PlanReplicas(const Topology& topology, uint32_t replica
   return Plan(topology, NodesThatStay(topology), replicas);
 }
 
+absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::string& zone) {
+  std::vector<NodeInfo> nodes = NodesThatStay(topology);
+  if (!zone.empty() && std::ranges::count(nodes, zone, &NodeInfo::zone) == 0) {
+    return absl::NotFoundError("no node is in that zone");
+  }
+  return Plan(topology, std::move(nodes), topology.replicas_wanted(), zone);
+}
+
 Topology PlanRebalance(const Topology& topology) {
   return Plan(topology, NodesThatStay(topology), topology.replicas_wanted());
 }
@@ -276,7 +304,7 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(replicas), topology.dealt_epoch(),
                   topology.colocation(), std::move(next), topology.colocation_change(),
-                  topology.databases());
+                  topology.databases(), topology.primary_zone());
 }
 
 Topology PlanFilled(const Topology& topology, std::string_view id) {
@@ -315,7 +343,7 @@ Topology PlanSwap(const Topology& topology, uint8_t one, uint8_t other) {
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   topology.nodes(), AllReplicas(topology), topology.dealt_epoch(),
                   topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
-                  databases);
+                  databases, topology.primary_zone());
 }
 
 }  // namespace kindred

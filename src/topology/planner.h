@@ -5,13 +5,16 @@
 // on every machine. A plan promises, in this order:
 //
 //   1. the replicas of a vnode are on distinct nodes, and on distinct zones if there are at least
-//      as many zones as replicas (with fewer zones they do not matter);
+//      as many zones as replicas;
 //   2. every node's count of replicas, and its count of first replicas, is within 1 of its fair
 //      share: of all of them by its weight. No node can hold a vnode twice and, by rule 1, no zone
 //      can: a node or zone whose weight asks for more gets every vnode, and the others share the
 //      rest by weight;
 //   3. few replicas change their node; as a rule only those that the joining node gets, and hardly
 //      ever a tenth more than have to.
+//
+// With fewer zones than replicas, or with a primary zone, each zone gets a fixed number of every
+// vnode's replicas, and rules 2 and 3 hold within it (topology/zone_groups.h).
 
 #include <cstdint>
 #include <string>
@@ -36,6 +39,8 @@ absl::StatusOr<Topology> PlanWeight(const Topology& topology, std::string_view i
 absl::StatusOr<Topology> PlanZone(const Topology& topology, std::string_view id, std::string zone);
 absl::StatusOr<Topology> PlanReplicas(const Topology& topology, uint32_t replicas);
 Topology PlanRebalance(const Topology& topology);
+// Refuses a zone without a node. Empty: no zone is preferred.
+absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::string& zone);
 
 // The next epoch, with `node` in the place of the member `gone`, whose disk was lost: it is a
 // replica of the same vnodes, at the same places, and has the other's zone and weight. Nothing else

@@ -17,7 +17,8 @@ constexpr uint8_t kFormatWithReplacements = 4;
 constexpr uint8_t kFormatWithColocation = 5;
 constexpr uint8_t kFormatWithMoves = 6;
 constexpr uint8_t kFormatWithColocationChange = 7;
-constexpr uint8_t kDatabasesFollow = 8;  // and behind them any of these
+constexpr uint8_t kDatabasesFollow = 8;     // and behind them any of these
+constexpr uint8_t kPrimaryZoneFollows = 9;  // likewise
 constexpr uint8_t kIsFilling = 1, kIsLeaving = 2;
 
 bool IsFilling(const NodeInfo& node) { return node.is_filling; }
@@ -119,7 +120,8 @@ bool HasSameAddress(const NodeInfo& a, const NodeInfo& b) {
 Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_count,
                    std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas,
                    uint64_t dealt_epoch, Colocation colocation, std::vector<uint16_t> next,
-                   std::optional<ColocationChange> colocation_change, DatabaseMap databases)
+                   std::optional<ColocationChange> colocation_change, DatabaseMap databases,
+                   std::string primary_zone)
     : epoch_(epoch),
       dealt_epoch_(dealt_epoch == 0 ? epoch : dealt_epoch),
       replicas_wanted_(replicas_wanted),
@@ -129,7 +131,8 @@ Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_coun
       next_(std::move(next)),
       colocation_(std::move(colocation)),
       colocation_change_(std::move(colocation_change)),
-      databases_(databases) {
+      databases_(databases),
+      primary_zone_(std::move(primary_zone)) {
   CHECK(Valid());
 }
 
@@ -163,6 +166,15 @@ std::optional<size_t> Topology::IndexOf(std::string_view id) const {
   auto found = std::ranges::lower_bound(nodes_, id, {}, &NodeInfo::id);
   if (found == nodes_.end() || found->id != id) return std::nullopt;
   return static_cast<size_t>(found - nodes_.begin());
+}
+
+bool Topology::HasSites() const {
+  std::string_view first;
+  for (const NodeInfo& node : nodes_) {
+    if (first.empty()) first = node.zone;
+    if (!node.zone.empty() && node.zone != first) return true;
+  }
+  return false;
 }
 
 std::pair<uint16_t, uint16_t> Topology::SlotsOf(uint32_t vnode) const {
@@ -218,6 +230,10 @@ std::string Topology::Encode() const {
   std::string bytes;
   ByteWriter writer(&bytes);
   const uint8_t version = FormatFor(*this);
+  if (!primary_zone_.empty()) {
+    writer.U8(kPrimaryZoneFollows);
+    writer.Bytes(primary_zone_);
+  }
   if (databases_ != DatabaseMap()) {
     writer.U8(kDatabasesFollow);
     databases_.Encode(writer);
@@ -244,6 +260,10 @@ absl::StatusOr<Topology> Topology::Decode(std::string_view bytes) {
   ByteReader reader(bytes);
   Topology topology;
   uint8_t version = reader.U8();
+  if (version == kPrimaryZoneFollows) {
+    topology.primary_zone_ = reader.Bytes();
+    if (!topology.primary_zone_.empty()) version = reader.U8();
+  }
   if (version == kDatabasesFollow) {
     DatabaseMap& databases = topology.databases_;
     if (DatabaseMap::Decode(reader, &databases) && databases != DatabaseMap())

@@ -7,7 +7,8 @@
 // later one of two holds. Nodes are named by their index in nodes(), which holds for one epoch
 // only: what outlives an epoch names them by id.
 //
-//   topology := [u8(8) databases]                if some are swapped (topology/database_map.h)
+//   topology := [u8(9) bytes(primary zone)]      if there is one
+//               [u8(8) databases]                if some are swapped (topology/database_map.h)
 //               u8(version) varint(epoch) varint(replicas wanted) varint(vnodes)
 //               [varint(dealt epoch)] [bytes(colocation)]
 //               [bytes(other colocation) u8(1: it has held)] [varint(replicas)] varint(nodes)
@@ -87,7 +88,8 @@ class Topology {
   Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_count,
            std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas, uint64_t dealt_epoch = 0,
            Colocation colocation = {}, std::vector<uint16_t> next = {},
-           std::optional<ColocationChange> colocation_change = {}, DatabaseMap databases = {});
+           std::optional<ColocationChange> colocation_change = {}, DatabaseMap databases = {},
+           std::string primary_zone = {});
 
   uint64_t epoch() const { return epoch_; }
   // When the vnodes were last dealt anew. Later epochs have only put a node into another's place: a
@@ -117,6 +119,11 @@ class Topology {
   }
 
   const DatabaseMap& databases() const { return databases_; }
+
+  // The nodes name at least two zones.
+  bool HasSites() const;
+  // The zone whose replicas come first in every vnode; empty: none.
+  const std::string& primary_zone() const { return primary_zone_; }
 
   // Vnodes are runs of neighbouring slots, as equally long as can be.
   uint32_t VnodeOf(uint16_t slot) const { return slot * vnode_count_ / kSlots; }
@@ -158,6 +165,7 @@ class Topology {
   Colocation colocation_;
   std::optional<ColocationChange> colocation_change_;
   DatabaseMap databases_;
+  std::string primary_zone_;
 };
 
 }  // namespace kindred

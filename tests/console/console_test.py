@@ -11,7 +11,7 @@ import urllib.request
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process"))
 from browser import Console, origin  # noqa: E402  (the path has to be set first)
-from faulty_network import RELAY_HOST, RelayedCluster  # noqa: E402
+from faulty_network import RELAY_HOST, RelayedCluster, SitesCluster  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
 from load import Load  # noqa: E402
 
@@ -36,6 +36,13 @@ def make_siblings(client, key, *values):
 
 def summary(console):
     return dict(zip(console.texts("#summary dt"), console.texts("#summary dd")))
+
+
+def test_the_overview_says_what_the_loss_of_each_site_would_mean(directory):
+    with SitesCluster(directory, "aab") as cluster, Console(cluster[0]) as console:
+        console.wait_for("#sites .badge", ["No majority", "Majority remains"])
+        cluster[2].kill()
+        console.wait_for("#sites .badge", ["No copy", "Majority remains"])
 
 
 def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):

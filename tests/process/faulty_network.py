@@ -12,6 +12,7 @@ per line from its standard input, confirms each, and ends when that input is clo
 import asyncio
 import collections
 import contextlib
+import itertools
 import json
 import math
 import os
@@ -55,10 +56,10 @@ class RelayedCluster(Cluster):
             self._join(server)
         return self.wait_ready()
 
-    def add_node(self):
+    def add_node(self, *options):
         """Returns when it is a member; its data may still be on the way."""
         directory = os.path.join(os.path.dirname(self[0].directory), f"node-{len(self) + 1}")
-        server = Server(directory, free_port(), *self[0].options)
+        server = Server(directory, free_port(), *self[0].options, *options)
         self.servers.append(server)
         self._order("listen", server.port, server.peer_port)
         self._join(server)
@@ -96,6 +97,24 @@ class RelayedCluster(Cluster):
     def _order(self, *words):
         print(json.dumps(words), file=self.relays.stdin, flush=True)
         assert self.relays.stdout.readline() == "done\n", f"the relays have ended at {words}"
+
+
+class SitesCluster(RelayedCluster):
+    """A node for each letter of `zones`. The nodes of a zone are in `sites[zone]`."""
+
+    def __init__(self, directory, zones, options=()):
+        super().__init__(directory, len(zones), options)
+        self.sites = collections.defaultdict(list)
+        for server, zone in zip(self, zones):
+            server.options += ["--zone", zone]
+            self.sites[zone].append(server)
+
+    def set_round_trip(self, seconds, zone=None):
+        """Between all sites, or between one and the others. math.inf cuts them off."""
+        for pair in itertools.combinations(self.sites, 2):
+            if zone is None or zone in pair:
+                for one, other in itertools.product(*(self.sites[name] for name in pair)):
+                    self.delay(one, other, seconds / 2)
 
 
 # --- the process of the relays --------------------------------------------------------------------

@@ -1,7 +1,8 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
   batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc
-  transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc)
+  transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
+  world_partitions.cc local_keys.cc costs.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
 if(NOT KINDRED_SANITIZER)
@@ -21,8 +22,12 @@ target_include_directories(gossip_table PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(gossip_table PRIVATE kindred_membership)
 kindred_use_precompiled_headers(kindred_headers gossip_table)
 
+# What docs/capacity.md says of the cost of operations.
+add_executable(cost_table cost_table.cc)
+target_link_libraries(cost_table PRIVATE kindred_sim_world)
+
 add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
-  sabotage_test.cc swap_test.cc)
+  costs_test.cc sabotage_test.cc sites_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 1200 sim_test --gtest_filter=-*Sabotage*)
 if(NOT KINDRED_SANITIZER)
@@ -48,6 +53,8 @@ kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
   --also 2296 2584 3014 3736 4184 4960 5960 6733 9462 9728 9929 11472 11766 13503 18919)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
+kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots
+  --seeds ${KINDRED_SIM_FEWER_SEEDS})
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
   --also 28 440 680 27280)
 # And these combinations, which seldom come alone.
@@ -62,6 +69,7 @@ foreach(options IN ITEMS
     "leases readers healing" "batches groups slots calm"
     "collections" "collections duels" "collections slots leases" "collections healing settling"
     "collections healing stand-ins" "collections healing moves lost-disks"
+    "sites" "sites swarm" "sites leases readers" "sites collections"
     "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")

@@ -13,6 +13,8 @@ void Carts::Run(size_t node) {
   Consistency consistency;
   // What is on one disk goes with it.
   if (random.Chance(0.6) && !world_.lost_disks()) consistency.write = Level::Number(1);
+  if (world_.sites() && !world_.lost_disks() && random.Chance(0.7))
+    consistency.write = Level::LocalQuorum();
   if (!items_.empty() && random.Chance(0.3)) {
     const size_t item = random.Below(items_.size());
     const bool is_hash = items_[item].is_in_hash;

@@ -183,7 +183,8 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   world.RunUntil(kFaultsUs);
   workload.Stop();
   world.Heal();
-  world.RunUntil(kFaultsUs + kSettleUs);
+  // With sites a start waits for longer leases, and requests have more time.
+  world.RunUntil(kFaultsUs + (world.sites() ? 3 : 1) * kSettleUs);
   DrainQueues(world, workload);
   std::map<std::string, std::string> stored;
   std::string differs = Converge(world, workload, &stored);
@@ -233,7 +234,9 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
         }),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
         workload.groups().Wrong(), workload.pipelines().Wrong(), workload.batches().Wrong(),
-        workload.locks().Wrong(), workload.user_changes().Wrong(), WrongDigest(world),
+        workload.locks().Wrong(),
+        workload.local_keys().Wrong(LiveValues(stored[LocalKeys::Keys().front()])),
+        workload.user_changes().Wrong(), WrongDigest(world),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }

@@ -37,6 +37,8 @@ constexpr WorldFeature kFeatures[] = {
     {"batches", &WorldOptions::batches, "clients send bursts of scripts and transactions", 0.3},
     {"collections", &WorldOptions::collections, "clients mostly use collections with tiny pages",
      0.2},
+    {"sites", &WorldOptions::sites, "whole sites are cut off or die, and clients use LOCAL_QUORUM",
+     0},
 };
 
 }  // namespace

@@ -81,6 +81,10 @@ inline constexpr RuleName kRuleNames[] = {
     {"WatchSources", &Rules::watch_sources},
     {"MergeEdits", &Rules::merge_edits},
     {"StandInActors", &Rules::stand_in_actors},
+    {"LocalBase", &Rules::local_base},
+    {"LocalAcks", &Rules::local_acks},
+    {"LocalReads", &Rules::local_reads},
+    {"LocalPlainOnly", &Rules::local_plain_only},
 };
 
 // False: there is no such rule.
@@ -88,6 +92,12 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
   if (name == "StreamsInOrder") {  // of the links
     options->pieces = options->pipelines = true;
     options->pieces_keep_order = false;
+    return true;
+  }
+  if (name == "HeedPolls") {
+    options->nodes = 10;
+    options->stand_ins = options->settling = true;
+    options->rules.heed_polls = false;
     return true;
   }
   if (name == "RootWithPages") {  // in one group
@@ -146,6 +156,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                            !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
                            !rules.stand_in_actors || !rules.heed_anchors || !rules.watch_sources;
     options->stand_ins = options->stand_ins || !rules.stand_in_actors;
+    options->sites = options->sites || !rules.local_base || !rules.local_acks ||
+                     !rules.local_reads || !rules.local_plain_only;
     return true;
   }
   return false;

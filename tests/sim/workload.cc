@@ -35,7 +35,8 @@ Workload::Workload(World& world, uint32_t clients)
       collections_(world, kTimeoutMs),
       locks_(world, kTimeoutMs),
       user_changes_(world, kTimeoutMs),
-      hinted_writes_(world, kTimeoutMs) {
+      hinted_writes_(world, kTimeoutMs),
+      local_keys_(world, kTimeoutMs) {
   world_.on_message = [this](const Message& message) {
     siblings_.OnMessage(message);
     hinted_writes_.OnMessage(message);
@@ -54,6 +55,7 @@ std::vector<std::string> Workload::Keys() const {
   if (world_.pipelines()) add(Pipelines::Keys(clients_));
   if (world_.batches()) add(Batches::Keys());
   if (world_.collections()) add(Collections::Keys());
+  if (world_.sites()) add(LocalKeys::Keys());
   if (world_.stand_ins()) add(hinted_writes_.Keys());
   return keys;
 }
@@ -68,6 +70,7 @@ void Workload::Step(uint32_t client) {
   Random& random = world_.random();
   const size_t node = world_.DrawNode(client);
   if (!world_.can_serve_clients(node)) return Later(client);
+  if (world_.sites()) local_keys_.Run(node);
   if (world_.collections() && random.Chance(0.7)) {
     collections_.Run(node);
     return Later(client);
@@ -214,6 +217,8 @@ void Workload::IssueSiblings(uint32_t client, size_t node, const std::string& ke
     consistency.context = *context;
     // What is on one disk goes with it.
     if (world_.random().Chance(0.1) && !world_.lost_disks()) consistency.write = Level::Number(1);
+    if (world_.sites() && !world_.lost_disks() && world_.random().Chance(0.5))
+      consistency.write = Level::LocalQuorum();
     args = {"set", key, value};
   }
   const uint32_t slot = client * 2 + (key == "s1");
@@ -233,6 +238,7 @@ void Workload::IssueMixed(uint32_t client, size_t node) {
   Consistency consistency = Plain();
   if (world_.random().Chance(0.5)) consistency.context.emplace();
   if (world_.random().Chance(0.2)) consistency.write = Level::Number(1);
+  if (world_.sites() && world_.random().Chance(0.5)) consistency.write = Level::LocalQuorum();
   const std::vector<std::string> args = {"set", "m0", "m" + std::to_string(++last_value_)};
   world_.Command(node, args, consistency, kTimeoutMs,
                  [this, id](const std::string& r) { OnReply(id, r); });
@@ -361,6 +367,7 @@ void Workload::OnCrash(size_t node) {
   transactions_.OnCrash(node);
   batches_.OnCrash(node);
   collections_.OnCrash(node);
+  local_keys_.OnCrash(node);
 }
 
 void Workload::ReadEverything(size_t node, bool all) {

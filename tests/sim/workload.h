@@ -28,6 +28,7 @@
 #include "tests/sim/groups.h"
 #include "tests/sim/hinted_writes.h"
 #include "tests/sim/lincheck.h"
+#include "tests/sim/local_keys.h"
 #include "tests/sim/locks.h"
 #include "tests/sim/pipelines.h"
 #include "tests/sim/siblings.h"
@@ -55,6 +56,7 @@ class Workload {
   const UserChanges& user_changes() const { return user_changes_; }
   const Batches& batches() const { return batches_; }
   Collections& collections() { return collections_; }
+  const LocalKeys& local_keys() const { return local_keys_; }
   const Locks& locks() const { return locks_; }
   const HintedWrites& hinted_writes() const { return hinted_writes_; }
   const Transactions& transactions() const { return transactions_; }
@@ -62,7 +64,7 @@ class Workload {
   uint64_t done_writes() const { return done_writes_; }
   size_t open() const {
     return open_.size() + pipelines_.open() + transactions_.open() + batches_.open() +
-           collections_.open();
+           collections_.open() + local_keys_.open();
   }
   // What a client saw that no server may say; empty: nothing.
   const std::string& wrong() const { return wrong_; }
@@ -116,6 +118,7 @@ class Workload {
   Locks locks_;
   UserChanges user_changes_;
   HintedWrites hinted_writes_;
+  LocalKeys local_keys_;
   std::string wrong_;
 };
 

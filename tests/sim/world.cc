@@ -26,12 +26,10 @@ constexpr uint64_t kRestartCutUs = 100'000;
 constexpr uint64_t kStandDownUs = 100'000;
 constexpr uint64_t kLookForLeftUs = 20'000;
 constexpr uint64_t kOutageUs = 500'000;  // so long one lasts at most, as does the time between two
-constexpr uint64_t kSlowDisk = 50;  // so many times as long, but at most
+constexpr uint64_t kSlowDisk = 50;       // so many times as long, but at most
 constexpr uint64_t kSlowSyncMaxUs = 300'000;
 
-constexpr uint64_t kAntiEntropyMs = 600'000;    // a server's; no run lasts that long
-constexpr uint64_t kLinkSilenceUs = 5'000'000;  // then a server ends a link
-constexpr uint64_t kDialAgainUs = 500'000;
+constexpr uint64_t kAntiEntropyMs = 600'000;  // a server's; no run lasts that long
 
 Settings ServerSettings(const Rules& rules) {
   Settings settings;
@@ -65,6 +63,7 @@ World::World(uint64_t seed, const WorldOptions& options)
       shapes_(Hash64("shapes", seed)),
       failing_disks_(Hash64("failing disks", seed)),
       restarts_(Hash64("restarts", seed)),
+      sites_(Hash64("sites", seed)),
       options_(options) {
   const size_t drawn = options.duels ? 3 : OneOf<size_t>(random_, {3, 3, 3, 3, 4, 5, 7});
   size_t size = options.stand_ins ? 5 : options.moves ? drawn + 1 : drawn;
@@ -76,6 +75,12 @@ World::World(uint64_t seed, const WorldOptions& options)
   if (options.nodes != 0) {
     size = options.nodes;
     members_min_ = std::max(members_min_, size - size / 10 - 1);
+  }
+  if (options.sites) {
+    DrawLayout();
+    size = layout_.nodes;
+    replicas = layout_.replicas;
+    members_min_ = std::max(members_min_, size - 1);
   }
   loss_ = OneOf<double>(random_, {0, 0, 0.01, 0.05, 0.15});
   delay_max_us_ = OneOf<uint64_t>(random_, {500, 2000, 10000});
@@ -131,7 +136,7 @@ World::World(uint64_t seed, const WorldOptions& options)
   settings.grant_tenure_ms = OneOf<uint64_t>(random_, {4, 20, 100});
   settings.rules = options.rules;
   settings.rules.first_alive_is_primary = !options.duels;
-  if (options.calm) {
+  if (options.calm || options.sites) {
     settings.grant_ms = 1000;
     settings.grant_first_ms = settings.grant_tenure_ms = 100;
   }
@@ -161,6 +166,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     lease_ms_ = settings.lease_ms;
     grant_ms_ = settings.grant_ms;
   }
+  if (options.sites && lease_ms_ != 0) lease_ms_ = Leases::kFarMsMax;  // as a server waits
   links_.resize(size * size);
   cut_.resize(size * size);
   paused_until_us_.resize(size);
@@ -173,7 +179,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     TestNode::Outside outside;
     outside.replicas = replicas;
     if (options.nodes != 0) outside.vnodes = static_cast<uint32_t>(2 * size);
-    if (options.as_server) outside.vnodes = 64;
+    if (options.as_server) outside.vnodes = options.server_vnodes;
     outside.request = [this, i](size_t to, Message message) {
       SendOn(i, to, false, LinkOf(i, to).number, std::move(message));
     };
@@ -201,8 +207,9 @@ World::World(uint64_t seed, const WorldOptions& options)
       });
     };
     outside.bundles_writes = options.batches;
-    nodes_.push_back(
-        std::make_unique<TestNode>(i, InfoAt(PortOf(i)), settings, random_.Next(), outside));
+    NodeInfo info = InfoAt(PortOf(i));
+    if (options.sites) info.zone = std::string(1, static_cast<char>('a' + SiteOf(i)));
+    nodes_.push_back(std::make_unique<TestNode>(i, info, settings, random_.Next(), outside));
     nodes_.back()->store().set_not_in_memory_chance(cold_);
   }
   BootCluster();
@@ -221,6 +228,7 @@ void World::BootCluster() {
     CHECK(next.ok());
     topology = *next;
   }
+  if (layout_.has_primary_zone) topology = *PlanPrimaryZone(topology, "a");
   for (size_t i = 0; i < nodes_.size(); ++i) {
     nodes_[i]->SetIds(ids_);
     if (i < members) nodes_[i]->Install(topology);
@@ -246,6 +254,7 @@ void World::BootCluster() {
   }
   if (options_.patterns) After(patterns_.Below(kPatternsUs), [this] { DrawPatterns(); });
   if (options_.restarts) After(met_us + kRestartCutUs, [this] { DrawRestart(); });
+  if (options_.sites && !options_.calm) DrawSiteFault();
   if (!options_.clocks) return;
   After(kMetUs + clocks_.Below(kClockSetUs), [this] { SetWallClock(); });
 }
@@ -329,6 +338,7 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   uint64_t& last = answer ? link.last_answer_us : link.last_request_us;
   uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_) + LinkOf(from, to).fault.delay_us;
   if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
+  if (SiteOf(from) != SiteOf(to)) at += layout_.round_trip_us / 2;
   at = std::max(at, last);  // a link keeps its order
   last = at;
   if (options_.pieces) at = InPieces(link, from, answer, message, at);
@@ -415,24 +425,6 @@ void World::BreakLink(size_t from, size_t to, uint64_t noticed_within_us) {
   After(20'000 + random_.Below(30'000), [this, from, to] { BringUp(from, to); });
 }
 
-// TCP loses nothing on a connection that goes on, so links that have dropped messages end.
-void World::SetLinkFault(size_t from, size_t to, LinkFault fault) {
-  Trace("link fault " + std::to_string(from) + " " + std::to_string(to));
-  const auto break_both = [this, from, to] {
-    BreakLink(from, to, 0);
-    BreakLink(to, from, 0);
-  };
-  if (std::exchange(LinkOf(from, to).fault, fault).drops) break_both();
-  if (fault.refuses) BreakLink(from, to, 0);
-  After(kLinkSilenceUs, [this, from, to, break_both] {
-    if (LinkOf(from, to).fault.drops) break_both();
-  });
-  After(random_.Below(kDialAgainUs), [this, from, to] {
-    BringUp(from, to);
-    BringUp(to, from);
-  });
-}
-
 void World::NoticeBroken(size_t from, size_t to) {
   if (std::exchange(LinkOf(from, to).noticed, true) || !nodes_[from]->up()) return;
   nodes_[from]->OnLinkDown(to, NowMs(from));
@@ -447,6 +439,7 @@ void World::TickNode(size_t index) {
 
 void World::SyncNode(size_t index) {
   if (can_serve(index) && !nodes_[index]->shared().disk().failed()) {
+    if (nodes_[index]->store().durable() < nodes_[index]->store().last_sequence()) ++syncs_;
     nodes_[index]->Sync(NowMs(index));
   }
   const uint64_t delay_us = 1 + random_.Below(sync_max_us_);
@@ -677,12 +670,6 @@ void World::DrawRestart() {
   After(kRestartCutUs + restarts_.Below(kRestartCutUs), [this] { DrawRestart(); });
 }
 
-void World::Cut(size_t from, size_t to, uint64_t for_us) {
-  const size_t way = from * nodes_.size() + to;
-  cut_[way] = true;
-  After(for_us, [this, way] { cut_[way] = false; });
-}
-
 void World::DrawFault() {
   if (healed_) return;
   if (options_.lost_disks && losses_.Chance(0.2)) {
@@ -757,6 +744,9 @@ void World::Command(size_t index, std::vector<std::string> args, const Consisten
   if (options_.shapes && !healed_ && shapes_.Chance(0.1)) {
     (shapes_.Chance(0.5) ? own.read : own.write) = Level::All();
   }
+  // What reads before it writes has to stay linearizable at this level.
+  const bool is_blind = request.row->blind != nullptr && request.row->blind(views);
+  if (options_.sites && !is_blind && sites_.Chance(0.5)) own.write = Level::LocalQuorum();
   request.consistency = &own;
   request.deadline_ms = NowMs(index) + timeout_ms;
   if (options_.calm) {
@@ -791,7 +781,10 @@ void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> com
   request.multi = commands.size() > 1;
   request.watches = std::move(watches);
   request.connection = ++last_connection_;
-  request.consistency = &consistency;
+  Consistency own = consistency;
+  if (options_.sites && commands.size() > 1 && sites_.Chance(0.5))
+    own.read = own.write = Level::LocalQuorum();
+  request.consistency = &own;
   request.deadline_ms = NowMs(index) + timeout_ms;
   nodes_[index]->SubmitGroup(request, NowMs(index), std::move(done));
 }

@@ -24,9 +24,18 @@
 
 namespace kindred {
 
+// Node i is in site i % count. Site 0 is named "a".
+struct SiteLayout {
+  size_t count = 1;
+  size_t nodes = 0;
+  uint32_t replicas = 3;
+  uint64_t round_trip_us = 0;     // between two sites
+  bool has_primary_zone = false;  // site 0
+};
+
 struct WorldOptions {
-  Rules rules;         // the sabotaged variants leave one out
-  bool trace = false;  // prints every event
+  Rules rules;                   // the sabotaged variants leave one out
+  bool trace = false;            // prints every event
   bool hashes_messages = false;  // with all of their bytes, for who compares two runs
   bool links_repeat = false;
   // Three nodes of which each runs what it is asked: who is primary changes with every command.
@@ -92,11 +101,16 @@ struct WorldOptions {
   bool nobody_leaves = false;
   // With `healing`: there is no periodic comparison, so replicas have to know what was missed.
   bool known_misses = false;
-  // With `calm`: the timings of a server with default settings, and 64 vnodes.
+  // With `calm`: the timings of a server with default settings.
   bool as_server = false;
   // The last node is no member at first.
   bool joiner = false;
-  size_t nodes = 0;  // 0: as the seed draws it
+  // The nodes are in sites, which are cut off or die as a whole; clients mostly use LOCAL_QUORUM
+  // (local_keys.h). Off, a seed's world is what it was without.
+  bool sites = false;
+  SiteLayout layout;            // with `sites`; one site: as the seed draws it
+  size_t nodes = 0;             // 0: as the seed draws it
+  uint32_t server_vnodes = 64;  // with `as_server`
 };
 
 class World {
@@ -130,6 +144,11 @@ class World {
   bool clocks() const { return options_.clocks; }
   bool lost_disks() const { return options_.lost_disks; }
   bool stand_ins() const { return options_.stand_ins; }
+  bool moves() const { return options_.moves; }
+  bool sites() const { return options_.sites; }
+  size_t SiteOf(size_t index) const { return index % layout_.count; }
+  size_t site_count() const { return layout_.count; }
+  uint64_t syncs() const { return syncs_; }  // that had something to write
   bool users() const { return options_.users; }
   bool patterns() const { return options_.patterns; }
   // Whether some node does not know yet that all data has come to where it is to be, or that other
@@ -189,6 +208,7 @@ class World {
     uint64_t delay_us = 0;  // of all messages from the one to the other
   };
   void SetLinkFault(size_t from, size_t to, LinkFault fault);
+  void SetSiteFault(size_t site, LinkFault fault);  // of all links between it and the others
   void CrashNode(size_t index);
   void StartNode(size_t index);
   void TryToJoin(size_t index);
@@ -240,6 +260,8 @@ class World {
   void DrawFailingDisk();
   void DrawPatterns();
   void DrawRestart();
+  void DrawLayout();
+  void DrawSiteFault();
   void Cut(size_t from, size_t to, uint64_t for_us);
   bool HasDrained(size_t index);
   void EndLeft();
@@ -258,9 +280,12 @@ class World {
   Random shapes_;
   Random failing_disks_;
   Random restarts_;
+  Random sites_;
+  SiteLayout layout_;
   const WorldOptions options_;
   uint64_t now_us_ = 0;
   uint64_t order_ = 0;
+  uint64_t syncs_ = 0;
   uint64_t last_connection_ = kOwnConnections;
   struct Event {
     std::pair<uint64_t, uint64_t> when;  // time and order

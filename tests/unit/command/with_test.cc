@@ -59,9 +59,9 @@ TEST_F(WithTest, MistakesAreNamed) {
   EXPECT_EQ(With({"with", "r", "1", "r", "2", "get", "k"}), "ERR R is given twice");
   EXPECT_EQ(With({"with", "strict", "strict", "get", "k"}), "ERR STRICT is given twice");
   EXPECT_EQ(With({"with", "r", "0", "get", "k"}),
-            "ERR R takes ONE, QUORUM, ALL, LOCAL or a number from 1 to 255");
+            "ERR R takes ONE, QUORUM, LOCAL_QUORUM, ALL, LOCAL or a number from 1 to 255");
   EXPECT_EQ(With({"with", "w", "local", "get", "k"}),
-            "ERR W takes ONE, QUORUM, ALL or a number from 1 to 255");
+            "ERR W takes ONE, QUORUM, LOCAL_QUORUM, ALL or a number from 1 to 255");
   EXPECT_EQ(With({"with", "context", "rubbish", "set", "k", "v"}),
             "ERR invalid context token, SIBLINGS gives them out");
   EXPECT_EQ(With({"with", "with", "get", "k"}), "ERR WITH cannot stand inside of WITH");

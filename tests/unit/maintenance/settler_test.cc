@@ -21,7 +21,7 @@ class SettlerTest : public NodeFixture {
     settings_.settle_after_ms = kAfterMs;
     settings_.settle_rest_ms = kRestMs;
     settings_.suspect_after_ms = 60'000;  // the others say nothing meanwhile
-    Start(3);
+    Start(members_);
     for (int i = 0; key_.empty(); ++i) {
       const std::string key = "key" + std::to_string(i);
       if (node_->RouteOf(key) == kSelf) key_ = key;
@@ -59,7 +59,41 @@ class SettlerTest : public NodeFixture {
 
   std::string key_, record_key_;
   uint32_t vnode_ = 0;
+  size_t members_ = 3;
 };
+
+// The parameter is the rule heed_polls.
+class PollingSettlerTest : public SettlerTest, public testing::WithParamInterface<bool> {
+ protected:
+  PollingSettlerTest() {
+    members_ = 10;
+    settings_.rules.heed_polls = GetParam();
+  }
+};
+
+TEST_P(PollingSettlerTest, OnlyANodeWithHintsIsAskedAboutTheKeys) {
+  const ReplicaSet replicas = node_->view().ReplicasOf(vnode_);
+  Peer keeper = 1;
+  while (replicas.Has(keeper)) ++keeper;
+  Bury();
+  Pass(250);
+  for (const auto& [peer, ask] : Sent<SettleAsk>()) {
+    EXPECT_TRUE(ask.items.empty() || replicas.Has(peer));
+    Answer(peer, SettleTell{ask.id, std::vector<uint32_t>(peer == keeper ? 1 : 0), ask.clock});
+  }
+  const auto again = Sent<SettleAsk>();
+  Pass(kRestMs);
+  ASSERT_EQ(Stored(), GetParam() ? 1u : 0u);
+  if (!GetParam()) return;
+  ASSERT_EQ(again.size(), 1u);
+  EXPECT_EQ(again[0].first, keeper);
+  EXPECT_EQ(again[0].second.items.size(), 1u);
+  Answer(keeper, SettleTell{again[0].second.id, {}, TimeOfMs(now_ms_)});
+  Pass(kRestMs);
+  EXPECT_EQ(Stored(), 0u);
+}
+
+INSTANTIATE_TEST_SUITE_P(Rule, PollingSettlerTest, testing::Bool());
 
 TEST_F(SettlerTest, WhatIsDeadGoesWhenAllReplicasHaveIt) {
   Bury();

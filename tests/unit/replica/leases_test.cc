@@ -87,6 +87,16 @@ TEST_F(LeasesTest, NoneIsGivenWhileTheyAreSuspended) {
   Give(kNear);
 }
 
+TEST_F(LeasesTest, ALeaseToAnotherSiteIsLongerButEndsBeforeTheNextLifeForgetsIt) {
+  std::vector<uint32_t> closed;
+  EXPECT_GT(Leases::ReaderPart(leases_.Give(kFar, now_us_, &closed, 150)), 2 * 150 * kMs);
+  const uint64_t longest_us = leases_.Give(kFar, now_us_, &closed, 10'000);
+  Leases again(40, true, Leases::kFarMsMax);
+  again.BeginAt(now_us_);
+  EXPECT_TRUE(again.IsYoung(now_us_ + longest_us - 1));
+  EXPECT_FALSE(again.IsYoung(now_us_ + longest_us));
+}
+
 TEST_F(LeasesTest, AfterAStartAnyoneMayHaveOneOfAnEarlierLife) {
   Leases again(40, true);
   again.BeginAt(now_us_);

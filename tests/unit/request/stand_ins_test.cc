@@ -154,6 +154,8 @@ TEST_F(StandInsTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
     if (const auto* tell = std::get_if<SettleTell>(&answer.message)) others = tell->others;
   }
   EXPECT_EQ(others, std::vector<uint32_t>{0});
+  Receive(away_.front(), SettleAsk{8, {}, TimeOfMs(now_ms_), 0});  // a poll
+  EXPECT_FALSE(std::get<SettleTell>(ServeDisk().answers.back().message).others.empty());
 }
 
 // Any one of them may have the write's only other copy.

@@ -51,8 +51,45 @@ std::vector<double> FairFirsts(const Topology& topology) {
   return shares;
 }
 
+// Each zone as a cluster of its own, where zones have fixed numbers of replicas; else nothing.
+// Those numbers are a condition of Topology.
+std::vector<Topology> SitesOf(const Topology& topology) {
+  std::map<std::string, std::vector<NodeInfo>> zones;
+  for (const NodeInfo& node : topology.nodes()) zones[node.zone].push_back(node);
+  if (zones.size() == 1 || zones.contains("") || ZonesDecide(topology)) return {};
+  std::vector<Topology> sites;
+  for (const auto& [zone, nodes] : zones) {
+    std::vector<uint16_t> replicas;
+    for (uint32_t vnode = 0; vnode < topology.vnode_count(); ++vnode) {
+      for (uint16_t index : topology.ReplicasOf(vnode)) {
+        const auto node = std::ranges::find(nodes, topology.nodes()[index]);
+        if (node != nodes.end()) replicas.push_back(static_cast<uint16_t>(node - nodes.begin()));
+      }
+    }
+    sites.emplace_back(1, replicas.size() / topology.vnode_count(), topology.vnode_count(), nodes,
+                       replicas);
+  }
+  return sites;
+}
+
+Topology InSites(uint32_t sites, uint32_t nodes, uint32_t replicas) {
+  std::vector<NodeInfo> list;
+  for (uint32_t i = 0; i < nodes; ++i) list.push_back(PlannedNode(i, std::to_string(i % sites)));
+  return Cluster(list, replicas, 240);
+}
+
 // What the header promises. Distinct nodes are a condition of Topology itself.
 std::string BrokenPromise(const Topology& topology) {
+  const std::vector<Topology> sites = SitesOf(topology);
+  for (const Topology& site : sites) {
+    if (std::string broken = BrokenPromise(site); !broken.empty()) return broken;
+    const bool has_room = site.replicas_per_vnode() < site.nodes().size();
+    for (const Topology& other : sites) {
+      if (has_room && other.replicas_per_vnode() > site.replicas_per_vnode() + 1)
+        return "zones are uneven";
+    }
+  }
+  if (!sites.empty()) return "";
   if (ZonesDecide(topology)) {
     for (uint32_t vnode = 0; vnode < topology.vnode_count(); ++vnode) {
       std::set<std::string> zones;
@@ -134,6 +171,47 @@ TEST(Planner, ZonesSpreadAsSoonAsThereAreEnough) {
       {PlannedNode(0, "a"), PlannedNode(1, "a"), PlannedNode(2, "b"), PlannedNode(3, "b")}, 3, 256);
   Topology after = *PlanJoin(before, PlannedNode(4, "c"));
   EXPECT_EQ(BrokenPromise(after), "");
+}
+
+TEST(Planner, TwoSitesGetThreeOfSixReplicasEachAndShareThePrimaries) {
+  const Topology topology = InSites(2, 10, 6);
+  ASSERT_EQ(SitesOf(topology).size(), 2u);
+  for (const Topology& site : SitesOf(topology)) EXPECT_EQ(site.replicas_per_vnode(), 3u);
+  for (uint32_t firsts : CountsOf(topology).firsts) EXPECT_NEAR(firsts, 24, 1);
+  EXPECT_EQ(Moves(topology, PlanRebalance(topology)), 0u);
+}
+
+TEST(Planner, TheOddReplicaStaysWhileSitesGrowInTurn) {
+  const Topology before = InSites(2, 6, 3), after = *PlanJoin(before, PlannedNode(6, "1"));
+  EXPECT_EQ(SitesOf(before)[1].replicas_per_vnode(), 1u);
+  EXPECT_EQ(SitesOf(after)[1].replicas_per_vnode(), 1u);
+  EXPECT_EQ(SitesOf(*PlanPrimaryZone(after, "1"))[1].replicas_per_vnode(), 2u);
+}
+
+TEST(Planner, NamingTheOnlySiteNodeByNodeMovesNothing) {
+  Topology topology = EqualNodes(6, 3, 240);
+  for (uint32_t i = 0; i < 6; ++i) {
+    const Topology named = *PlanZone(topology, PlannedNode(i).id, "home");
+    EXPECT_EQ(Moves(topology, named), 0u);
+    topology = named;
+  }
+}
+
+TEST(Planner, ThePrimaryZoneComesFirstInEveryVnode) {
+  for (uint32_t sites = 2; sites <= 4; ++sites) {
+    for (uint32_t replicas = 1; replicas <= kReplicasMax; ++replicas) {
+      const Topology topology =
+          *PlanJoin(*PlanPrimaryZone(InSites(sites, 8, replicas), "1"), PlannedNode(8, "0"));
+      const auto is_home = [&](uint16_t node) { return topology.nodes()[node].zone == "1"; };
+      for (uint32_t vnode = 0; vnode < topology.vnode_count(); ++vnode) {
+        ASSERT_TRUE(is_home(topology.ReplicasOf(vnode).front()));
+        ASSERT_TRUE(std::ranges::is_partitioned(topology.ReplicasOf(vnode), is_home));
+      }
+      EXPECT_EQ(*Topology::Decode(topology.Encode()), topology);
+      EXPECT_EQ(Topology::Decode(PlanSwap(topology, 0, 1).Encode())->primary_zone(), "1");
+    }
+  }
+  EXPECT_FALSE(PlanPrimaryZone(InSites(2, 4, 3), "nowhere").ok());
 }
 
 TEST(Planner, RefusesWhoCannotJoin) {
@@ -230,7 +308,10 @@ RC_GTEST_PROP(Planner, AnyChangeMovesLittleMoreThanItHasTo, ()) {
     const std::string broken = BrokenPromise(topology);
     if (!broken.empty()) RC_FAIL(broken);
   }
-  RC_ASSERT(Moves(before, topology) <= 1.1 * LeastMoves(before, topology) + 3);
+  std::vector<Topology> parts = SitesOf(topology);
+  if (parts.empty()) parts = {topology};
+  for (const Topology& part : parts)
+    RC_ASSERT(Moves(before, part) <= 1.1 * LeastMoves(before, part) + 3);
 }
 
 // Where two of a vnode's replicas come into one zone either may go: the one that has too many.

@@ -1,0 +1,250 @@
+// Several sites at a server's default settings, in virtual time: what docs/sites.md promises.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/steady_clients.h"
+#include "tests/sim/world.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kOneSecondUs = 1'000'000;
+constexpr uint64_t kWithinSiteUs = 15'000;  // hops and syncs
+
+// The parameter is the round trip between sites, in ms.
+class Sites : public testing::TestWithParam<uint64_t> {
+ protected:
+  using Words = std::vector<std::string>;
+
+  static uint64_t RoundTripUs() { return GetParam() * 1000; }
+
+  void Start(size_t sites, size_t nodes, uint32_t replicas, const Rules& rules = {}) {
+    WorldOptions options;
+    options.rules = rules;
+    options.calm = options.as_server = options.sites = true;
+    options.joiner = has_joiner_;
+    options.layout = {sites, nodes, replicas, RoundTripUs(), true};
+    options.trace = std::getenv("KINDRED_TRACE") != nullptr;
+    world_ = std::make_unique<World>(1, options);
+    Pass(kOneSecondUs);
+  }
+  void Pass(uint64_t us) { world_->RunUntil(world_->now_us() + us); }
+
+  std::shared_ptr<std::string> Send(size_t node, Level level, Words words) {
+    Consistency consistency;
+    consistency.read = consistency.write = level;
+    auto reply = std::make_shared<std::string>();
+    world_->Command(node, std::move(words), consistency, 1000,
+                    [reply](const std::string& text) { *reply = text; });
+    return reply;
+  }
+  std::string Ask(size_t node, Level level, Words words) {
+    const auto reply = Send(node, level, std::move(words));
+    for (took_us_ = 0; reply->empty() && took_us_ < 20 * kOneSecondUs; took_us_ += 100) Pass(100);
+    return *reply;
+  }
+  std::string Quorum(size_t node, Words words) {
+    return Ask(node, Level::Quorum(), std::move(words));
+  }
+  // It must not wait for another site.
+  std::string Local(size_t node, const Words& words) {
+    std::string reply = Ask(node, Level::LocalQuorum(), words);
+    EXPECT_LT(took_us_, kWithinSiteUs) << words[0] << " at " << world_->now_us();
+    return reply;
+  }
+  static std::string Bulk(const std::string& text) {
+    return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
+  }
+
+  size_t SlowReadsOfAQuietKey() {
+    EXPECT_EQ(Quorum(0, {"set", "quiet", "v"}), "+OK\r\n");
+    size_t slow = 0;
+    for (size_t i = 0; i < 60; ++i) {
+      EXPECT_EQ(Quorum(i % 3, {"get", "quiet"}), Bulk("v"));
+      if (i >= 15 && took_us_ > 0) ++slow;
+      Pass(137'000);
+    }
+    return slow;
+  }
+
+  uint64_t LocalWriteBehindACounterUs() {
+    Quorum(0, {"incr", "n"});
+    world_->SetSiteFault(0, {.drops = true});
+    Send(0, Level::Quorum(), {"incr", "n"});
+    Pass(50'000);
+    EXPECT_EQ(Ask(0, Level::LocalQuorum(), {"set", "n", "7"}), "+OK\r\n");
+    return took_us_;
+  }
+
+  // The home site and node 1 are a majority, and the other two of that site hear of writes late.
+  std::string LocalReadAfterACounter() {
+    for (size_t from : {0, 2, 4}) {
+      for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = RoundTripUs() + 30'000});
+    }
+    Ask(1, Level::LocalQuorum(), {"incr", "n"});
+    const auto one = Send(3, Level::LocalQuorum(), {"get", "n"}),
+               other = Send(5, Level::LocalQuorum(), {"get", "n"});
+    Pass(kWithinSiteUs);
+    return *one + *other;
+  }
+
+  std::unique_ptr<World> world_;
+  bool has_joiner_ = false;
+  uint64_t took_us_ = 0;
+};
+
+TEST_P(Sites, BothSidesOfACutGoOnAndAgreeAfterwards) {
+  Start(2, 6, 6);
+  Words keys;
+  const auto work = [&](uint64_t us) {
+    for (const uint64_t until_us = world_->now_us() + us; world_->now_us() < until_us;) {
+      const size_t node = keys.size() % 6;
+      keys.push_back("k" + std::to_string(keys.size()));
+      ASSERT_EQ(Local(node, {"set", keys.back(), "v"}), "+OK\r\n");
+      ASSERT_EQ(Local((node + 2) % 6, {"get", keys.back()}), Bulk("v"));
+    }
+  };
+  work(kOneSecondUs);
+  world_->SetSiteFault(0, {.drops = true});
+  work(60 * kOneSecondUs);
+  for (size_t node : {0, 1}) {
+    Local(node, {"set", "both", "from" + std::to_string(node)});
+    Local(node, {"sadd", "cart", "from" + std::to_string(node)});
+  }
+  world_->SetSiteFault(0, {});
+  work(2 * kOneSecondUs);
+  Pass(8 * kOneSecondUs);
+  keys.insert(keys.end(), {"both", "cart"});
+  for (const std::string& key : keys) {
+    for (size_t node = 1; node < 6; ++node)
+      ASSERT_EQ(world_->node(node).StoredRecord(key), world_->node(0).StoredRecord(key)) << key;
+  }
+  EXPECT_EQ(Local(3, {"scard", "cart"}), ":2\r\n");
+  const std::string siblings = Local(3, {"siblings", "both"});
+  EXPECT_NE(siblings.find("from0"), std::string::npos);
+  EXPECT_NE(siblings.find("from1"), std::string::npos);
+}
+
+TEST_P(Sites, ASetThatBothSitesKeepChangingStaysLocal) {
+  Start(2, 8, 6);
+  for (size_t i = 0; i < 100; ++i) {
+    Send(i % 8, Level::LocalQuorum(), {"sadd", "cart", "x" + std::to_string(i)});
+    ASSERT_EQ(Local((i + 1) % 8, {"sadd", "cart", std::to_string(i)}), ":1\r\n");
+    Pass(20'000);
+  }
+  Pass(kOneSecondUs);
+  EXPECT_EQ(Quorum(1, {"scard", "cart"}), ":200\r\n");
+}
+
+TEST_P(Sites, ASetThatOutgrowsMergingGoesToThePrimary) {
+  Start(2, 6, 6);
+  for (size_t i = 0; i < 40; ++i) {
+    ASSERT_EQ(Ask(i % 3 * 2 + 1, Level::LocalQuorum(),
+                  {"sadd", "big", std::string(1000, 'x') + std::to_string(i)}),
+              ":1\r\n");
+    ASSERT_EQ(Ask(1, Level::LocalQuorum(), {"scard", "big"}), ":" + std::to_string(i + 1) + "\r\n");
+  }
+}
+
+TEST_P(Sites, ALockIsRefusedInASiteThatIsCutOff) {
+  Start(2, 6, 6);
+  world_->SetSiteFault(0, {.drops = true});
+  Pass(6 * kOneSecondUs);
+  for (size_t node : {0, 1}) {
+    EXPECT_EQ(Ask(node, Level::LocalQuorum(), {"set", "lock", "me", "nx"}),
+              "-NOQUORUM this command needs a majority across all sites: 0 of 4 replicas answered; "
+              "nothing was done\r\n");
+  }
+}
+
+TEST_P(Sites, AcksOfAnotherSiteDoNotCount) {
+  for (const bool keeps_rule : {true, false}) {
+    Start(2, 6, 6, {.local_acks = keeps_rule});
+    for (size_t node : {2, 4}) world_->node(node).shared().disk().set_full(true);
+    Pass(kOneSecondUs);
+    const bool is_acked = Ask(0, Level::LocalQuorum(), {"set", "k", "v"}) == "+OK\r\n";
+    EXPECT_EQ(is_acked, !keeps_rule);
+  }
+}
+
+TEST_P(Sites, AStuckWriteGivesWayToALocalOne) {
+  Start(2, 6, 6);
+  EXPECT_LT(LocalWriteBehindACounterUs(), 800'000u);
+  Start(2, 6, 6, {.yield_to_local = false});
+  EXPECT_GT(LocalWriteBehindACounterUs(), 800'000u);
+}
+
+TEST_P(Sites, ASiteReadsTheCounterThatItHasIncremented) {
+  Start(2, 6, 6);
+  EXPECT_EQ(LocalReadAfterACounter(), Bulk("1") + Bulk("1"));
+  Start(2, 6, 6, {.await_site = false});
+  EXPECT_NE(LocalReadAfterACounter(), Bulk("1") + Bulk("1"));
+}
+
+TEST_P(Sites, AWriteFromTheHomeSiteTakesOneRoundTrip) {
+  Start(3, 6, 3);
+  for (size_t i = 0; i < 60; ++i) {
+    ASSERT_EQ(Quorum(i % 2 * 3, {"set", "{tag}" + std::to_string(i), "v"}), "+OK\r\n");
+    EXPECT_LT(took_us_, (i == 0 ? 2 : 1) * (RoundTripUs() + kWithinSiteUs)) << i;
+  }
+}
+
+TEST_P(Sites, AReadOfAQuietKeyTakesNoRoundTrip) {
+  Start(3, 3, 3);
+  EXPECT_EQ(SlowReadsOfAQuietKey(), 0u);
+  Start(3, 3, 3, {.follow_links = false});
+  EXPECT_GT(SlowReadsOfAQuietKey(), 0u);
+}
+
+// The reader in site 2 is cut off, with a lease from the primary in site 0.
+TEST_P(Sites, ALongLeaseHasEndedBeforeAWriteOrAFlushIsAnswered) {
+  for (const Words& change : {Words{"del", "quiet"}, Words{"flushall"}}) {
+    Start(3, 3, 3);
+    ASSERT_EQ(SlowReadsOfAQuietKey(), 0u);
+    world_->SetSiteFault(2, {.drops = true});
+    EXPECT_FALSE(Quorum(0, change).starts_with('-'));
+    EXPECT_NE(Quorum(2, {"get", "quiet"}), Bulk("v"));
+  }
+}
+
+TEST_P(Sites, TheHomeSiteOfThreeIsLost) {
+  Start(3, 6, 3);
+  SteadyClients clients(*world_);
+  Pass(8 * kOneSecondUs);
+  const uint64_t lost_us = world_->now_us(), gap_us = 200'000 + 16 * RoundTripUs();
+  EXPECT_EQ(clients.Unserved(kOneSecondUs, lost_us, gap_us), "");
+  world_->SetSiteFault(0, {.drops = true});  // so that nobody is told
+  const uint64_t back_us = lost_us + std::max(2 * kOneSecondUs, 25 * RoundTripUs());
+  Pass(4 * kOneSecondUs);
+  for (size_t node : {0, 3}) world_->CrashNode(node);
+  Pass(5 * kOneSecondUs);
+  EXPECT_EQ(clients.Unserved(back_us, world_->now_us(), gap_us), "");
+  clients.Stop();
+  Pass(5 * kOneSecondUs);
+  EXPECT_EQ(clients.Wrong(), "");
+  EXPECT_EQ(clients.Disagreement(), "");
+}
+
+TEST_P(Sites, ANodeJoinsWhileItsSiteWrites) {
+  has_joiner_ = true;
+  Start(2, 8, 6);
+  world_->TryToJoin(7);
+  size_t written = 0;
+  for (; !world_->can_serve_clients(7) || world_->is_moving(); Pass(10'000)) {
+    ASSERT_LT(world_->now_us(), 30 * kOneSecondUs);
+    ASSERT_EQ(Ask(1, Level::LocalQuorum(), {"set", "k" + std::to_string(written++), "v"}),
+              "+OK\r\n");
+  }
+  while (written > 0) ASSERT_EQ(Local(7, {"get", "k" + std::to_string(--written)}), Bulk("v"));
+}
+
+INSTANTIATE_TEST_SUITE_P(RoundTrips, Sites, testing::Values(10, 40, 150),
+                         testing::PrintToStringParamName());
+
+}  // namespace
+
+}  // namespace kindred

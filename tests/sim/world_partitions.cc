@@ -1,0 +1,79 @@
+// The World's cuts: of single links, and of whole sites.
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "tests/sim/world.h"
+
+namespace kindred {
+namespace {
+
+constexpr uint64_t kLinkSilenceUs = 5'000'000;  // then a server ends a link
+constexpr uint64_t kDialAgainUs = 500'000;
+constexpr uint64_t kSiteFaultUs = 500'000;  // the longest one, and the longest time between two
+
+}  // namespace
+
+// TCP loses nothing on a connection that goes on, so links that have dropped messages end.
+void World::SetLinkFault(size_t from, size_t to, LinkFault fault) {
+  Trace("link fault " + std::to_string(from) + " " + std::to_string(to));
+  const auto break_both = [this, from, to] {
+    BreakLink(from, to, 0);
+    BreakLink(to, from, 0);
+  };
+  if (std::exchange(LinkOf(from, to).fault, fault).drops) break_both();
+  if (fault.refuses) BreakLink(from, to, 0);
+  After(kLinkSilenceUs, [this, from, to, break_both] {
+    if (LinkOf(from, to).fault.drops) break_both();
+  });
+  After(random_.Below(kDialAgainUs), [this, from, to] {
+    BringUp(from, to);
+    BringUp(to, from);
+  });
+}
+
+void World::Cut(size_t from, size_t to, uint64_t for_us) {
+  const size_t way = from * nodes_.size() + to;
+  cut_[way] = true;
+  After(for_us, [this, way] { cut_[way] = false; });
+}
+
+void World::DrawLayout() {
+  constexpr SiteLayout kLayouts[] = {{2, 6, 6}, {2, 6, 6}, {2, 8, 6}, {2, 5, 5},
+                                     {2, 4, 3}, {3, 4, 3}, {3, 6, 3}};
+  layout_ = options_.layout;
+  if (layout_.count > 1) return;
+  layout_ = kLayouts[sites_.Below(std::size(kLayouts))];
+  layout_.round_trip_us = sites_.Below(3) * 6000;
+  layout_.has_primary_zone = sites_.Chance(0.5);
+}
+
+void World::SetSiteFault(size_t site, LinkFault fault) {
+  for (size_t from = 0; from < size(); ++from) {
+    for (size_t to = 0; to < size(); ++to) {
+      if ((SiteOf(from) == site) != (SiteOf(to) == site)) SetLinkFault(from, to, fault);
+    }
+  }
+}
+
+void World::DrawSiteFault() {
+  const uint64_t for_us = sites_.Below(kSiteFaultUs);
+  After(sites_.Below(kSiteFaultUs) + kMetUs, [this, for_us] {
+    if (healed_) return;
+    const size_t site = sites_.Below(layout_.count);
+    const bool dies = sites_.Chance(0.3) && !options_.no_crashes;
+    Trace((dies ? "lost site " : "cut site ") + std::to_string(site));
+    for (size_t node = site; node < size(); node += layout_.count) {
+      if (dies) CrashNode(node);
+      if (dies) After(for_us, [this, node] { StartNode(node); });
+      for (size_t other = 0; other < size(); ++other) {
+        if (SiteOf(other) == site) continue;
+        Cut(node, other, for_us);
+        Cut(other, node, for_us);
+      }
+    }
+    After(for_us, [this] { DrawSiteFault(); });
+  });
+}
+
+}  // namespace kindred
