@@ -123,9 +123,12 @@ void AddTlsOptions(CLI::App* app, TlsOptions* tls) {
   app->add_flag("--insecure", tls->insecure, "Any certificate of the nodes will do")->needs(on);
 }
 
-void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
+// Of all subcommands that move data in or out.
+void AddTransferOptions(CLI::App* app, std::string* user, uint64_t* bytes_per_s) {
+  app->add_option("--user", *user, "The cluster's user whose password is in REDISCLI_AUTH");
   app->add_option("--rate", *bytes_per_s, "At most so many bytes per second, such as 10mb")
       ->transform(CLI::AsSizeValue(false).description(""))
+      ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 50).description(""))
       ->option_text("BYTES")
       ->type_name("BYTES");
 }
@@ -185,7 +188,7 @@ CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
       ->required();
   command->add_flag("--skip-unknown", options->skip_unknown,
                     "Leave out the keys and commands of modules, and of other unknown types");
-  AddRateOption(command, &options->bytes_per_s);
+  AddTransferOptions(command, &options->user, &options->bytes_per_s);
   AddTlsOptions(command, &options->target_tls);
   AddLiveImportOptions(command, options);
   return command;
@@ -307,8 +310,7 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
         ->type_name("NUMBER");
   }
   for (CLI::App* each : {backup, restore, rdb}) {
-    each->add_option("--user", options->user, "The user whose password is in REDISCLI_AUTH");
-    AddRateOption(each, &options->bytes_per_s);
+    AddTransferOptions(each, &options->user, &options->bytes_per_s);
     AddTlsOptions(each, tls);
   }
   return {backup, restore, rdb};

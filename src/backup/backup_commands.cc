@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -78,6 +77,9 @@ class BackupCommand {
   }
 
   absl::Status Export() {
+    if (options_.path == "-")
+      return absl::InvalidArgumentError(
+          "an export needs a file; redis-cli --rdb - writes to the standard output");
     auto file = NewFile::Create(options_.path);
     if (!file.ok()) return file.status();
     const auto written = ExportTo(*file);
@@ -156,10 +158,7 @@ class BackupCommand {
   }
 
   absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const {
-    const char* password = std::getenv("REDISCLI_AUTH");
-    std::optional<Credentials> login;
-    if (!options_.user.empty()) login = {options_.user, password != nullptr ? password : ""};
-    auto client = RedisClient::Connect(address, kBackupConnectMs, tls_, login);
+    auto client = RedisClient::Connect(address, kBackupConnectMs, tls_, LoginOf(options_.user));
     if (client.ok()) client->set_timeout_ms(kBackupReplyMs);
     return client;
   }

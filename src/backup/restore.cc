@@ -1,11 +1,11 @@
 #include "backup/restore.h"
 
 #include <algorithm>
-#include <iterator>
-#include <sstream>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 #include "backup/rdb_export.h"
 #include "backup/snapshot_keys.h"
 #include "base/byte_pipe.h"
@@ -15,8 +15,6 @@
 
 namespace kindred {
 namespace {
-
-constexpr char kRestoringKey[] = "kindred:restoring";
 
 class PipeSource final : public ByteSource {
  public:
@@ -113,6 +111,20 @@ absl::Status RestoreAllSiblings(RecordFiles& files, const SnapshotSummary& snaps
   return ForEachSnapshotKey(files, snapshot, restore);
 }
 
+// "user", the name, and the rules. The selectors come last, and each is one word: ACL SETUSER would
+// end it early at a pattern that ends with ")".
+std::vector<std::string> WordsOfUserLine(absl::string_view line) {
+  std::vector<std::string> words;
+  for (const absl::string_view word : absl::StrSplit(line, ' ')) {
+    if (words.size() > 2 && words.back().starts_with('(') && !absl::StartsWith(word, "(")) {
+      words.back().append(" ").append(word.data(), word.size());
+    } else {
+      words.emplace_back(word);
+    }
+  }
+  return words;
+}
+
 // Restoring it would open a protected cluster to everybody.
 bool IsOpenDefaultUser(const std::vector<std::string>& words) {
   const auto has = [&](std::string_view word) { return std::ranges::count(words, word) > 0; };
@@ -124,10 +136,8 @@ bool IsOpenDefaultUser(const std::vector<std::string>& words) {
 absl::Status RestoreUsersAndEnd(const std::string& users, std::string_view own_user,
                                 RedisClient& client) {
   std::vector<std::string> own;
-  std::istringstream lines(users);
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream text(line);
-    std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
+  for (const absl::string_view line : absl::StrSplit(users, '\n')) {
+    std::vector<std::string> words = WordsOfUserLine(line);
     if (words.size() < 2 || IsOpenDefaultUser(words)) continue;
     const std::string user = words[1];
     words.erase(words.begin(), words.begin() + 2);

@@ -119,10 +119,20 @@ class Download {
       if (!in.ok() || !IsRecordKey(key)) return Malformed();
       if (absl::Status status = file_.Add(key, record); !status.ok()) return status;
       if (IsPageKey(key)) continue;
+      WarnIfUnfinished(key.substr(kRecordKeyPrefixBytes));
       ++summary_.keys;
       summary_.used_dbs |= 1u << DbOf(key);
     }
     return absl::OkStatus();
+  }
+
+  void WarnIfUnfinished(std::string_view key) const {
+    if (key == kRestoringKey)
+      control_.on_warning("the cluster holds an unfinished restore, so keys may be missing");
+    if (key == "kindred:import")
+      control_.on_warning(
+          "the cluster holds an import that has not switched over, so its expiry times are far too "
+          "late");
   }
 
   RedisClient& client_;

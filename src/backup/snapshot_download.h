@@ -18,6 +18,9 @@
 
 namespace kindred {
 
+// It exists while a restore is unfinished (restore.h).
+inline constexpr char kRestoringKey[] = "kindred:restoring";
+
 struct SnapshotSource {
   // To any client port of any node.
   std::function<absl::StatusOr<RedisClient>()> connect;

@@ -34,8 +34,10 @@ void CountStopRequests() {
 }
 
 // The checkpoints need majorities, whatever the node's defaults are.
-absl::StatusOr<RedisClient> ConnectWithQuorum(const HostAndPort& address, const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, kLiveTargetTimeoutMs, tls);
+absl::StatusOr<RedisClient> ConnectWithQuorum(const HostAndPort& address,
+                                              const LiveImportOptions& options) {
+  auto client = RedisClient::Connect(address, kLiveTargetTimeoutMs, options.target_tls,
+                                     LoginOf(options.user));
   if (!client.ok()) return client;
   const CommandWords setup[] = {
       {"CONSISTENCY", "R", "QUORUM", "W", "QUORUM"}, {"SELECT", "1"}, {"SELECT", "0"}};
@@ -197,7 +199,7 @@ absl::Status ImportLive(const LiveImportOptions& options, Reporter& reporter) {
     return absl::InvalidArgumentError("the target is a HOST:PORT, not a URL");
   const auto address = ParseHostAndPort(options.address);
   if (!address.ok()) return address.status();
-  const Connector connect = [&] { return ConnectWithQuorum(*address, options.target_tls); };
+  const Connector connect = [&] { return ConnectWithQuorum(*address, options); };
   // A wrong address is not retried.
   if (absl::Status reached = connect().status(); !reached.ok()) return reached;
   return LiveImport(options, source, connect, reporter).Run();

@@ -35,6 +35,11 @@ absl::StatusOr<std::string> FindManifest(const std::string& folder) {
     const std::string name = file->path().filename();
     if (name.ends_with(".manifest") && !name.starts_with("temp-")) found.push_back(file->path());
   }
+  if (!found.empty() &&
+      std::filesystem::exists(std::filesystem::path(found.front()).replace_extension("data"),
+                              error)) {
+    return absl::FailedPreconditionError(folder + " holds backups; `kindred restore` reads them");
+  }
   if (found.size() == 1) return found.front();
   return absl::FailedPreconditionError(
       error ? fmt::format("{} cannot be read: {}", folder, error.message())

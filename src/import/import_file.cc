@@ -41,8 +41,9 @@ class LoadProgress {
 
 // The cluster port has one database, and scans only a part of it.
 absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
+                                                    const std::string& user,
                                                     const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, kFileImportTimeoutMs, tls);
+  auto client = RedisClient::Connect(address, kFileImportTimeoutMs, tls, LoginOf(user));
   if (!client.ok()) return client;
   const auto info = client->AskText({"INFO", "cluster"});
   if (!info.ok()) return info.status();
@@ -54,7 +55,8 @@ absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
 absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOptions& tls) {
   const auto address = ParseHostAndPort(options.address);
   if (!address.ok()) return address.status();
-  ImportTarget target([&] { return ConnectToStandalonePort(*address, tls); }, IsInterrupted);
+  ImportTarget target([&] { return ConnectToStandalonePort(*address, options.user, tls); },
+                      IsInterrupted);
   const auto info = target.Ask({"INFO", "kindred"});
   if (!info.ok()) return info.status();
   if (NumberOf({(*info)->str, (*info)->len}, "nodes_alive") == 1) target.MergeSets();

@@ -13,6 +13,7 @@ namespace kindred {
 struct ImportOptions {
   std::string source;
   std::string address;
+  std::string user;  // at the cluster; empty: the default user
   bool skip_unknown = false;
   uint64_t bytes_per_s = 0;  // 0: no limit
 };

@@ -25,6 +25,8 @@ constexpr uint64_t kRoomCheckUs = 10'000;
 
 uint64_t UnixSeconds() { return static_cast<uint64_t>(std::time(nullptr)); }
 
+void LogSaveWarning(std::string_view sentence) { Log(LogLevel::kWarning, "{}", sentence); }
+
 std::string ReplyOfSave(const absl::Status& status) {
   std::string reply;
   ReplyWriter writer(&reply, 2);
@@ -140,7 +142,7 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
   if (absl::Status status = PrepareToReplace(path); !status.ok()) return status;
   auto file = NewFile::Create(path);
   if (!file.ok()) return file.status();
-  JobControl control;
+  JobControl control{.on_warning = LogSaveWarning};
   control.on_progress = [this](JobControl::Stage stage, uint64_t done, uint64_t all) {
     if (stage != JobControl::Stage::kKeys) return MayGoOn(0);
     std::lock_guard lock(mutex_);
@@ -166,7 +168,7 @@ void BackgroundSaver::RunStream(const Job& job) {
     return job.reply->Write(bytes) ? absl::OkStatus() : absl::CancelledError("the client has gone");
   };
   bool has_begun = false;
-  JobControl control;
+  JobControl control{.on_warning = LogSaveWarning};
   control.on_progress = [&, second = UnixSeconds()](JobControl::Stage stage, uint64_t,
                                                     uint64_t) mutable {
     if (stage == JobControl::Stage::kKeys)

@@ -39,7 +39,7 @@ std::span<const SessionCommand> ScriptCommands();         // SCRIPT
 std::span<const SessionCommand> FunctionCommands();       // FUNCTION
 std::span<const SessionCommand> PubsubCommands();         // SUBSCRIBE, PUBLISH, PUBSUB, ...
 std::span<const SessionCommand> SentinelCommands();       // SENTINEL
-std::span<const SessionCommand> SnapshotCommands();
+std::span<const SessionCommand> SnapshotCommands();       // KINDRED SNAPSHOT, REPLCONF, SYNC
 std::span<const SessionCommand> ReportCommands();         // KINDRED REPORT
 
 // All of the above, for a Server.

@@ -1,6 +1,7 @@
 #include "tools/interrupt.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 namespace kindred {
 namespace {
@@ -11,7 +12,10 @@ volatile sig_atomic_t interrupted = 0;
 
 void HeedInterrupts() {
   signal(SIGPIPE, SIG_IGN);
-  signal(SIGINT, [](int) { interrupted = 1; });
+  signal(SIGINT, [](int) {
+    if (interrupted != 0) _exit(kInterrupted);  // the first may wait for a node that hangs
+    interrupted = 1;
+  });
 }
 
 bool IsInterrupted() { return interrupted != 0; }

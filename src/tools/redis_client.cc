@@ -85,6 +85,12 @@ RedisClient RedisClient::Adopt(int fd, std::string name, int timeout_ms) {
   return {std::move(context), std::move(name), timeout_ms};
 }
 
+std::optional<Credentials> LoginOf(const std::string& user) {
+  if (user.empty()) return std::nullopt;
+  const char* password = std::getenv(kPasswordVariable);
+  return Credentials{user, password != nullptr ? password : ""};
+}
+
 absl::Status RedisClient::LogIn(const std::optional<Credentials>& credentials) {
   if (!credentials) {
     const char* password = std::getenv(kPasswordVariable);

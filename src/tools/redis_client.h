@@ -34,6 +34,9 @@ struct Credentials {
   std::string password;  // if both are empty, there is no login
 };
 
+// For `--user`: that user with the password in REDISCLI_AUTH. Nothing if the name is empty.
+std::optional<Credentials> LoginOf(const std::string& user);
+
 class RedisClient {
  public:
   using Reply = std::unique_ptr<redisReply, decltype(&freeReplyObject)>;

@@ -6,6 +6,7 @@
   expiry      the rate, the data directory and a whole SCAN while keys come that live for 5 s
   values      time and memory for large values, and for small changes of them
   memory      what the process takes while many clients read large values
+  restart     memory, disk and the time to start after a kill, with a tenth of the keys and with all
 
 Values cannot be compressed. All is on the loopback address, and is gone when the script ends.
 """
@@ -180,13 +181,33 @@ def memory(folder, _):
         row(f"{clients} clients with MGETs of 2 MiB", peak_mib(server))
 
 
+def restart(folder: str, options: argparse.Namespace) -> None:
+    head("keys", "most memory while loading, MiB", "disk, MiB", "start after kill -9, s",
+         "after a shutdown, s", "memory after 5 s of random GETs, MiB")
+    for options.keys in (options.keys // 10, options.keys):
+        os.mkdir(f"{folder}/{options.keys}")
+        server = filled_server(f"{folder}/{options.keys}", options)
+        loading_mib, starts = peak_mib(server), []
+        for end in (server.kill, lambda: server.stop(120)):
+            end()
+            stored = sum(file.stat().st_size for file in pathlib.Path(server.directory).iterdir())
+            begun = time.monotonic()
+            with server.start().wait_ready(600).client() as client:
+                assert client("dbsize") == options.keys, "keys are missing"
+            starts.append(f"{time.monotonic() - begun:.2f}")
+        load(server, options, "get", "--seconds", 5)
+        row(f"{options.keys:,}", loading_mib, stored // MIB, *starts, peak_mib(server))
+        server.kill()
+
+
 def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # which ends the servers
-    trials = {trial.__name__: trial for trial in (compaction, space, expiry, values, memory)}
+    trials = {trial.__name__: trial
+              for trial in (compaction, space, expiry, values, memory, restart)}
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("trial", choices=trials)
-    parser.add_argument("--keys", type=int, default=5_000_000, help="compaction, space")
+    parser.add_argument("--keys", type=int, default=5_000_000, help="compaction, space, restart")
     parser.add_argument("--cache-bytes", default="33%", help="likewise")
     parser.add_argument("--value-bytes", type=int, default=100, help="likewise, and expiry")
     parser.add_argument("--minutes", type=int, default=4, help="likewise")

@@ -45,6 +45,7 @@ def round_trip(directory, bring_in):
     for server in (source, first[1]):
         server.client()("swapdb", 0, 5)
     first[1].client()("acl", "setuser", "app", "on", ">secret", "~app:*", "+get", "(~log +rpush)")
+    first[1].client()("acl", "setuser", "", "on", "(~odd) +get)", "(~other +set)")
     users = first[1].client()("acl", "list")
     first[2].kill()
     assert "verified backup 1" in succeeds("backup", address(first[1]), f"{directory}/b", "--verify")
@@ -177,6 +178,7 @@ def test_interrupted_commands_spoil_nothing_and_run_again(directory):
     restore = started("restore", folder, address(node), "--rate", "50kb")
     restore.send_signal(signal.SIGINT)
     assert restore.wait(30) == 130 and node.client()("exists", "kindred:restoring") == 1
+    assert "unfinished restore" in succeeds("backup", address(node), f"{directory}/other")
     succeeds("restore", folder, address(node))
     assert node.client()("dbsize") == 10_000
 
@@ -199,6 +201,8 @@ def test_siblings_and_field_expiry_are_restored_and_a_password_stays(directory):
     assert [client("siblings", key)[1] for key in ("cart", "gone")] == siblings
     assert client("hpexpiretime", "hash", "fields", 1, "field") == [4_000_000_000_000]
     assert not node.answers()
+    succeeds("export", address(node), f"{directory}/dump.rdb", "--user", "admin")
+    succeeds("import", f"{directory}/dump.rdb", address(node), "--user", "admin")
 
 
 def test_a_snapshot_needs_a_majority_and_the_permission_and_ends_with_its_connection(directory):

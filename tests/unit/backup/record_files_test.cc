@@ -1,11 +1,11 @@
 #include "backup/record_files.h"
 
-#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <csignal>
 #include <map>
 
-#include "backup/files.h"
 #include "base/random.h"
 #include "tests/unit/system/temporary_directory.h"
 
@@ -53,16 +53,24 @@ TEST(RecordFiles, KeysOutOfOrderAreAnError) {
   EXPECT_FALSE(writer.Finish().ok());
 }
 
-TEST(RecordFiles, AFullDiskIsAnError) {
-  for (const size_t bytes : {10, 4 << 20}) {
-    Random random(1);
-    std::string value(bytes, 0);
-    for (char& each : value) each = static_cast<char>(random.Next());
+// Debian's RocksDB has assertions, some of which a write after an error runs into.
+TEST(RecordFiles, AFullDiskIsAnErrorAtAnyPoint) {
+  TemporaryDirectory dir;
+  Random random(1);
+  std::string value(100'000, 0);
+  for (char& each : value) each = static_cast<char>(random.Next());
+  rlimit before{};
+  getrlimit(RLIMIT_FSIZE, &before);
+  std::signal(SIGXFSZ, SIG_IGN);
+  for (rlim_t room = 0; room <= 40 * value.size(); room += value.size()) {
+    const rlimit limit{room, before.rlim_max};
     RecordFiles none;
-    const FileDescriptor full(open("/dev/full", O_WRONLY));
-    RecordFileWriter writer(full.path(), none);
-    for (const char* key : {"a", "b", "c"}) writer.Add(key, value).IgnoreError();
-    EXPECT_FALSE(writer.Finish().ok());
+    RecordFileWriter writer(dir.path() + "/file", none);
+    setrlimit(RLIMIT_FSIZE, &limit);
+    for (int key = 10; key < 50; ++key) writer.Add(std::to_string(key), value).IgnoreError();
+    const absl::Status status = writer.Finish();
+    setrlimit(RLIMIT_FSIZE, &before);
+    EXPECT_FALSE(status.ok()) << room;
   }
 }
 
