@@ -25,7 +25,7 @@ constexpr int kNearPageEntries = 200;
 constexpr int kFarPageEntries = 10'000;
 constexpr milliseconds kFarFrom(10);
 constexpr int kRestPerWork = 3;
-constexpr milliseconds kRestMax(20);
+constexpr milliseconds kRestMax(250);
 
 std::string_view TextOfReply(const redisReply& reply) {
   return reply.str == nullptr ? std::string_view() : std::string_view(reply.str, reply.len);
@@ -98,7 +98,8 @@ class Download {
 
   absl::Status CopyPage() {
     const auto begun = steady_clock::now();
-    const int entries = slot_ > 0 && quickest_ > kFarFrom ? kFarPageEntries : kNearPageEntries;
+    const bool is_far = slot_ > 0 && quickest_ > kFarFrom;
+    const int entries = is_far ? kFarPageEntries : kNearPageEntries;
     const auto reply = Ask({"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)}, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
     if ((*reply)->elements < 2) return Malformed();
@@ -108,8 +109,10 @@ class Download {
     const std::string_view page = TextOfReply(*(*reply)->element[1]);
     if (absl::Status status = AddPage(page); !status.ok()) return status;
     limiter_.Wait(page.size(), [this] { return !Progress().ok(); });
+    const auto worked = is_far ? took - quickest_ : took;
     if (control_.bytes_per_s == 0)
-      std::this_thread::sleep_for(std::min<steady_clock::duration>(kRestPerWork * took, kRestMax));
+      std::this_thread::sleep_for(
+          std::min<steady_clock::duration>(kRestPerWork * worked, kRestMax));
     return absl::OkStatus();
   }
 

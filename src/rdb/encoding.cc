@@ -59,6 +59,7 @@ uint64_t ReadLittleEndian(ByteReader& in, size_t bytes) {
 }
 
 int64_t ReadSignedLittleEndian(ByteReader& in, size_t bytes) {
+  if (bytes == 0) return 0;
   const uint64_t sign = uint64_t{1} << (8 * bytes - 1);
   return static_cast<int64_t>((ReadLittleEndian(in, bytes) ^ sign) - sign);
 }
@@ -103,7 +104,7 @@ void RdbReader::Consume() {
   if (is_recording_) recording_ += read;
   window_offset_ += read.size();
   window_.remove_prefix(read.size());
-  source_->Consume(read.size());
+  if (source_ != nullptr) source_->Consume(read.size());
 }
 
 uint64_t RdbReader::Checksum() {

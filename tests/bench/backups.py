@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What a backup costs. `tests/bench/backups.py` prints two tables.
 
-Three nodes take 90 % GET at a fixed rate. Turns in which a backup starts and runs alternate with
+The nodes take 90 % GET at a fixed rate. Turns in which a backup starts and runs alternate with
 turns without one. Then a full backup is taken, 1 % of the keys change, and a second one is taken.
 All is on the loopback address, and is gone when the script ends.
 """
@@ -65,13 +65,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--keys", type=int, default=5_000_000, help="(default: 5000000)")
-    parser.add_argument("--rate", type=int, default=10_000, help="commands a second (default: 10000)")
+    parser.add_argument("--nodes", type=int, default=3, help="(default: 3)")
+    parser.add_argument("--rate", type=int, default=5000, help="commands a second (default: 5000)")
     parser.add_argument("--seconds", type=float, default=3.0, help="of a turn (default: 3)")
     parser.add_argument("--turns", type=int, default=9, help="of each kind (default: 9)")
     options = parser.parse_args()
     with kindred.temporary_directory() as folder:
-        threads = max(1, (os.cpu_count() or 1) // 3)
-        servers = list(kindred.Cluster(folder, 3, ("--threads", threads)).start())
+        threads = max(1, (os.cpu_count() or 1) // options.nodes)
+        servers = list(kindred.Cluster(folder, options.nodes, ("--threads", threads)).start())
         load(servers[:1], "set", 16, options.keys, "--fill", "--random-values")
         measure_latency(servers, folder, options)
         measure_sizes(servers, folder, options.keys)
