@@ -157,8 +157,8 @@ TEST_F(RedisFileTest, TheLogIsToldOnceWhatHasNoEffect) {
           .Notes();
   ASSERT_EQ(notes.size(), 2u);
   EXPECT_EQ(notes[0],
-            "without effect here: save, rdbcompression (every write is logged, and there are no "
-            "snapshots)");
+            "without effect here: save, rdbcompression (every write is logged, and RDB files are "
+            "saved only on request)");
 }
 
 TEST_F(RedisFileTest, IncludesFilesAndPatterns) {
