@@ -42,12 +42,12 @@ void ReplyChain::Written(uint64_t after) {
   slot.after = std::max(slot.after, after);
 }
 
-void ReplyChain::Pending(uint64_t id) {
+void ReplyChain::Pending(uint64_t id, uint64_t after) {
   // Open may have made a slot for a reply that did not come.
   if (!slots_.empty() && slots_.back().known && slots_.back().bytes.empty()) slots_.pop_back();
   bool is_new = places_.try_emplace(id, muted_ ? kNowhere : first_slot_ + slots_.size()).second;
   CHECK(is_new);
-  if (!muted_) slots_.emplace_back();
+  if (!muted_) slots_.push_back({false, after, {}});
 }
 
 bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes) {
@@ -61,13 +61,13 @@ bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes) {
   places_.erase(place);
   bytes_ += bytes.size();
   slot.known = true;
-  slot.after = after;
+  slot.after = std::max(slot.after, after);
   if (&slot != &slots_.front()) {
     slot.bytes.assign(bytes);
     return true;
   }
   ready_.append(bytes);
-  MarkReady(after);
+  MarkReady(slot.after);
   slots_.pop_front();
   ++first_slot_;
   MoveKnownSlots();

@@ -28,8 +28,9 @@ class ReplyChain {
   std::string* Open();
   void Written(uint64_t after = 0);
 
-  // Instead of Written, with nothing appended: the reply of request `id` will come here.
-  void Pending(uint64_t id);
+  // Instead of Written, with nothing appended: the reply of request `id` will come here. It waits
+  // for `after`, besides what OnReply names.
+  void Pending(uint64_t id, uint64_t after = 0);
 
   // The reply of a pending request. False if there is none of that id.
   bool OnReply(uint64_t id, uint64_t after, std::string_view bytes);

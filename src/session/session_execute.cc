@@ -232,7 +232,7 @@ void Session::AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms) 
   } else {
     out->resize(before);
     timer_.Pending(request);
-    chain_.Pending(request);
+    chain_.Pending(request, reply_after_);
     flight_.Add(request, {});
     new_requests_.push_back(request);
   }

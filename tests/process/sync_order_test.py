@@ -29,11 +29,11 @@ class Call:
 class Trace(Strace):
     """What a server does from entering the context to leaving it."""
 
-    def __init__(self, server, directory):
+    def __init__(self, server, directory, *more):
         self.path = os.path.join(directory, f"strace-{server.port}.txt")
         # -yy: what each descriptor is; -T: how long each call took; -s: all of the bytes.
         super().__init__(server, "-o", self.path, "-e", f"trace={CALLS}", "-yy", "-ttt", "-T",
-                         "-s", "100000")
+                         "-s", "100000", *more)
 
     def calls(self):
         """In the order in which they began."""
@@ -165,6 +165,20 @@ def test_a_cluster_replies_after_two_nodes_have_synced(directory):
             print(f"    {key}: synced on {len(synced)} nodes after " +
                   ", ".join(since(call, command) for call in synced) +
                   f"; replied after {milliseconds(reply.began, command.returned)}")
+
+
+def test_a_setting_that_is_kept_is_synced_before_the_reply(directory):
+    """The reply also waits for the other nodes, and the delay lets them answer before the disk."""
+    server = Cluster(directory).start()[0]
+    marker = "notify-keyspace-events"
+    with server.client() as client:
+        with Trace(server, directory, "-e", "inject=fdatasync:delay_enter=200000") as trace:
+            assert client("config", "set", marker, "E$") == "OK"
+        calls = trace.calls()
+        _, reply = command_and_reply(calls, client, marker)
+    synced = Write(calls, server, marker).synced
+    assert synced is not None and synced.returned is not None, "it was not synced"
+    assert synced.returned <= reply.began, (synced, reply)
 
 
 if __name__ == "__main__":

@@ -98,6 +98,16 @@ TEST_F(ReplyChainTest, AReplyThatNobodyWaitsForIsNoticed) {
   EXPECT_EQ(Take(1), "");
 }
 
+TEST_F(ReplyChainTest, APendingReplyWaitsForTheSequenceThatItBeganWith) {
+  chain_.Pending(1, 5);
+  chain_.Pending(2, 7);
+  EXPECT_TRUE(chain_.OnReply(2, 0, "second"));
+  EXPECT_TRUE(chain_.OnReply(1, 0, "first"));
+  EXPECT_EQ(Take(4), "");
+  EXPECT_EQ(Take(6), "first");
+  EXPECT_EQ(Take(7), "second");
+}
+
 TEST_F(ReplyChainTest, AppendsToWhatIsThere) {
   Say("b", 1);
   Say("c", 2);
