@@ -282,7 +282,7 @@ void Members::TickMoves(const Turn& turn) {
 
 // Those that were given by an older epoch than the present one. REQUIRES: it is called again
 void Members::StartWhenLeasesHaveEnded(Topology next, const Turn& turn) {
-  if (moved_ms_ == 0) moved_ms_ = turn.now_ms + Leases::AllEndedMs(turn.topology());
+  if (moved_ms_ == 0) moved_ms_ = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
   if (turn.now_ms >= moved_ms_) StartByItself(std::move(next), turn);
 }
 

@@ -127,7 +127,8 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
 
 // The node that is replaced may have been alive a moment ago, and read under a lease.
 void Members::SuspendLeases(const Turn& turn) {
-  const uint64_t suspended_ms = ReplaceMs(turn.topology()) + Leases::AllEndedMs(turn.topology());
+  const uint64_t suspended_ms =
+      ReplaceMs(turn.topology()) + Leases::AllEndedMs(turn.topology().HasSites());
   parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
 }
 
@@ -172,7 +173,7 @@ void Members::GoOn(const Turn& turn) {
     return EndJoin(std::move(why), turn);
   }
   if (running_->install_at_ms == 0)
-    running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology());
+    running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
   if (turn.now_ms < running_->install_at_ms) return;
   if (!running_->is_agreed) {
     // Two replicas are no majority without the one that is gone: nobody else can agree on anything.

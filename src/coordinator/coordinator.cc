@@ -242,6 +242,10 @@ void Coordinator::Relay(Job job, const Forward& forward, uint64_t to, const Turn
   const bool may_read =
       peer.has_value() && IsReadOfOneKey(*job.commands) && job.deadline_ms > turn.now_ms;
   if (!may_read) return job.then({Outcome::kNotHere}, turn);
+  if (job.consistency.write.IsLocalQuorum()) {
+    job.consistency.read = job.consistency.write;
+    job.is_plain = true;
+  }
   parts_.reader.Read(std::move(job), turn);
 }
 

@@ -235,7 +235,8 @@ void Keyspace::OnFlushed(Peer from, const Flushed& flushed, const Turn& turn) {
   if (from == kSelf) job->after = parts_.store.last_sequence();
   job->answered.insert(from);
   job->latest = std::max(job->latest, flushed.clock);
-  job->leases_end_us = turn.steady_us + Leases::AllEndedMs(turn.topology()) * 1000;
+  const bool has_far_leases = turn.topology().HasSites() && parts_.settings.rules.far_leases;
+  job->leases_end_us = turn.steady_us + Leases::AllEndedMs(has_far_leases) * 1000;
   parts_.clock.Hear(flushed.clock, turn.now_ms);
   GoOnWithFlush(*job, turn);
 }

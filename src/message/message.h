@@ -670,7 +670,8 @@ struct LinkReport {
 };
 
 // To be passed on to the node `to`, to which the sender's link is broken. So is the answer, back.
-// A read whose `to` is the receiver itself is run by that node as if a client had sent it.
+// A read whose `to` is the receiver itself is run by that node as if a client had sent it: at
+// LOCAL_QUORUM if that is its `write_level`, else at QUORUM.
 template <typename Inner>
 struct Relayed {
   uint64_t to = 0;  // NumberOfNode

@@ -29,7 +29,6 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "message/outbox.h"
-#include "topology/topology.h"
 
 namespace kindred {
 
@@ -37,11 +36,9 @@ class Leases {
  public:
   // No node gives longer ones: within a site, and to another site.
   static constexpr uint64_t kMsMax = 100, kFarMsMax = 600;
-  static uint64_t LongestMs(const Topology& topology) {
-    return topology.HasSites() ? kFarMsMax : kMsMax;
-  }
+  static uint64_t LongestMs(bool has_sites) { return has_sites ? kFarMsMax : kMsMax; }
   // After so long all have ended, though clocks may differ in how fast they run.
-  static uint64_t AllEndedMs(const Topology& topology) { return LongestMs(topology) / 2 * 3; }
+  static uint64_t AllEndedMs(bool has_sites) { return LongestMs(has_sites) / 2 * 3; }
   // A reader's clock and this node's may differ by a third in how fast they run: a reader uses
   // three quarters of a lease, from when it asked.
   static constexpr uint64_t ReaderPart(uint64_t lease_us) { return lease_us / 4 * 3; }

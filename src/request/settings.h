@@ -104,9 +104,11 @@ struct Rules {
   bool local_reads = true;       // a local read asks a majority of its site
   bool local_plain_only = true;  // what reads before it writes needs a majority of all sites,
   bool await_site = true;        // and waits for one of its client's site
+  bool local_pages = true;       // a replica of its site runs a local read that lacks pages
   bool yield_to_local = true;    // a write that is stuck does not hold up local ones
   bool follow_links = true;      // timeouts grow with measured round trips
-                                 // Liveness (tests/sim/liveness_test.cc).
+  bool far_leases = true;        // a flush outwaits the longer leases of other sites
+  // Liveness (tests/sim/liveness_test.cc).
   bool route_around = true;      // broken links (membership/broken_links.h)
   bool repair_misses = true;     // at once (maintenance/catch_up.h)
   bool bound_takeovers = true;   // they do not push clocks far ahead (primary/held_grants.h)

@@ -56,6 +56,15 @@ bool NeedsPrimary(const QuorumRead& read, uint32_t vnode, const ClusterView& vie
   return read.HasMetHiddenGroup() && all.IsMajority(view.AliveOf(all));
 }
 
+// Another replica that has told the merged record; kSelf if there is none.
+Peer OtherWithMerged(const ReadTally& tally, const ReplicaSet& replicas) {
+  const std::vector<Peer> behind = tally.Agree() ? std::vector<Peer>() : tally.Behind();
+  for (Peer peer : replicas) {
+    if (peer != kSelf && tally.Has(peer) && std::ranges::count(behind, peer) == 0) return peer;
+  }
+  return kSelf;
+}
+
 }  // namespace
 
 struct KeyReader::Reading {
@@ -215,8 +224,9 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
 }
 
 // Pages that are only on this node's disk are loaded, and the read goes on with the same record.
-// Where the node has none, or others than the record names, the primary runs the read. But a record
-// that has waited may just be outdated, so it is read anew.
+// Where the node has none, or others than the record names, the primary runs the read; at
+// LOCAL_QUORUM a replica of this site does. But a record that has waited may just be outdated, so
+// it is read anew.
 void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn,
                        bool has_waited) {
   std::vector<std::string> missed, missed_before;
@@ -239,17 +249,25 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
     if (!parts_.loader.FindAllOrDefer(stripe, missed, later).has_value()) return;
     missed_before = missed;  // they may have come into memory just now
   }
-  AskPrimary(reading, turn);
+  // A read is passed on within its site only once, as no replica there may have the pages.
+  const bool stays =
+      reading.read->is_local() && reading.job.sender == kSelf && parts_.settings.rules.local_pages;
+  const Peer replica =
+      stays ? OtherWithMerged(reading.read->tally(), turn.view->ReplicasOf(reading.vnode()))
+            : kSelf;
+  AskPrimary(reading, turn, /*delegates=*/replica != kSelf, replica);
 }
 
-void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates) {
+void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, Peer site_replica) {
   reading.awaits = Awaits::kPrimary;
   const auto on_confirmed = [this, id = reading.id](JobResult&& result, const Turn& then) {
     if (result.outcome == Outcome::kNotHere) return Begin(readings_.At(id), then);
     End(readings_.At(id), std::move(result), then);
   };
-  parts_.router.Send(reading.job.Part(reading.job.commands, on_confirmed),
-                     {.writes = false, .confirm = true, .delegates = delegates}, turn);
+  parts_.router.Send(
+      reading.job.Part(reading.job.commands, on_confirmed),
+      {.writes = false, .confirm = true, .delegates = delegates, .site_replica = site_replica},
+      turn);
 }
 
 bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {

@@ -54,7 +54,9 @@ class KeyReader {
   void AskQuorum(Reading& reading, uint32_t need, const Turn& turn);
   void AskMore(Reading& reading, uint32_t count, const Turn& turn);
   void OnEnough(Reading& reading, const Turn& turn);
-  void AskPrimary(Reading& reading, const Turn& turn, bool delegates = false);  // see Router::How
+  // See Router::How.
+  void AskPrimary(Reading& reading, const Turn& turn, bool delegates = false,
+                  Peer site_replica = kSelf);
   bool AskStandIns(Reading& reading, uint32_t need, const Turn& turn);  // false: there are none
   void EvaluateHints(Reading& reading, const Turn& turn);
   void Tick(Reading& reading, const Turn& turn);

@@ -123,6 +123,7 @@ void Router::Route(Routed& routed, const Turn& turn) {
   const bool is_local = job.SiteToWrite(*turn.view) != nullptr;
   Peer primary = anyone && turn.view->IsReplica(vnode) ? kSelf : PrimaryOf(vnode, *turn.view);
   if (is_local) primary = turn.view->LocalPrimaryOf(vnode);
+  if (routed.how.site_replica != kSelf) primary = routed.how.site_replica;
   // An unguarded write goes to one node only: nothing would keep two from running it.
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
   const Consistency& consistency = job.consistency;
@@ -221,7 +222,9 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   forward.once = routed.once;
   forward.confirm = routed.how.confirm;
   // Older nodes do not know the level, and without a time the peer takes the write for a local one.
-  if (routed.job.consistency.write.IsLocalQuorum()) {
+  if (routed.how.site_replica != kSelf) {
+    forward.write_level = Level::LocalQuorum().ToString();
+  } else if (routed.job.consistency.write.IsLocalQuorum()) {
     const bool is_clear = routed.once.sent != 0 || routed.job.SiteToWrite(*turn.view) != nullptr;
     if (!turn.view->has_sites() || !is_clear) forward.write_level = Level::Quorum().ToString();
   }
@@ -253,6 +256,8 @@ bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
 
 // The next one gets the command as well, unless there is none yet.
 void Router::SendToNext(Routed& routed, const Turn& turn) {
+  // The next one may be in another site, whose majority need not have what this site has.
+  if (routed.how.site_replica != kSelf) return End(routed, {Outcome::kNotHere}, turn);
   // Never the same node by another way: a node does not find that it has run a command itself.
   const Peer next = NextPrimary(*turn.view, routed.job.commands->vnode, routed.runner);
   const bool back = routed.lost && turn.view->alive(routed.target);

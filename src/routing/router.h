@@ -54,6 +54,8 @@ class Router {
     // A read that the next node on the way to the primary is to coordinate. To have it confirmed
     // would give a version on which replicas differ a new dot, which clients' tokens do not cover.
     bool delegates = false;
+    // With `delegates`: this replica coordinates it instead, at LOCAL_QUORUM. kSelf: none.
+    Peer site_replica = kSelf;
     bool when_durable = false;  // it ends only then, as others are told of it at once
   };
 

@@ -74,6 +74,20 @@ def test_two_sites_work_through_a_cut_and_agree_afterwards(directory):
         assert status.count("a copy remains, but no majority") == 2, status
 
 
+def test_a_site_that_is_cut_off_reads_a_large_hash_at_every_node(directory):
+    """Each site has two replicas, and one node without the hash."""
+    with SitesCluster(directory, "aaabbb", (*SMALL, *LOCAL, "--replicas", 4)) as cluster:
+        fields = {b"%d" % number: b"%0100d" % number for number in range(1000)}
+        with cluster[0].client() as client:
+            pairs = (word for pair in fields.items() for word in pair)
+            assert client("with", "w", "all", "hset", "big", *pairs) == len(fields)
+            assert client("with", "r", "all", "hlen", "big") == len(fields)
+        cluster.set_round_trip(math.inf)
+        for server in cluster:
+            with server.client() as client:
+                assert client("hmget", "big", *fields) == list(fields.values())
+
+
 def test_no_write_is_lost_with_the_home_site_of_three(directory):
     with SitesCluster(directory, "abc", SMALL) as cluster:
         cluster.set_round_trip(ROUND_TRIP)

@@ -92,6 +92,38 @@ class Sites : public testing::TestWithParam<uint64_t> {
     return *one + *other;
   }
 
+  // Node 1 is alone in its site, and holds a lease from the other site. That knows of the cut, and
+  // node 1 does not.
+  bool IsReadStaleAfter(const Words& change, const Rules& rules) {
+    Start(2, 3, 3, rules);
+    SlowReadsOfAQuietKey();
+    EXPECT_EQ(Quorum(1, {"get", "quiet"}), Bulk("v"));
+    EXPECT_EQ(took_us_, 0u) << "it holds no lease";
+    for (size_t node : {0, 2}) {
+      world_->SetLinkFault(1, node, {.drops = true});
+      world_->SetLinkFault(node, 1, {.drops = true, .refuses = true});
+    }
+    EXPECT_FALSE(Quorum(0, change).starts_with('-'));
+    return Quorum(1, {"get", "quiet"}) == Bulk("v");
+  }
+
+  // One node of each site is no replica of the hash.
+  size_t NodesThatReadALargeHashWhileCutOff(const Rules& rules) {
+    Start(2, 8, 6, rules);
+    Words fill = {"hset", "big"};
+    for (size_t i = 0; i < 300; ++i)
+      fill.insert(fill.end(), {std::to_string(i), std::string(99, 'v')});
+    EXPECT_EQ(Quorum(0, fill), ":300\r\n");
+    Pass(kOneSecondUs);
+    world_->SetSiteFault(0, {.drops = true});
+    size_t nodes = 0;
+    for (size_t node = 0; node < 8; ++node) {
+      const std::string reply = Ask(node, Level::LocalQuorum(), {"hget", "big", "150"});
+      nodes += reply == Bulk(std::string(99, 'v')) && took_us_ < kWithinSiteUs ? 1 : 0;
+    }
+    return nodes;
+  }
+
   std::unique_ptr<World> world_;
   bool has_joiner_ = false;
   uint64_t took_us_ = 0;
@@ -209,6 +241,19 @@ TEST_P(Sites, ALongLeaseHasEndedBeforeAWriteOrAFlushIsAnswered) {
     EXPECT_FALSE(Quorum(0, change).starts_with('-'));
     EXPECT_NE(Quorum(2, {"get", "quiet"}), Bulk("v"));
   }
+}
+
+TEST_P(Sites, ALongLeaseIsOutwaitedThoughItsHolderIsKnownToBeCutOff) {
+  EXPECT_FALSE(IsReadStaleAfter({"del", "quiet"}, {}));
+  EXPECT_FALSE(IsReadStaleAfter({"flushall"}, {}));
+  if (GetParam() < 150) return;  // a flush outwaits shorter leases anyway
+  EXPECT_TRUE(IsReadStaleAfter({"del", "quiet"}, {.leases_hold_writes = false}));
+  EXPECT_TRUE(IsReadStaleAfter({"flushall"}, {.far_leases = false}));
+}
+
+TEST_P(Sites, ALargeCollectionIsReadWithinTheSite) {
+  EXPECT_EQ(NodesThatReadALargeHashWhileCutOff({}), 8u);
+  EXPECT_EQ(NodesThatReadALargeHashWhileCutOff({.local_pages = false}), 6u);
 }
 
 TEST_P(Sites, TheHomeSiteOfThreeIsLost) {
