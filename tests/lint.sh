@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${1:-$(nproc)}
 first=274757f
-clean=${CLEAN:-f94ae15}
+clean=${CLEAN:-470853e}
 build=build-lint
 
 if [[ ! -e .git ]] || ! git cat-file -e "$first^{commit}" || ! git cat-file -e "$clean^{commit}"; then
