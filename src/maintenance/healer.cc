@@ -62,13 +62,18 @@ void Healer::CompareWithReturned(Peer peer) {
 // Who has not counted for a while has missed what was written then, though its links were up. Who
 // has lost its disk sees to itself until it is filled. With each view keys may have another
 // primary, which has not kept in mind what of them is dead.
-void Healer::NoteReturns(const ClusterView& view) {
+//
+// A node of another site lags until it has been compared with. After a start it is not known what
+// it has missed, so its lag counts from then.
+void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   if (view.version() == view_version_) return;
-  view_version_ = view.version();
+  const bool has_started = std::exchange(view_version_, view.version()) == 0;
   for (Peer peer : view.members()) {
     if (peer == kSelf) continue;
     if (!view.alive(peer) || view.IsFilling(peer)) {
       passed_over_.insert(peer);
+      if (view.IsInOtherSite(peer))
+        parts_.changes.missed_writes().HoldLag(peer, has_started ? now_ms : UINT64_MAX);
     } else if (passed_over_.erase(peer) > 0) {
       CompareWithReturned(peer);
     }
@@ -87,7 +92,7 @@ void Healer::TickComparisons(const Turn& turn) {
   catch_up_.OnTick(turn);
   const uint64_t every_ms = parts_.settings.anti_entropy_ms;
   if (every_ms == 0) return;
-  NoteReturns(*turn.view);
+  NoteReturns(*turn.view, turn.now_ms);
 
   const size_t room = kMendedMax - std::min(kMendedMax, to_mend_.size());
   for (std::string& key : catch_up_.TakeKeys(room, turn)) {
@@ -176,6 +181,7 @@ void Healer::EndRequested() {
 // Before this node took another's place it held nothing with anybody, and that was soon compared.
 void Healer::OnCompared(Peer peer) {
   returned_.erase(peer);
+  parts_.changes.missed_writes().ReleaseLag(peer);
   if (parts_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
   if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
   ++requested_->report.nodes;

@@ -120,7 +120,7 @@ class Healer : private AntiEntropy::Host {
   void CountFlushed();
   KeyHashes HashesOf(const Page& page) const;
   void Count(Walk& walk, const Page& page);
-  void NoteReturns(const ClusterView& view);
+  void NoteReturns(const ClusterView& view, uint64_t now_ms);
   void CompareWithReturned(Peer peer);
   void Start(Walk walk);
   void ReadPage(const Turn& turn);

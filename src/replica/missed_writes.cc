@@ -11,6 +11,11 @@ size_t BytesOfMissedKey(std::string_view key) {
   return kEntryBytes + key.size();
 }
 
+void KeepEarlier(Peer peer, uint64_t ms, std::map<Peer, uint64_t>* times_ms) {
+  uint64_t& kept_ms = times_ms->try_emplace(peer, ms).first->second;
+  kept_ms = std::min(kept_ms, ms);
+}
+
 }  // namespace
 
 void MissedWrites::Add(Peer peer, uint32_t vnode, std::string_view record_key, uint64_t sent_ms) {
@@ -39,11 +44,20 @@ size_t MissedWrites::keys_of(Peer peer) const {
 
 std::map<Peer, uint64_t> MissedWrites::OldestMs() const {
   std::lock_guard lock(mutex_);
-  std::map<Peer, uint64_t> oldest;
-  for (const auto& [peer, missed] : missed_) {
-    if (missed.oldest_ms != UINT64_MAX) oldest[peer] = missed.oldest_ms;
-  }
+  std::map<Peer, uint64_t> oldest = held_ms_;
+  for (const auto& [peer, missed] : missed_) KeepEarlier(peer, missed.oldest_ms, &oldest);
+  std::erase_if(oldest, [](const auto& each) { return each.second == UINT64_MAX; });
   return oldest;
+}
+
+void MissedWrites::HoldLag(Peer peer, uint64_t since_ms) {
+  std::lock_guard lock(mutex_);
+  KeepEarlier(peer, since_ms, &held_ms_);
+}
+
+void MissedWrites::ReleaseLag(Peer peer) {
+  std::lock_guard lock(mutex_);
+  held_ms_.erase(peer);
 }
 
 std::vector<std::string> MissedWrites::TakeKeys(Peer peer, size_t most) {
@@ -61,6 +75,7 @@ std::set<uint32_t> MissedWrites::TakeVnodes(Peer peer) {
   std::lock_guard lock(mutex_);
   auto missed = missed_.extract(peer);
   if (missed.empty()) return {};
+  if (held_ms_.contains(peer)) KeepEarlier(peer, missed.mapped().oldest_ms, &held_ms_);
   for (const std::string& key : missed.mapped().keys) key_bytes_ -= BytesOfMissedKey(key);
   return std::move(missed.mapped().vnodes);
 }

@@ -36,8 +36,12 @@ class MissedWrites {
   // For whom there is something.
   std::vector<Peer> peers() const;
   size_t keys_of(Peer peer) const;
-  // By peer: the earliest `sent_ms` since its vnodes were last taken.
+  // By peer: the earliest `sent_ms` since its vnodes were last taken, or the time that is held.
   std::map<Peer, uint64_t> OldestMs() const;
+  // The peer may lack more than is remembered. It counts as behind since `since_ms`, or since its
+  // oldest missed write, until that is released.
+  void HoldLag(Peer peer, uint64_t since_ms = UINT64_MAX);
+  void ReleaseLag(Peer peer);
   std::vector<std::string> TakeKeys(Peer peer, size_t most);
   // Forgets the keys that are left, too.
   std::set<uint32_t> TakeVnodes(Peer peer);
@@ -52,6 +56,7 @@ class MissedWrites {
   const size_t key_bytes_max_;
   mutable std::mutex mutex_;
   std::map<Peer, Missed> missed_;  // guarded by mutex_, as all below
+  std::map<Peer, uint64_t> held_ms_;  // UINT64_MAX: it has missed nothing so far
   size_t key_bytes_ = 0;
 };
 

@@ -30,5 +30,17 @@ TEST(MissedWrites, WithoutRoomOnlyTheVnodeIsKept) {
   EXPECT_EQ(missed.keys_of(2), 1u) << "there is room again";
 }
 
+TEST(MissedWrites, AHeldLagOutlastsTheVnodes) {
+  MissedWrites missed;
+  missed.HoldLag(1);
+  EXPECT_TRUE(missed.OldestMs().empty());
+  missed.Add(1, 5, "a", 70);
+  missed.TakeVnodes(1);
+  missed.HoldLag(2, 90);
+  EXPECT_EQ(missed.OldestMs(), (std::map<Peer, uint64_t>{{1, 70}, {2, 90}}));
+  missed.ReleaseLag(1);
+  EXPECT_FALSE(missed.OldestMs().contains(1));
+}
+
 }  // namespace
 }  // namespace kindred
