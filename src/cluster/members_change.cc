@@ -139,7 +139,7 @@ void Members::GoOnWithChange(const Turn& turn) {
 
 void Members::AgreeOn(const Topology& next, const Turn& turn) {
   const std::string bytes = next.Encode();
-  const std::string_view args[] = {SucceedRow().name, "topology", bytes};
+  const std::string_view args[] = {SucceedRow().name, kTopologyKey, bytes};
   const bool only_asks = next.epoch() == 0;
   const auto hear = [this, only_asks](JobResult&& result, const Turn& then) {
     const auto stands = Topology::Decode(result.Text().value_or(""));

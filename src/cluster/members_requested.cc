@@ -7,6 +7,9 @@
 #include "base/number.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "store/keys.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
 
@@ -54,6 +57,18 @@ bool LosesMajority(const ClusterView& view, const Topology& next) {
     if (now.IsMajority(view.ReachableOf(now)) && 2 * up <= then.size()) return true;
   }
   return false;
+}
+
+// Whether too many replicas of the key that holds the topology have been down for a while.
+bool CannotAgree(const ClusterView& view) {
+  std::string record_key;
+  const ReplicaSet& replicas =
+      view.ReplicasOf(LocateKey(view.topology(), kTopologyKey, kOwnDatabase, &record_key));
+  PeerList left;
+  for (Peer peer : replicas) {
+    if (!view.gone(peer) || view.IsRelayed(peer)) left.push_back(peer);
+  }
+  return left.size() < replicas.size() && !replicas.IsMajority(left);
 }
 
 }  // namespace
@@ -163,6 +178,12 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   }
   Topology next = PlanMoves(topology, *target);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
+  if (CannotAgree(*turn.view)) {
+    return AnswerJoin(asker,
+                      "a change of the cluster needs a majority of the replicas, and too many "
+                      "nodes are down or cut off",
+                      turn);
+  }
   if (LosesMajority(*turn.view, next)) {
     return AnswerJoin(asker,
                       "some keys would have no majority of their replicas; first start the nodes "

@@ -41,6 +41,7 @@ const CommandRow& EvictRow();
 const CommandRow& ExpireRow();
 const CommandRow& DecideRow();
 const CommandRow& SucceedRow();
+inline constexpr std::string_view kTopologyKey = "topology";  // its key, in kOwnDatabase
 const CommandRow& RosterRow();
 
 // Runs _expire, which has to see the expired value that a handler is not shown.

@@ -10,6 +10,34 @@
 namespace kindred {
 namespace {
 
+bool IsReached(const ClusterView& view, Peer peer) {
+  return view.alive(peer) || view.IsRelayed(peer);
+}
+
+void CountReplicas(const ClusterView& view, const std::set<Peer>& members, SiteFacts* site) {
+  site->replicas = view.replicas();
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    const ReplicaSet& replicas = view.ReplicasOf(vnode);
+    PeerList left;
+    uint32_t held = 0, held_up = 0;
+    for (Peer peer : replicas) {
+      if (members.contains(peer)) {
+        held += replicas.Counts(peer) ? 1 : 0;
+        held_up += replicas.Counts(peer) && IsReached(view, peer) ? 1 : 0;
+      } else if (IsReached(view, peer)) {
+        left.push_back(peer);
+      }
+    }
+    site->replicas = std::min(site->replicas, held);
+    if (2 * held_up <= held) site->has_local_quorum = false;
+    if (!replicas.IsMajority(left)) site->loss_keeps_majority = false;
+    if (std::ranges::none_of(left, [&](Peer peer) { return replicas.Counts(peer); }))
+      site->loss_keeps_copy = false;
+  }
+}
+
+}  // namespace
+
 std::string EncodedZone(std::string_view zone) {
   std::string name;
   for (const char each : zone) {
@@ -19,32 +47,6 @@ std::string EncodedZone(std::string_view zone) {
   }
   return name;
 }
-
-bool IsReached(const ClusterView& view, Peer peer) {
-  return view.alive(peer) || view.IsRelayed(peer);
-}
-
-void JudgeLoss(const ClusterView& view, const std::set<Peer>& members, SiteFacts* site) {
-  site->replicas = view.replicas();
-  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
-    const ReplicaSet& replicas = view.ReplicasOf(vnode);
-    PeerList left;
-    uint32_t held = 0;
-    for (Peer peer : replicas) {
-      if (members.contains(peer)) {
-        held += replicas.Counts(peer) ? 1 : 0;
-      } else if (IsReached(view, peer)) {
-        left.push_back(peer);
-      }
-    }
-    site->replicas = std::min(site->replicas, held);
-    if (!replicas.IsMajority(left)) site->loss_keeps_majority = false;
-    if (std::ranges::none_of(left, [&](Peer peer) { return replicas.Counts(peer); }))
-      site->loss_keeps_copy = false;
-  }
-}
-
-}  // namespace
 
 std::vector<SiteFacts> SiteFactsOf(const ClusterView& view,
                                    const std::map<Peer, uint64_t>& behind_since_ms,
@@ -65,7 +67,7 @@ std::vector<SiteFacts> SiteFactsOf(const ClusterView& view,
       if (behind == behind_since_ms.end()) continue;
       site.lag_ms = std::max(site.lag_ms, now_ms - std::min(now_ms, behind->second));
     }
-    JudgeLoss(view, members, &site);
+    CountReplicas(view, members, &site);
   }
   return sites;
 }

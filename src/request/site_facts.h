@@ -6,14 +6,18 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "request/cluster_view.h"
 
 namespace kindred {
 
+// Percent-encoded but for letters, digits and "-_.".
+std::string EncodedZone(std::string_view zone);
+
 struct SiteFacts {
-  std::string name;  // percent-encoded but for letters, digits and "-_."
+  std::string name;  // an EncodedZone
   uint32_t nodes = 0;
   uint32_t nodes_up = 0;
   uint32_t replicas = 0;  // the fewest that it has of any vnode
@@ -23,6 +27,7 @@ struct SiteFacts {
   // If it were lost now, each vnode would still have a majority; or at least a copy.
   bool loss_keeps_majority = true;
   bool loss_keeps_copy = true;
+  bool has_local_quorum = true;  // of each vnode, most of its replicas there are up
 };
 
 // Sorted by name; empty without sites. `behind_since_ms`: see Changes::BehindSinceMs.

@@ -352,10 +352,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
     const SiteFacts& site = facts.sites[i];
     lines(fmt::format("site{}", i),
           fmt::format("name={},nodes={},up={},replicas={},primary={:d},round_trip_ms={},lag_ms={},"
-                      "loss_keeps_majority={:d},loss_keeps_copy={:d}",
+                      "loss_keeps_majority={:d},loss_keeps_copy={:d},local_quorum={:d}",
                       site.name, site.nodes, site.nodes_up, site.replicas, site.is_primary,
                       site.round_trip_ms, site.lag_ms, site.loss_keeps_majority,
-                      site.loss_keeps_copy));
+                      site.loss_keeps_copy, site.has_local_quorum));
   }
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
@@ -375,10 +375,10 @@ void NodesSection(const InfoFacts& facts, Lines lines) {
     const InfoFacts::Member& each = facts.members[i];
     lines(fmt::format("node{}", i),
           fmt::format("{},state={},heard_sec={},epoch={},keys={},oldest_hint_age_sec={},"
-                      "oldest_floor_age_sec={},writes={},filling={}",
+                      "oldest_floor_age_sec={},writes={},filling={}{}",
                       each.node, each.state, seconds(each.heard_ms), each.epoch, each.keys,
                       seconds(each.hint_age_ms), seconds(each.floor_age_ms), each.writes ? 1 : 0,
-                      each.is_filling ? 1 : 0));
+                      each.is_filling ? 1 : 0, each.zone.empty() ? "" : ",zone=" + each.zone));
   }
 }
 

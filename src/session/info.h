@@ -125,6 +125,7 @@ struct InfoFacts {
     uint64_t floor_age_ms = 0;
     bool writes = true;
     bool is_filling = false;
+    std::string zone = {};  // an EncodedZone
   };
   std::vector<Member> members;
   std::vector<SiteFacts> sites;

@@ -154,7 +154,8 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
                               .hint_age_ms = age_ms(digest.oldest_hint_ms, time_ms),
                               .floor_age_ms = age_ms(digest.oldest_floor_ms, time_ms),
                               .writes = !digest.refuses_writes,
-                              .is_filling = digest.is_filling});
+                              .is_filling = digest.is_filling,
+                              .zone = EncodedZone(view.topology().nodes()[*index].zone)});
   }
 }
 
@@ -333,7 +334,10 @@ std::string Server::QuorumsBelowMajority() const {
 Config Server::config() const {
   std::lock_guard lock(mutex_);
   Config config = config_;
-  CHECK(config.Set("colocate", shared_.cluster().view()->topology().colocation().text()).ok());
+  const auto view = shared_.cluster().view();
+  CHECK(config.Set("colocate", view->topology().colocation().text()).ok());
+  if (const auto self = view->topology().IndexOf(shared_.cluster().self_id()))
+    config.Set("zone", view->topology().nodes()[*self].zone).IgnoreError();
   return config;
 }
 

@@ -83,6 +83,7 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   // Another change may be under way.
   auto reply = client->Ask(command);
   for (int tries = 0; tries < kTriesMax && IsToBeTriedAgain(reply); ++tries) {
+    if (tries == 0) fmt::print(stderr, "kindred: retrying, as {}\n", ErrorOf(name, **reply));
     std::this_thread::sleep_for(kChangeAskEvery);
     reply = client->Ask(command);
   }
@@ -92,7 +93,7 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     TellPlan(**reply);
     return 0;
   }
-  fmt::print("agreed; data moves, and `kindred status {}` shows how far it is\n", name);
+  fmt::print("agreed; if data has to move, `kindred status {}` shows how far it is\n", name);
   std::fflush(stdout);
   const int code = AwaitMoves(*where, tls);
   if (words.front() == "replicas") WarnOfQuorums(*where, tls);

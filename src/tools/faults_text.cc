@@ -38,6 +38,31 @@ std::string ShortIdAfter(const std::string& field, std::string_view name) {
   return at == std::string::npos ? "?" : field.substr(at + name.size(), kShortIdDigits);
 }
 
+using SiteFields = std::map<std::string, std::string>;
+
+SiteFields FieldsOfSite(const std::string& line) {
+  return absl::StrSplit(line, absl::ByAnyChar(",="));
+}
+
+// Only a lack of nodes leaves a site two replicas short of another.
+std::string ZoneWarnings(std::map<std::string, SiteFields> sites) {
+  if (sites.contains("")) {
+    return "\nWarning: some nodes have no zone, so replicas may be spread unevenly. Use `kindred "
+           "zone`.\n";
+  }
+  int64_t most = 0;
+  for (auto& [name, site] : sites) most = std::max(most, ParseInt64(site["replicas"]).value_or(0));
+  std::string text;
+  for (auto& [name, site] : sites) {
+    if (ParseInt64(site["nodes"]).value_or(0) + 1 >= most) continue;
+    text += fmt::format(
+        "\nWarning: site {} has too few nodes for an even share of the replicas. Add nodes, or "
+        "correct its name with `kindred zone`.\n",
+        name);
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string DeadNodeText(const DeadNodeFacts& facts) {
@@ -63,26 +88,39 @@ std::string BrokenLinksText(const std::set<std::string>& told) {
 }
 
 std::string SitesText(const std::vector<std::string>& told) {
-  using Fields = std::map<std::string, std::string>;
-  std::map<std::string, Fields> sites;
+  std::map<std::string, SiteFields> sites;
   std::map<std::string, int64_t> lags_ms;
   for (const std::string& line : told) {
-    Fields fields = absl::StrSplit(line, absl::ByAnyChar(",="));
+    SiteFields fields = FieldsOfSite(line);
     const std::string name = fields["name"];
     lags_ms[name] = std::max(lags_ms[name], ParseInt64(fields["lag_ms"]).value_or(0));
     sites.try_emplace(name, std::move(fields));
   }
   constexpr const char* kSiteRow = "{:<22}{:>9}{:>10}{:>12}{:>12}  {}\n";
   std::string text = fmt::format(fmt::runtime(kSiteRow), "site", "nodes up", "replicas",
-                                 "round trip", "lag", "if it is lost");
+                                 "round trip", "max lag", "if it is lost");
   for (auto& [name, site] : sites) {
     std::string_view loss = "some keys have no copy";
     if (site["loss_keeps_copy"] == "1") loss = "a copy remains, but no majority";
     if (site["loss_keeps_majority"] == "1") loss = "a majority remains";
-    text += fmt::format(fmt::runtime(kSiteRow), name + (site["primary"] == "1" ? " (primary)" : ""),
-                        site["up"] + " of " + site["nodes"], site["replicas"],
-                        site["round_trip_ms"] + " ms", fmt::format("{} ms", lags_ms[name]), loss);
+    text +=
+        fmt::format(fmt::runtime(kSiteRow),
+                    (name.empty() ? "(none)" : name) + (site["primary"] == "1" ? " (primary)" : ""),
+                    site["up"] + " of " + site["nodes"], site["replicas"],
+                    site["round_trip_ms"] + " ms", fmt::format("{} ms", lags_ms[name]), loss);
   }
+  return text + ZoneWarnings(std::move(sites));
+}
+
+std::string LocalServiceText(const std::vector<std::string>& told) {
+  std::set<std::string> names;
+  for (const std::string& line : told) {
+    SiteFields site = FieldsOfSite(line);
+    if (site["local_quorum"] == "1") names.insert(site["name"]);
+  }
+  std::string text;
+  for (const std::string& name : names)
+    text += fmt::format("Site {} still serves plain reads and writes at LOCAL_QUORUM.\n", name);
   return text;
 }
 

@@ -37,6 +37,7 @@ struct NodeRow : Member {
   int64_t floor_age_s = 0;                     // so long it keeps what is dead,
   std::string floor_held_by;                   // as this node lacks that
   std::vector<std::string> hints_for;          // nodes that are away, as INFO tells them
+  std::string zone;                            // percent-encoded
   std::string below_majority;                  // as INFO tells it
   int64_t dead_s = 0;                          // so long no node has heard of it
   std::optional<int64_t> remove_dead_after_s;  // its setting, if it has answered
@@ -112,6 +113,19 @@ void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
   }
 }
 
+// The same lines end in ",zone=NAME" for a node that has one.
+void NoteZones(std::string_view info, std::vector<NodeRow>* nodes) {
+  constexpr std::string_view kZone = ",zone=";
+  for (size_t i = 0; i < nodes->size(); ++i) {
+    const std::string line = FieldOf(info, fmt::format("node{}", i));
+    const size_t at = line.find(kZone);
+    if (at == std::string::npos) continue;
+    for (NodeRow& node : *nodes) {
+      if (line.starts_with("id=" + node.id + ",")) node.zone = line.substr(at + kZone.size());
+    }
+  }
+}
+
 void NoteBrokenLinks(std::string_view info, ClusterStatus* status) {
   for (int i = 0;; ++i) {
     std::string link = FieldOf(info, fmt::format("broken_link{}", i));
@@ -170,6 +184,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
     static_cast<Member&>(status.nodes.emplace_back()) = member;
   }
   NoteDead(*info, &status.nodes);
+  NoteZones(*info, &status.nodes);
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
@@ -240,15 +255,17 @@ void PrintQuorumWarnings(const std::vector<NodeRow>& nodes) {
 
 void Print(const ClusterStatus& status) {
   fmt::print("epoch {}, {} nodes, {} vnodes\n\n", status.epoch, status.nodes.size(), status.vnodes);
-  constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}\n";
+  constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}{}\n";
+  const bool has_zones =
+      std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.zone.empty(); });
   fmt::print(fmt::runtime(kRow), "node", "plain face", "cluster", "state", "first replica",
-             "replica", "keys");
+             "replica", "keys", has_zones ? "  zone" : "");
   const auto vnodes = [&status](int64_t slots) { return slots * status.vnodes / kSlots; };
   for (const NodeRow& node : status.nodes) {
     fmt::print(fmt::runtime(kRow), node.id.substr(0, 8),
                fmt::format("{}:{}", node.cluster_face.host, node.plain_port),
                node.cluster_face.port, StateOf(node), vnodes(node.first_slots),
-               vnodes(node.replica_slots), node.keys);
+               vnodes(node.replica_slots), node.keys, node.zone.empty() ? "" : "  " + node.zone);
   }
   if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
   for (const NodeRow& node : status.nodes) {
@@ -275,6 +292,7 @@ void Print(const ClusterStatus& status) {
   if (status.slots_without_majority > 0) {
     fmt::print("\n{} vnodes have no majority of their replicas alive.\n",
                std::max<int64_t>(1, vnodes(status.slots_without_majority)));
+    fmt::print("{}", LocalServiceText(status.sites));
   }
 }
 

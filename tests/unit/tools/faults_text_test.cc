@@ -23,6 +23,14 @@ TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
   EXPECT_NE(LastLine(facts).find("fewer than 3 nodes"), std::string::npos);
 }
 
+TEST(SitesText, WarnsOfAZoneThatLooksMistyped) {
+  const std::string home = "name=home,nodes=3,replicas=3", away = "name=away,nodes=2,replicas=2";
+  EXPECT_EQ(SitesText({home, away}).find("Warning"), std::string::npos);
+  EXPECT_NE(SitesText({home, away, "name=awya,nodes=1,replicas=1"}).find("site awya has too few"),
+            std::string::npos);
+  EXPECT_NE(SitesText({home, "name=,nodes=3,replicas=3"}).find("no zone"), std::string::npos);
+}
+
 TEST(BrokenLinksText, HasOneLineForBothDirections) {
   EXPECT_EQ(BrokenLinksText({"from=aaaaaaaa11,to=bbbbbbbb22", "from=bbbbbbbb22,to=aaaaaaaa11",
                              "from=cccccccc33,to=aaaaaaaa11"}),
