@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
+#include "coordinator/local_read_run.h"
 #include "coordinator/script_requests.h"
 #include "coordinator/staged_run.h"
 #include "keys/key_families.h"
@@ -87,6 +88,13 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
           ReplyToClient(id),
           {},
           request.connection};
+  if (as_one && (row.flags & kFlagWrite) == 0) {
+    job.FailAsRead();
+    if (ReadsInSite(job, turn)) {
+      std::make_shared<LocalReadRun>(parts_, transactions_, std::move(job), turn)->Run(turn);
+      return {.id = id};
+    }
+  }
   if (StagedRun::IfLargeRestore(parts_, transactions_, &job, turn)) return {.id = id};
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
@@ -103,6 +111,11 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     parts_.reader.Read(std::move(job), turn);
   }
   return {.id = id};
+}
+
+bool Coordinator::ReadsInSite(const Job& job, const Turn& turn) const {
+  return job.consistency.read.IsLocalQuorum() && turn.view->has_sites() &&
+         parts_.settings.rules.local_many_keys;
 }
 
 // A primary runs several keys of MSET and its like as one only in a MULTI.
@@ -202,7 +215,7 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
     const bool is_returned = result.outcome == Outcome::kNotHere;
     if (is_returned && too_early_.size() == kTooEarlyMax) too_early_.clear();
     if (is_returned && pipeline != 0) too_early_.insert(pipeline);
-    const uint64_t clock = is_returned ? parts_.clock.last() : 0;
+    const uint64_t clock = is_returned ? parts_.clock.last() : result.group_time;
     then.out->answers.push_back(
         {link, result.after,
          Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});

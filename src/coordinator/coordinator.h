@@ -5,6 +5,7 @@
 //   a read of one key                       KeyReader
 //   a write of one key, or of one slot      Router, to the primary
 //   several keys, each for itself           SplitRun, with the three above
+//   a local read that combines keys         LocalReadRun
 //   MULTI, scripts, several slots as one    GroupRun
 //   a copy that is too large for these      StagedRun
 //
@@ -49,6 +50,7 @@ class Coordinator {
 
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
+  bool ReadsInSite(const Job& job, const Turn& turn) const;
   void RunAsOne(const Request& request, Job job, const Turn& turn);
   std::optional<uint64_t> LockOfScript(const GroupRequest& request) const;
   Job::Then ReplyToClient(uint64_t id);

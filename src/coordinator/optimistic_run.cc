@@ -290,6 +290,7 @@ void OptimisticRun::OnComputed(const Turn& turn) {
   if (!computation_->writes()) return ReadAgain(turn);
   PlanParts(false, turn);
   is_overtaken_ = false;
+  kept_.clear();
   const auto write = [this](size_t part, const Turn& then) {
     return split_.WriteOf(part, decision_, seen_, computation_->changes(), parts_.settings.rules,
                           then);
@@ -366,6 +367,8 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
     return Refuse(split_.KeysOf(part), terms_.Error(Outcome::kRefused, error), turn);
   }
   if (result.reply.starts_with('-')) return Refuse(split_.KeysOf(part), result, turn);
+  if (result.group_time != 0)
+    kept_.push_back({keys_[split_.KeysOf(part).front()], result.group_time});
   if (--open_ > 0) return;
   if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
@@ -387,7 +390,7 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   if (const std::optional<std::string> stands = result.Text()) {
     if (*stands != "done" && rules.heed_decision) return BeginAnew(turn);
     TellVerdict(true, turn);
-    return is_large_ ? AwaitPrimaries(turn) : EndDone(turn);
+    return is_large_ ? AwaitPrimaries(turn) : AwaitSite(turn);
   }
   const int need = terms_.WriteNeed(*turn.view);
   may_be_decided_ = may_be_decided_ || result.outcome != Outcome::kRefused;
@@ -411,9 +414,19 @@ void OptimisticRun::AwaitPrimaries(const Turn& turn) {
                         .consistency = &terms_.consistency,
                         .deadline_ms = turn.now_ms + ExtraMs()};
   const auto end = [self = shared_from_this()](const std::string&, const Turn& then) {
-    self->EndDone(then);
+    self->AwaitSite(then);
   };
   parts_.keyspace.Submit(request, turn, end);
+}
+
+void OptimisticRun::AwaitSite(const Turn& turn) {
+  if (kept_.empty()) return EndDone(turn);
+  const auto end = [self = shared_from_this()](uint64_t after, const Turn& then) {
+    self->after_ = std::max(self->after_, after);
+    self->EndDone(then);
+  };
+  RenewDeadline(turn);
+  parts_.router.site_barrier().Await(kept_, terms_.deadline_ms, end, turn);
 }
 
 void OptimisticRun::PlanParts(bool holds, const Turn& turn) {

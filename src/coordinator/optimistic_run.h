@@ -78,6 +78,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void Decide(const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
   void AwaitPrimaries(const Turn& turn);
+  void AwaitSite(const Turn& turn);
   void PlanParts(bool holds, const Turn& turn);
   void NoteContended(size_t part, const Turn& turn);
   void TellVerdict(bool done, const Turn& turn);
@@ -116,6 +117,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   bool may_be_decided_ = false;  // it has asked for "done" and not learnt the outcome
   std::shared_ptr<Computation> computation_;
   TransactionParts split_;
+  std::vector<SiteBarrier::Group> kept_;  // the parts of this try, at LOCAL_QUORUM
   Dot since_;             // when it first had parts
   std::string decision_;  // empty: nothing is held or kept, or one part needs none
 };

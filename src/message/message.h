@@ -273,8 +273,9 @@ enum class Outcome : uint8_t {
 struct Forwarded {
   uint64_t id = 0;
   Outcome outcome = Outcome::kDone;
-  std::string reply;     // RESP bytes; an error text if refused or unknown
-  uint64_t clock = 0;    // kNotHere: the answering node's; it may do what is sent later
+  std::string reply;  // RESP bytes; an error text if refused or unknown
+  // kNotHere: the answering node's; it may do what is sent later. kDone: JobResult::group_time.
+  uint64_t clock = 0;
   Lookups lookups = {};  // of the command
 };
 

@@ -264,6 +264,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             for (const Tell::Item& item : m.items)
               shared_.flushes().Learn(item.db, item.flushed, turn);
             if ((m.id & kRoundBit) == 0) {
+              if (router_.site_barrier().OnTell(from, m, turn)) return;
               return reader_.OnTell(from, std::move(m), turn);
             }
             WithPrimary(m.id, [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });

@@ -51,7 +51,10 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
   if (!operation->is_local) operation->need = NeedOf(*operation, replicas);
   operation->is_guarded = !operation->is_local && !operation->context.has_value() &&
                           operation->need >= replicas.Majority();
-  if (operation->is_local) LookAt(turn.now_ms);  // at what may hold it up
+  if (operation->is_local) {
+    local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
+    LookAt(turn.now_ms);  // at what may hold it up
+  }
   const bool is_part = !commands.decision.empty();
   const bool was_held = is_part && EndHeld(*operation);
   if (is_part && !was_held && GivesWay(*operation)) {
@@ -113,7 +116,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   Gather(work, turn);
   if (parts_.cluster.is_replaced()) return PassOn(work, turn);
   for (const OperationPtr& operation : work.batch) LookAt(operation->deadline_ms);
-  if (HoldsUpLocal(work, turn)) LookAt(turn.now_ms);
+  if (MayHoldUpLocal(work, turn)) LookAt(turn.now_ms);
   Start(work, turn);
 }
 
@@ -259,7 +262,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
   const bool writes =
       (work.state == State::kWrite && !work.confirming) || work.state == State::kUnguarded;
   // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
-  const bool holds_up = HoldsUpLocal(work, turn);
+  const bool holds_up =
+      work.state == State::kUnguarded ? HoldsUpLocal(work, turn) : MayHoldUpLocal(work, turn);
   if (holds_up) LookAt(turn.now_ms);
   const bool gives_up = holds_up && !work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
   const uint64_t over_ms =
@@ -272,7 +276,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
     replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(),
                             turn);
   }
-  if (is_kept) return;
+  // A part that is given up stays kept, and is concluded as after a change of primary.
+  if (is_kept && !gives_up) return;
   // The members do not answer a node that has left, and send it no verdicts.
   const bool is_sent = work.state == State::kWrite || work.state == State::kUnguarded;
   if (!is_sent && parts_.cluster.is_replaced()) return PassOn(work, turn);

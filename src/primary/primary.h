@@ -173,6 +173,7 @@ class Primary final : private HeldGrants::Owner {
   // --- writing (primary_write.cc)
   void Write(Work& work, std::vector<Change> changes, const Turn& turn);
   void Evaluate(Work& work, const Turn& turn);
+  void AnswerWritten(Work& work, const Turn& turn);
   void RunAgain(Work& work, const Turn& turn);
   void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
   void GiveUpWrite(Work& work, bool taken);
@@ -200,6 +201,7 @@ class Primary final : private HeldGrants::Owner {
   void StartLocal(Work& work, const Turn& turn);
   void WriteLocal(Work& work, const Turn& turn);
   void PassToAllSites(Work& work, const Turn& turn);
+  bool MayHoldUpLocal(const Work& work, const Turn& turn) const;
   bool HoldsUpLocal(const Work& work, const Turn& turn) const;
 
   // --- rounds
@@ -223,6 +225,7 @@ class Primary final : private HeldGrants::Owner {
   absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
   absl::flat_hash_map<uint64_t, Work*> rounds_;
   uint64_t look_at_ms_ = 0;  // before that no tick has anything to do with a work
+  uint64_t local_until_ms_ = 0;  // the latest deadline of a local write
   StageTimes stage_times_;
 };
 

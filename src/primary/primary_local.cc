@@ -48,10 +48,14 @@ void Primary::PassToAllSites(Work& work, const Turn& turn) {
   End(work);
 }
 
+// Also one on another key, which waits behind a transaction that waits for this work.
+bool Primary::MayHoldUpLocal(const Work& work, const Turn& turn) const {
+  return turn.now_ms < local_until_ms_ && !work.batch.front()->is_local &&
+         parts_.settings.rules.yield_to_local;
+}
+
 bool Primary::HoldsUpLocal(const Work& work, const Turn& turn) const {
-  if (!turn.view->has_sites() || work.batch.front()->is_local ||
-      !parts_.settings.rules.yield_to_local)
-    return false;
+  if (!MayHoldUpLocal(work, turn)) return false;
   return std::ranges::any_of(work.base.entries(), [this](CachedRecord* entry) {
     return queues_.AnyWaits(entry, [](const Operation& other) { return other.is_local; });
   });

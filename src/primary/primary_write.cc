@@ -60,7 +60,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
       return;
     case GuardedWrite::Outcome::kKept:
       TimeReplicated(work, turn);
-      replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
+      AnswerWritten(work, turn);
       return AwaitDecision(work, turn);
     case GuardedWrite::Outcome::kNobodyTook:
       return RunAgain(work, turn);
@@ -80,10 +80,20 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
   }
   if (work.confirming) return WriteUnguarded(work, true, turn);
   if (!work.batch.front()->concludes.empty()) OnConcluded(work);
-  replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
+  AnswerWritten(work, turn);
   // More replicas may have been asked for than there are to be had.
   if (!work.answered() && !work.write->tally().AllAnswered()) return LookAt(turn.now_ms);
   EndWithoutQuorum(work, Outcome::kUnknown, turn);
+}
+
+void Primary::AnswerWritten(Work& work, const Turn& turn) {
+  const Guarded& written = work.write->message();
+  if (turn.view->has_sites() && written.IsKeptAside() && parts_.settings.rules.site_barrier) {
+    for (const OperationPtr& operation : work.batch) {
+      if (operation->awaits_site) operation->group_time = written.items.front().dot.time;
+    }
+  }
+  replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
 }
 
 // The keys are its own until then.

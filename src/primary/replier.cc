@@ -118,8 +118,9 @@ void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, u
     parts_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
   }
   TellEvents(operation, outcome, turn);
-  turn.out->handovers.push_back(
-      {operation.loop, operation.request, outcome, after, std::move(bytes), operation.lookups});
+  turn.out->handovers.push_back({operation.loop, operation.request, outcome, after,
+                                 std::move(bytes), operation.lookups,
+                                 outcome == Outcome::kDone ? operation.group_time : 0});
 }
 
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.

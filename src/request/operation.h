@@ -63,6 +63,7 @@ struct Operation {
   // or another one, which also waits for the site of its sender.
   bool is_local = false;
   bool awaits_site = false;
+  uint64_t group_time = 0;  // see JobResult
 };
 // The reply of a local write that ends as kNotHere because it needs a majority of all replicas.
 inline constexpr std::string_view kNeedsAllSites = "all sites";

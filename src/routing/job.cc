@@ -1,5 +1,9 @@
 #include "routing/job.h"
 
+#include <algorithm>
+
+#include "resp/errors.h"
+
 namespace kindred {
 
 void Job::ExplainNoQuorum(const ClusterView& view) {
@@ -11,6 +15,16 @@ void Job::ExplainNoQuorum(const ClusterView& view) {
       result.reply.insert(kCode.size(), "this command needs a majority across all sites: ");
     }
     inner(std::move(result), turn);
+  };
+}
+
+void Job::FailAsRead() {
+  then = [inner = std::move(then), level = consistency.write, protocol = commands->protocol](
+             JobResult&& result, const Turn& turn) {
+    if (result.outcome != Outcome::kUnknown) return inner(std::move(result), turn);
+    const uint32_t replicas = turn.view->replicas();
+    const auto need = static_cast<int>(std::max(level.Of(replicas), replicas / 2 + 1));
+    inner({Outcome::kRefused, 0, ErrorReply(NoQuorumRead(0, need), protocol)}, turn);
   };
 }
 

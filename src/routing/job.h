@@ -24,6 +24,8 @@ struct JobResult {
   uint64_t after = 0;  // sequence: the reply may leave when that is durable
   std::string reply = {};
   Lookups lookups = {};
+  // If it was written as a group at LOCAL_QUORUM: see SiteBarrier::Group. Else 0.
+  uint64_t group_time = 0;
 
   // Nothing unless it is done, and the reply a bulk string.
   std::optional<std::string> Text() const {
@@ -70,6 +72,8 @@ struct Job {
   }
   // If it was asked for at LOCAL_QUORUM and cannot stay in this site, its NOQUORUM will say so.
   void ExplainNoQuorum(const ClusterView& view);
+  // It takes the path of a write but changes nothing, so its outcome is never said to be unknown.
+  void FailAsRead();
 
   // How many replicas are asked for.
   int ReadNeed(const ClusterView& view) const {

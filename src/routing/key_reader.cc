@@ -19,7 +19,7 @@ enum class Awaits : uint8_t {
   kDisk,
   kQuorum,
   kPrimary,   // the router keeps its deadline
-  kReplicas,  // too few can be reached: they may be back in a moment, or others stand in
+  kReplicas,  // too few can be reached, or have the pages: it begins anew with the next tick
   kHints,
 };
 
@@ -27,6 +27,8 @@ namespace {
 
 // Then the pages do not stay in the cache, and the primary, which holds on to them, runs the read.
 constexpr uint8_t kPageLoadsMax = 32;
+// A local read that finds no replica with the pages of its root begins so many times, a tick apart.
+constexpr uint8_t kLocalAttemptsMax = 8;
 
 // Whether a read of a majority needs a replica behind a broken link. The primary does not.
 bool IsCutOffFromMajority(const ClusterView& view, uint32_t vnode, const Level& level) {
@@ -46,14 +48,6 @@ uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode) {
   std::ranges::copy_if(view.ReachableOf(replicas), std::back_inserter(read),
                        [&](Peer peer) { return view.HasToFill(vnode) || !view.IsCutOff(peer); });
   return std::max(replicas.Count(read), 1u);
-}
-
-// A local read takes an undecided version as it is. It asks the primary only about a transaction
-// in flight, and only while that can be answered.
-bool NeedsPrimary(const QuorumRead& read, uint32_t vnode, const ClusterView& view) {
-  if (!read.is_local()) return read.HasToBeConfirmed();
-  const ReplicaSet& all = view.ReplicasOf(vnode);
-  return read.HasMetHiddenGroup() && all.IsMajority(view.AliveOf(all));
 }
 
 // Another replica that has told the merged record; kSelf if there is none.
@@ -207,12 +201,14 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   const bool fills = mends && turn.view->HasToFill(reading.vnode());
   reading.is_filled = fills && repair.HasAllThatWasTold();
   if (reading.is_filled) return End(reading, {}, turn);
-  if (NeedsPrimary(read, reading.vnode(), *turn.view)) return AskPrimary(reading, turn);
+  if (read.HasToBeConfirmed()) return AskPrimary(reading, turn);
   read.JoinStep(turn);
   const bool differ = !read.tally().Agree() && read.tally().IsQuorum();
   const Record record = DropUpTo(differ ? read.tally().merged() : read.tally().TakeMerged(),
                                  parts_.flushes.flushed(reading.db()));
-  if (differ && repair.MaySpread(record)) {
+  // A copy would show one key of a group without the others, such as a root without its pages.
+  const bool splits_group = read.is_local() && read.HasMetKeptGroup();
+  if (differ && !splits_group && repair.MaySpread(record)) {
     repair.Spread(record, turn);
   } else if (differ && !read.is_local()) {
     if (mends) return AskPrimary(reading, turn);
@@ -255,6 +251,10 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
   const Peer replica =
       stays ? OtherWithMerged(reading.read->tally(), turn.view->ReplicasOf(reading.vnode()))
             : kSelf;
+  if (replica == kSelf && reading.read->is_local() && reading.attempt < kLocalAttemptsMax) {
+    reading.awaits = Awaits::kReplicas;
+    return;
+  }
   AskPrimary(reading, turn, /*delegates=*/replica != kSelf, replica);
 }
 

@@ -97,20 +97,17 @@ bool QuorumRead::IsCoveredBy(const Record& record, std::span<const UndecidedGrou
          std::ranges::all_of(undecided_, is_held);
 }
 
-// That goes for versions of groups, too, which replicas keep but do not show.
+// That goes for versions of groups, too, which replicas keep but do not show. A local read
+// takes what its site shows (routing/site_barrier.h).
 bool QuorumRead::HasToBeConfirmed() const {
-  if (!IsQuorum() || !parts_.settings.rules.confirm_undecided) return false;
+  if (is_local_ || !IsQuorum() || !parts_.settings.rules.confirm_undecided) return false;
   const Record& merged = tally_.merged();
   const Version* newest = Newest(merged);
   const bool flushed = newest != nullptr && newest->dot.time <= parts_.flushes.flushed(DbOf(key_));
   const bool decided = tally_.Agree() || newest == nullptr || flushed ||
                        MaySpread(*newest, parts_.settings.rules, parts_.clock, parts_.store);
-  return !decided || HasMetHiddenGroup();
-}
-
-bool QuorumRead::HasMetHiddenGroup() const {
-  const auto is_shown = [&](const Dot& dot) { return tally_.merged().context.Covers(dot); };
-  return !std::ranges::all_of(undecided_, is_shown);
+  const auto is_shown = [&](const Dot& dot) { return merged.context.Covers(dot); };
+  return !decided || !std::ranges::all_of(undecided_, is_shown);
 }
 
 // The own record is the same as those of all who vouch for its vnode. A group that is kept here is

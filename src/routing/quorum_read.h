@@ -49,8 +49,8 @@ class QuorumRead {
   // REQUIRES: Enough().
   void JoinStep(const Turn& turn);
 
-  // It has met a group that no replica shows yet, though its client may have been answered.
-  bool HasMetHiddenGroup() const;
+  // Some replica keeps a group on the key that it does not show yet.
+  bool HasMetKeptGroup() const { return !undecided_.empty(); }
   // Its replicas are those of one site. REQUIRES: nothing has been added.
   void set_local() { is_local_ = true; }
   bool is_local() const { return is_local_; }

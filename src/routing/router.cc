@@ -69,7 +69,10 @@ struct Router::Routed {
 };
 
 Router::Router(const Parts& parts)
-    : parts_(parts), routed_(parts.ids), returned_(parts.settings.rules.keep_order) {}
+    : parts_(parts),
+      routed_(parts.ids),
+      returned_(parts.settings.rules.keep_order),
+      site_barrier_(parts.stripes, parts.loader, parts.ids) {}
 Router::~Router() = default;
 
 void Router::Send(Job&& job, How how, const Turn& turn) {
@@ -290,6 +293,7 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
       IsAnswerTo(routed->job, forwarded)
           ? JobResult{forwarded.outcome, 0, std::move(forwarded.reply), forwarded.lookups}
           : routed->job.Error(Outcome::kUnknown, kNotUnderstood);
+  if (result.outcome == Outcome::kDone) result.group_time = forwarded.clock;
   if (routed->place == Place::kForwarded && answers(routed->attempt)) {
     routed->is_for_peer ? End(*routed, std::move(result), turn)
                         : OnRan(*routed, std::move(result), turn);
@@ -301,7 +305,8 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
 void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   Routed* routed = routed_.Find(handover.request);
   if (routed == nullptr) return;
-  JobResult result{handover.outcome, handover.after, std::move(handover.bytes), handover.lookups};
+  JobResult result{handover.outcome, handover.after, std::move(handover.bytes), handover.lookups,
+                   handover.group_time};
   if (!routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
   End(*routed, std::move(result), turn);
 }
@@ -405,7 +410,21 @@ void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
   }
   if (routed.place == Place::kReturned) returned_.Remove(routed.id);
   LeavePipeline(routed);
-  routed_.Take(routed.id)->job.then(std::move(result), turn);
+  const auto ended = routed_.Take(routed.id);
+  if (result.group_time != 0 && !ended->is_for_peer && ended->job.commands->decision.empty())
+    return EndWhenShown(std::move(ended->job), std::move(result), turn);
+  ended->job.then(std::move(result), turn);
+}
+
+void Router::EndWhenShown(Job&& job, JobResult&& result, const Turn& turn) {
+  const SiteBarrier::Group group{job.commands->keys.front(), std::exchange(result.group_time, 0)};
+  auto end = [then = std::move(job.then), result = std::move(result)](uint64_t after,
+                                                                      const Turn& later) mutable {
+    result.after = std::max(result.after, after);
+    then(std::move(result), later);
+  };
+  site_barrier_.Await({&group, 1}, turn.DeadlineMs(parts_.settings.request_timeout_ms),
+                      std::move(end), turn);
 }
 
 // A write that was on its way to the peer may have been done: only who is the primary now can tell.
@@ -447,6 +466,7 @@ void Router::OnTick(const Turn& turn) {
     if (Routed* routed = routed_.Find(id)) GiveUp(*routed, turn);
   }
   SendReturned(turn);
+  site_barrier_.OnTick(turn);
 }
 
 }  // namespace kindred

@@ -37,6 +37,7 @@
 #include "routing/job.h"
 #include "routing/job_table.h"
 #include "routing/returned_jobs.h"
+#include "routing/site_barrier.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
 #include "state/patience.h"
@@ -94,6 +95,9 @@ class Router {
   // Where a command goes. A node that has left the cluster sends it to the vnode's new replicas.
   Peer PrimaryOf(uint32_t vnode, const ClusterView& view) const;
 
+  // Jobs pass it before they end, except the parts of a transaction, which show only later.
+  SiteBarrier& site_barrier() { return site_barrier_; }
+
   size_t size() const { return routed_.size(); }
 
  private:
@@ -122,10 +126,12 @@ class Router {
   void Refuse(Routed& routed, const Turn& turn);
   void GiveUp(Routed& routed, const Turn& turn);  // its time is over, or who had it is gone
   void End(Routed& routed, JobResult&& result, const Turn& turn);
+  void EndWhenShown(Job&& job, JobResult&& result, const Turn& turn);
 
   const Parts parts_;
   JobTable<Routed> routed_;
   ReturnedJobs returned_;
+  SiteBarrier site_barrier_;
   absl::flat_hash_map<uint64_t, Pipeline> pipelines_;  // by a hash of connection and key
 };
 

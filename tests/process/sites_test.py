@@ -1,6 +1,7 @@
 """Several sites with a round trip of 40 ms between them. tests/bench/sites.py has the timings."""
 
 import math
+import re
 
 from faulty_network import RelayedCluster, SitesCluster
 from http_client import request
@@ -88,6 +89,58 @@ def test_a_site_that_is_cut_off_reads_a_large_hash_at_every_node(directory):
                 assert client("hmget", "big", *fields) == list(fields.values())
 
 
+def test_a_site_that_is_cut_off_combines_keys_as_the_whole_cluster_does(directory):
+    members = [b"%0100d" % number for number in range(1500)]
+    writes = [("sadd", "one", *members[:1000]), ("sadd", "two", *members[500:]),
+              ("zadd", "ranks", 1, members[0], 2, "b"), ("pfadd", "seen", *members),
+              ("xadd", "log", "1-1", "f", "v"), ("mset", "x", "ohmytext", "y", "mynewtext")]
+    reads = [("sinter", "one", "two"), ("sdiff", "one", "two", "none"), ("sunion", "one", "one"),
+             ("zinter", 2, "ranks", "one", "withscores"), ("pfcount", "seen"), ("lcs", "x", "y"),
+             ("xread", "streams", "log", "none", 0, 0), ("xread", "block", 20, "streams", "log", "$")]
+    with SitesCluster(directory, "aaabbb", (*SMALL, *LOCAL, "--replicas", 4)) as cluster:
+        with cluster[3].client() as client:
+            for write in writes:
+                client(*write)
+            client("consistency", "r", "quorum")
+            expected = [client(*read) for read in reads]
+        cluster.set_round_trip(math.inf)
+        for server in cluster.sites["b"]:
+            with server.client() as client:
+                assert [client(*read) for read in reads] == expected
+                assert "WRONGTYPE" in str(client.pipeline([("sunion", "one", "x")])[0])
+
+
+def test_local_commands_follow_a_transaction_of_their_site(directory):
+    with SitesCluster(directory, "aabb", (*SMALL, *LOCAL, "--replicas", 4)) as cluster:
+        change(cluster, "primary-zone", "a")
+        cluster.set_round_trip(ROUND_TRIP)
+        with cluster[2].client() as one, cluster[3].client() as other:
+            for keys in (("{a}1", "{a}2"), ("{a}3", "{b}3")):
+                replies = one.pipeline([("multi",), *(("set", key, "v") for key in keys), ("exec",)])
+                assert replies[-1] == ["OK", "OK"]
+                assert other("del", keys[0]) == 1
+                assert other("mget", *keys) == [None, b"v"]
+
+
+def test_an_operator_is_told_what_a_cut_means(directory):
+    with SitesCluster(directory, "ab", (*SMALL, *LOCAL, "--replicas", 2)) as cluster:
+        address = f"127.0.0.1:{cluster[0].port}"
+        cluster.set_round_trip(math.inf)
+        with cluster[0].client() as client:
+            assert client("set", "k", "v") == "OK"
+        cluster[0].kill()
+        cluster[0].start().wait_ready()
+        wait_until(lambda: int(sites_of(cluster[0])["b"]["lag_ms"]) > 2000, 20.0, "a lag")
+        status = run_binary("status", address)[1]
+        assert "Site a still serves" in status and re.search(r"suspect .*  b\n", status), status
+        code, _, error = run_binary("primary-zone", address, "a")
+        assert code == 1 and "needs a majority" in error, error
+
+        cluster.set_round_trip(ROUND_TRIP)
+        wait_until(lambda: sites_of(cluster[0])["b"]["lag_ms"] == "0", 20.0, "the end of the lag")
+        wait_until(lambda: own_copies(cluster[1], ["k"]) == [b"v"], 20.0, "the copy")
+
+
 def test_no_write_is_lost_with_the_home_site_of_three(directory):
     with SitesCluster(directory, "abc", SMALL) as cluster:
         cluster.set_round_trip(ROUND_TRIP)
@@ -112,6 +165,8 @@ def test_a_second_site_is_added_to_a_running_cluster(directory):
             assert client.pipeline([("set", key, "v") for key in KEYS]) == ["OK"] * len(KEYS)
         for server in home:
             change(cluster, "zone", info(server, "kindred")["node_id"], "a")
+        with home[0].client() as client:
+            assert client("config", "get", "zone") == [b"zone", b"a"]
         change(cluster, "primary-zone", "a")
         change(cluster, "replicas", 4)
         for _ in range(2):

@@ -69,7 +69,7 @@ foreach(options IN ITEMS
     "leases readers healing" "batches groups slots calm"
     "collections" "collections duels" "collections slots leases" "collections healing settling"
     "collections healing stand-ins" "collections healing moves lost-disks"
-    "sites" "sites swarm" "sites leases readers" "sites collections"
+    "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
     "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")

@@ -43,7 +43,17 @@ class Sites : public testing::TestWithParam<uint64_t> {
     return reply;
   }
   std::string Ask(size_t node, Level level, Words words) {
-    const auto reply = Send(node, level, std::move(words));
+    return Await(Send(node, level, std::move(words)));
+  }
+  std::shared_ptr<std::string> SendMulti(size_t node, std::vector<Words> commands) {
+    Consistency local;
+    local.read = local.write = Level::LocalQuorum();
+    auto reply = std::make_shared<std::string>();
+    world_->CommandGroup(node, std::move(commands), local, 1000,
+                         [reply](const std::string& text) { *reply = text; });
+    return reply;
+  }
+  std::string Await(const std::shared_ptr<std::string>& reply) {
     for (took_us_ = 0; reply->empty() && took_us_ < 20 * kOneSecondUs; took_us_ += 100) Pass(100);
     return *reply;
   }
@@ -122,6 +132,48 @@ class Sites : public testing::TestWithParam<uint64_t> {
       nodes += reply == Bulk(std::string(99, 'v')) && took_us_ < kWithinSiteUs ? 1 : 0;
     }
     return nodes;
+  }
+
+  void FillLargeSet(const std::string& key, size_t from) {
+    Words fill = {"sadd", key};
+    for (size_t i = from; i < from + 300; ++i)
+      fill.push_back(std::string(99, 'm') + std::to_string(i));
+    EXPECT_EQ(Quorum(0, fill), ":300\r\n");
+    Pass(kOneSecondUs);
+  }
+
+  // Node 1 hears from the home site before the other two of its site, which are a majority there.
+  std::string LocalReadsAfterAMulti(const std::string& other_key, const Rules& rules) {
+    Start(2, 6, 6, rules);
+    for (size_t from : {0, 2, 4}) {
+      for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = 30'000});
+    }
+    EXPECT_EQ(Await(SendMulti(1, {{"set", "{a}1", "v"}, {"set", other_key, "v"}})),
+              "*2\r\n+OK\r\n+OK\r\n");
+    EXPECT_LT(took_us_, 8 * (RoundTripUs() + 30'000));
+    const std::string first = Local(3, {"get", other_key});
+    return first + Local(5, {"get", other_key});
+  }
+
+  // The cut comes so long after a transaction over two slots has begun in the other site.
+  bool ServesThroughACutInATransaction(uint64_t after_us, const Rules& rules) {
+    Start(2, 6, 6, rules);
+    Await(SendMulti(1, {{"incr", "{a}n"}, {"incr", "{b}n"}}));
+    SendMulti(1, {{"incr", "{a}n"}, {"incr", "{b}n"}, {"set", "{a}k", "old"}});
+    Pass(after_us);
+    world_->SetSiteFault(0, {.drops = true});
+    bool serves = true;
+    for (size_t node : {0, 1}) {
+      EXPECT_FALSE(Local(node, {"get", "{a}k"}).starts_with('-'));
+      serves = Ask(node, Level::LocalQuorum(), {"set", "{a}k", "new"}) == "+OK\r\n" && serves;
+    }
+    world_->SetSiteFault(0, {});
+    Pass(6 * kOneSecondUs);
+    EXPECT_EQ(Quorum(0, {"get", "{a}k"}), Bulk("new")) << after_us;
+    const std::string count = Quorum(0, {"incr", "{a}n"});
+    EXPECT_TRUE(count.starts_with(':')) << count;
+    EXPECT_EQ(Quorum(1, {"incr", "{b}n"}), count) << after_us;
+    return serves;
   }
 
   std::unique_ptr<World> world_;
@@ -254,6 +306,65 @@ TEST_P(Sites, ALongLeaseIsOutwaitedThoughItsHolderIsKnownToBeCutOff) {
 TEST_P(Sites, ALargeCollectionIsReadWithinTheSite) {
   EXPECT_EQ(NodesThatReadALargeHashWhileCutOff({}), 8u);
   EXPECT_EQ(NodesThatReadALargeHashWhileCutOff({.local_pages = false}), 6u);
+}
+
+TEST_P(Sites, ReadsThatCombineKeysStayInTheSite) {
+  for (const bool keeps_rule : {true, false}) {
+    Start(2, 8, 6, {.local_many_keys = keeps_rule});
+    FillLargeSet("one", 0);
+    FillLargeSet("two", 200);
+    world_->SetSiteFault(0, {.drops = true});
+    for (size_t node = 0; node < 8; ++node) {
+      const std::string reply = Ask(node, Level::LocalQuorum(), {"sintercard", "2", "one", "two"});
+      EXPECT_EQ(reply == ":100\r\n" && took_us_ < kWithinSiteUs, keeps_rule) << reply;
+    }
+  }
+}
+
+TEST_P(Sites, AReadThatFailsIsNotCalledAWrite) {
+  Start(2, 6, 6);
+  world_->SetSiteFault(0, {.drops = true});
+  const std::string reply = Quorum(1, {"sinter", "{a}1", "{a}2"});
+  EXPECT_TRUE(reply.ends_with("0 of 4 replicas answered in time\r\n")) << reply;
+}
+
+TEST_P(Sites, ALargeCollectionIsReadInTheSiteWhileItIsWritten) {
+  Start(2, 8, 6);
+  FillLargeSet("big", 0);
+  const std::string member = std::string(99, 'm') + "7";
+  for (size_t i = 0; i < 200; ++i) {
+    Send(0, Level::Quorum(), {"sadd", "big", std::to_string(i)});
+    ASSERT_EQ(Ask(i % 8, Level::LocalQuorum(), {"sismember", "big", member}), ":1\r\n");
+    ASSERT_LT(took_us_, 2 * kWithinSiteUs) << i;
+    Pass(3'000);
+  }
+}
+
+TEST_P(Sites, ASiteReadsWhatItsTransactionHasWritten) {
+  for (const char* other_key : {"{a}2", "{b}2"}) {
+    EXPECT_EQ(LocalReadsAfterAMulti(other_key, {}), Bulk("v") + Bulk("v"));
+    EXPECT_NE(LocalReadsAfterAMulti(other_key, {.site_barrier = false}), Bulk("v") + Bulk("v"));
+  }
+}
+
+TEST_P(Sites, ALocalDeleteRemovesWhatATransactionHasJustWritten) {
+  for (const bool keeps_rule : {true, false}) {
+    Start(2, 6, 6, {.site_barrier = keeps_rule});
+    Await(SendMulti(1, {{"set", "{a}", "v"}, {"set", "{b}", "v"}}));
+    Local(1, {"del", "{a}"});
+    Pass(kOneSecondUs);
+    EXPECT_EQ(Quorum(0, {"exists", "{a}"}), keeps_rule ? ":0\r\n" : ":1\r\n");
+  }
+}
+
+TEST_P(Sites, ATransactionThatIsCutInTwoFailsNoLocalRequestAndStaysAtomic) {
+  bool serves_without_rule = true;
+  for (uint64_t after_us = 0; after_us < 7 * RoundTripUs(); after_us += RoundTripUs() / 2) {
+    EXPECT_TRUE(ServesThroughACutInATransaction(after_us, {})) << after_us;
+    serves_without_rule =
+        serves_without_rule && ServesThroughACutInATransaction(after_us, {.yield_to_local = false});
+  }
+  EXPECT_FALSE(serves_without_rule);
 }
 
 TEST_P(Sites, TheHomeSiteOfThreeIsLost) {

@@ -1,0 +1,54 @@
+// A command that combines keys and writes nothing, such as SUNION or XREAD, at LOCAL_QUORUM. Each
+// key is read from a majority of this site, and the command runs here on those records. Like MGET,
+// it does not see all keys at one moment.
+//
+// Pages that are not in this node's cache are read in the same way. If one is not the page that its
+// parent names, the collection has changed meanwhile, and all is read again. A collection that
+// keeps changing has a majority of all sites, so after a few tries the command runs as a
+// transaction, which can hold its keys.
+//
+// Kept alive by what it waits for; of one loop.
+#ifndef KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
+#define KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "coordinator/coordinator_parts.h"
+#include "coordinator/group_job.h"
+#include "coordinator/group_queue.h"
+
+namespace kindred {
+
+class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
+ public:
+  // `transactions` outlives it. REQUIRES: the job is one kManyKeys command without kFlagWrite.
+  LocalReadRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job, const Turn& turn);
+
+  void Run(const Turn& turn);
+
+ private:
+  void ReadNext(const Turn& turn);
+  void OnRead(size_t key, JobResult&& result, const Turn& turn);
+  void Compute(const Turn& turn);
+  void BeginAnew(const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  GroupQueue& transactions_;
+  GroupJob group_;
+  GroupKeys keys_;               // the command's, then the pages that it has missed
+  std::vector<Record> records_;  // of the keys whose reads have begun
+  size_t open_ = 0;              // reads
+  size_t bytes_ = 0;             // of the records
+  uint64_t after_ = 0;
+  uint32_t tries_ = 0;
+  bool is_starting_reads_ = false;  // one may end at once
+  std::optional<JobResult> failure_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
