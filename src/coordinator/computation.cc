@@ -118,6 +118,10 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
   const std::string_view name = std::string_view(record_key).substr(kRecordKeyPrefixBytes);
   if (const auto place = drafts.Find(name, FlaggedDbOf(record_key)))
     return {&drafts[*place].record(), true};
+  if (page_copies_ != nullptr) {
+    const auto copy = page_copies_->find(record_key);
+    if (copy != page_copies_->end()) return {&copy->second};
+  }
   if (!view_->IsReplica(vnode)) return {};
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::unique_lock lock(stripe.mutex(), std::defer_lock);
@@ -125,6 +129,7 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
   const CachedRecord* entry = stripe.FindToRead(record_key);
   if (entry == nullptr) return {};
   own_page_ = entry->record;
+  if (page_copies_ != nullptr) page_copies_->emplace(record_key, own_page_);
   return {&own_page_};
 }
 

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
 #include "loop/waits.h"
@@ -44,6 +45,11 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // `keys` are those of all jobs. Their queries outlive it.
   Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs, const GroupKeys& keys,
               const Turn& turn);
+
+  // Pages that are kept from run to run of a read, by record key; they outlive it. One that is
+  // outdated counts as missed. Those that are found at this node are added.
+  using PageCopies = absl::flat_hash_map<std::string, Record>;
+  void set_page_copies(PageCopies* copies) { page_copies_ = copies; }
 
   // On the records of the keys, in their order.
   void Run(const CachedRecords& entries);
@@ -98,6 +104,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
   bool has_begun_to_write_ = false;
   bool has_met_wrong_page_ = false;
   const uint64_t now_ms_;
+  PageCopies* page_copies_ = nullptr;
   Record own_page_;  // what FindPage lends
   size_t job_ = 0;   // that runs
   std::deque<Discovered> discovered_;

@@ -3,9 +3,9 @@
 // it does not see all keys at one moment.
 //
 // Pages that are not in this node's cache are read in the same way. If one is not the page that its
-// parent names, the collection has changed meanwhile, and all is read again. A collection that
-// keeps changing has a majority of all sites, so after a few tries the command runs as a
-// transaction, which can hold its keys.
+// parent names, the collection has changed meanwhile: its key is read again, and then the pages
+// that have changed. A collection that keeps changing has a majority of all sites, so after some
+// tries the command runs as a transaction, which can hold its keys.
 //
 // Kept alive by what it waits for; of one loop.
 #ifndef KINDRED_COORDINATOR_LOCAL_READ_RUN_H_
@@ -15,8 +15,11 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
+#include "coordinator/computation.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
 #include "coordinator/group_queue.h"
@@ -31,18 +34,21 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void Run(const Turn& turn);
 
  private:
+  void GoOn(const Turn& turn);
   void ReadNext(const Turn& turn);
-  void OnRead(size_t key, JobResult&& result, const Turn& turn);
+  void OnRead(const std::string& key, JobResult&& result, const Turn& turn);
   void Compute(const Turn& turn);
-  void BeginAnew(const Turn& turn);
+  void ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn);
 
   const CoordinatorParts& parts_;
   GroupQueue& transactions_;
   GroupJob group_;
-  GroupKeys keys_;               // the command's, then the pages that it has missed
-  std::vector<Record> records_;  // of the keys whose reads have begun
-  size_t open_ = 0;              // reads
-  size_t bytes_ = 0;             // of the records
+  const GroupKeys keys_;
+  Computation::PageCopies records_;               // of the keys, too
+  absl::flat_hash_set<std::string> fresh_pages_;  // that were read after the keys
+  std::vector<std::string> to_read_;
+  size_t open_ = 0;   // reads
+  size_t bytes_ = 0;  // that were read
   uint64_t after_ = 0;
   uint32_t tries_ = 0;
   bool is_starting_reads_ = false;  // one may end at once
