@@ -44,8 +44,7 @@ SiteFields FieldsOfSite(const std::string& line) {
   return absl::StrSplit(line, absl::ByAnyChar(",="));
 }
 
-// Only a lack of nodes leaves a site two replicas short of another.
-std::string ZoneWarnings(std::map<std::string, SiteFields> sites) {
+std::string SiteWarnings(std::map<std::string, SiteFields> sites) {
   if (sites.contains("")) {
     return "\nWarning: some nodes have no zone, so replicas may be spread unevenly. Use `kindred "
            "zone`.\n";
@@ -54,6 +53,11 @@ std::string ZoneWarnings(std::map<std::string, SiteFields> sites) {
   for (auto& [name, site] : sites) most = std::max(most, ParseInt64(site["replicas"]).value_or(0));
   std::string text;
   for (auto& [name, site] : sites) {
+    if (site["local_quorum"] == "0" && site["up"] != "0" && site["replicas"] != "0") {
+      text += fmt::format(
+          "\nWarning: site {} has too few nodes up for LOCAL_QUORUM on some keys.\n", name);
+    }
+    // Only a lack of nodes leaves a site two replicas short of another.
     if (ParseInt64(site["nodes"]).value_or(0) + 1 >= most) continue;
     text += fmt::format(
         "\nWarning: site {} has too few nodes for an even share of the replicas. Add nodes, or "
@@ -109,7 +113,7 @@ std::string SitesText(const std::vector<std::string>& told) {
                     site["up"] + " of " + site["nodes"], site["replicas"],
                     site["round_trip_ms"] + " ms", fmt::format("{} ms", lags_ms[name]), loss);
   }
-  return text + ZoneWarnings(std::move(sites));
+  return text + SiteWarnings(std::move(sites));
 }
 
 std::string LocalServiceText(const std::vector<std::string>& told) {

@@ -28,7 +28,7 @@ std::string BrokenLinksText(const std::set<std::string>& told);
 
 // A table of the sites. `told` are `site` fields of INFO, those of the asked node first. It shows
 // what that node sees, and the longest lag that any node has told. A warning follows if a zone
-// looks mistyped.
+// looks mistyped, or a site that is up lacks its local quorum.
 std::string SitesText(const std::vector<std::string>& told);
 
 // For a cluster without a majority: a line for each site that, as any node tells, has its own.

@@ -31,6 +31,12 @@ TEST(SitesText, WarnsOfAZoneThatLooksMistyped) {
   EXPECT_NE(SitesText({home, "name=,nodes=3,replicas=3"}).find("no zone"), std::string::npos);
 }
 
+TEST(SitesText, WarnsOfASiteThatIsUpWithoutItsLocalQuorum) {
+  const std::string site = "name=away,nodes=3,replicas=2,local_quorum=0";
+  EXPECT_NE(SitesText({site + ",up=2"}).find("too few nodes up"), std::string::npos);
+  EXPECT_EQ(SitesText({site + ",up=0"}).find("Warning"), std::string::npos);
+}
+
 TEST(BrokenLinksText, HasOneLineForBothDirections) {
   EXPECT_EQ(BrokenLinksText({"from=aaaaaaaa11,to=bbbbbbbb22", "from=bbbbbbbb22,to=aaaaaaaa11",
                              "from=cccccccc33,to=aaaaaaaa11"}),
