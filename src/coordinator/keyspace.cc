@@ -121,7 +121,7 @@ void Keyspace::Refuse(Job& job, std::string_view error, const Turn& turn) {
 }
 
 void Keyspace::Fail(Job& job, const Turn& turn) {
-  const int need = static_cast<int>(turn.view->ReplicasOf(0).Majority());
+  const int need = static_cast<int>(job.is_local ? job.need : turn.view->ReplicasOf(0).Majority());
   const int got = std::min(need - 1, static_cast<int>(job.answered.size()));
   Refuse(job,
          job.what != Job::What::kFlush ? NoQuorumRead(got, need)

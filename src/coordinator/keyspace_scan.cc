@@ -58,11 +58,18 @@ bool TypeFits(Kind kind, std::string_view type) {
   return type.empty() || (known != nullptr && SameWord(type, known->name));
 }
 
+const ReplicaSet& ReplicasToScan(const ClusterView& view, uint32_t vnode, bool is_local) {
+  const ReplicaSet* const site = is_local ? view.LocalReplicasOf(vnode) : nullptr;
+  return site != nullptr ? *site : view.ReplicasOf(vnode);
+}
+
 }  // namespace
 
 bool Keyspace::ReadArguments(const Request& request, Job* job) {
   const std::string_view name = request.row->name;
   job->end = PositionOf(CursorAt(kSlots));
+  job->is_local = request.consistency != nullptr && request.consistency->read.IsLocalQuorum() &&
+                  parts_.settings.rules.local_many_keys;
   ScanOptions options;
   if (name == "scan") {
     ReplyWriter reply = job->Reply();
@@ -109,7 +116,8 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
   uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
   if (vnode == vnodes) return true;  // nothing is left
-  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  const ReplicaSet& replicas = ReplicasToScan(view, vnode, job.is_local);
+  job.need = replicas.Majority();
   for (const bool alive : {true, false}) {
     for (Peer peer : replicas) {
       const bool fits = replicas.Counts(peer) && view.link_up(peer) && view.alive(peer) == alive;
@@ -117,8 +125,9 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     }
   }
   const auto all_hold = [&](uint32_t other) {
-    return std::ranges::all_of(job.open,
-                               [&](Peer peer) { return view.ReplicasOf(other).Counts(peer); });
+    const ReplicaSet& its = ReplicasToScan(view, other, job.is_local);
+    return its.Majority() == job.need &&
+           std::ranges::all_of(job.open, [&](Peer peer) { return its.Counts(peer); });
   };
   while (vnode + 1 < vnodes && ours(vnode + 1) && all_hold(vnode + 1)) ++vnode;
   job.until = std::min(end_of(vnode), job.end);

@@ -180,6 +180,11 @@ def test_a_second_site_is_added_to_a_running_cluster(directory):
             server.kill()
         with added.client() as client:
             assert client("mget", *KEYS) == [b"v"] * len(KEYS)
+            cursor, found = client("scan", 0, "count", 1000)
+            while cursor != b"0":
+                cursor, more = client("scan", cursor, "count", 1000)
+                found += more
+            assert sorted(key.decode() for key in found) == sorted(KEYS)
             assert client("del", *KEYS) == len(KEYS)
 
 

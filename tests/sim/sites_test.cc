@@ -317,6 +317,7 @@ TEST_P(Sites, ReadsThatCombineKeysStayInTheSite) {
     for (size_t node = 0; node < 8; ++node) {
       const std::string reply = Ask(node, Level::LocalQuorum(), {"sintercard", "2", "one", "two"});
       EXPECT_EQ(reply == ":100\r\n" && took_us_ < kWithinSiteUs, keeps_rule) << reply;
+      EXPECT_EQ(Ask(node, Level::LocalQuorum(), {"keys", "*"}).starts_with("*2\r\n"), keeps_rule);
     }
   }
 }
@@ -331,10 +332,13 @@ TEST_P(Sites, AReadThatFailsIsNotCalledAWrite) {
 TEST_P(Sites, ALargeCollectionIsReadInTheSiteWhileItIsWritten) {
   Start(2, 8, 6);
   FillLargeSet("big", 0);
+  FillLargeSet("other", 200);
   const std::string member = std::string(99, 'm') + "7";
   for (size_t i = 0; i < 200; ++i) {
     Send(0, Level::Quorum(), {"sadd", "big", std::to_string(i)});
     ASSERT_EQ(Ask(i % 8, Level::LocalQuorum(), {"sismember", "big", member}), ":1\r\n");
+    ASSERT_LT(took_us_, 2 * kWithinSiteUs) << i;
+    ASSERT_EQ(Ask(i % 8, Level::LocalQuorum(), {"sintercard", "2", "big", "other"}), ":100\r\n");
     ASSERT_LT(took_us_, 2 * kWithinSiteUs) << i;
     Pass(3'000);
   }
