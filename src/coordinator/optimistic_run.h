@@ -118,8 +118,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   std::shared_ptr<Computation> computation_;
   TransactionParts split_;
   std::vector<SiteBarrier::Group> kept_;  // the parts of this try, at LOCAL_QUORUM
-  Dot since_;             // when it first had parts
-  std::string decision_;  // empty: nothing is held or kept, or one part needs none
+  Dot since_;                             // when it first had parts
+  std::string decision_;                  // empty: nothing is held or kept, or one part needs none
 };
 
 }  // namespace kindred

@@ -224,7 +224,7 @@ class Primary final : private HeldGrants::Owner {
   // By number: the order of what is done with many can be seen from outside.
   absl::btree_map<uint64_t, std::unique_ptr<Work>> works_;
   absl::flat_hash_map<uint64_t, Work*> rounds_;
-  uint64_t look_at_ms_ = 0;  // before that no tick has anything to do with a work
+  uint64_t look_at_ms_ = 0;      // before that no tick has anything to do with a work
   uint64_t local_until_ms_ = 0;  // the latest deadline of a local write
   StageTimes stage_times_;
 };

@@ -55,7 +55,7 @@ class MissedWrites {
 
   const size_t key_bytes_max_;
   mutable std::mutex mutex_;
-  std::map<Peer, Missed> missed_;  // guarded by mutex_, as all below
+  std::map<Peer, Missed> missed_;     // guarded by mutex_, as all below
   std::map<Peer, uint64_t> held_ms_;  // UINT64_MAX: it has missed nothing so far
   size_t key_bytes_ = 0;
 };
