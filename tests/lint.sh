@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${1:-$(nproc)}
 first=274757f
-clean=${CLEAN:-470853e}
+clean=${CLEAN:-568d1d5}
 build=build-lint
 
 if [[ ! -e .git ]] || ! git cat-file -e "$first^{commit}" || ! git cat-file -e "$clean^{commit}"; then
