@@ -230,6 +230,7 @@ uint64_t Stripe::WriteAll(std::vector<Writing> all) {
 void Stripe::Shown(CachedRecord& entry, Record next, uint64_t sequence) {
   if (next.versions.size() > std::max<size_t>(entry.record.versions.size(), 1)) ++siblings_added_;
   entry.sequence = entry.logged_sequence = sequence;
+  if (entry.logged != nullptr) uncommitted_.erase(&entry);
   entry.logged.reset();
   entry.record = std::move(next);
   entry.settled = false;
@@ -241,6 +242,7 @@ void Stripe::Log(CachedRecord& entry, Record next) {
   AddTo(&batch, entry, next);
   entry.logged_sequence = store_.Commit(std::move(batch));
   entry.logged = std::make_unique<Record>(std::move(next));
+  uncommitted_.insert(&entry);
 }
 
 bool Stripe::ShowLogged(CachedRecord& entry) {
@@ -255,6 +257,17 @@ void Stripe::Revert(CachedRecord& entry) {
   AddTo(&batch, entry, entry.record);
   entry.logged_sequence = store_.Commit(std::move(batch));
   entry.logged.reset();
+  uncommitted_.erase(&entry);
+}
+
+Counts Stripe::UncommittedCounts() const {
+  Counts counts;
+  for (const CachedRecord* entry : uncommitted_) {
+    const auto key = SplitRecordKey(entry->key());
+    const Counts::Number added = NumberOf(*entry->logged) - NumberOf(entry->record);
+    if (key->db < kDatabases) counts.Apply(CountChangeOf(key->slot, key->db, added));
+  }
+  return counts;
 }
 
 void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group,

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
 #include "message/message.h"
@@ -170,7 +171,10 @@ class Stripe {
   // Ends such a count, which also sets the slot's numbers of live keys right.
   void EndCount(uint64_t number, uint16_t slot);
 
+  // Those of the store, which has a primary's own copies before they are committed.
   const Counts& counts() const { return counts_; }
+  // What these copies add to counts(). Clients are told the numbers without it.
+  Counts UncommittedCounts() const;
   void RestoreCounts(const CountChange& change) { counts_.Apply(change); }
 
   // How much data it keeps, as far as that has been counted.
@@ -219,6 +223,7 @@ class Stripe {
   uint64_t groups_sequence_ = 0;
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0
   Counts counts_;
+  absl::flat_hash_set<const CachedRecord*> uncommitted_;  // have `logged`, so they stay in place
   SlotDigests digests_;
   KeptBytes kept_;
   std::vector<std::string> to_settle_;

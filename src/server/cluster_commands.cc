@@ -54,7 +54,10 @@ void CountKeysInSlot(Session& session, Args args, ReplyWriter& reply, uint64_t) 
   uint32_t vnode = session.node().view().topology().VnodeOf(static_cast<uint16_t>(slot));
   Stripe& stripe = shared.stripes().OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  reply.Integer(stripe.counts().Of(static_cast<uint16_t>(slot), 0).keys);
+  const auto keys_in = [slot](const Counts& counts) {
+    return counts.Of(static_cast<uint16_t>(slot), 0).keys;
+  };
+  reply.Integer(keys_in(stripe.counts()) - keys_in(stripe.UncommittedCounts()));
 }
 
 bool CheckGetKeysInSlot(Args args, ReplyWriter& reply) {

@@ -75,6 +75,16 @@ std::vector<Counts::Number> Stripes::CountKeys(const Topology& topology,
     for (const auto& [where, number] : stripe->counts().all()) {
       if (wanted[topology.VnodeOf(where.first)]) totals[where.second].AddSlot(number);
     }
+    const Counts uncommitted = stripe->UncommittedCounts();
+    for (const auto& [where, added] : uncommitted.all()) {
+      if (!wanted[topology.VnodeOf(where.first)]) continue;
+      // The slot is added anew, because its times count only if all of its keys have them.
+      const Counts::Number stored = stripe->counts().Of(where.first, where.second);
+      Counts::Number counted;
+      counted.AddSlot(stored);
+      totals[where.second] = totals[where.second] - counted;
+      totals[where.second].AddSlot(stored - added);
+    }
   }
   return totals;
 }

@@ -186,6 +186,11 @@ def test_keyspace_events_name_keys_and_never_pages(directory):
         assert next_event(listener) == "set last"
 
 
+def keys_in_slot_of(key, server):
+    with Client(server.cluster_port) as client:
+        return client("cluster", "countkeysinslot", client("cluster", "keyslot", key))
+
+
 def test_fields_expire_though_nobody_reads_them_also_after_a_restart(directory):
     cluster = filled_cluster(directory)
     fields = [element(number) for number in range(SIZE)]
@@ -204,7 +209,9 @@ def test_fields_expire_though_nobody_reads_them_also_after_a_restart(directory):
     for server in cluster:
         server.kill()
     with cluster.restart()[0].client() as client:
-        wait_until(lambda: client("dbsize") == len(TYPES) - 1, 30.0, "it goes with its last field")
+        wait_until(lambda: not any(keys_in_slot_of("hash", server) for server in cluster), 30.0,
+                   "it goes with its last field, at every replica")
+        assert client("dbsize") == len(TYPES) - 1
         assert client("exists", "hash") == 0
 
 

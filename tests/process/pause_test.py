@@ -3,11 +3,13 @@ the paused node goes to another when it has been silent for the time of two hedg
 already begun to run may have an unknown outcome."""
 
 import os
+import select
 import signal
 import threading
 import time
 
-from kindred import SLOWNESS, Cluster, ReplyError, check_time, run, wait_until
+from kindred import SLOWNESS, Client, Cluster, ReplyError, check_time, run, wait_until
+from timed_clients import owner_ports
 
 # What the nodes are started with, in seconds. Under a sanitizer they are given more time.
 TIMEOUT = 1.0 * SLOWNESS
@@ -211,6 +213,22 @@ def test_clients_of_the_paused_node_are_served_when_it_goes_on(directory):
         assert value == b"meanwhile", value
         cluster.wait_ready()
         assert client("get", "k") == b"meanwhile"
+
+
+def test_a_write_that_waits_for_paused_replicas_is_not_counted(directory):
+    cluster = Cluster(directory, options=("--suspect-after-ms", 30_000)).start()
+    keys = [f"key:{number}" for number in range(KEYS)]
+    with cluster[0].client() as writer, Client(cluster[0].cluster_port) as counter:
+        key = next(key for key, ports in zip(keys, owner_ports(writer, keys))
+                   if ports[0] == cluster[0].port)
+        slot = counter("cluster", "keyslot", key)
+        assert writer("with", "w", "all", "set", key, "v") == "OK"
+        for server in cluster.servers[1:]:
+            server.pause()
+        writer.send("del", key)
+        while not select.select([writer.socket], [], [], 0.02)[0]:
+            assert counter("dbsize") == counter("cluster", "countkeysinslot", slot) == 1
+        assert str(writer.read()).startswith("NOQUORUM")
 
 
 def _sets(client, key, value):

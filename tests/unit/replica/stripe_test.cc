@@ -99,6 +99,23 @@ TEST_F(StripeTest, RevertPutsBackWhatShows) {
   EXPECT_TRUE(Entry(key).Evictable(store_.durable()));
 }
 
+TEST_F(StripeTest, ALoggedCopyIsUncommittedUntilItShowsOrGoes) {
+  const auto uncommitted = [this] { return stripe_.UncommittedCounts().Of(kSlot, 0).keys; };
+  for (const char* name : {"shown", "reverted", "replaced", "flushed"})
+    stripe_.Log(Entry(Key(name)), RecordOf(StringAt({kMe, 1}, "v")));
+  EXPECT_EQ(uncommitted(), 4);
+  stripe_.ShowLogged(Entry(Key("shown")));
+  EXPECT_EQ(uncommitted(), 3);
+  stripe_.Revert(Entry(Key("reverted")));
+  EXPECT_EQ(uncommitted(), 2);
+  stripe_.Write(Entry(Key("replaced")), RecordOf(StringAt({kMe, 2}, "v")));
+  EXPECT_EQ(uncommitted(), 1);
+  stripe_.Flush(0, 1);
+  EXPECT_EQ(uncommitted(), 0);
+  stripe_.Log(Entry(Key("replaced")), RecordOf(TombstoneAt({kMe, 3})));
+  EXPECT_EQ(uncommitted(), -1);
+}
+
 TEST_F(StripeTest, RevertOfANewKeyLeavesNothing) {
   const std::string key = Key("k");
   stripe_.Log(Entry(key), RecordOf(StringAt({kMe, 1}, "v", 5000)));
