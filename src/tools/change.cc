@@ -93,7 +93,7 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     TellPlan(**reply);
     return 0;
   }
-  fmt::print("agreed; if data has to move, `kindred status {}` shows how far it is\n", name);
+  fmt::print("agreed; data moves, and `kindred status {}` shows how far it is\n", name);
   std::fflush(stdout);
   const int code = AwaitMoves(*where, tls);
   if (words.front() == "replicas") WarnOfQuorums(*where, tls);
