@@ -17,6 +17,7 @@ constexpr size_t kShortIdDigits = 8;
 
 // The conditions are those of cluster/dead_node_remover.h.
 std::string RemovalText(const DeadNodeFacts& facts) {
+  if (!facts.keys_have_majority) return "Start it if you can: some keys have no majority.";
   std::vector<int64_t> after_s = facts.remove_after_s;
   std::erase(after_s, 0);
   std::ranges::sort(after_s);

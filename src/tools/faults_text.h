@@ -19,6 +19,7 @@ struct DeadNodeFacts {
   bool is_moving = false;
   // The setting of each member that has told it; 0: off.
   std::vector<int64_t> remove_after_s;
+  bool keys_have_majority = true;
 };
 
 std::string DeadNodeText(const DeadNodeFacts& facts);

@@ -97,31 +97,20 @@ int64_t KeysIn(const std::string& keyspace) {
   return keys;
 }
 
-// The lines node0, node1, … of INFO nodes: "id=...,addr=...,state=dead,heard_sec=12,..."
-void NoteDead(std::string_view info, std::vector<NodeRow>* nodes) {
-  constexpr std::string_view kDead = ",state=dead,heard_sec=";
+// The lines node0, node1, … of INFO nodes: "id=...,state=dead,heard_sec=12,...[,zone=NAME]"
+void NoteNodes(std::string_view info, std::vector<NodeRow>* nodes) {
+  constexpr std::string_view kDead = ",state=dead,heard_sec=", kZone = ",zone=";
   for (size_t i = 0; i < nodes->size(); ++i) {
     const std::string line = FieldOf(info, fmt::format("node{}", i));
-    const size_t at = line.find(kDead);
-    if (at == std::string::npos) continue;
-    for (NodeRow& node : *nodes) {
-      const bool is_meant = line.starts_with("id=" + node.id + ",") && !node.alive;
+    const auto node = std::ranges::find_if(
+        *nodes, [&line](const NodeRow& row) { return line.starts_with("id=" + row.id + ","); });
+    if (node == nodes->end()) continue;
+    if (const size_t at = line.find(kZone); at != std::string::npos && node->zone.empty())
+      node->zone = line.substr(at + kZone.size());
+    if (const size_t at = line.find(kDead); at != std::string::npos && !node->alive) {
       // A node that has restarted counts from its start.
       const int64_t dead_s = std::strtoll(line.c_str() + at + kDead.size(), nullptr, 10);
-      if (is_meant) node.dead_s = std::max(node.dead_s, dead_s);
-    }
-  }
-}
-
-// The same lines end in ",zone=NAME" for a node that has one.
-void NoteZones(std::string_view info, std::vector<NodeRow>* nodes) {
-  constexpr std::string_view kZone = ",zone=";
-  for (size_t i = 0; i < nodes->size(); ++i) {
-    const std::string line = FieldOf(info, fmt::format("node{}", i));
-    const size_t at = line.find(kZone);
-    if (at == std::string::npos) continue;
-    for (NodeRow& node : *nodes) {
-      if (line.starts_with("id=" + node.id + ",")) node.zone = line.substr(at + kZone.size());
+      node->dead_s = std::max(node->dead_s, dead_s);
     }
   }
 }
@@ -166,7 +155,7 @@ void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
   node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
   NoteBrokenLinks(*info, status);
   NoteSites(*info, status);
-  NoteDead(*info, &status->nodes);
+  NoteNodes(*info, &status->nodes);
 }
 
 absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOptions& tls) {
@@ -183,8 +172,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
   for (const Member& member : *members) {
     static_cast<Member&>(status.nodes.emplace_back()) = member;
   }
-  NoteDead(*info, &status.nodes);
-  NoteZones(*info, &status.nodes);
+  NoteNodes(*info, &status.nodes);
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
@@ -225,6 +213,7 @@ void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
   facts.members = static_cast<int64_t>(status.nodes.size());
   facts.replicas = status.replicas;
   facts.is_moving = status.is_moving;
+  facts.keys_have_majority = status.slots_without_majority == 0;
   for (const NodeRow& node : status.nodes) {
     if (&node == &dead) continue;
     if (node.remove_dead_after_s) facts.remove_after_s.push_back(*node.remove_dead_after_s);

@@ -21,6 +21,8 @@ TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
   EXPECT_NE(LastLine(facts).find("another node is down"), std::string::npos);
   facts.members = 3;
   EXPECT_NE(LastLine(facts).find("fewer than 3 nodes"), std::string::npos);
+  facts.keys_have_majority = false;
+  EXPECT_EQ(LastLine(facts), "Start it if you can: some keys have no majority.\n");
 }
 
 TEST(SitesText, WarnsOfAZoneThatLooksMistyped) {
