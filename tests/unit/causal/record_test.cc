@@ -4,6 +4,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -233,12 +234,23 @@ RC_GTEST_PROP(RecordLaw, DigestsDifferWhereContextsOrDotsDo, ()) {
   RC_ASSERT((a.Digest() == b.Digest()) == same);
 }
 
-RC_GTEST_PROP(RecordLaw, NewestIsTheLargestDot, ()) {
+RC_GTEST_PROP(RecordLaw, NewestGoesByDotsAmongGuardedVersionsAndElseByWriteTime, ()) {
   const Record record = AnyRecord();
   const Version* newest = Newest(record);
   RC_ASSERT((newest == nullptr) == record.versions.empty());
+  const auto is_overtaken = [&](const Version& version) {
+    return version.guarded && std::ranges::any_of(record.versions, [&](const Version& other) {
+             return other.guarded && NewerThan(other.dot, version.dot);
+           });
+  };
   for (const Version& version : record.versions) {
-    RC_ASSERT(!NewerThan(version.dot, newest->dot));
+    if (is_overtaken(version)) {
+      RC_ASSERT(&version != newest);
+    } else if (version.WrittenAt() == newest->WrittenAt()) {
+      RC_ASSERT(!NewerThan(version.dot, newest->dot));
+    } else {
+      RC_ASSERT(version.WrittenAt() < newest->WrittenAt());
+    }
   }
 }
 
