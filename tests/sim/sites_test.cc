@@ -155,6 +155,22 @@ class Sites : public testing::TestWithParam<uint64_t> {
     return first + Local(5, {"get", other_key});
   }
 
+  // Returns when the primary has committed a transaction of node 1. Nodes 3 and 5, the majority of
+  // that site, hear nothing more from the home site, so they keep it hidden.
+  std::shared_ptr<std::string> CommitWithoutTheSite() {
+    Start(2, 6, 6);
+    Await(SendMulti(1, {{"set", "{a}1", "old"}, {"set", "{a}2", "old"}}));
+    auto reply = SendMulti(1, {{"set", "{a}1", "new"}, {"set", "{a}2", "new"}});
+    Pass(RoundTripUs() * 5 / 4);
+    for (size_t from : {0, 2, 4}) {
+      for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = 30 * kOneSecondUs});
+    }
+    Pass(RoundTripUs() + 2 * kWithinSiteUs);
+    EXPECT_EQ(Local(0, {"get", "{a}1"}), Bulk("new"));
+    EXPECT_EQ(*reply, "");
+    return reply;
+  }
+
   // The cut comes so long after a transaction over two slots has begun in the other site.
   bool ServesThroughACutInATransaction(uint64_t after_us, const Rules& rules) {
     Start(2, 6, 6, rules);
@@ -277,6 +293,19 @@ TEST_P(Sites, AWriteFromTheHomeSiteTakesOneRoundTrip) {
   }
 }
 
+TEST_P(Sites, AWriteIsNotCountedBeforeItIsCommitted) {
+  Start(3, 3, 3);
+  Quorum(0, {"set", "k", "v"});
+  for (const Words& write : {Words{"del", "k"}, Words{"set", "k", "v"}}) {
+    const std::string before = Quorum(0, {"dbsize"});
+    const auto reply = Send(0, Level::Quorum(), write);
+    Pass(RoundTripUs() / 2);
+    EXPECT_EQ(Quorum(0, {"dbsize"}), before);
+    Await(reply);
+    EXPECT_EQ(Quorum(0, {"dbsize"}), write[0] == "del" ? ":0\r\n" : ":1\r\n");
+  }
+}
+
 TEST_P(Sites, AReadOfAQuietKeyTakesNoRoundTrip) {
   Start(3, 3, 3);
   EXPECT_EQ(SlowReadsOfAQuietKey(), 0u);
@@ -349,6 +378,27 @@ TEST_P(Sites, ASiteReadsWhatItsTransactionHasWritten) {
     EXPECT_EQ(LocalReadsAfterAMulti(other_key, {}), Bulk("v") + Bulk("v"));
     EXPECT_NE(LocalReadsAfterAMulti(other_key, {.site_barrier = false}), Bulk("v") + Bulk("v"));
   }
+}
+
+TEST_P(Sites, ACommittedTransactionIsAnsweredAtItsDeadlineIfItsSiteDoesNotShowIt) {
+  EXPECT_EQ(Await(CommitWithoutTheSite()), "*2\r\n+OK\r\n+OK\r\n");
+  EXPECT_LT(took_us_, kOneSecondUs + 8 * RoundTripUs());
+}
+
+TEST_P(Sites, ACommittedTransactionDoesNotWaitForASiteWhoseReplicasAreDown) {
+  const auto reply = CommitWithoutTheSite();
+  for (size_t node : {3, 5}) world_->CrashNode(node);
+  EXPECT_EQ(Await(reply), "*2\r\n+OK\r\n+OK\r\n");
+  EXPECT_LT(took_us_, 100'000u);
+}
+
+// Node 1 shows the transaction.
+TEST_P(Sites, ALocalReadDoesNotRepairOneKeyOfAHiddenTransaction) {
+  CommitWithoutTheSite();
+  EXPECT_EQ(Local(1, {"get", "{a}1"}), Bulk("new"));
+  Pass(kWithinSiteUs);
+  for (size_t node : {3, 5})
+    EXPECT_NE(world_->node(node).StoredRecord("{a}1"), world_->node(1).StoredRecord("{a}1"));
 }
 
 TEST_P(Sites, ALocalDeleteRemovesWhatATransactionHasJustWritten) {
