@@ -106,6 +106,7 @@ struct Rules {
   bool await_site = true;        // and waits for one of its client's site
   bool site_barrier = true;      // an atomic batch is answered when that site shows it
   bool local_many_keys = true;   // reads that combine keys stay in the site
+  bool local_repair = true;      // a site that is cut off mends its own replicas
   bool local_pages = true;       // a replica of its site runs a local read that lacks pages
   bool yield_to_local = true;    // a write that is stuck does not hold up local ones
   bool follow_links = true;      // timeouts grow with measured round trips

@@ -40,10 +40,18 @@ bool IsCutOffFromMajority(const ClusterView& view, uint32_t vnode, const Level& 
          std::ranges::any_of(replicas, [&](Peer peer) { return view.IsRelayed(peer); });
 }
 
+// A site without a majority of all replicas goes on taking local writes, so it mends among its own
+// replicas, as a local read does. Null: the key is mended among all.
+const ReplicaSet* SiteToMend(const ClusterView& view, uint32_t vnode) {
+  const ReplicaSet* const site = view.LocalReplicasOf(vnode);
+  if (site == nullptr || view.HasToFill(vnode)) return nullptr;
+  const ReplicaSet& all = view.ReplicasOf(vnode);
+  return all.IsMajority(view.AliveOf(all)) ? nullptr : site;
+}
+
 // How many replicas a key is read at to mend it. A node that is being filled goes by all of its
 // links; others leave a replica behind a broken link to the nodes that reach it.
-uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode) {
-  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+uint32_t ReplicasToMend(const ClusterView& view, uint32_t vnode, const ReplicaSet& replicas) {
   PeerList read;
   std::ranges::copy_if(view.ReachableOf(replicas), std::back_inserter(read),
                        [&](Peer peer) { return view.HasToFill(vnode) || !view.IsCutOff(peer); });
@@ -116,7 +124,10 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
     return AskPrimary(reading, turn);
   }
   ReplicaSet replicas = turn.view->ReplicasOf(commands.vnode);
-  const ReplicaSet* const site = reading.job.SiteToRead(*turn.view);
+  const bool mends = reading.what_for == For::kMending;
+  const ReplicaSet* const site = mends && parts_.settings.rules.local_repair
+                                     ? SiteToMend(*turn.view, commands.vnode)
+                                     : reading.job.SiteToRead(*turn.view);
   if (site != nullptr) {
     replicas = *site;
   } else if (reading.what_for == For::kJob &&
@@ -125,8 +136,8 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   }
   // Whatever this node has of it, even if it is no replica.
   if (level.IsLocal()) replicas = ReplicaSet(replicas.epoch(), PeerList(std::span(&kSelf, 1)));
-  const bool mends = reading.what_for == For::kMending;
-  uint32_t need = mends ? ReplicasToMend(*turn.view, commands.vnode) : level.Of(replicas.n());
+  uint32_t need =
+      mends ? ReplicasToMend(*turn.view, commands.vnode, replicas) : level.Of(replicas.n());
   if (site != nullptr && !parts_.settings.rules.local_reads) need = 1;
   const bool leased =
       parts_.own_copy.MayBeLeased(*commands.list.front().row, reading.job.consistency, turn);
@@ -199,6 +210,7 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   ReadRepair repair(parts_, *reading.job.commands, read);
   const bool mends = reading.what_for == For::kMending;
   const bool fills = mends && turn.view->HasToFill(reading.vnode());
+  if (fills && read.is_local()) return Begin(reading, turn);  // one site may lack a write
   reading.is_filled = fills && repair.HasAllThatWasTold();
   if (reading.is_filled) return End(reading, {}, turn);
   if (read.HasToBeConfirmed()) return AskPrimary(reading, turn);
@@ -213,6 +225,8 @@ void KeyReader::OnEnough(Reading& reading, const Turn& turn) {
   } else if (differ && !read.is_local()) {
     if (mends) return AskPrimary(reading, turn);
     AskPrimary(readings_.Add(OwnJob(reading.job.commands, turn), For::kNobody), turn);
+  } else if (mends && !fills && !read.tally().Agree()) {
+    return Refuse(reading, read.tally().answers(), turn);
   }
   if (fills) reading.is_filled = repair.Fill(record, turn);
   if (reading.what_for != For::kJob) return End(reading, {}, turn);

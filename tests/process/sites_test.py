@@ -75,6 +75,18 @@ def test_two_sites_work_through_a_cut_and_agree_afterwards(directory):
         assert status.count("a copy remains, but no majority") == 2, status
 
 
+def test_a_site_that_is_alone_repairs_a_node_that_was_down(directory):
+    with SitesCluster(directory, "aaabbb", (*SMALL, *LOCAL, "--replicas", 6)) as cluster:
+        for server in cluster.servers[2:]:
+            server.kill()
+        cluster.wait_ready(alive=2)
+        with cluster[0].client() as client:
+            assert client.pipeline([("set", key, "v") for key in KEYS]) == ["OK"] * len(KEYS)
+            cluster[2].start().wait_ready()
+            wait_until(lambda: own_copies(cluster[2], KEYS) == [b"v"] * len(KEYS), 30.0, "copies")
+            assert client("dbsize") == len(KEYS)
+
+
 def test_a_site_that_is_cut_off_reads_a_large_hash_at_every_node(directory):
     """Each site has two replicas, and one node without the hash."""
     with SitesCluster(directory, "aaabbb", (*SMALL, *LOCAL, "--replicas", 4)) as cluster:

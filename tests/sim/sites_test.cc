@@ -229,6 +229,35 @@ TEST_P(Sites, BothSidesOfACutGoOnAndAgreeAfterwards) {
   EXPECT_NE(siblings.find("from1"), std::string::npos);
 }
 
+TEST_P(Sites, ASiteThatIsCutOffRepairsANodeThatWasDown) {
+  const Words keys = {"counted", "deleted", "new"};
+  const auto healed = [this] {
+    uint64_t sum = 0;
+    for (size_t node : {1, 3, 5}) sum += world_->node(node).shared().counters().healed_keys();
+    return sum;
+  };
+  for (const bool keeps_rule : {true, false}) {
+    Start(2, 6, 6, {.local_repair = keeps_rule});
+    Local(1, {"set", "deleted", "v"});
+    Pass(kOneSecondUs);
+    world_->CrashNode(5);
+    EXPECT_EQ(Quorum(1, {"incr", "counted"}), ":1\r\n");
+    Pass(kOneSecondUs);
+    world_->SetSiteFault(0, {.drops = true});
+    Pass(2 * kOneSecondUs);
+    Local(1, {"del", "deleted"});
+    Local(1, {"set", "new", "v"});
+    world_->StartNode(5);
+    const uint64_t healed_before = healed();
+    Pass(10 * kOneSecondUs);
+    for (const std::string& key : keys) {
+      EXPECT_EQ(world_->node(5).StoredRecord(key) == world_->node(1).StoredRecord(key), keeps_rule)
+          << key;
+    }
+    EXPECT_EQ(healed() > healed_before, keeps_rule);
+  }
+}
+
 TEST_P(Sites, ASetThatBothSitesKeepChangingStaysLocal) {
   Start(2, 8, 6);
   for (size_t i = 0; i < 100; ++i) {
@@ -395,6 +424,7 @@ TEST_P(Sites, ACommittedTransactionDoesNotWaitForASiteWhoseReplicasAreDown) {
 // Node 1 shows the transaction.
 TEST_P(Sites, ALocalReadDoesNotRepairOneKeyOfAHiddenTransaction) {
   CommitWithoutTheSite();
+  Pass(250'000);  // it may be copied once a heartbeat has said that it is committed
   EXPECT_EQ(Local(1, {"get", "{a}1"}), Bulk("new"));
   Pass(kWithinSiteUs);
   for (size_t node : {3, 5})
