@@ -1,6 +1,6 @@
 """SIGSTOP of one node: reads and writes through the two others go on, and none fails. What waits for
 the paused node goes to another when it has been silent for the time of two hedges. Only what it had
-already begun to run may have an unknown outcome."""
+already begun to run may have an unknown outcome. With two nodes paused, nothing is committed."""
 
 import os
 import select
@@ -226,8 +226,10 @@ def test_a_write_that_waits_for_paused_replicas_is_not_counted(directory):
         for server in cluster.servers[1:]:
             server.pause()
         writer.send("del", key)
+        counts = set()
         while not select.select([writer.socket], [], [], 0.02)[0]:
-            assert counter("dbsize") == counter("cluster", "countkeysinslot", slot) == 1
+            counts |= {counter("dbsize"), counter("cluster", "countkeysinslot", slot)}
+        assert counts == {1}, counts
         assert str(writer.read()).startswith("NOQUORUM")
 
 
