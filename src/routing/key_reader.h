@@ -29,6 +29,7 @@ class KeyReader {
   // Has the key's primary make sure that what is read of it is decided. Nobody waits for it.
   void Confirm(const std::string& record_key, const Turn& turn);
   // Reads a key at all replicas that can be reached, so that they are equal afterwards.
+  // A site without a majority reads only its own.
   // `then` hears of it, maybe at once.
   struct Mended {
     bool is_done = false;
