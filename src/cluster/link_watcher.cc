@@ -60,7 +60,8 @@ void LinkWatcher::Update(const Turn& turn) {
     const Peer peer = view.PeerOfNode(i);
     if (peer == kSelf) continue;
     neighbors.push_back({NumberOfNode(view.topology().nodes()[i].id), view.responds(peer),
-                         parts_.timings.heard_ms(peer), view.refuses_writes(peer)});
+                         parts_.timings.heard_ms(peer), view.refuses_writes(peer),
+                         view.stands_aside(peer) && parts_.settings.rules.await_clock_news});
   }
   links_.Update(neighbors, turn.now_ms);
 }

@@ -12,6 +12,10 @@
 // what their peers bridge. Where any two nodes are linked directly or through a third, all of them
 // therefore know the same broken links, and choose the same primaries (request/cluster_view.h).
 //
+// A member that stands aside for its clock does not respond either. Each node learns of that clock
+// by its own heartbeat, so for a moment they disagree. Only a disagreement that lasts is treated as
+// a broken link.
+//
 // Only liveness depends on this. Guarded writes are safe whoever acts as the primary.
 //
 // Plain state; its owner carries the reports. Nodes are named by NumberOfNode.
@@ -37,6 +41,7 @@ class BrokenLinks {
     bool responds = false;
     uint64_t heard_ms = 0;
     bool refuses_writes = false;
+    bool stands_aside = false;
   };
 
   // Round trips up to this are never reported.
@@ -74,6 +79,7 @@ class BrokenLinks {
     uint64_t measured_ms = 0;             // and when it was last that long
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again
     uint64_t healed_ms = 0;               // when its last hold ended; 0: none has
+    uint64_t clock_known_ms = 0;          // by then all know that it stands aside, or is back
     LinkReport report;
     uint64_t reported_ms = 0;
   };

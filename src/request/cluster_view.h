@@ -27,6 +27,7 @@ class ClusterView {
     bool refuses_writes = false;  // its disk does
     bool gone = false;            // its link has been down for a while
     uint64_t round_trip_ms = 0;   // see membership/round_trip.h
+    bool stands_aside = false;    // for its clock; then it is not alive
   };
   // A broken link between two members that are both up (membership/broken_links.h).
   struct Cut {
@@ -57,6 +58,7 @@ class ClusterView {
     return peer == kSelf || (peer < states_.size() && states_[peer].link_up);
   }
   bool gone(Peer peer) const { return peer < states_.size() && states_[peer].gone; }
+  bool stands_aside(Peer peer) const { return peer < states_.size() && states_[peer].stands_aside; }
   bool refuses_writes(Peer peer) const {
     return peer < states_.size() && states_[peer].refuses_writes;
   }

@@ -55,9 +55,12 @@ void ClusterState::RebuildViewLocked() {
   bool others = false;
   for (size_t i = 1; i < states.size(); ++i) {
     const auto peer = static_cast<Peer>(i);
-    states[peer] = {liveness_.alive(peer) && !aside_[peer], liveness_.link_up(peer),
-                    refuse_writes_.contains(peer), liveness_.gone(peer),
-                    liveness_.round_trip_ms(peer)};
+    states[peer] = {.alive = liveness_.alive(peer) && !aside_[peer],
+                    .link_up = liveness_.link_up(peer),
+                    .refuses_writes = refuse_writes_.contains(peer),
+                    .gone = liveness_.gone(peer),
+                    .round_trip_ms = liveness_.round_trip_ms(peer),
+                    .stands_aside = aside_[peer]};
     others = others || states[peer].alive;
   }
   // If nobody else is there it does what it can.

@@ -135,7 +135,6 @@ def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):
         off_ms = int(info(cluster[2], "kindred")["clock_off_ms"])
         assert abs(off_ms - ahead * 1000) < 1000, off_ms
         assert [clock_of(server) for server in cluster] == ["right", "right", "off"]
-        # They do not drop it at one moment; in between that is a broken link, and one leads all.
         wait_until(lambda: all(int(info(server, "kindred")["vnodes_primary"]) > 0
                                for server in cluster.servers[:2]), 2.0, "the two others lead")
         assert info(cluster[2], "kindred")["vnodes_primary"] == "0"

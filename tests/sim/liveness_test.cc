@@ -177,6 +177,48 @@ TEST(LivenessSabotage, ReplicasDisagreeWithoutTheRepairOfMisses) {
   }
 }
 
+// Sets a clock wrong and right again. Whether some node sees a broken link, or has the wrong view
+// of that member after a second.
+bool MistakesAClock(uint64_t seed, const Rules& rules) {
+  WorldOptions options;
+  options.rules = rules;
+  options.calm = options.as_server = options.clocks = true;
+  options.nodes = 3;
+  World world(seed, options);
+  // After a restart its heartbeats are out of step with those of the others.
+  world.RunUntil(kSecondUs);
+  world.RestartInOrder(1, world.random().Below(kSecondUs));
+  world.RunUntil(world.now_us() + 3 * kSecondUs);
+  SteadyClients clients(world);
+  for (const int64_t ahead_ms : {150'000, 0, -150'000, 0}) {
+    world.SetWallClock(2, ahead_ms);
+    const uint64_t end_us = world.now_us() + kSecondUs + world.random().Below(kSecondUs / 4);
+    while (world.now_us() < end_us) {
+      world.RunUntil(world.now_us() + 10'000);
+      for (size_t node = 0; node < world.size(); ++node) {
+        if (!world.node(node).node().view().cuts().empty()) return true;
+      }
+    }
+    for (size_t node = 0; node < world.size(); ++node) {
+      const ClusterView& view = world.node(node).node().view();
+      if (view.AliveOf(view.ReplicasOf(0)).size() != (ahead_ms == 0 ? 3 : 2)) return true;
+    }
+  }
+  return false;
+}
+
+TEST(Liveness, AClockThatIsSetBreaksNoLink) {
+  for (uint64_t seed = 1; seed <= 3 * kSeeds; ++seed)
+    EXPECT_FALSE(MistakesAClock(seed, {})) << seed;
+}
+
+TEST(LivenessSabotage, AClockBreaksALinkWithoutTheWaitForItsNews) {
+  bool is_found = false;
+  for (uint64_t seed = 1; seed <= 3 * kSeeds && !is_found; ++seed)
+    is_found = MistakesAClock(seed, {.await_clock_news = false});
+  EXPECT_TRUE(is_found);
+}
+
 // Nodes compete across the cut, as they do while a member of an older release is there.
 TEST(Takeovers, DoNotPushClocksFarAhead) {
   const uint64_t refused_ms = NamedAheadMaxMs(Settings());

@@ -173,7 +173,8 @@ World::World(uint64_t seed, const WorldOptions& options)
   crashed_us_.resize(size);
   for (size_t i = 0; i < size; ++i) {
     skew_ms_.push_back(static_cast<int64_t>(random_.Below(skew_max + 1)));
-    if (options.clocks && i < WrongClocksMax()) skew_ms_.back() = DrawWallClock();
+    if (options.clocks && !options.as_server && i < WrongClocksMax())
+      skew_ms_.back() = DrawWallClock();
     wall_ahead_ms_.push_back(skew_ms_.back());
     pace_.push_back(0.9 + 0.2 * leases.UniformDouble());
     TestNode::Outside outside;
@@ -255,8 +256,8 @@ void World::BootCluster() {
   if (options_.patterns) After(patterns_.Below(kPatternsUs), [this] { DrawPatterns(); });
   if (options_.restarts) After(met_us + kRestartCutUs, [this] { DrawRestart(); });
   if (options_.sites && !options_.calm) DrawSiteFault();
-  if (!options_.clocks) return;
-  After(kMetUs + clocks_.Below(kClockSetUs), [this] { SetWallClock(); });
+  if (!options_.clocks || options_.as_server) return;
+  After(kMetUs + clocks_.Below(kClockSetUs), [this] { DrawClockFault(); });
 }
 
 int64_t World::DrawWallClock() {
@@ -269,12 +270,16 @@ size_t World::WrongClocksMax() const {
 }
 
 // One of the first nodes'.
-void World::SetWallClock() {
+void World::DrawClockFault() {
   if (healed_) return;
   const size_t index = clocks_.Below(WrongClocksMax());
-  wall_ahead_ms_[index] = DrawWallClock();
-  Trace("clock " + std::to_string(index) + " " + std::to_string(wall_ahead_ms_[index]));
-  After(clocks_.Below(kClockSetUs), [this] { SetWallClock(); });
+  SetWallClock(index, DrawWallClock());
+  After(clocks_.Below(kClockSetUs), [this] { DrawClockFault(); });
+}
+
+void World::SetWallClock(size_t index, int64_t ahead_ms) {
+  wall_ahead_ms_[index] = ahead_ms;
+  Trace("clock " + std::to_string(index) + " " + std::to_string(ahead_ms));
 }
 
 uint64_t World::NowMs(size_t index) const {

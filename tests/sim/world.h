@@ -101,7 +101,7 @@ struct WorldOptions {
   bool nobody_leaves = false;
   // With `healing`: there is no periodic comparison, so replicas have to know what was missed.
   bool known_misses = false;
-  // With `calm`: the timings of a server with default settings.
+  // With `calm`: the timings of a server with default settings. No clock is set by itself.
   bool as_server = false;
   // The last node is no member at first.
   bool joiner = false;
@@ -208,7 +208,8 @@ class World {
     uint64_t delay_us = 0;  // of all messages from the one to the other
   };
   void SetLinkFault(size_t from, size_t to, LinkFault fault);
-  void SetSiteFault(size_t site, LinkFault fault);  // of all links between it and the others
+  void SetSiteFault(size_t site, LinkFault fault);    // of all links between it and the others
+  void SetWallClock(size_t index, int64_t ahead_ms);  // with `clocks`
   void CrashNode(size_t index);
   void StartNode(size_t index);
   void TryToJoin(size_t index);
@@ -238,7 +239,7 @@ class World {
 
   uint64_t SteadyUs(size_t index) const;
   int64_t DrawWallClock();
-  void SetWallClock();
+  void DrawClockFault();
   size_t WrongClocksMax() const;
   Link& LinkOf(size_t from, size_t to) { return links_[from * nodes_.size() + to]; }
   bool Lost(size_t from, size_t to);

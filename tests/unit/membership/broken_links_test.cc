@@ -30,7 +30,8 @@ class BrokenLinksTest : public testing::Test {
           links_->OnRoundTrip(node, now_ms_ - round_trip_ms, now_ms_);
           heard_ms_[node] = now_ms_;
         }
-        neighbors.push_back({node, round_trip_ms != kDown, heard_ms_[node]});
+        neighbors.push_back({node, round_trip_ms != kDown && !stands_aside_[node], heard_ms_[node],
+                             false, stands_aside_[node]});
       }
       for (const auto& [node, report] : reports_) links_->OnReport(node, report, now_ms_);
       links_->Update(neighbors, now_ms_);
@@ -56,7 +57,7 @@ class BrokenLinksTest : public testing::Test {
   std::optional<BrokenLinks> links_;
   uint64_t now_ms_ = 100'000;
   std::map<uint64_t, uint64_t> round_trips_ms_, heard_ms_;
-  std::map<uint64_t, bool> is_silent_;
+  std::map<uint64_t, bool> is_silent_, stands_aside_;
   std::map<uint64_t, LinkReport> reports_;
 };
 
@@ -89,6 +90,27 @@ TEST_F(BrokenLinksTest, ANodeThatHasJustDiedIsNotBehindABrokenLink) {
   reports_[kNodeA].slow = {{kNodeC, kDown}};
   Pass(500);
   EXPECT_TRUE(links_->links().empty());
+}
+
+TEST_F(BrokenLinksTest, ANodeThatStandsAsideIsReportedWhenAllCanKnowIt) {
+  Be(kNodeA);
+  stands_aside_[kNodeC] = true;
+  Pass(500);
+  EXPECT_TRUE(links_->report().empty());
+  Pass(200);
+  EXPECT_EQ(links_->report().slow.size(), 1u);
+}
+
+TEST_F(BrokenLinksTest, OnlyALastingDisagreementOnAClockIsBridged) {
+  Be(kNodeB);
+  stands_aside_[kNodeC] = true;
+  reports_[kNodeA].slow = {{kNodeC, kDown}};
+  Pass(1000);
+  stands_aside_[kNodeC] = false;
+  Pass(500);
+  EXPECT_FALSE(Bridges());
+  Pass(500);
+  EXPECT_TRUE(Bridges());
 }
 
 TEST_F(BrokenLinksTest, TheDistancesOfDataCentresAreNoBrokenLinks) {
