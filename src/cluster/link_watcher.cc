@@ -18,7 +18,7 @@ constexpr uint64_t kUpdatesPerHeartbeat = 10;
 LinkWatcher::LinkWatcher(const Parts& parts)
     : parts_(parts),
       links_(NumberOfNode(parts.cluster.self_id()), parts.settings.heartbeat_ms,
-             parts.settings.suspect_after_ms) {}
+             parts.settings.suspect_after_ms, parts.settings.rules.link_grace) {}
 
 void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn) {
   // A link that carries a large value is busy, and not broken.
@@ -61,7 +61,7 @@ void LinkWatcher::Update(const Turn& turn) {
     if (peer == kSelf) continue;
     neighbors.push_back({NumberOfNode(view.topology().nodes()[i].id), view.responds(peer),
                          parts_.timings.heard_ms(peer), view.refuses_writes(peer),
-                         view.stands_aside(peer) && parts_.settings.rules.await_clock_news});
+                         view.stands_aside(peer)});
   }
   links_.Update(neighbors, turn.now_ms);
 }

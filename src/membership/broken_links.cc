@@ -55,13 +55,14 @@ void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t no
   });
   for (const Neighbor& neighbor : neighbors) {
     Member& member = members_[neighbor.node];
-    if (neighbor.stands_aside != member.neighbor.stands_aside)
-      member.clock_known_ms = now_ms + suspect_after_ms_;
+    const bool is_new = member.neighbor.node != neighbor.node;
+    if (gives_grace_ && (is_new || neighbor.stands_aside != member.neighbor.stands_aside))
+      member.grace_end_ms = now_ms + kRoundTripsCounted * heartbeat_ms_;
     member.neighbor = neighbor;
     const bool is_outdated = now_ms > member.reported_ms + suspect_after_ms_;
     if (is_outdated || !neighbor.responds) member.report = {};
     Measure(member, now_ms);
-    if (now_ms < member.clock_known_ms && !relays_.contains(neighbor.node)) continue;
+    if (now_ms < member.grace_end_ms && !relays_.contains(neighbor.node)) continue;
     if (member.round_trip_ms > kSlowMs)
       report_.slow.push_back({neighbor.node, member.round_trip_ms});
   }
@@ -100,7 +101,7 @@ void BrokenLinks::FindBridged(uint64_t now_ms) {
       if (found == members_.end() || slow.node == from) continue;
       const Member& far = found->second;
       const auto known = before.find({from, slow.node});
-      if (now_ms < far.clock_known_ms && known == before.end()) continue;
+      if (now_ms < far.grace_end_ms && known == before.end()) continue;
       const uint64_t through_ms = known == before.end()
                                       ? WorstRoundTripOf(near) + WorstRoundTripOf(far)
                                       : near.round_trip_ms + far.round_trip_ms;

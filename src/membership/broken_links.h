@@ -12,9 +12,10 @@
 // what their peers bridge. Where any two nodes are linked directly or through a third, all of them
 // therefore know the same broken links, and choose the same primaries (request/cluster_view.h).
 //
-// A member that stands aside for its clock does not respond either. Each node learns of that clock
-// by its own heartbeat, so for a moment they disagree. Only a disagreement that lasts is treated as
-// a broken link.
+// Nodes also disagree for a moment about a member that is new to them, since each dials and
+// measures it by itself, and about one whose clock was set, since each learns that by its own
+// heartbeat. Such a member gets a *grace* of a few heartbeats, in which no link to it is found
+// broken.
 //
 // Only liveness depends on this. Guarded writes are safe whoever acts as the primary.
 //
@@ -41,7 +42,7 @@ class BrokenLinks {
     bool responds = false;
     uint64_t heard_ms = 0;
     bool refuses_writes = false;
-    bool stands_aside = false;
+    bool stands_aside = false;  // for its clock; then it does not respond
   };
 
   // Round trips up to this are never reported.
@@ -52,8 +53,11 @@ class BrokenLinks {
   // Reported for a member that does not respond.
   static constexpr uint64_t kUnreachableMs = UINT32_MAX;
 
-  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms)
-      : self_(self), heartbeat_ms_(heartbeat_ms), suspect_after_ms_(suspect_after_ms) {}
+  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, bool gives_grace)
+      : self_(self),
+        heartbeat_ms_(heartbeat_ms),
+        suspect_after_ms_(suspect_after_ms),
+        gives_grace_(gives_grace) {}
 
   // A heartbeat that was sent at `asked_ms` is answered.
   void OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms);
@@ -79,7 +83,7 @@ class BrokenLinks {
     uint64_t measured_ms = 0;             // and when it was last that long
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again
     uint64_t healed_ms = 0;               // when its last hold ended; 0: none has
-    uint64_t clock_known_ms = 0;          // by then all know that it stands aside, or is back
+    uint64_t grace_end_ms = 0;
     LinkReport report;
     uint64_t reported_ms = 0;
   };
@@ -96,6 +100,7 @@ class BrokenLinks {
   const uint64_t self_;
   const uint64_t heartbeat_ms_;
   const uint64_t suspect_after_ms_;
+  const bool gives_grace_;
   std::map<uint64_t, Member> members_;
   // Links that this node could bridge, by their ends, and since when.
   std::map<std::pair<uint64_t, uint64_t>, uint64_t> candidates_;

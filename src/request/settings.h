@@ -112,10 +112,10 @@ struct Rules {
   bool follow_links = true;      // timeouts grow with measured round trips
   bool far_leases = true;        // a flush outwaits the longer leases of other sites
   // Liveness (tests/sim/liveness_test.cc).
-  bool route_around = true;      // broken links (membership/broken_links.h)
-  bool repair_misses = true;     // at once (maintenance/catch_up.h)
-  bool bound_takeovers = true;   // they do not push clocks far ahead (primary/held_grants.h)
-  bool await_clock_news = true;  // a clock that was just set is not taken for a broken link
+  bool route_around = true;     // broken links (membership/broken_links.h)
+  bool repair_misses = true;    // at once (maintenance/catch_up.h)
+  bool bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
+  bool link_grace = true;       // a new member, or a clock that was just set, breaks no link
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
   bool first_alive_is_primary = true;

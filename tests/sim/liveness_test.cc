@@ -177,14 +177,26 @@ TEST(LivenessSabotage, ReplicasDisagreeWithoutTheRepairOfMisses) {
   }
 }
 
-// Sets a clock wrong and right again. Whether some node sees a broken link, or has the wrong view
-// of that member after a second.
-bool MistakesAClock(uint64_t seed, const Rules& rules) {
+WorldOptions ThreeServers(const Rules& rules) {
   WorldOptions options;
   options.rules = rules;
   options.calm = options.as_server = options.clocks = true;
   options.nodes = 3;
-  World world(seed, options);
+  return options;
+}
+
+bool SeesABrokenLinkWithin(World& world, uint64_t us) {
+  for (const uint64_t end_us = world.now_us() + us; world.now_us() < end_us;) {
+    world.RunUntil(world.now_us() + 10'000);
+    for (size_t node = 0; node < world.size(); ++node) {
+      if (!world.node(node).node().view().cuts().empty()) return true;
+    }
+  }
+  return false;
+}
+
+bool AClockBreaksALink(uint64_t seed, const Rules& rules) {
+  World world(seed, ThreeServers(rules));
   // After a restart its heartbeats are out of step with those of the others.
   world.RunUntil(kSecondUs);
   world.RestartInOrder(1, world.random().Below(kSecondUs));
@@ -192,31 +204,38 @@ bool MistakesAClock(uint64_t seed, const Rules& rules) {
   SteadyClients clients(world);
   for (const int64_t ahead_ms : {150'000, 0, -150'000, 0}) {
     world.SetWallClock(2, ahead_ms);
-    const uint64_t end_us = world.now_us() + kSecondUs + world.random().Below(kSecondUs / 4);
-    while (world.now_us() < end_us) {
-      world.RunUntil(world.now_us() + 10'000);
-      for (size_t node = 0; node < world.size(); ++node) {
-        if (!world.node(node).node().view().cuts().empty()) return true;
-      }
-    }
+    if (SeesABrokenLinkWithin(world, kSecondUs + world.random().Below(kSecondUs / 4))) return true;
     for (size_t node = 0; node < world.size(); ++node) {
       const ClusterView& view = world.node(node).node().view();
-      if (view.AliveOf(view.ReplicasOf(0)).size() != (ahead_ms == 0 ? 3 : 2)) return true;
+      EXPECT_EQ(view.AliveOf(view.ReplicasOf(0)).size(), ahead_ms == 0 ? 3u : 2u) << seed;
     }
   }
   return false;
 }
 
-TEST(Liveness, AClockThatIsSetBreaksNoLink) {
-  for (uint64_t seed = 1; seed <= 3 * kSeeds; ++seed)
-    EXPECT_FALSE(MistakesAClock(seed, {})) << seed;
+// The first heartbeats between two nodes are late.
+bool ASlowStartBreaksALink(uint64_t seed, const Rules& rules) {
+  World world(seed, ThreeServers(rules));
+  SetBothWays(world, 0, 2, {.delay_us = 60'000});
+  world.After(450'000, [&world] { SetBothWays(world, 0, 2, {}); });
+  return SeesABrokenLinkWithin(world, 2 * kSecondUs);
 }
 
-TEST(LivenessSabotage, AClockBreaksALinkWithoutTheWaitForItsNews) {
-  bool is_found = false;
-  for (uint64_t seed = 1; seed <= 3 * kSeeds && !is_found; ++seed)
-    is_found = MistakesAClock(seed, {.await_clock_news = false});
-  EXPECT_TRUE(is_found);
+bool InSomeSeed(bool (*happens)(uint64_t, const Rules&), const Rules& rules) {
+  for (uint64_t seed = 1; seed <= 3 * kSeeds; ++seed) {
+    if (happens(seed, rules)) return true;
+  }
+  return false;
+}
+
+TEST(Liveness, GoodLinksAreNotTakenForBroken) {
+  EXPECT_FALSE(InSomeSeed(AClockBreaksALink, {}));
+  EXPECT_FALSE(InSomeSeed(ASlowStartBreaksALink, {}));
+}
+
+TEST(LivenessSabotage, GoodLinksAreTakenForBrokenWithoutTheGrace) {
+  EXPECT_TRUE(InSomeSeed(AClockBreaksALink, {.link_grace = false}));
+  EXPECT_TRUE(InSomeSeed(ASlowStartBreaksALink, {.link_grace = false}));
 }
 
 // Nodes compete across the cut, as they do while a member of an older release is there.

@@ -17,7 +17,11 @@ constexpr uint64_t kDown = BrokenLinks::kUnreachableMs;
 class BrokenLinksTest : public testing::Test {
  protected:
   void Be(uint64_t self) {
-    links_.emplace(self, 250, 600);
+    StartAs(self);
+    Pass(1000);
+  }
+  void StartAs(uint64_t self) {
+    links_.emplace(self, 250, 600, /*gives_grace=*/true);
     for (uint64_t node : {kNodeA, kNodeB, kNodeC}) {
       if (node != self) round_trips_ms_[node] = 1;
     }
@@ -92,12 +96,21 @@ TEST_F(BrokenLinksTest, ANodeThatHasJustDiedIsNotBehindABrokenLink) {
   EXPECT_TRUE(links_->links().empty());
 }
 
+TEST_F(BrokenLinksTest, ANewMemberIsReportedWhenThereWasTimeToDialAndMeasureIt) {
+  StartAs(kNodeA);
+  round_trips_ms_ = {{kNodeB, 200}, {kNodeC, kDown}};
+  Pass(700);
+  EXPECT_TRUE(links_->report().empty());
+  Pass(100);
+  EXPECT_EQ(links_->report().slow.size(), 2u);
+}
+
 TEST_F(BrokenLinksTest, ANodeThatStandsAsideIsReportedWhenAllCanKnowIt) {
   Be(kNodeA);
   stands_aside_[kNodeC] = true;
-  Pass(500);
+  Pass(700);
   EXPECT_TRUE(links_->report().empty());
-  Pass(200);
+  Pass(100);
   EXPECT_EQ(links_->report().slow.size(), 1u);
 }
 
