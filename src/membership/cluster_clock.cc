@@ -108,15 +108,19 @@ std::vector<int64_t> ClusterClock::Times(uint64_t now_ms) const {
 }
 
 // When nobody knows the time yet: the earliest clock's that is not far behind what was named, or
-// the latest one's if all are; unless somebody had to wait for what it has named.
+// the latest one's if all are, as far as a majority of the clocks allows; unless somebody had to
+// wait for what it has named.
 int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_ms) const {
   uint64_t named_ms = named_ms_;
   for (const auto& [peer, reading] : peers_) named_ms = std::max(named_ms, reading.named_ms);
   const int64_t latest_ms = Distance(named_ms, now_ms);
+  // Takeovers move the start of grants ahead, by up to a quarter (primary/held_grants.cc).
+  const int64_t ahead_max_ms = named_max_ms_ / 4 + kNamedAheadMs;
   int64_t first_ms = *std::ranges::max_element(walls);
   for (const int64_t wall_ms : walls) {
-    if (wall_ms + kNamedAheadMs >= latest_ms) first_ms = std::min(first_ms, wall_ms);
+    if (wall_ms + ahead_max_ms >= latest_ms) first_ms = std::min(first_ms, wall_ms);
   }
+  first_ms = MiddleNear(walls, members_, first_ms);
   return latest_ms > first_ms + named_max_ms_ ? latest_ms : first_ms;
 }
 

@@ -125,6 +125,26 @@ def test_a_node_that_starts_with_a_clock_that_is_ahead_ends_no_key(directory):
             restarted.ahead(0)
 
 
+def test_a_restart_of_all_with_one_clock_ahead_ends_no_key(directory):
+    cluster = ClusterWithClocks(directory)
+    for server in cluster:
+        server.ahead(20)  # as far ahead as failovers can leave the stored times
+    with cluster.start()[0].client() as client:
+        for key in KEYS:
+            assert client("set", key, "v", "ex", 600) == "OK"
+    for server, ahead in zip(cluster, (HOUR, 0, 0)):
+        server.kill()
+        server.ahead(ahead)
+    for started in (cluster[:2], cluster[2:]):
+        for server in started:
+            server.start()
+        for server in started:
+            server.wait_ready()
+    for server in cluster.wait_ready(alive=2):
+        with server.client() as client:
+            assert client("mget", *KEYS) == [b"v"] * len(KEYS)
+
+
 def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):
     cluster = ClusterWithClocks(directory).start()
     check_writes(cluster, "before")

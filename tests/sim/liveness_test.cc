@@ -238,6 +238,23 @@ TEST(LivenessSabotage, GoodLinksAreTakenForBrokenWithoutTheGrace) {
   EXPECT_TRUE(InSomeSeed(ASlowStartBreaksALink, {.link_grace = false}));
 }
 
+TEST(Takeovers, DoNotLetAWrongClockGiveTheTimeAfterARestartOfAll) {
+  World world(1, ThreeServers({.route_around = false}));
+  SteadyClients clients(world);
+  world.RunUntil(kFaultAtUs);
+  Cut(world, 0, 2);
+  world.RunUntil(kFaultAtUs + kLastsUs);
+  ASSERT_GT(ClocksAheadMs(world), 12'000u);
+  for (size_t node = 0; node < 3; ++node) world.CrashNode(node);
+  world.SetWallClock(0, 3'600'000);
+  for (size_t node = 0; node < 3; ++node) world.StartNode(node);
+  world.RunUntil(world.now_us() + 2 * kSecondUs);
+  for (size_t node = 0; node < 3; ++node) {
+    const uint64_t time_ms = world.node(node).shared().clock().TimeMs(world.NowMs(node));
+    EXPECT_LT(time_ms, world.NowMs(1) + 1000) << node;
+  }
+}
+
 // Nodes compete across the cut, as they do while a member of an older release is there.
 TEST(Takeovers, DoNotPushClocksFarAhead) {
   const uint64_t refused_ms = NamedAheadMaxMs(Settings());

@@ -224,6 +224,21 @@ TEST_F(ClusterClockTest, WhereNobodyKnowsTheTimeAClockThatIsBehindWhatWasNamedIs
   EXPECT_EQ(TimeOf(0), 0);
 }
 
+TEST_F(ClusterClockTest, TimesThatTakeoversHaveNamedDoNotDiscreditTheRightClock) {
+  members_ = 3;
+  Add(kHourMs, kStartMs + 21'000), Add(0, kStartMs + 21'000);
+  Run(1000);
+  EXPECT_NEAR(TimeOf(0), 0, 2);
+  EXPECT_NEAR(TimeOf(1), 0, 2);
+}
+
+TEST_F(ClusterClockTest, AClockThatIsAheadOfAMajorityNeverGivesTheFirstTime) {
+  members_ = 3;
+  Add(kHourMs), Add(0, kStartMs + 50'000), Add(0);
+  Run(1000);
+  for (size_t node = 0; node < 3; ++node) EXPECT_NEAR(TimeOf(node), 0, 2);
+}
+
 TEST_F(ClusterClockTest, WhoIsAwayStillCounts) {
   Add(0), Add(0), Add(0);
   Run(500);
