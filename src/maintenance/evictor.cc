@@ -20,6 +20,7 @@ constexpr size_t kPerTickMax = 2000;
 constexpr size_t kGoingMax = 1000;  // on their way
 constexpr size_t kAskedMore = 20;   // keys than are to go
 constexpr uint64_t kUseAnswerMs = 100;
+constexpr uint64_t kInVainMaxMs = 250;  // well below kStuckMs
 constexpr uint64_t kUsesMs = 100;       // the clock of uses is as fine as that
 constexpr uint64_t kAskedMs = 600'000;  // so long others' interest lasts
 constexpr uint64_t kFirstLookMs = 100;  // a limit is new, and the data not counted yet
@@ -54,7 +55,11 @@ void Evictor::OnTick(const Turn& turn) {
     parts_.store.FreeDeleted();
     gone_bytes_ = 0;
   }
-  if (!asked_.empty() && turn.now_ms >= ask_until_ms_) Evict(turn);
+  const uint64_t ask_until_ms = asked_ms_ + kUseAnswerMs + turn.view->longest_round_trip_ms();
+  if (!asked_.empty() && turn.now_ms >= ask_until_ms) {
+    Spare(turn);
+    Evict(turn);
+  }
   while (Go(turn)) {
   }
   const bool refuses = settings_.by == By::kNothing && !turn.view->IsFilling(kSelf);
@@ -169,7 +174,7 @@ bool Evictor::Ask(const Turn& turn) {
   }
   spared_above_ = 0;
   for (const Victims::Key& key : chosen_) spared_above_ = std::max(spared_above_, key.worth);
-  ask_until_ms_ = turn.now_ms + kUseAnswerMs + turn.view->longest_round_trip_ms();
+  asked_ms_ = turn.now_ms;
   ++last_ask_;
   for (const auto& [peer, indexes] : asked_) {
     UseAsk ask{last_ask_, settings_.by == By::kFrequency, {}};
@@ -194,11 +199,15 @@ void Evictor::OnUseTell(Peer from, const UseTell& tell, const Turn& turn) {
   Go(turn);
 }
 
-// What others use more than this node any of those that it has chosen; but for a few, so that there
-// is an end to it.
+// What others use more than this node any of those that it has chosen. Keys that are read only
+// elsewhere look oldest here, so that may be all of them. If it stays so a few go anyway, so that
+// there is an end to it.
 void Evictor::Spare(const Turn& turn) {
   std::ranges::stable_sort(chosen_, {}, &Victims::Key::worth);
-  const size_t go_anyway = chosen_.size() / 16 + 1;
+  const size_t few = chosen_.size() / 16 + 1;
+  const bool is_in_vain = chosen_[few - 1].worth > spared_above_;
+  in_vain_ms_ = is_in_vain ? in_vain_ms_ + (turn.now_ms - asked_ms_) + 1 : 0;
+  const size_t go_anyway = in_vain_ms_ > kInVainMaxMs ? few : 0;
   while (chosen_.size() > go_anyway && chosen_.back().worth > spared_above_) {
     victims_.Heed(chosen_.back().record_key, chosen_.back().worth, turn);
     chosen_.pop_back();

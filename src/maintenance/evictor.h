@@ -93,7 +93,8 @@ class Evictor {
   uint32_t spared_above_ = 0;  // this worth
   uint64_t last_ask_ = 0;
   std::map<Peer, std::vector<uint32_t>> asked_;  // who has not answered yet, of which of them
-  uint64_t ask_until_ms_ = 0;
+  uint64_t asked_ms_ = 0;
+  uint64_t in_vain_ms_ = 0;  // spent on the last asks, which have found hardly a key to evict
 
   absl::flat_hash_map<std::string, size_t> going_;  // bytes, by record key
   uint64_t going_bytes_ = 0;

@@ -39,7 +39,7 @@ def fill(writer, reader, keys, batch=500):
     for first in range(0, keys, batch):
         time.sleep(0.05)
         replies = writer.pipeline([("set", f"key:{first + i}", VALUE) for i in range(batch)])
-        assert replies == ["OK"] * batch, replies[:3]
+        assert replies == ["OK"] * batch, set(map(str, replies))
         reader.pipeline([("get", key) for key in HOT])
 
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "request/locate.h"
 #include "state/room.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
@@ -216,6 +217,56 @@ TEST_F(EvictorTest, OthersAreToldHowAKeyIsUsedHere) {
   const Outbox second = ServeDisk();
   ASSERT_EQ(second.answers.size(), 1u);
   EXPECT_GT(std::get<UseTell>(second.answers[0].message).worth.front(), 0u);
+}
+
+// The node has too many keys that are not used here. Peer 1 is their primary, and uses them all.
+class KeysUsedElsewhere : public EvictorTest {
+ protected:
+  void SetUp() override {
+    Start(3);
+    Limit(10'000, By::kTime);
+    Pass(100);
+    Version version;
+    version.dot = {9, TimeOfMs(now_ms_)};
+    version.kind = Kind::kString;
+    for (int i = 0; i < 9000; ++i) {
+      std::string key;
+      const uint32_t vnode = LocateKey(node_->view().topology(), std::to_string(i), 0, &key);
+      if (node_->view().PrimaryOf(vnode) != 1) continue;
+      Receive(1, Replicate{0, key, Put({}, {}, version), TimeOfMs(now_ms_)});
+    }
+    Pass(300);
+    Limit(eviction().kept_bytes() / kKeyBytes, By::kTime);
+  }
+
+  // Peers up to `last_answering` answer.
+  uint64_t MsUntilAKeyGoes(Peer last_answering) {
+    const uint64_t begun_ms = now_ms_;
+    while (now_ms_ < begun_ms + 2000) {
+      for (Peer peer : {1, 2}) shared_->cluster().OnHeard(peer, 0, now_ms_);
+      node_->OnTick(now_ms_ += 10);
+      const Outbox out = ServeDisk();
+      if (!SentIn<Forward>(out).empty()) break;
+      for (const auto& [peer, ask] : SentIn<UseAsk>(out)) {
+        const uint32_t worth = peer == 1 ? 1u << KeyUses::kBits : 0;
+        if (peer <= last_answering)
+          Answer(peer, UseTell{ask.id, std::vector(ask.keys.size(), worth)});
+      }
+    }
+    return now_ms_ - begun_ms;
+  }
+};
+
+TEST_F(KeysUsedElsewhere, GoOnlyWhenNoOthersAreFound) {
+  const uint64_t ms = MsUntilAKeyGoes(2);
+  EXPECT_GT(ms, 200u);
+  EXPECT_LT(ms, 500u);
+}
+
+TEST_F(KeysUsedElsewhere, AreSparedThoughAnotherReplicaIsLate) {
+  const uint64_t ms = MsUntilAKeyGoes(1);
+  EXPECT_GT(ms, 200u);
+  EXPECT_LT(ms, 500u);
 }
 
 }  // namespace
