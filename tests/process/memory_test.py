@@ -40,9 +40,11 @@ def test_memory_that_is_given_back_leaves_huge_pages_whole(directory):
             print("    this system has no huge pages, or another allocator")
             return
         # Leaves holes between the values that stay.
-        set_values(client, [i for i in numbers if i % 100], "x")
-
         most = resident_bytes(server)
+        for first in range(0, len(numbers), 10_000):
+            set_values(client, [i for i in numbers[first:first + 10_000] if i % 100], "x")
+            most = max(most, resident_bytes(server))  # the first is given back meanwhile
+
         wait_until(lambda: resident_bytes(server) < most - 40 * MIB, 60.0, "memory is given back")
         # The system takes it a moment later.
         wait_until(lambda: memory_bytes(server)[0] < before, 30.0, "the process has less")
