@@ -326,6 +326,8 @@ void HeldGrants::OnLinkUp() {
 // after the other as the vnodes are written.
 void HeldGrants::TakeOver(const Turn& turn) {
   dealt_epoch_ = turn.view->dealt_epoch();
+  // A node that has just started takes itself for the primary until enough of its links are up.
+  if (parts_.cluster.stands_down()) return;
   const uint64_t now = parts_.clock.Peek(turn.now_ms);
   // Some clock is, or was, ahead: who has a vnode then keeps it from others until that time.
   if (MsOfTime(now) > turn.time_ms + parts_.settings.grant_ms) return;
