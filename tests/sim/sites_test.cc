@@ -105,8 +105,16 @@ class Sites : public testing::TestWithParam<uint64_t> {
   // Node 1 is alone in its site, and holds a lease from the other site. That knows of the cut, and
   // node 1 does not.
   bool IsReadStaleAfter(const Words& change, const Rules& rules) {
+    // It depends on how much of the lease is left at the cut.
+    for (uint64_t later_us = 0; later_us < 300'000; later_us += 25'000) {
+      if (IsReadStaleAfterACut(later_us, change, rules)) return true;
+    }
+    return false;
+  }
+  bool IsReadStaleAfterACut(uint64_t later_us, const Words& change, const Rules& rules) {
     Start(2, 3, 3, rules);
     SlowReadsOfAQuietKey();
+    Pass(later_us);
     EXPECT_EQ(Quorum(1, {"get", "quiet"}), Bulk("v"));
     EXPECT_EQ(took_us_, 0u) << "it holds no lease";
     for (size_t node : {0, 2}) {
