@@ -50,11 +50,11 @@ struct Call {
   // How long the key has not been used, and how often it is: less than 0 where nobody counts that.
   int64_t idle_s = 0;
   int frequency = -1;
-  const CommandRow* row = nullptr;  // for its `run`,
-  PageSource* pages = nullptr;      // which needs this, too
+  const CommandRow* row = nullptr;           // for its `run`,
+  PageSource* pages = nullptr;               // which needs this, too
   size_t made_pages_max = kChangedPagesMax;  // of a new collection, if the row MakesCollection
-  bool has_collections = true;      // every member of the cluster knows them
-  bool may_block = false;           // the command comes by itself, not from MULTI or a script
+  bool has_collections = true;               // every member of the cluster knows them
+  bool may_block = false;  // the command comes by itself, not from MULTI or a script
   // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
   // guarded.
   Dot unguarded_dot = {};

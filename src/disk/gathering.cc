@@ -5,11 +5,11 @@
 namespace kindred {
 namespace {
 constexpr std::chrono::microseconds kLongest{2000};
-constexpr int kSyncs = 4;      // from the beginning of one sync to that of the next
-constexpr size_t kBusy = 8;    // so many do not come together by chance
+constexpr int kSyncs = 4;            // from the beginning of one sync to that of the next
+constexpr size_t kBusy = 8;          // so many do not come together by chance
 constexpr size_t kManyBatches = 16;  // nobody waits for more, but
-constexpr size_t kCrowd = 32;  // where so many came and others still come: then for as many,
-constexpr size_t kMost = 64;   // and no more than this
+constexpr size_t kCrowd = 32;        // where so many came and others still come: then for as many,
+constexpr size_t kMost = 64;         // and no more than this
 }  // namespace
 
 Gathering NextGathering(size_t batches, size_t waiting, std::chrono::microseconds took) {

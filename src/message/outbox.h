@@ -30,7 +30,7 @@ struct Outbox {
                         // that they stay in order
     Message message;
   };
-  struct Sync {  // comes back as OnSynced when `after` is durable
+  struct Sync {          // comes back as OnSynced when `after` is durable
     uint64_t round = 0;  // or request
     uint64_t after = 0;  // sequence
   };

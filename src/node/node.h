@@ -95,7 +95,7 @@ class Node {
   void OnScanned(uint64_t ticket, Page page, uint64_t now_ms);
   void OnSynced(uint64_t round, uint64_t now_ms);
   void OnComputed(uint64_t request, uint64_t now_ms);  // of a task
-  void OnTick(uint64_t now_ms);  // every few milliseconds
+  void OnTick(uint64_t now_ms);                        // every few milliseconds
   // What came since the last call has come: its transactions start, and the leases that it wants
   // are asked for now.
   void EndTurn(uint64_t now_ms);

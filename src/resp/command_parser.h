@@ -25,7 +25,7 @@
 namespace kindred {
 
 struct ParserLimits {
-  size_t max_bulk_bytes = size_t{512} << 20;   // One argument: "invalid bulk length".
+  size_t max_bulk_bytes = size_t{512} << 20;  // One argument: "invalid bulk length".
   // One command: "invalid multibulk length". The places of so many take as much as max_query_bytes.
   size_t max_args = size_t{1} << 25;
   size_t max_inline_bytes = size_t{64} << 10;  // An inline command or a header: "too big ...".

@@ -68,7 +68,7 @@ class Statistics {
  private:
   PerLoop<LoopStatistics, Totals> loops_;
   mutable std::mutex mutex_;  // Guards what follows.
-  Totals before_;  // At the last OnSecond.
+  Totals before_;             // At the last OnSecond.
   uint64_t before_ms_ = 0;
   Rates rates_;
 };

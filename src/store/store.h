@@ -48,7 +48,7 @@ struct Batch {
   }
 
   std::vector<Change> changes;
-  std::vector<CountChange> counts;  // how the numbers of live keys change with it
+  std::vector<CountChange> counts;               // how the numbers of live keys change with it
   absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
 };
 
