@@ -1,81 +1,98 @@
 #!/bin/bash
-# lint.sh [JOBS]: looks for faults in the sources without running them. It looks at what is newer than
-# the commit $first, committed or not: clang-format at each line of C++, clang-tidy (.clang-tidy says
-# for what) and pyflakes at each file. A renamed file is as old as it was.
+# lint.sh [clang-format|pyflakes|clang-tidy]...: runs these checks, or all three, with $JOBS jobs.
+# The exit code is 1 if one found something, else 77 if one could not run.
 #
-# clang-tidy takes a quarter of a minute for a file, so the C++ tools look only at files that have
-# changed since $clean, a commit at which they had found nothing in any; clang-tidy not at those in
-# which only comments and includes have. CLEAN=274757f has them look at all; then $clean may be moved
-# on.
+# clang-format and pyflakes check every file. clang-tidy takes a quarter of a minute for a file, so
+# it checks those whose code has changed since $clean, a commit at which it found nothing, and leaves
+# out the files of the release $first. Moving a file does not change it. CLEAN=274757f checks all
+# newer files. After a run without findings, $clean may be moved on.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-jobs=${1:-$(nproc)}
+jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-568d1d5}
+clean=${CLEAN:-991f2197}
 build=build-lint
-
-if [[ ! -e .git ]] || ! git cat-file -e "$first^{commit}" || ! git cat-file -e "$clean^{commit}"; then
-  echo "lint: left out, as this folder has no history that tells what is new"
-  exit 0
-fi
+skipped=77
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# An index of its own knows of the files that nobody has added yet.
-cp "$(git rev-parse --git-path index)" "$work/index"
-export GIT_INDEX_FILE=$work/index
-git add --intent-to-add .
+status=0
 
+# check_files COMMAND...: runs it on the files named in $work/files, $batch at a time.
+check_files() {
+  echo "$1: $(wc -l < "$work/files") files"
+  [[ -s $work/files ]] && xargs -a "$work/files" -P "$jobs" -n "${batch:-100}" "$@" || status=1
+}
+
+# new_files PATTERN...: those that $first does not have, by content or by their last folder and name.
 new_files() {
-  git diff --find-renames -l0 --diff-filter=A --name-only "$first" -- "$@"
+  git diff --find-renames -l0 --diff-filter=A --name-only "$first" -- "$@" |
+    awk -F/ '{ name = $(NF - 1) "/" $NF } NR == FNR { old[name]; next } !(name in old)' \
+      <(git ls-tree -r --name-only "$first" src tests) -
 }
 
-failed=()
-# check NAME COMMAND...: runs it for the files named in $work/files.
-check() {
-  local name=$1
-  shift
-  echo "$name: $(wc -l < "$work/files") files"
-  [[ ! -s $work/files ]] || "$@" || failed+=("$name")
+# Those in which more than blanks, comments, includes and include guards have changed.
+changed_files() {
+  git diff --no-color --no-ext-diff --find-renames -l0 -U0 -w --diff-filter=d "$clean" -- \
+    '*.h' '*.cc' |
+    awk '/^\+\+\+ / { file = substr($2, 3); next } /^--- / { next }
+      /^[-+]/ && !/^.[ ]*(\/\/.*|#include.*|#(ifndef|define|endif).*_H_)?$/ { print file }' | uniq
 }
 
-is_formatted() {
-  git diff --no-color --no-ext-diff --find-renames -l0 -U0 "$first" -- '*.h' '*.cc' |
-    awk 'NR == FNR { wanted["b/" $0]; next } /^diff --git/ { keep = $4 in wanted } keep' \
-      "$work/files" - | clang-format-diff -p1 > "$work/formatted"
-  [[ ! -s $work/formatted ]] || { cat "$work/formatted"; return 1; }
+# A header is checked in a source that includes it: the one of its own name, if there is one.
+source_of() {
+  local included
+  included=$(basename "$(dirname "$1")")/$(basename "$1")
+  if [[ $1 == *.h ]]; then
+    { grep -xF "${1%.h}.cc" "$work/sources" ||
+      xargs -a "$work/sources" grep -lE "^#include \"(.*/)?$included\""; } | sed -n 1p
+  else
+    grep -xF "$1" "$work/sources"
+  fi || true
 }
-git diff --diff-filter=d --name-only "$clean" -- '*.h' '*.cc' > "$work/files"
-check clang-format is_formatted
 
-new_files '*.py' > "$work/files"
-check pyflakes xargs -a "$work/files" pyflakes3
+run_clang_tidy() {
+  if [[ ! -e .git ]] || ! git rev-parse "$first^{commit}" "$clean^{commit}" &> /dev/null; then
+    echo "clang-tidy: not run, as it needs the commits $first and $clean (git fetch --unshallow)"
+    [[ $status -ne 0 ]] || status=$skipped
+    return
+  fi
+  # An index of its own knows of the files that nobody has added yet.
+  cp "$(git rev-parse --git-path index)" "$work/index"
+  export GIT_INDEX_FILE=$work/index
+  git add --intent-to-add .
 
-# A header is looked at in a source that includes it: the one of its own name, if there is one.
-new_files 'src/*.cc' 'tests/*.cc' > "$work/sources"
-git diff --no-color --no-ext-diff --find-renames -l0 -U0 "$clean" -- '*.h' '*.cc' |
-  awk '/^\+\+\+ / { file = substr($2, 3); next } /^--- / { next }
-    /^[-+]/ && !/^.[ ]*(\/\/.*|#include.*|#(ifndef|define|endif).*_H_)?$/ { print file }' | uniq |
-  while read -r file; do
-    if [[ $file == *.h ]]; then
-      { grep -xF "${file%.h}.cc" "$work/sources" ||
-        xargs -a "$work/sources" grep -lF "#include \"${file#src/}\""; } | head -n 1
-    else
-      grep -xF "$file" "$work/sources"
-    fi || true
-  done | sort -u > "$work/files"
+  new_files 'src/*.cc' 'tests/*.cc' > "$work/sources"
+  # One small source is always checked, so that a broken set-up shows at once.
+  { find src -name faults_text.cc; changed_files; } | while read -r file; do source_of "$file"; done |
+    sort -u > "$work/files"
 
-# clang cannot read g++'s precompiled headers, so it gets a build folder without them, in which
-# nothing is built.
-cmake --preset release -B "$build" -DKINDRED_PRECOMPILE=OFF -DCMAKE_UNITY_BUILD=OFF \
-  -DKINDRED_TESTS=ON > "$work/cmake" ||
-  { cat "$work/cmake"; exit 1; }
-headers=$(new_files '*.h' | sed 's/\./\\./g' | paste -sd '|')
-check clang-tidy xargs -a "$work/files" -P "$jobs" -n 1 \
-  clang-tidy --quiet -p "$build" --header-filter="(${headers:-none})\$"
+  # clang cannot read g++'s precompiled headers, so it gets a build folder without them, in which
+  # nothing is built.
+  cmake --preset release -B "$build" -DKINDRED_PRECOMPILE=OFF -DCMAKE_UNITY_BUILD=OFF \
+    -DKINDRED_TESTS=ON > "$work/cmake" || { cat "$work/cmake"; exit 1; }
+  local headers
+  headers=$(new_files '*.h' | sed 's/\./\\./g' | paste -sd '|')
+  batch=1 check_files clang-tidy --quiet -p "$build" --header-filter="(${headers:-none})\$"
+}
 
-if [[ ${#failed[@]} -gt 0 ]]; then
-  echo "lint: ${failed[*]} found something"
-  exit 1
-fi
-echo "lint: nothing found"
+[[ $# -gt 0 ]] || set -- clang-format pyflakes clang-tidy
+for check in "$@"; do
+  case $check in
+    clang-format)
+      find src tests redis-compat-tests/hiredis -name '*.h' -o -name '*.cc' > "$work/files"
+      check_files clang-format --dry-run -Werror
+      ;;
+    pyflakes)
+      find .ci conf packaging redis-compat-tests tests -name node_modules -prune -o -name '*.py' \
+        -print > "$work/files"
+      check_files pyflakes3
+      ;;
+    clang-tidy) run_clang_tidy ;;
+    *)
+      echo "error: '$check' is not clang-format, pyflakes or clang-tidy" >&2
+      exit 2
+      ;;
+  esac
+done
+exit "$status"
