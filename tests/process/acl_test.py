@@ -4,6 +4,7 @@ survive what happens to nodes, clients of other machines, and nodes without the 
 import os
 import socket
 import time
+from unittest import SkipTest
 
 from kindred import (SLOWNESS, Client, Cluster, ReplyError, Server, free_port, info,
                      outside_address, run, run_binary, wait_until)
@@ -189,8 +190,7 @@ def test_the_acl_file(directory):
 def test_clients_of_other_machines_need_a_password_to_be_set(directory):
     outside = outside_address()
     if outside is None:
-        print("     skipped: this machine has loopback addresses only")
-        return
+        raise SkipTest("this machine has loopback addresses only")
     server = Server(os.path.join(directory, "node"), free_port(), "--bind", "0.0.0.0")
     server.start().wait_ready()
 
@@ -222,8 +222,7 @@ def test_clients_of_other_machines_need_a_password_to_be_set(directory):
 def test_without_a_secret_peers_are_on_this_machine_only(directory):
     outside = outside_address()
     if outside is None:
-        print("     skipped: this machine has loopback addresses only")
-        return
+        raise SkipTest("this machine has loopback addresses only")
 
     def peer_port_answers(server, host):
         with socket.socket() as probe:

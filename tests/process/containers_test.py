@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+from unittest import SkipTest
 
 import yaml
 
@@ -157,11 +158,9 @@ def pod_name(ordinal):
     return f"{MANIFEST['StatefulSet']['metadata']['name']}-{ordinal}.{SET['serviceName']}"
 
 
-def has_mount_namespaces():
-    works = subprocess.run([*IN_OWN_MOUNTS, "true"], capture_output=True, check=False).returncode == 0
-    if not works:
-        print("    not run, as this machine allows no mount namespace")
-    return works
+def need_mount_namespaces():
+    if subprocess.run([*IN_OWN_MOUNTS, "true"], capture_output=True, check=False).returncode != 0:
+        raise SkipTest("this machine allows no mount namespace")
 
 
 def test_the_files_agree_with_each_other(_):
@@ -182,8 +181,7 @@ def test_the_files_agree_with_each_other(_):
 
 
 def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
-    if not has_mount_namespaces():
-        return
+    need_mount_namespaces()
     names = [pod_name(ordinal) for ordinal in range(SET["replicas"])]
     platform = Platform(directory, names)
     pods = [Pod(platform, name) for name in names]
@@ -232,8 +230,7 @@ def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
 
 
 def test_the_services_of_the_compose_file_form_a_cluster(directory):
-    if not has_mount_namespaces():
-        return
+    need_mount_namespaces()
     platform = Platform(directory, COMPOSE)
     nodes = []
     for name, service in COMPOSE.items():

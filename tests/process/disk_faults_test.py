@@ -3,7 +3,6 @@ cause is gone, and has neither lost nor counted twice what it answered."""
 
 import os
 import resource
-import sys
 import threading
 import time
 
@@ -234,8 +233,4 @@ def test_what_cannot_be_read_is_not_answered_and_ends_nobody(directory):
 
 
 if __name__ == "__main__":
-    reason = why_skipped()
-    if reason:
-        print(f"skipped: {reason}\n0 passed, 0 failed")
-        sys.exit(0)
-    run(globals())
+    run(globals(), why_skipped())

@@ -4,7 +4,6 @@ so do writes, with nothing lost that was acknowledged. The data lies on a small 
 import contextlib
 import os
 import subprocess
-import sys
 import tempfile
 import time
 
@@ -356,8 +355,4 @@ def serve_while_one_disk_is_full(cluster, disk):
 
 
 if __name__ == "__main__":
-    reason = why_skipped()
-    if reason:
-        print(f"skipped: {reason}\n0 passed, 0 failed")
-        sys.exit(0)
-    run(globals())
+    run(globals(), why_skipped())

@@ -5,6 +5,7 @@ import itertools
 import os
 import re
 import socket
+from unittest import SkipTest
 
 import pages
 from kindred import run, wait_until
@@ -73,15 +74,18 @@ def type_all(section, directory):
 def test_of(name):
     """The test of one page."""
     def test(directory):
+        not_typed = []
         for number, section in enumerate(pages.sections(name), 1):
             commands = [example.command for example in section.examples]
             if not OWN_NETWORK and any(at in " ".join(commands) for at in OTHER_ADDRESSES):
-                print(f"    not typed, as this machine allows no network namespace: {section.title}")
+                not_typed.append(section.title)
                 continue
             # The section before may have had them a moment ago.
             wait_until(lambda s=section: not taken_ports(s), 10.0,
                        f"nobody has the ports that {name} names in: {section.title}")
             type_all(section, os.path.join(directory, str(number)))
+        if not_typed:
+            raise SkipTest(f"these sections need a network namespace: {not_typed}")
 
     return test
 

@@ -6,6 +6,7 @@ import shutil
 import socket
 import subprocess
 import time
+from unittest import SkipTest
 
 from kindred import (Cluster, ReplyError, Server, free_port, info, run, run_binary, wait_until)
 
@@ -132,8 +133,7 @@ def test_a_name_may_stand_for_all_nodes(directory):
     in_own_mounts = ["unshare", "--mount", "--map-root-user", "sh", "-c",
                      f"mount --bind {hosts} /etc/hosts && exec \"$@\"", "sh"]
     if subprocess.run([*in_own_mounts, "true"], capture_output=True, check=False).returncode != 0:
-        print("    not run, as this machine allows no mount namespace")
-        return
+        raise SkipTest("this machine allows no mount namespace")
     port = free_port()
     servers = [Server(os.path.join(directory, f"node-{i}"), port, "--bind", f"127.0.0.{i}",
                       "--join", "kindred") for i in (1, 2, 3)]

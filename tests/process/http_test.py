@@ -12,6 +12,7 @@ import resource
 import socket
 import ssl
 import time
+from unittest import SkipTest
 
 from http_client import basic, read_response, request
 from kindred import SLOWNESS, Server, check_time, free_port, info, run, wait_until
@@ -270,8 +271,7 @@ def test_only_a_port_that_was_set_has_to_be_free(directory):
 
 def test_protected_mode_refuses_other_machines(directory):
     if not OWN_NETWORK:
-        print("    skipped, as this machine allows no network namespace")
-        return
+        raise SkipTest("this machine allows no network namespace")
     address = OTHER_ADDRESSES[0]
     node = node_in(directory, "--bind", f"127.0.0.1 {address}").start().wait_ready()
     assert request(node, "GET", "/kv", host=address).json["error"] == "protected_mode"

@@ -2,12 +2,14 @@
 talk RESP to them over plain sockets, stop them, kill them, pause them.
 
 Only the standard library. A test file ends with `run(globals())`, which runs every function whose
-name starts with `test_`, prints one line for each failure and "N passed, N failed" at the end, and
-leaves with a non-zero code if any has failed. The path of the binary is in KINDRED_BINARY.
+name starts with `test_`, prints one line for each and the counts at the end, and leaves with a
+non-zero code if any has failed. Arguments choose cases by name or shell pattern, or after `--except`
+leave them out. The path of the binary is in KINDRED_BINARY.
 """
 
 import atexit
 import contextlib
+import fnmatch
 import os
 import pathlib
 import re
@@ -19,6 +21,7 @@ import sys
 import tempfile
 import time
 import traceback
+from unittest import SkipTest
 
 from ports import free_port
 
@@ -29,6 +32,8 @@ SLOWNESS = 4.0 if os.environ.get("KINDRED_SANITIZER") else 1.0
 DEFAULT_TIMEOUTS_MS = {"--request-timeout-ms": 1000, "--suspect-after-ms": 600}
 # How often a test is run before a missed time limit counts as a failure.
 ATTEMPTS = 3
+# The exit code if all cases were skipped.
+SKIPPED_CODE = 77
 
 
 class ReplyError(Exception):
@@ -365,14 +370,15 @@ def sanitizer_complaint(directory):
 
 
 def _attempt(name, test, is_last):
-    """Runs a test once: "ok", "failed", or "slow" if it is to be run again."""
+    """Runs a test once: "ok", "failed", "skipped", or "slow" if it is to be run again."""
     with temporary_directory() as directory:
         begun = time.monotonic()
         try:
             try:
                 test(directory)
             except TooSlow as error:
-                if is_last or sanitizer_complaint(directory):
+                # A context is another failure, which was on its way up when the time was checked.
+                if is_last or error.__context__ or sanitizer_complaint(directory):
                     raise
                 print(f"slow {name}: {error}; it is run again", flush=True)
                 return "slow"
@@ -381,6 +387,8 @@ def _attempt(name, test, is_last):
                 raise AssertionError(complaint)
             print(f"ok   {name} ({time.monotonic() - begun:.1f} s)", flush=True)
             return "ok"
+        except SkipTest as reason:
+            return _skip(name, reason)
         except Exception:  # pylint: disable=broad-except
             print(f"FAIL {name}", flush=True)
             traceback.print_exc(file=sys.stdout)
@@ -388,19 +396,37 @@ def _attempt(name, test, is_last):
             return "failed"
 
 
-def _passes(name, test):
+def _skip(name, reason):
+    print(f"skip {name}: {reason}", flush=True)
+    return "skipped"
+
+
+def _outcome(name, test):
     for attempt in range(1, ATTEMPTS + 1):
         outcome = _attempt(name, test, is_last=attempt == ATTEMPTS)
         if outcome != "slow":
             break
-    return outcome == "ok"
+    return outcome
 
 
-def run(names):
-    """Runs the tests among `names`, each with its own temporary folder as its argument."""
-    chosen = sys.argv[1:]
-    results = [_passes(name, test) for name, test in list(names.items())
-               if name.startswith("test_") and (not chosen or name in chosen)]
-    passed, failed = results.count(True), results.count(False)
-    print(f"{passed} passed, {failed} failed")
-    sys.exit(1 if failed or not passed else 0)
+def _chosen(cases, arguments):
+    matched = {case for pattern in arguments for case in fnmatch.filter(cases, pattern)}
+    if not arguments or arguments[0] == "--except":
+        return [case for case in cases if case not in matched]
+    for pattern in arguments:
+        if not fnmatch.filter(cases, pattern):
+            sys.exit(f"no case matches {pattern}")
+    return [case for case in cases if case in matched]
+
+
+def run(names, why_skipped=None):
+    """Runs the tests among `names`, each with its own temporary folder as its argument. A test that
+    cannot run on this machine raises SkipTest; `why_skipped` is a reason to skip them all."""
+    cases = _chosen([name for name in names if name.startswith("test_")], sys.argv[1:])
+    outcomes = [_skip(name, why_skipped) if why_skipped else _outcome(name, names[name])
+                for name in cases]
+    passed, failed, skipped = map(outcomes.count, ("ok", "failed", "skipped"))
+    print(f"{passed} passed, {failed} failed, {skipped} skipped")
+    if failed or not outcomes:
+        sys.exit(1)
+    sys.exit(0 if passed else SKIPPED_CODE)

@@ -1,6 +1,7 @@
 """What records take in memory; what the heap asks of the system, and gives back."""
 
 import os
+from unittest import SkipTest
 
 from kindred import Client, Server, free_port, info, run, wait_until
 
@@ -37,8 +38,7 @@ def test_memory_that_is_given_back_leaves_huge_pages_whole(directory):
         set_values(client, numbers, "x" * 300)
         before, small_before = memory_bytes(server)
         if small_before > before / 2:
-            print("    this system has no huge pages, or another allocator")
-            return
+            raise SkipTest("this system has no huge pages, or another allocator")
         # Leaves holes between the values that stay.
         most = resident_bytes(server)
         for first in range(0, len(numbers), 10_000):

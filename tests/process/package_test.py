@@ -8,6 +8,7 @@ import os
 import re
 import shutil
 import subprocess
+from unittest import SkipTest
 
 from kindred import SLOWNESS, Server, free_port, run
 from package_root import PACKAGE, make_root
@@ -54,8 +55,7 @@ def survives(server, value):
 
 def test_it_needs_what_it_names_and_keeps_what_people_have_until_a_purge(directory):
     if SLOWNESS > 1 or os.geteuid() != 0:
-        print("(left out: takes root, and a program without a sanitizer)")
-        return
+        raise SkipTest("takes root, and a program without a sanitizer")
     root = f"{directory}/root"
     make_root(root)
     shutil.copy(PACKAGE, f"{root}/old.deb")
@@ -88,8 +88,7 @@ def test_it_needs_what_it_names_and_keeps_what_people_have_until_a_purge(directo
 
 def test_unpacked_by_anybody_it_runs_where_it_lies(directory):
     if SLOWNESS > 1:
-        print("(left out: takes a program without a sanitizer)")
-        return
+        raise SkipTest("takes a program without a sanitizer")
     subprocess.run(["dpkg-deb", "-x", PACKAGE, f"{directory}/there"], check=True)
 
     class Unpacked(Server):

@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import subprocess
+from unittest import SkipTest
 
 from kindred import SLOWNESS, run, wait_until
 from package_root import PACKAGE, make_root
@@ -122,8 +123,7 @@ def test_the_service_comes_back_and_says_who_has_its_port(directory):
     os.symlink("/dev/null", f"{root}/etc/systemd/system/systemd-networkd-wait-online.service")
     with machine(root) as there:
         if there is None:
-            print("(left out: takes root, and a machine that lets systemd run in namespaces)")
-            return
+            raise SkipTest("takes root, and a machine that lets systemd run in namespaces")
         code, said = there.run("dpkg", "-i", "/kindred.deb")
         assert code == 0 and "does not run" not in said, said
         assert there.ask("SET k v") == "+OK", there.run("journalctl", "-u", "kindred")[1]

@@ -3,7 +3,6 @@ as two other replicas have each write on disk. Only what was answered before the
 slow waits for its sync."""
 
 import os
-import sys
 import time
 
 from kindred import Cluster, check_time, run
@@ -42,7 +41,4 @@ def test_nobody_waits_for_a_slow_disk(directory):
 
 
 if __name__ == "__main__":
-    if reason := why_skipped():
-        print(f"skipped: {reason}\n0 passed, 0 failed")
-        sys.exit(0)
-    run(globals())
+    run(globals(), why_skipped())

@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 import subprocess
+from unittest import SkipTest
 
 from kindred import SLOWNESS, Server, free_port, run
 from strace import why_skipped
@@ -70,8 +71,7 @@ def traced_life(directory):
 def test_the_unit_allows_all_that_a_node_does(directory):
     why = why_skipped() or (None if shutil.which("systemd-analyze") else "there is no systemd")
     if why:
-        print(f"(left out: {why})")
-        return
+        raise SkipTest(why)
     trace = traced_life(directory)
     families = set(re.findall(r"socket(?:pair)?\((AF_\w+)", trace))
     assert "AF_NETLINK" in families, "the node has not looked for its address"

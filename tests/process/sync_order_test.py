@@ -3,7 +3,6 @@ value going into the log, the log being synced, and the reply leaving, in this o
 
 import os
 import re
-import sys
 
 from kindred import Cluster, Server, free_port, run
 from strace import Strace, why_skipped
@@ -182,8 +181,4 @@ def test_a_setting_that_is_kept_is_synced_before_the_reply(directory):
 
 
 if __name__ == "__main__":
-    reason = why_skipped()
-    if reason:
-        print(f"skipped: {reason}\n0 passed, 0 failed")
-        sys.exit(0)
-    run(globals())
+    run(globals(), why_skipped())

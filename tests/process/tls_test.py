@@ -10,6 +10,7 @@ import ssl
 import subprocess
 import sys
 import time
+from unittest import SkipTest
 
 from kindred import (SLOWNESS, Client, Cluster, ReplyError, Server, check_time, free_port, info,
                      nodes_alive, outside_address, run, run_binary, wait_until)
@@ -193,7 +194,7 @@ def test_whoever_is_not_wanted_is_told_so_by_tls(directory):
         for connection in silent:
             connection.close()
     if not outside:
-        return
+        raise SkipTest("its second half needs an address that is not a loopback one")
 
     def alone():
         with contextlib.suppress(ReplyError):  # as long as the others take the places
