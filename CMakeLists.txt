@@ -85,6 +85,7 @@ add_subdirectory(packaging)
 
 if(KINDRED_TESTS)
   enable_testing()
+  set(CTEST_RESOURCE_SPEC_FILE ${CMAKE_BINARY_DIR}/test_resources.json)
   find_package(GTest REQUIRED)
   find_package(rapidcheck REQUIRED)
   add_subdirectory(tests)

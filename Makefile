@@ -16,10 +16,13 @@ RELEASE ?= e6e01cb
 configure = cmake --preset release $(if $(wildcard build/CMakeCache.txt),,-DKINDRED_TESTS=OFF)
 configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
+# Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
+ctest = ctest -j $$(($(JOBS) + 3)) $(CTEST_FLAGS)
+PARTS ?= test test-long soak test-models upgrade-test test-package asan tsan
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
-  upgrade-test clean help deps
+  build-tests test-full test-long test-models test-package upgrade-test clean help deps
 
 help:  ## Show this list
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
@@ -38,23 +41,38 @@ build: deps-build  ## Build build/kindred
 run: build  ## Start a cluster of three nodes on ports 7001 to 7003 (NODES=, PORT=, DIR=)
 	build/kindred local --nodes $(NODES) --port $(PORT) --dir $(DIR)
 
-test: deps-build-package-test  ## Build everything and run the tests
+build-tests: deps-build-package-test
 	$(configure_tests)
 	$(build)
-	ctest --preset release -j $(JOBS)
+
+test: build-tests  ## Build everything and run the tests, except the long ones
+	$(ctest) --preset release
+
+test-full:  ## Run all tests, part by part, for hours (PARTS="test-long asan" chooses)
+	@failed=; for part in $(PARTS); do $(MAKE) $$part || failed="$$failed $$part"; done; \
+	  echo "Parts that failed:$${failed:- none}"; test -z "$$failed"
+
+test-long: build-tests  ## Run the long tests with real processes
+	$(ctest) --preset all -L long
+
+test-models: deps-build-test  ## Run the executable models of the protocols
+	$(configure_tests)
+	$(ctest) --preset all -L models
+
+test-package: build-tests  ## Make the package, install it in a root of its own, and run its service
+	$(MAKE) package
+	$(ctest) --preset all -R '^process_(package|service)_test'
 
 check: deps-build-test  ## Build what changed and run the quick tests, in under three minutes
 	$(configure_tests)
 	$(build) --target checked
 	ctest --preset release -j $(JOBS) -L check
 
-soak: deps-build-package-test  ## Run many more simulator seeds, and the fuzzers for longer
-	$(configure_tests)
-	$(build)
-	ctest --preset soak -j $(JOBS)
+soak: build-tests  ## Run many more simulator seeds, all sabotages, and the fuzzers for longer
+	ctest -j $(JOBS) $(CTEST_FLAGS) --preset all -L soak
 
 lint: deps-build-lint-test  ## Look for faults in the sources without running them
-	tests/lint.sh $(JOBS)
+	JOBS=$(JOBS) tests/lint.sh
 
 install: installable  ## Install below PREFIX=/usr/local (DESTDIR= goes before it)
 	@packaging/install.sh install build "$(PREFIX)" "$(DESTDIR)"
@@ -79,8 +97,8 @@ asan tsan: deps-build-package-test
 	cmake --build --preset $@ -j $(JOBS)
 	ctest --preset $@ -j $(JOBS)
 
-asan:  ## Run the tests under AddressSanitizer
-tsan:  ## Run the tests under ThreadSanitizer
+asan:  ## Run the tests under AddressSanitizer and UndefinedBehaviorSanitizer
+tsan:  ## Run tests of every kind of thread under ThreadSanitizer
 
 sim: deps-build-test  ## Replay one simulated run (SEED=42), or run a swarm (SEEDS=20000)
 	$(configure_tests)
@@ -92,7 +110,7 @@ upgrade-test: build deps-test  ## Build the last release, and roll a loaded clus
 	KINDRED_BINARY=$(CURDIR)/build/kindred tests/upgrade/roll.py build-$(RELEASE)/build/kindred
 
 format: deps-lint  ## Format all C++ sources
-	find src tests -name '*.h' -o -name '*.cc' | xargs clang-format -i
+	find src tests redis-compat-tests/hiredis -name '*.h' -o -name '*.cc' | xargs clang-format -i
 
 clean:  ## Remove all build directories; data/ stays
 	rm -rf build build-*

@@ -12,8 +12,6 @@ target_link_libraries(compat_hiredis_async PRIVATE PkgConfig::libuv)
 set(run ${CMAKE_CURRENT_SOURCE_DIR}/run --kindred $<TARGET_FILE:kindred>)
 kindred_test(redis_compat_reference compat 600 ${run} --against redis)
 kindred_test(redis_compat_node_1 "compat;check" 600 ${run} --against kindred --node 1)
-# The longest of `make check`, so it begins first.
-set_tests_properties(redis_compat_node_1 PROPERTIES COST 1000)
 add_dependencies(checked kindred compat_hiredis_blocking compat_hiredis_async)
 foreach(node 2 3)
   kindred_test(redis_compat_node_${node} compat 600 ${run} --against kindred --node ${node})

@@ -1,32 +1,10 @@
 # Unit tests: one binary unit_<folder> per folder of tests/unit, linked to that folder of src/ and to
 # its fixture. The other families have their own CMakeLists.txt. ctest knows one test per binary, labelled by
 # its family. The quick ones are also labelled "check", and the target `checked` builds what they
-# need and nothing else: that is `make check`. Those labelled "soak" are run by `make soak` alone.
+# need and nothing else: that is `make check`. Those labelled "long", "soak" or "models" are left
+# to `make test-full`.
 add_custom_target(checked)
-
-# kindred_test(<name> <labels> <timeout in seconds> <command>...)
-function(kindred_test name labels timeout_s program)
-  if("check" IN_LIST labels AND TARGET ${program})
-    add_dependencies(checked ${program})
-  endif()
-  if(TARGET ${program})
-    set(program $<TARGET_FILE:${program}>)
-  endif()
-  if(labels MATCHES "sim|fuzz")
-    # They only compute, in what time the tests with real processes leave.
-    set(nice nice -n 19)
-  endif()
-  if(KINDRED_SANITIZER)
-    math(EXPR timeout_s "${timeout_s} * 4")
-  endif()
-  add_test(NAME ${name} COMMAND ${nice} ${program} ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout_s}
-    ENVIRONMENT "${KINDRED_TEST_ENVIRONMENT}")
-  if(labels MATCHES "process|bench")
-    # They start whole clusters, one at a time. Together they take longest, so they begin first.
-    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster COST 2000)
-  endif()
-endfunction()
+include(kindred_test.cmake)
 
 # Property tests draw the same cases each time; run by hand, others.
 set(KINDRED_TEST_ENVIRONMENT "KINDRED_BINARY=${CMAKE_BINARY_DIR}/kindred" "RC_PARAMS=seed=1")
@@ -97,10 +75,12 @@ endforeach()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 kindred_test(structure "unit;check" 60
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/structure_test.py)
+kindred_test(ci_summary "unit;check" 60
+  ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/summary_test.py)
 kindred_test(include_rule "unit;check" 60 ${CMAKE_CURRENT_SOURCE_DIR}/include_rule.sh
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
 
-foreach(family cluster golden sim process console fuzz bench)
+foreach(family cluster golden sim process console fuzz bench models)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${family}/CMakeLists.txt)
     add_subdirectory(${family})
   endif()

@@ -356,9 +356,12 @@ def main():
     worlds = [run(seed) for seed in range(seeds)]
     wrong = [(seed, world.wrong) for seed, world in enumerate(worlds) if world.wrong]
     print(f'{seeds} seeds, {sum(w.acked for w in worlds)} transactions done, {sum(w.reads for w in worlds)} reads, {len(wrong)} wrong {wrong[:3]}')
+    failed = bool(wrong)
     for rule in RULES:
         caught = next((f'seed {seed}: {w.wrong}' for seed in range(10 * seeds) if (w := run(seed, rule)).wrong), 'NOT CAUGHT')
         print(f'without {rule}: {caught}')
+        failed |= caught == 'NOT CAUGHT'
+    sys.exit(failed)
 
 
 main()

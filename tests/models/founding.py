@@ -16,7 +16,6 @@ that he has seen. Who is in a cluster says so, and takes him in. If a majority o
   F5  If one of the majority has accepted a topology already, that of the highest ballot is proposed again, and no other one.
   F6  A node that does not know yet that it is in the cluster takes nobody in, though others may pass joiners on to it.
 """
-import collections
 import random
 import sys
 
@@ -154,15 +153,12 @@ class World:
 
 def main():
     seeds = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
+    failed = False
     for without in (None, *RULES):
-        wrong = collections.Counter()
-        first = None
-        for seed in range(seeds):
-            what = World(seed, without).run()
-            if what:
-                wrong[what] += 1
-                first = seed if first is None else first
-        print(f'without {without}' if without else 'the design', dict(wrong) or 'nothing wrong', '' if first is None else f'first: seed {first}', flush=True)
+        wrong = next((f'seed {seed}: {what}' for seed in range(seeds) if (what := World(seed, without).run())), None)
+        print(f'without {without}:' if without else 'the design:', wrong or 'nothing wrong', flush=True)
+        failed |= bool(wrong) != bool(without)
+    sys.exit(failed)
 
 
 if __name__ == '__main__':

@@ -31,7 +31,10 @@ add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc li
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*)
 if(NOT KINDRED_SANITIZER)
-  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*)
+  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*)
+  # Each of these searches up to thousands of seeds.
+  kindred_test(soak_sabotages soak 2400 sim_test --gtest_filter=Rules/Sabotage*)
+  kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
   foreach(from IN ITEMS 2001 7001)
     kindred_test(soak_swarm_${from} soak 1800 kindred_sim --swarm --from ${from} --seeds 5000)
   endforeach()
@@ -40,12 +43,13 @@ endif()
 # SNAPSHOT_SEEDS in the environment runs more seeds.
 add_executable(snapshot_test snapshot_test.cc)
 target_link_libraries(snapshot_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
-kindred_test(sim_snapshots sim 1200 snapshot_test)
+kindred_test(sim_snapshots sim 1200 snapshot_test --gtest_filter=-*Sabotage*)
+kindred_test(soak_snapshot_sabotages soak 1200 snapshot_test --gtest_filter=*Sabotage*)
 
 if(KINDRED_SANITIZER)
   set(KINDRED_SIM_SEEDS 60)
 else()
-  set(KINDRED_SIM_SEEDS 2000)
+  set(KINDRED_SIM_SEEDS 400)
 endif()
 kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them.
@@ -57,6 +61,7 @@ kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins
   --seeds 40)
 kindred_test(sim_seeds sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} --twice
   --also 28 440 680 27280)
+kindred_test(soak_seeds soak 600 kindred_sim --seeds 250 --twice)
 # And these combinations, which seldom come alone.
 foreach(options IN ITEMS
     "groups" "groups duels" "groups readers duels" "pipelines" "readers" "readers duels"
@@ -74,4 +79,5 @@ foreach(options IN ITEMS
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})
+  kindred_test(soak_${name} soak 600 kindred_sim --seeds 250 ${flags})
 endforeach()

@@ -1,0 +1,84 @@
+"""summary.py PHASES JUNIT: the end of .ci/run's output, and its exit code.
+
+PHASES has a line "exit-code seconds name" for each phase, and JUNIT is ctest's report. Each of
+ctest's tests and each lint check counts once. Skipped cases inside a test count as skipped, too.
+"""
+
+import pathlib
+import re
+import sys
+from xml.etree import ElementTree
+
+SKIPPED_CODE = 77
+SLOWEST = 20
+# The counts that kindred.py, redis-compat-tests/run and GoogleTest print.
+SKIPPED_CASES = r"^(?:\d+ passed, \d+ failed, (?=\d+ skipped)|\[  SKIPPED \] )(\d+) "
+SKIP_DETAILS = r"^(?:skip |\[  SKIPPED \] (?=\S+$))(.*)"
+
+
+class Summary:
+    def __init__(self):
+        self.passed = self.skipped = 0
+        self.failures, self.skips, self.retries = [], [], []
+        self.tests, self.phases = [], []  # (seconds, name)
+
+    def add_test(self, test):
+        name, output = test.get("name"), test.findtext("system-out", "")
+        self.tests.append((float(test.get("time")), name))
+        self.retries += [f"{name}: {line}" for line in re.findall(r"^slow (.*)", output, re.M)]
+        skipped = sum(map(int, re.findall(SKIPPED_CASES, output, re.M)))
+        # ctest also calls a test skipped whose program is missing.
+        if test.find(f"skipped[@message='SKIP_RETURN_CODE={SKIPPED_CODE}']") is not None:
+            skipped = max(skipped, 1)
+        elif test.get("status") == "run":
+            self.passed += 1
+        else:
+            self.failures.append(name)
+        if skipped:
+            self.skipped += skipped
+            details = re.findall(SKIP_DETAILS, output, re.M) or [f"{skipped} of its cases"]
+            self.skips += [f"{name}: {detail}" for detail in details]
+
+    def add_phase(self, code, seconds, name):
+        """Comes after the tests, whose failures are not counted again for their phase."""
+        self.phases.append((seconds, name))
+        if name == "tests":
+            if not self.tests or (code and not self.failures):
+                self.failures.append(name)
+        elif code == SKIPPED_CODE:
+            self.skipped += 1
+            self.skips.append(name)
+        elif code:
+            self.failures.append(name)
+        elif name.startswith("lint"):
+            self.passed += 1
+
+    def lines(self):
+        total = (sum(seconds for seconds, _ in self.phases), "in all")
+        for title, lines in (("Slowest tests", timed(sorted(self.tests, reverse=True)[:SLOWEST])),
+                             ("Phases", timed([*self.phases, total])),
+                             ("Retries after a missed time limit", self.retries),
+                             ("Skipped", self.skips), ("Failed", self.failures)):
+            yield f"== {title}"
+            yield from (f"  {line}" for line in lines or ["none"])
+        yield f"{self.passed} passed, {len(self.failures)} failed, {self.skipped} skipped"
+
+
+def timed(entries):
+    return [f"{int(seconds) // 60:3}:{int(seconds) % 60:02}  {name}" for seconds, name in entries]
+
+
+def main(phases, junit):
+    summary = Summary()
+    if junit.exists():
+        for test in ElementTree.fromstring(junit.read_text("utf-8", "replace")).iter("testcase"):
+            summary.add_test(test)
+    for line in phases.read_text().splitlines():
+        code, seconds, name = line.split(" ", 2)
+        summary.add_phase(int(code), int(seconds), name)
+    print(*summary.lines(), sep="\n")
+    return 1 if summary.failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*map(pathlib.Path, sys.argv[1:])))

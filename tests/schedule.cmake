@@ -1,0 +1,44 @@
+# When the tests with real processes run. `acl` stands for the test process_acl_test.
+#
+# A test that is not named here is part of `make test`, and no other test's servers run beside it.
+# That is right for a test that keeps the cores busy or has tight time limits.
+
+# These mainly wait, so several run at once. They start in this order: the longest first.
+set(KINDRED_SERVER_SLOTS 3)
+set(KINDRED_SIDE_BY_SIDE
+  redis_compat_node_1 redis_compat_reference redis_compat_running
+  remove_dead tls succession forgetting founding import live_import local join acl metrics repair
+  collection_conflicts rest undecodable disk_faults export sentinel majority stand_ins gossip
+  startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
+  released_data install package surroundings config links)
+
+# These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
+# Every feature keeps a case with real processes in `make test`.
+set(KINDRED_LONG
+  bench_quick bench_quick_large large_cluster memory service
+  redis_compat_node_2 redis_compat_node_3 redis_compat_killed
+  redis_compat_cluster_map_changes:*other_libraries*
+  redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
+  backup:*under_load*,*under_writes
+  collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
+  collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
+  convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
+  disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
+  disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
+  eviction:*replicas_agree*
+  expired_events:*rolling_restart*,*a_join*,*frozen_node*
+  http:*slow_senders*,*silent_idle*
+  large_values:*small_commands_go_on
+  live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
+  model:*a_node_answers*
+  moves:*gone_for_good*,*grows_into*
+  package:*until_a_purge
+  partial_partition:*link_takes*,*after_all_nodes*
+  pause:*second_node,*third_node
+  restart:*expire_together*
+  returning:*rolling_restart*
+  script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
+  sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
+  staged_copies:*survives_the_death*,*keeps_changing*
+  succession:*while_clients_write
+  unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

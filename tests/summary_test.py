@@ -1,0 +1,83 @@
+"""Outcomes reach CI's last line unchanged: from a case, through kindred.run() and ctest."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TESTS = pathlib.Path(__file__).resolve().parent
+CASES = """
+from unittest import SkipTest
+from kindred import check_time, run
+
+times, results = iter([2, 0]), iter([False, True])
+
+def test_good(_):
+    pass
+
+def test_skipped(_):
+    raise SkipTest("no disk")
+
+def test_slow(_):
+    check_time(next(times), 1, "a reply")
+
+def test_wrong(_):
+    assert next(results)
+
+def test_wrong_and_slow(_):
+    try:
+        test_wrong(_)
+    finally:
+        test_slow(_)
+
+run(globals())
+"""
+
+
+def summary(arguments, phases="", program=sys.executable):
+    """The exit code and the lines of the summary, for one test that runs CASES."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        (folder / "cases.py").write_text(CASES)
+        (folder / "CTestTestfile.cmake").write_text(
+            f'add_test(one "{program}" cases.py {arguments})\n'
+            "set_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n")
+        tests = subprocess.run(["ctest", "--output-junit", "tests.xml"], cwd=folder, check=False,
+                               env={**os.environ, "PYTHONPATH": str(TESTS / "process")},
+                               capture_output=True)
+        (folder / "phases").write_text(f"{tests.returncode} 1 tests\n{phases}")
+        done = subprocess.run(
+            [sys.executable, TESTS.parent / ".ci/summary.py", "phases", "tests.xml"],
+            cwd=folder, check=False, stdout=subprocess.PIPE, text=True)
+    return done.returncode, done.stdout.splitlines()
+
+
+class Summary(unittest.TestCase):
+    def expect(self, outcome, passed, failed, skipped):
+        code, lines = outcome
+        self.assertEqual(lines[-1], f"{passed} passed, {failed} failed, {skipped} skipped")
+        self.assertEqual(code, 1 if failed else 0)
+        return "\n".join(lines)
+
+    def test_a_skipped_test_has_not_passed(self):
+        self.assertIn("one: test_skipped: no disk", self.expect(summary("test_skipped"), 0, 0, 1))
+
+    def test_skips_and_retries_inside_a_test_that_passes_are_reported(self):
+        self.assertIn("one: test_slow: a reply", self.expect(summary("--except *wrong*"), 1, 0, 1))
+
+    def test_a_wrong_result_is_not_retried(self):
+        self.expect(summary("test_wrong"), 0, 1, 0)
+        self.expect(summary("test_wrong_and_slow"), 0, 1, 0)
+
+    def test_a_missing_case_or_program_is_a_failure(self):
+        self.expect(summary("test_good test_missing"), 0, 1, 0)
+        self.expect(summary("", program="./missing"), 0, 1, 0)
+
+    def test_each_lint_check_counts(self):
+        self.expect(summary("test_good", "0 1 lint: a\n1 1 lint: b\n77 1 lint: c\n"), 2, 1, 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
