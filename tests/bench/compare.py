@@ -21,6 +21,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 import collection_load  # noqa: E402  (the path has to be set first)
 import load  # noqa: E402
+import page  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
@@ -151,19 +152,19 @@ def parse_options():
                         help="just rows with TEXT in their name, as in --only 'one node, GET' or "
                              "--only collections")
     parser.add_argument("--write", metavar="FILE", type=pathlib.Path,
-                        help="put the table between the marks of this file")
+                        help="put the tables between the marks of this file, and a chart beside it")
     parser.add_argument("--quick", action="store_true",
                         help="one short round that only shows that everything works")
     parser.set_defaults(turns=TURNS)
     options = parser.parse_args()
-    options.marks = report.LARGE_MARKS if options.large else report.MARKS
     options.keys = options.keys or (LARGE_KEYS if options.large else KEYS)
     if options.quick:
         vars(options).update(QUICK)
     if options.write and (options.quick or options.only):
         parser.error("--write goes with neither --quick nor --only: keep whole runs")
     if options.write:
-        report.check_marks(options.write, options.marks)
+        for marks in page.marks(options):
+            report.check_marks(options.write, marks)
     return options
 
 
@@ -203,13 +204,12 @@ def main():
         sys.exit(f"error: {error}")
     except KeyboardInterrupt:
         sys.exit("interrupted")
-    text = report.markdown(rows, results, options, machine)
-    print(text)
-    if options.write:
-        report.write(options.write, text, options.marks)
+    print(report.markdown(rows, results, options, machine))
     failed = [row.name for row in rows if results.failure(row)]
     if failed:
         sys.exit("\n  ".join(["error: these rows have failed:", *failed]))
+    if options.write:
+        page.write(options.write, rows, results, options, machine)
     if options.quick:
         print("Everything was answered and measured. The figures of so short a run mean nothing.")
 

@@ -81,10 +81,10 @@ HEAD = ("what is measured", "peer", "pipeline", "Kindred, op/s", "peer, op/s", "
 def markdown(rows, results, options, machine):
     usual = Data(options.keys)
     lines = [_heading(options), "",
-             *_table(HEAD, [_cells(row, results, usual) for row in rows]), "",
-             *_table(("servers", "peak memory of all their processes, MiB"),
-                     [(_with_data(servers.SERVERS[name][1], data, usual),
-                       _memory(name, data, rows, results)) for name, data in results.groups()]),
+             *table(HEAD, [_cells(row, results, usual) for row in rows]), "",
+             *table(("servers", "peak memory of all their processes, MiB"),
+                    [(with_data(servers.SERVERS[name][1], data, usual),
+                      _memory(name, data, rows, results)) for name, data in results.groups()]),
              "", *(f"- {what}: {value}" for what, value in machine.items()), "",
              "The servers, and the loads at their shortest pipeline (redis-benchmark: one process "
              "for each server that clients connect to):", "", "```",
@@ -101,7 +101,7 @@ def _heading(options):
             f"{CONNECTIONS} connections, {VALUE_BYTES}-byte values, {options.keys:,} keys.")
 
 
-def _with_data(name, data, usual):
+def with_data(name, data, usual):
     """The heading says what the usual data is."""
     return name if data.keys == usual.keys else f"{name} ({data.keys:,} keys)"
 
@@ -110,7 +110,7 @@ def _cells(row, results, usual):
     peer = servers.SERVERS[row.peer][1]
     if row.peer == row.ours:
         peer = f"the same nodes, {row.peer_work.command}"
-    names = (_with_data(row.name, row.work.data, usual), peer, str(row.work.pipeline))
+    names = (with_data(row.name, row.work.data, usual), peer, str(row.work.pipeline))
     failure = results.failure(row)
     if failure is None:
         return (*names, *_figures(row, results))
@@ -172,7 +172,7 @@ def _half(p99_ms_max, full, paced):
     return text
 
 
-def _table(head, rows):
+def table(head, rows):
     return [f"| {' | '.join(cells)} |" for cells in [head, ["---"] * len(head), *rows]]
 
 
@@ -240,8 +240,8 @@ def check_marks(path, marks):
         sys.exit(f"{path} has no lines {begin} and {end}")
 
 
-def write(path, table, marks):
+def write(path, tables, marks):
     begin, end = marks
     text = path.read_text(encoding="utf-8")
     before, after = text[:text.index(begin) + len(begin)], text[text.index(end):]
-    path.write_text(f"{before}\n{table}\n{after}", encoding="utf-8")
+    path.write_text(f"{before}\n{tables}\n{after}", encoding="utf-8")

@@ -1,11 +1,14 @@
 """What the benchmark reads and writes, without any server: see compare.py."""
 
 import pathlib
+import shutil
 import sys
 import types
+from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
 import load  # noqa: E402
+import page  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 from compare import compared, passes, take_turns  # noqa: E402
@@ -195,6 +198,25 @@ def test_only_what_is_between_the_marks_is_replaced(directory):
     report.write(document, "new\ntable", report.MARKS)
     assert document.read_text(encoding="utf-8") == (
         f"{others}\n{begin}\nnew\ntable\n{end}\nafter\n")
+
+
+def test_the_manual_gets_narrow_tables_with_each_rate_once_and_a_chart(directory):
+    manual = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance.md"
+    usual = [*ROWS, *all_rows.collections(DATA.keys, 5000, "wait")]
+    for large, rows in ((False, usual), (True, list(all_rows.large(DATA.keys)))):
+        document = pathlib.Path(shutil.copy(manual, directory))
+        results = report.Results()
+        for rate, (server, work) in enumerate(sum(compared(rows), []), 9_000_000):
+            results.add(server, work, Figures(rate, 1, 2), None, [])
+            results.add_group(server, work.data, 100, "server")
+        options = types.SimpleNamespace(rounds=1, seconds=1, keys=DATA.keys, large=large)
+        page.write(document, rows, results, options, {"machine": "a test"})
+        text = document.read_text(encoding="utf-8")
+        for row in rows:
+            assert text.count(f"| {results.full(row.ours, row.work).rate:,.0f} |") == 1, row
+        assert max(line.count(" | ") for line in text.splitlines()) <= 4
+    chart = ElementTree.parse(document.with_suffix(".svg")).getroot()
+    assert "three nodes, GET, pipeline 16" in chart.itertext()
 
 
 def test_a_document_without_marks_is_refused(directory):

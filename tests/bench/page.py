@@ -1,0 +1,153 @@
+"""What `--write` puts into docs/performance.md: narrow tables and a chart. The full report, with
+all columns and command lines, goes to the terminal (report.py)."""
+
+import dataclasses
+import html
+import math
+import statistics
+
+import report
+import servers
+from load import Data, Figures
+
+COLLECTION_MARKS = ("<!-- collections: begin -->", "<!-- collections: end -->")
+
+
+@dataclasses.dataclass
+class Line:
+    """The medians of one row of rows.py."""
+    name: str
+    ours: Figures
+    peer: Figures
+    ratios: list  # of each round
+    baseline: str = None  # what the peer is, if it is Kindred, too
+
+
+def marks(options):
+    return [report.LARGE_MARKS] if options.large else [report.MARKS, COLLECTION_MARKS]
+
+
+def write(path, rows, results, options, machine):
+    usual = Data(options.keys)
+    lines = [_line(row, results, usual) for row in rows]
+    memory = {report.with_data(servers.SERVERS[name][1], data, usual): results.peak_mib(name, data)
+              for name, data in results.groups() if not data.elements}
+    source = _source(options, machine)
+    if options.large:
+        report.write(path, _blocks(rates(lines), peaks(memory), source), report.LARGE_MARKS)
+        return
+    plain = [line for line in lines if not line.name.startswith("collections")]
+    collections = [dataclasses.replace(line, name=line.name.split(", ", 1)[1].split(";")[0])
+                   for line in lines if line not in plain and not line.baseline]
+    report.write(path, _blocks(main_tables(plain, memory), source), report.MARKS)
+    report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)
+    path.with_suffix(".svg").write_text(chart(plain), encoding="utf-8")
+
+
+def _line(row, results, usual):
+    ours, peer = (row.ours, row.work), (row.peer, row.peer_work)
+    name = report.with_data(row.name, row.work.data, usual)
+    if row.work.pipeline > 1:
+        name += f", pipeline {row.work.pipeline}"
+    line = Line(name, results.full(*ours), results.full(*peer),
+                [a / b for a, b in zip(results.rates(*ours), results.rates(*peer))])
+    if row.peer == row.ours:
+        line.baseline = row.peer_work.command
+    elif row.peer.startswith("kindred"):
+        line.baseline = servers.SERVERS[row.peer][1]
+    return line
+
+
+def _source(options, machine):
+    large = " --large" if options.large else ""
+    return (f"Measured with `tests/bench/compare.py{large} --rounds {options.rounds} "
+            f"--seconds {options.seconds:g} --keys {options.keys}`.\n\n"
+            + "\n".join(f"- {what}: {value}" for what, value in machine.items()))
+
+
+def main_tables(lines, memory):
+    others = [line for line in lines if not line.baseline]
+    return _blocks(
+        rates(others),
+        "### Latency and CPU time at full load",
+        _latencies([line for line in others if line.name.startswith(("one node", "three nodes"))]),
+        "### Hot keys, scripts and atomic commands",
+        _table(("load on three nodes", "op/s", "compared with", "ratio (range)"),
+               [(line.name.removeprefix("hot keys and scripts, "), _rate(line.ours), line.baseline,
+                 _ratio(line)) for line in lines if line.baseline]),
+        "### Memory", peaks(memory))
+
+
+def rates(lines):
+    rate = _once(_rate)
+    return _table(("load", "Kindred, op/s", "peer, op/s", "ratio (range)"),
+                  [(line.name, rate(line.ours), rate(line.peer), _ratio(line)) for line in lines])
+
+
+def _latencies(lines):
+    latency = _once(lambda figures: f"{figures.p50_ms:.2f} / {figures.p99_ms:.2f}")
+    cpu = _once(lambda figures: f"{figures.cpu_s_per_million:.1f}")
+    return _table(("load", "Kindred, p50 / p99 ms", "peer", "Kindred, CPU µs/op", "peer"),
+                  [(line.name, latency(line.ours), latency(line.peer), cpu(line.ours),
+                    cpu(line.peer)) for line in lines])
+
+
+def peaks(memory):
+    return _table(("servers", "peak memory, MiB"),
+                  [(name, f"{mib:,.0f}") for name, mib in memory.items()])
+
+
+def _once(text_of):
+    """Two rows may share a measurement, which only the first one shows."""
+    shown = []
+
+    def text(figures):
+        shown.append(figures)
+        first = shown.index(figures)  # each row has two: Kindred's and the peer's
+        return text_of(figures) if first == len(shown) - 1 else f"as in row {first // 2 + 1}"
+
+    return text
+
+
+def _rate(figures):
+    return f"{figures.rate:,.0f}"
+
+
+def _ratio(line):
+    return f"{statistics.median(line.ratios):.2f} ({min(line.ratios):.2f}-{max(line.ratios):.2f})"
+
+
+def _table(head, rows):
+    return "\n".join(report.table(head, rows))
+
+
+def _blocks(*texts):
+    return "\n\n".join(texts)
+
+
+def chart(lines):
+    """An SVG with a bar for each ratio to another store, and a whisker for its range."""
+    lines = [line for line in lines if not line.baseline]
+    left, width, top, step = 560, 320, 40, 22
+    bottom = top + step * len(lines)
+    most = math.ceil(max(max(line.ratios) for line in lines))
+
+    def x(ratio):
+        return round(left + width * ratio / most)
+
+    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {left + width + 20} '
+             f'{bottom + 28}" font-family="sans-serif" font-size="12" text-anchor="end">',
+             '<rect width="100%" height="100%" fill="white"/>',
+             f'<text x="{left + width}" y="24" font-size="14" font-weight="bold">'
+             "Kindred's throughput relative to its peer (1 = equal, more is faster)</text>"]
+    for number, line in enumerate(lines):
+        y, ratio = top + step * number + step // 2, statistics.median(line.ratios)
+        parts += [f'<text x="{left - 8}" y="{y + 4}">{html.escape(line.name)}</text>',
+                  f'<path d="M{left} {y}H{x(ratio)}" stroke-width="14" '
+                  f'stroke="{"#6aa5d9" if ratio >= 1 else "#eeb06b"}"/>',
+                  f'<path d="M{x(min(line.ratios))} {y}H{x(max(line.ratios))}" stroke="#333"/>']
+    for ratio in (half / 2 for half in range(2 * most + 1)):
+        parts += [f'<path d="M{x(ratio)} {top}V{bottom}" stroke="black" '
+                  f'opacity="{0.8 if ratio == 1 else 0.15}"/>',
+                  f'<text x="{x(ratio)}" y="{bottom + 16}" text-anchor="middle">{ratio:g}</text>']
+    return "\n".join([*parts, "</svg>\n"])
