@@ -9,7 +9,7 @@ DIR ?= data
 PREFIX ?= /usr/local
 DESTDIR ?=
 # The last release, with which this one has to link.
-RELEASE ?= e6e01cb
+RELEASE ?= 991f2197
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already.

@@ -2,7 +2,8 @@
 
     KINDRED_BINARY=<binary of the release> python3 tests/process/released_data.py <commit>
 
-writes released_data/<commit>.tar.xz. A folder that is committed is never written again. What later
+writes released_data/<commit>.tar.xz, and <commit>-backup.tar.xz with a full and an incremental
+backup of the same data. A folder that is committed is never written again. What later
 releases can store in addition goes into a new part, with a new name in FEATURES;
 released_data_test.py checks each part in the folders that have it."""
 
@@ -14,15 +15,16 @@ import tarfile
 import time
 
 from clock_faults import ServerWithClock
-from kindred import free_port, temporary_directory
+from kindred import free_port, run_binary, temporary_directory
+from released_collections import FAR_MS, write_collections
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released_data")
 # What each release has beyond strings, TTLs, siblings, flushes and users.
-FEATURES = {"274757f": set(), "e6e01cb": {"patches", "functions", "swapdb"}}
+FEATURES = {"274757f": set(), "e6e01cb": {"patches", "functions", "swapdb"},
+            "991f2197": {"patches", "functions", "swapdb", "collections", "backup"}}
 
 # The writer's clock is set back to this, so that no reader's clock is behind the data.
 WRITTEN_AT = 1_700_000_000
-FAR_MS = 7_258_118_400_000  # the year 2200
 LARGE = random.Random(1).randbytes(12_000)
 PATCHED = LARGE[:100] + b"in a table" + LARGE[110:5000] + b"in the log" + LARGE[5010:] + b"the end"
 LIBRARY = ("#!lua name={0}\n"
@@ -52,9 +54,16 @@ def write_place(client, place, features):
     client("acl", "setuser", f"{place}-user", "on", f">{place}-password", f"~{place}:*", "+get")
     if "functions" in features:
         client("function", "load", LIBRARY.format(place))
+    if "collections" in features:
+        write_collections(client, place)
     client("select", 5)
     client("set", f"{place}:elsewhere", "in another database")
     client("select", 0)
+
+
+def back_up(server, kind):
+    code, out, err = run_binary("backup", f"127.0.0.1:{server.port}", server.directory + "-backup")
+    assert code == 0 and kind in out, out + err
 
 
 def write_folder(server, features):
@@ -69,6 +78,8 @@ def write_folder(server, features):
     with server.start().wait_ready().client() as client:
         write_place(client, "table", features)
         client("setrange", "patched", 100, "in a table")
+    if "backup" in features:
+        back_up(server, "full")
     assert server.stop() == 0
     with server.start().wait_ready().client() as client:
         write_place(client, "log", features)
@@ -96,15 +107,22 @@ def check_files(directory, features):
     assert "patches" not in features or copies == 1, "the large value was not patched"
 
 
+def pack(directory, archive_name):
+    with tarfile.open(os.path.join(FOLDER, f"{archive_name}.tar.xz"), "x:xz") as archive:
+        for name in sorted(set(os.listdir(directory)) - {"reserve"}):  # only zeros
+            archive.add(os.path.join(directory, name), name)
+
+
 def main(release):
     with temporary_directory() as directory:
         server = ServerWithClock(os.path.join(directory, "data"), free_port(), "--threads", 1)
         server.ahead(WRITTEN_AT - time.time())
         write_folder(server, FEATURES[release])
         check_files(server.directory, FEATURES[release])
-        with tarfile.open(os.path.join(FOLDER, f"{release}.tar.xz"), "x:xz") as archive:
-            for name in sorted(set(os.listdir(server.directory)) - {"reserve"}):  # only zeros
-                archive.add(os.path.join(server.directory, name), name)
+        pack(server.directory, release)
+        if "backup" in FEATURES[release]:
+            back_up(server.start().wait_ready(), "incremental")
+            pack(server.directory + "-backup", f"{release}-backup")
 
 
 if __name__ == "__main__":

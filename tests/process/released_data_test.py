@@ -1,10 +1,18 @@
-"""The data folder of each release opens whole (released_data.py says what is in them)."""
+"""The data folder of each release opens whole, and its backup is restored whole (released_data.py
+says what is in them)."""
 
 import os
 import subprocess
 
-from kindred import ReplyError, Server, free_port, run, wait_until
+from kindred import ReplyError, Server, free_port, run, run_binary, wait_until
+from released_collections import change_and_undo, check_collections, collection_keys
 from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, strings
+
+BACKUPS = {f"{release}-backup": has for release, has in FEATURES.items() if "backup" in has}
+
+
+def collection_places(features):
+    return PLACES if "collections" in features else ()
 
 
 def live_values():
@@ -18,8 +26,12 @@ def live_values():
 
 def check_keys(client, values, features):
     assert dict(zip(values, client("mget", *values))) == values
-    assert sorted(client("keys", "*")) == sorted(values)
-    wait_until(lambda: client("dbsize") == len(values), what="expired keys are not counted")
+    all_keys = list(values)
+    for place in collection_places(features):
+        check_collections(client, place)
+        all_keys += collection_keys(place)
+    assert sorted(client("keys", "*")) == sorted(all_keys)
+    wait_until(lambda: client("dbsize") == len(all_keys), what="expired keys are not counted")
     assert client("mget", "deleted", "table:expired", "log:expired") == [None] * 3
     for key in values:
         assert client("pexpiretime", key) == (FAR_MS if key.endswith(b":ttl") else -1), key
@@ -56,16 +68,23 @@ def check(server, values, features):
     check_users(server)
 
 
+def unpack(directory, name):
+    folder = os.path.join(directory, name)
+    os.mkdir(folder)
+    subprocess.run(["tar", "-xJf", os.path.join(FOLDER, f"{name}.tar.xz"), "-m",
+                    "--no-same-owner", "-C", folder], check=True)
+    return folder
+
+
 def open_and_go_on(directory, release):
-    server = Server(os.path.join(directory, release), free_port())
-    os.mkdir(server.directory)
-    subprocess.run(["tar", "-xJf", os.path.join(FOLDER, f"{release}.tar.xz"), "-m",
-                    "--no-same-owner", "-C", server.directory], check=True)
+    server = Server(unpack(directory, release), free_port())
     values = live_values()
     check(server.start().wait_ready(), values, FEATURES[release])
     with server.client() as client:
         assert client("append", "patched", "!") == len(PATCHED) + 1
         assert client("incr", "table:counter") == 43
+        for place in collection_places(FEATURES[release]):
+            change_and_undo(client, place)
     values.update({b"patched": PATCHED + b"!", b"table:counter": b"43"})
     assert server.stop() == 0
     check(server.start().wait_ready(), values, FEATURES[release])
@@ -73,10 +92,22 @@ def open_and_go_on(directory, release):
 
 
 def test_the_folder_of_each_release_opens_whole_and_takes_writes(directory):
-    assert sorted(os.listdir(FOLDER)) == sorted(f"{release}.tar.xz" for release in FEATURES)
+    assert sorted(os.listdir(FOLDER)) == sorted(f"{name}.tar.xz" for name in FEATURES | BACKUPS)
     for release in FEATURES:
         print(f"    {release}")
         open_and_go_on(directory, release)
+
+
+def test_the_backup_of_each_release_is_restored_whole_and_can_be_continued(directory):
+    for name, features in BACKUPS.items():
+        folder = unpack(directory, name)
+        server = Server(folder + "-restored", free_port()).start().wait_ready()
+        address = f"127.0.0.1:{server.port}"
+        for command in (("backup", folder, "--verify"), ("restore", folder, address),
+                        ("backup", address, folder, "--verify")):
+            code, out, err = run_binary(*command)
+            assert code == 0, out + err
+        check(server, live_values(), features)
 
 
 if __name__ == "__main__":

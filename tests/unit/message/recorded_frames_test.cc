@@ -26,7 +26,13 @@ namespace {
 
 constexpr size_t kRecordedSayings = 4;
 constexpr size_t kRecordedOfEachType = 4;
-constexpr size_t kTypesOfVersion22 = 56;
+
+struct Recording {
+  uint8_t version;
+  size_t types;  // of messages
+};
+constexpr Recording kRecordings[] = {{22, 56}, {27, 73}};
+static_assert(kRecordings[0].version == kOldestMessageVersion);
 
 struct RecordedLine {
   std::string bytes;
@@ -99,9 +105,8 @@ void RecordThisVersion() {
   });
 }
 
-TEST(RecordedFrames, EveryMessageOfTheOldestVersionMeansTheSameAndHasTheSameBytes) {
-  if (std::getenv("KINDRED_RECORD") != nullptr) RecordThisVersion();
-  const std::vector<RecordedLine> lines = ReadRecording(kOldestMessageVersion);
+void ExpectSameMessages(const Recording& recording) {
+  const std::vector<RecordedLine> lines = ReadRecording(recording.version);
   std::set<size_t> types;
   for (size_t i = kRecordedSayings; i < lines.size(); ++i) {
     FrameReader reader;
@@ -112,15 +117,15 @@ TEST(RecordedFrames, EveryMessageOfTheOldestVersionMeansTheSameAndHasTheSameByte
     EXPECT_EQ(HexEncode(FrameWith(message)), HexEncode(lines[i].bytes)) << lines[i].described;
     types.insert(message.index());
   }
-  EXPECT_GE(types.size(), kTypesOfVersion22);
+  EXPECT_EQ(types.size(), recording.types);
 }
 
-TEST(RecordedFrames, TheHandshakeOfTheOldestVersionIsUnderstood) {
-  const std::vector<RecordedLine> lines = ReadRecording(kOldestMessageVersion);
+void ExpectSameHandshake(uint8_t version) {
+  const std::vector<RecordedLine> lines = ReadRecording(version);
   ASSERT_GE(lines.size(), kRecordedSayings);
   // But for the version in its nonce this release says the same, proofs included.
   HandshakeSettings dials = RecordedNode('1'), accepts = RecordedNode('2');
-  dials.message_version = accepts.message_version = kOldestMessageVersion;
+  dials.message_version = accepts.message_version = version;
   const std::vector<std::string> said = SayingsOf(dials, accepts);
   for (size_t i = 0; i < kRecordedSayings; ++i) {
     EXPECT_EQ(HexEncode(said[i]), HexEncode(lines[i].bytes)) << i;
@@ -128,7 +133,16 @@ TEST(RecordedFrames, TheHandshakeOfTheOldestVersionIsUnderstood) {
   AccepterHandshake accepter(RecordedNode('2'), std::string(kNonceBytes, 'a'));
   std::string welcome;
   EXPECT_EQ(accepter.OnBytes(lines[0].bytes, &welcome), HandshakeState::kOpening);
-  EXPECT_EQ(accepter.peer_version(), kOldestMessageVersion);
+  EXPECT_EQ(accepter.peer_version(), version);
+}
+
+TEST(RecordedFrames, EveryReleasedMessageMeansTheSameAndHasTheSameBytes) {
+  if (std::getenv("KINDRED_RECORD") != nullptr) RecordThisVersion();
+  for (const Recording& recording : kRecordings) ExpectSameMessages(recording);
+}
+
+TEST(RecordedFrames, EveryReleasedHandshakeIsUnderstood) {
+  for (const Recording& recording : kRecordings) ExpectSameHandshake(recording.version);
 }
 
 }  // namespace
