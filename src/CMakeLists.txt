@@ -76,6 +76,8 @@ kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat
   absl::strings)
 kindred_libraries(lua PkgConfig::lua ${LUA_BITOP})
 kindred_libraries(script OpenSSL::Crypto)
+target_link_libraries(kindred_config PRIVATE PkgConfig::tomlplusplus)
+set_source_files_properties(config/toml_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kindred_libraries(system spdlog::spdlog Threads::Threads)
 kindred_libraries(wal RocksDB::rocksdb)
 target_link_libraries(kindred_backup PRIVATE RocksDB::rocksdb)

@@ -82,9 +82,9 @@ class Config {
   // As CONFIG GET shows it: sizes in bytes, but for parts of the memory; auto as a number.
   std::string ShownValueOf(const OptionRow& row) const;
 
-  // Reads a file in one of the two formats: Redis's (config/redis_file.h), or lines `name = value`
-  // (a part of TOML: strings in quotes, numbers, true and false, comments after #). InvalidArgument
-  // names the file and the line; NotFound if it cannot be read.
+  // Reads a file in one of the two formats: Redis's (config/redis_file.h), or TOML
+  // (config/toml_file.h). InvalidArgument names the file and the line; NotFound if it cannot be
+  // read.
   absl::Status LoadFile(const std::string& path);
   absl::Status LoadText(std::string_view text, const std::string& file_name);
 

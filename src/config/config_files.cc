@@ -14,7 +14,7 @@
 #include "config/config_lines.h"
 #include "config/idle_options.h"
 #include "config/redis_file.h"
-#include "config/toml_line.h"
+#include "config/toml_file.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -104,20 +104,16 @@ absl::Status Config::LoadText(std::string_view text, const std::string& file_nam
 }
 
 absl::Status Config::LoadOwnText(std::string_view text, std::string_view file_name) {
-  size_t number = 0;
-  for (const ConfigLine& piece : SplitConfigLines(text)) {
-    ++number;
-    TomlLine line;
-    std::string trouble = ParseTomlLine(piece.text, &line);
-    if (trouble.empty() && !line.empty) {
-      if (const OptionRow* row = FindOption(line.name); row && row->type == OptionType::kBool) {
-        if (line.value == "true") line.value = "yes";
-        if (line.value == "false") line.value = "no";
-      }
-      absl::Status set = Set(line.name, line.value);
-      trouble = std::string(set.message());
+  const auto entries = ParseToml(SplitConfigLines(text));
+  if (!entries.ok()) {
+    return InvalidFile(fmt::format("{}:{}", file_name, std::string(entries.status().message())));
+  }
+  for (const TomlEntry& entry : *entries) {
+    if (entry.name.empty()) continue;
+    if (const absl::Status set = Set(entry.name, entry.value); !set.ok()) {
+      return InvalidFile(
+          fmt::format("{}:{}: {}", file_name, entry.first_line + 1, std::string(set.message())));
     }
-    if (!trouble.empty()) return InvalidFile(fmt::format("{}:{}: {}", file_name, number, trouble));
   }
   return absl::OkStatus();
 }

@@ -4,16 +4,6 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-constexpr std::string_view kSpace = " \t\v\f";
-
-// `name = value` or `[section]`.
-bool IsOwn(std::string_view line) {
-  if (line.front() == '[') return true;
-  const size_t name_end = line.find_first_of(" \t=");
-  if (name_end == std::string_view::npos) return false;
-  const size_t next = line.find_first_not_of(kSpace, name_end);
-  return next != std::string_view::npos && line[next] == '=';
-}
 
 }  // namespace
 
@@ -35,18 +25,6 @@ std::optional<std::string> WhyNoConfig(std::string_view text) {
   }
   if (text.find('\0') == std::string_view::npos) return std::nullopt;
   return "it has zero bytes, so it is in UTF-16, or no text at all: save it as UTF-8";
-}
-
-bool IsRedisConfig(std::string_view text, std::string_view file_name) {
-  if (file_name.ends_with(".toml")) return false;
-  size_t own = 0;
-  size_t others = 0;
-  for (const ConfigLine& line : SplitConfigLines(text)) {
-    const size_t begin = line.text.find_first_not_of(kSpace);
-    if (begin == std::string_view::npos || line.text[begin] == '#') continue;
-    ++(IsOwn(line.text.substr(begin)) ? own : others);
-  }
-  return others > own;
 }
 
 }  // namespace kindred

@@ -2,9 +2,9 @@
 #define KINDRED_CONFIG_CONFIG_LINES_H_
 
 // The lines of a configuration file as people save them, with any line ends and a byte-order mark,
-// and which of the two formats they are in:
+// in either of the two formats:
 //
-//   port = 7001       Kindred's own (config/toml_line.h)
+//   port = 7001       Kindred's own (config/toml_file.h)
 //   port 7001         Redis's (config/redis_file.h)
 //
 // Pure functions.
@@ -26,10 +26,6 @@ std::vector<ConfigLine> SplitConfigLines(std::string_view text);
 
 // Why `text` is none that can be split: it is UTF-16, or no text at all.
 std::optional<std::string> WhyNoConfig(std::string_view text);
-
-// By the majority of the lines, so that a mistake in one of them is told as one. A file named
-// *.toml, and one that says nothing, is in Kindred's.
-bool IsRedisConfig(std::string_view text, std::string_view file_name);
 
 }  // namespace kindred
 

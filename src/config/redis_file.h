@@ -38,6 +38,10 @@ std::string RewriteRedisText(std::string_view text, const std::string& path, con
 // `text` as one word, in quotes where it needs them.
 std::string RedisWord(std::string_view text);
 
+// By the majority of the lines, so that a mistake in one of them is told as one. A file named
+// *.toml, and one that says nothing, is in Kindred's.
+bool IsRedisConfig(std::string_view text, std::string_view file_name);
+
 }  // namespace kindred
 
 #endif  // KINDRED_CONFIG_REDIS_FILE_H_

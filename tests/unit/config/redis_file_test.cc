@@ -297,5 +297,14 @@ TEST(IdleOptions, TheManualHasThemAll) {
   }
 }
 
+TEST(ConfigFormat, IsToldByTheLines) {
+  EXPECT_TRUE(IsRedisConfig("# port = 1\nport 7001\n", "redis.conf"));
+  EXPECT_TRUE(IsRedisConfig("port 1\rrequirepass =x\rbind *\r", "redis.conf"));
+  EXPECT_FALSE(IsRedisConfig("port = 7001\n", "redis.conf"));
+  EXPECT_FALSE(IsRedisConfig("port=7001\nprot 1\nbind\t=\t'::1'", "kindred.conf"));
+  EXPECT_FALSE(IsRedisConfig("port 7001\n", "kindred.toml"));
+  EXPECT_FALSE(IsRedisConfig("# nothing\n\n", "redis.conf"));
+}
+
 }  // namespace
 }  // namespace kindred
