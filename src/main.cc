@@ -20,6 +20,7 @@
 #include "import/import_file.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
+#include "system/hidden_arguments.h"
 #include "system/resource_limits.h"
 #include "tools/bash_completion.h"
 #include "tools/change.h"
@@ -332,6 +333,7 @@ std::string Today() { return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::time(nu
 int Main(int argc, char** argv) {
   const std::vector<std::string> words(argv + std::min(argc, 2), argv + argc);
   if (argc > 1 && std::string_view(argv[1]) == "server" && !AsksForHelp(words)) {
+    HidePasswords(argc, argv);
     return Server(words);
   }
   CLI::App app("Kindred: a clustered key-value server that speaks the Redis protocol");
@@ -411,6 +413,7 @@ int Main(int argc, char** argv) {
   const Described described = AddDescribed(&app);
 
   CLI11_PARSE(app, argc, argv);
+  HidePasswords(argc, argv);
   if (*local) {
     local_options.program = argv[0];
     local_options.cores = static_cast<int>(UsableCores());

@@ -7,9 +7,10 @@
 namespace kindred {
 
 IncomingLink::IncomingLink(uv_loop_t* loop, ReadBuffer& buffer, const HandshakeSettings& settings,
-                           std::function<void(PeerEvent)> on_ready)
+                           const PeerTrust& trust, std::function<void(PeerEvent)> on_ready)
     : stream_(loop, buffer, *this),
       handshake_(settings, SecretRandomBytes(kNonceBytes)),
+      trust_(trust),
       on_ready_(std::move(on_ready)),
       deadline_ms_(uv_now(loop) + kIncomingDeadlineMs) {}
 
@@ -23,6 +24,14 @@ bool IncomingLink::Open(int socket, std::unique_ptr<TlsSession> tls) {
 void IncomingLink::OnBytes(std::string_view bytes) {
   if (over_) return;
   std::string out;
+  const PeerUser user = trust_.UserOf(stream_.descriptor());
+  why_ = trust_.WhyRefused(user);
+  if (!why_.empty()) {
+    SayOnLink(LinkSaying::kRefusal, kHandshakeVersion, BodyOf(LinkRefusal{why_}), &out);
+    stream_.Send(&out);
+    over_ = true;
+    return;
+  }
   switch (handshake_.OnBytes(bytes, &out)) {
     case HandshakeState::kOpening:
       stream_.Send(&out);
@@ -41,7 +50,8 @@ void IncomingLink::OnBytes(std::string_view bytes) {
   std::unique_ptr<TlsSession> tls;
   const int socket = stream_.TakeSocket(&tls);
   if (socket < 0) return;
-  on_ready_({socket, handshake_.peer(), std::move(out), handshake_.TakeRest(), std::move(tls)});
+  on_ready_(
+      {socket, handshake_.peer(), std::move(out), handshake_.TakeRest(), std::move(tls), user});
 }
 
 void IncomingLink::OnEnd(int) {
@@ -56,6 +66,7 @@ AcceptedLink::AcceptedLink(Host& host, uv_loop_t* loop, ReadBuffer& buffer, Link
 
 bool AcceptedLink::Open(PeerEvent event) {
   if (stream_.Open(event.socket, std::move(event.tls)) != 0) return false;
+  user_ = event.user;
   stream_.Send(&event.greeting);
   stream_.StartReading();
   if (!event.rest.empty()) OnBytes(event.rest);

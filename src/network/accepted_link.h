@@ -18,6 +18,7 @@
 #include "message/handshake.h"
 #include "network/inbox.h"
 #include "network/link_frames.h"
+#include "network/peer_trust.h"
 #include "network/tcp_stream.h"
 
 namespace kindred {
@@ -30,7 +31,7 @@ inline constexpr size_t kIncomingLinksMax = 256;
 class IncomingLink final : private TcpStream::Owner {
  public:
   IncomingLink(uv_loop_t* loop, ReadBuffer& buffer, const HandshakeSettings& settings,
-               std::function<void(PeerEvent)> on_ready);
+               const PeerTrust& trust, std::function<void(PeerEvent)> on_ready);
 
   // `tls` is null for a plain link. False if the peer is gone already.
   bool Open(int socket, std::unique_ptr<TlsSession> tls);
@@ -47,6 +48,7 @@ class IncomingLink final : private TcpStream::Owner {
 
   TcpStream stream_;
   AccepterHandshake handshake_;
+  const PeerTrust& trust_;
   std::function<void(PeerEvent)> on_ready_;
   std::string name_;
   std::string why_;
@@ -78,6 +80,7 @@ class AcceptedLink final : private TcpStream::Owner {
 
   LinkId id() const { return id_; }
   Peer peer() const { return peer_; }
+  PeerUser user() const { return user_; }
   uint32_t lane() const { return lane_; }
   const std::string& why() const { return why_; }
   // It has ended because what came was no message.
@@ -101,6 +104,7 @@ class AcceptedLink final : private TcpStream::Owner {
   LinkFrames frames_;
   std::string why_;
   bool over_ = false;
+  PeerUser user_ = PeerUser::kUnknown;
   bool foreign_ = false;
 };
 

@@ -38,6 +38,7 @@ DialedLink::~DialedLink() {
 
 void DialedLink::OnTick(uint64_t steady_ms, uint64_t more_silence_ms) {
   if (up_) {
+    if (FailIfDistrusted()) return;
     if (steady_ms > heard_ms_ + kLinkSilenceMsMax + more_silence_ms) {
       Fail("it has been silent for too long");
     }
@@ -124,6 +125,8 @@ void DialedLink::OnHandshakeBytes(std::string_view bytes) {
   stream_->Send(&out);
   if (state == HandshakeState::kOpening) return;
   if (state == HandshakeState::kRefused) return Fail(handshake_->refusal(), /*refused=*/true);
+  peer_user_ = host_.trust().UserOf(stream_->descriptor());
+  if (FailIfDistrusted()) return;
   peer_id_ = handshake_->peer_id();
   peer_version_ = handshake_->peer_version();
   const std::string rest = handshake_->TakeRest();
@@ -178,6 +181,12 @@ void DialedLink::Flush() {
   if (!frames_->Flush(*stream_)) {
     Fail(stream_->broken() ? "sending failed" : "the peer does not take what it is sent");
   }
+}
+
+bool DialedLink::FailIfDistrusted() {
+  const std::string_view why = host_.trust().WhyRefused(peer_user_);
+  if (!why.empty()) Fail(std::string(why), /*refused=*/peer_user_ == PeerUser::kOther);
+  return !why.empty();
 }
 
 void DialedLink::Fail(std::string why, bool refused) {

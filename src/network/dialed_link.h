@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "message/handshake.h"
 #include "network/link_frames.h"
+#include "network/peer_trust.h"
 #include "network/tcp_stream.h"
 
 namespace kindred {
@@ -39,6 +40,7 @@ class DialedLink final : private TcpStream::Owner {
     virtual uv_loop_t* uv() = 0;
     virtual ReadBuffer& read_buffer() = 0;
     virtual const HandshakeSettings& handshake() = 0;
+    virtual const PeerTrust& trust() = 0;
     virtual std::unique_ptr<TlsSession> NewTls() = 0;  // null: links are plain
     virtual void OnLinkUp(DialedLink& link) = 0;
     // It broke, or an attempt has failed; `refused`: because one side does not want the other. The
@@ -103,6 +105,7 @@ class DialedLink final : private TcpStream::Owner {
   void ConnectTo(const sockaddr* address);
   void OnHandshakeBytes(std::string_view bytes);
   void OnFrameBytes(std::string_view bytes);
+  bool FailIfDistrusted();
   void Fail(std::string why, bool refused = false);
   uint64_t Now() { return uv_now(host_.uv()); }
 
@@ -118,6 +121,7 @@ class DialedLink final : private TcpStream::Owner {
   bool dialing_ = false;
   bool up_ = false;
   std::string peer_id_;
+  PeerUser peer_user_ = PeerUser::kUnknown;
   uint8_t peer_version_ = 0;
   uint64_t deadline_ms_ = 0;  // of the attempt
   uint64_t heard_ms_ = 0;

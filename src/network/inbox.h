@@ -23,6 +23,7 @@
 #include "message/handshake_messages.h"
 #include "message/outbox.h"
 #include "network/gateway.h"
+#include "network/peer_trust.h"
 #include "network/tls_session.h"
 #include "store/store.h"
 
@@ -63,6 +64,7 @@ struct PeerEvent {
   std::string greeting;
   std::string rest;                 // what came behind the handshake
   std::unique_ptr<TlsSession> tls;  // null: the link is a plain one
+  PeerUser user = PeerUser::kUnknown;
 };
 // Anything rare. Runs on the loop.
 struct CallEvent {

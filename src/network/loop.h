@@ -58,6 +58,7 @@ class Loop final : public LoopHost {
     WorkerPool& workers;
     WorkerPool& script_workers;  // for what may take as long as it likes
     const HandshakeSettings& handshake;
+    const PeerTrust& peer_trust;
     const TlsContext& tls;
     bool peers_use_tls = false;
   };
@@ -118,6 +119,7 @@ class Loop final : public LoopHost {
   Node& node() override { return node_; }
   Server& server() override { return parts_.server; }
   Shared& shared() override { return parts_.shared; }
+  const PeerTrust& peer_trust() const override { return parts_.peer_trust; }
   bool draining() const override { return draining_; }
   uint64_t now_ms() override;
   void OnClientBytes(Connection& connection, std::string_view bytes) override;

@@ -112,11 +112,11 @@ void Loop::AddIncomingLink(int socket) {
     close(socket);
     return;
   }
-  auto link =
-      std::make_unique<IncomingLink>(&uv_, read_buffer_, parts_.handshake, [this](PeerEvent event) {
-        const uint32_t loop = event.peer.lane % loops_;
-        (*all_)[loop]->inbox_.Post(std::move(event));
-      });
+  auto link = std::make_unique<IncomingLink>(&uv_, read_buffer_, parts_.handshake,
+                                             parts_.peer_trust, [this](PeerEvent event) {
+                                               const uint32_t loop = event.peer.lane % loops_;
+                                               (*all_)[loop]->inbox_.Post(std::move(event));
+                                             });
   auto tls = parts_.peers_use_tls ? parts_.tls.FromPeer() : nullptr;
   if (link->Open(socket, std::move(tls))) incoming_.push_back(std::move(link));
 }

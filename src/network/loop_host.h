@@ -32,6 +32,7 @@ class LoopHost {
   virtual Node& node() = 0;
   virtual Server& server() = 0;
   virtual Shared& shared() = 0;
+  virtual const PeerTrust& peer_trust() const = 0;
   virtual bool draining() const = 0;
   // The core's time, the same for a whole turn.
   virtual uint64_t now_ms() = 0;

@@ -301,6 +301,9 @@ void PeerLinks::Tick(Dialed& dialed, uint64_t steady_ms) {
 
 void PeerLinks::OnTick(uint64_t steady_ms) {
   for (Dialed& dialed : dialed_) Tick(dialed, steady_ms);
+  std::erase_if(accepted_, [this](const auto& entry) {
+    return !trust().WhyRefused(entry.second->user()).empty();
+  });
   for (const auto& [id, link] : accepted_) {
     if (link->has_more()) Touch(touched_links_, id);
   }

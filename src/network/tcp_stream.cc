@@ -240,11 +240,16 @@ std::string TcpStream::tls_error() const {
   return state_->tls == nullptr ? std::string() : state_->tls->error();
 }
 
+int TcpStream::descriptor() const {
+  uv_os_fd_t socket = -1;
+  return uv_fileno(reinterpret_cast<uv_handle_t*>(&state_->handle), &socket) == 0 ? socket : -1;
+}
+
 int TcpStream::TakeSocket(std::unique_ptr<TlsSession>* tls) {
   CHECK(unsent_bytes() == 0);
   StopReading();
-  uv_os_fd_t socket = -1;
-  if (uv_fileno(reinterpret_cast<uv_handle_t*>(&state_->handle), &socket) != 0) return -1;
+  const int socket = descriptor();
+  if (socket < 0) return -1;
   *tls = std::move(state_->tls);
   return dup(socket);
 }

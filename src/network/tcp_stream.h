@@ -74,6 +74,8 @@ class TcpStream {
   bool handshaking() const;       // of TLS
   std::string tls_error() const;  // why TLS has failed; empty if it has not
 
+  int descriptor() const;  // negative if there is none
+
   // The socket under another number, for another loop, and its TLS. The stream can only be
   // destroyed then. Negative if there is none. REQUIRES: unsent_bytes() == 0
   int TakeSocket(std::unique_ptr<TlsSession>* tls);

@@ -250,6 +250,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
 void ServerProcess::StartLoops() {
   const uint32_t loops = LoopCount(config_);
   MakeServer(loops);
+  peer_trust_ = std::make_unique<PeerTrust>(*server_, !handshake_.secret.empty());
   workers_ = std::make_unique<WorkerPool>(
       std::clamp<size_t>(UsableCores(), kWorkersMin, kWorkersMax), kWorkerTasksMax);
   script_workers_ = std::make_unique<WorkerPool>(kScriptWorkers, kWorkerTasksMax);
@@ -257,9 +258,9 @@ void ServerProcess::StartLoops() {
                                std::vector<std::string>* values) {
     return store_->TryLoad(keys, values);
   };
-  const Loop::Parts parts{*server_,   *shared_,  *store_,
-                          try_load,   *workers_, *script_workers_,
-                          handshake_, tls_,      config_.GetBool("tls-cluster")};
+  const Loop::Parts parts{
+      *server_,         *shared_,   *store_,      try_load, *workers_,
+      *script_workers_, handshake_, *peer_trust_, tls_,     config_.GetBool("tls-cluster")};
   for (uint32_t i = 0; i < loops; ++i) {
     loops_.push_back(std::make_unique<Loop>(parts, i, loops, RandomSeed()));
   }

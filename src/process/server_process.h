@@ -110,6 +110,7 @@ class ServerProcess {
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<ProcessHost> host_;
   std::unique_ptr<Server> server_;
+  std::unique_ptr<PeerTrust> peer_trust_;
   std::unique_ptr<BackgroundSaver> saver_;
   std::unique_ptr<WorkerPool> workers_, script_workers_;
   std::vector<std::unique_ptr<Loop>> loops_;
