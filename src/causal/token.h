@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "causal/context.h"
+#include "causal/record.h"
 
 namespace kindred {
 
@@ -18,6 +18,14 @@ std::string EncodeToken(const Context& context);
 
 // InvalidArgument for anything that EncodeToken would not have returned.
 absl::StatusOr<Context> DecodeToken(std::string_view token);
+
+// The token that a reader of `record` gets. Beside the context it tells when the newest version was
+// written, which stays the same when a primary confirms that version under a new dot.
+std::string TokenOfRecord(const Record& record);
+
+// Whether the key has versions, and none was written since `token` was given out. False for what is
+// no token. Payloads are not looked at.
+bool IsCurrentToken(std::string_view token, const Record& record);
 
 }  // namespace kindred
 

@@ -47,8 +47,6 @@ void ReplyWithMeta(const Version& version, const Call& call, ReplyWriter& reply)
   reply.Bulk(NodeOf(version.dot.actor, call.topology));
 }
 
-// A record without versions looks like a key that was never written: nobody needs its context, as
-// there is nothing that a write with it could replace.
 void Siblings(const Record& record, Args args, const Call& call, ReplyWriter& reply) {
   const bool with_meta = args.size() == 3 && SameWord(args[2], "withmeta");
   if (args.size() > 2 && !with_meta) {
@@ -56,7 +54,7 @@ void Siblings(const Record& record, Args args, const Call& call, ReplyWriter& re
     return;
   }
   reply.Array(2);
-  reply.Bulk(record.versions.empty() ? std::string() : EncodeToken(record.context));
+  reply.Bulk(TokenOfRecord(record));
   reply.Array(record.versions.size());
   const auto reply_one = [&](const Version& version) {
     with_meta ? ReplyWithMeta(version, call, reply) : ReplyPayload(version, call, reply);

@@ -6,6 +6,7 @@
 
 #include <cctype>
 #include <string>
+#include <vector>
 
 #include "tests/unit/causal/generators.h"
 
@@ -47,6 +48,59 @@ RC_GTEST_PROP(Token, MistypedTokensAreRefused, ()) {
 RC_GTEST_PROP(Token, ArbitraryTextIsRefused, (const std::string& text)) {
   RC_PRE(!text.empty());
   RC_ASSERT(!DecodeToken(text).ok());
+}
+
+Record Overwritten(const Record& base, Dot dot, uint64_t written = 0) {
+  return Put(base, base.context, {dot, kNever, Kind::kString, true, false, {}, written});
+}
+
+Record Confirmed(const Record& base, Dot dot) {
+  return Overwritten(base, dot, Newest(base)->WrittenAt());
+}
+
+RC_GTEST_PROP(Token, IsCurrentUntilTheNextWriteWhateverPrimariesDo, ()) {
+  Record record = Overwritten({}, {1, 10});
+  std::vector<std::string> tokens;
+  size_t outdated = 0;
+  for (uint64_t time = 11; time < 25; ++time) {
+    tokens.push_back(TokenOfRecord(record));
+    RC_ASSERT(DecodeToken(tokens.back()).value() == record.context);
+    const Dot dot = {AnyDot().actor, time};
+    switch (*rc::gen::element(0, 1, 2, 3)) {
+      case 0:
+        record = Overwritten(record, dot);
+        outdated = tokens.size();
+        break;
+      case 1:
+        record = Confirmed(record, dot);
+        break;
+      case 2:
+        record.context.Add(dot);  // a marker
+        break;
+      default:
+        record = Settled(record);
+    }
+    for (size_t i = 0; i < tokens.size(); ++i) {
+      RC_ASSERT(IsCurrentToken(tokens[i], record) == (i >= outdated));
+    }
+  }
+}
+
+TEST(Token, ABareContextOfAnOlderReleaseIsCurrentToo) {
+  const Record written = Overwritten({}, {1, 10});
+  const Record confirmed = Settled(Confirmed(written, {2, 20}));
+  EXPECT_EQ(TokenOfRecord(written), EncodeToken(written.context));
+  EXPECT_TRUE(IsCurrentToken(EncodeToken(written.context), confirmed));
+  EXPECT_TRUE(IsCurrentToken(EncodeToken(confirmed.context), confirmed));
+}
+
+TEST(Token, IsNotCurrentBesideAWriteThatItHasNotSeen) {
+  const Record confirmed = Confirmed(Overwritten({}, {1, 10}), {2, 20});
+  for (const uint64_t time : {5, 10, 15, 25}) {
+    const Record apart = Put({}, {}, {{3, time}, kNever, Kind::kString, false, false, {}});
+    EXPECT_FALSE(IsCurrentToken(TokenOfRecord(apart), confirmed)) << time;
+    EXPECT_FALSE(IsCurrentToken(TokenOfRecord(confirmed), Merge(confirmed, apart))) << time;
+  }
 }
 
 }  // namespace
