@@ -49,6 +49,9 @@ paths:
     get:
       operationId: getKey
       summary: Returns all siblings, or with Accept application/octet-stream the newest value.
+      parameters:
+        - $ref: '#/components/parameters/ifMatch'
+        - $ref: '#/components/parameters/ifNoneMatch'
       responses:
         '200':
           description: The key has a value.
@@ -66,11 +69,15 @@ paths:
                   values: &values {$ref: '#/components/schemas/Siblings'}
             application/octet-stream: &bytes
               schema: {type: string, format: binary}
+        '304':
+          description: The key is unchanged since a context in If-None-Match.
+          headers: {ETag: {required: true, schema: {type: string}}}
         '400': *bad
         '401': *unauthorized
         '403': *forbidden
         '404': {$ref: '#/components/responses/NotFound'}
         '409': &conflict {$ref: '#/components/responses/Conflict'}
+        '412': {description: If-Match does not hold., content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}}
         '503': *unavailable
         default: *other
     put:
@@ -229,7 +236,7 @@ paths:
                       ttl_sec: *ttl
                       context: *context
                       if_match: {type: string, description: A context or *.}
-                      if_none_match: {type: string, enum: ['*']}
+                      if_none_match: {type: string, description: A context or *.}
       responses:
         '200':
           description: For each operation, the status and the body that it would have had alone.
@@ -275,14 +282,14 @@ components:
       name: If-Match
       in: header
       description: >
-        Write only if the key is unchanged since this context, or with * if it has a value. A tag that
+        Proceed only if the key is unchanged since this context, or with * if it has a value. A tag that
         is weak or is not a context matches nothing.
       schema: {type: string}
     ifNoneMatch:
       name: If-None-Match
       in: header
-      description: Write only if the key has no value.
-      schema: {type: string, enum: ['*']}
+      description: Proceed only if the key has changed since these contexts, or with * if it has no value.
+      schema: {type: string}
   schemas:
     Context:
       type: string
@@ -316,7 +323,7 @@ components:
           enum: [bad_request, unauthorized, forbidden, forbidden_host, forbidden_origin, protected_mode,
                  not_found, no_route, method_not_allowed, request_timeout, wrong_type, not_an_integer,
                  overflow, precondition_failed, too_large, unsupported_media_type, unavailable,
-                 outcome_unknown, out_of_memory]
+                 outcome_unknown, out_of_memory, misdirected, not_implemented]
         message: {type: string}
         context: *context
         index: {type: integer, description: The operation that failed an atomic batch with 409 or 412.}
@@ -334,4 +341,4 @@ components:
     PreconditionFailed: {description: The condition does not hold. The body has the current context., content: *error}
     Unavailable: {description: Nothing was done. It is safe to retry., content: *error}
     OutcomeUnknown: {description: The write may still take effect., content: *error}
-    Other: {description: 'A limit (408, 413, 431, 507) or the wrong Content-Type (415). Nothing was done.', content: *error}
+    Other: {description: 'A limit (408, 413, 414, 431, 507), or an unsupported type, coding or scheme (415, 421, 501). Nothing was done.', content: *error}

@@ -4,10 +4,12 @@
 #include <boost/beast/core/buffers_range.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <ctime>
 #include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "fmt/chrono.h"
 #include "fmt/format.h"
 #include "http/http_limits.h"
 
@@ -16,13 +18,7 @@ namespace {
 
 namespace http = boost::beast::http;
 
-HttpResponse HeadTooLarge() {
-  return HttpError(431, "too_large",
-                   fmt::format("the request line and headers exceed {} bytes", kHttpHeadBytesMax));
-}
-
 HttpResponse ErrorOfParser(const boost::beast::error_code& error) {
-  if (error == http::error::header_limit) return HeadTooLarge();
   if (error == http::error::body_limit) {
     return HttpError(413, "too_large", fmt::format("the body exceeds {} bytes", kHttpBodyBytesMax));
   }
@@ -37,13 +33,32 @@ struct HttpReader::State {
     return Status::kError;
   }
 
+  Status FailAsTooLarge() {
+    const int status = parser.get().target().empty() ? 414 : 431;
+    return Fail(
+        HttpError(status, "too_large",
+                  fmt::format("the request line and headers exceed {} bytes", kHttpHeadBytesMax)));
+  }
+
+  // Beast would read a body that is not chunked as the next request, and take one that has a
+  // further coding for the content itself.
   Status EndHead() {
-    if (head_bytes > kHttpHeadBytesMax) return Fail(HeadTooLarge());
-    // Beast would read such a body as the next request.
-    if (!parser.chunked() && parser.get().count(http::field::transfer_encoding) > 0) {
-      return Fail(HttpError(400, "bad_request", "the only supported Transfer-Encoding is chunked"));
+    if (head_bytes > kHttpHeadBytesMax) return FailAsTooLarge();
+    const auto& message = parser.get();
+    const size_t lines = message.count(http::field::transfer_encoding);
+    if (lines == 0) return Status::kHead;
+    if (message.version() == 10) {
+      return Fail(HttpError(400, "bad_request", "HTTP/1.0 has no Transfer-Encoding"));
     }
-    return Status::kHead;
+    constexpr std::string_view kOnlyChunked = "the only supported Transfer-Encoding is chunked";
+    if (!parser.chunked()) return Fail(HttpError(400, "bad_request", kOnlyChunked));
+    const std::string codings(message[http::field::transfer_encoding]);
+    const std::vector<std::string_view> list = SplitHeaderList(codings);
+    if (lines == 1 && list.size() == 1 &&
+        absl::AsciiStrToLower(std::string(list[0])) == "chunked") {
+      return Status::kHead;
+    }
+    return Fail(HttpError(501, "not_implemented", kOnlyChunked));
   }
 
   http::request_parser<http::string_body> parser;
@@ -69,11 +84,12 @@ HttpReader::Status HttpReader::Read(std::string_view* input) {
     boost::beast::error_code error;
     const size_t used = parser.put(boost::asio::const_buffer(piece.data(), piece.size()), error);
     input->remove_prefix(used);
+    if (error == http::error::header_limit) return state_->FailAsTooLarge();
     if (error && error != http::error::need_more) return state_->Fail(ErrorOfParser(error));
     if (in_head) state_->head_bytes += used;
     if (in_head && parser.is_header_done()) return state_->EndHead();
     const bool is_stuck = used == 0 && piece.size() == kHttpHeadBytesMax;
-    if (is_stuck || state_->head_bytes > kHttpHeadBytesMax) return state_->Fail(HeadTooLarge());
+    if (is_stuck || state_->head_bytes > kHttpHeadBytesMax) return state_->FailAsTooLarge();
     if (used == 0) return Status::kNeedMore;
   }
   return Status::kComplete;
@@ -84,6 +100,7 @@ HttpRequest HttpReader::Head() const {
   HttpRequest request;
   request.method = std::string(message.method_string());
   request.path = std::string(message.target());
+  request.is_http_1_0 = message.version() == 10;
   std::map<std::string, std::string> headers;
   for (const auto& field : message) {
     const auto [header, is_new] =
@@ -104,10 +121,15 @@ std::string HttpReader::TakeBody() { return std::move(state_->parser.get().body(
 const HttpResponse& HttpReader::error() const { return state_->error; }
 size_t HttpReader::body_bytes() const { return state_->parser.get().body().size(); }
 
-std::string EncodeHttpResponse(const HttpResponse& response, bool keep_alive, bool with_body) {
+std::string EncodeHttpResponse(const HttpResponse& response, bool keep_alive, bool with_body,
+                               uint64_t unix_seconds) {
   http::fields fields;
-  fields.set(http::field::content_type, response.content_type);
-  fields.set(http::field::content_length, std::to_string(response.body.size()));
+  const std::tm now = fmt::gmtime(static_cast<std::time_t>(unix_seconds));
+  fields.set(http::field::date, fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", now));
+  if (response.status != 304) {
+    fields.set(http::field::content_type, response.content_type);
+    fields.set(http::field::content_length, std::to_string(response.body.size()));
+  }
   fields.set(http::field::cache_control, "no-store");
   // A stored value must not run as a page or a script, here or in another site's page.
   fields.set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");

@@ -28,7 +28,8 @@ class HttpReader {
   // Removes what it has used from the front of `*input`. Returns kHead once, before kComplete.
   Status Read(std::string_view* input);
 
-  // From kHead on: the method, the headers, and in `path` the whole target.
+  // From kHead on: the method, the headers, and in `path` the whole target. At kError, as much
+  // of them as was understood.
   HttpRequest Head() const;
   bool keep_alive() const;
   bool is_complete() const;
@@ -45,7 +46,8 @@ class HttpReader {
 };
 
 // `with_body` is false for HEAD.
-std::string EncodeHttpResponse(const HttpResponse& response, bool keep_alive, bool with_body);
+std::string EncodeHttpResponse(const HttpResponse& response, bool keep_alive, bool with_body,
+                               uint64_t unix_seconds);
 
 }  // namespace kindred
 

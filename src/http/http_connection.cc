@@ -1,15 +1,18 @@
 #include "http/http_connection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "http/http_conditions.h"
 #include "http/http_limits.h"
 #include "http/http_problem.h"
 #include "http/http_router.h"
 #include "http/request_guards.h"
 #include "resp/reply_writer.h"
+#include "session/server.h"
 #include "session/session.h"
 
 namespace kindred {
@@ -41,14 +44,31 @@ ReplyNode ErrorNode(std::string_view text) {
   return node;
 }
 
+bool AwaitsContinue(const HttpRequest& request) {
+  const auto is_continue = [](std::string_view word) { return SameWord(word, "100-continue"); };
+  return !request.is_http_1_0 &&
+         std::ranges::any_of(SplitHeaderList(request.Header("expect").value_or("")), is_continue);
+}
+
+// A handler that gives out an ETag has applied the conditions itself.
+HttpResponse UnderConditions(const HttpRequest& request, HttpResponse response) {
+  const bool reads = request.method == "GET" || request.method == "HEAD";
+  const auto is_tag = [](const auto& header) { return header.first == "ETag"; };
+  if (!reads || std::ranges::any_of(response.headers, is_tag)) return response;
+  return HttpConditions::Of(request).ApplyToRead(std::move(response),
+                                                 [](std::string_view) { return false; });
+}
+
 }  // namespace
 
 HttpConnection::HttpConnection(std::shared_ptr<HttpSite> site, GatewayPort::Arrival arrival)
     : site_(std::move(site)), arrival_(arrival) {
-  ++site_->connections;
+  if (!arrival_.surplus) ++site_->connections;
 }
 
-HttpConnection::~HttpConnection() { --site_->connections; }
+HttpConnection::~HttpConnection() {
+  if (!arrival_.surplus) --site_->connections;
+}
 
 void HttpConnection::Open(Session& session, RunOnWorker run_on_worker, uint64_t now_ms) {
   session_ = &session;
@@ -87,13 +107,25 @@ bool HttpConnection::Advance(Step& step) {
   return has_more;
 }
 
+std::string HttpConnection::Displace() {
+  return has_responded_ ? std::string() : Encode(RejectSurplus(), /*keep_alive=*/false);
+}
+
+HttpResponse HttpConnection::RejectSurplus() {
+  session_->server().statistics().OfLoop(session_->node().loop()).Add(Counter::kRejected);
+  return HttpError(503, "unavailable", "too many connections");
+}
+
 // --- a request arrives
 
 bool HttpConnection::Read() {
+  // Some clients send an empty line after a body.
+  if (!reader_) input_.erase(0, input_.find_first_not_of("\r\n"));
   // At most one response waits for a client, and the time for the next request begins after it.
   if (!reader_ && (step_->backed_up || !input_.empty())) since_ms_ = now_ms();
   if (!reader_ && step_->backed_up) return false;
   if (!reader_ && input_.empty()) {
+    if (arrival_.surplus && now_ms() >= since_ms_ + kHttpSurplusMs) Respond(RejectSurplus());
     const uint64_t patience_ms = has_responded_ ? kHttpIdleMs : kHttpRequestMs;
     if (now_ms() >= since_ms_ + patience_ms) phase_ = Phase::kClosed;
     return false;
@@ -118,6 +150,7 @@ bool HttpConnection::Read() {
       Handle();
       break;
     case HttpReader::Status::kError:
+      request_ = reader_->Head();  // The answer to a HEAD has no body.
       Respond(reader_->error());
       break;
   }
@@ -126,22 +159,27 @@ bool HttpConnection::Read() {
 
 void HttpConnection::OnHead(bool has_body) {
   if (std::optional<HttpResponse> refusal = Admit()) return Respond(*std::move(refusal));
-  if (has_body && SameWord(request_.Header("expect").value_or(""), "100-continue")) {
-    step_->output += "HTTP/1.1 100 Continue\r\n\r\n";
-  }
+  if (route_->access == HttpAccess::kAnybody) return Handle();
+  if (has_body && AwaitsContinue(request_)) step_->output += "HTTP/1.1 100 Continue\r\n\r\n";
 }
 
 std::optional<HttpResponse> HttpConnection::Admit() {
+  if (auto refusal = ResolveTarget(&request_, arrival_.tls)) return refusal;
   if (auto refusal = CheckOrigin(request_)) return refusal;
   auto found = FindRoute(site_->routes, &request_);
   if (auto* refusal = std::get_if<HttpResponse>(&found)) return std::move(*refusal);
   route_ = std::get<const HttpRoute*>(found);
   session_->ResetState();
   if (route_->access == HttpAccess::kAnybody) return std::nullopt;
+  if (step_->lacks_certificate) {
+    return HttpError(403, "forbidden", "a client certificate is required (tls-auth-clients)");
+  }
+  if (arrival_.surplus) return RejectSurplus();
   if (auto refusal = CheckHost(request_, site_->host_patterns)) return refusal;
   if (loading()) return HttpErrorOfReply(kHasNoCluster);
   if (auto refusal = LogIn(request_, *session_, arrival_.loopback, now_ms())) return refusal;
   has_logged_in_ = true;
+  if (auto refusal = CheckContent(request_)) return refusal;
   if (route_->permission.empty()) return std::nullopt;
   return CheckPermission(route_->permission, *session_);
 }
@@ -214,13 +252,18 @@ void HttpConnection::TakeReplies(std::string_view bytes) {
   }
 }
 
+std::string HttpConnection::Encode(const HttpResponse& response, bool keep_alive) const {
+  return EncodeHttpResponse(response, keep_alive, request_.method != "HEAD",
+                            session_->server().host().WallUs() / 1'000'000);
+}
+
 // A client that has not shown that it may use the node does not keep a connection. Nor does one
 // that came while the node was loading, as it would never learn that this has ended.
 void HttpConnection::Respond(HttpResponse response) {
   const bool is_all_read = reader_.has_value() && reader_->is_complete();
   const bool keep_alive =
       is_all_read && reader_->keep_alive() && has_logged_in_ && !step_->draining;
-  step_->output += EncodeHttpResponse(response, keep_alive, request_.method != "HEAD");
+  step_->output += Encode(UnderConditions(request_, std::move(response)), keep_alive);
   if (keep_alive) {
     phase_ = Phase::kReading;
   } else {

@@ -24,7 +24,7 @@ namespace kindred {
 struct HttpSite {
   HttpRoutes routes;
   std::vector<std::string> host_patterns;
-  std::atomic<size_t> connections{0};
+  std::atomic<size_t> connections{0};  // Without surplus ones.
 };
 
 class HttpConnection final : public Gateway, private HttpExchange {
@@ -35,6 +35,8 @@ class HttpConnection final : public Gateway, private HttpExchange {
   void Open(Session& session, RunOnWorker run_on_worker, uint64_t now_ms) override;
   void OnBytes(std::string_view bytes) override;
   bool Advance(Step& step) override;
+  std::string Displace() override;
+  bool surplus() const override { return arrival_.surplus; }
   size_t held_bytes() const override;
   bool WantsBytes() const override;
   bool busy() const override { return phase_ == Phase::kHandling; }
@@ -59,9 +61,11 @@ class HttpConnection final : public Gateway, private HttpExchange {
   bool Read();
   void OnHead(bool has_body);
   std::optional<HttpResponse> Admit();
+  HttpResponse RejectSurplus();
   void Handle();
   bool Continue();
   void TakeReplies(std::string_view bytes);
+  std::string Encode(const HttpResponse& response, bool keep_alive) const;
 
   const std::shared_ptr<HttpSite> site_;
   const GatewayPort::Arrival arrival_;

@@ -8,9 +8,9 @@
 
 namespace kindred {
 
-// Of a node; they also count for maxclients. Further ones get 503.
+// Of a node; they also count for maxclients. Further ones get 503, except for health checks.
 inline constexpr size_t kHttpConnectionsMax = 1024;
-// The request line and the headers; beyond it, 431.
+// The request line and the headers; beyond it, 414 or 431.
 inline constexpr size_t kHttpHeadBytesMax = size_t{32} << 10;
 // Beyond it, 413.
 inline constexpr size_t kHttpBodyBytesMax = size_t{16} << 20;
@@ -22,6 +22,8 @@ inline constexpr size_t kHttpReplyBytesMax = size_t{64} << 20;
 // A request has so long to arrive, and a millisecond more for so many bytes of its body; then 408.
 inline constexpr uint64_t kHttpRequestMs = 10000;
 inline constexpr size_t kHttpBodyBytesPerMs = 64;
+// A surplus connection (network/gateway.h) that is silent for so long gets 503.
+inline constexpr uint64_t kHttpSurplusMs = 2000;
 // A connection without a request is closed after so long; a new one after kHttpRequestMs.
 inline constexpr uint64_t kHttpIdleMs = 75000;
 // The rest of a refused request is read and dropped for so long. Closing at once would reset the

@@ -23,6 +23,21 @@ std::optional<std::string_view> HttpRequest::Query(std::string_view name) const 
   return FindField(query, name);
 }
 
+std::vector<std::string_view> SplitHeaderList(std::string_view list, char separator) {
+  std::vector<std::string_view> members;
+  bool is_quoted = false;
+  for (size_t begin = 0, end = 0; end <= list.size(); ++end) {
+    if (end < list.size() && list[end] == '"') is_quoted = !is_quoted;
+    if (end < list.size() && (is_quoted || list[end] != separator)) continue;
+    const std::string_view member = list.substr(begin, end - begin);
+    if (const size_t first = member.find_first_not_of(" \t"); first != std::string_view::npos) {
+      members.push_back(member.substr(first, member.find_last_not_of(" \t") + 1 - first));
+    }
+    begin = end + 1;
+  }
+  return members;
+}
+
 HttpResponse HttpError(int status, std::string_view code, std::string_view message) {
   const nlohmann::json body = {{"error", code}, {"message", message}};
   return {.status = status,

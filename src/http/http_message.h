@@ -24,16 +24,20 @@ struct HttpRequest {
   HttpFields query;    // Decoded.
   HttpFields headers;
   std::string body;
+  bool is_http_1_0 = false;
 };
 
 struct HttpResponse {
   int status = 200;
   std::string content_type = "application/json";
   std::string body = {};
-  // Content-Length and Connection are added. So are Cache-Control: no-store and a
+  // Date, Content-Length and Connection are added. So are Cache-Control: no-store and a
   // Content-Security-Policy that allows nothing, unless they are given here.
   HttpFields headers = {};
 };
+
+// The members of a header's list, trimmed and without empty ones. A separator in quotes is none.
+std::vector<std::string_view> SplitHeaderList(std::string_view list, char separator = ',');
 
 // The JSON body {"error": code, "message": message}. `message` may be any bytes.
 HttpResponse HttpError(int status, std::string_view code, std::string_view message);

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "http/http_codec.h"
 #include "http/http_connection.h"
 #include "http/http_limits.h"
 
@@ -31,12 +30,11 @@ GatewayPort MakeHttpPort(Server& server, HttpRoutes routes) {
   auto site = std::make_shared<HttpSite>();
   site->routes = std::move(routes);
   site->host_patterns = HostPatterns(server.config());
-  const auto make = [site](GatewayPort::Arrival arrival) -> std::unique_ptr<Gateway> {
-    if (site->connections >= kHttpConnectionsMax) return nullptr;
-    return std::make_unique<HttpConnection>(site, arrival);
-  };
-  const HttpResponse too_many = HttpError(503, "unavailable", "too many connections");
-  return {make, EncodeHttpResponse(too_many, /*keep_alive=*/false, /*with_body=*/true)};
+  return {.is_full = [site] { return site->connections >= kHttpConnectionsMax; },
+          .make =
+              [site](GatewayPort::Arrival arrival) {
+                return std::make_unique<HttpConnection>(site, arrival);
+              }};
 }
 
 }  // namespace kindred

@@ -55,7 +55,8 @@ enum class HttpAccess : uint8_t {
   // Needs Basic authentication unless the default user has no password. The ACL applies to the
   // commands that the handler runs, and to HttpRoute::permission.
   kUser,
-  // Needs no password, and is served in protected mode and while loading. It runs no commands.
+  // Needs neither a password nor a client certificate, and is served in protected mode, while
+  // loading and beyond maxclients. It runs no commands and gets no body.
   kAnybody,
 };
 

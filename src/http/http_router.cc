@@ -1,5 +1,6 @@
 #include "http/http_router.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "fmt/format.h"
@@ -9,6 +10,8 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kKeyPlace = "{key}";
+constexpr std::string_view kKnownMethods[] = {"GET",    "HEAD",    "POST",  "PUT",
+                                              "DELETE", "OPTIONS", "TRACE", "PATCH"};
 
 // What stands in the place of {key}, or "" if the pattern has none. Nothing: it does not match.
 std::optional<std::string_view> MatchPath(std::string_view pattern, std::string_view path) {
@@ -24,6 +27,9 @@ std::optional<std::string_view> MatchPath(std::string_view pattern, std::string_
 }
 
 HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_view>& methods) {
+  if (std::ranges::count(kKnownMethods, request.method) == 0) {
+    return HttpError(501, "not_implemented", "no path takes this method");
+  }
   if (methods.empty()) {
     const char* hint = request.path.starts_with("/kv/") ? "; a / in a key is written %2F" : "";
     return HttpError(404, "no_route", fmt::format("there is no path {}{}", request.path, hint));
@@ -52,6 +58,7 @@ std::variant<const HttpRoute*, HttpResponse> FindRoute(const HttpRoutes& routes,
     const std::optional<std::string_view> encoded = MatchPath(route.path, request->path);
     if (!encoded) continue;
     methods.push_back(route.method);
+    if (route.method == "GET") methods.emplace_back("HEAD");
     if (route.method != method) continue;
     std::optional<std::string> key = PercentDecode(*encoded);
     if (!key) return HttpError(400, "bad_request", "the key has a malformed % escape");

@@ -10,7 +10,7 @@
 namespace kindred {
 
 // `request->path` is the whole target. It is split into the path, the key and the query. Without a
-// route the result is the response: 400, 404 or 405.
+// route the result is the response: 400, 404, 405 or 501.
 std::variant<const HttpRoute*, HttpResponse> FindRoute(const HttpRoutes& routes,
                                                        HttpRequest* request);
 

@@ -29,6 +29,20 @@ std::optional<std::string> NameOfHost(std::string_view host) {
   return std::string(bracketed ? host.substr(1, end - 1) : host.substr(0, end));
 }
 
+// Two Host headers fail too, by the space with which they were joined.
+bool IsValidHost(std::string_view host) {
+  const auto is_allowed = [](unsigned char c) {
+    constexpr std::string_view kMarks = "-._~%!$&'()*+,;=:";
+    return absl::ascii_isalnum(c) || kMarks.find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  const std::optional<std::string> name = NameOfHost(host);
+  return name && std::ranges::all_of(*name, is_allowed);
+}
+
+HttpResponse BadHost() {
+  return HttpError(400, "bad_request", "the host is missing, malformed or given twice");
+}
+
 bool IsIpAddress(const std::string& name) {
   in6_addr address{};
   return inet_pton(AF_INET, name.c_str(), &address) == 1 ||
@@ -61,12 +75,46 @@ std::optional<std::string> BasicCredentials(std::string_view header) {
 
 }  // namespace
 
+std::optional<HttpResponse> ResolveTarget(HttpRequest* request, bool tls) {
+  const auto host = request->Header("host");
+  if (host ? !IsValidHost(*host) : !request->is_http_1_0) return BadHost();
+  std::string& target = request->path;
+  const size_t scheme_end = target.find("://");
+  if (target.starts_with('/') || scheme_end == std::string::npos) return std::nullopt;
+  const std::string scheme = absl::AsciiStrToLower(target.substr(0, scheme_end));
+  if (scheme != "http" && !(tls && scheme == "https")) {
+    return HttpError(421, "misdirected", "this port does not serve the scheme of the URL");
+  }
+  target.erase(0, scheme_end + 3);
+  const std::string authority = target.substr(0, target.find_first_of("/?"));
+  if (authority.empty() || authority.starts_with(':') || !IsValidHost(authority)) return BadHost();
+  target.erase(0, authority.size());
+  if (!target.starts_with('/')) target.insert(target.begin(), '/');
+  std::erase_if(request->headers, [](const auto& header) { return header.first == "host"; });
+  request->headers.emplace_back("host", authority);
+  return std::nullopt;
+}
+
+std::optional<HttpResponse> CheckContent(const HttpRequest& request) {
+  if (request.method == "PUT" && request.Header("content-range")) {
+    return HttpError(400, "bad_request", "PUT writes a whole value, so it takes no Content-Range");
+  }
+  if (request.method != "PUT" && request.method != "POST") return std::nullopt;
+  const auto codings = SplitHeaderList(request.Header("content-encoding").value_or(""));
+  const auto is_plain = [](std::string_view coding) { return SameWord(coding, "identity"); };
+  if (std::ranges::all_of(codings, is_plain)) return std::nullopt;
+  HttpResponse response =
+      HttpError(415, "unsupported_media_type",
+                "a body is not decoded; to store its bytes, leave out Content-Encoding");
+  response.headers.emplace_back("Accept-Encoding", "identity");
+  return response;
+}
+
 std::optional<HttpResponse> CheckHost(const HttpRequest& request,
                                       std::span<const std::string> patterns) {
-  const auto name = NameOfHost(request.Header("host").value_or(""));
-  if (!name || name->empty()) {
-    return HttpError(400, "bad_request", "the Host header is missing or malformed");
-  }
+  // Only a client of HTTP/1.0 gets here without one, and no browser is such a client.
+  const auto name = NameOfHost(request.Header("host").value_or("localhost"));
+  if (!name || name->empty()) return BadHost();
   const auto matches = [&name](const std::string& pattern) {
     return GlobMatch(pattern, *name, /*ignore_case=*/true);
   };

@@ -22,6 +22,13 @@ namespace kindred {
 
 class Session;
 
+// Checks the syntax of Host. A target that is a whole URL is cut down to its path and query, and
+// its authority replaces Host (RFC 9112, section 3.2).
+std::optional<HttpResponse> ResolveTarget(HttpRequest* request, bool tls);
+
+// Refuses a body that is not the whole, plain value: a part of it, or a compressed one.
+std::optional<HttpResponse> CheckContent(const HttpRequest& request);
+
 // `patterns`: globs of the allowed names. IP addresses and localhost need none.
 std::optional<HttpResponse> CheckHost(const HttpRequest& request,
                                       std::span<const std::string> patterns);

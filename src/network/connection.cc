@@ -31,7 +31,8 @@ Connection::Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<G
       gateway_(std::move(gateway)) {}
 
 Connection::~Connection() {
-  if (!is_internal_) loop_.server().clients().Leave();
+  const bool is_surplus = gateway_ != nullptr && gateway_->surplus();
+  if (!is_internal_ && !is_surplus) loop_.server().clients().Leave();
   if (session_ && session_->heard_http()) loop_.TellHttp(session_->client().address);
 }
 

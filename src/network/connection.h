@@ -43,7 +43,8 @@ inline constexpr uint64_t kClientHandshakeMsMax = 10000;
 
 class Connection final : private TcpStream::Owner {
  public:
-  // `gateway` is null for RESP. REQUIRES: it has entered Server::clients(), or is internal
+  // `gateway` is null for RESP. REQUIRES: it has entered Server::clients(), or is internal or
+  // surplus
   Connection(LoopHost& loop, uint64_t id, Face face, std::unique_ptr<Gateway> gateway,
              bool is_internal);
   ~Connection();
@@ -69,6 +70,9 @@ class Connection final : private TcpStream::Owner {
 
   // It has waited for this turn (Loop::RunNextTurn).
   void OnTurn();
+
+  // It is about to be closed for a newer one. REQUIRES: its gateway is surplus
+  void Displace();
 
   // The end of a turn in which something happened to it. False: it is over.
   bool Flush(uint64_t durable);

@@ -18,7 +18,8 @@ void Connection::FeedGateway(std::string_view bytes) {
 
 // Returns whether another step may get further.
 bool Connection::AdvanceGateway(uint64_t durable) {
-  Gateway::Step step{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0};
+  Gateway::Step step{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0,
+                     stream_.lacks_certificate()};
   session_->TakeOutput(durable, &step.replies);
   const bool has_more = gateway_->Advance(step);
   stream_.Send(&step.output);
@@ -52,6 +53,11 @@ bool Connection::FlushGateway(uint64_t durable) {
   if (is_over && stream_.unsent_bytes() == 0) return false;
   ended_ || !gateway_->WantsBytes() ? stream_.StopReading() : stream_.StartReading();
   return true;
+}
+
+void Connection::Displace() {
+  std::string last = gateway_->Displace();
+  stream_.Send(&last);
 }
 
 // The gateway keeps the deadlines of requests itself.

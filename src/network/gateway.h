@@ -20,6 +20,9 @@ class Session;
 
 // A client that takes nothing of its response for so long is closed.
 inline constexpr uint64_t kGatewayUnsentMsMax = 30000;
+// Connections beyond maxclients, or beyond the port's own limit, are surplus: they may only ask for
+// a health check. With so many of them, a new one displaces the oldest.
+inline constexpr size_t kGatewaySurplusMax = 64;
 
 class Gateway {
  public:
@@ -30,6 +33,7 @@ class Gateway {
     uint64_t now_ms = 0;
     bool draining = false;      // The node is shutting down.
     bool backed_up = false;     // The client has not taken all earlier output.
+    bool lacks_certificate = false;  // See TlsSession.
     std::string replies = {};   // In: whole replies of the session.
     std::string commands = {};  // Out: for the session.
     std::string output = {};    // Out: for the client.
@@ -44,7 +48,10 @@ class Gateway {
   // Called whenever something has happened, and once a second. True: it may get further if it is
   // called again.
   virtual bool Advance(Step& step) = 0;
+  // A surplus connection is displaced. Returns what the client is still to be told.
+  virtual std::string Displace() = 0;
 
+  virtual bool surplus() const = 0;
   // Of requests that have arrived, wholly or in part, and are not answered.
   virtual size_t held_bytes() const = 0;
   virtual bool WantsBytes() const = 0;
@@ -59,10 +66,11 @@ struct GatewayPort {
   struct Arrival {
     bool loopback = false;  // The client is on this machine.
     bool loading = false;   // The node has no cluster yet.
+    bool tls = false;
+    bool surplus = false;
   };
-  // Null: the port has too many connections.
+  std::function<bool()> is_full;
   std::function<std::unique_ptr<Gateway>(Arrival arrival)> make;
-  std::string too_many;  // What a client is sent then, and beyond maxclients.
 };
 
 }  // namespace kindred

@@ -174,6 +174,7 @@ class Loop final : public LoopHost {
 
   void DealClient(ClientEvent event);
   void AddClient(ClientEvent event);
+  void AddSurplusClient(ClientEvent event);
   void RemoveClient(uint64_t id);
   void TurnAway(int socket, bool tls, std::string error);
   void AddIncomingLink(int socket);
@@ -207,6 +208,7 @@ class Loop final : public LoopHost {
   std::vector<std::unique_ptr<Acceptor>> peer_acceptors_;
   std::vector<std::unique_ptr<IncomingLink>> incoming_;
   std::vector<std::unique_ptr<TurnedAway>> turned_away_;
+  std::deque<uint64_t> surplus_;  // connections, oldest first; some may be gone
   std::string last_refusal_;  // of a link, and when the log was told
   uint64_t last_refusal_ms_ = 0;
   uint64_t tls_trouble_ms_ = 0;  // when the log was told

@@ -23,12 +23,24 @@ constexpr uint64_t kMembersFirstMs = 1000;
 
 void Loop::AddClient(ClientEvent event) {
   const uint64_t id = ++last_connection_;
+  std::unique_ptr<TlsSession> tls;
+  if (event.tls) tls = event.gateway != nullptr ? parts_.tls.ForGateway() : parts_.tls.ForClient();
   auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway),
                                                  event.is_internal);
-  auto tls = event.tls ? parts_.tls.ForClient() : nullptr;
   if (!connection->Open(event.socket, std::move(tls))) return;
   if (draining_) Touch(*connection);
   connections_.emplace(id, std::move(connection));
+}
+
+// They stay on the loop that accepts, which can so close one before it takes the next.
+void Loop::AddSurplusClient(ClientEvent event) {
+  std::erase_if(surplus_, [this](uint64_t id) { return !connections_.contains(id); });
+  if (surplus_.size() >= kGatewaySurplusMax) {
+    connections_.at(surplus_.front())->Displace();
+    RemoveClient(surplus_.front());
+  }
+  AddClient(std::move(event));
+  surplus_.push_back(last_connection_);
 }
 
 void Loop::RemoveClient(uint64_t id) {
@@ -55,19 +67,18 @@ void Loop::ListenForClients(const std::vector<int>& listeners, Face face, bool t
   }
 }
 
-// The gateway refuses request by request, so that health checks pass while the node is loading or
-// in protected mode.
+// The gateway refuses request by request, so that health checks pass while the node is loading,
+// in protected mode, or at maxclients.
 void Loop::ListenForGateway(const std::vector<int>& listeners, const GatewayPort& port, bool tls) {
   for (int listener : listeners) {
     client_acceptors_.push_back(std::make_unique<Acceptor>(
         &uv_, listener, [this, port, tls](int socket, const sockaddr_storage& from) {
           const bool loopback = IsLoopback(reinterpret_cast<const sockaddr*>(&from));
-          auto gateway = port.make({.loopback = loopback, .loading = is_loading_});
-          if (gateway == nullptr || !server().clients().Enter(server().maxclients())) {
-            server().statistics().OfLoop(index_).Add(Counter::kRejected);
-            return TurnAway(socket, tls, port.too_many);
-          }
-          DealClient({socket, Face::kPlain, tls, std::move(gateway)});
+          const bool surplus = port.is_full() || !server().clients().Enter(server().maxclients());
+          ClientEvent event{socket, Face::kPlain, tls,
+                            port.make({loopback, is_loading_, tls, surplus})};
+          if (surplus) return AddSurplusClient(std::move(event));
+          DealClient(std::move(event));
         }));
   }
 }

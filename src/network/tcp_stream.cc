@@ -236,6 +236,10 @@ bool TcpStream::broken() const { return state_->broken; }
 
 bool TcpStream::handshaking() const { return state_->tls != nullptr && state_->tls->handshaking(); }
 
+bool TcpStream::lacks_certificate() const {
+  return state_->tls != nullptr && state_->tls->lacks_certificate();
+}
+
 std::string TcpStream::tls_error() const {
   return state_->tls == nullptr ? std::string() : state_->tls->error();
 }

@@ -73,6 +73,7 @@ class TcpStream {
 
   bool handshaking() const;       // of TLS
   std::string tls_error() const;  // why TLS has failed; empty if it has not
+  bool lacks_certificate() const;  // see TlsSession
 
   int descriptor() const;  // negative if there is none
 

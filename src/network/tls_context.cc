@@ -197,6 +197,15 @@ std::unique_ptr<TlsSession> TlsContext::ForClient() const {
   return std::make_unique<TlsSession>(ssl);
 }
 
+std::unique_ptr<TlsSession> TlsContext::ForGateway() const {
+  SSL* ssl = New();
+  const int mode = SSL_get_verify_mode(ssl);
+  SSL_set_verify(ssl, mode & ~SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  NameSessions(ssl, "kindred gateway");
+  SSL_set_accept_state(ssl);
+  return std::make_unique<TlsSession>(ssl, (mode & SSL_VERIFY_FAIL_IF_NO_PEER_CERT) != 0);
+}
+
 std::unique_ptr<TlsSession> TlsContext::FromPeer() const {
   SSL* ssl = New();
   MakePeer(ssl);

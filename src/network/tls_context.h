@@ -58,6 +58,9 @@ class TlsContext {
   std::unique_ptr<TlsSession> ForClient() const;
   std::unique_ptr<TlsSession> FromPeer() const;
   std::unique_ptr<TlsSession> ToPeer() const;
+  // As ForClient, but a client without a certificate gets through the handshake, so that it can ask
+  // for a health check. The owner has to look at TlsSession::lacks_certificate.
+  std::unique_ptr<TlsSession> ForGateway() const;
 
  private:
   // A new SSL of the context that holds now.

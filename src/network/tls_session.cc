@@ -82,12 +82,17 @@ std::string TakeTlsErrors() {
   return first == 0 ? "unknown error" : TextOf(first);
 }
 
-TlsSession::TlsSession(ssl_st* ssl) : ssl_(ssl) {
+TlsSession::TlsSession(ssl_st* ssl, bool wants_certificate)
+    : ssl_(ssl), wants_certificate_(wants_certificate) {
   BIO* bio = TlsPipe::Make(&pipe_);
   SSL_set_bio(ssl_, bio, bio);
 }
 
 TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+bool TlsSession::lacks_certificate() const {
+  return wants_certificate_ && SSL_get0_peer_certificate(ssl_) == nullptr;
+}
 
 void TlsSession::Start() { Advance(); }
 

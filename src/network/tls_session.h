@@ -30,7 +30,8 @@ class TlsSession {
   };
 
   // Takes over an SSL of OpenSSL that has its role, and no BIO yet; made by TlsContext.
-  explicit TlsSession(ssl_st* ssl);
+  // `wants_certificate`: see lacks_certificate().
+  explicit TlsSession(ssl_st* ssl, bool wants_certificate = false);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
@@ -38,6 +39,8 @@ class TlsSession {
   State state() const { return state_; }
   bool handshaking() const { return state_ == State::kHandshaking; }
   const std::string& error() const { return error_; }
+  // The other side needs a certificate and has shown none, which the handshake has let pass.
+  bool lacks_certificate() const;
 
   // Where whoever dials begins; whoever accepts may call it, too, and waits for the first bytes.
   void Start();
@@ -75,6 +78,7 @@ class TlsSession {
   void Fail(std::string why);
 
   ssl_st* const ssl_;
+  const bool wants_certificate_;
   Pipe pipe_;
   State state_ = State::kHandshaking;
   bool heard_ = false;   // anything at all

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "causal/context.h"
+#include "http/http_conditions.h"
 #include "http/http_problem.h"
 #include "rest/key_state.h"
 
@@ -17,19 +17,16 @@ namespace kindred {
 
 struct KeyOperation {
   enum class Verb : uint8_t { kGet, kPut, kDelete };
-  // If-None-Match: *, If-Match: *, and If-Match with contexts.
-  enum class Condition : uint8_t { kNone, kAbsent, kExists, kUnchanged };
 
   bool writes() const { return verb != Verb::kGet; }
-  bool is_conditional() const { return condition != Condition::kNone; }
+  bool is_conditional() const { return !conditions.empty(); }
 
   Verb verb = Verb::kGet;
   std::string key;
   std::string value;
   std::optional<int64_t> ttl_sec;
   std::optional<std::string> context;  // A valid token. Never together with a condition.
-  Condition condition = Condition::kNone;
-  std::vector<Context> unchanged_since;  // kUnchanged: since any of them.
+  HttpConditions conditions;           // Of a write. The tags are contexts.
 };
 
 struct KeyResult {

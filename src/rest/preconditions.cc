@@ -1,20 +1,17 @@
 #include "rest/preconditions.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "base/check.h"
+#include "causal/token.h"
+#include "session/session.h"
 
 namespace kindred {
 namespace {
 
-// A key's context also changes without a write: by a transaction that reads the key, and when old
-// entries are collected. So contexts are not compared whole. The client's has to cover every
-// version. It must not be ahead of the key's, as that of another key may be.
-bool HasSeenAll(const Context& client, const Transaction::Watched& watched) {
-  const auto is_seen = [&](const Dot& dot) {
-    return client.Covers(dot) && client.TimeOf(dot.actor) <= watched.state.seen.TimeOf(dot.actor);
-  };
-  return !watched.dots.empty() && std::all_of(watched.dots.begin(), watched.dots.end(), is_seen);
+bool IsTagOfWatched(std::string_view tag, const std::string& key, const Transaction& transaction) {
+  const auto watched = std::ranges::find(transaction.watches, key, &Transaction::Watched::key);
+  return watched != transaction.watches.end() && IsCurrentToken(tag, watched->record);
 }
 
 HttpProblem PreconditionFailed(const char* why) { return {412, "precondition_failed", why}; }
@@ -23,18 +20,45 @@ HttpProblem PreconditionFailed(const char* why) { return {412, "precondition_fai
 
 std::optional<HttpProblem> CheckPrecondition(const KeyOperation& write, const KeyState& state,
                                              const Transaction& transaction) {
-  if (write.condition == KeyOperation::Condition::kAbsent) {
-    if (state.Exists()) return PreconditionFailed("the key exists");
-    return std::nullopt;
+  const auto& [match, none_match] = write.conditions;
+  const auto is_current = [&](std::string_view tag) {
+    return IsTagOfWatched(tag, write.key, transaction);
+  };
+  if (match && !state.Exists()) return PreconditionFailed("the key has no value");
+  if (match && !match->Match(is_current)) {
+    return PreconditionFailed("the key has changed since this context was read");
   }
-  if (!state.Exists()) return PreconditionFailed("the key has no value");
-  if (write.condition == KeyOperation::Condition::kExists) return std::nullopt;
-  const auto watched =
-      std::ranges::find(transaction.watches, write.key, &Transaction::Watched::key);
-  CHECK(watched != transaction.watches.end());
-  const auto matches = [&](const Context& client) { return HasSeenAll(client, *watched); };
-  if (std::ranges::any_of(write.unchanged_since, matches)) return std::nullopt;
-  return PreconditionFailed("the key has changed since this context was read");
+  if (none_match && state.Exists() && none_match->Match(is_current)) {
+    return PreconditionFailed(none_match->any ? "the key exists" : "the key is unchanged");
+  }
+  return std::nullopt;
+}
+
+// A tag that differs from the context may still name the same write, which only the record tells.
+// If WATCH is refused, it counts as another.
+void RespondUnderConditions(HttpExchange& exchange, const std::string& context,
+                            HttpResponse response) {
+  const HttpConditions conditions = HttpConditions::Of(exchange.request());
+  const auto is_same = [&](std::string_view tag) { return tag == context; };
+  const auto is_clear = [&](const std::optional<EntityTags>& list) {
+    return !list || list->Match(is_same);
+  };
+  if (response.status != 200 || (is_clear(conditions.match) && is_clear(conditions.none_match))) {
+    return exchange.Respond(conditions.ApplyToRead(std::move(response), is_same));
+  }
+  auto judge = [conditions, context, response = std::move(response)](
+                   HttpExchange& same, const HttpExchange::Replies&) mutable {
+    const auto is_current = [&](std::string_view tag) {
+      return IsTagOfWatched(tag, same.request().key, same.session().transaction());
+    };
+    const auto names_what_was_read = [&](std::string_view tag) {
+      return tag == context || (is_current(tag) && is_current(context));
+    };
+    HttpResponse judged = conditions.ApplyToRead(std::move(response), names_what_was_read);
+    same.session().EndTransaction();
+    same.Respond(std::move(judged));
+  };
+  exchange.Run({{"WATCH", exchange.request().key}}, std::move(judge));
 }
 
 }  // namespace kindred

@@ -5,7 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/numbers.h"
 #include "base/number.h"
 #include "causal/token.h"
 #include "fmt/format.h"
@@ -33,6 +33,27 @@ std::string MediaType(std::string_view text) {
 
 bool HasJson(const HttpRequest& request) {
   return MediaType(request.Header("content-type").value_or("")) == "application/json";
+}
+
+double WeightOfRange(std::string_view range) {
+  for (const std::string_view parameter : SplitHeaderList(range, ';')) {
+    const bool is_weight = parameter.starts_with("q=") || parameter.starts_with("Q=");
+    double weight = 0;
+    if (is_weight && absl::SimpleAtod(std::string(parameter.substr(2)), &weight)) return weight;
+  }
+  return 1;
+}
+
+// How much Accept wants a type under application/: the weight of the most specific range that has
+// it, and then how early that range stands.
+std::pair<double, size_t> PreferenceFor(std::string_view type, const HttpRequest& request) {
+  const auto ranges = SplitHeaderList(request.Header("accept").value_or(""));
+  for (const std::string_view name : Names{type, "application/*", "*/*"}) {
+    for (size_t i = 0; i < ranges.size(); ++i) {
+      if (MediaType(ranges[i]) == name) return {WeightOfRange(ranges[i]), ranges.size() - i};
+    }
+  }
+  return {0, 0};
 }
 
 // --- JSON
@@ -115,37 +136,14 @@ void ExpectSize(std::string_view bytes, size_t bytes_max) {
   throw BadRequest{{413, "too_large", fmt::format("a key or value exceeds {} bytes", bytes_max)}};
 }
 
-// An entity tag that is weak, or is no context, matches nothing.
-std::vector<Context> ContextsOfTags(std::string_view list) {
-  std::vector<Context> contexts;
-  const std::vector<std::string> tags =
-      absl::StrSplit(std::string(list), absl::ByAnyChar(", \t"), absl::SkipEmpty());
-  for (std::string_view tag : tags) {
-    if (tag.size() >= 2 && tag.starts_with('"') && tag.ends_with('"')) {
-      tag = tag.substr(1, tag.size() - 2);
-    }
-    if (absl::StatusOr<Context> context = DecodeToken(tag); context.ok()) {
-      contexts.push_back(*std::move(context));
-    }
-  }
-  return contexts;
-}
-
 void SetCondition(Field context, Field if_match, Field if_none_match, KeyOperation* write) {
-  using Condition = KeyOperation::Condition;
-  if (if_match && if_none_match) Refuse("If-Match and If-None-Match exclude each other");
-  if (if_none_match && *if_none_match != "*") Refuse("If-None-Match of a write has to be *");
-  if (if_none_match) write->condition = Condition::kAbsent;
-  if (if_match) {
-    write->condition = *if_match == "*" ? Condition::kExists : Condition::kUnchanged;
-    write->unchanged_since = ContextsOfTags(*if_match);
-  }
+  write->conditions = HttpConditions::Parse(if_match, if_none_match);
   if (!context) return;
-  const absl::StatusOr<Context> decoded = DecodeToken(*context);
-  if (!decoded.ok()) Refuse("the context is not one that a response has given out");
+  if (!DecodeToken(*context).ok()) Refuse("the context is not one that a response has given out");
+  const std::optional<EntityTags>& match = write->conditions.match;
   if (!write->is_conditional()) {
     write->context = *context;
-  } else if (write->unchanged_since != std::vector{*decoded}) {
+  } else if (!match || match->tags != std::vector{std::string(*context)}) {
     Refuse("a conditional write replaces all values, so it takes no other context");
   }
 }
@@ -267,7 +265,8 @@ std::string ParseSuffix(const HttpRequest& request, size_t bytes_max) {
 }
 
 bool AcceptsBytes(const HttpRequest& request) {
-  return MediaType(request.Header("accept").value_or("")) == "application/octet-stream";
+  const auto bytes = PreferenceFor("application/octet-stream", request);
+  return bytes.first > 0 && bytes > PreferenceFor("application/json", request);
 }
 
 }  // namespace kindred

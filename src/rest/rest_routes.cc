@@ -5,6 +5,7 @@
 
 #include "rest/key_listing.h"
 #include "rest/operation_run.h"
+#include "rest/preconditions.h"
 #include "rest/request_parsing.h"
 #include "rest/result_json.h"
 #include "session/server.h"
@@ -20,6 +21,14 @@ size_t ArgumentBytesMax(HttpExchange& exchange) {
   return std::min(server.value_bytes_max(), server.query_buffer_bytes_max() / 3);
 }
 
+void RespondToGet(HttpExchange& exchange, const KeyOperation& get, KeyResult result) {
+  const std::string context = result.state.context;
+  HttpResponse response = AcceptsBytes(exchange.request()) ? BytesResponse(get, std::move(result))
+                                                           : ResponseOfOperation(get, result);
+  response.headers.emplace_back("Vary", "Accept");
+  RespondUnderConditions(exchange, context, std::move(response));
+}
+
 template <KeyOperation::Verb kVerb>
 void ServeKey(HttpExchange& exchange) {
   KeyBatch batch;
@@ -28,9 +37,8 @@ void ServeKey(HttpExchange& exchange) {
            [](HttpExchange& same, const KeyBatch& one, BatchOutcome outcome) {
              const KeyOperation& operation = one.operations.front();
              KeyResult& result = outcome.results.front();
-             const bool as_bytes = !operation.writes() && AcceptsBytes(same.request());
-             same.Respond(as_bytes ? BytesResponse(operation, std::move(result))
-                                   : ResponseOfOperation(operation, result));
+             if (operation.writes()) return same.Respond(ResponseOfOperation(operation, result));
+             RespondToGet(same, operation, std::move(result));
            });
 }
 

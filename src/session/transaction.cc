@@ -160,7 +160,8 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
       CHECK(is_record);
       Watched& watched = watches[step.watched[i]];
       watched.state = WatchedState::Of(record, time_ms);
-      for (const Version& version : record.versions) watched.dots.Add(version.dot);
+      watched.record = record;
+      for (Version& version : watched.record.versions) version.Bury();
     }
     return;
   }

@@ -63,7 +63,7 @@ class Transaction {
     uint8_t db = 0;
     WatchedState state;
     uint8_t seen_in = 0;  // See GroupRequest::Watch.
-    Context dots = {};    // Of the versions that the key had.
+    Record record = {};   // As it was, without its payloads.
   };
   struct Step {
     enum class What {

@@ -3,6 +3,7 @@
 import base64
 import concurrent.futures
 import contextlib
+import email.utils
 import http.client
 import itertools
 import json
@@ -91,12 +92,69 @@ def test_sizes_and_malformed_requests(directory):
     assert [result["status"] for result in gets.json["results"]] == [200] * 4 + [413]
 
 
+def test_what_the_rfcs_ask_of_targets_hosts_and_codings(directory):
+    node = node_in(directory).start().wait_ready()
+    assert request(node, "PUT", "/kv/k", "whole").status == 200
+    host, part, chunks = b"Host: localhost\r\n", b"Content-Length: 1\r\n\r\nx", b"\r\n1\r\nx\r\n0\r\n\r\n"
+    for data, status in (
+            (PUT + b"Content-Range: bytes 0-0/5\r\n" + part, 400),
+            (PUT + b"Content-Range: bytes 0-0/5\r\nExpect: 100-continue\r\n" + part[:-1], 400),
+            (PUT + b"Content-Encoding: gzip\r\n" + part, 415),
+            (b"POST /kv/k/append HTTP/1.1\r\n" + host + b"Content-Encoding: br\r\n" + part, 415),
+            (PUT + b"Transfer-Encoding: gzip, chunked\r\n" + chunks, 501),
+            (PUT + b"Transfer-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n" + chunks, 501),
+            (PUT + b"Transfer-Encoding: chunked, gzip\r\n" + chunks, 400),
+            (PUT + b"Transfer-Encoding: chunked\r\nContent-Length: 1\r\n" + chunks, 400),
+            (PUT + b"Transfer-Encoding: chunked\r\n\r\n" + b"f" * 20 + b"\r\n", 400),
+            (b"PUT /kv/k HTTP/1.0\r\n" + host + b"Transfer-Encoding: chunked\r\n" + chunks, 400),
+            (PUT + b"Content-Length: %d\r\n\r\nx" % (2**64 + 1), 400),
+            (PUT + host + part, 400), (PUT + b"A : b\r\n" + part, 400),
+            (PUT + b"A: b\0\r\n" + part, 400), (PUT + b"A: b\rc\r\n" + part, 400),
+            (b"GET /health/live HTTP/1.1\r\n\r\n", 400),
+            (b"GET /health/live HTTP/1.1\r\nHost: a/b\r\n\r\n", 400),
+            (b"GET /health/live HTTP/1.0\r\n\r\n", 200), (b"GET /kv/k HTTP/1.0\r\n\r\n", 200),
+            (b"PUT /kv/old HTTP/1.0\r\nExpect: 100-continue\r\n" + part, 200),
+            (b"GET HTTP://localhost:1/kv/k?db=0 HTTP/1.1\r\nHost: other.test\r\n\r\n", 200),
+            (b"GET http://other.test/kv/k HTTP/1.1\r\n" + host + b"\r\n", 403),
+            (b"GET http://user@localhost/kv/k HTTP/1.1\r\n" + host + b"\r\n", 400),
+            (b"GET http:///kv/k HTTP/1.1\r\n" + host + b"\r\n", 400),
+            (b"GET https://localhost/kv/k HTTP/1.1\r\n" + host + b"\r\n", 421),
+            (b"\r\n" + GET % b"k", 200), (GET % (b"k" * 40_000), 414),
+            (b"get /kv/k HTTP/1.1\r\n" + host + b"\r\n", 501),
+            (b"HEAD /kv/k HTTP/1.1\r\n" + host + b"Content-Length: x\r\n\r\n", 400)):
+        with send(node, data) as connection:
+            connection.shutdown(socket.SHUT_WR)
+            head, _, body = connection.makefile("rb").read().decode().partition("\r\n\r\n")
+        assert head.startswith(f"HTTP/1.1 {status} "), (data[:120], head)
+        assert (body == "") == data.startswith(b"HEAD"), data[:120]
+        date = email.utils.parsedate_to_datetime(re.search(r"\nDate: (.* GMT)\r", head)[1])
+        assert abs(date.timestamp() - time.time()) < 60
+    with node.client() as client:
+        assert client("get", "k") == b"whole"
+
+
+def test_health_checks_pass_at_maxclients_however_many_wait(directory):
+    node = node_in(directory).start().wait_ready()
+    with node.client() as client, contextlib.ExitStack() as connections:
+        client("config", "set", "maxclients", 1)
+        waiting = [connections.enter_context(send(node, b"")) for _ in range(200)]
+        for check in ("live", "serving", "ready"):
+            assert request(node, "GET", f"/health/{check}").status == 200
+        assert int(re.search(rb"connected_clients:(\d+)", client("info", "clients"))[1]) <= 1 + 64
+        assert request(node, "PUT", "/kv/k", "v").status == 503
+        assert {answer(connection).status for connection in waiting} == {503}
+        assert b"rejected_connections:201\r" in client("info", "stats")
+        assert not node.answers(), "surplus connections have made room for a client"
+        client("config", "set", "maxclients", 2)
+        assert request(node, "GET", "/kv/k").status == 404
+
+
 def test_slow_senders_lose_their_connections(directory):
     node = node_in(directory, "--maxclients", "3").start().wait_ready()
     with node.client() as client:
         wait_until(lambda: b"connected_clients:1\r" in client("info", "clients"))
         with send(node, PUT) as head, send(node, PUT + b"Content-Length: 99999\r\n\r\n") as body:
-            with send(node, b"") as refused:
+            with send(node, GET % b"k") as refused:
                 assert answer(refused).status == 503
             for _ in range(8):  # progress does not extend the deadline
                 head.sendall(b"A: b\r\n")
@@ -240,7 +298,8 @@ def test_connections_beyond_1024_are_told_so(directory):
             last = connections.enter_context(send(node, b"HEAD /kv/k HTTP/1.1\r\nHost: localhost\r\n\r\n"))
             head = last.recv(1000)
             assert head.startswith(b"HTTP/1.1 404") and head.endswith(b"\r\n\r\n")
-        assert answer(connections.enter_context(send(node, b""))).status == 503
+        assert answer(connections.enter_context(send(node, GET % b"k"))).status == 503
+        assert request(node, "GET", "/health/live").status == 200
         assert node.answers()
         last.close()
         wait_until(lambda: info(node, "clients")["connected_clients"] == "1024")
@@ -251,9 +310,39 @@ def test_with_a_tls_port_it_speaks_tls(directory):
     authority, node = Authority(directory), node_in(directory)
     node.start("--tls-port", str(node.port + TLS), *authority.options()).wait_ready()
     assert request(node, "PUT", "/kv/k", "v", tls=authority.context()).status == 200
-    for tls in (None, authority.context(None)):
+    stranger = authority.context(None)
+    stranger.load_cert_chain(*Authority(directory, "other").sign("client"))
+    for tls in (None, stranger):
         with contextlib.suppress(ssl.SSLError, ConnectionError, http.client.HTTPException):
             raise AssertionError(f"answered: {request(node, 'GET', '/kv/k', tls=tls)}")
+
+
+def test_without_a_client_certificate_only_health_checks_are_answered(directory):
+    authority, node = Authority(directory), node_in(directory)
+    node.start("--tls-port", str(node.port + TLS), *authority.options()).wait_ready()
+
+    def ask(tls, port, words, session=None):
+        with socket.create_connection(("127.0.0.1", port), timeout=20 * SLOWNESS) as plain:
+            with tls.wrap_socket(plain, session=session) as connection:
+                connection.sendall(words)
+                return connection.recv(12), connection.session
+
+    for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+        for name, wanted in (("client", b"HTTP/1.1 404"), (None, b"HTTP/1.1 403")):
+            tls = authority.context(name)
+            tls.maximum_version = version
+            status, session = ask(tls, node.http_port, b"GET /health/live HTTP/1.0\r\n\r\n")
+            assert status == b"HTTP/1.1 200"
+            assert ask(tls, node.http_port, GET % b"k", session)[0] == wanted
+        with contextlib.suppress(ssl.SSLError, ConnectionError):
+            assert ask(tls, node.port + TLS, b"PING\r\n", session)[0] == b"", "it was resumed"
+    for path in ("/", "/kv", "/metrics", "/console/cluster"):
+        assert request(node, "GET", path, tls=tls).status == 403
+    with node.client() as client:
+        client("config", "set", "tls-auth-clients", "optional")
+        assert request(node, "GET", "/kv", tls=tls).status == 200
+        client("config", "set", "maxclients", 1)
+        assert request(node, "GET", "/health/live", tls=tls).status == 200
 
 
 def test_only_a_port_that_was_set_has_to_be_free(directory):

@@ -13,7 +13,7 @@ import jsonschema
 import yaml
 
 SPEC = yaml.safe_load((pathlib.Path(__file__).parents[2] / "conf" / "openapi.yaml").read_text())
-OTHER_STATUSES = (408, 413, 415, 431, 507)
+OTHER_STATUSES = (408, 413, 414, 415, 421, 431, 501, 507)
 OPERATIONS = {(method.upper(), path): operation for path, item in SPEC["paths"].items()
               for method, operation in item.items() if method != "parameters"}
 
@@ -39,7 +39,7 @@ def request(server, method, target, body=None, **more):
     status = "default" if response.status in OTHER_STATUSES else str(response.status)
     assert status in operation["responses"], (method, target, response)
     described = operation["responses"][status]
-    content = described["content"][response.headers["Content-Type"]]
+    content = described.get("content", {None: None})[response.headers["Content-Type"]]
     if response.json is not None:
         jsonschema.Draft4Validator(content["schema"]).validate(response.json)
     for name, header in described.get("headers", {}).items():

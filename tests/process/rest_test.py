@@ -52,7 +52,8 @@ def test_the_file_is_valid_and_lists_the_methods_that_the_server_has(directory):
     for path in SPEC["paths"]:
         response = http_client.request(node, "PATCH", path.replace("{key}", "k"))
         assert response.status == 405
-        assert set(response.headers["Allow"].split(", ")) == {m for m, p in OPERATIONS if p == path}
+        methods = {m for m, p in OPERATIONS if p == path}
+        assert set(response.headers["Allow"].split(", ")) == methods | {"HEAD" for m in methods if m == "GET"}
 
 
 def test_any_bytes_are_a_key_and_a_value_and_resp_sees_the_same(directory):
@@ -114,6 +115,64 @@ def test_conditions_are_a_compare_and_set(directory):
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         list(pool.map(count, [*cluster, *cluster]))
     assert values(node, "{a}n") == ["90"]
+
+
+def test_reads_and_writes_take_both_conditions(directory):
+    node = one_node(directory)
+    old, tag = (request(node, "PUT", "/kv/k", value).headers["ETag"] for value in "ab")
+    for match, none_match, status in ((None, tag, 304), (None, "*", 304), (None, f"{old},, W/{tag}", 304),
+                                      (None, old, 200), (None, f'"a,{tag[1:]}', 200), (tag, old, 200),
+                                      ("*", None, 200), (tag, tag, 304), (old, tag, 412),
+                                      ("W/" + tag, None, 412)):
+        headers = {name: tags for name, tags in (("If-Match", match), ("If-None-Match", none_match)) if tags}
+        for read in (request(node, "GET", "/kv/k", headers=headers),
+                     http_client.request(node, "HEAD", "/kv/k", headers={**headers, **BYTES})):
+            assert (read.status, read.headers["ETag"], read.headers["Vary"]) == (status, tag, "Accept"), headers
+        assert request(node, "GET", "/kv/none", headers=headers).status == 404
+        if status != 200:
+            assert request(node, "DELETE", "/kv/k", headers=headers).status == 412, headers
+    assert request(node, "PUT", "/kv/k", "c", headers={"If-Match": tag, "If-None-Match": old}).status == 200
+    for headers, status in (({"If-Match": tag}, 412), ({"If-None-Match": "*"}, 304), ({"If-None-Match": tag}, 200)):
+        assert http_client.request(node, "GET", "/metrics", headers=headers).status == status
+    with node.client() as client:
+        client("acl", "setuser", "default", "-watch")
+    read = request(node, "GET", "/kv/k", headers={"If-None-Match": tag})
+    assert read.status == 200
+    assert request(node, "GET", "/kv/k", headers={"If-None-Match": read.headers["ETag"]}).status == 304
+
+
+def test_accept_chooses_by_weight_and_then_by_order(directory):
+    node, raw, text = one_node(directory), "application/octet-stream", "application/json"
+    request(node, "PUT", "/kv/k", "v")
+    for accept, chosen in (("*/*", text), ("text/html", text), (f"{raw};q=0", text), (f"{text}, {raw}", text),
+                           (f"{raw}; q=0.5, */*", text), (f"{raw}, */*", raw), (f"text/html, {raw}", raw),
+                           (f"{text};q=0.1, {raw}", raw), (f"application/*, {text};Q=0", raw)):
+        assert request(node, "GET", "/kv/k", headers={"Accept": accept}).headers["Content-Type"] == chosen, accept
+
+
+def test_an_entity_tag_survives_a_change_of_primary(directory):
+    """The writer dies, and only one of the other two has its values. Nobody knows that they were
+    committed, so their next primary writes them again."""
+    cluster = Cluster(directory, options=("--vnodes", 64, "--request-timeout-ms", 20_000)).start()
+    first, witness, absent = cluster
+    absent.kill()
+    cluster.wait_ready(alive=2)
+    keys = [f"k{i}" for i in range(24)]
+    old = {key: request(first, "PUT", f"/kv/{key}", "old").headers["ETag"] for key in keys}
+    tags = {key: request(first, "PUT", f"/kv/{key}", "v").headers["ETag"] for key in keys}
+    first.kill()
+    witness.kill()
+    witness.start()
+    absent.start()
+    cluster.wait_ready(alive=2)
+    now = {key: request(absent, "GET", f"/kv/{key}").headers["ETag"] for key in keys}
+    assert now != tags, "no value was written again"
+    for key in keys:
+        path = f"/kv/{key}"
+        cached = request(absent, "GET", path, headers={"If-None-Match": tags[key]})
+        writes = [request(absent, "PUT", path, "new", headers={"If-Match": each[key]}).status
+                  for each in (old, tags, tags, now)]
+        assert (cached.status, writes) == (304, [412, 200, 412, 412]), (key, cached.status, writes)
 
 
 def test_incr_append_and_other_types(directory):
