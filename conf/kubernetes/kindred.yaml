@@ -34,7 +34,9 @@ spec:
   replicas: 3
   # No pod is ready before a majority of them has founded the cluster.
   podManagementPolicy: Parallel
-  minReadySeconds: 5
+  # RollingUpdate ignores the disruption budget, and with Parallel it stops a pod while another is
+  # down. roll.sh restarts the pods instead. The null clears the default of an existing set.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app: kindred}
   template:
@@ -74,7 +76,7 @@ spec:
             - --advertise-host=$(POD_NAME).kindred.$(POD_NAMESPACE).svc
             # Further pods join through these three.
             - --join=kindred-0.kindred,kindred-1.kindred,kindred-2.kindred
-            - --http-hosts=kindred *.kindred *.svc.cluster.local
+            - --http-hosts=kindred *.kindred *.svc *.svc.cluster.local
           env:
             - name: POD_NAME
               valueFrom:
@@ -85,6 +87,8 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+            # Imports buffer their input there, and the root is read-only.
+            - {name: TMPDIR, value: /tmp}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: cluster, containerPort: 6479}
@@ -116,9 +120,12 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/kindred}
             - {name: secret, mountPath: /run/secrets/kindred, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: secret
           secret: {secretName: kindred}
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

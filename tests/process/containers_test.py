@@ -2,6 +2,7 @@
 command lines and probes, and plays the platform's part: each container gets loopback addresses of
 its own, a folder for each volume, and a hosts file in the place of the platform's DNS."""
 
+import contextlib
 import itertools
 import os
 import pathlib
@@ -12,9 +13,11 @@ from unittest import SkipTest
 
 import yaml
 
-from kindred import BINARY, Client, Server, free_port, run, wait_until
+from fake_kubectl import ScriptRun
+from kindred import BINARY, SLOWNESS, Client, RedisServer, Server, free_port, run, wait_until
 from load import Load
 from monitoring import ROOT, get
+from tls_test import Authority
 
 NAMESPACE = "shop"
 PASSWORD = "sesame"
@@ -38,6 +41,7 @@ class Platform:
         self.shift = free_port() - PORTS["redis"]
         self.addresses = (f"127.0.1.{number}" for number in itertools.count(1))
         self.hosts = {name: next(self.addresses) for name in names}
+        self.tls = None  # of the probes
         self.lost_connections = []  # to containers that were not being stopped
         (self.root / "nsswitch.conf").write_text("hosts: files\n")
         (self.root / "secret").mkdir()
@@ -61,23 +65,28 @@ class Platform:
 class Container(Server):
     """One run of a container. `mounts` has a folder of the test for each path in the container."""
 
-    def __init__(self, platform, name, args, mounts):
+    def __init__(self, platform, name, args, mounts, env):
         super().__init__(str(platform.root / name), PORTS["redis"] + platform.shift)
         self.platform, self.name, self.address = platform, name, platform.hosts[name]
         self.is_stopping = False
-        os.makedirs(self.directory, exist_ok=True)
         places = {"127.0.0.1": self.address.replace("127.0.1.", "127.0.2."), "0.0.0.0": self.address,
-                  str(PORTS["redis"]): str(self.port),
+                  str(PORTS["redis"]): str(self.port), str(PORTS["cluster"]): str(self.cluster_port),
                   **{path: str(platform.root / folder) for path, folder in mounts.items()}}
+        for path in mounts:
+            os.makedirs(places[path], exist_ok=True)
+        self.env = [f"{variable}={places.get(value, value)}" for variable, value in env.items()]
         pattern = "|".join(map(re.escape, places))
         self.args = [re.sub(pattern, lambda found: places[found[0]], arg) for arg in args]
-        for arg in self.args:
+        for arg in self.args + self.env:
             assert "=/" not in arg or f"={platform.root}/" in arg, f"{arg} is on no volume"
 
-    def command(self, *_):
-        mounts = "mount --bind $0/hosts /etc/hosts && mount --bind $0/nsswitch.conf /etc/nsswitch.conf"
-        return [*IN_OWN_MOUNTS, "sh", "-c", f'{mounts} && exec "$@"', self.platform.root, BINARY,
-                *self.args]
+    def command(self, *args):
+        """Of the server, or with `args` of another run of the program in this container. Its root
+        is read-only."""
+        mounts = ("mount --bind $0/hosts /etc/hosts && mount --bind $0/nsswitch.conf /etc/nsswitch.conf"
+                  " && mount --bind $0 $0 && mount -o remount,bind,ro /")
+        return [*IN_OWN_MOUNTS, "sh", "-c", f'{mounts} && exec "$@"', self.platform.root, "env",
+                *self.env, BINARY, *(args or self.args)]
 
     def client(self, **kwargs):
         client = WatchedClient(self, **kwargs)
@@ -86,7 +95,7 @@ class Container(Server):
 
     def answers_at(self, port, path):
         assert self.process.poll() is None, self.log_text()[-2000:]
-        return get(port + self.platform.shift, path, host=self.address)[0] == 200
+        return get(port + self.platform.shift, path, host=self.address, tls=self.platform.tls)[0] == 200
 
     def nodes(self):
         with self.client() as client:
@@ -112,22 +121,23 @@ class Pod:
 
     port = PORTS["redis"]
 
-    def __init__(self, platform, name):
-        self.platform, self.name = platform, name
+    def __init__(self, platform, name, args=CONTAINER["args"]):
+        self.platform, self.name, self.args = platform, name, args
         self.container = None
 
     def start(self):
         fields = {"metadata.name": self.name.partition(".")[0], "metadata.namespace": NAMESPACE,
                   "status.podIP": self.platform.hosts[self.name]}
-        env = {variable["name"]: fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+        env = {variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
                for variable in CONTAINER["env"]}
-        folders = {SET["volumeClaimTemplates"][0]["metadata"]["name"]: self.name,
-                   SET["template"]["spec"]["volumes"][0]["name"]: "secret"}
+        folders = {volume["name"]: "secret" if "secret" in volume else f"{self.name}-{volume['name']}"
+                   for volume in SET["template"]["spec"]["volumes"]}
+        folders[SET["volumeClaimTemplates"][0]["metadata"]["name"]] = self.name
         mounts = {mount["mountPath"]: folders[mount["name"]] for mount in CONTAINER["volumeMounts"]}
         program, *args = [re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], word)
-                          for word in CONTAINER["command"] + CONTAINER["args"]]
+                          for word in CONTAINER["command"] + self.args]
         assert program == "kindred"
-        self.container = Container(self.platform, self.name, args, mounts).start()
+        self.container = Container(self.platform, self.name, args, mounts, env).start()
 
     def delete(self):
         self.container.is_stopping = True
@@ -143,6 +153,9 @@ class Pod:
     def passes(self, probe):
         request = CONTAINER[probe]["httpGet"]
         return self.container.answers_at(PORTS[request["port"]], request["path"])
+
+    def is_ready(self):
+        return not self.container.is_stopping and self.passes("readinessProbe")
 
     def wait_ready(self):
         wait_until(lambda: self.passes("startupProbe"), 30.0, f"{self.name} has started")
@@ -173,6 +186,7 @@ def test_the_files_agree_with_each_other(_):
     # What the other tests take for granted when they play the platform.
     assert service["spec"]["clusterIP"] == "None" and service["spec"]["publishNotReadyAddresses"]
     assert SET["podManagementPolicy"] == "Parallel" and budget["maxUnavailable"] == 1
+    assert SET["updateStrategy"]["type"] == "OnDelete", "Kubernetes would restart pods past the budget"
     user = SET["template"]["spec"]["securityContext"]["runAsUser"]
     assert f"\nUSER {user}:{user}\n" in CONTAINERFILE
     assert f"\nEXPOSE {' '.join(map(str, PORTS.values()))}\n" in CONTAINERFILE
@@ -197,13 +211,13 @@ def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
         wait_until(lambda: not pods[0].passes("readinessProbe"), what="no further pod may go")
         assert pods[0].passes("livenessProbe")
         load.wait_for_acks(200, "without a pod")
-        pods[1].start_elsewhere()
-        pods[1].wait_ready()
-        # Unlike Kubernetes, this does not wait a moment longer than the probe says.
-        for pod in reversed(pods):
-            pod.delete()
-            pod.start_elsewhere()
-            pod.wait_ready()
+        script = ROOT / "conf/kubernetes/roll.sh"
+        with contextlib.closing(ScriptRun(script, directory, NAMESPACE, pods, max_unavailable=1)) as roll:
+            wait_until(lambda: roll.serve() or len(roll.refused) == 2, 30.0, "the roll is held up")
+            assert (roll.process.poll(), roll.evicted) == (None, [])
+            pods[1].start_elsewhere()
+            wait_until(roll.serve, 180.0, "the roll has ended")
+        assert (roll.process.returncode, roll.evicted) == (0, ["kindred-2", "kindred-1", "kindred-0"])
         load.wait_for_acks(200, "after the roll")
     assert not load.errors, load.errors
     assert not platform.lost_connections, platform.lost_connections
@@ -229,6 +243,31 @@ def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
     load.check(pods)
 
 
+def test_with_tls_the_probes_pass_and_an_import_has_room_for_its_files(directory):
+    need_mount_namespaces()
+    names = [pod_name(ordinal) for ordinal in range(SET["replicas"])]
+    platform, authority = Platform(directory, names), Authority(directory, "secret")
+    platform.tls = authority.context(None)
+    args = [arg for arg in CONTAINER["args"] if arg != "--port=6379"]
+    args += ["--port=0", "--tls-port=6379", "--tls-cluster-port=6479", "--tls-cluster=yes"]
+    args += [word.replace(authority.path, "/run/secrets/kindred") for word in authority.options()]
+    pods = [Pod(platform, name, args) for name in names]
+    for pod in pods:
+        pod.start()
+    source = RedisServer(os.path.join(directory, "redis"), free_port(), "--repl-diskless-sync-delay", 0)
+    with source.start().wait_ready().client() as client:
+        client("set", "k", "imported")
+    for pod in pods:
+        pod.wait_ready()
+    first = pods[0].container
+    done = subprocess.run(first.command("import", f"redis://127.0.0.1:{source.port}",
+                                        f"{first.address}:{first.port}", *authority.flags()),
+                          env={**os.environ, "REDISCLI_AUTH": PASSWORD}, capture_output=True,
+                          timeout=60 * SLOWNESS, check=False)
+    assert done.returncode == 0, done
+    assert get(first.http_port, "/kv/k", first.address, f"default:{PASSWORD}", authority.context())[0] == 200
+
+
 def test_the_services_of_the_compose_file_form_a_cluster(directory):
     need_mount_namespaces()
     platform = Platform(directory, COMPOSE)
@@ -236,7 +275,7 @@ def test_the_services_of_the_compose_file_form_a_cluster(directory):
     for name, service in COMPOSE.items():
         assert sorted(service["secrets"]) == sorted(SECRETS)
         mounts = {service["volumes"][0].split(":")[1]: name, "/run/secrets": "secret"}
-        nodes.append(Container(platform, name, service["command"], mounts).start())
+        nodes.append(Container(platform, name, service["command"], mounts, {}).start())
     for node in nodes:
         url = COMPOSE[node.name]["healthcheck"]["test"][-1]
         port, path = re.fullmatch(r"http://127\.0\.0\.1:(\d+)(/.*)", url).groups()

@@ -11,10 +11,12 @@ from kindred import SLOWNESS
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
-def get(port, path, host="127.0.0.1", login=None):
+def get(port, path, host="127.0.0.1", login=None, tls=None):
     """(status, body); the status is 0 if nobody answers. `login` is "user:password"."""
     headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()} if login else {}
-    with contextlib.closing(http.client.HTTPConnection(host, port, timeout=5 * SLOWNESS)) as link:
+    link = (http.client.HTTPSConnection(host, port, timeout=5 * SLOWNESS, context=tls) if tls
+            else http.client.HTTPConnection(host, port, timeout=5 * SLOWNESS))
+    with contextlib.closing(link):
         try:
             link.request("GET", path, headers=headers)
             response = link.getresponse()
