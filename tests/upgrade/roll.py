@@ -12,16 +12,14 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
-from large_collections import TYPES, error_of, fill, is_whole  # noqa: E402
+from large_collections import TYPES, element, fill, is_whole, pages_of  # noqa: E402
 
 RELEASED = ""
 KEYS = 20_000
 WRITERS = 4
 MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
-NEW_COMMANDS = (("hset", "new", "f", 1), ("hget", "new", "f"), ("rpush", "new", 1),
-                ("blpop", "new", 1), ("sadd", "new", 1), ("sunionstore", "new", "a", "b"),
-                ("zadd", "new", 1, "m"), ("xadd", "new", "*", "f", 1), ("pfadd", "new", 1),
-                ("with", "w", "one", "sadd", "new", 1))
+# Each writer has a collection of each type. It begins with so many elements, on many pages.
+ELEMENTS = 5_000
 
 
 def library(name: str) -> str:
@@ -84,6 +82,13 @@ class Writers:
         replies = client.pipeline([("multi",), ("incr", f"{{t{number}}}a"),
                                    ("incr", f"{{t{number}}}b"), ("exec",)])
         assert replies[-1] == [turn + 1] * 2, f"MULTI: {replies}"
+        for kind in TYPES:
+            fill(client, kind, f"{kind}:{number}", ELEMENTS + turn + 1, ELEMENTS + turn)
+        expect(element(turn), "lindex", f"list:{number}", turn)
+        expect(turn, "zrank", f"zset:{number}", element(turn))
+        if turn % 25 == 0:  # writes of many pages at once
+            expect(1000, "zrangestore", f"part:{number}", f"zset:{number}", 0, 999)
+            expect(900, "zremrangebyrank", f"part:{number}", 0, 899)
 
 
 def released_cluster(directory: str) -> Cluster:
@@ -94,7 +99,7 @@ def released_cluster(directory: str) -> Cluster:
 
 
 def protocols(servers: Any) -> set[str]:
-    return {info(server, "kindred").get("cluster_peer_protocol", "22") for server in servers}
+    return {info(server, "kindred")["cluster_peer_protocol"] for server in servers}
 
 
 def check_roster(servers: Any, names: list[str]) -> None:
@@ -110,18 +115,32 @@ def add_user_and_function(server: Server, name: str) -> None:
         assert client("function", "load", library(name)) == name.encode()
 
 
-def check_new_commands_are_refused(servers: Any) -> None:
+def fill_collections(server: Server, name: Any) -> None:
+    with server.client() as client:
+        for kind in TYPES:
+            fill(client, kind, f"{kind}:{name}", ELEMENTS)
+            assert pages_of(client, f"{kind}:{name}") > 1
+
+
+def check_collections(servers: Any, name: Any, size: int = ELEMENTS) -> None:
     for server in servers:
-        if server.binary == BINARY:
-            with server.client() as client:
-                errors = [error_of(client, *command) for command in NEW_COMMANDS]
-                replies = client.pipeline([("multi",), ("hset", "new", "f", 1), ("exec",)])
-                for error in (*errors, str(replies)):
-                    assert "needs a newer version of Kindred on every node" in error, (error, errors)
-                # A script runs at the primary of its key, which may be an old node.
-                error = error_of(client, "eval", "return redis.call('sadd', KEYS[1], 1)", 1, "new")
-                assert "needs a newer version" in error or "Unknown Redis command" in error, error
-                assert client("exists", "new") == 0
+        with server.client() as client:
+            for kind in TYPES:
+                assert is_whole(client, kind, f"{kind}:{name}", size), (server.port, kind, name)
+
+
+def put_for_tags(server: Server, name: str) -> dict[str, str]:
+    paths = [f"/kv/{name}:{number}" for number in range(12)]
+    return {path: request(server, "PUT", path, "first").headers["ETag"] for path in paths}
+
+
+def check_tags_match_once(server: Server, tags: dict[str, str]) -> None:
+    for path, tag in tags.items():
+        for value, status in (("second", 200), ("third", 412)):
+            response = request(server, "PUT", path, value, headers={"If-Match": tag})
+            assert response.status == status, (path, tag, response)
+        raw = {"Accept": "application/octet-stream"}
+        assert request(server, "GET", path, headers=raw).body == b"second"
 
 
 def check_http(servers: Any) -> None:
@@ -133,15 +152,8 @@ def check_http(servers: Any) -> None:
                      "/console/key?key=old:1", "/kv?limit=5"):
             assert request(server, "GET", path).status == 200, path
         wait_until(lambda s=server: request(s, "GET", "/health/ready").status == 200, 30.0)
-        for number in range(12):
-            path = f"/kv/http:{number}"
-            first = request(server, "PUT", path, "first")
-            assert first.status == 200, first
-            unchanged = {"If-Match": f'"{first.json["context"]}"'}
-            assert request(server, "PUT", path, "second", headers=unchanged).status == 200
-            assert request(server, "PUT", path, "third", headers=unchanged).status == 412
-            raw = {"Accept": "application/octet-stream"}
-            assert request(server, "GET", path, headers=raw).body == b"second"
+        for writer in servers:
+            check_tags_match_once(server, put_for_tags(writer, "http"))
 
 
 def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
@@ -149,13 +161,15 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     with cluster[0].client() as client:
         for start in range(0, KEYS, 1000):
             client.pipeline([("set", f"old:{i}", i) for i in range(start, start + 1000)])
+    for number in range(WRITERS):
+        fill_collections(cluster[0], number)
+    released_tags = put_for_tags(cluster[0], "tagged")
     oldest = protocols(cluster)
     names: list[str] = []
     with Writers(cluster) as writers:
         writers.work(200)
         for server in cluster:
             assert protocols(cluster) == oldest, "nothing new is used beside an old node"
-            check_new_commands_are_refused(cluster)
             check_http(cluster)
             for each in cluster:
                 names.append(f"name{len(names)}")
@@ -174,13 +188,11 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     assert protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]}
     add_user_and_function(cluster[0], "upgraded")
     check_roster(cluster, names + ["upgraded"])
-    for server in cluster:
-        with server.client() as client:
-            for kind in TYPES:
-                fill(client, kind, f"{kind}:{server.port}", 500)
-                assert is_whole(client, kind, f"{kind}:{cluster[0].port}", 500), kind
+    check_http(cluster)
+    check_tags_match_once(cluster[1], released_tags)
     written = {f"old:{i}": i for i in range(KEYS)}
     for number, rounds in enumerate(writers.rounds):
+        check_collections(cluster, number, ELEMENTS + rounds)
         written.update({f"new:{number}:{turn}": turn for turn in range(rounds)})
         written.update({f"counter:{number}": rounds, f"from:{number}": -rounds,
                         f"to:{number}": rounds, f"{{t{number}}}b": rounds})
@@ -189,7 +201,7 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
         for start in range(0, len(keys), 500):
             some = keys[start:start + 500]
             assert client("mget", *some) == [b"%d" % written[key] for key in some]
-    print(f"     {5 * sum(writers.rounds)} requests, none failed")
+    print(f"     {sum(writers.rounds)} rounds of requests, none failed")
 
 
 def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> None:
@@ -199,50 +211,46 @@ def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> 
         add_user_and_function(member.start().wait_ready(), "before")
         with member.client() as client:
             client.pipeline([("set", f"key:{i}", i) for i in range(500)])
+        fill_collections(member, "before")
         joiner = Server(os.path.join(directory, f"joiner-{name}"), free_port(), "--join",
                         f"127.0.0.1:{member.peer_port}")
         joiner.binary = second
         joiner.start().wait_ready(60.0)
         wait_until(lambda j=joiner: info(j, "kindred")["moving"] == "0", 60.0)
         assert len(protocols([member, joiner])) == 1
-        check_new_commands_are_refused([member, joiner])
+        check_collections([member, joiner], "before")
         add_user_and_function(joiner, "after")
         check_roster([member, joiner], ["before", "after"])
         with joiner.client() as client:
-            assert client("dbsize") == 500 and client("incr", "key:7") == 8
+            assert client("dbsize") == 500 + len(TYPES) and client("incr", "key:7") == 8
 
 
-def test_the_release_opens_a_directory_until_it_has_held_a_collection(directory: str) -> None:
+def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
     server = Server(os.path.join(directory, "node"), free_port())
-
-    def run_with(binary: str, *command: Any) -> Any:
+    for number, binary in enumerate((BINARY, RELEASED, BINARY)):
         server.binary = binary
-        with server.start().wait_ready().client() as client:
-            reply = client(*command)
+        fill_collections(server.start().wait_ready(), number)
+        for earlier in range(number):
+            check_collections([server], earlier)
         assert server.stop() == 0
-        return reply
-
-    assert run_with(BINARY, "set", "text", "kept") == "OK"
-    assert run_with(BINARY, "hgetall", "hash") == []
-    assert run_with(RELEASED, "get", "text") == b"kept"
-    assert run_with(BINARY, "hset", "hash", "field", "kept") == 1
-    server.binary = RELEASED
-    assert server.start().process.wait(20.0) == 1
-    assert "newer Kindred, in format 4" in server.log_text()
-    assert run_with(BINARY, "hget", "hash", "field") == b"kept"
 
 
-def test_the_release_cannot_join_a_cluster_that_has_collections(directory: str) -> None:
-    member = Server(os.path.join(directory, "member"), free_port()).start().wait_ready()
-    with member.client() as client:
-        fill(client, "hash", "hash", 500)
-        joiner = Server(os.path.join(directory, "joiner"), free_port(), "--join",
-                        f"127.0.0.1:{member.peer_port}")
-        joiner.binary = RELEASED
-        joiner.start()
-        wait_until(lambda: joiner.process.poll() is not None or joiner.answers(), 60.0)
-        assert info(member, "kindred")["nodes"] == "1", joiner.log_text()
-        assert is_whole(client, "hash", "hash", 500)
+def test_the_release_takes_the_contexts_of_an_upgraded_node(directory: str) -> None:
+    cluster = Cluster(directory)
+    old, new = cluster[0], cluster[1]
+    old.binary = RELEASED
+    with cluster.start()[1].client() as client:
+        for key in (f"{{{number}}}" for number in range(12)):
+            for as_tag in (False, True):
+                client("set", key, "first")
+                # A transaction that reads the key moves its context past the time of the write.
+                client.pipeline([("multi",), ("get", key), ("incr", key + "n"), ("exec",)])
+                seen = request(new, "GET", f"/kv/{key}").json["context"]
+                if as_tag:
+                    check_tags_match_once(old, {f"/kv/{key}": f'"{seen}"'})
+                else:
+                    assert request(old, "PUT", f"/kv/{key}?context={seen}", "second").status == 200
+                assert client("siblings", key)[1] == [b"second"]
 
 
 if __name__ == "__main__":
