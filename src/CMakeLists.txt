@@ -81,6 +81,7 @@ set_source_files_properties(config/toml_file.cc PROPERTIES SKIP_UNITY_BUILD_INCL
 kindred_libraries(system spdlog::spdlog Threads::Threads)
 kindred_libraries(wal RocksDB::rocksdb)
 target_link_libraries(kindred_backup PRIVATE RocksDB::rocksdb)
+target_link_libraries(kindred_import PRIVATE ZLIB::ZLIB)
 kindred_libraries(network PkgConfig::libuv OpenSSL::SSL)
 kindred_libraries(http nlohmann_json::nlohmann_json)
 # Beast is slow to compile, so one source has it, and is compiled by itself.

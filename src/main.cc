@@ -179,7 +179,8 @@ CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
   command
       ->add_option(
           "source", options->source,
-          "An RDB file, an AOF, an AOF's folder, or redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
+          "An RDB file or an AOF (plain or gzip; - is standard input), an AOF's folder, or "
+          "redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
       ->option_text("FILE|URL")
       ->type_name("FILE")
       ->required();

@@ -3,11 +3,10 @@
 #include <random>
 #include <utility>
 
-#include "absl/strings/str_split.h"
-#include "base/number.h"
 #include "base/quoted.h"
 #include "fmt/format.h"
 #include "follow/import_state.h"
+#include "resp/errors.h"
 
 namespace kindred {
 namespace {
@@ -19,18 +18,17 @@ std::string RandomWriterName() {
   return fmt::format("{:08x}{:08x}", random(), random());
 }
 
-StreamPosition PositionIn(const std::string& checkpoint) {
-  const std::vector<std::string> words = absl::StrSplit(checkpoint, ' ');
-  if (words.size() != 5) return {};
-  const auto offset = ParseInt64(words[3]), db = ParseInt64(words[4]);
-  return offset && db ? StreamPosition{words[2], *offset, *db} : StreamPosition{};
-}
-
 absl::Status RejectedWrite(const CommandWords& command, const absl::Status& why) {
   const std::string shown = command[0] + (command.size() > 1 ? " " + command[1] : "");
   return absl::InvalidArgumentError(
       fmt::format("the source's write {} cannot be applied: {}; the next run makes a new full copy",
                   Quoted(shown.substr(0, kRejectedBytesShown)), std::string(why.message())));
+}
+
+bool ExceedsPageLimit(const absl::Status& rejection) {
+  const std::string text(rejection.message());
+  return text.find(kTooManyPagesChanged) != std::string::npos ||
+         text.find(kTooManyPagesRead) != std::string::npos;
 }
 
 }  // namespace
@@ -70,8 +68,10 @@ absl::Status CheckpointWriter::Commit(std::vector<CommandWords> commands,
   });
   if (has_gone_back) return absl::UnavailableError("the target has lost its latest writes");
   if (status.ok()) stored_ = next;
+  if (!absl::IsInvalidArgument(status) || !has_writes) return status;
   // The rest of the batch may be committed, and a resumed import would not miss the write.
-  if (absl::IsInvalidArgument(status) && has_writes && Claim().ok()) Invalidate().IgnoreError();
+  if (Claim().ok() && Invalidate().ok() && ExceedsPageLimit(status))
+    return absl::UnavailableError("a write to a large collection needs a new full copy");
   return status;
 }
 

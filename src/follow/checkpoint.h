@@ -28,7 +28,7 @@ class CheckpointWriter {
   absl::StatusOr<StreamPosition> Claim();
 
   // `commands` begin with a SELECT. If the target rejects one, the error names it and the
-  // checkpoint asks for a full copy.
+  // checkpoint asks for a full copy. It is Unavailable if the write is only too large.
   absl::Status Commit(std::vector<CommandWords> commands, const StreamPosition& position);
 
   // The checkpoint asks for a full copy.

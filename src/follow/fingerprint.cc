@@ -123,7 +123,8 @@ class KeyWalk {
     Ask(std::move(command), [this, fields](const redisReply& times) {
       for (size_t i = 0; i < fields.size(); ++i)
         print_.content += Hash64(
-            fields[i], static_cast<uint64_t>(ComparableExpiry(ElementAt(times, i), detail_)));
+            fields[i], static_cast<uint64_t>(std::min(
+                           ComparableExpiry(ElementAt(times, i), detail_), kLastFieldExpiryMs)));
     });
   }
 

@@ -9,6 +9,7 @@
 #include "fmt/format.h"
 #include "follow/import_state.h"
 #include "follow/release.h"
+#include "follow/source_identity.h"
 #include "follow/supervisor.h"
 #include "follow/verify.h"
 #include "tools/interrupt.h"
@@ -20,6 +21,9 @@ constexpr int kLiveTargetTimeoutMs = 60000;
 constexpr const char* kSourcePasswordVariable = "KINDRED_SOURCE_AUTH";
 // The slots must stand still for so long before a new copy begins.
 constexpr std::chrono::milliseconds kReshardingPause(2000);
+constexpr std::string_view kPausedAdvice =
+    "The import is paused, and nothing expires in the target. Run the same command to resume "
+    "it, or add --finish to keep the target as it is.";
 
 // Ctrl-C counts once. SIGTERM counts twice, so that it never switches over.
 std::atomic<int> stop_requests{0};
@@ -79,18 +83,50 @@ class LiveImport {
     if (options_.finish && state_.empty())
       return absl::FailedPreconditionError("the target has no unfinished import");
     settings_.follows = options_.follow || !state_.empty();
-    absl::Status status =
-        options_.finish || state_ == kStateFinishing ? absl::OkStatus() : Import();
+    absl::Status status = options_.finish ? WarnIfCopyIsPartial() : CheckSource();
+    if (!status.ok()) return status;
+    if (!options_.finish && state_ != kStateFinishing) status = Import();
     if (status.ok() && settings_.follows) status = Finish();
-    if (!state_.empty()) {
-      reporter_.Say(
-          "The import is paused, and nothing expires in the target. Run the same command to resume "
-          "it, or add --finish to keep the target as it is.");
-    }
+    if (!state_.empty()) reporter_.Say(kPausedAdvice);
     return status.ok() && options_.verify ? Verify() : status;
   }
 
  private:
+  // An unfinished import goes on only from its own source.
+  absl::Status CheckSource() {
+    if (state_.empty()) return absl::OkStatus();
+    const auto masters = source_.Survey();
+    if (!masters.ok()) {
+      if (state_ == kStateFinishing) return absl::OkStatus();
+      reporter_.Say(kPausedAdvice);
+      return masters.status();
+    }
+    const auto is_same = IsRecordedSource(target_, *masters, SlotLayout(*masters) != state_);
+    if (!is_same.ok() || *is_same) return is_same.status();
+    const auto may_replace = options_.replace ? true : IsTargetEmpty(target_);
+    if (!may_replace.ok()) return may_replace.status();
+    if (*may_replace) return SetState(kStateRestarting);
+    return absl::FailedPreconditionError(
+        "the target has an unfinished import from another server, or from before this one's "
+        "restart; --finish keeps that data, and --follow --replace deletes it");
+  }
+
+  absl::Status WarnIfCopyIsPartial() {
+    const auto ids = ReadCheckpointIds(target_);
+    if (ids.ok() && state_ != kStateFinishing &&
+        (ids->empty() || std::ranges::count(*ids, std::string()) > 0))
+      reporter_.Say(
+          "warning: the import was stopped during a copy or a scan, so keys may be missing");
+    return ids.status();
+  }
+
+  void WarnIfCutOff(const SourceMasters& masters) {
+    if (std::ranges::any_of(masters, &SourceMaster::is_cut_off))
+      reporter_.Say(
+          "warning: the source is a replica whose link to its master is down, so it may lack "
+          "writes");
+  }
+
   absl::Status Import() {
     auto masters = source_.Survey();
     while (masters.ok()) {
@@ -118,7 +154,8 @@ class LiveImport {
   }
 
   absl::Status ImportFrom(const SourceMasters& masters) {
-    absl::Status status = settings_.follows ? TakeTarget(SlotLayout(masters)) : absl::OkStatus();
+    WarnIfCutOff(masters);
+    absl::Status status = settings_.follows ? TakeTarget(masters) : absl::OkStatus();
     if (!status.ok()) return status;
     Supervisor supervisor(source_, masters, settings_, reporter_);
     if (!settings_.follows) return supervisor.WaitUntilEnded(is_interrupted_);
@@ -134,19 +171,25 @@ class LiveImport {
     return supervisor.WaitUntilCaughtUp(/*needs_quiet=*/options_.follow, is_interrupted_);
   }
 
-  absl::Status TakeTarget(const std::string& layout) {
+  absl::Status TakeTarget(const SourceMasters& masters) {
+    const std::string layout = SlotLayout(masters);
     if (state_ == layout) return absl::OkStatus();
     if (state_.empty() && !options_.replace) {
       const auto is_empty = IsTargetEmpty(target_);
       if (!is_empty.ok()) return is_empty.status();
-      if (*is_empty) return SetState(layout);
+      if (*is_empty) return BeginCopy(masters);
       return absl::FailedPreconditionError(
           "--follow needs an empty target; --replace deletes all its keys and functions first");
     }
     absl::Status status = SetState(kStateRestarting);
     if (status.ok()) status = DeleteSlots(target_, SlotSet().set());
     if (status.ok()) status = target_.Ask(0, {"FUNCTION", "FLUSH"}).status();
-    return status.ok() ? SetState(layout) : status;
+    return status.ok() ? BeginCopy(masters) : status;
+  }
+
+  absl::Status BeginCopy(const SourceMasters& masters) {
+    absl::Status status = SetState(SlotLayout(masters));
+    return status.ok() ? RecordSource(target_, masters) : status;
   }
 
   absl::Status SetState(std::string_view state) {
@@ -169,6 +212,7 @@ class LiveImport {
 
   absl::Status Verify() {
     const auto masters = source_.Survey();
+    if (masters.ok()) WarnIfCutOff(*masters);
     return masters.ok() ? VerifyImport(source_, *masters, settings_, reporter_) : masters.status();
   }
 

@@ -41,6 +41,20 @@ ReplicationLink::~ReplicationLink() {
   if (receiver_.joinable()) receiver_.join();
 }
 
+absl::StatusOr<bool> ReplicationLink::ExemptFromSlotChanges() {
+  const CommandWords old_version = {"REPLCONF", "version", "7.2.0"};
+  const auto version = client_.Ask(old_version);
+  if (!version.ok()) return version.status();
+  if ((*version)->type == REDIS_REPLY_ERROR) return true;  // Redis does not wait for replicas.
+  // A master drops a replica whose command has a reply.
+  const auto replies = client_.Ask({"CLIENT", "REPLY", "ON"});
+  if (!replies.ok()) return replies.status();
+  if ((*replies)->type == REDIS_REPLY_ERROR) return false;
+  RedisClient::Format({"CLIENT", "REPLY", "SKIP"}, &after_sync_);
+  RedisClient::Format(old_version, &after_sync_);
+  return true;
+}
+
 absl::StatusOr<bool> ReplicationLink::Sync(StreamPosition* position) {
   // An old master refuses these options, and does without them. One that refuses the command would
   // not take acknowledgements either.
@@ -149,7 +163,7 @@ absl::Status ReplicationLink::Receive() {
         (applied != acknowledged || now_ms > acknowledged_ms + kAcknowledgeEveryMs)) {
       acknowledged = applied;
       acknowledged_ms = now_ms;
-      std::string message;
+      std::string message = std::exchange(after_sync_, {});
       RedisClient::Format({"REPLCONF", "ACK", std::to_string(applied)}, &message);
       if (absl::Status sent = client_.Send(message); !sent.ok()) return sent;
     }

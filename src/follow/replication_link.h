@@ -34,6 +34,11 @@ class ReplicationLink final : public ByteSource {
   ReplicationLink(RedisClient client, IsCancelled is_cancelled);
   ~ReplicationLink() override;
 
+  // In a Valkey cluster, CLUSTER SETSLOT fails unless each replica of version 8 or later confirms
+  // it in time. This makes the link withdraw its version once the snapshot's format is chosen.
+  // False: the master denies the command that this needs. Before Sync.
+  absl::StatusOr<bool> ExemptFromSlotChanges();
+
   // Asks for what follows `position`, and sets that to where the commands begin. True: a snapshot
   // comes first. PermissionDenied: the master refuses PSYNC. Once.
   absl::StatusOr<bool> Sync(StreamPosition* position);
@@ -58,7 +63,8 @@ class ReplicationLink final : public ByteSource {
 
   const std::string name_;
   const IsCancelled is_cancelled_;
-  RedisClient client_;  // the receiver's, once that runs
+  RedisClient client_;      // the receiver's, once that runs
+  std::string after_sync_;  // commands to send once PSYNC is accepted; also the receiver's
   Spool spool_;
   std::string chunk_;
   size_t consumed_ = 0;  // of chunk_

@@ -31,9 +31,7 @@ void RewriteSetTime(CommandWords& command, uint64_t now_ms) {
   }
 }
 
-// A condition has held on the master, but might not between a held time and a very late one.
 void RewriteExpire(CommandWords& command, uint64_t now_ms) {
-  command.resize(3);
   if (command[0].ends_with("AT")) return;
   MakeTimeAbsolute(command[2], command[0] == "EXPIRE", now_ms);
   command[0] = "PEXPIREAT";
@@ -62,6 +60,7 @@ void RewriteReplicated(CommandWords& command, uint64_t now_ms) {
   if (name == "SET" || name == "SETEX" || name == "PSETEX") RewriteSetTime(command, now_ms);
   if (name.starts_with("EXPIRE") || name.starts_with("PEXPIRE")) RewriteExpire(command, now_ms);
   if (name == "RESTORE") RewriteRestoreTime(command, now_ms);
+  if (name == "RESTORE" && command.size() > 3) HoldExpiryInPayload(command[3]);
 
   words.assign(command.begin(), command.end());
   std::string held_time;

@@ -6,6 +6,7 @@
 #include "base/quoted.h"
 #include "fmt/format.h"
 #include "follow/import_state.h"
+#include "follow/source_identity.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"
 
@@ -27,7 +28,7 @@ class ScanPass {
   ScanPass(Shard& shard, RetryingClient& target)
       : shard_(shard),
         settings_(shard.settings()),
-        master_([&shard] { return shard.ConnectToMaster(); }, settings_.is_cancelled),
+        master_([this] { return Connect(); }, settings_.is_cancelled),
         target_(target),
         limiter_(settings_.bytes_per_s) {}
 
@@ -47,8 +48,21 @@ class ScanPass {
   }
 
  private:
+  absl::StatusOr<RedisClient> Connect() {
+    auto client = shard_.ConnectToMaster();
+    if (!client.ok()) return client;
+    if (const auto master = AdmitMaster(shard_, *client, target_); !master.ok())
+      return master.status();
+    return client;
+  }
+
   absl::Status CopyFunctions() {
     const auto wanted = FunctionLibraries(master_);
+    if (absl::IsUnimplemented(wanted.status()) && settings_.skip_unknown) {
+      if (shard_.status().last_whole_scan == 0)
+        shard_.Note("skipping its functions, as it denies FUNCTION LIST");
+      return absl::OkStatus();
+    }
     if (!wanted.ok()) return wanted.status();
     auto present = FunctionLibraries(target_);
     if (!present.ok()) return present.status();
@@ -181,6 +195,13 @@ absl::StatusOr<std::vector<std::string>> KeysMissingAt(RetryingClient& master, c
 absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingClient& server) {
   const auto list = server.Ask(0, {"FUNCTION", "LIST", "WITHCODE"}, "");
   if (!list.ok()) return list.status();
+  if ((*list)->type == REDIS_REPLY_ERROR) {
+    const auto info = server.Ask(0, {"INFO", "memory"}, "");
+    if (!info.ok()) return info.status();
+    if (NumberOf(StringIn(**info), "number_of_libraries") > 0)
+      return absl::UnimplementedError(
+          "a server has functions, but denies FUNCTION LIST; --skip-unknown leaves them out");
+  }
   std::map<std::string, std::string> libraries;
   for (const redisReply* library : ElementsIn(**list)) {
     libraries.emplace(StringIn(FieldIn(*library, "library_name")),

@@ -27,7 +27,8 @@ absl::StatusOr<std::vector<std::string>> KeysMissingAt(RetryingClient& master, c
                                                        int64_t db,
                                                        const std::vector<std::string>& keys);
 
-// The code of each function library, by its name. A server that refuses to list them has none.
+// The code of each function library, by its name. Unimplemented: the server has some, but refuses
+// to list them.
 absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingClient& server);
 
 // Of an answer to TYPE.

@@ -23,6 +23,7 @@ struct ShardStatus {
   uint64_t keys = 0;        // of the latest copy
   double copied_share = 0;  // of that copy; 0: only `keys` tells
   uint64_t writes = 0;      // applied from the stream
+  std::string run_id;       // of the server that the offsets belong to
   int64_t applied_offset = 0;
   int64_t written_offset = 0;  // of the last write that an expiry cannot explain
   uint64_t scans_begun = 0;

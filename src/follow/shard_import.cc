@@ -9,6 +9,7 @@
 #include "follow/checkpoint.h"
 #include "follow/import_state.h"
 #include "follow/scan_copy.h"
+#include "follow/source_identity.h"
 #include "follow/stream_applier.h"
 #include "import/held_expiry.h"
 #include "import/load.h"
@@ -62,10 +63,18 @@ class ShardImport {
   absl::Status Replicate() {
     auto client = shard_.ConnectToMaster();
     if (!client.ok()) return client.status();
+    const auto master = AdmitMaster(shard_, *client, target_);
+    if (!master.ok()) return master.status();
+    SourceCommandNames names([this] { return shard_.ConnectToMaster(); });
+    if (absl::Status status = names.Load(*client); !status.ok()) return status;
     auto position = settings_.follows ? writer_.Claim() : StreamPosition();
     if (!position.ok()) return position.status();
     const bool could_resume = !position->id.empty();
     ReplicationLink link(*std::move(client), settings_.is_cancelled);
+    const auto is_exempt = master->is_in_cluster ? link.ExemptFromSlotChanges() : true;
+    if (!is_exempt.ok()) return is_exempt.status();
+    if (!*is_exempt)
+      shard_.Note("it denies CLIENT REPLY, so CLUSTER SETSLOT may fail there during the import");
     const auto has_snapshot = link.Sync(&*position);
     if (!has_snapshot.ok()) return has_snapshot.status();
     noted_error_ = absl::OkStatus();
@@ -80,7 +89,8 @@ class ShardImport {
     } else {
       shard_.Note(fmt::format("resumed at offset {}", position->offset));
     }
-    return StreamApplier(shard_, link, writer_, target_, *position).Run();
+    shard_.Update([&](ShardStatus& status) { status.run_id = master->run_id; });
+    return StreamApplier(shard_, link, names, writer_, target_, *position).Run();
   }
 
   absl::Status CopySnapshot(ReplicationLink& link, StreamPosition* position) {

@@ -13,6 +13,7 @@ namespace {
 
 constexpr int kSourceTimeoutMs = 30000;
 constexpr int kSurveyTimeoutMs = 5000;
+constexpr int kReplicaChainMax = 8;
 
 bool IsSameAddress(const HostAndPort& a, const HostAndPort& b) {
   return a.host == b.host && a.port == b.port;
@@ -31,15 +32,27 @@ absl::Status WithSourceOptions(const absl::Status& error) {
                                                               {" --", " --source-"}})};
 }
 
+}  // namespace
+
 void ReadMasterInfo(std::string_view info, SourceMaster* master) {
   master->offset = NumberOf(info, "master_repl_offset");
   for (const auto& [db, keys] : KeysByDatabase(info)) {
     master->keys += keys;
     master->databases.push_back(db);
   }
+  master->is_in_cluster = NumberOf(info, "cluster_enabled") != 0;
+  master->run_id = FieldOf(info, "run_id");
+  for (const char* name : {"run_id", "master_replid", "master_replid2"}) {
+    std::string id = FieldOf(info, name);
+    if (id.find_first_not_of('0') != std::string::npos) master->ids.push_back(std::move(id));
+  }
+  if (master->ids.empty())
+    master->ids.push_back(fmt::format("{}:{}", master->address.host, master->address.port));
+  master->has_loaded_data =
+      NumberOf(info, "rdb_last_load_keys_loaded") > 0 || NumberOf(info, "aof_enabled") != 0;
+  master->is_replica = !FieldOf(info, "master_link_status").empty();
+  master->is_cut_off = FieldOf(info, "master_link_status") == "down";
 }
-
-}  // namespace
 
 std::string SlotLayout(const SourceMasters& masters) {
   uint64_t hash = 0;
@@ -95,6 +108,22 @@ absl::StatusOr<SourceMasters> RedisSource::Survey() {
   }
   if (!masters.ok()) return WithSourceOptions(masters.status());
   return masters;
+}
+
+std::optional<int64_t> RedisSource::UpstreamOffset(const HostAndPort& replica) {
+  HostAndPort node = replica;
+  std::string history;
+  for (int i = 0; i < kReplicaChainMax; ++i) {
+    const auto reply = Ask(node, {"INFO", "replication"});
+    if (!reply.ok()) break;
+    const std::string_view info = StringIn(**reply);
+    if (i == 0) history = FieldOf(info, "master_replid");
+    // From this machine, the address may lead to another server.
+    if (FieldOf(info, "master_replid") != history) break;
+    if (FieldOf(info, "master_host").empty()) return NumberOf(info, "master_repl_offset");
+    node = {FieldOf(info, "master_host"), static_cast<int>(NumberOf(info, "master_port"))};
+  }
+  return std::nullopt;
 }
 
 absl::StatusOr<SourceMasters> RedisSource::SurveyAt(HostAndPort node) {

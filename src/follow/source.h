@@ -28,10 +28,18 @@ struct SourceMaster {
   int64_t keys = 0;
   std::vector<int64_t> databases = {};  // that have keys
   bool is_migrating = false;            // a slot, to or from another master
+  bool is_in_cluster = false;
+  std::string run_id = {};
+  std::vector<std::string> ids = {};  // that, and its replication ids; else its address
+  bool has_loaded_data = false;       // from its own files, at its start
+  bool is_replica = false;
+  bool is_cut_off = false;  // a replica whose link to its master is down
 };
 
 // The masters are ordered by their first slot, so a failover changes no index.
 using SourceMasters = std::vector<SourceMaster>;
+
+void ReadMasterInfo(std::string_view info, SourceMaster* master);
 
 // A short name for how the slots are divided.
 std::string SlotLayout(const SourceMasters& masters);
@@ -47,6 +55,10 @@ class RedisSource {
 
   // Asks any node that it has heard of. The result is not empty.
   absl::StatusOr<SourceMasters> Survey();
+
+  // The offset of the master that `replica` follows, directly or through other replicas. Nothing if
+  // that master cannot be asked.
+  std::optional<int64_t> UpstreamOffset(const HostAndPort& replica);
 
  private:
   absl::StatusOr<RedisClient> Connect(const HostAndPort& address, int timeout_ms) const;

@@ -22,9 +22,16 @@ constexpr size_t kStreamBatchCommands = 500;
 constexpr int64_t kStreamBatchBytes = int64_t{1} << 20;
 // A transaction of the source is split when it is so many times as large as a batch.
 constexpr int kBatchesInTransactionMax = 4;
+constexpr uint64_t kRunOnceMsMax = 3'600'000;  // beyond that a full copy is made
+constexpr int kRunOncePollMs = 100;
 
 bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::ranges::find(names, name) != names.end();
+}
+
+bool IsClusterCommand(const CommandWords& command, const char* subcommand) {
+  return command.size() > 1 && command[0] == "CLUSTER" &&
+         absl::EqualsIgnoreCase(command[1], subcommand);
 }
 
 // FUNCTION LOAD and FUNCTION RESTORE fail on a library that exists.
@@ -71,19 +78,21 @@ absl::Status StreamApplier::Run() {
 }
 
 absl::Status StreamApplier::Take(CommandWords command, int64_t bytes) {
-  if (!command.empty()) absl::AsciiStrToUpper(&command[0]);
+  absl::Status status = command.empty() ? absl::OkStatus() : names_.Resolve(command[0]);
+  if (!status.ok()) return status;
   const std::string name = command.empty() ? "" : command[0];
   const bool runs_alone = IsOneOf(name, {"FLUSHALL", "FLUSHDB", "SWAPDB", "FUNCTION", "SCRIPT"});
-  absl::Status status;
   if (name == "MULTI" || name == "EXEC") {
     in_transaction_ = name == "MULTI";
   } else if (name == "SELECT") {
     status = Select(command);
-  } else if (name == "RESTORE-ASKING" && !shard_.settings().slots.all()) {
+  } else if ((name == "RESTORE-ASKING" && !shard_.settings().slots.all()) ||
+             IsClusterCommand(command, "SYNCSLOTS")) {
     // The old master's DEL of that key is in another stream, and could be applied later.
     status = absl::AbortedError("keys move between masters");
   } else if (IsOneOf(name, {"CLUSTER", "TRIMSLOTS", "SFLUSH"})) {
-    status = AskForFullCopy(name);
+    // SETSLOT moves no keys, and the supervisor sees its effect.
+    if (!IsClusterCommand(command, "SETSLOT")) status = AskForFullCopy(name);
   } else if (!IsOneOf(name, {"", "PING", "REPLCONF", "PUBLISH", "SPUBLISH"})) {
     status = CheckSourceDatabase(position_.db);
     if (status.ok())
@@ -114,6 +123,7 @@ absl::Status StreamApplier::AddToBatch(CommandWords command) {
   if (!is_skipped.ok() || *is_skipped) return is_skipped.status();
   if (std::exchange(batch_db_, position_.db) != position_.db)
     batch_.push_back({"SELECT", std::to_string(position_.db)});
+  if (CopiesValue(command)) batch_copies_.Add(position_.db, command);
   batch_.push_back(std::move(command));
   return absl::OkStatus();
 }
@@ -124,9 +134,10 @@ absl::StatusOr<bool> StreamApplier::IsSkipped(const std::string& name) {
   if (!described.ok()) return described.status();
   const bool is_unknown = ElementAt(**described, 0).elements == 0;
   if (is_unknown && !shard_.settings().skip_unknown) {
-    return absl::UnimplementedError(fmt::format(
-        "the source runs {}, which Kindred lacks; --skip-unknown leaves such writes out",
-        Quoted(name)));
+    return absl::UnimplementedError(
+        fmt::format("the source runs {}, which Kindred lacks; --skip-unknown leaves such writes "
+                    "out. If it is a renamed command, allow COMMAND at the source",
+                    Quoted(name)));
   }
   if (is_unknown) shard_.Note(fmt::format("skipping every {}, which Kindred lacks", Quoted(name)));
   return is_skipped_[name] = is_unknown;
@@ -145,10 +156,41 @@ absl::Status StreamApplier::RunAlone(CommandWords command) {
 absl::Status StreamApplier::SwapDatabases(const CommandWords& command) {
   const bool moves_state = std::ranges::count(command, std::to_string(kStateDatabase)) > 0;
   if (moves_state || !shard_.settings().slots.all()) return AskForFullCopy(command[0]);
+  if (absl::Status status = writer_.Invalidate(); !status.ok()) return status;
+  return RunOnce({"SELECT", "0"}, command);
+}
+
+absl::Status StreamApplier::RunOnce(const CommandWords& select, const CommandWords& command) {
   auto client = shard_.settings().connect_target();
   if (!client.ok()) return client.status();
-  if (absl::Status status = writer_.Invalidate(); !status.ok()) return status;
-  return client->AskText(command).ok() ? absl::OkStatus() : AskForFullCopy(command[0]);
+  std::string request;
+  RedisClient::Format(command, &request);
+  if (!client->AskText(select).ok() || !client->Send(request).ok())
+    return AskForFullCopy(command[0]);
+  const uint64_t deadline_ms = SteadyTimeMs() + kRunOnceMsMax;
+  while (!client->WaitForInput(kRunOncePollMs).value_or(true) && SteadyTimeMs() < deadline_ms) {
+    if (shard_.settings().is_cancelled()) return absl::CancelledError("interrupted");
+  }
+  const auto reply = client->Receive();
+  absl::Status status = reply.ok() ? ErrorFrom(client->name(), **reply) : reply.status();
+  if (status.ok()) return status;
+  shard_.Note(std::string(status.message()));
+  return AskForFullCopy(command[0]);
+}
+
+absl::Status StreamApplier::RunCopiesAlone() {
+  CommandWords select;
+  for (CommandWords& command : std::exchange(batch_, {})) {
+    if (command[0] == "SELECT") select = command;
+    if (!CopiesValue(command)) {
+      batch_.push_back(std::move(command));
+      continue;
+    }
+    absl::Status status = writer_.Commit(std::exchange(batch_, {select}), StreamPosition());
+    if (status.ok()) status = RunOnce(select, command);
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status StreamApplier::AskForFullCopy(std::string_view command) {
@@ -157,6 +199,11 @@ absl::Status StreamApplier::AskForFullCopy(std::string_view command) {
 }
 
 absl::Status StreamApplier::Commit() {
+  const auto has_large_copy = std::exchange(batch_copies_, {}).AreLarge(target_);
+  if (!has_large_copy.ok()) return has_large_copy.status();
+  if (*has_large_copy) {
+    if (absl::Status status = RunCopiesAlone(); !status.ok()) return status;
+  }
   if (absl::Status status = writer_.Commit(std::exchange(batch_, {}), position_); !status.ok())
     return status;
   batch_db_ = -1;

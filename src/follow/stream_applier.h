@@ -5,8 +5,8 @@
 // source stays in one batch, unless it is very large.
 //
 // Flushes, SWAPDB and changes of functions cannot be part of an atomic batch. Each runs alone
-// between two checkpoints, in a form that may run twice. SWAPDB has no such form, so a failure
-// during it costs a full copy. The shard's thread.
+// between two checkpoints, in a form that may run twice. SWAPDB and the copy of a large value have
+// no such form, so a failure during them costs a full copy. The shard's thread.
 
 #include <map>
 #include <string>
@@ -14,6 +14,8 @@
 
 #include "absl/status/status.h"
 #include "follow/checkpoint.h"
+#include "follow/command_names.h"
+#include "follow/large_copies.h"
 #include "follow/replication_link.h"
 #include "follow/shard.h"
 
@@ -22,10 +24,11 @@ namespace kindred {
 class StreamApplier {
  public:
   // The references outlive it. `position` is that of the checkpoint and of the link.
-  StreamApplier(Shard& shard, ReplicationLink& link, CheckpointWriter& writer,
-                RetryingClient& target, StreamPosition position)
+  StreamApplier(Shard& shard, ReplicationLink& link, SourceCommandNames& names,
+                CheckpointWriter& writer, RetryingClient& target, StreamPosition position)
       : shard_(shard),
         link_(link),
+        names_(names),
         writer_(writer),
         target_(target),
         position_(std::move(position)) {}
@@ -40,11 +43,16 @@ class StreamApplier {
   absl::StatusOr<bool> IsSkipped(const std::string& name);
   absl::Status RunAlone(CommandWords command);
   absl::Status SwapDatabases(const CommandWords& command);
+  // REQUIRES: the checkpoint asks for a full copy
+  absl::Status RunOnce(const CommandWords& select, const CommandWords& command);
+  // Applies the batch up to its last copy of a value, and leaves the rest in it.
+  absl::Status RunCopiesAlone();
   absl::Status AskForFullCopy(std::string_view command);
   absl::Status Commit();
 
   Shard& shard_;
   ReplicationLink& link_;
+  SourceCommandNames& names_;
   CheckpointWriter& writer_;
   RetryingClient& target_;
   StreamPosition position_;  // behind the batch
@@ -53,6 +61,7 @@ class StreamApplier {
   std::map<std::string, bool> is_skipped_;  // by command name
 
   std::vector<CommandWords> batch_;
+  CopiedValues batch_copies_;
   int64_t batch_db_ = -1;    // that the batch has selected; -1: none
   int64_t batch_bytes_ = 0;  // of the stream
   uint64_t batch_writes_ = 0;

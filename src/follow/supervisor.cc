@@ -17,6 +17,8 @@ constexpr std::chrono::milliseconds kShardsLookEvery(50);
 constexpr uint64_t kSurveyEveryMs = 500;
 // A source without a write for so long has no writing clients any more.
 constexpr uint64_t kQuietMs = 1000;
+// A master pings its replicas every 10 s by default.
+constexpr uint64_t kReplicaWaitMsMax = 15000;
 constexpr size_t kLagSamplesMax = 100000;  // beyond that the lag in seconds is too small
 
 }  // namespace
@@ -61,6 +63,10 @@ absl::Status Supervisor::WaitUntilCopied(const IsCancelled& is_interrupted) {
 }
 
 absl::Status Supervisor::WaitUntilCaughtUp(bool needs_quiet, const IsCancelled& is_interrupted) {
+  if (absl::Status status = CurrentOffsets().status(); !status.ok()) return status;
+  for (size_t i = 0; i < masters_.size(); ++i) {
+    if (absl::Status status = WaitForReplica(i, is_interrupted); !status.ok()) return status;
+  }
   std::vector<uint64_t> old_scans;
   old_scans.reserve(workers_.size());
   for (const Worker& worker : workers_) old_scans.push_back(worker.shard->status().scans_begun);
@@ -79,6 +85,7 @@ absl::Status Supervisor::WaitUntilCaughtUp(bool needs_quiet, const IsCancelled& 
     if (worker.status.phase == ShardPhase::kScanning)
       return worker.status.last_whole_scan > old_scans[i];
     return worker.status.phase == ShardPhase::kFollowing &&
+           worker.status.run_id == masters_[i].run_id &&
            worker.status.applied_offset >= (*until)[i];
   };
   const auto was_written = [&](const Worker& worker) {
@@ -88,6 +95,23 @@ absl::Status Supervisor::WaitUntilCaughtUp(bool needs_quiet, const IsCancelled& 
   if (status.ok() && needs_quiet && std::ranges::any_of(workers_, was_written))
     return absl::CancelledError("clients still write to the source");
   return status;
+}
+
+// A replica calls its link up for a minute after the last byte. So it has to reach its master's
+// offset or, if the master cannot be asked, to receive something new from it.
+absl::Status Supervisor::WaitForReplica(size_t index, const IsCancelled& is_interrupted) {
+  if (!masters_[index].is_replica) return absl::OkStatus();
+  reporter_.Say("the source is a replica: checking that it has all writes of its master");
+  const uint64_t deadline_ms = SteadyTimeMs() + kReplicaWaitMsMax;
+  const auto offset = [&] { return masters_[index].offset.value_or(-1); };
+  const int64_t wanted = source_.UpstreamOffset(masters_[index].address).value_or(offset() + 1);
+  const auto is_decided = [&] {
+    return offset() >= wanted || masters_[index].is_cut_off || SteadyTimeMs() > deadline_ms;
+  };
+  absl::Status status = WaitUntil(is_decided, is_interrupted);
+  if (!status.ok() || offset() >= wanted) return status;
+  return absl::CancelledError(
+      "the source is a replica that is behind its master, or does not hear from it");
 }
 
 absl::Status Supervisor::WaitUntil(const std::function<bool()>& is_done,
@@ -140,6 +164,8 @@ absl::StatusOr<std::vector<int64_t>> Supervisor::CurrentOffsets() {
   std::vector<int64_t> offsets;
   for (const SourceMaster& master : masters_) {
     if (!master.offset) return absl::CancelledError("the source does not answer");
+    if (master.is_cut_off)
+      return absl::CancelledError("the source is a replica whose link to its master is down");
     offsets.push_back(*master.offset);
   }
   return offsets;
@@ -197,6 +223,8 @@ void Supervisor::ShowLag() {
   }
   if (std::ranges::any_of(masters_, [](const SourceMaster& master) { return !master.offset; })) {
     reporter_.ShowState("lag unknown: the source does not answer");
+  } else if (std::ranges::any_of(masters_, &SourceMaster::is_cut_off)) {
+    reporter_.ShowState("lag unknown: the link of the source to its master is down");
   } else if (AnyIs(ShardPhase::kScanning)) {
     reporter_.ShowState(fmt::format("scan {}, {} keys copied", scans, keys));
   } else {

@@ -30,7 +30,8 @@ class Supervisor {
   absl::Status WaitUntilEnded(const IsCancelled& is_interrupted);
   absl::Status WaitUntilCopied(const IsCancelled& is_interrupted);
   // Until all that the source has now is applied. With `needs_quiet` it is Cancelled if clients
-  // still write to the source.
+  // still write to the source. So it is if the source is a replica that may lack writes of its
+  // master.
   absl::Status WaitUntilCaughtUp(bool needs_quiet, const IsCancelled& is_interrupted);
 
  private:
@@ -46,6 +47,7 @@ class Supervisor {
   };
 
   absl::Status WaitUntil(const std::function<bool()>& is_done, const IsCancelled& is_interrupted);
+  absl::Status WaitForReplica(size_t index, const IsCancelled& is_interrupted);
   absl::Status Survey();
   absl::StatusOr<std::vector<int64_t>> CurrentOffsets();
   absl::Status Look();

@@ -60,6 +60,7 @@ class SideBySide {
   absl::Status Run() {
     reporter_.BeginStep();
     absl::Status status = CompareFunctions();
+    if (absl::IsUnimplemented(status) && settings_.skip_unknown) status = absl::OkStatus();
     for (RetryingClient& master : clients_) {
       if (status.ok()) status = CompareMaster(master);
     }

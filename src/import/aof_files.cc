@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "absl/strings/ascii.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/command_parser.h"
@@ -64,8 +65,12 @@ absl::StatusOr<std::vector<InputFile>> OpenFilesOf(InputFile& manifest) {
 
 class AofCommandReader {
  public:
-  AofCommandReader(uint64_t offset, OnAofCommand on_command)
-      : on_command_(on_command), offset_(offset), whole_offset_(offset) {}
+  AofCommandReader(uint64_t offset, OnAofCommand on_command,
+                   const std::map<std::string, std::string>& original_names)
+      : on_command_(on_command),
+        original_names_(original_names),
+        offset_(offset),
+        whole_offset_(offset) {}
 
   absl::Status Feed(std::string_view bytes) {
     buffer_ += bytes;
@@ -104,16 +109,28 @@ class AofCommandReader {
         !bytes.substr(0, parser_.consumed()).ends_with("\r\n")) {
       return Damaged();
     }
-    const std::string_view name = parser_.args().front();
+    const Args words = WithOriginalName(parser_.args());
+    const std::string_view name = words.front();
     if (SameWord(name, "multi") || SameWord(name, "exec")) {
       is_in_transaction_ = SameWord(name, "multi");
-    } else if (absl::Status status = on_command_(parser_.args(), offset_); !status.ok()) {
+    } else if (absl::Status status = on_command_(words, offset_); !status.ok()) {
       return status;
     }
     return parser_.consumed();
   }
 
+  Args WithOriginalName(Args words) {
+    if (original_names_.empty()) return words;
+    const auto found = original_names_.find(absl::AsciiStrToLower(std::string(words.front())));
+    if (found == original_names_.end()) return words;
+    renamed_.assign(words.begin(), words.end());
+    renamed_.front() = found->second;
+    return renamed_;
+  }
+
   const OnAofCommand on_command_;
+  const std::map<std::string, std::string>& original_names_;
+  std::vector<std::string_view> renamed_;
   CommandParser parser_{ParserLimits()};
   std::string buffer_;
   uint64_t offset_;
@@ -152,9 +169,9 @@ absl::StatusOr<std::vector<InputFile>> OpenImportFiles(const std::string& path) 
   return files;
 }
 
-AofEnd ReadAofCommands(ByteSource& source, uint64_t offset, uint64_t limit,
-                       OnAofCommand on_command) {
-  AofCommandReader reader(offset, on_command);
+AofEnd ReadAofCommands(ByteSource& source, uint64_t offset, uint64_t limit, OnAofCommand on_command,
+                       const std::map<std::string, std::string>& original_names) {
+  AofCommandReader reader(offset, on_command, original_names);
   while (offset < limit) {
     const absl::StatusOr<std::string_view> next = source.Peek();
     if (!next.ok()) return {reader.whole_offset(), next.status()};

@@ -9,6 +9,7 @@
 #define KINDRED_IMPORT_AOF_FILES_H_
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,10 +41,11 @@ struct AofEnd {
 
 // Reads from `source`, which is at `offset`, up to its end or to `limit`. `on_command` gets each
 // command but MULTI and EXEC, also those of a transaction that turns out to be incomplete.
+// `original_names` is as in LoadOptions.
 using OnAofCommand =
     absl::FunctionRef<absl::Status(std::span<const std::string_view> words, uint64_t offset)>;
-AofEnd ReadAofCommands(ByteSource& source, uint64_t offset, uint64_t limit,
-                       OnAofCommand on_command);
+AofEnd ReadAofCommands(ByteSource& source, uint64_t offset, uint64_t limit, OnAofCommand on_command,
+                       const std::map<std::string, std::string>& original_names = {});
 
 }  // namespace kindred
 

@@ -58,7 +58,7 @@ absl::Status AofWalk::Run(const LoadOptions& options, LoadSummary& summary, RdbV
   for (const InputFile& file : files_) summary.total_bytes += file.size();
   for (size_t i = 0; i < files_.size(); ++i) {
     MeteredSource source(files_[i], options, summary);
-    absl::Status status = WalkFile(i, source, visitor, on_command);
+    absl::Status status = WalkFile(i, options, source, visitor, on_command);
     if (status.ok()) continue;
     if (files_.size() == 1 || !IsFaultOfInput(status)) return status;
     return {status.code(), fmt::format("{}: {}", files_[i].path(), std::string(status.message()))};
@@ -71,8 +71,8 @@ bool AofWalk::IsTruncatedEnd(const absl::Status& status) const {
          absl::EndsWith(status.message(), ends_.back().status.message());
 }
 
-absl::Status AofWalk::WalkFile(size_t i, ByteSource& source, RdbVisitor& visitor,
-                               OnCommand on_command) {
+absl::Status AofWalk::WalkFile(size_t i, const LoadOptions& options, ByteSource& source,
+                               RdbVisitor& visitor, OnCommand on_command) {
   InputFile& file = files_[i];
   if (absl::Status status = file.Rewind(); !status.ok()) return status;
   const auto head = file.Peek();
@@ -82,15 +82,17 @@ absl::Status AofWalk::WalkFile(size_t i, ByteSource& source, RdbVisitor& visitor
   }
   const bool is_first = i == ends_.size();
   AofCommand command;
-  const AofEnd end = ReadAofCommands(source, file.offset(), is_first ? UINT64_MAX : ends_[i].offset,
-                                     [&](Args words, uint64_t offset) {
-                                       command.words = TranslateWrite(words);
-                                       command.offset = offset;
-                                       if (command.words.empty()) return absl::OkStatus();
-                                       if (!command.Is("select")) return on_command(command);
-                                       command.database = command.DatabaseAt(1);
-                                       return absl::OkStatus();
-                                     });
+  const AofEnd end = ReadAofCommands(
+      source, file.offset(), is_first ? UINT64_MAX : ends_[i].offset,
+      [&](Args words, uint64_t offset) {
+        command.words = TranslateWrite(words);
+        command.offset = offset;
+        if (command.words.empty()) return absl::OkStatus();
+        if (!command.Is("select")) return on_command(command);
+        command.database = command.DatabaseAt(1);
+        return absl::OkStatus();
+      },
+      options.original_names);
   if (is_first) ends_.push_back(end);
   return end.status.ok() ? ends_[i].status : end.status;
 }

@@ -42,7 +42,8 @@ class AofWalk {
   bool IsTruncatedEnd(const absl::Status& status) const;
 
  private:
-  absl::Status WalkFile(size_t i, ByteSource& source, RdbVisitor& visitor, OnCommand on_command);
+  absl::Status WalkFile(size_t i, const LoadOptions& options, ByteSource& source,
+                        RdbVisitor& visitor, OnCommand on_command);
 
   std::vector<InputFile> files_;
   std::vector<AofEnd> ends_;  // of the first walk

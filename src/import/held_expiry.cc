@@ -5,7 +5,12 @@
 
 #include "base/number.h"
 #include "command/handler_tools.h"
+#include "fmt/format.h"
 #include "import/scan.h"
+#include "rdb/object_parser.h"
+#include "rdb/object_payloads.h"
+#include "rdb/payload.h"
+#include "tree/tree_stop.h"
 
 namespace kindred {
 namespace {
@@ -32,6 +37,32 @@ bool HoldWord(std::string_view& word, int64_t unit_ms, std::string* text) {
   const std::optional<int64_t> time = ParseInt64(word);
   if (!time.has_value() || *time >= kHeldBelowMs / unit_ms) return false;
   word = *text = std::to_string(std::max<int64_t>(*time, 0) + kHeldByMs / unit_ms);
+  return true;
+}
+
+bool HoldFieldTime(std::string_view& word, std::string* text) {
+  if (ParseInt64(word).value_or(0) <= kLastFieldExpiryMs) return HoldWord(word, 1, text);
+  word = *text = std::to_string(kLastFieldExpiryMs);
+  return true;
+}
+
+// Valkey also names the fields for which GT or LT has failed, so the condition must stay. It has to
+// compare true times, because a held time has overtaken those that are too late to be held.
+bool HoldHpexpireat(std::vector<std::string_view>& words, std::string* text) {
+  static const std::string script = fmt::format(R"lua(
+local function real(time) return time >= {0} and time < {0} + {1} and time - {0} or time end
+local new, greater = real(tonumber(ARGV[1])), ARGV[2]:lower() == 'gt'
+for i = 5, #ARGV do
+  local old = real(redis.call('hpexpiretime', KEYS[1], 'fields', 1, ARGV[i])[1])
+  if greater == (old >= 0 and new > old) then
+    redis.call('hpexpireat', KEYS[1], ARGV[1], 'fields', 1, ARGV[i])
+  end
+end)lua",
+                                                kHeldByMs, kHeldBelowMs);
+  const bool is_held = HoldFieldTime(words[2], text);
+  if (words.size() < 4 || !(SameWord(words[3], "gt") || SameWord(words[3], "lt"))) return is_held;
+  words[0] = "EVAL";
+  words.insert(words.begin() + 1, {script, "1"});
   return true;
 }
 
@@ -62,17 +93,37 @@ uint64_t HeldExpiry(uint64_t expires_ms) {
   return expires_ms < uint64_t{kHeldBelowMs} ? expires_ms + kHeldByMs : expires_ms;
 }
 
-bool HoldExpiryIn(std::span<std::string_view> words, std::string* text) {
+bool HoldExpiryIn(std::vector<std::string_view>& words, std::string* text) {
   if (words.size() < 3) return false;
   if (SameWord(words[0], "expireat")) return HoldWord(words[2], 1000, text);
   if (SameWord(words[0], "pexpireat")) return HoldWord(words[2], 1, text);
-  if (SameWord(words[0], "hpexpireat")) return HoldWord(words[2], 1, text);
+  if (SameWord(words[0], "hpexpireat")) return HoldHpexpireat(words, text);
   for (size_t i = ExpiryOptionsAt(words); i + 1 < words.size(); ++i) {
+    if (SameWord(words[i], "pxat") && SameWord(words[0], "hsetex"))
+      return HoldFieldTime(words[i + 1], text);
     if (SameWord(words[i], "pxat")) return HoldWord(words[i + 1], 1, text);
     if (SameWord(words[i], "exat")) return HoldWord(words[i + 1], 1000, text);
     if (SameWord(words[i], "fields")) break;
   }
   return false;
+}
+
+void HoldExpiryInPayload(std::string& payload) {
+  if (payload.empty()) return;
+  const auto type = static_cast<RdbType>(payload.front());
+  if (type < RdbType::kValkeyHash || type > RdbType::kHashListpackWithExpiry) return;
+  try {
+    StringSource source(WithoutPayloadFooter(payload));
+    RdbReader in(source);
+    in.Byte();
+    RdbObject hash = ParseObject(type, PayloadVersion(payload), in);
+    for (DumpedField& field : hash.fields) {
+      if (field.expires_ms != kNever) field.expires_ms = HeldExpiry(field.expires_ms);
+    }
+    payload = ExpiringHashPayload(hash.fields);
+  } catch (const CommandError&) {
+    return;  // The target rejects it, and says why.
+  }
 }
 
 absl::Status ReleaseExpiry(ImportTarget& target, ImportTarget::Words keys, bool has_fields) {

@@ -52,6 +52,12 @@ absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
       fmt::format("{} is a cluster port; name the node's standalone port", client->name()));
 }
 
+bool HasUnfinishedImport(ImportTarget& target) {
+  if (!target.Select(kStateDatabase).ok()) return false;
+  const auto exists = target.Ask({"EXISTS", kStateKey});
+  return exists.ok() && (*exists)->integer != 0;
+}
+
 absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOptions& tls) {
   const auto address = ParseHostAndPort(options.address);
   if (!address.ok()) return address.status();
@@ -61,6 +67,11 @@ absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOp
   if (!info.ok()) return info.status();
   if (NumberOf({(*info)->str, (*info)->len}, "nodes_alive") == 1) target.MergeSets();
   LoadProgress progress;
+  if (HasUnfinishedImport(target)) {
+    progress.Warn(
+        "the target has an unfinished import with --follow, which may delete these keys unless you "
+        "end it with --finish");
+  }
   LoadOptions load;
   load.skip_unknown = options.skip_unknown;
   load.bytes_per_s = options.bytes_per_s;

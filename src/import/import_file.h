@@ -10,6 +10,10 @@
 
 namespace kindred {
 
+// It exists while an import with --follow is unfinished (follow/import_state.h).
+inline constexpr const char* kStateKey = "kindred:import";
+inline constexpr int64_t kStateDatabase = 15;
+
 struct ImportOptions {
   std::string source;
   std::string address;

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "fmt/format.h"
+#include "import/held_expiry.h"
 #include "rdb/encoding.h"
 #include "rdb/file_parser.h"
 #include "rdb/object_payloads.h"
@@ -15,7 +16,6 @@ namespace {
 
 // Each of them may change another page, and a command has to end within the request timeout.
 constexpr size_t kUnorderedElementsMax = 1000;
-constexpr uint64_t kHpexpireatMax = (uint64_t{1} << 46) - 1;
 constexpr std::string_view kEntryIsThere = "ERR The ID specified in XADD is equal or smaller";
 
 }  // namespace
@@ -81,7 +81,8 @@ absl::Status LargeValue::AddUnordered(const RdbObject& part, size_t begin, size_
     } else if (const DumpedField& field = part.fields[i]; field.expires_ms == kNever) {
       words.insert(words.end(), {field.name, field.value});
     } else {
-      const std::string time = std::to_string(std::min(field.expires_ms, kHpexpireatMax));
+      const std::string time =
+          std::to_string(std::min<uint64_t>(field.expires_ms, kLastFieldExpiryMs));
       transaction.Add({"HSETEX", key_, "PXAT", time, "FIELDS", "1", field.name, field.value});
     }
   }

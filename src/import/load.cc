@@ -40,6 +40,38 @@ bool IsAofPreamble(std::string_view head) {
          head.find("aof-base\xc0\x01") != std::string_view::npos;
 }
 
+absl::Status ReadRest(InputFile& file, const LoadOptions& options,
+                      absl::FunctionRef<absl::Status(std::string_view)> on_bytes) {
+  while (true) {
+    const auto bytes = file.Peek();
+    if (!bytes.ok() || bytes->empty()) return bytes.status();
+    if (absl::Status status = CheckCancelled(options); !status.ok()) return status;
+    if (absl::Status status = on_bytes(*bytes); !status.ok()) return status;
+    file.Consume(bytes->size());
+  }
+}
+
+// This also reaches the checksum of a gzip file.
+absl::Status SkipRest(InputFile& file, const LoadOptions& options) {
+  constexpr uint64_t kEndMarkBytes = 40;  // which `redis-cli --rdb -` leaves in its output
+  const uint64_t end = file.offset();
+  absl::Status status = ReadRest(file, options, [](std::string_view) { return absl::OkStatus(); });
+  if (const uint64_t bytes = file.offset() - end; bytes != 0 && bytes != kEndMarkBytes)
+    WarnOfSkipped(options,
+                  fmt::format("{} bytes follow the end of the RDB at offset {}", bytes, end));
+  return status;
+}
+
+// An AOF is read several times.
+absl::Status ReplaceByCopy(InputFile& pipe, const LoadOptions& options) {
+  auto copy = InputFile::Temporary();
+  if (!copy.ok()) return copy.status();
+  absl::Status status =
+      ReadRest(pipe, options, [&](std::string_view bytes) { return copy->Append(bytes); });
+  pipe = *std::move(copy);
+  return status;
+}
+
 absl::Status LoadFiles(std::vector<InputFile> files, ImportTarget& target,
                        const LoadOptions& options, LoadSummary& summary) {
   if (files.size() > 1) return LoadAof(std::move(files), target, options, summary);
@@ -56,7 +88,10 @@ absl::Status LoadFiles(std::vector<InputFile> files, ImportTarget& target,
     if (!status.ok()) return status;
     // Commands follow if an RDB file was renamed to serve as an AOF. Redis ignores anything else.
     const auto rest = file.Peek();
-    if (!rest.ok() || !BeginsLikeCommands(*rest)) return rest.status();
+    if (!rest.ok()) return rest.status();
+    if (!BeginsLikeCommands(*rest)) return SkipRest(file, options);
+  } else if (file.is_pipe()) {
+    if (absl::Status status = ReplaceByCopy(file, options); !status.ok()) return status;
   }
   return LoadAof(std::move(files), target, options, summary);
 }

@@ -24,7 +24,8 @@ absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, ImportTarget& target,
                                     const LoadOptions& options);
 
 // `path` is an RDB file, an AOF with or without an RDB preamble, the manifest of a multi-part AOF,
-// or the folder that holds that manifest.
+// or the folder that holds that manifest. A file may be compressed with gzip. "-" is standard
+// input.
 absl::StatusOr<LoadSummary> LoadPath(const std::string& path, ImportTarget& target,
                                      const LoadOptions& options);
 

@@ -33,6 +33,9 @@ struct LoadOptions {
   bool skip_unknown = false;
   // An AOF that ends within a command or a transaction is only a warning, as at a start of Redis.
   bool accepts_truncated_aof = false;
+  // What `rename-command` has done in the Redis that wrote an AOF: the original names by the new
+  // ones, which are in lower case.
+  std::map<std::string, std::string> original_names;
   uint64_t bytes_per_s = 0;  // of the input; 0: no limit
   // Both are called at least once for each 64 KiB of input.
   std::function<bool()> is_cancelled;

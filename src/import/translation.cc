@@ -139,6 +139,8 @@ WordViews TranslateWrite(std::span<const std::string_view> command) {
     return {"EVAL", kCacheCardinalityScript, "1", words[1]};
   if (words.size() < 4) return words;
   if (SameWord(name, "set")) TranslateSet(words);
+  // The condition has held, but might not between a held time and a very late one.
+  if (IsAnyWord(name, {"expire", "pexpire", "expireat", "pexpireat"})) words.resize(3);
   if (SameWord(name, "hsetex")) MoveFieldsLast(words, 2);
   if (SameWord(name, "hpexpireat")) MoveFieldsLast(words, 1);
   if (SameWord(name, "restore-asking")) words.front() = "RESTORE";

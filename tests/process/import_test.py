@@ -1,6 +1,7 @@
 """`kindred import FILE`: a Redis writes the files, and what it holds is the right answer. What only
 later versions of Redis write is made by hand."""
 
+import gzip
 import os
 import pathlib
 import re
@@ -196,6 +197,47 @@ def test_nothing_expires_while_an_aof_is_replayed(directory):
     assert sorted(ask(node, "keys *")) == [b"b", b"f", b"h"]
     assert (ask(node, "pexpiretime b"), ask(node, "pexpiretime f")) == (-1, LATER_MS)
     assert ask(node, "hpexpiretime h fields 3 x y z") == [-2, -1, LATER_MS]
+
+
+def test_conditions_on_expiry_compare_true_times(directory):
+    node, late = start_node(directory), 2 * LATER_MS
+    imported(written(directory, aof_of(
+        f"set k 1 pxat {LATER_MS}", f"pexpireat k {late} gt", "hset h d 1 e 1 f 1",
+        f"hsetex h pxat {LATER_MS} fields 3 a 1 b 1 c 1", f"hpexpireat h {late} gt fields 4 a b d x",
+        f"hpexpireat h {LATER_MS + 1} lt fields 4 b c e x", f"hpexpireat h {2 ** 60} fields 1 f")),
+        node.port)
+    assert ask(node, "pexpiretime k") == late
+    assert ask(node, "hpexpiretime h fields 7 a b c d e f x") == [
+        late, LATER_MS + 1, LATER_MS, -1, LATER_MS + 1, 2 ** 46 - 1, -2]
+
+
+def piped(data, node, code=0):
+    result = subprocess.run([BINARY, "import", "-", f"127.0.0.1:{node.port}"], input=data,
+                            capture_output=True, timeout=120 * SLOWNESS)
+    assert result.returncode == code, result
+    return result.stderr.decode()
+
+
+def test_gzip_and_standard_input(directory):
+    redis, node = start_redis(directory), start_node(directory)
+    commands = [("set", "text", os.urandom(200_000)), "rpush list a b"]
+    ask(redis, *commands)
+    rdb = saved(redis).read_bytes()
+    for data in (rdb, aof_of(*commands)):
+        packed = gzip.compress(data[:1000]) + gzip.compress(data[1000:])
+        for load in (lambda: piped(data, node), lambda: piped(packed, node),
+                     lambda: imported(written(directory, packed), node.port)):
+            ask(node, "del text list")
+            load()
+            check_same_contents(node, redis)
+        for damaged, word in ((packed[:100_000], "truncated"), (packed[:-3], "truncated"),
+                              (packed[:-8] + bytes(8), "damaged")):
+            assert f"gzip data is {word}" in piped(damaged, node, code=1)
+            assert f"gzip data is {word}" in imported(written(directory, damaged), node.port, code=1)
+    assert "is empty" in piped(b"", node, code=1)
+    assert f"{len(rdb)} bytes follow the end" in piped(rdb + rdb, node)
+    ask(node, "select 15", "set kindred:import restarting")
+    assert "unfinished import" in piped(rdb, node)
 
 
 def test_a_truncated_aof_is_loaded_up_to_its_last_whole_transaction(directory):

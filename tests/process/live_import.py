@@ -106,6 +106,27 @@ def wait_applied(redis, key="mark", replicas=1):
         assert client("wait", replicas, 60_000) == replicas
 
 
+def full_copies(redis):
+    return int(info(redis, "stats")["sync_full"])
+
+
+def start_redis_cluster(directory):
+    """Two masters, with the tags {b} and {a}, and a replica of the first."""
+    buses = [free_port() for _ in range(3)]
+    nodes = [start_redis(directory, f"redis-{i}", "--cluster-enabled", "yes", "--cluster-port", bus)
+             for i, bus in enumerate(buses)]
+    for i, node in enumerate(nodes):
+        run_all(node, ("cluster", "set-config-epoch", i + 1))
+    run_all(nodes[0], ("cluster", "addslotsrange", 0, 8191))
+    run_all(nodes[1], ("cluster", "addslotsrange", 8192, 16383))
+    for i, node in enumerate(nodes):
+        run_all(node, ("cluster", "meet", "127.0.0.1", nodes[i - 1].port, buses[i - 1]))
+    wait_until(lambda: all(b"state:ok" in run_all(node, ("cluster", "info")) for node in nodes), 60)
+    run_all(nodes[2], ("cluster", "replicate", run_all(nodes[0], ("cluster", "myid"))))
+    wait_applied(nodes[0], "{b}")
+    return nodes
+
+
 class Link:
     """A relay to a local port. While `lose` is set, it ends a connection instead of passing on
     a reply for which lose(reply) is true."""

@@ -4,13 +4,9 @@ faults, the switch-over, the fallback to SCAN, and --verify."""
 import signal
 
 from kindred import Cluster, free_port, info, run, wait_until
-from live_import import (FAR_MS, Import, Link, assert_equal, fill, library, run_all, start_node,
-                         start_redis, wait_applied, writing)
+from live_import import (FAR_MS, Import, Link, assert_equal, fill, full_copies, library, run_all,
+                         start_node, start_redis, start_redis_cluster, wait_applied, writing)
 from tls_test import TLS, Authority
-
-
-def full_copies(redis):
-    return int(info(redis, "stats")["sync_full"])
 
 
 def test_one_copy_from_disk_and_without(directory):
@@ -224,23 +220,6 @@ def test_passwords_and_tls(directory):
         assert "s3cret" not in running.switch_over().log_text()
         client("config", "set", "requirepass", "")
     assert_equal(directory, node, redis)
-
-
-def start_redis_cluster(directory):
-    """Two masters, with the tags {b} and {a}, and a replica of the first."""
-    buses = [free_port() for _ in range(3)]
-    nodes = [start_redis(directory, f"redis-{i}", "--cluster-enabled", "yes", "--cluster-port", bus)
-             for i, bus in enumerate(buses)]
-    for i, node in enumerate(nodes):
-        run_all(node, ("cluster", "set-config-epoch", i + 1))
-    run_all(nodes[0], ("cluster", "addslotsrange", 0, 8191))
-    run_all(nodes[1], ("cluster", "addslotsrange", 8192, 16383))
-    for i, node in enumerate(nodes):
-        run_all(node, ("cluster", "meet", "127.0.0.1", nodes[i - 1].port, buses[i - 1]))
-    wait_until(lambda: all(b"state:ok" in run_all(node, ("cluster", "info")) for node in nodes), 60)
-    run_all(nodes[2], ("cluster", "replicate", run_all(nodes[0], ("cluster", "myid"))))
-    wait_applied(nodes[0], "{b}")
-    return nodes
 
 
 def test_a_cluster_is_followed_through_a_failover_and_a_resharding(directory):

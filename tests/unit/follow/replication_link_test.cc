@@ -52,6 +52,18 @@ TEST_F(ReplicationLinkTest, DoesNotTakeALoadingMasterForOneThatDeniesPsync) {
   EXPECT_TRUE(absl::IsUnavailable(SyncWith("-LOADING the dataset\r\n").status()));
 }
 
+TEST_F(ReplicationLinkTest, WithdrawsItsVersionAfterPsyncSoThatValkeyDoesNotWaitForIt) {
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends_), 0);
+  RedisClient master = RedisClient::Adopt(std::exchange(ends_[0], -1), "replica", 10000);
+  ASSERT_TRUE(master.Send("+OK\r\n+OK\r\n+OK\r\n+OK\r\n+CONTINUE\r\n").ok());
+  link_.emplace(RedisClient::Adopt(ends_[1], "master", 10000), [] { return false; });
+  EXPECT_TRUE(link_->ExemptFromSlotChanges().value());
+  EXPECT_FALSE(link_->Sync(&position_).value());
+  for (const char* third_word : {"7.2.0", "ON", "eof", "9.0.0", "8", "SKIP", "7.2.0", "7"})
+    EXPECT_EQ(StringIn(ElementAt(*master.Receive().value(), 2)), third_word);
+  link_.reset();
+}
+
 TEST_F(ReplicationLinkTest, RefusesAnEndlessLine) {
   EXPECT_TRUE(absl::IsDataLoss(SyncWith(std::string(5000, '+')).status()));
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "import/held_expiry.h"
+#include "rdb/object_payloads.h"
 
 namespace kindred {
 namespace {
@@ -33,9 +34,16 @@ TEST(Rewrite, HoldsAbsoluteTimes) {
   EXPECT_EQ(Rewritten("RESTORE k 0 payload"), "RESTORE k 0 payload");
 }
 
+TEST(Rewrite, HoldsTheTimesOfFieldsInAPayload) {
+  CommandWords command = {"RESTORE", "k", "0",
+                          ExpiringHashPayload({{"a", "1", 6000}, {"b", "2", kNever}})};
+  RewriteReplicated(command, 1000);
+  EXPECT_EQ(command[3], ExpiringHashPayload({{"a", "1", HeldExpiry(6000)}, {"b", "2", kNever}}));
+}
+
 TEST(Rewrite, PutsOptionsBeforeFields) {
   EXPECT_EQ(Rewritten("HSETEX k fields 1 pxat 7 PXAT 6000"), "HSETEX k PXAT HELD fields 1 pxat 7");
-  EXPECT_EQ(Rewritten("HPEXPIREAT k 6000 fields 1 f gt"), "HPEXPIREAT k HELD gt fields 1 f");
+  EXPECT_EQ(Rewritten("HPEXPIREAT k 6000 fields 1 f nx"), "HPEXPIREAT k HELD nx fields 1 f");
 }
 
 RC_GTEST_PROP(Rewrite, KeepsTheKeyWhateverFollows, ()) {
