@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -65,6 +66,19 @@ absl::Status NewFile::Append(std::string_view bytes) {
   // One sync of all of it would hold up the log of a node on the same disk.
   sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
   return absl::OkStatus();
+}
+
+absl::Status NewFile::InheritPermissions() {
+  struct stat old = {};
+  if (lstat(path_.c_str(), &old) != 0 || !S_ISREG(old.st_mode)) return absl::OkStatus();
+  const bool has_group = fchown(fd_.get(), old.st_uid, old.st_gid) == 0 ||
+                         fchown(fd_.get(), static_cast<uid_t>(-1), old.st_gid) == 0;
+  // Another group gets only what everybody had.
+  const mode_t allowed = has_group ? 0777 : 0707 | (old.st_mode & 07) << 3;
+  // Some file systems have no modes.
+  const bool is_done =
+      fchmod(fd_.get(), old.st_mode & allowed) == 0 || errno == EPERM || errno == ENOTSUP;
+  return is_done ? absl::OkStatus() : FileError(path_, "written");
 }
 
 absl::Status NewFile::Commit() {

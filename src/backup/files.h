@@ -41,6 +41,8 @@ class NewFile {
   std::string partial_path() const { return path_ + ".partial"; }
   std::string dir() const;
   absl::Status Append(std::string_view bytes);
+  // Gives it the mode of the file that it replaces and, where allowed, its owner and group.
+  absl::Status InheritPermissions();
   // Syncs it, and gives it its name.
   absl::Status Commit();
 

@@ -9,6 +9,7 @@
 #include "disk/reserve.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
+#include "save/redis_files.h"
 
 namespace kindred {
 namespace {
@@ -45,12 +46,9 @@ bool HoldsStore(const std::string& dir) {
 
 std::string FindRedisData(const Config& config) {
   const fs::path dir = config.GetText("dir");
-  const std::string& rdb = config.GetText("dbfilename");
-  const std::string& aof = config.GetText("appendfilename");
-  std::array paths = {dir / (rdb.empty() ? "dump.rdb" : rdb),
-                      dir / config.GetText("appenddirname") / (aof + ".manifest"), dir / aof};
+  std::array paths = RedisDataPaths(config);
   if (config.prefers_aof()) std::rotate(paths.begin(), paths.begin() + 1, paths.end());
-  for (const fs::path& path : paths) {
+  for (const std::string& path : paths) {
     std::error_code error;
     if (fs::is_regular_file(path, error)) return path;
     // An AOF folder that may not be read must not look like an empty one.

@@ -12,6 +12,8 @@
 #include "process/lives.h"
 #include "process/open_files.h"
 #include "process/process_facts.h"
+#include "process/startup_import.h"
+#include "save/redis_files.h"
 #include "server/command_families.h"
 #include "system/log.h"
 
@@ -37,6 +39,7 @@ absl::Status RunServer(Config config, const std::string& config_file, const std:
     return absl::InvalidArgumentError(*why);
   absl::Status status = CheckLeftByRedis(config);
   if (NeedsDataFolder(config)) config.UseDataFolder();
+  if (status.ok() && !IsStartupImportDue(config)) status = CheckRedisHasNotWritten(config);
   Background background;
   if (status.ok() && Background::IsWanted(config)) status = background.Enter();
   const bool log_waits = LogWaitsForData(config);

@@ -9,11 +9,13 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "disk/data_directory.h"
 #include "fmt/format.h"
 #include "import/load.h"
 #include "process/directories.h"
 #include "process/internal_client.h"
+#include "save/redis_files.h"
 #include "system/log.h"
 #include "system/wall_clock.h"
 #include "tools/progress.h"
@@ -72,6 +74,17 @@ std::function<void(const LoadSummary&)> ImportReporter(Loading& loading) {
   };
 }
 
+// A command may be renamed several times, as when two swap their names.
+std::map<std::string, std::string> OriginalCommandNames(const Config& config) {
+  std::map<std::string, std::string> names;
+  for (const RenamedCommand& each : config.renamed_commands()) {
+    const auto earlier = names.extract(absl::AsciiStrToLower(each.name));
+    if (!each.renamed.empty())
+      names[absl::AsciiStrToLower(each.renamed)] = earlier ? earlier.mapped() : each.name;
+  }
+  return names;
+}
+
 absl::Status LoadRedisFiles(const Config& config, ImportTarget& target,
                             const LoadOptions& options) {
   const std::string path = FindRedisData(config);
@@ -80,6 +93,7 @@ absl::Status LoadRedisFiles(const Config& config, ImportTarget& target,
     return absl::OkStatus();
   }
   Log(LogLevel::kNotice, "importing {}", path);
+  WarnIfOlderIsImported(config, path);
   const auto summary = LoadPath(path, target, options);
   if (!summary.ok()) {
     return absl::FailedPreconditionError(
@@ -125,14 +139,17 @@ absl::Status RunStartupImport(const Config& config, Loop& loop, RocksStore& stor
   ImportTarget target([&loop] { return ConnectInternally(loop); }, is_cancelled);
   LoadOptions options;
   options.accepts_truncated_aof = config.GetBool("aof-load-truncated");
+  options.original_names = OriginalCommandNames(config);
   options.is_cancelled = is_cancelled;
   options.on_progress = ImportReporter(loop.server().loading());
   options.on_warning = [](std::string_view text) { Log(LogLevel::kWarning, "{}", text); };
 
+  const std::string files = ListRedisFiles(config);
   absl::Status status = target.Ask({"FLUSHALL"}).status();
   if (status.ok()) status = target.Ask({"FUNCTION", "FLUSH"}).status();
   if (status.ok()) status = LoadRedisFiles(config, target, options);
   if (status.ok()) status = SyncImport(config, store);
+  if (status.ok()) status = RecordRedisFiles(config, files);
   return status.ok() ? RemoveImportMarker(config) : status;
 }
 

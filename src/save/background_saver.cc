@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
@@ -22,6 +23,7 @@ namespace {
 
 constexpr uint64_t kSaveLeavesBytes = 32u << 20;  // of the room for writes
 constexpr uint64_t kRoomCheckUs = 10'000;
+constexpr int kKeptDumpsMax = 1000;  // beyond that a save fails
 
 uint64_t UnixSeconds() { return static_cast<uint64_t>(std::time(nullptr)); }
 
@@ -34,17 +36,30 @@ std::string ReplyOfSave(const absl::Status& status) {
   return reply;
 }
 
+absl::Status KeepDumpOfRedis(const std::string& path) {
+  for (int number = 1;; ++number) {
+    const std::string kept =
+        number == 1 ? path + ".redis" : fmt::format("{}.redis.{}", path, number);
+    std::error_code error;
+    if (std::filesystem::equivalent(path, kept, error)) return absl::OkStatus();
+    if (link(path.c_str(), kept.c_str()) == 0) {
+      Log(LogLevel::kWarning, "{} was written by Redis, and is kept as {}", path, kept);
+      return absl::OkStatus();
+    }
+    if (errno != EEXIST || number == kKeptDumpsMax) return FileError(kept, "written");
+  }
+}
+
 // `dir` may also hold the store's files, and the last dump of a Redis, which is kept.
 absl::Status PrepareToReplace(const std::string& path) {
   std::string head(64, '\0');
   std::ifstream file(path, std::ios::binary);
+  if (!file && errno != ENOENT) return FileError(path, "read");
   if (file.read(head.data(), 64).gcount() == 0 || head.find(kKindredAuxField) != std::string::npos)
     return absl::OkStatus();
   if (!head.starts_with("REDIS") && !head.starts_with("VALKEY"))
     return absl::FailedPreconditionError(path + " exists, and is no RDB file");
-  const std::string kept = path + ".redis";
-  return link(path.c_str(), kept.c_str()) == 0 || errno == EEXIST ? absl::OkStatus()
-                                                                  : FileError(kept, "written");
+  return KeepDumpOfRedis(path);
 }
 
 }  // namespace
@@ -156,6 +171,9 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
   };
   auto written = ExportCluster({parts_.connect}, parts_.dir, RdbVersion::kRedis70, append, control);
   if (!written.ok()) return written;
+  // A Redis may have saved in the meantime.
+  if (absl::Status status = PrepareToReplace(path); !status.ok()) return status;
+  if (absl::Status status = file->InheritPermissions(); !status.ok()) return status;
   if (absl::Status status = file->Commit(); !status.ok()) return status;
   return written;
 }

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 
 from http_client import request
 from kindred import Client, ReplyError, Server, free_port, info, run, wait_until
@@ -40,6 +41,51 @@ def test_a_dump_is_imported_once_and_left_as_it_is(directory):
     assert files_of(redis) == before
     os.remove(os.path.join(redis.directory, "dump.rdb"))
     assert run_all(node.start().wait_ready(), ("keys", "*")) == [b"own"]
+
+
+def test_a_node_does_not_start_after_redis_has_written_again(directory):
+    for aof, has_list in (("no", True), ("yes", True), ("no", False)):
+        redis = start_redis(directory, f"redis-{aof}-{has_list}", "--appendonly", aof)
+        writes = [("incr", "n"), ("save" if aof == "no" else "ping",)]
+        run_all(redis, *writes)
+        redis.stop()
+        node = Server(redis.directory, free_port(), "--dbfilename", "dump.rdb")
+        assert node.start().wait_ready().stop() == 0
+        if not has_list:  # as in older releases
+            os.remove(f"{redis.directory}/kindred/IMPORTED")
+        else:
+            for path in files_of(redis):
+                path.touch()
+        run_all(node.start().wait_ready(), ("save",))
+        assert node.stop() == 0
+
+        run_all(redis.start().wait_ready(), *writes)
+        redis.stop()
+        before = files_of(redis)
+        assert node.start().process.wait(30) == 1
+        assert "Redis has written" in node.log_text() and files_of(redis) == before
+        shutil.rmtree(f"{redis.directory}/kindred")
+        assert run_all(node.start().wait_ready(), ("get", "n")) == b"2"
+
+
+def test_save_keeps_every_dump_of_redis_and_the_mode(directory):
+    redis = saved_redis(directory)
+    node = Server(redis.directory, free_port(), "--dbfilename", "dump.rdb").start().wait_ready()
+    dump, kept = pathlib.Path(redis.directory, "dump.rdb"), {}
+    for name in ("dump.rdb.redis", "dump.rdb.redis.2"):
+        run_all(redis, ("incr", "n"), ("save",))
+        dump.chmod(0o640)
+        kept[name] = dump.read_bytes()
+        run_all(node, ("save",), ("save",))
+        assert dump.stat().st_mode & 0o777 == 0o640
+    assert {path.name: path.read_bytes() for path in dump.parent.glob("dump.rdb.*")} == kept
+
+
+def test_an_aof_may_have_renamed_commands(directory):
+    aof = write_aof(directory, Client.encode("lpush", "list", 1, 2) + Client.encode("Front", "list", 0))
+    node = with_config(directory, str(aof.parent), "rename-command LPUSH spare\n"
+                       "rename-command RPUSH LPUSH\nrename-command spare FRONT")
+    assert run_all(node.start().wait_ready(), ("lrange", "list", 0, -1)) == [b"0", b"1", b"2"]
 
 
 def test_the_settings_choose_the_file_as_in_redis(directory):
