@@ -22,11 +22,13 @@ struct WatchedState {
             NewestLive(record, now_ms) != nullptr};
   }
 
+  bool HasSeen(const Version& version) const {
+    const bool is_renamed = version.written != 0 && version.written == written;
+    return seen.Covers(version.dot) || is_renamed || version.written == kNeverWritten;
+  }
+
   bool IsUnchanged(const Record& record, uint64_t now_ms) const {
-    const auto was_seen = [this](const Version& version) {
-      const bool is_renamed = version.written != 0 && version.written == written;
-      return seen.Covers(version.dot) || is_renamed || version.written == kNeverWritten;
-    };
+    const auto was_seen = [this](const Version& version) { return HasSeen(version); };
     return std::ranges::all_of(record.versions, was_seen) &&
            (!existed || NewestLive(record, now_ms) != nullptr);
   }

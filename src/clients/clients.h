@@ -97,6 +97,8 @@ struct Client {
   std::atomic<bool> is_woken{false};
   enum class Unblock : uint8_t { kNo, kAsTimeout, kAsError };
   std::atomic<Unblock> unblock{Unblock::kNo};
+  // Its replies and commands wait for the clients that it has unblocked (Waiters::Hold).
+  std::atomic<bool> is_held{false};
 
  private:
   friend class Clients;

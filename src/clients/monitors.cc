@@ -9,12 +9,10 @@
 namespace kindred {
 namespace {
 
-std::string MonitorLine(const CommandRow& row, Args args, const Client& from, uint8_t db,
-                        uint64_t wall_us) {
+std::string MonitorLine(Args args, const std::vector<size_t>& secrets, std::string_view from,
+                        uint8_t db, uint64_t wall_us) {
   std::string line =
-      fmt::format("+{}.{:06} [{} {}]", wall_us / 1'000'000, wall_us % 1'000'000, db, from.address);
-  std::vector<size_t> secrets;
-  if (row.kind == RowKind::kSession) secrets = SecretsOf(row, args);
+      fmt::format("+{}.{:06} [{} {}]", wall_us / 1'000'000, wall_us % 1'000'000, db, from);
   for (size_t i = 0; i < args.size(); ++i) {
     const bool secret = std::find(secrets.begin(), secrets.end(), i) != secrets.end();
     line += ' ';
@@ -42,7 +40,17 @@ void Monitors::Feed(const CommandRow& row, Args args, const Client& from, uint8_
   // Redis flags its script commands to be skipped only because it shows them earlier by itself.
   const bool is_skipped = (row.flags & kFlagSkipMonitor) != 0 && row.kind != RowKind::kScript;
   if (is_skipped || (row.flags & kFlagAdmin) != 0) return;
-  const auto line = std::make_shared<const std::string>(MonitorLine(row, args, from, db, wall_us));
+  std::vector<size_t> secrets;
+  if (row.kind == RowKind::kSession) secrets = SecretsOf(row, args);
+  Post(MonitorLine(args, secrets, from.address, db, wall_us));
+}
+
+void Monitors::FeedFromScript(Args args, uint8_t db, uint64_t wall_us) {
+  Post(MonitorLine(args, {}, "lua", db, wall_us));
+}
+
+void Monitors::Post(std::string text) {
+  const auto line = std::make_shared<const std::string>(std::move(text));
   std::lock_guard lock(mutex_);
   const size_t room = kMonitorBytesMax - std::min(line->size(), kMonitorBytesMax - 1);  // beside it
   for (auto& [client, lines] : lines_) lines.Post(*client, line, line->size(), room, nullptr);

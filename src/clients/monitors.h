@@ -32,10 +32,13 @@ class Monitors {
 
   // A command of the client `from` on the database `db`.
   void Feed(const CommandRow& row, Args args, const Client& from, uint8_t db, uint64_t wall_us);
+  void FeedFromScript(Args args, uint8_t db, uint64_t wall_us);
   // Appends what lies here for the client, as simple strings.
   void Take(Client& client, std::string* out);
 
  private:
+  void Post(std::string text);
+
   std::atomic<bool> any_{false};
   std::mutex mutex_;
   std::map<Client*, Mailbox<std::shared_ptr<const std::string>>> lines_;

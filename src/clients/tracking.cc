@@ -4,7 +4,20 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/flat_hash_set.h"
+#include "channels/writer_tag.h"
+
 namespace kindred {
+namespace {
+
+// If more keys change while a script runs, all that it has read is invalidated.
+constexpr size_t kRecentChangesMax = 65536;
+
+}  // namespace
+
+bool Tracking::Tracker::Ignores(uint64_t writer_of_change) const {
+  return options.no_loop && ClientOfTag(writer_of_change) == ClientOfTag(writer);
+}
 
 bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t writer) {
   std::lock_guard lock(mutex_);
@@ -15,6 +28,7 @@ bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t wr
     if (target == nullptr) return false;
     targets_[options.redirect] = target;
   }
+  if (trackers_.empty()) ForgetRecentLocked();  // No node has told of changes.
   trackers_[client->id] = {client, options, writer};
   client->tracking.store(options.broadcast ? 'B' : 't', std::memory_order_relaxed);
   client->redirect.store(static_cast<int64_t>(options.redirect), std::memory_order_relaxed);
@@ -45,24 +59,60 @@ void Tracking::EndLocked(Client* client) {
 
 void Tracking::Remember(const Client& client, const std::vector<std::string_view>& keys) {
   std::lock_guard lock(mutex_);
-  for (std::string_view key : keys) {
-    Readers& readers = readers_[key];
-    if (std::ranges::find(readers, client.id) != readers.end()) continue;
-    readers.push_back(client.id);
-    ++items_;
+  for (std::string_view key : keys) RememberLocked(client.id, key);
+  ForgetSomeLocked();
+}
+
+void Tracking::RememberSince(const Client& client, const std::vector<std::string>& keys,
+                             uint64_t since) {
+  std::lock_guard lock(mutex_);
+  const auto found = trackers_.find(client.id);
+  if (keys.empty() || found == trackers_.end() || found->second.options.broadcast) return;
+  Tracker& tracker = found->second;
+  const bool knows_all = changes_ - since <= recent_.size();
+  absl::flat_hash_set<uint64_t> changed;
+  for (uint64_t back = changes_ - since; knows_all && back > 0; --back) {
+    const RecentChange& change = recent_[recent_.size() - back];
+    if (!tracker.Ignores(change.writer)) changed.insert(change.key_hash);
+  }
+  for (const std::string& key : keys) {
+    if (knows_all && !changed.contains(NameHash()(key))) {
+      RememberLocked(client.id, key);
+    } else {
+      TellLocked(tracker, {.keys = {key}});
+    }
   }
   ForgetSomeLocked();
+}
+
+uint64_t Tracking::changes() const {
+  std::lock_guard lock(mutex_);
+  return changes_;
+}
+
+void Tracking::InvalidateAll(const Client& client) {
+  std::lock_guard lock(mutex_);
+  const auto found = trackers_.find(client.id);
+  if (found != trackers_.end()) TellLocked(found->second, {.all = true});
+}
+
+void Tracking::RememberLocked(uint64_t client, std::string_view key) {
+  Readers& readers = readers_[key];
+  if (std::ranges::find(readers, client) != readers.end()) return;
+  readers.push_back(client);
+  ++items_;
+}
+
+// Counts as a change of an unknown key.
+void Tracking::ForgetRecentLocked() {
+  recent_.clear();
+  ++changes_;
 }
 
 // Any will do: the table is in no order.
 void Tracking::ForgetSomeLocked() {
   const uint64_t max = keys_max_.load(std::memory_order_relaxed);
-  while (max != 0 && readers_.size() > max) {
-    const auto some = readers_.begin();
-    TellReadersLocked(some->second, {.keys = {some->first}});
-    items_ -= some->second.size();
-    readers_.erase(some);
-  }
+  while (max != 0 && readers_.size() > max) TellReadersLocked(readers_.begin(), 0);
 }
 
 void Tracking::OnChanged(const KeysChanged& changed) {
@@ -72,42 +122,54 @@ void Tracking::OnChanged(const KeysChanged& changed) {
     for (auto& [id, tracker] : trackers_) TellLocked(tracker, changed);
     readers_.clear();
     items_ = 0;
-    return;
+    return ForgetRecentLocked();
   }
   for (const std::string& key : changed.keys) {
+    if (recent_.size() == kRecentChangesMax) recent_.pop_front();
+    recent_.push_back({NameHash()(key), changed.writer});
+    ++changes_;
     const auto known = readers_.find(key);
-    if (known == readers_.end()) continue;
-    TellReadersLocked(known->second, {.writer = changed.writer, .keys = {key}});
-    items_ -= known->second.size();
-    readers_.erase(known);
+    if (known != readers_.end()) TellReadersLocked(known, changed.writer);
   }
-  for (auto& [id, tracker] : trackers_) {
-    if (tracker.options.broadcast) TellBroadcastLocked(tracker, changed);
-  }
+  const auto broadcasts = [](const auto& each) { return each.second.options.broadcast; };
+  if (std::ranges::any_of(trackers_, broadcasts)) BroadcastLocked(joined_.Add(changed));
 }
 
-void Tracking::TellReadersLocked(const Readers& readers, const KeysChanged& changed) {
-  for (uint64_t id : readers) {
+void Tracking::OnSecond() {
+  std::lock_guard lock(mutex_);
+  for (const KeysChanged& late : joined_.OnSecond()) BroadcastLocked(late);
+}
+
+// A client that is not told of its own write stays a reader: it may have read the key again before
+// the news of that write has come.
+void Tracking::TellReadersLocked(ByName<Readers>::iterator key, uint64_t writer) {
+  const KeysChanged changed{.keys = {key->first}};
+  Readers& readers = key->second;
+  items_ -= readers.size();
+  for (uint64_t id : std::exchange(readers, {})) {
     const auto tracker = trackers_.find(id);
-    if (tracker != trackers_.end() && !tracker->second.options.broadcast) {
-      TellLocked(tracker->second, changed);
+    if (tracker == trackers_.end() || tracker->second.options.broadcast) continue;
+    tracker->second.Ignores(writer) ? readers.push_back(id) : TellLocked(tracker->second, changed);
+  }
+  items_ += readers.size();
+  if (readers.empty()) readers_.erase(key);
+}
+
+// As in Redis, each prefix has a message of its own.
+void Tracking::BroadcastLocked(const KeysChanged& sorted) {
+  if (sorted.keys.empty()) return;
+  for (auto& [id, tracker] : trackers_) {
+    if (!tracker.options.broadcast || tracker.Ignores(sorted.writer)) continue;
+    for (const std::string& prefix : tracker.options.prefixes) {
+      const auto fits = [&prefix](const std::string& key) { return key.starts_with(prefix); };
+      const auto first = std::lower_bound(sorted.keys.begin(), sorted.keys.end(), prefix);
+      const auto end = std::find_if_not(first, sorted.keys.end(), fits);
+      if (first != end) TellLocked(tracker, {.keys = {first, end}});
     }
   }
 }
 
-void Tracking::TellBroadcastLocked(Tracker& tracker, const KeysChanged& changed) {
-  const auto& prefixes = tracker.options.prefixes;
-  KeysChanged told{.writer = changed.writer};
-  for (const std::string& key : changed.keys) {
-    const bool fits = std::ranges::any_of(
-        prefixes, [&key](const std::string& prefix) { return key.starts_with(prefix); });
-    if (fits) told.keys.push_back(key);
-  }
-  if (!told.keys.empty()) TellLocked(tracker, told);
-}
-
 void Tracking::TellLocked(Tracker& tracker, const KeysChanged& changed) {
-  if (tracker.options.no_loop && changed.writer != 0 && changed.writer == tracker.writer) return;
   const uint64_t redirect = tracker.options.redirect;
   if (redirect == 0) {
     return subscribers_.Post(tracker.client, std::make_shared<const CopiesNotice>(changed));

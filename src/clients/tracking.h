@@ -14,6 +14,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <set>
@@ -23,6 +24,7 @@
 
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
+#include "clients/joined_changes.h"
 #include "clients/subscribers.h"
 #include "message/message.h"
 
@@ -56,7 +58,14 @@ class Tracking {
 
   // The client is about to read them.
   void Remember(const Client& client, const std::vector<std::string_view>& keys);
+  // The client has read them at some time after changes() was `since`. Those that may have changed
+  // meanwhile are invalidated at once.
+  void RememberSince(const Client& client, const std::vector<std::string>& keys, uint64_t since);
+  uint64_t changes() const;
+  // It is not known what the client has read.
+  void InvalidateAll(const Client& client);
   void OnChanged(const KeysChanged& changed);
+  void OnSecond();
 
   // tracking-table-max-keys: whoever has read the keys that are too many is told to drop them.
   void set_keys_max(uint64_t keys) { keys_max_.store(keys, std::memory_order_relaxed); }
@@ -74,13 +83,21 @@ class Tracking {
     Client* client = nullptr;
     TrackingOptions options;
     uint64_t writer = 0;
+
+    bool Ignores(uint64_t writer_of_change) const;
+  };
+  struct RecentChange {
+    uint64_t key_hash = 0;
+    uint64_t writer = 0;
   };
   using Readers = absl::InlinedVector<uint64_t, 2>;  // ids of clients
 
   void EndLocked(Client* client);
+  void RememberLocked(uint64_t client, std::string_view key);
+  void ForgetRecentLocked();
   void TellLocked(Tracker& tracker, const KeysChanged& changed);
-  void TellReadersLocked(const Readers& readers, const KeysChanged& changed);
-  void TellBroadcastLocked(Tracker& tracker, const KeysChanged& changed);
+  void TellReadersLocked(ByName<Readers>::iterator key, uint64_t writer);
+  void BroadcastLocked(const KeysChanged& sorted);
   void ForgetSomeLocked();
 
   Clients& clients_;
@@ -94,6 +111,9 @@ class Tracking {
   std::map<uint64_t, Client*> targets_;   // to whom somebody redirects
   ByName<Readers> readers_;               // by key
   size_t items_ = 0;
+  uint64_t changes_ = 0;
+  std::deque<RecentChange> recent_;  // the last of these
+  JoinedChanges joined_;
 };
 
 }  // namespace kindred

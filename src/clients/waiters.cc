@@ -19,18 +19,23 @@ void WakeWaiter(Client& client) {
 
 }  // namespace
 
-void Waiters::Add(Client* client, std::vector<std::string> keys, std::string line) {
+void Waiters::Add(Client* client, std::vector<std::string> keys, uint8_t db, std::string line) {
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::lock_guard lock(mutex_);
   if (std::exchange(wish_seconds_left_, kWishSeconds) == 0)
     directory_.Wish(kWantsPushes, kWantsPushes);
-  ++last_number_;
-  for (const std::string& key : keys) lines_[key][line][last_number_] = client;
-  waiters_[client] = {last_number_, std::move(keys), std::move(line)};
+  const uint64_t number = ++last_number_;
+  for (const std::string& key : keys) {
+    Line& joined = lines_[key][line];
+    joined.db = db;
+    joined.clients[number] = client;
+  }
+  waiters_[client] = {number, std::move(keys), std::move(line)};
+  any_ = true;
 }
 
-void Waiters::Remove(Client* client) {
+void Waiters::Remove(Client* client, const std::optional<Key>& filled) {
   std::lock_guard lock(mutex_);
   const auto removed = waiters_.extract(client);
   if (removed.empty()) return;
@@ -38,25 +43,117 @@ void Waiters::Remove(Client* client) {
   for (const std::string& key : waiter.keys) {
     auto& lines = lines_.at(key);
     Line& line = lines.at(waiter.line);
-    const bool was_first = line.begin()->second == client;
-    line.erase(waiter.number);
-    if (!line.empty() && was_first) WakeWaiter(*line.begin()->second);
-    if (line.empty()) lines.erase(waiter.line);
+    const bool was_first = &line.first() == client;
+    line.clients.erase(waiter.number);
+    if (!line.clients.empty() && was_first) WakeWaiter(line.first());
+    if (line.clients.empty()) lines.erase(waiter.line);
     if (lines.empty()) lines_.erase(key);
   }
+  any_ = !waiters_.empty();
+  if (filled.has_value()) PassHoldsLocked(waiter, *filled);
+  ReleaseServedLocked();
   const auto starves = [](const auto& each) { return each.second.losses >= kLossesMax; };
   if (waiter.losses < kLossesMax || std::ranges::any_of(waiters_, starves)) return;
   if (std::exchange(turn_seconds_left_, 0) != 0) directory_.Wish(kWantsTurn, 0);
 }
 
-std::vector<std::string> Waiters::KeysWhereFirst(Client* client) const {
+Waiters::Try Waiters::NextTry(Client* client) const {
   std::lock_guard lock(mutex_);
   const Waiter& waiter = waiters_.at(client);
-  std::vector<std::string> keys;
+  Try next{{}, writes_};
   for (const std::string& key : waiter.keys) {
-    if (lines_.at(key).at(waiter.line).begin()->second == client) keys.push_back(key);
+    if (&lines_.at(key).at(waiter.line).first() == client) next.keys.push_back(key);
   }
+  return next;
+}
+
+void Waiters::OnFoundNothing(Client* client, const Try& tried) {
+  std::lock_guard lock(mutex_);
+  const Waiter& waiter = waiters_.at(client);
+  for (const std::string& key : tried.keys) lines_.at(key).at(waiter.line).empty_at = tried.writes;
+  ReleaseServedLocked();
+}
+
+void Waiters::Hold(Client* client, const std::vector<Key>& keys, uint64_t last_waiter) {
+  std::lock_guard lock(mutex_);
+  for (const Key& key : keys) HoldLocked(client, key, last_waiter);
+}
+
+void Waiters::Release(Client* client) {
+  std::lock_guard lock(mutex_);
+  held_.erase(client);
+}
+
+std::vector<Waiters::Key> Waiters::Awaited(std::vector<Key> keys, uint64_t last_waiter) const {
+  std::lock_guard lock(mutex_);
+  std::erase_if(keys, [&](const Key& key) {
+    return !IsAwaitedLocked({key, writes_ + 1, last_waiter});
+  });
   return keys;
+}
+
+std::vector<Waiters::Key> Waiters::AllKeys() const {
+  std::lock_guard lock(mutex_);
+  std::vector<Key> keys;
+  keys.reserve(lines_.size());
+  for (const auto& [key, lines] : lines_) keys.push_back({key});
+  return keys;
+}
+
+// A client whose first try is in flight is not blocked yet. So a backlog holds no producer.
+bool Waiters::IsAwaitedLocked(const Write& write) const {
+  const auto found = lines_.find(write.key.name);
+  if (found == lines_.end()) return false;
+  const auto is_blocked = [](const auto& each) { return each.second->awaits_element.load(); };
+  return std::ranges::any_of(found->second, [&](const auto& named) {
+    const Line& line = named.second;
+    return (write.key.db == kAnyDb || write.key.db == line.db) && line.empty_at < write.number &&
+           std::any_of(line.clients.begin(), line.clients.upper_bound(write.last_waiter),
+                       is_blocked);
+  });
+}
+
+void Waiters::HoldLocked(Client* client, const Key& key, uint64_t last_waiter) {
+  Write write{key, writes_ + 1, last_waiter};
+  if (!IsAwaitedLocked(write)) return;
+  ++writes_;
+  std::vector<Write>& writes = held_[client].writes;
+  // A transaction may push to one key thousands of times.
+  if (!writes.empty() && writes.back().key.name == key.name && writes.back().key.db == key.db)
+    writes.pop_back();
+  writes.push_back(std::move(write));
+  client->is_held = true;
+  WakeLocked(key.name);
+}
+
+void Waiters::PassHoldsLocked(const Waiter& from, const Key& to) {
+  const auto is_for_it = [&from](const Write& write) {
+    return from.number <= write.last_waiter && write.key.name == from.keys.front();
+  };
+  for (const auto& [client, held] : held_) {
+    const auto write = std::ranges::find_if(held.writes, is_for_it);
+    if (write != held.writes.end()) HoldLocked(client, to, write->last_waiter);
+  }
+}
+
+void Waiters::ReleaseServedLocked() {
+  for (auto each = held_.begin(); each != held_.end();) {
+    auto& [client, held] = *each;
+    while (!held.writes.empty() && !IsAwaitedLocked(held.writes.back())) held.writes.pop_back();
+    if (!held.writes.empty() && held.seconds < kHeldSecondsMax) {
+      ++each;
+      continue;
+    }
+    client->is_held = false;
+    if (client->wake != nullptr) client->wake();
+    each = held_.erase(each);
+  }
+}
+
+void Waiters::WakeLocked(const std::string& key) {
+  const auto found = lines_.find(key);
+  if (found == lines_.end()) return;
+  for (const auto& [name, line] : found->second) WakeWaiter(line.first());
 }
 
 void Waiters::OnLost(Client* client) {
@@ -73,15 +170,13 @@ bool Waiters::OthersWantTurn() const {
 
 void Waiters::OnChanged(const KeysChanged& changed) {
   std::lock_guard lock(mutex_);
-  for (const std::string& key : changed.keys) {
-    const auto found = lines_.find(key);
-    if (found == lines_.end()) continue;
-    for (const auto& [name, line] : found->second) WakeWaiter(*line.begin()->second);
-  }
+  for (const std::string& key : changed.keys) WakeLocked(key);
 }
 
 void Waiters::OnSecond() {
   std::lock_guard lock(mutex_);
+  for (auto& [client, held] : held_) ++held.seconds;
+  ReleaseServedLocked();
   if (turn_seconds_left_ > 0 && --turn_seconds_left_ == 0) directory_.Wish(kWantsTurn, 0);
   if (!waiters_.empty() || wish_seconds_left_ == 0) return;
   if (--wish_seconds_left_ == 0) directory_.Wish(kWantsPushes, 0);

@@ -3,6 +3,9 @@
 // only the first of each line, and a first one that leaves wakes the next. So a push costs two
 // tries, however many wait. A woken client submits its command again (session/session_blocking.cc).
 //
+// Redis serves blocked clients before it runs the next command. To the same effect, a client that
+// has written an awaited key is *held*, until the waiters have left or have found the key empty.
+//
 // The lines of different nodes race, and the node nearest to the primary would always win. So a
 // node whose client keeps losing says so, and the others' clients then try a few milliseconds
 // later.
@@ -11,9 +14,11 @@
 #ifndef KINDRED_CLIENTS_WAITERS_H_
 #define KINDRED_CLIENTS_WAITERS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,14 +32,41 @@ namespace kindred {
 
 class Waiters {
  public:
+  static constexpr uint8_t kAnyDb = UINT8_MAX;
+  // A client is held for at most so long: a waiter may also need a key that is unavailable.
+  static constexpr uint32_t kHeldSecondsMax = 3;
+
+  struct Key {
+    std::string name;
+    uint8_t db = kAnyDb;
+  };
+  struct Try {
+    std::vector<std::string> keys;  // sorted
+    uint64_t writes = 0;            // it sees so many of the writes for which clients were held
+  };
+
   // `directory` outlives it.
   explicit Waiters(ChannelDirectory& directory) : directory_(directory) {}
 
+  bool any() const { return any_.load(std::memory_order_relaxed); }
+  // Waiters are numbered in the order in which they came.
+  uint64_t last_number() const { return last_number_.load(std::memory_order_relaxed); }
+
   // The client stays where it is until Remove.
-  void Add(Client* client, std::vector<std::string> keys, std::string line);
-  void Remove(Client* client);
-  // Those of its keys in whose line it is the first, sorted. REQUIRES: it has been added.
-  std::vector<std::string> KeysWhereFirst(Client* client) const;
+  void Add(Client* client, std::vector<std::string> keys, uint8_t db, std::string line);
+  // `filled`: it has moved its element there. Who is held for it is held for that key, too.
+  void Remove(Client* client, const std::optional<Key>& filled = {});
+  // With those of its keys in whose line it is the first. REQUIRES: it has been added.
+  Try NextTry(Client* client) const;
+  void OnFoundNothing(Client* client, const Try& tried);
+
+  // The client has written these keys. Client::is_held is set until their waiters up to the number
+  // `last_waiter` have had their turn; then the client is woken. It lives until then, or Release.
+  void Hold(Client* client, const std::vector<Key>& keys, uint64_t last_waiter);
+  void Release(Client* client);
+  // Those for which Hold would hold a client.
+  std::vector<Key> Awaited(std::vector<Key> keys, uint64_t last_waiter) const;
+  std::vector<Key> AllKeys() const;
 
   // It was woken, and has found nothing.
   void OnLost(Client* client);
@@ -44,7 +76,22 @@ class Waiters {
   void OnSecond();
 
  private:
-  using Line = std::map<uint64_t, Client*>;  // by when they came
+  struct Line {
+    Client& first() const { return *clients.begin()->second; }
+
+    std::map<uint64_t, Client*> clients;  // by number
+    uint8_t db = 0;
+    uint64_t empty_at = 0;  // Try::writes of the last one that found nothing
+  };
+  struct Write {
+    Key key;
+    uint64_t number = 0;
+    uint64_t last_waiter = 0;
+  };
+  struct Held {
+    std::vector<Write> writes;
+    uint32_t seconds = 0;
+  };
   struct Waiter {
     uint64_t number = 0;
     std::vector<std::string> keys;  // each once
@@ -52,11 +99,20 @@ class Waiters {
     uint32_t losses = 0;
   };
 
+  bool IsAwaitedLocked(const Write& write) const;
+  void HoldLocked(Client* client, const Key& key, uint64_t last_waiter);
+  void PassHoldsLocked(const Waiter& from, const Key& to);
+  void ReleaseServedLocked();
+  void WakeLocked(const std::string& key);
+
   ChannelDirectory& directory_;
+  std::atomic<bool> any_{false};
+  std::atomic<uint64_t> last_number_{0};
   mutable std::mutex mutex_;
   absl::node_hash_map<std::string, std::map<std::string, Line>> lines_;  // by key, then by name
   absl::flat_hash_map<Client*, Waiter> waiters_;
-  uint64_t last_number_ = 0;
+  std::map<Client*, Held> held_;
+  uint64_t writes_ = 0;
   uint32_t wish_seconds_left_ = 0;
   uint32_t turn_seconds_left_ = 0;
 };

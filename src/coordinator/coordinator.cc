@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/hash.h"
+#include "base/number.h"
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
 #include "coordinator/local_read_run.h"
@@ -38,6 +39,12 @@ bool AddsData(const Commands& commands) {
   return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
     return (command.row->flags & kFlagDenyOom) != 0;
   });
+}
+
+// DEL answers how many keys it has changed. MSET changes all that it has `named`.
+uint64_t KeysChangedBy(std::string_view reply, size_t named) {
+  if (!reply.starts_with(':')) return reply.starts_with('+') ? named : 0;
+  return static_cast<uint64_t>(ParseInt64(reply.substr(1, reply.size() - 3)).value_or(0));
 }
 
 }  // namespace
@@ -75,10 +82,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   const uint64_t id = parts_.ids.Next();
   const bool joined_as_one = row.join != Join::kOneKey && RunsAsOne(request, keys, *turn.view);
   if (row.join != Join::kOneKey && !joined_as_one) {
-    const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
-    std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, ReplyToClient(id),
-                               turn.now_ms)
-        ->GoOn(turn);
+    RunSplit(request, id, turn);
     return {.id = id};
   }
   Job job{LocateCommand(turn.topology(), {&row, request.args, request.db}, request.protocol),
@@ -104,7 +108,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   job.is_plain = !as_one && !joined_as_one && !pops;
   if (as_one || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
   if (many_slots || joined_as_one || pops) {
-    RunAsOne(request, std::move(job), turn);
+    RunAsOne(request, id, std::move(job), turn);
   } else if (as_one || row.kind == RowKind::kWrite) {
     parts_.router.Send(std::move(job), {}, turn);
   } else {
@@ -118,12 +122,36 @@ bool Coordinator::ReadsInSite(const Job& job, const Turn& turn) const {
          parts_.settings.rules.local_many_keys;
 }
 
+void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
+  Job::Then then = ReplyToClient(id);
+  const KeyRange keys = KeysOf(*request.row, request.args);
+  const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
+  const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;
+  if (std::exchange(request.writer, tag) != tag) {
+    absl::flat_hash_set<std::string_view> names;
+    for (size_t i = 0; i < keys.count; ++i) names.insert(request.args[keys.At(i)]);
+    then = [this, tag, named = names.size(), reply = std::move(then)](JobResult&& result,
+                                                                      const Turn& later) {
+      parts_.events.TellEndOfParts(tag, KeysChangedBy(result.reply, named), later);
+      reply(std::move(result), later);
+    };
+  }
+  const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
+  std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, std::move(then),
+                             turn.now_ms)
+      ->GoOn(turn);
+}
+
 // A primary runs several keys of MSET and its like as one only in a MULTI.
-void Coordinator::RunAsOne(const Request& request, Job job, const Turn& turn) {
+void Coordinator::RunAsOne(const Request& request, uint64_t id, Job job, const Turn& turn) {
   const bool has_primary = request.row->join != Join::kOneKey && !turn.view->is_alone() &&
                            turn.view->CommonVnode(job.commands->keys).has_value();
-  if (!has_primary)
-    return std::make_shared<GroupRun>(parts_, transactions_, std::move(job))->RunHere(turn);
+  if (!has_primary) {
+    const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
+    if ((request.row->flags & kFlagBlocking) != 0)
+      run->set_is_abandoned([this, id] { return !clients_.contains(id); });
+    return run->RunHere(turn);
+  }
   const GroupRequest::Command command{request.row, request.args, request.db};
   job.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, request.protocol);
   job.then = [then = std::move(job.then)](JobResult&& result, const Turn& later) {
@@ -150,6 +178,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.user = request.user;
   group.writer = request.writer;
 
+  group.traced = request.traced;
   group.caller = request.caller;
   group.connection = request.connection;
   return SubmitGroup(group, turn);

@@ -51,7 +51,8 @@ class Coordinator {
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
   bool ReadsInSite(const Job& job, const Turn& turn) const;
-  void RunAsOne(const Request& request, Job job, const Turn& turn);
+  void RunSplit(Request request, uint64_t id, const Turn& turn);
+  void RunAsOne(const Request& request, uint64_t id, Job job, const Turn& turn);
   std::optional<uint64_t> LockOfScript(const GroupRequest& request) const;
   Job::Then ReplyToClient(uint64_t id);
   void Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn);

@@ -4,6 +4,7 @@
 #define KINDRED_COORDINATOR_GROUP_JOB_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -37,6 +38,8 @@ struct ScriptNeeds {
 struct GroupJob {
   Job job;
   std::shared_ptr<ScriptNeeds> needs;  // shared by all of its attempts
+  // Of a blocking command: whether its client has gone. Then it is not committed.
+  std::function<bool()> is_abandoned = {};
 
   size_t keys() const { return job.commands->keys.size() + needs->keys.size(); }
 };

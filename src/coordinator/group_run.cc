@@ -136,7 +136,7 @@ bool GroupRun::HasOneVnode(const Turn& turn) const {
 }
 
 void GroupRun::RunHere(const Turn& turn) {
-  GroupJob group{Attempt(), needs_};
+  GroupJob group{Attempt(), needs_, is_abandoned_};
   group.job.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
     return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);

@@ -14,9 +14,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "coordinator/coordinator_parts.h"
@@ -36,6 +38,11 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   // MULTI; if that comes back, none has done anything, and they go one at a time.
   static void RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
                          std::vector<GroupJob> scripts, const Turn& turn);
+
+  // See GroupJob.
+  void set_is_abandoned(std::function<bool()> is_abandoned) {
+    is_abandoned_ = std::move(is_abandoned);
+  }
 
   void Run(const Turn& turn);
   // Whether or not its keys have one primary.
@@ -57,6 +64,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   const CoordinatorParts& parts_;
   GroupQueue& transactions_;
   Job job_;
+  std::function<bool()> is_abandoned_;
   const std::shared_ptr<ScriptNeeds> needs_ = std::make_shared<ScriptNeeds>();
   uint32_t runs_ = 0;  // that wanted more
   bool has_discovered_ = false;

@@ -291,6 +291,7 @@ void OptimisticRun::OnComputed(const Turn& turn) {
   PlanParts(false, turn);
   is_overtaken_ = false;
   kept_.clear();
+  if (split_.size() > 1) terms_.writer = parts_.events.TagParts(writer_);
   const auto write = [this](size_t part, const Turn& then) {
     return split_.WriteOf(part, decision_, seen_, computation_->changes(), parts_.settings.rules,
                           then);
@@ -372,6 +373,7 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
   if (--open_ > 0) return;
   if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
+  if (DropAbandoned(turn)) return;
   // However long it has waited: to run out of time now would leave the outcome unknown.
   RenewDeadline(turn);
   may_be_decided_ = false;
@@ -442,7 +444,20 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   }
 }
 
+// By name, as clients track them.
+size_t OptimisticRun::CountChangedKeys() const {
+  absl::flat_hash_set<std::string_view> names;
+  const std::vector<Change>& changes = computation_->changes();
+  for (size_t i = 0; i < changes.size(); ++i) {
+    if (changes[i].what != Change::What::kNone && FlaggedDbOf(keys_[i]) < kDatabases)
+      names.insert(std::string_view(keys_[i]).substr(kRecordKeyPrefixBytes));
+  }
+  return names.size();
+}
+
 void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
+  if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_)
+    parts_.events.TellEndOfParts(tag, done ? CountChangedKeys() : 0, turn);
   if (decision_.empty()) return;
   const Verdict verdict{std::exchange(decision_, {}), done};
   for (Peer peer : split_.NodesToTell(*turn.view)) {
@@ -472,6 +487,23 @@ void OptimisticRun::DropFoundKeys(const Turn& turn) {
   }
   keys_ = GroupKeys(jobs_, turn.topology());
   seen_before_.clear();
+}
+
+bool OptimisticRun::DropAbandoned(const Turn& turn) {
+  const auto is_wanted = [](const GroupJob& job) {
+    return job.is_abandoned == nullptr || !job.is_abandoned();
+  };
+  const auto first = std::stable_partition(jobs_.begin(), jobs_.end(), is_wanted);
+  if (first == jobs_.end()) return false;
+  const std::vector<GroupJob> gone(std::make_move_iterator(first),
+                                   std::make_move_iterator(jobs_.end()));
+  jobs_.erase(first, jobs_.end());
+  ++round_;
+  TellVerdict(false, turn);
+  for (const GroupJob& each : gone)
+    each.job.then(each.job.Error(Outcome::kRefused, "ERR the client has gone"), turn);
+  if (!jobs_.empty()) OnOvertaken(turn);
+  return true;
 }
 
 void OptimisticRun::BeginAnew(const Turn& turn) {

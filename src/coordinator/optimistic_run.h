@@ -81,10 +81,12 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void AwaitSite(const Turn& turn);
   void PlanParts(bool holds, const Turn& turn);
   void NoteContended(size_t part, const Turn& turn);
+  size_t CountChangedKeys() const;
   void TellVerdict(bool done, const Turn& turn);
 
   // These drop what is held or kept.
   void OnOvertaken(const Turn& turn);
+  bool DropAbandoned(const Turn& turn);  // false: no job is, and nothing has changed
   void BeginAnew(const Turn& turn);
   void Refuse(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void EndDone(const Turn& turn);
@@ -95,6 +97,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   std::vector<GroupJob> jobs_;  // that have not ended
   Job terms_;                   // of its parts
   GroupKeys keys_;
+  const uint64_t writer_ = terms_.writer;  // of its jobs
   const bool is_heavy_;
   const bool is_large_;
   const bool queues_;  // see state/decisions.h

@@ -81,6 +81,7 @@ OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Comman
   call.seed = Hash64(std::to_string(id), parts.clock.actor() ^ turn.time_ms);
   call.time_us = (turn.time_ms - parts.time.set_back_ms()) * 1000;
   call.user = request.user;
+  call.traced = request.traced;
   for (size_t i = 0; i < keys.count; ++i) call.keys.push_back({args[keys.At(i)], command.db});
   const bool is_own = !ScriptOf(*command.row).empty();
   call.arguments = args.subspan((is_own ? 1 : 3) + keys.count);

@@ -19,6 +19,14 @@ bool PollsForHints(const ClusterView& view) {
   return view.is_large() && view.peer_version() >= kSitesVersion;
 }
 
+bool HasWatchedKeys(Stripes& stripes) {
+  for (uint32_t i = 0; i < stripes.size(); ++i) {
+    std::lock_guard lock(stripes[i].mutex());
+    if (!stripes[i].watched().empty()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
@@ -190,7 +198,8 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   if (!parts_.clock.Hear(ask.clock, turn.now_ms)) return;
   parts_.hints.RefuseBefore(parts_.clock.Name(turn.now_ms));
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
-  if (ask.items.empty() && !parts_.hints.IsEmpty()) answer->tell.others.push_back(0);
+  if (ask.items.empty() && (!parts_.hints.IsEmpty() || HasWatchedKeys(parts_.stripes)))
+    answer->tell.others.push_back(0);
   for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
   SendIfWhole(*answer, turn);
 }
@@ -199,8 +208,11 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
 void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
                      const std::shared_ptr<Answer>& answer, const Turn& turn) {
   bool may_go = !parts_.hints.Has(item.key);
-  if (may_go && turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(item.key)).Has(kSelf)) {
-    Stripe& stripe = StripeOf(item.key, turn);
+  Stripe& stripe = StripeOf(item.key, turn);
+  if (!turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(item.key)).Has(kSelf)) {
+    std::lock_guard lock(stripe.mutex());
+    if (item.digest != 0) stripe.watched().OnTombstone(item.key, item.digest);
+  } else if (may_go) {
     std::lock_guard lock(stripe.mutex());
     const CachedRecord* entry = parts_.loader.FindOrDefer(stripe, item.key, [&] {
       return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {

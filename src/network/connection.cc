@@ -121,7 +121,9 @@ void Connection::OnSent() { loop_.Touch(*this); }
 bool Connection::IsOver() const {
   if (broken_ || stream_.broken() || session_->Killed()) return true;
   if (stream_.unsent_bytes() > 0 || session_->WaitsFor() > 0) return false;
-  if (session_->AwaitsElement() && (ended_ || loop_.draining())) return true;
+  // Also while a try is in flight, which is then not committed (coordinator/group_job.h).
+  if (ended_ && session_->is_blocked()) return true;
+  if (session_->AwaitsElement() && loop_.draining()) return true;
   if (session_->CloseAfterOutput()) return true;
   if (loop_.draining()) return session_->Idle();
   return ended_ && session_->Done();

@@ -81,6 +81,7 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
 
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
                    Guarded&& guarded, uint64_t clock, const GuardRules& rules, bool logs_parts) {
+  stripe.watched().OnProposed(guarded);
   CHECK(!guarded.items.empty() && entries.size() == guarded.items.size());
   bool shown = true, known = true;
   for (size_t i = 0; i < entries.size(); ++i) {

@@ -229,6 +229,7 @@ uint64_t Stripe::WriteAll(std::vector<Writing> all) {
 // `next` is what the store gets with `sequence`, and what is shown from now on.
 void Stripe::Shown(CachedRecord& entry, Record next, uint64_t sequence) {
   if (next.versions.size() > std::max<size_t>(entry.record.versions.size(), 1)) ++siblings_added_;
+  watched_.OnRecord(entry.key(), next);
   entry.sequence = entry.logged_sequence = sequence;
   if (entry.logged != nullptr) uncommitted_.erase(&entry);
   entry.logged.reset();
@@ -280,6 +281,7 @@ void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& 
 uint64_t Stripe::LogGroup(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
                           std::span<const Change> patches) {
   CHECK(entries.size() == group->items.size());
+  watched_.OnProposed(*group);
   const auto is_stored = [](const CachedRecord* entry) { return entry->logged == nullptr; };
   if (!std::ranges::all_of(entries, is_stored)) patches = {};
   if (!patches.empty()) logged_in_parts_.Add(group);

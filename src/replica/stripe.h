@@ -27,6 +27,7 @@
 #include "replica/loads.h"
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
+#include "replica/watched_keys.h"
 #include "store/store.h"
 #include "value/value.h"
 
@@ -51,6 +52,7 @@ class Stripe {
   // The same for a key whose record is known as it was in the store when `sequence` was durable.
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
+  WatchedKeys& watched() { return watched_; }
   Loads& loads() { return loads_; }
   AwaitedKeys& awaited() { return cache_.awaited(); }
   // What a load brought. Does nothing if the key has come in meanwhile. False: it is no record.
@@ -212,6 +214,7 @@ class Stripe {
   RecordCache cache_;
   CachedRecord absent_{std::string_view()};  // what FindToRead lends for such a key
   Loads loads_;
+  WatchedKeys watched_;
   uint64_t found_at_hand_ = 0;
   uint64_t siblings_added_ = 0;
   Grants grants_;

@@ -42,6 +42,7 @@ struct Request {
   // The client's id. Writes of one connection to one key take effect in their order, also when
   // they are retried (routing/returned_jobs.h).
   uint64_t connection = 0;
+  uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
 };
 
 // Commands of a client that are to run as one (coordinator/group_run.h).
@@ -68,6 +69,7 @@ struct GroupRequest {
 
   std::shared_ptr<const ScriptCaller> caller = {};
   uint64_t connection = 0;
+  uint8_t traced = 0;
 };
 
 // A change of the users or of the functions (cluster/roster_changes.h).

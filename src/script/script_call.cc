@@ -11,6 +11,7 @@ namespace {
 
 constexpr uint8_t kReadOnly = 1, kIsFunction = 2, kIsFull = 4,
                   kLacksReplicas = 8;  // of the options
+constexpr int kTracedShift = 4;
 
 // The numbers of databases as bytes that stay.
 std::string_view DbWord(uint8_t db) {
@@ -38,7 +39,8 @@ ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.ke
   ByteWriter out(&options_);
   out.U8(static_cast<uint8_t>((call.read_only ? kReadOnly : 0) |
                               (call.is_function ? kIsFunction : 0) | (call.is_full ? kIsFull : 0) |
-                              (call.lacks_replicas ? kLacksReplicas : 0)));
+                              (call.lacks_replicas ? kLacksReplicas : 0) |
+                              call.traced << kTracedShift));
   out.U8(call.db);
   out.U32(call.declared);
   out.U64(call.seed);
@@ -64,6 +66,7 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   call->is_function = (flags & kIsFunction) != 0;
   call->is_full = (flags & kIsFull) != 0;
   call->lacks_replicas = (flags & kLacksReplicas) != 0;
+  call->traced = flags >> kTracedShift;
   call->db = in.U8();
   call->declared = in.U32();
   call->seed = in.U64();

@@ -35,6 +35,7 @@ struct ScriptCall {
   uint64_t seed = 0;            // of its random numbers
   uint64_t time_us = 0;         // what TIME tells
   std::string_view user = {};   // whose permissions it has; empty: all
+  uint8_t traced = 0;           // bits of ScriptTrace
   std::vector<Key> keys;
   Args arguments = {};  // ARGV
 };

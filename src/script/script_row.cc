@@ -36,6 +36,7 @@ void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) 
   ReplyWriter own(&bytes, reply.protocol());
   Interpreter::OfThread().Run(run, own);
   run.OnEnd(bytes);
+  if (script_call.traced != 0) bytes.insert(0, run.trace().Encode());
   reply.Raw(bytes);
   if (script->source == MoveScript()) TellAsMove(call.events);
 }

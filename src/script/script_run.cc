@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "command/handler_tools.h"
+#include "command/unblocking.h"
 #include "fmt/format.h"
 #include "resp/errors.h"
 
@@ -118,6 +119,21 @@ void ScriptRun::RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply)
   } else {
     RunOnKeys(*row, args, reply);
   }
+  TraceCommand(*row, args);
+}
+
+void ScriptRun::TraceCommand(const CommandRow& row, Args args) {
+  const uint8_t traced = script_call_.traced;
+  if ((traced & ScriptTrace::kCommands) != 0 && (row.flags & (kFlagAdmin | kFlagSkipMonitor)) == 0)
+    trace_.AddCommand(call_.databases().Named(call_.db), args);
+  if ((traced & ScriptTrace::kWrites) != 0 && MayUnblockAllClients(row)) trace_.SetLacksKeys();
+}
+
+void ScriptRun::TraceKey(const CommandRow& row, std::string_view key, uint8_t db) {
+  const uint8_t traced = script_call_.traced;
+  if ((traced & ScriptTrace::kReads) != 0 && (row.flags & kFlagReadonly) != 0) trace_.AddRead(key);
+  if ((traced & ScriptTrace::kWrites) != 0 && MayUnblockClients(row))
+    trace_.AddWrite(call_.databases().Named(db), key);
 }
 
 void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) {
@@ -129,6 +145,7 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
   for (size_t i = 0; i < range.count; ++i) {
     const uint8_t db = StoredDbOfKey(row, args, i, call_.db, call_.databases());
     const KeyDraft key = DraftOf(args[range.At(i)], db);
+    TraceKey(row, args[range.At(i)], db);
     drafts.push_back(key.draft);
     if (keyspace_.has_value()) keys.push_back(key);
   }
@@ -139,7 +156,10 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
   const bool writes = (row.flags & kFlagWrite) != 0;
   // An earlier command of the transaction may have made what is taken off here.
   if (writes) pending_bytes_ -= std::min(pending_bytes_, ChangeBytesOf(drafts));
-  const std::function other_key = [this](std::string_view key) { return DraftOf(key, call_.db); };
+  const std::function other_key = [this, &row](std::string_view key) {
+    TraceKey(row, key, call_.db);
+    return DraftOf(key, call_.db);
+  };
   Call call = call_;
   call.other_key = &other_key;
   RunCommand(row, args, drafts, call, reply);

@@ -17,6 +17,7 @@
 #include "command/run_command.h"
 #include "script/script_call.h"
 #include "script/script_keyspace.h"
+#include "script/script_trace.h"
 #include "script/scripts.h"
 
 namespace kindred {
@@ -33,6 +34,7 @@ class ScriptRun {
   const Script& script() const { return script_; }
   const ScriptCall& script_call() const { return script_call_; }
   ScriptContext& context() const { return *call_.script; }
+  const ScriptTrace& trace() const { return trace_; }
   Random& random() { return random_; }
   bool read_only() const { return script_call_.read_only || script_.no_writes; }
 
@@ -54,6 +56,8 @@ class ScriptRun {
   std::string_view ErrorOfCalling(const CommandRow* row, Args args) const;
   void RunAllowed(const CommandRow* row, Args args, ReplyWriter& reply);
   void Count(const CommandRow* row, bool has_run, std::string_view reply);
+  void TraceCommand(const CommandRow& row, Args args);
+  void TraceKey(const CommandRow& row, std::string_view key, uint8_t db);
   void RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply);
   void Move(Args args, ReplyWriter& reply);
   KeyDraft DraftOf(std::string_view key, uint8_t db);
@@ -78,6 +82,7 @@ class ScriptRun {
   std::optional<ScriptKeyspace> keyspace_;          // from the first command over it on
   uint32_t resets_ = 0;                             // see ScriptQueries::Command
   size_t pending_bytes_ = 0;  // of the changes and messages that the script has made
+  ScriptTrace trace_;
   Random random_;
   bool has_written_ = false;  // then it goes on, however full the node is
   int protocol_ = 2;

@@ -467,6 +467,7 @@ void Server::ProposeUsers(Node& node, uint64_t now_ms) {
 
 void Server::OnSecond(uint64_t now_ms) {
   waiters_.OnSecond();
+  tracking_.OnSecond();
   statistics_.OnSecond(now_ms);
   slot_maps_.Update(*shared_.cluster().view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);

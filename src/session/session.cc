@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash.h"
 #include "clients/cluster_client.h"
 #include "clients/session_errors.h"
 #include "resp/errors.h"
 #include "resp/look_ahead.h"
+#include "session/follow_up.h"
 #include "session/server.h"
 #include "session/transaction.h"
 
@@ -59,6 +59,7 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
 Session::~Session() {
   if (script_caller_ != nullptr) script_caller_->run = nullptr;
   if (client_.monitor) server_.monitors().Remove(&client_);
+  server_.waiters().Release(&client_);
   if (blocked_ != nullptr) server_.waiters().Remove(&client_);
   if (blocked_ != nullptr && blocked_->request != 0) node_.Abandon(blocked_->request);
   server_.clients().Remove(&client_);
@@ -110,10 +111,15 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
     return RunInput(now_ms);
   }
   flight_.Remove(reply.request);
-  timer_.OnReply(reply.request, reply.bytes, reply.after);
-  window_.OnReply(reply.bytes.size());
-  if (!chain_.OnReply(reply.request, reply.after, reply.bytes)) return;
-  CountReply(reply.bytes);
+  std::string_view bytes = reply.bytes;
+  if (const auto follow_up = follow_ups_.extract(reply.request)) {
+    bytes = follow_up.mapped()->OnReply(bytes);
+    follow_up.mapped()->Run(client_);
+  }
+  timer_.OnReply(reply.request, bytes, reply.after);
+  window_.OnReply(bytes.size());
+  if (!chain_.OnReply(reply.request, reply.after, bytes)) return;
+  CountReply(bytes);
   if (waits_for_ == reply.request) waits_for_ = 0;
   RunInput(now_ms);
 }
@@ -121,6 +127,7 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
 std::vector<uint64_t> Session::TakeNewRequests() { return std::exchange(new_requests_, {}); }
 
 void Session::TakeOutput(uint64_t durable, std::string* out) {
+  if (client_.is_held) return;
   size_t before = out->size();
   if (client_.monitor && !closing_) TakeMonitored();
   if (HasMessages() && !closing_) TakeMessages();
@@ -196,30 +203,6 @@ void Session::UnsubscribeFromAll() {
   node_.announcer().Tell(&node_.outbox());
 }
 
-bool Session::SetTracking(TrackingOptions options) {
-  if (!options.on) {
-    server_.tracking().End(&client_);
-  } else if (!server_.tracking().Begin(&client_, options, writer())) {
-    return false;
-  }
-  tracking_ = std::move(options);
-  return true;
-}
-
-// Known in the whole cluster.
-uint64_t Session::writer() const {
-  return Hash64(std::to_string(client_.id), server_.shared().clock().actor()) | 1;
-}
-
-void Session::RememberReads(const CommandRow& row, Args args) {
-  const bool reads = (row.flags & kFlagReadonly) != 0 || row.kind == RowKind::kScript;
-  const KeyRange range = KeysOf(row, args);
-  if (!reads || range.count == 0 || !tracking_.RemembersReads(heeds_caching())) return;
-  std::vector<std::string_view> keys;
-  for (size_t i = 0; i < range.count; ++i) keys.push_back(args[range.At(i)]);
-  server_.tracking().Remember(client_, keys);
-}
-
 // A command has run: whether the next one's reply is wanted.
 void Session::NextReply() {
   if (replies_ == Replies::kSkip) {
@@ -265,7 +248,8 @@ void Session::ResetState() {
 bool Session::CanRun() const {
   return commands_left_ > 0 && !closing_ && waits_for_ == 0 && sleeps_until_ms_ == 0 &&
          blocked_ == nullptr && piped_reply_ == nullptr && !transaction_->running &&
-         chain_.pending() < window_.replies() && chain_.bytes() < kOutputWaitingBytesMax;
+         !client_.is_held && chain_.pending() < window_.replies() &&
+         chain_.bytes() < kOutputWaitingBytesMax;
 }
 
 void Session::RunInput(uint64_t now_ms) {
@@ -339,6 +323,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
     }
     Args args = parser_.args();
     input_follows_ = parser_.consumed() < rest.size();
+    NotePipeline(parser_.consumed(), rest.size());
     if (!args.empty() && Execute(args, consistency_, false, now_ms) == Ran::kWaits) break;
     // What it has published for itself comes right behind the reply.
     if (!node_.outbox().publishes.empty()) {
@@ -346,6 +331,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
       if (HasMessages()) TakeMessages();
     }
     used += parser_.consumed();
+    pipeline_bytes_ -= parser_.consumed();
     --commands_left_;
     if (!args.empty() && replies_ != Replies::kOn) NextReply();
     if (!args.empty() && heeds_caching() && !transaction_->open) --cached_commands_;

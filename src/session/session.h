@@ -21,9 +21,11 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/byte_pipe.h"
 #include "clients/clients.h"
 #include "clients/tracking.h"
+#include "clients/waiters.h"
 #include "node/node.h"
 #include "resp/command_parser.h"
 #include "session/command_timer.h"
@@ -38,6 +40,7 @@
 namespace kindred {
 
 class ClusterClient;
+class FollowUp;
 class Server;  // session/server.h: configuration, clients, statistics of the process
 class Transaction;
 struct AclVerdict;
@@ -100,7 +103,9 @@ class Session {
   }
   void OnTick(uint64_t now_ms);
 
-  // A blocking command has found nothing, and no try of it is in flight.
+  // A blocking command has found nothing.
+  bool is_blocked() const { return client_.awaits_element; }
+  // That, and no try of it is in flight.
   bool AwaitsElement() const { return blocked_ != nullptr && blocked_->request == 0; }
   // Then: the loop calls OnTick at once.
   bool IsWoken() const {
@@ -197,6 +202,9 @@ class Session {
     uint64_t poll_ms = 0, poll_at_ms = 0;  // 0: the first try has not ended
     bool was_woken = false;                // for the next try, or the one in flight
     size_t alone = 0;  // not 0: a key has another type, so they are tried one by one; this one next
+    Waiters::Try tried = {};    // by the last try, unless that was the first
+    uint64_t round_writes = 0;  // tried.writes of the last try of all its keys
+    bool is_tracked = false;
   };
 
   // Whether a command has run, or waits for a reply and is to be tried again.
@@ -237,6 +245,16 @@ class Session {
   void OnTried(std::string_view reply, uint64_t after, uint64_t now_ms);
   void TickBlocked(uint64_t now_ms);
   void EndBlocked(std::string_view reply, uint64_t after);
+  void LeaveLines(bool is_served);
+  void NotePipeline(size_t command_bytes, size_t arrived_bytes);
+
+  // Tracking, and what follows a command (session_follow_up.cc).
+  bool tracks_reads() const { return tracking_.RemembersReads(heeds_caching()); }
+  // The client keeps copies of the keys that the command is about to read.
+  void RememberReads(const CommandRow& row, Args args);
+  uint64_t writer() const;
+  std::unique_ptr<FollowUp> PlanFollowUp(const CommandRow& row, Args args);  // Null: nothing does.
+  void PlanFollowUpsOfExec();
 
   // For clients with an old slot map (session_cluster.cc). True: it was answered with MOVED.
   bool IsRedirected(const CommandRow& row, Args args, bool within_with, uint64_t now_ms);
@@ -279,9 +297,6 @@ class Session {
   void TakeMonitored();
   bool HasMessages() const { return client_.message_bytes.load(std::memory_order_relaxed) > 0; }
   void TakeMessages();
-  // The client keeps copies of what the command reads.
-  void RememberReads(const CommandRow& row, Args args);
-  uint64_t writer() const;
   void AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms);
   Submitted SubmitRosterChange(std::string* reply, uint64_t now_ms);
   void EndRosterChange();
@@ -340,6 +355,10 @@ class Session {
   bool reply_when_heard_ = false;                // Likewise.
   std::unique_ptr<RosterChange> roster_change_;  // Likewise.
   uint64_t roster_request_ = 0;                  // Of such a change that is in flight; 0: none.
+
+  absl::flat_hash_map<uint64_t, std::unique_ptr<FollowUp>> follow_ups_;  // By request.
+  uint64_t last_waiter_ = 0;   // The last that was blocked when the current pipeline began.
+  size_t pipeline_bytes_ = 0;  // What is left of that pipeline.
 
   TrackingOptions tracking_;
   int cached_commands_ = 0;  // For which CLIENT CACHING holds, with itself.

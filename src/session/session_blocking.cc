@@ -65,6 +65,7 @@ bool IsPassing(const CommandRow& row, std::string_view reply) {
 void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency,
                             uint64_t now_ms) {
   blocked_ = std::make_unique<Blocked>(Blocked{&row, {args.begin(), args.end()}, consistency});
+  blocked_->is_tracked = tracks_reads();
   timer_.Answered({}, 0);
   chain_.Pending(kBlockedRequest);
   const KeyRange range = KeysOf(row, args);
@@ -72,7 +73,7 @@ void Session::BeginBlocking(const CommandRow& row, Args args, const Consistency&
   for (size_t i = 0; i < (HasDestination(row) ? 1 : range.count); ++i)
     keys.emplace_back(args[range.At(i)]);
   client_.unblock = Client::Unblock::kNo;
-  server_.waiters().Add(&client_, std::move(keys), LineOf(row, args, db_, client_.id));
+  server_.waiters().Add(&client_, std::move(keys), db_, LineOf(row, args, db_, client_.id));
   node_.announcer().Tell(&node_.outbox());  // that this node wants to hear of pushes
   TryBlocked(now_ms);
 }
@@ -83,17 +84,23 @@ void Session::TryBlocked(uint64_t now_ms) {
   std::vector<std::string_view> args(blocked_->args.begin(), blocked_->args.end());
   std::vector<std::string> words;
   if (blocked_->poll_ms != 0) {
-    std::vector<std::string> keys = server_.waiters().KeysWhereFirst(&client_);
+    blocked_->tried = server_.waiters().NextTry(&client_);
+    std::vector<std::string>& keys = blocked_->tried.keys;
     if (keys.empty() || blocked_->alone > keys.size()) {
       blocked_->alone = 0;
       blocked_->was_woken = false;
       blocked_->poll_at_ms = now_ms + blocked_->poll_ms;
+      // Tries of single keys have hidden whether it was woken meanwhile.
+      if (!keys.empty() && blocked_->tried.writes != blocked_->round_writes)
+        client_.is_woken = true;
       return;
     }
+    if (blocked_->alone == 0) blocked_->round_writes = blocked_->tried.writes;
     if (blocked_->alone != 0) keys = {keys[blocked_->alone - 1]};
     words = WithKeys(*blocked_->row, args, keys);
     args.assign(words.begin(), words.end());
   }
+  if (blocked_->is_tracked) RememberReads(*blocked_->row, args);
   std::string reply;
   const Submitted submitted =
       node_.Submit(RequestOf(*blocked_->row, args, blocked_->consistency, now_ms), &reply, now_ms);
@@ -107,8 +114,10 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
   blocked.request = 0;
   const bool is_first = blocked.poll_ms == 0;
   const std::optional<BlockRequest> request = BlockRequest::OfReply(reply);
-  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply)))
+  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply))) {
+    LeaveLines(/*is_served=*/!reply.starts_with('-'));
     return EndBlocked(reply, after);
+  }
   if (is_first) {
     if (request->timeout_ms != 0) blocked.until_ms = now_ms + request->timeout_ms;
     for (const auto& [index, word] : request->words) {
@@ -116,7 +125,10 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
     }
     client_.blocked = client_.awaits_element = true;
   }
-  if (blocked.alone != 0 || reply.starts_with("-WRONGTYPE")) {
+  const bool has_other_type = reply.starts_with("-WRONGTYPE");
+  if (!has_other_type || blocked.tried.keys.size() == 1)
+    server_.waiters().OnFoundNothing(&client_, blocked.tried);
+  if (blocked.alone != 0 || has_other_type) {
     ++blocked.alone;
     blocked.poll_at_ms = now_ms;
     client_.is_woken = true;
@@ -138,12 +150,13 @@ void Session::TickBlocked(uint64_t now_ms) {
     unblock == Client::Unblock::kAsError
         ? writer.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
         : writer.NilArray();
+    LeaveLines(/*is_served=*/false);
     return EndBlocked(reply, 0);
   }
   const bool is_due = now_ms >= blocked_->poll_at_ms;
   if (!client_.is_woken.exchange(false)) {
     // It wakes itself: the connection looks whether a woken client is still there before it tries.
-    if (is_due && !server_.waiters().KeysWhereFirst(&client_).empty()) {
+    if (is_due && !server_.waiters().NextTry(&client_).keys.empty()) {
       client_.is_woken = true;
     } else if (is_due) {
       blocked_->poll_at_ms = now_ms + kPollMsMax;
@@ -156,9 +169,31 @@ void Session::TickBlocked(uint64_t now_ms) {
   blocked_->poll_at_ms = now_ms + kYieldMs;
 }
 
-void Session::EndBlocked(std::string_view reply, uint64_t after) {
-  server_.waiters().Remove(&client_);
+// Redis runs commands that arrive together without a break, so a client that blocks meanwhile is
+// not served between them. Otherwise a busy consumer would slow a pipeline down to its own pace.
+void Session::NotePipeline(size_t command_bytes, size_t arrived_bytes) {
+  if (command_bytes <= pipeline_bytes_) return;
+  pipeline_bytes_ = arrived_bytes;
+  last_waiter_ = server_.waiters().last_number();
+}
+
+void Session::LeaveLines(bool is_served) {
+  Waiters& waiters = server_.waiters();
+  std::optional<Waiters::Key> filled;
+  if (is_served && HasDestination(*blocked_->row)) filled = {blocked_->args[2], db_};
+  waiters.Remove(&client_, filled);
   node_.announcer().Tell(&node_.outbox());
+  if (is_blocked()) last_waiter_ = waiters.last_number();
+  std::vector<Waiters::Key> keys;
+  if (filled.has_value()) keys.push_back(*std::move(filled));
+  // Those behind it are served before the commands that it has sent ahead.
+  if (is_served && input_bytes() > 0) {
+    for (const std::string& key : blocked_->tried.keys) keys.push_back({key, db_});
+  }
+  if (!keys.empty()) waiters.Hold(&client_, keys, last_waiter_);
+}
+
+void Session::EndBlocked(std::string_view reply, uint64_t after) {
   client_.blocked = client_.awaits_element = false;
   if (reply.starts_with('-')) {  // The call has been counted already.
     server_.command_statistics().OfLoop(node_.loop()).Of(*blocked_->row).AddUntimed(0, 1, 0);

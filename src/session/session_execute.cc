@@ -10,6 +10,7 @@
 #include "resp/errors.h"
 #include "script/declared_keys.h"
 #include "script/eval_commands.h"
+#include "session/follow_up.h"
 #include "session/server.h"
 #include "session/session.h"
 #include "session/transaction.h"
@@ -235,6 +236,7 @@ void Session::AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms) 
     chain_.Pending(request, reply_after_);
     flight_.Add(request, {});
     new_requests_.push_back(request);
+    if (tracking_.on) waits_for_ = request;  // Until then a read would not be invalidated.
   }
   chain_.set_muted(replies_ != Replies::kOn);
 }
@@ -274,24 +276,35 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
     touch = TouchOf(row, args, consistency);
     if (HasToWait(touch)) return Ran::kWaits;
   }
+  std::unique_ptr<FollowUp> follow_up = PlanFollowUp(called, args);
+  const bool runs_alone = follow_up != nullptr && follow_up->runs_alone();
+  if (runs_alone && HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
   BeginCommand(called, args);
-  if (tracking_.on) RememberReads(called, args);
   if ((row.flags & kFlagBlocking) != 0) {
     BeginBlocking(row, args, consistency, now_ms);
     return Ran::kYes;
   }
 
+  if (tracks_reads()) RememberReads(called, args);
   Request request = RequestOf(row, args, consistency, now_ms);
+  if (follow_up != nullptr) request.traced = follow_up->traced();
   request.deadline_ms += parser_.consumed() / kBytesPerMillisecond;
   std::string* out = chain_.Open();
   size_t before = out->size();
   Submitted submitted = node_.Submit(request, out, now_ms);
   if (submitted.done) {
     CountLookups(submitted.lookups);
+    if (follow_up != nullptr) {
+      const std::string_view reply = std::string_view(*out).substr(before);
+      out->erase(before, reply.size() - follow_up->OnReply(reply).size());
+      follow_up->Run(client_);
+    }
     Answered(std::string_view(*out).substr(before), submitted.after);
     return Ran::kYes;
   }
   CHECK(submitted.id != 0);
+  if (follow_up != nullptr) follow_ups_[submitted.id] = std::move(follow_up);
+  if (runs_alone) waits_for_ = submitted.id;
   timer_.Pending(submitted.id);
   chain_.Pending(submitted.id);
   flight_.Add(submitted.id, alone ? TouchOf(row, args, consistency) : touch);

@@ -85,11 +85,10 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
     BeginUntold(row, args);
     transaction.is_exec = true;
     transaction.word = args[0];
-    for (const Transaction::Queued& queued : transaction.queue) {
-      if (tracking_.on) RememberReads(*queued.called, queued.args.args());
-    }
     CheckGroups(now_ms);
     transaction.PlanGroups(db_, face() == Face::kPlain);
+    PlanFollowUpsOfExec();
+    if (transaction.WasAbsentKeyWritten()) ReplyWriter(&transaction.outcome, protocol_).NilArray();
   }
   transaction.running = true;
   transaction.open = false;
@@ -116,7 +115,10 @@ bool Session::Watch(const CommandRow& row, Args args) {
     const bool known = std::any_of(
         transaction.watches.begin(), transaction.watches.end(),
         [&](const Transaction::Watched& each) { return each.key == key && each.db == db_; });
-    if (!known) transaction.watches.push_back({std::string(key), db_, {}, stored});
+    if (known) continue;
+    auto absence =
+        std::make_shared<AbsenceWatch>(server_.shared().stripes(), node_.view(), key, stored);
+    transaction.watches.push_back({std::string(key), db_, std::move(absence), {}, stored});
   }
   transaction.is_exec = false;
   transaction.PlanWatch(from, node_.view().topology());
@@ -256,7 +258,10 @@ void Session::EndSteps() {
   Transaction& transaction = *transaction_;
   const std::string reply = transaction.Reply(protocol_);
   const uint64_t first = transaction.first_request, after = transaction.after;
-  if (transaction.is_exec) TellExec();
+  if (transaction.is_exec) {
+    TellExec();
+    cached_commands_ = 0;
+  }
   // Of a WATCH that failed nothing is known, so nothing is watched.
   if (transaction.is_exec || !transaction.outcome.empty()) {
     EndTransaction();
@@ -283,6 +288,7 @@ void Session::TellExec() {
         CountReply(queued.reply);
       } else {
         Tell(*queued.called, queued.args.args(), queued.db);
+        if (queued.follow_up != nullptr) queued.follow_up->Run(client_);
       }
     }
   }

@@ -47,6 +47,12 @@ bool Transaction::IsOfOneSlot(const Topology& topology) const {
                      [&](const Watched& watched) { return slot.Add(watched.key); });
 }
 
+bool Transaction::WasAbsentKeyWritten() const {
+  return std::ranges::any_of(watches, [](const Watched& watched) {
+    return watched.absence != nullptr && watched.absence->WasWritten(watched.state);
+  });
+}
+
 void Transaction::PlanGroups(uint8_t db, bool may_select) {
   SetDatabases(db, may_select);
   steps.clear();
@@ -113,6 +119,7 @@ GroupRequest Transaction::GroupOfStep() {
   const Step& step = steps[done];
   GroupRequest group;
   group.multi = true;
+  group.traced = traced;
   if (step.what == Step::What::kRecords) {
     record_args_.clear();
     record_args_.reserve(step.watched.size());
@@ -159,6 +166,8 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
       const bool is_record = RecordOfReply(elements[i], &record);
       CHECK(is_record);
       Watched& watched = watches[step.watched[i]];
+      watched.absence->OnRead(record);
+      if (NewestLive(record, time_ms) != nullptr) watched.absence.reset();
       watched.state = WatchedState::Of(record, time_ms);
       watched.record = record;
       for (Version& version : watched.record.versions) version.Bury();
@@ -166,7 +175,10 @@ void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
     return;
   }
   size_t next = 0;
-  for (Queued* queued : CommandsOf(step)) queued->reply = elements.at(next++);
+  for (Queued* queued : CommandsOf(step)) {
+    const std::string_view element = elements.at(next++);
+    queued->reply = queued->follow_up != nullptr ? queued->follow_up->OnReply(element) : element;
+  }
 }
 
 std::string Transaction::Reply(int protocol) const {

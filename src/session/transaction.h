@@ -19,13 +19,16 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "acl/acl_log.h"
 #include "node/node.h"
+#include "session/follow_up.h"
 #include "session/session_command.h"
+#include "state/absence_watch.h"
 
 namespace kindred {
 
@@ -44,6 +47,7 @@ class Transaction {
     uint8_t db = 0;       // That it runs on, or has chosen.
     std::string reply;    // Of those that have run, or are denied.
     bool denied = false;  // At EXEC, by rules that changed: it does not run.
+    std::unique_ptr<FollowUp> follow_up;  // May be null.
 
     // Whether it is one of those that run in groups, if the transaction does; and whether it is one
     // that parts them.
@@ -61,6 +65,7 @@ class Transaction {
   struct Watched {
     std::string key;
     uint8_t db = 0;
+    std::shared_ptr<AbsenceWatch> absence;  // Null once the key has been found to exist.
     WatchedState state;
     uint8_t seen_in = 0;  // See GroupRequest::Watch.
     Record record = {};   // As it was, without its payloads.
@@ -96,11 +101,14 @@ class Transaction {
   uint64_t request = 0;        // That the step at `done` waits for; 0: none.
   uint64_t first_request = 0;  // By which the reply's place is known; 0: none was pending.
   uint64_t after = 0;
+  uint8_t traced = 0;   // See Request.
   std::string outcome;  // Instead of the replies: an error, or that a watch has failed.
   std::vector<AclLogEntry> denials;  // For ACL LOG, once the first look at the watches is over.
 
   // Whether all its keys, watched ones included, are of one slot.
   bool IsOfOneSlot(const Topology& topology) const;
+  // Whether this node has seen a write of a key that was absent when it was watched.
+  bool WasAbsentKeyWritten() const;
   // The steps of EXEC. `db`: the session's; `may_select`: SELECT works.
   void PlanGroups(uint8_t db, bool may_select);
   // The steps of WATCH, for the watches from `from` on.

@@ -2,8 +2,10 @@
 
 #include <string_view>
 
+#include "base/hash.h"
 #include "channels/change_feed.h"
 #include "channels/publisher.h"
+#include "channels/writer_tag.h"
 
 namespace kindred {
 
@@ -34,6 +36,23 @@ void EventFeed::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t la
   const auto now = cluster_.view();
   TellNotifications(channels_, events, now->topology().databases(), lane, out, DeliveryIn(*now));
   TellChangedKeys(channels_, events, writer, lane, out);
+}
+
+uint64_t EventFeed::TagParts(uint64_t writer) {
+  if ((channels_.wished() & kWantsChanges) == 0) return writer;
+  return PartTag(writer, Hash64(cluster_.self_id(), ++tagged_commands_));
+}
+
+void EventFeed::TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn) {
+  if (CommandOfTag(writer) == 0) return;
+  const KeysChanged end{.writer = EndTag(writer, keys)};
+  for (Peer peer : channels_.PeersThatWish(kWantsChanges)) {
+    if (peer == kSelf) {
+      turn.out->changed.push_back(end);
+    } else {
+      turn.out->sends.push_back({peer, turn.loop, end});
+    }
+  }
 }
 
 // A key has expired whatever becomes of the write; if that is lost, the next one tells it again.

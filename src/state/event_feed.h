@@ -5,6 +5,7 @@
 #ifndef KINDRED_STATE_EVENT_FEED_H_
 #define KINDRED_STATE_EVENT_FEED_H_
 
+#include <atomic>
 #include <cstdint>
 
 #include "channels/channel_directory.h"
@@ -32,6 +33,11 @@ class EventFeed {
   }
   // It has taken effect (channels/change_feed.h).
   void TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out);
+  // The writer of the parts of one command, which several primaries run (channels/writer_tag.h).
+  // While nobody tracks keys it stays `writer`.
+  uint64_t TagParts(uint64_t writer);
+  // The parts with this writer have changed so many different keys. 0: none, or it is not known.
+  void TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn);
   // A write with these events may or may not have taken effect: tells those that hold either way.
   void TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn);
   EventDelivery& delivery() { return delivery_; }
@@ -48,6 +54,7 @@ class EventFeed {
   ChannelDirectory& channels_;
   Scripts& scripts_;
   EventDelivery delivery_;
+  std::atomic<uint64_t> tagged_commands_{0};
 };
 
 }  // namespace kindred

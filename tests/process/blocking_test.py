@@ -5,7 +5,7 @@ import select
 import threading
 import time
 
-from kindred import Client, Cluster, TooSlow, check_time, info, nodes_alive, run, wait_until
+from kindred import Client, Cluster, check_time, info, nodes_alive, run, wait_until
 
 OPTIONS = ("--request-timeout-ms", 20_000)
 FOR_EVER = 0
@@ -201,8 +201,7 @@ def test_no_waiter_starves_beside_a_quick_consumer_at_the_primary(directory):
         pushes = 0
         while far:
             pushes += 1
-            if pushes > 300:  # The nodes race, so this can be chance.
-                raise TooSlow(f"{len(far)} clients still wait")
+            assert pushes <= 300, f"{len(far)} clients still wait"
             writer("rpush", "q", pushes)
             [client] = answered([quick, *far])
             assert client.read() == [b"q", b"%d" % pushes]
@@ -219,8 +218,9 @@ def test_consumers_that_stay_connected_take_turns(directory):
     cluster = start(directory)
     writer = cluster[0].client()
     clients = [server.client(timeout=30) for server in cluster]
-    for client in clients:
+    for server, client in zip(cluster, clients):
         client.send("blpop", "q", FOR_EVER)
+        wait_for_blocked(server, 1)
     served = [0, 0, 0]
     for push in range(120):
         writer("rpush", "q", push)
@@ -229,8 +229,8 @@ def test_consumers_that_stay_connected_take_turns(directory):
         served[clients.index(client)] += 1
         client.send("blpop", "q", FOR_EVER)
         time.sleep(0.01)
-    if min(served) < 6:  # The nodes race, so this can be chance.
-        raise TooSlow(f"the consumers got {served}")
+    assert min(served) >= 6, served
+    print(f"    the consumers got {served}")
 
 
 def test_each_element_goes_to_one_of_many_consumers(directory):
@@ -313,8 +313,26 @@ def test_a_client_that_went_while_its_node_stood_still_takes_no_element(director
         server.resume()
         wait_for_blocked(server, 0)
         with server.client(timeout=30) as client:
-            if client("lpop", "q") != b"x":  # by chance, if the node was stopped within a retry
-                raise TooSlow("the client that has gone took the element")
+            assert client("lpop", "q") == b"x"
+
+
+def test_a_client_that_goes_during_a_try_takes_no_element(directory):
+    """The try stands still at the primary, behind a push that has been sent before it."""
+    options = (*OPTIONS, "--threads", 1, "--suspect-after-ms", 20_000)
+    primary, server, third = primary_first(Cluster(directory, options=options).start(), "q")
+    gone = waiter(server, "blpop", "q", FOR_EVER)
+    with server.client(timeout=30) as writer:
+        third.pause()
+        primary.pause()
+        writer.send("rpush", "q", "x")
+        time.sleep(0.2)  # for a retry to begin
+        gone.close()
+        wait_for_blocked(server, 0)
+        primary.resume()
+        third.resume()
+        assert writer.read() == 1
+        # It queues behind that try.
+        assert writer("blpop", "q", 5) == [b"q", b"x"]
 
 
 def test_client_unblock(directory):
@@ -391,26 +409,19 @@ def test_clients_go_on_waiting_when_the_primary_is_killed(directory):
     commands = [("blpop", "q", FOR_EVER), ("blpop", "a", "b", "c", "q", FOR_EVER)]
     clients = [waiter(server, *command) for server in others for command in commands]
     readers = [waiter(server, "xread", "block", 0, "streams", "{q}s", "$") for server in others]
-
-    def read(client):
-        reply = client.read()
-        if "may still take effect" in str(reply):  # by chance, if a retry was at the primary
-            raise TooSlow(f"a waiting client got {reply}")
-        return reply
-
     with others[0].client(timeout=30) as writer:
         assert writer("blpop", "nothing", 1.6) is None  # by now they retry once a second
         primary.kill()
         wait_until(lambda: all(nodes_alive(server) == 2 for server in others), 30, "it is missed")
         writer("xadd", "{q}s", 1, "f", "v")
-        assert list(map(read, readers)) == [[[b"{q}s", [[b"1-0", [b"f", b"v"]]]]]] * 2
+        assert list(map(Client.read, readers)) == [[[b"{q}s", [[b"1-0", [b"f", b"v"]]]]]] * 2
         for i in range(len(clients)):
             if i == 2:
                 primary.start()
                 cluster.wait_ready()
             writer("rpush", "q", i)
             served = answered(clients)
-            assert list(map(read, served)) == [[b"q", b"%d" % i]]
+            assert list(map(Client.read, served)) == [[b"q", b"%d" % i]]
             clients.remove(served[0])
         assert writer("llen", "q") == 0
 

@@ -1,0 +1,40 @@
+// Joins the changed keys of one command, which come from several primaries, so that BCAST clients
+// get them in one message. The command's coordinator says how many there are
+// (channels/writer_tag.h). If a message is lost, the others are passed on within two seconds.
+//
+// Guarded by its owner's lock.
+#ifndef KINDRED_CLIENTS_JOINED_CHANGES_H_
+#define KINDRED_CLIENTS_JOINED_CHANGES_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "message/message.h"
+
+namespace kindred {
+
+class JoinedChanges {
+ public:
+  // Both return what is to be announced now: sorted keys, each once, or none.
+  KeysChanged Add(const KeysChanged& changed);
+  std::vector<KeysChanged> OnSecond();
+
+ private:
+  struct Command {
+    KeysChanged Take();
+
+    uint64_t writer = 0;
+    std::set<std::string> keys;
+    uint64_t expected = UINT64_MAX;
+    bool is_old = false;
+  };
+
+  std::map<uint64_t, Command> commands_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_JOINED_CHANGES_H_

@@ -1,0 +1,46 @@
+// The WATCH of an absent key. EXEC compares versions (causal/watched_state.h), but a key that was
+// written and removed again may have none left: tombstones are collected, a single node stores
+// none, and a flush leaves none. So the client's node notes what it sees of the key meanwhile.
+//
+// A tombstone is collected only when all replicas have it, and all other nodes have been asked
+// about it (maintenance/settler.h). So every node learns of it first. A node that does not hold the
+// key cannot tell what a flush has removed, and takes the flush for a change.
+//
+// Owned by a session. Each call takes the lock of the key's stripe.
+#ifndef KINDRED_STATE_ABSENCE_WATCH_H_
+#define KINDRED_STATE_ABSENCE_WATCH_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "causal/watched_state.h"
+#include "replica/watched_keys.h"
+#include "request/cluster_view.h"
+#include "state/stripes.h"
+
+namespace kindred {
+
+class AbsenceWatch {
+ public:
+  // It begins before the key is read. `db` is the stored number. `stripes` outlive it.
+  AbsenceWatch(Stripes& stripes, const ClusterView& view, std::string_view key, uint8_t db);
+  ~AbsenceWatch();
+  AbsenceWatch(const AbsenceWatch&) = delete;
+  AbsenceWatch& operator=(const AbsenceWatch&) = delete;
+
+  void OnRead(const Record& record) { digest_ = record.Digest(); }
+  // `read` is the state of that record.
+  bool WasWritten(const WatchedState& read) const;
+
+ private:
+  const uint8_t db_;
+  Stripe* stripe_ = nullptr;
+  WatchedKeys::Table::iterator watch_;
+  bool is_replica_ = false;
+  uint64_t flushed_ = 0;  // the database's watermark at the beginning
+  uint64_t digest_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_ABSENCE_WATCH_H_
