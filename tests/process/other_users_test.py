@@ -5,7 +5,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 
 from kindred import BINARY, SLOWNESS, Cluster, Server, free_port, run, wait_until
 from tls_test import Authority
@@ -125,7 +124,5 @@ def test_another_user_reads_no_data_and_no_password(directory):
 
 
 if __name__ == "__main__":
-    if subprocess.run([*AS_NOBODY, "true"], capture_output=True, check=False).returncode != 0:
-        print("skipped: this user cannot start a process as another one\n0 passed, 0 failed")
-        sys.exit(0)
-    run(globals())
+    refused = subprocess.run([*AS_NOBODY, "true"], capture_output=True, check=False).returncode
+    run(globals(), "this user cannot start a process as another one" if refused else None)
