@@ -13,6 +13,7 @@ constexpr uint64_t kBestForMs = 10'000;       // a more exact reading stands in 
 constexpr uint64_t kKnownForMs = 86'400'000;  // so long a member that is away still counts
 constexpr uint64_t kLatestMs = 1ull << 47;    // no clock is there
 constexpr int64_t kRoundingMs = 2;            // of two readings
+constexpr int64_t kSetBackMaxMs = 172'800'000;  // more than any wrong time zone explains
 
 // Of an even number, halfway between the middle two; the earlier one if they contradict each other.
 int64_t Middle(std::vector<int64_t> values) {
@@ -107,6 +108,18 @@ std::vector<int64_t> ClusterClock::Times(uint64_t now_ms) const {
   return times;
 }
 
+// A middle that lies between two clocks and far from both would leave no clock right. Then the
+// earlier one is taken to have been set back, unless it looks like one that was never set.
+int64_t ClusterClock::TrustedWall(std::vector<int64_t> walls, int64_t middle_ms) const {
+  std::ranges::sort(walls);
+  const auto later = std::ranges::lower_bound(walls, middle_ms);
+  if (2 * walls.size() <= members_ || later == walls.begin() || later == walls.end())
+    return middle_ms;
+  const int64_t behind_ms = middle_ms - later[-1], ahead_ms = *later - middle_ms;
+  if (std::min(behind_ms, ahead_ms) <= drift_max_ms_) return middle_ms;
+  return behind_ms > std::max(ahead_ms, kSetBackMaxMs) ? *later : later[-1];
+}
+
 // When nobody knows the time yet: the earliest clock's that is not far behind what was named, or
 // the latest one's if all are, as far as a majority of the clocks allows; unless somebody had to
 // wait for what it has named.
@@ -120,6 +133,8 @@ int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_
   for (const int64_t wall_ms : walls) {
     if (wall_ms + ahead_max_ms >= latest_ms) first_ms = std::min(first_ms, wall_ms);
   }
+  // The clocks that were passed over are right if all were once set back.
+  if (first_ms > std::max(std::ranges::min(walls), latest_ms + kNamedAheadMs)) first_ms = latest_ms;
   first_ms = MiddleNear(walls, members_, first_ms);
   return latest_ms > first_ms + named_max_ms_ ? latest_ms : first_ms;
 }
@@ -127,9 +142,10 @@ int64_t ClusterClock::FirstTime(const std::vector<int64_t>& walls, uint64_t now_
 void ClusterClock::Update(uint64_t now_ms) {
   const std::vector<int64_t> walls = Walls(now_ms), times = Times(now_ms);
   const int64_t until_now_ms = times.empty() ? FirstTime(walls, now_ms) : Middle(times);
-  middle_ms_ = MiddleNear(walls, members_, until_now_ms);
+  const int64_t nearest_ms = MiddleNear(walls, members_, until_now_ms);
+  middle_ms_ = TrustedWall(walls, nearest_ms);
   const bool was_set_back = until_now_ms > middle_ms_ + kStepMs;
-  const int64_t next_ms = was_set_back ? until_now_ms : middle_ms_;
+  const int64_t next_ms = was_set_back ? until_now_ms : nearest_ms;
   const bool has_met = !times.empty() || walls.size() >= members_ || now_ms >= met_ms_ + kMeetMs;
   // What this node alone has taken for the time was wrong from the start.
   const bool may_go_back = updated_ms_ == 0 || is_meeting() || AreBehind(times, time_ms_);

@@ -13,7 +13,8 @@
 // A member's clock that is too far from the middle one is *off*. A member may also remember times
 // that are so far ahead that others would refuse what it names after them: it *waits* until they
 // have come. Either way it stands aside, which it knows itself, too. Where a cluster begins, its
-// time is one that no member has to wait for.
+// time is one that no member has to wait for. If the stored times lie between two clocks, either
+// may be the wrong one. The time then goes on from what is stored, so that no key expires early.
 //
 // Plain state; the caller holds a lock. now_ms is always this node's steady time.
 #ifndef KINDRED_MEMBERSHIP_CLUSTER_CLOCK_H_
@@ -82,6 +83,7 @@ class ClusterClock {
   void Update(uint64_t now_ms);
   std::vector<int64_t> Walls(uint64_t now_ms) const;
   std::vector<int64_t> Times(uint64_t now_ms) const;
+  int64_t TrustedWall(std::vector<int64_t> walls, int64_t middle_ms) const;
   int64_t FirstTime(const std::vector<int64_t>& walls, uint64_t now_ms) const;
 
   int64_t drift_max_ms_, named_max_ms_;

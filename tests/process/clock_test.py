@@ -125,10 +125,10 @@ def test_a_node_that_starts_with_a_clock_that_is_ahead_ends_no_key(directory):
             restarted.ahead(0)
 
 
-def test_a_restart_of_all_with_one_clock_ahead_ends_no_key(directory):
+def check_restart_of_all_with_one_clock_ahead(directory, stored_ahead):
     cluster = ClusterWithClocks(directory)
     for server in cluster:
-        server.ahead(20)  # as far ahead as failovers can leave the stored times
+        server.ahead(stored_ahead)
     with cluster.start()[0].client() as client:
         for key in KEYS:
             assert client("set", key, "v", "ex", 600) == "OK"
@@ -143,6 +143,14 @@ def test_a_restart_of_all_with_one_clock_ahead_ends_no_key(directory):
     for server in cluster.wait_ready(alive=2):
         with server.client() as client:
             assert client("mget", *KEYS) == [b"v"] * len(KEYS)
+
+
+def test_a_restart_of_all_with_one_clock_ahead_ends_no_key(directory):
+    check_restart_of_all_with_one_clock_ahead(directory, 20)  # as failovers can leave the times
+
+
+def test_nor_does_it_after_the_clocks_were_set_back(directory):
+    check_restart_of_all_with_one_clock_ahead(directory, HOUR / 2)
 
 
 def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):

@@ -23,6 +23,7 @@ class ClusterClockTest : public testing::Test {
         {ClusterClock(kDriftMs, kNamedMs), ahead_ms, WallMs(ahead_ms), named_ms, true_ms_});
     Look(nodes_.size() - 1);
   }
+  void RemoveAll() { nodes_.clear(); }
   void Restart(size_t node) {
     Node& old = nodes_[node];
     old.clock = ClusterClock(kDriftMs, kNamedMs);
@@ -236,6 +237,48 @@ TEST_F(ClusterClockTest, AClockThatIsAheadOfAMajorityNeverGivesTheFirstTime) {
   members_ = 3;
   Add(kHourMs), Add(0, kStartMs + 50'000), Add(0);
   Run(1000);
+  for (size_t node = 0; node < 3; ++node) EXPECT_NEAR(TimeOf(node), 0, 2);
+}
+
+TEST_F(ClusterClockTest, AfterTheClocksWereSetBackOneThatIsAheadDoesNotGiveTheFirstTime) {
+  members_ = 3;
+  for (const int64_t set_back_ms : {kHourMs / 100, kHourMs, 1000 * kHourMs}) {
+    for (const int64_t ahead_ms : {kHourMs / 100, kHourMs / 2, 2000 * kHourMs}) {
+      RemoveAll();
+      const uint64_t named_ms = true_ms_ + static_cast<uint64_t>(set_back_ms);
+      Add(set_back_ms + ahead_ms, named_ms), Add(0, named_ms);
+      Run(1000);
+      Add(0, named_ms);
+      Run(1000);
+      for (size_t node = 0; node < 3; ++node) {
+        EXPECT_NEAR(TimeOf(node), set_back_ms, 1000) << ahead_ms;
+        EXPECT_EQ(StateOf(node, 0), State::kOff);
+        EXPECT_EQ(StateOf(node, 1), State::kRight);
+      }
+    }
+  }
+}
+
+TEST_F(ClusterClockTest, OfTwoClocksFarFromTheStoredTimesTheEarlierOneWasSetBack) {
+  members_ = 3;
+  Add(2 * kHourMs), Add(0, kStartMs + kHourMs);
+  Run(1000);
+  for (size_t node = 0; node < 2; ++node) {
+    EXPECT_NEAR(ClockOf(node).set_back_ms(), kHourMs, 1000);
+    EXPECT_EQ(StateOf(node, 0), State::kOff);
+    EXPECT_EQ(StateOf(node, 1), State::kRight);
+  }
+}
+
+TEST_F(ClusterClockTest, BesideAClockThatWasNeverSetTheTimeCatchesUpWhenAMajorityAgrees) {
+  members_ = 3;
+  Add(-400'000 * kHourMs), Add(0, kStartMs - kHourMs);
+  Run(1000);
+  EXPECT_NEAR(TimeOf(1), -kHourMs, 1000);
+  EXPECT_EQ(ClockOf(1).set_back_ms(), 0u);
+  EXPECT_EQ(StateOf(1, 1), State::kRight);
+  Add(0);
+  Run(500);
   for (size_t node = 0; node < 3; ++node) EXPECT_NEAR(TimeOf(node), 0, 2);
 }
 
