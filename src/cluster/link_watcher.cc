@@ -18,7 +18,14 @@ constexpr uint64_t kUpdatesPerHeartbeat = 10;
 LinkWatcher::LinkWatcher(const Parts& parts)
     : parts_(parts),
       links_(NumberOfNode(parts.cluster.self_id()), parts.settings.heartbeat_ms,
-             parts.settings.suspect_after_ms, parts.settings.rules.link_grace) {}
+             parts.settings.suspect_after_ms, parts.settings.rules.link_grace,
+             parts.settings.rules.announce_links) {}
+
+void LinkWatcher::OnHeartbeat(Peer from, LinkId link, const Turn& turn) {
+  if (turn.loop != 0 || link == 0 || !turn.view->IsMember(from)) return;
+  const bool is_first = incoming_.insert_or_assign(link, Incoming{from, turn.now_ms}).second;
+  links_.OnHeartbeat(turn.view->NumberOf(from), is_first, turn.now_ms);
+}
 
 void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn) {
   // A link that carries a large value is busy, and not broken.
@@ -29,12 +36,10 @@ void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Tu
                              turn.now_ms);
 }
 
-void LinkWatcher::OnReport(Peer from, LinkId link, LinkReport report, const Turn& turn) {
+void LinkWatcher::OnReport(Peer from, LinkReport report, const Turn& turn) {
   if (turn.loop != 0 || !turn.view->IsMember(from)) return;
   links_.OnReport(turn.view->NumberOf(from), std::move(report), turn.now_ms);
   update_at_ms_ = 0;
-  // A peer that this node cannot dial gets its reports on the peer's own link.
-  if (link != 0 && !turn.view->link_up(from)) turn.out->answers.push_back({link, 0, sent_});
 }
 
 void LinkWatcher::OnTick(const Turn& turn) {
@@ -51,6 +56,9 @@ void LinkWatcher::OnTick(const Turn& turn) {
   for (Peer peer : turn.view->members()) {
     if (peer != kSelf && turn.view->link_up(peer)) turn.out->sends.push_back({peer, 0, sent_});
   }
+  for (const auto& [link, incoming] : incoming_) {
+    if (!turn.view->responds(incoming.from)) turn.out->answers.push_back({link, 0, sent_});
+  }
 }
 
 void LinkWatcher::Update(const Turn& turn) {
@@ -61,9 +69,12 @@ void LinkWatcher::Update(const Turn& turn) {
     if (peer == kSelf) continue;
     neighbors.push_back({NumberOfNode(view.topology().nodes()[i].id), view.responds(peer),
                          parts_.timings.heard_ms(peer), view.refuses_writes(peer),
-                         view.stands_aside(peer)});
+                         view.stands_aside(peer), view.IsInOtherSite(peer)});
   }
   links_.Update(neighbors, turn.now_ms);
+  std::erase_if(incoming_, [&](const auto& each) {
+    return turn.now_ms > each.second.heard_ms + parts_.settings.suspect_after_ms;
+  });
 }
 
 void LinkWatcher::Publish(const ClusterView& view) {

@@ -7,6 +7,11 @@
 #include "topology/planner.h"
 
 namespace kindred {
+namespace {
+
+constexpr uint8_t kClusterVersionSince = 28;  // of the peer protocol
+
+}  // namespace
 
 // --- heartbeats
 
@@ -57,6 +62,11 @@ void Members::SendHeartbeat(Peer peer, const Turn& turn) {
 
 void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn) {
   Learn(from, message, turn);
+  // Also to a node that is about to join.
+  if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version &&
+      parts_.cluster.LinkedVersionOf(from) >= kClusterVersionSince) {
+    turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
+  }
   turn.out->answers.push_back(
       {link, 0, HeartbeatOf<HeartbeatSeen>(message.id, message.clocks.asked_ms, turn)});
 }

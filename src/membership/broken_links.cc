@@ -36,6 +36,16 @@ void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms)
   if (kept.size() > kRoundTripsKept) kept.pop_front();
 }
 
+// After a restart or a stall, of either node, a heartbeat may just be ahead of the first answer.
+void BrokenLinks::OnHeartbeat(uint64_t node, bool is_first, uint64_t now_ms) {
+  Member& member = members_[node];
+  const bool has_paused = now_ms > member.last_heartbeat_ms + heartbeat_ms_ * 3 / 2;
+  const bool has_answered = member.neighbor.heard_ms >= member.first_heartbeat_ms;
+  if (has_answered || ((is_first || has_paused) && !member.is_announced))
+    member.first_heartbeat_ms = now_ms;
+  member.last_heartbeat_ms = now_ms;
+}
+
 void BrokenLinks::OnReport(uint64_t node, LinkReport report, uint64_t now_ms) {
   Member& member = members_[node];
   member.report = std::move(report);
@@ -45,6 +55,7 @@ void BrokenLinks::OnReport(uint64_t node, LinkReport report, uint64_t now_ms) {
 void BrokenLinks::Update(std::span<const Neighbor> neighbors, uint64_t now_ms) {
   report_ = {};
   TakeNeighbors(neighbors, now_ms);
+  if (announces_) Announce(now_ms);
   FindBridged(now_ms);
   Gather(now_ms);
 }
@@ -60,7 +71,7 @@ void BrokenLinks::TakeNeighbors(std::span<const Neighbor> neighbors, uint64_t no
       member.grace_end_ms = now_ms + kRoundTripsCounted * heartbeat_ms_;
     member.neighbor = neighbor;
     const bool is_outdated = now_ms > member.reported_ms + suspect_after_ms_;
-    if (is_outdated || !neighbor.responds) member.report = {};
+    if (is_outdated || !(neighbor.responds || IsOneWay(member, now_ms))) member.report = {};
     Measure(member, now_ms);
     if (now_ms < member.grace_end_ms && !relays_.contains(neighbor.node)) continue;
     if (member.round_trip_ms > kSlowMs)
@@ -93,6 +104,50 @@ void BrokenLinks::Measure(Member& member, uint64_t now_ms) {
   member.measured_ms = now_ms;
 }
 
+bool BrokenLinks::IsOneWay(const Member& member, uint64_t now_ms) const {
+  const Neighbor& neighbor = member.neighbor;
+  return announces_ && !neighbor.responds && !neighbor.stands_aside &&
+         neighbor.heard_ms < member.first_heartbeat_ms &&
+         member.last_heartbeat_ms >= member.first_heartbeat_ms + heartbeat_ms_ * 3 / 4 &&
+         now_ms <= member.last_heartbeat_ms + suspect_after_ms_;
+}
+
+// Timeouts allow for the distance to another site. A link that turns very slow looks one-way at
+// first, and then its first late answer is enough.
+bool BrokenLinks::IsTooSlow(const Member& member) const {
+  const Neighbor& neighbor = member.neighbor;
+  if (!neighbor.responds || neighbor.is_in_other_site || member.round_trips_ms.empty())
+    return false;
+  const uint64_t ms = member.is_announced ? member.round_trips_ms.back() : RoundTripOf(member);
+  if (ms <= std::max(kFasterBy * kSlowMs, suspect_after_ms_ / 3)) return false;
+  const auto quick = std::ranges::count_if(members_, [&](const auto& other) {
+    return kFasterBy *
+               (member.is_announced ? RoundTripOf(other.second) : WorstRoundTripOf(other.second)) <
+           ms;
+  });
+  return 2 * static_cast<size_t>(quick) >= members_.size();
+}
+
+void BrokenLinks::Announce(uint64_t now_ms) {
+  for (auto& [node, member] : members_) {
+    if (now_ms < member.grace_end_ms) continue;
+    const bool is_one_way = IsOneWay(member, now_ms);
+    uint64_t& until_ms = member.announced_until_ms;
+    if (is_one_way) until_ms = now_ms + heartbeat_ms_ * 3 / 2;  // until it is measured again
+    if (IsTooSlow(member)) until_ms = now_ms + 3 * suspect_after_ms_;
+    member.is_announced = is_one_way || (member.neighbor.responds && now_ms < until_ms);
+    if (member.is_announced)
+      report_.bridged.push_back({self_, node, member.neighbor.refuses_writes});
+  }
+}
+
+// Of the link that the member dials. This node's own link stands for it, unless that is broken.
+uint64_t BrokenLinks::RoundTripFrom(const Member& member, bool worst) const {
+  if (!member.is_announced) return worst ? WorstRoundTripOf(member) : member.round_trip_ms;
+  const auto slow = std::ranges::find(member.report.slow, self_, &LinkReport::SlowPeer::node);
+  return slow == member.report.slow.end() ? 0 : slow->round_trip_ms;
+}
+
 void BrokenLinks::FindBridged(uint64_t now_ms) {
   const auto before = std::exchange(candidates_, {});
   for (const auto& [from, near] : members_) {
@@ -103,8 +158,8 @@ void BrokenLinks::FindBridged(uint64_t now_ms) {
       const auto known = before.find({from, slow.node});
       if (now_ms < far.grace_end_ms && known == before.end()) continue;
       const uint64_t through_ms = known == before.end()
-                                      ? WorstRoundTripOf(near) + WorstRoundTripOf(far)
-                                      : near.round_trip_ms + far.round_trip_ms;
+                                      ? RoundTripFrom(near, true) + WorstRoundTripOf(far)
+                                      : RoundTripFrom(near, false) + far.round_trip_ms;
       if (kFasterBy * through_ms >= std::min(slow.round_trip_ms, kUnreachableMs)) continue;
       const uint64_t since_ms = known == before.end() ? now_ms : known->second;
       candidates_[{from, slow.node}] = since_ms;
@@ -124,6 +179,7 @@ void BrokenLinks::Gather(uint64_t now_ms) {
     for (const BrokenLink& link : member.report.bridged) {
       report_.heard.push_back(link);
       if (link.from != self_ || link.to == node || !members_.contains(link.to)) continue;
+      if (!member.neighbor.responds) continue;
       // A relay stays as long as it can: commands in flight would have to wait for a new one.
       const auto known = before.find(link.to);
       const bool was_relay = known != before.end() && known->second == node;

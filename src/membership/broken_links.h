@@ -12,6 +12,11 @@
 // what their peers bridge. Where any two nodes are linked directly or through a third, all of them
 // therefore know the same broken links, and choose the same primaries (request/cluster_view.h).
 //
+// No third node bridges the links of a member that can only dial, or only be dialed, or that is
+// slow for everybody. So a node *announces* its own link, as if it bridged it, in two cases: the
+// link is *one-way*, which means that the member's heartbeats keep arriving while it answers none;
+// or it is too slow for requests, while the links to a majority are quick.
+//
 // Nodes also disagree for a moment about a member that is new to them, since each dials and
 // measures it by itself, and about one whose clock was set, since each learns that by its own
 // heartbeat. Such a member gets a *grace* of a few heartbeats, in which no link to it is found
@@ -43,6 +48,7 @@ class BrokenLinks {
     uint64_t heard_ms = 0;
     bool refuses_writes = false;
     bool stands_aside = false;  // for its clock; then it does not respond
+    bool is_in_other_site = false;
   };
 
   // Round trips up to this are never reported.
@@ -53,14 +59,18 @@ class BrokenLinks {
   // Reported for a member that does not respond.
   static constexpr uint64_t kUnreachableMs = UINT32_MAX;
 
-  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, bool gives_grace)
+  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, bool gives_grace,
+              bool announces = true)
       : self_(self),
         heartbeat_ms_(heartbeat_ms),
         suspect_after_ms_(suspect_after_ms),
-        gives_grace_(gives_grace) {}
+        gives_grace_(gives_grace),
+        announces_(announces) {}
 
   // A heartbeat that was sent at `asked_ms` is answered.
   void OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms);
+  // A heartbeat has come on a link that the node has dialed. `is_first`: on that link.
+  void OnHeartbeat(uint64_t node, bool is_first, uint64_t now_ms);
   void OnReport(uint64_t node, LinkReport report, uint64_t now_ms);
   // Works out all that follows. `neighbors`: all other members, sorted by node.
   void Update(std::span<const Neighbor> neighbors, uint64_t now_ms);
@@ -84,6 +94,11 @@ class BrokenLinks {
     uint64_t hold_ms = 0;                 // so long a broken link has to be well again
     uint64_t healed_ms = 0;               // when its last hold ended; 0: none has
     uint64_t grace_end_ms = 0;
+    // Its unbroken run of heartbeats since its last answer.
+    uint64_t first_heartbeat_ms = 0;
+    uint64_t last_heartbeat_ms = 0;
+    bool is_announced = false;
+    uint64_t announced_until_ms = 0;
     LinkReport report;
     uint64_t reported_ms = 0;
   };
@@ -92,6 +107,10 @@ class BrokenLinks {
   static uint64_t RoundTripOf(const Member& member);
   static uint64_t WorstRoundTripOf(const Member& member);
   void Measure(Member& member, uint64_t now_ms);
+  bool IsOneWay(const Member& member, uint64_t now_ms) const;
+  bool IsTooSlow(const Member& member) const;
+  void Announce(uint64_t now_ms);
+  uint64_t RoundTripFrom(const Member& member, bool worst) const;
   void FindBridged(uint64_t now_ms);
   void Gather(uint64_t now_ms);
   void FindUnbridged();
@@ -101,6 +120,7 @@ class BrokenLinks {
   const uint64_t heartbeat_ms_;
   const uint64_t suspect_after_ms_;
   const bool gives_grace_;
+  const bool announces_;
   std::map<uint64_t, Member> members_;
   // Links that this node could bridge, by their ends, and since when.
   std::map<std::pair<uint64_t, uint64_t>, uint64_t> candidates_;

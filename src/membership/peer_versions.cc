@@ -14,7 +14,22 @@ constexpr uint8_t kPeerVersionsFormat = 1;
 }  // namespace
 
 bool PeerVersions::Set(std::string_view node_id, uint8_t version) {
+  linked_.emplace(node_id);
   return std::exchange(by_node_[std::string(node_id)], version) != version;
+}
+
+uint8_t PeerVersions::OfLinked(std::string_view node_id) const {
+  return linked_.contains(node_id) ? by_node_.find(node_id)->second : 0;
+}
+
+bool PeerVersions::Raise(const Topology& topology, uint8_t version) {
+  bool is_new = false;
+  for (const NodeInfo& node : topology.nodes()) {
+    if (linked_.contains(node.id) || by_node_[node.id] >= version) continue;
+    by_node_[node.id] = version;
+    is_new = true;
+  }
+  return is_new;
 }
 
 uint8_t PeerVersions::Lowest(const Topology& topology, std::string_view self_id,
@@ -46,7 +61,7 @@ PeerVersions PeerVersions::Decode(std::string_view bytes) {
   PeerVersions versions;
   while (in.ok() && in.remaining() > 0) {
     const std::string_view id = in.Bytes();
-    versions.Set(id, in.U8());
+    versions.by_node_[std::string(id)] = in.U8();
   }
   return in.ok() ? versions : PeerVersions();
 }

@@ -4,6 +4,9 @@
 // oldest version. A member that is downgraded, or an older node that joins, lowers the cluster's
 // version again.
 //
+// A node may never link to a member, or may have missed its upgrade. So peers tell each other the
+// cluster's version, which raises that of each member whose own link does not tell it.
+//
 //   stored := 1:u8 (node_id:bytes version:u8)*
 //
 // A plain value.
@@ -13,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -22,8 +26,13 @@ namespace kindred {
 
 class PeerVersions {
  public:
-  // Whether that is new.
+  // The node's link has told it. Whether that is new.
   bool Set(std::string_view node_id, uint8_t version);
+  void OnLinkDown(const std::string& node_id) { linked_.erase(node_id); }
+  // 0 unless its link has told it.
+  uint8_t OfLinked(std::string_view node_id) const;
+  // All members speak at least `version`, unless their links tell otherwise. Whether that is new.
+  bool Raise(const Topology& topology, uint8_t version);
 
   // The lowest version of the members, and at most this node's own. A member that was never linked
   // to counts as `unknown`.
@@ -36,6 +45,7 @@ class PeerVersions {
 
  private:
   std::map<std::string, uint8_t, std::less<>> by_node_;
+  std::set<std::string, std::less<>> linked_;  // not stored
 };
 
 }  // namespace kindred

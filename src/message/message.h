@@ -663,7 +663,7 @@ struct LinkReport {
     bool operator==(const SlowPeer&) const = default;
   };
   std::vector<SlowPeer> slow;       // members that the sender reaches slowly, or not at all
-  std::vector<BrokenLink> bridged;  // the sender reaches both ends of these
+  std::vector<BrokenLink> bridged;  // the sender reaches both ends, or is `from`
   std::vector<BrokenLink> heard;    // its peers do
 
   bool empty() const { return slow.empty() && bridged.empty() && heard.empty(); }
@@ -733,6 +733,12 @@ struct ReportTell {
   std::string text;
 };
 
+// All members speak at least this version of the peer protocol (membership/peer_versions.h). It
+// goes with the answer to a heartbeat; since version 28.
+struct ClusterVersion {
+  uint8_t version = 0;
+};
+
 using AnyMessage =
     std::variant<Ask, Tell, Prepare, Prepared, Guarded, Replicate, Ack, Nack, Forward, Forwarded,
                  ScanAsk, ScanTell, CountAsk, CountTell, Flush, Flushed, Heartbeat, HeartbeatSeen,
@@ -743,7 +749,7 @@ using AnyMessage =
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
-                 SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep>;
+                 SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

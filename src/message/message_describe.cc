@@ -94,7 +94,8 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "SnapshotFreeze",
                                                                                   "SnapshotRead",
                                                                                   "SnapshotTell",
-                                                                                  "SnapshotKeep"};
+                                                                                  "SnapshotKeep",
+                                                                                  "ClusterVersion"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

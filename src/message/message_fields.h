@@ -652,6 +652,8 @@ void Fields(auto& io, Is<Published> auto& published) {
   io.Number("clients", published.clients);
 }
 
+void Fields(auto& io, Is<ClusterVersion> auto& told) { io.Number("version", told.version); }
+
 void Fields(auto& io, Is<KeysChanged> auto& changed) {
   io.Id(changed.writer);
   io.Flag("all", changed.all);

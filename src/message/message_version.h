@@ -14,6 +14,7 @@
 //   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
 //   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep;
 //       LOCAL_QUORUM in Forward; the primary zone in the topology; longer leases between sites
+//   28  ClusterVersion, which is sent to each node that has this version
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -21,7 +22,7 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 27;
+inline constexpr uint8_t kMessageVersion = 28;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 

@@ -23,6 +23,7 @@ constexpr uint64_t kSayBusyEveryMs = 100;
 bool IsRoutine(const Message& message) {
   return std::holds_alternative<Heartbeat>(message) ||
          std::holds_alternative<HeartbeatSeen>(message) ||
+         std::holds_alternative<ClusterVersion>(message) ||
          std::holds_alternative<GossipAsk>(message) ||
          std::holds_alternative<GossipTell>(message) || std::holds_alternative<Prepare>(message) ||
          std::holds_alternative<Prepared>(message);

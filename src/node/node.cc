@@ -198,7 +198,8 @@ uint32_t Node::PathOf(std::string_view key) {
 
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
   if (!IsValidMessage(message)) return;
-  if (link == 0) {
+  // A report comes unasked, so it does not show that the peer gets what this node sends.
+  if (link == 0 && !std::holds_alternative<LinkReport>(message)) {
     shared_.cluster().OnHeard(from, loop_, now_ms);
     timings_.NoteHeard(from, now_ms);
   }
@@ -289,7 +290,12 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
             if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
           },
-          [&](LinkReport& m) { link_watcher_.OnReport(from, link, std::move(m), turn); },
+          [&](LinkReport& m) { link_watcher_.OnReport(from, std::move(m), turn); },
+          [&](Heartbeat& m) {
+            link_watcher_.OnHeartbeat(from, link, turn);
+            members_.OnMessage(from, link, std::move(m), turn);
+          },
+          [&](ClusterVersion& m) { shared_.cluster().OnClusterVersion(from, m.version); },
           [&](HeartbeatSeen& m) {
             link_watcher_.OnHeartbeatSeen(from, m, turn);
             members_.OnMessage(from, link, std::move(m), turn);

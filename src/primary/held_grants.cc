@@ -25,6 +25,17 @@ uint64_t HorizonOf(const PrimaryParts& parts, const Turn& turn) {
   return TimeOfMs(parts.clock.TimeMs(turn.now_ms) + NamedAheadMaxMs(parts.settings) / 4);
 }
 
+// While links are broken only the primary asks for a vnode, and only if a majority answers it. The
+// questions of a node that gets no answers may still arrive, and each would end another's grant.
+bool MayCompete(const Rules& rules, uint32_t vnode, const ClusterView& view) {
+  if (view.cuts().empty() || !rules.first_alive_is_primary) return true;
+  PeerList answering;
+  for (Peer peer : view.ReplicasOf(vnode)) {
+    if (view.responds(peer) || view.stands_aside(peer)) answering.push_back(peer);
+  }
+  return view.PrimaryOf(vnode) == kSelf && view.ReplicasOf(vnode).IsMajority(answering);
+}
+
 }  // namespace
 
 bool HeldGrants::Held::HasAnswered(Peer peer) const {
@@ -140,11 +151,16 @@ void HeldGrants::GiveUp(uint32_t vnode, const Turn& turn) {
 // back and forth, and each time the dots would have to be later than all that was granted. Nor may
 // this node's own replica have it granted to another who reads under a lease.
 bool HeldGrants::MayAsk(uint32_t vnode, const Held& held, const Turn& turn) {
+  if (!MayCompete(parts_.settings.rules, vnode, *turn.view)) return false;
   if (held.lost_ms != 0 && turn.now_ms < held.lost_ms + parts_.settings.grant_tenure_ms) {
     return false;
   }
-  return !IsAnothers(stripe_.grants().Of(vnode), turn) ||
-         !parts_.lease_keeper.IsLeased(stripe_, vnode, kSelf, turn);
+  return !IsLeasedToAnother(vnode, turn);
+}
+
+bool HeldGrants::IsLeasedToAnother(uint32_t vnode, const Turn& turn) {
+  return IsAnothers(stripe_.grants().Of(vnode), turn) &&
+         parts_.lease_keeper.IsLeased(stripe_, vnode, kSelf, turn);
 }
 
 bool HeldGrants::IsAnothers(const Grant& grant, const Turn& turn) const {
@@ -355,11 +371,15 @@ void HeldGrants::OnTick(const Turn& turn) {
     if (each == nullptr) continue;
     Held& held = *each;
     const uint32_t vnode = held.vnode;
-    if (held.round != 0) {
+    if (!MayCompete(parts_.settings.rules, vnode, *turn.view)) {
+      if (held.round != 0 || !held.waiting.empty()) failed.push_back(vnode);
+    } else if (held.round != 0) {
       const uint64_t apart_ms = parts_.clock.actor() % kApartMs;
       const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again, *turn.view) + apart_ms;
       due_ms_ = std::min(due_ms_, again_ms);
       if (turn.now_ms < again_ms) continue;
+      // Another node has taken it meanwhile. After a further pause its lease would be renewed.
+      if (IsWaitedFor(held) && IsLeasedToAnother(vnode, turn)) continue;
       const bool go_on = ++held.asked_again < kAskedAgainMax || IsWaitedFor(held);
       (go_on ? renewals : failed).push_back(vnode);
     } else if (IsWaitedFor(held) || (held.takes_over && IsPrimary(vnode, turn))) {

@@ -94,6 +94,7 @@ class HeldGrants {
   uint64_t RenewalMs(const Held& held, const Turn& turn) const;
   bool IsPrimary(uint32_t vnode, const Turn& turn) const;
   bool IsWaitedFor(const Held& held) const;
+  bool IsLeasedToAnother(uint32_t vnode, const Turn& turn);
   bool IsAnothers(const Grant& grant, const Turn& turn) const;
   bool MayAsk(uint32_t vnode, const Held& held, const Turn& turn);
   PeerList AwaitedFor(uint32_t vnode, const Turn& turn) const;

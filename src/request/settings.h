@@ -116,6 +116,8 @@ struct Rules {
   bool repair_misses = true;    // at once (maintenance/catch_up.h)
   bool bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
   bool link_grace = true;       // a new member, or a clock that was just set, breaks no link
+  bool announce_links = true;   // also those that no third node bridges
+  bool tell_version = true;     // of the cluster (membership/peer_versions.h)
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
   bool first_alive_is_primary = true;

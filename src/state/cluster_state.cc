@@ -67,13 +67,9 @@ void ClusterState::RebuildViewLocked() {
   states[kSelf] = {!aside_[kSelf] || !others, true, refuse_writes_.contains(kSelf)};
   const uint64_t version = view_version_.load(std::memory_order_relaxed) + 1;
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
-  // A node that joins must not switch off what the cluster uses, before its link has told.
-  const bool was_member = view_ != nullptr && view_->members().size() > 1;
-  const uint8_t unknown = std::max(parts_.settings.unknown_peer_version,
-                                   was_member ? view_->peer_version() : uint8_t{0});
   view_ = std::make_shared<const ClusterView>(
       topology_, peer_of, std::move(states), version, IsPausedLocked(),
-      peer_versions_.Lowest(*topology_, self_.id, unknown), cuts_);
+      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version), cuts_);
   parts_.steps.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
@@ -91,9 +87,25 @@ void ClusterState::OnPeerVersion(std::string_view node_id, uint8_t version) {
   RebuildViewLocked();
 }
 
+uint8_t ClusterState::LinkedVersionOf(Peer peer) const {
+  std::lock_guard lock(mutex_);
+  return peer < peer_ids_.size() ? peer_versions_.OfLinked(peer_ids_[peer]) : 0;
+}
+
+void ClusterState::OnClusterVersion(Peer from, uint8_t version) {
+  std::lock_guard lock(mutex_);
+  if (view_->is_alone()) version_to_join_ = version;
+  if (version <= view_->peer_version() || !view_->IsMember(from)) return;
+  if (!peer_versions_.Raise(*topology_, version)) return;
+  parts_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
+  RebuildViewLocked();
+}
+
 void ClusterState::OnLinkDown(Peer peer, uint32_t lane) {
   std::lock_guard lock(mutex_);
-  if (liveness_.OnDown(peer, lane)) RebuildViewLocked();
+  if (!liveness_.OnDown(peer, lane)) return;
+  if (lane == 0 && peer < peer_ids_.size()) peer_versions_.OnLinkDown(peer_ids_[peer]);
+  RebuildViewLocked();
 }
 
 std::vector<ClusterState::PeerLink> ClusterState::links() const {
@@ -234,6 +246,9 @@ uint64_t ClusterState::InstallLocked(Topology topology) {
     if (!topology.IndexOf(peer_ids_[peer])) parts_.time.Forget(static_cast<Peer>(peer));
   }
   topology_ = std::make_shared<const Topology>(std::move(topology));
+  // A member whose link has not told yet must not switch off what the cluster uses.
+  const uint8_t version = view_->is_alone() ? version_to_join_ : view_->peer_version();
+  if (version > parts_.settings.unknown_peer_version) peer_versions_.Raise(*topology_, version);
   Batch batch = PeerVersionsBatch(peer_versions_, *topology_);
   std::ranges::move(TopologyBatch(*topology_).changes, std::back_inserter(batch.changes));
   const uint64_t sequence = parts_.store.Commit(std::move(batch));

@@ -64,6 +64,9 @@ class ClusterState {
   void SetCuts(std::vector<ClusterView::Cut> cuts);
   // A node has told, on a link, which version of the peer protocol it speaks.
   void OnPeerVersion(std::string_view node_id, uint8_t version);
+  uint8_t LinkedVersionOf(Peer peer) const;  // 0: it is not known
+  // A member has told which version all members speak.
+  void OnClusterVersion(Peer from, uint8_t version);
 
   // The members' clocks. Whose is off, or waits, counts as little as who is suspect.
   void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
@@ -138,6 +141,7 @@ class ClusterState {
   std::shared_ptr<const ClusterView> view_;
   std::vector<std::string> peer_ids_;  // by Peer
   PeerVersions peer_versions_;
+  uint8_t version_to_join_ = 0;  // of the cluster that this node is about to join
   Liveness liveness_;
   std::vector<ClusterView::Cut> cuts_;
   std::vector<bool> aside_;       // by Peer: for its clock, when the view was made

@@ -88,6 +88,11 @@ class RelayedCluster(Cluster):
         """Closes the connections that `dialer` has opened to `accepter`, and each new one."""
         self._order("refuse", dialer.port, accepter.port)
 
+    def drop(self, dialer, accepter):
+        """A black hole for what `dialer` sends on the connections that it opens to `accepter`, as a
+        firewall's rule for the peer port makes one."""
+        self._order("drop", dialer.port, accepter.port)
+
     def heal(self):
         self._order("heal")
 
@@ -212,6 +217,8 @@ class DialerEnd(End):
     def deliver(self):
         if self.path in self.relays.refused:
             self._hang_up()
+        elif self.path in self.relays.dropped:
+            return
         elif self.dialing:
             super().deliver()
         elif self.transport.is_closing():
@@ -244,6 +251,7 @@ class Relays:
         self.ends = set()
         self.delays = {}  # (sender, receiver) -> seconds
         self.refused = set()  # (dialer, accepter)
+        self.dropped = set()  # likewise
 
     async def listen(self, port, peer_port):
         self.listeners[port] = await self.loop.create_server(
@@ -255,7 +263,11 @@ class Relays:
     async def refuse(self, dialer, accepter):
         self.refused.add((dialer, accepter))
 
+    async def drop(self, dialer, accepter):
+        self.dropped.add((dialer, accepter))
+
     async def heal(self):
+        self.dropped.clear()
         self.delays.clear()
         self.refused.clear()
 

@@ -3,15 +3,19 @@ nodes are served again within two seconds, at half their earlier rate or more.
 
 The faulty link is the one between the first and the last node. tests/bench/partitions.py prints
 the figures of the same runs.
+
+If several links of the last node are faulty, the clients of the two others are served as soon.
+tests/sim/third_node_test.cc has all such states.
 """
 
 import collections
+import math
 import random
 import socket
 import time
 
 from faulty_network import RelayedCluster
-from kindred import SLOWNESS, Cluster, ReplyError, check_time, run, wait_until
+from kindred import SLOWNESS, Cluster, ReplyError, check_time, info, run, wait_until
 from timed_clients import TimedClients, owner_ports, print_errors, was_refused
 
 RECOVERY_SECONDS = 2.0 * SLOWNESS
@@ -119,12 +123,14 @@ class Outcome:
         print_errors("during the fault", self.errors)
         print_errors("after the heal", self.errors_after)
 
-    def check_times(self):
+    def check_recovery(self, servers):
         begin, end = self.during
-        for client in self.load.clients:
+        for client in (each for each in self.load.clients if each.server in servers):
             check_time(client.longest_wait(begin, end), RECOVERY_SECONDS, f"a reply to {client}")
             last_error = max((when for when, _ in client.errors if when < end), default=begin)
             check_time(last_error - begin, RECOVERY_SECONDS, f"the end of the errors of {client}")
+
+    def check_rates(self):
         for client in self.load.clients:
             check_time(1 / client.rate(*self.recovered), 2 / max(client.rate(*self.before), 1),
                        f"the average request of {client}")
@@ -148,7 +154,23 @@ def check(directory, fault):
         outcome.report()
         outcome.load.check_counts(cluster)
         outcome.load.check_replies_and_logs(cluster)
-        outcome.check_times()
+        outcome.check_recovery(cluster)
+        outcome.check_rates()
+
+
+def check_first_two(directory, fault, *pairs):
+    """`fault` is a method of the cluster, which is called for each pair of node numbers."""
+
+    def begin(cluster):
+        for one, other in pairs:
+            fault(cluster, cluster[one], cluster[other])
+
+    with RelayedCluster(directory) as cluster:
+        outcome = suffer(cluster, begin, seconds=3.5)
+        outcome.report()
+        outcome.load.check_counts(cluster)
+        outcome.load.check_replies_and_logs(cluster)
+        outcome.check_recovery(cluster[:2])
 
 
 # --- the faults -----------------------------------------------------------------------------------
@@ -214,6 +236,38 @@ def test_clients_are_served_after_all_nodes_were_killed_while_a_link_is_cut(dire
 
 def test_clients_are_served_after_all_nodes_were_stopped_while_a_link_is_cut(directory):
     check(directory, cut_and_restart(Cluster.stop))
+
+
+def test_two_nodes_serve_while_a_firewall_drops_what_the_third_dials(directory):
+    check_first_two(directory, RelayedCluster.drop, (2, 0), (2, 1))
+
+
+def test_two_nodes_serve_while_they_cannot_dial_the_third(directory):
+    check_first_two(directory, RelayedCluster.drop, (0, 2), (1, 2))
+
+
+def test_two_nodes_serve_while_the_third_dials_one_and_is_dialed_by_the_other(directory):
+    check_first_two(directory, RelayedCluster.refuse, (0, 2), (2, 1))
+
+
+def test_two_nodes_serve_while_the_third_gets_no_bytes_from_one(directory):
+    check_first_two(directory, lambda cluster, *pair: cluster.delay_one_way(*pair, math.inf), (0, 2))
+
+
+def test_a_node_that_joins_beside_a_dead_one_has_all_features(directory):
+    def check_features(joiner, length):
+        fields = info(joiner, "kindred")
+        assert fields["cluster_peer_protocol"] == fields["peer_protocol"]
+        with joiner.client() as client:
+            for key in range(30):
+                assert client("eval", "return redis.call('rpush', KEYS[1], 1)", 1, key) == length
+
+    with RelayedCluster(directory) as cluster:
+        cluster[2].kill()
+        joiner = cluster.add_node()
+        check_features(joiner, 1)
+        joiner.kill()
+        check_features(joiner.start().wait_ready(), 2)
 
 
 if __name__ == "__main__":

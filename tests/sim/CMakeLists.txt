@@ -40,6 +40,13 @@ if(NOT KINDRED_SANITIZER)
   endforeach()
 endif()
 
+# LINK_SEED in the environment draws other timings.
+add_executable(third_node_test third_node_test.cc)
+target_link_libraries(third_node_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
+if(NOT KINDRED_SANITIZER)
+  kindred_test(sim_third_node sim 1200 third_node_test)
+endif()
+
 # SNAPSHOT_SEEDS in the environment runs more seeds.
 add_executable(snapshot_test snapshot_test.cc)
 target_link_libraries(snapshot_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)

@@ -78,9 +78,10 @@ void SteadyClients::OnReply(size_t index, const std::string& reply) {
   world_.After(kThinkUs / 2 + world_.random().Below(kThinkUs), [this, index] { Send(index); });
 }
 
-std::string SteadyClients::Unserved(uint64_t from_us, uint64_t until_us, uint64_t gap_us) const {
+std::string SteadyClients::Unserved(uint64_t from_us, uint64_t until_us, uint64_t gap_us,
+                                    size_t except) const {
   for (size_t i = 0; i < clients_.size(); ++i) {
-    if (!world_.can_serve_clients(clients_[i].node)) continue;
+    if (clients_[i].node == except || !world_.can_serve_clients(clients_[i].node)) continue;
     const std::string who =
         "client " + std::to_string(i) + " of node " + std::to_string(clients_[i].node);
     uint64_t last_us = from_us;

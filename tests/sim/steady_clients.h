@@ -24,8 +24,9 @@ class SteadyClients {
   void Stop() { stopped_ = true; }
 
   // Between these times every client of a running node has to be answered without an error, at
-  // least once in `gap_us`. Empty: that holds.
-  std::string Unserved(uint64_t from_us, uint64_t until_us, uint64_t gap_us) const;
+  // least once in `gap_us`. Empty: that holds. The clients of the node `except` do not count.
+  std::string Unserved(uint64_t from_us, uint64_t until_us, uint64_t gap_us,
+                       size_t except = SIZE_MAX) const;
   // The fewest answers that any client got between these times, as a share of its answers in as
   // long a time before `before_us`.
   double LowestShare(uint64_t from_us, uint64_t until_us, uint64_t before_us) const;

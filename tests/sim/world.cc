@@ -167,6 +167,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     grant_ms_ = settings.grant_ms;
   }
   if (options.sites && lease_ms_ != 0) lease_ms_ = Leases::kFarMsMax;  // as a server waits
+  if (options.versions) settings.unknown_peer_version = kOldestMessageVersion;
   links_.resize(size * size);
   cut_.resize(size * size);
   paused_until_us_.resize(size);
@@ -340,8 +341,10 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   Link& link = LinkOf(opener, other);
   const size_t from = answer ? other : opener, to = answer ? opener : other;
   if (!link.up || link.number != number || Lost(from, to)) return;
+  if (answer ? link.fault.drops_answers : link.fault.drops_requests) return;
   uint64_t& last = answer ? link.last_answer_us : link.last_request_us;
   uint64_t at = now_us_ + 1 + random_.Below(delay_max_us_) + LinkOf(from, to).fault.delay_us;
+  at += link.fault.round_trip_us / 2;
   if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
   if (SiteOf(from) != SiteOf(to)) at += layout_.round_trip_us / 2;
   at = std::max(at, last);  // a link keeps its order
@@ -411,7 +414,12 @@ void World::BringUp(size_t from, size_t to) {
   Link& link = LinkOf(from, to);
   if (link.up || !nodes_[from]->up() || !nodes_[to]->up()) return;
   if (link.fault.refuses || link.fault.drops || LinkOf(to, from).fault.drops) return;
+  if (link.fault.silences_link()) return;
   NoticeBroken(from, to);
+  if (options_.versions) {
+    nodes_[from]->shared().cluster().OnPeerVersion(ids_[to], kMessageVersion);
+    nodes_[to]->shared().cluster().OnPeerVersion(ids_[from], kMessageVersion);
+  }
   ++link.number;
   link.up = true;
   link.last_request_us = link.last_answer_us = now_us_;

@@ -105,6 +105,8 @@ struct WorldOptions {
   bool as_server = false;
   // The last node is no member at first.
   bool joiner = false;
+  // Nodes learn each other's protocol versions from their links, as servers do.
+  bool versions = false;
   // The nodes are in sites, which are cut off or die as a whole; clients mostly use LOCAL_QUORUM
   // (local_keys.h). Off, a seed's world is what it was without.
   bool sites = false;
@@ -206,6 +208,12 @@ class World {
     bool drops = false;     // all messages from the one to the other, without a word to either
     bool refuses = false;   // the one's attempts to dial the other
     uint64_t delay_us = 0;  // of all messages from the one to the other
+    // Only on the link that the one dials.
+    bool drops_requests = false;
+    bool drops_answers = false;
+    uint64_t round_trip_us = 0;
+
+    bool silences_link() const { return drops_requests || drops_answers; }
   };
   void SetLinkFault(size_t from, size_t to, LinkFault fault);
   void SetSiteFault(size_t site, LinkFault fault);    // of all links between it and the others
@@ -213,6 +221,7 @@ class World {
   void CrashNode(size_t index);
   void StartNode(size_t index);
   void TryToJoin(size_t index);
+  void LoseDisk(size_t index);  // an empty node takes its place
 
   // Faults go on until this is called; then all of them end.
   void Heal();
@@ -267,7 +276,6 @@ class World {
   bool HasDrained(size_t index);
   void EndLeft();
   bool MayLoseDisk(size_t index) const;
-  void LoseDisk(size_t index);
   void TakePlace(size_t index);
 
   Random random_;

@@ -21,10 +21,12 @@ void World::SetLinkFault(size_t from, size_t to, LinkFault fault) {
     BreakLink(from, to, 0);
     BreakLink(to, from, 0);
   };
-  if (std::exchange(LinkOf(from, to).fault, fault).drops) break_both();
-  if (fault.refuses) BreakLink(from, to, 0);
+  const LinkFault before = std::exchange(LinkOf(from, to).fault, fault);
+  if (before.drops) break_both();
+  if (fault.refuses || before.silences_link()) BreakLink(from, to, 0);
   After(kLinkSilenceUs, [this, from, to, break_both] {
     if (LinkOf(from, to).fault.drops) break_both();
+    if (LinkOf(from, to).fault.silences_link()) BreakLink(from, to, 0);
   });
   After(random_.Below(kDialAgainUs), [this, from, to] {
     BringUp(from, to);
