@@ -1,4 +1,4 @@
-// The World's cuts: of single links, and of whole sites.
+// The World's links as they begin and end, and its cuts: of single links, and of whole sites.
 #include <iterator>
 #include <string>
 #include <utility>
@@ -13,6 +13,39 @@ constexpr uint64_t kDialAgainUs = 500'000;
 constexpr uint64_t kSiteFaultUs = 500'000;  // the longest one, and the longest time between two
 
 }  // namespace
+
+void World::BringUp(size_t from, size_t to) {
+  Link& link = LinkOf(from, to);
+  if (link.up || !nodes_[from]->up() || !nodes_[to]->up()) return;
+  if (link.fault.refuses || link.fault.drops || LinkOf(to, from).fault.drops) return;
+  if (link.fault.silences_link()) return;
+  NoticeBroken(from, to);
+  if (options_.versions) {
+    nodes_[from]->shared().cluster().OnPeerVersion(ids_[to], kMessageVersion);
+    nodes_[to]->shared().cluster().OnPeerVersion(ids_[from], kMessageVersion);
+  }
+  ++link.number;
+  link.up = true;
+  link.last_request_us = link.last_answer_us = now_us_;
+  nodes_[from]->OnLinkUp(to, NowMs(from));
+}
+
+void World::BreakLink(size_t from, size_t to, uint64_t noticed_within_us) {
+  Link& link = LinkOf(from, to);
+  if (!link.up) return;
+  link.up = link.noticed = false;
+  ++link.number;
+  const auto notice = [this, from, to, number = link.number] {
+    if (LinkOf(from, to).number == number) NoticeBroken(from, to);
+  };
+  noticed_within_us > 0 ? After(random_.Below(noticed_within_us), notice) : notice();
+  After(20'000 + random_.Below(30'000), [this, from, to] { BringUp(from, to); });
+}
+
+void World::NoticeBroken(size_t from, size_t to) {
+  if (std::exchange(LinkOf(from, to).noticed, true) || !nodes_[from]->up()) return;
+  nodes_[from]->OnLinkDown(to, NowMs(from));
+}
 
 // TCP loses nothing on a connection that goes on, so links that have dropped messages end.
 void World::SetLinkFault(size_t from, size_t to, LinkFault fault) {
