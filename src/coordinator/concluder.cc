@@ -22,17 +22,32 @@ constexpr size_t kConfirmedKeysMax = 3;
 // Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
 // serving its links and clients.
 constexpr size_t kShownKeysMax = 2048;
+constexpr size_t kConcludedKeysPerTimeout = 2000;
+
+// A part of a transaction that is done is a group like any other.
+UndecidedGroup WithoutDecision(Guarded part) {
+  part.decision.clear();
+  return std::make_shared<const Guarded>(std::move(part));
+}
+
+// A conclusion that runs out of time becomes one more undecided group, so the next one gets longer.
+uint64_t TimeoutsToConclude(const std::vector<UndecidedGroup>& groups) {
+  size_t keys = 0;
+  for (const UndecidedGroup& group : groups) keys += group->items.size();
+  return 1 + keys / kConcludedKeysPerTimeout;
+}
 
 }  // namespace
 
-void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
-  std::vector<Guarded> decided = groups;
+void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
+  if (IsUnderWay(groups, turn)) return;
+  std::vector<UndecidedGroup> decided = groups;
   bool heeds = false;
-  for (Guarded& group : decided) {
-    if (group.decision.empty()) continue;
-    const std::optional<bool> done = parts_.decisions.Find(group.decision);
+  for (UndecidedGroup& group : decided) {
+    if (group->decision.empty()) continue;
+    const std::optional<bool> done = parts_.decisions.Find(group->decision);
     if (!done.has_value()) return Doubt(std::move(groups), turn);
-    if (*done) group.decision.clear();  // it is a group like any other now
+    if (*done) group = WithoutDecision(*group);
     heeds = true;
   }
   auto commands = std::make_shared<Commands>();
@@ -44,13 +59,16 @@ void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
   Primary& primary = parts_.primaries.OfVnode(*vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = parts_.loader.FindAllOrDefer(stripe, commands->keys, [&] {
-    return [this, groups](const Turn& t) { Conclude(groups, t); };
+    const auto waiting = std::make_shared<std::vector<UndecidedGroup>>(groups);
+    loading_.push_back(waiting);
+    return [this, waiting](const Turn& t) { Conclude(std::exchange(*waiting, {}), t); };
   });
   if (!held.has_value()) return;
   auto operation = std::make_shared<Operation>();
   operation->commands = std::move(commands);
   operation->need = turn.view->ReplicasOf(*vnode).Majority();
-  operation->deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
+  operation->deadline_ms =
+      turn.DeadlineMs(parts_.settings.request_timeout_ms * TimeoutsToConclude(groups));
   operation->concludes = std::move(decided);
   operation->entries = held->entries();
   // Once a decision is known a majority has to be asked again: it may have gone since.
@@ -60,8 +78,18 @@ void Concluder::Conclude(std::vector<Guarded> groups, const Turn& turn) {
   primary.Conclude(operation, turn);
 }
 
+// Each key of a group may ask for its conclusion, so this must not cost as much as the group.
+bool Concluder::IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn& turn) {
+  std::erase_if(loading_, [](const auto& each) { return each.expired(); });
+  const auto has_them = [&](const auto& each) { return HasGroups(*each.lock(), groups); };
+  if (std::ranges::any_of(loading_, has_them)) return true;
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(groups.front()->items.front().key);
+  std::lock_guard lock(parts_.stripes.OfVnode(vnode).mutex());
+  return parts_.primaries.OfVnode(vnode).IsConcluding(groups);
+}
+
 // Who waits for what is not taken here is refused in time.
-void Concluder::Doubt(std::vector<Guarded> groups, const Turn& turn) {
+void Concluder::Doubt(std::vector<UndecidedGroup> groups, const Turn& turn) {
   if (doubts_.size() >= kDoubtsMax) return;
   doubts_.push_back(
       {std::move(groups), turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms()});
@@ -100,18 +128,18 @@ void Concluder::OnVerdict(const Verdict& verdict, const Turn& turn) {
   TickDoubts(turn);
 }
 
-void Concluder::AskForDecisions(const std::vector<Guarded>& groups, const Turn& turn) {
-  for (const Guarded& group : groups) {
+void Concluder::AskForDecisions(const std::vector<UndecidedGroup>& groups, const Turn& turn) {
+  for (const UndecidedGroup& group : groups) {
     const bool is_known =
-        group.decision.empty() || parts_.decisions.Find(group.decision).has_value();
-    if (!is_known) turn.out->doubts.push_back({group.decision});
+        group->decision.empty() || parts_.decisions.Find(group->decision).has_value();
+    if (!is_known) turn.out->doubts.push_back({group->decision});
   }
 }
 
 void Concluder::TickDoubts(const Turn& turn) {
   for (InDoubt& doubt : std::exchange(doubts_, {})) {
-    const bool is_open = std::ranges::any_of(doubt.groups, [&](const Guarded& group) {
-      return !group.decision.empty() && !parts_.decisions.Find(group.decision).has_value();
+    const bool is_open = std::ranges::any_of(doubt.groups, [&](const UndecidedGroup& group) {
+      return !group->decision.empty() && !parts_.decisions.Find(group->decision).has_value();
     });
     if (!is_open) {
       Conclude(std::move(doubt.groups), turn);
@@ -138,7 +166,7 @@ void Concluder::NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& t
 }
 
 // Only with all of its keys in memory does it show that a group is over. Otherwise one key that is
-// still open brings the whole group to its conclusion, and each costs as much as the group.
+// still open brings the whole group to its conclusion.
 void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
   std::vector<std::string> keys, open;
   keys.reserve(group->items.size());
@@ -179,7 +207,7 @@ void Concluder::OnTick(const Turn& turn) {
     if (!was_there || ++swept > kSweptGroupsMax) continue;
     const std::string& key = group->items.front().key;
     if (turn.view->PrimaryOf(turn.view->VnodeOfRecordKey(key)) == kSelf) {
-      turn.out->conclusions.push_back({{*group}});
+      turn.out->conclusions.push_back({{group}});
     } else {
       DropOrConfirm(group, turn);
     }

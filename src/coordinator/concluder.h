@@ -7,6 +7,7 @@
 #define KINDRED_COORDINATOR_CONCLUDER_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,7 @@ class Concluder {
   // All of these: REQUIRES: no stripe's lock is held.
 
   // A primary of this node has met them.
-  void Conclude(std::vector<Guarded> groups, const Turn& turn);
+  void Conclude(std::vector<UndecidedGroup> groups, const Turn& turn);
   // Finds out what becomes of a transaction, and drops it if nobody has decided. That ends in
   // OnVerdict, maybe at once.
   void Decide(const std::string& decision, const Turn& turn);
@@ -55,18 +56,20 @@ class Concluder {
  private:
   // Groups that are to be concluded when it is known what their decisions say.
   struct InDoubt {
-    std::vector<Guarded> groups;
+    std::vector<UndecidedGroup> groups;
     uint64_t ask_ms = 0;
   };
 
-  void Doubt(std::vector<Guarded> groups, const Turn& turn);
-  void AskForDecisions(const std::vector<Guarded>& groups, const Turn& turn);
+  bool IsUnderWay(const std::vector<UndecidedGroup>& groups, const Turn& turn);
+  void Doubt(std::vector<UndecidedGroup> groups, const Turn& turn);
+  void AskForDecisions(const std::vector<UndecidedGroup>& groups, const Turn& turn);
   void TickDoubts(const Turn& turn);
   void DropOrConfirm(const UndecidedGroup& group, const Turn& turn);
   void NoteParts(const std::vector<UndecidedGroup>& kept, const Turn& turn);
 
   const Parts parts_;
   std::vector<InDoubt> doubts_;
+  std::vector<std::weak_ptr<std::vector<UndecidedGroup>>> loading_;  // that wait for their records
   NextTick tick_doubts_{parts_.waits, [this](const Turn& turn) { TickDoubts(turn); }};
   absl::flat_hash_set<std::string> deciding_;  // decisions that have been asked for
   std::vector<Verdict> verdicts_;  // of large transactions whose parts have not all been shown yet

@@ -128,7 +128,7 @@ struct Tell {
   uint64_t clock = 0;        // the teller's, when it looked,
   uint64_t fence = 0;        // and what it has let go of (maintenance/settler.h)
   // Groups that write one of the keys, each once, and that the replica keeps without knowing
-  // whether they are decided.
+  // whether they are decided. Large ones are outlines (replica/undecided_groups.h), as in Nack.
   std::vector<Guarded> undecided = {};
 };
 
@@ -218,6 +218,17 @@ struct GroupDecided {
   std::string key;
   Dot dot;
   std::vector<Dot> concluded;
+};
+
+// Fetches the whole of a group that a replica has outlined; since version 28.
+struct GroupAsk {
+  uint64_t id = 0;
+  std::string key;
+  Dot dot;
+};
+struct GroupTell {
+  uint64_t id = 0;
+  std::optional<Guarded> group = {};  // none: the replica no longer keeps it
 };
 
 // What stands in a decision: all parts of a transaction take effect, or none does.
@@ -749,7 +760,8 @@ using AnyMessage =
                  UseTell, FoundAsk, FoundTell, Verdict, ChangeAsk, Filled, Hint, GossipAsk,
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
-                 SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion>;
+                 SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion, GroupAsk,
+                 GroupTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

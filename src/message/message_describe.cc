@@ -95,7 +95,9 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "SnapshotRead",
                                                                                   "SnapshotTell",
                                                                                   "SnapshotKeep",
-                                                                                  "ClusterVersion"};
+                                                                                  "ClusterVersion",
+                                                                                  "GroupAsk",
+                                                                                  "GroupTell"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

@@ -174,6 +174,17 @@ void Fields(auto& io, Is<GroupDecided> auto& decided) {
   io.List("concluded", decided.concluded, kAsDot);
 }
 
+void Fields(auto& io, Is<GroupAsk> auto& ask) {
+  io.Id(ask.id);
+  io.Key("", ask.key);
+  io.Group("", ask.dot);
+}
+
+void Fields(auto& io, Is<GroupTell> auto& tell) {
+  io.Id(tell.id);
+  io.Maybe("", tell.group, kAsFields);
+}
+
 void Fields(auto& io, Is<Verdict> auto& verdict) {
   io.Key("", verdict.decision);
   io.Flag("done", verdict.done);

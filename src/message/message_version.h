@@ -14,7 +14,8 @@
 //   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
 //   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep;
 //       LOCAL_QUORUM in Forward; the primary zone in the topology; longer leases between sites
-//   28  ClusterVersion, which is sent to each node that has this version
+//   28  ClusterVersion, which is sent to each node that has this version;
+//       outlines of groups in Tell and Nack; GroupAsk and GroupTell
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -31,6 +32,7 @@ inline constexpr uint8_t kMarkersVersion = 25;
 inline constexpr uint8_t kCollectionsVersion = 26;
 inline constexpr uint8_t kSnapshotsVersion = 27;
 inline constexpr uint8_t kSitesVersion = 27;
+inline constexpr uint8_t kOutlinesVersion = 28;
 
 }  // namespace kindred
 

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -35,7 +36,7 @@ struct Outbox {
     uint64_t after = 0;  // sequence
   };
   struct Conclusion {  // groups that are to be concluded: of this loop's own node
-    std::vector<Guarded> groups;
+    std::vector<std::shared_ptr<const Guarded>> groups;
   };
   struct Missed {  // a primary's work waits for these records: of this loop's own node
     uint32_t vnode = 0;

@@ -225,7 +225,8 @@ constexpr bool IsForMembers = requires(M m) {
 || requires(M m) { m.at_epoch; }
 || std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, Tell> ||
     std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
-    std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead>;
+    std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead> ||
+    std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -260,6 +261,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
           [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
           [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
           [&](GroupDecided& m) { OnGroupDecided(m, turn); },
+          [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
+          [&](GroupTell& m) {
+            WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
+          },
           [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
           [&](Tell& m) {
             for (const Tell::Item& item : m.items)

@@ -144,6 +144,7 @@ class Node {
   void LookAhead(std::span<const Guarded> writes, const Turn& turn);
   void OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn);
   void OnAck(Peer from, const Ack& ack, const Turn& turn);
+  void OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn);
   void OnGroupDecided(const GroupDecided& decided, const Turn& turn);
   void OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate, const Turn& turn);
   void AnswerLinkAt(uint64_t at_us, LinkId link, Answered&& answered, const Turn& turn);

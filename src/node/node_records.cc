@@ -36,6 +36,11 @@ bool HasExpiredValue(const Record& record, uint64_t now_ms) {
   return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
 }
 
+GroupFormats GroupFormatsOf(const ClusterView& view, const Rules& rules) {
+  return {.logs_parts = view.peer_version() >= kMarkersVersion,
+          .outlines = view.peer_version() >= kOutlinesVersion && rules.outline_groups};
+}
+
 // FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
 // were being loaded, too. So it is not overtaken by the news that it is decided, nor by the next
 // write of its collection. A key that only seems to be loaded is no reason for that, or two groups
@@ -74,7 +79,8 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
     return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
   });
   if (!held.has_value()) return;
-  Answered answered = OnAsk(stripe, held->entries(), ask);
+  const Rules& rules = shared_.settings().rules;
+  Answered answered = OnAsk(stripe, held->entries(), ask, GroupFormatsOf(*turn.view, rules));
   Tell& tell = std::get<Tell>(answered.message);
   tell.clock = shared_.clock().Peek(turn.now_ms);
   if (ask.hints) {
@@ -82,7 +88,6 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
     tell.items.front().record = Merge(tell.items.front().record, kept.record);
     answered.after = std::max(answered.after, kept.after);
   }
-  const Rules& rules = shared_.settings().rules;
   const uint64_t holder = stripe.grants().Of(*vnode).holder;
   tell.not_granted =
       ask.primary.has_value() && holder != *ask.primary && rules.grants && rules.granters_base;
@@ -162,7 +167,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
                        DbOf(keys.front()) != kOwnDatabase;
   Answered answered =
       OnGuarded(stripe, held->entries(), *vnode, std::move(guarded), shared_.clock().last(),
-                {rules.grants, rules.guard}, turn.view->peer_version() >= kMarkersVersion);
+                {rules.grants, rules.guard}, GroupFormatsOf(*turn.view, rules));
   if (answered.taken && expires) shared_.counters().NoteExpired();
   if (answered.taken && standing.has_value()) {
     std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
@@ -195,6 +200,12 @@ void Node::OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn) {
       answers[i].message = Ack{nack->id};
   }
   MergeAcks(link, first_answer, &answers);
+}
+
+void Node::OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn) {
+  Stripe& stripe = shared_.stripes().OfVnode(turn.view->VnodeOfRecordKey(ask.key));
+  std::lock_guard lock(stripe.mutex());
+  AnswerLink(link, OnGroupAsk(stripe, ask), turn);
 }
 
 void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {

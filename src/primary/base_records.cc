@@ -5,13 +5,18 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "primary/conclusion.h"
 #include "store/keys.h"
 
 namespace kindred {
 
 bool BaseRecords::SharesKeyWith(const CachedRecords& others) const {
-  return std::ranges::find_first_of(entries_, others) != entries_.end();
+  constexpr size_t kSearchedKeysMax = 32;
+  if (std::min(size(), others.size()) <= kSearchedKeysMax)
+    return std::ranges::find_first_of(entries_, others) != entries_.end();
+  const absl::flat_hash_set<const CachedRecord*> own(entries_.begin(), entries_.end());
+  return std::ranges::any_of(others, [&](const CachedRecord* each) { return own.contains(each); });
 }
 
 bool BaseRecords::AreFresh(uint64_t since) const {
@@ -46,7 +51,8 @@ void BaseRecords::BeginAsking(const ReplicaSet& replicas, uint32_t need, Ask* as
 // a part of another group.
 bool BaseRecords::OnTell(Peer from, Tell&& tell) {
   if (tell.items.size() != size() || (tell.not_granted && size() > 1)) return false;
-  AddGroups(tell.undecided, &told_);
+  for (Guarded& group : tell.undecided)
+    told_.push_back({std::make_shared<const Guarded>(std::move(group)), from});
   for (size_t i = 0; i < tell.items.size(); ++i) {
     Tell::Item& item = tell.items[i];
     ReadTally& reads = tallies_[i];
@@ -77,30 +83,33 @@ void BaseRecords::MergeTold() {
   }
 }
 
-void BaseRecords::TakeUndecided(std::vector<Guarded>* groups) {
-  const std::vector<Guarded> told = std::exchange(told_, {});
-  if (told.empty() && stripe_.undecided().empty()) return;
-  std::vector<const Guarded*> met;
-  met.reserve(told.size());
-  for (const Guarded& group : told) met.push_back(&group);
+// A group may be there once for each replica: an outline leaves out the keys that its replica
+// shows.
+std::vector<BaseRecords::MetGroup> BaseRecords::TakeUndecided() {
+  std::vector<MetGroup> met = std::exchange(told_, {});
+  if (met.empty() && stripe_.undecided().empty()) return met;
+  const auto is_open_at = [this](size_t i, const Dot& dot) {
+    return !(*this)[i].context.Covers(dot) && dot.time > FlushedOf(i);
+  };
   absl::flat_hash_map<std::string_view, size_t> indexes;
-  for (size_t i = 0; i < size(); ++i) {
-    indexes.emplace(entries_[i]->key(), i);
-    for (const UndecidedGroup& kept : stripe_.UndecidedOf(*entries_[i])) {
-      if (std::ranges::find(met, kept.get()) == met.end()) met.push_back(kept.get());
-    }
-  }
+  for (size_t i = 0; i < size() && !met.empty(); ++i) indexes.emplace(entries_[i]->key(), i);
   const auto is_open = [&](const Guarded::Item& item) {
     const auto found = indexes.find(item.key);
-    return found != indexes.end() && !(*this)[found->second].context.Covers(item.dot) &&
-           item.dot.time > FlushedOf(found->second);
+    return found != indexes.end() && is_open_at(found->second, item.dot);
   };
-  for (const Guarded* group : met) {
-    if (std::ranges::any_of(group->items, is_open)) AddGroups({*group}, groups);
+  std::erase_if(
+      met, [&](const MetGroup& told) { return std::ranges::none_of(told.group->items, is_open); });
+  for (size_t i = 0; i < size(); ++i) {
+    for (const UndecidedGroup& kept : stripe_.UndecidedOf(*entries_[i])) {
+      const Dot& dot = stripe_.undecided().WriteOf(kept, entries_[i]->key()).dot;
+      if (is_open_at(i, dot) && std::ranges::find(met, kept, &MetGroup::group) == met.end())
+        met.push_back({kept});
+    }
   }
+  return met;
 }
 
-void BaseRecords::Conclude(const std::vector<Guarded>& groups) {
+void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups) {
   std::vector<std::string> keys;
   std::vector<Record> shown;
   for (size_t i = 0; i < size(); ++i) {

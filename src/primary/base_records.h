@@ -23,6 +23,11 @@ namespace kindred {
 
 class BaseRecords {
  public:
+  struct MetGroup {
+    UndecidedGroup group;  // or its outline
+    Peer kept_by = kSelf;
+  };
+
   BaseRecords(const Stripe& stripe, CachedRecords entries)
       : stripe_(stripe), entries_(std::move(entries)) {}
 
@@ -52,11 +57,11 @@ class BaseRecords {
   // True: that was enough, and the records are what all know together.
   bool OnTell(Peer from, Tell&& tell);
 
-  // Adds the groups that write one of the keys, and of which nobody knows whether they are decided:
+  // The groups that write one of the keys, and of which nobody knows whether they are decided:
   // those that are kept here, and those that were told since the last call.
-  void TakeUndecided(std::vector<Guarded>* groups);
+  std::vector<MetGroup> TakeUndecided();
   // The records become what they are with these groups, or without them (primary/conclusion.h).
-  void Conclude(const std::vector<Guarded>& groups);
+  void Conclude(const std::vector<UndecidedGroup>& groups);
 
   // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
   // or will.
@@ -70,7 +75,7 @@ class BaseRecords {
   // By key. Most works are fresh, and have none of this.
   std::vector<ReadTally> tallies_;
   std::vector<std::optional<Record>> merged_;
-  std::vector<Guarded> told_;
+  std::vector<MetGroup> told_;
 };
 
 }  // namespace kindred

@@ -12,12 +12,10 @@
 namespace kindred {
 namespace {
 
-const Dot& NameOf(const Guarded& group) { return group.items.front().dot; }
-
 // The newest first: what it was computed from tells of the earlier ones.
-void SortByTime(std::vector<Guarded>* groups) {
-  std::ranges::sort(*groups, [](const Guarded& a, const Guarded& b) {
-    const Dot &x = NameOf(a), &y = NameOf(b);
+void SortByTime(std::vector<UndecidedGroup>* groups) {
+  std::ranges::sort(*groups, [](const UndecidedGroup& a, const UndecidedGroup& b) {
+    const Dot &x = NameOf(*a), &y = NameOf(*b);
     return x.time != y.time ? x.time > y.time : x.actor > y.actor;
   });
 }
@@ -32,7 +30,7 @@ bool IsOvertaken(const Record& record, const Dot& dot) {
 }  // namespace
 
 std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
-                             std::vector<Guarded> groups,
+                             std::vector<UndecidedGroup> groups,
                              const std::function<uint64_t(uint8_t db)>& flushed) {
   CHECK(keys.size() == shown.size());
   std::vector<Record> records = std::move(shown);
@@ -44,15 +42,15 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
     return records[found->second];
   };
   SortByTime(&groups);
-  for (const Guarded& group : groups) {
+  for (const UndecidedGroup& group : groups) {
     bool decided = false, dropped = false;
-    for (const Guarded::Item& item : group.items) {
+    for (const Guarded::Item& item : group->items) {
       const Dot& dot = item.dot;
       decided = decided || record_of(item).context.Covers(dot);
       dropped = dropped || dot.time <= flushed(DbOf(item.key)) || IsOvertaken(record_of(item), dot);
     }
-    if (!group.decision.empty() || (dropped && !decided)) continue;
-    for (const Guarded::Item& item : group.items) {
+    if (!group->decision.empty() || (dropped && !decided)) continue;
+    for (const Guarded::Item& item : group->items) {
       record_of(item) = Applied(record_of(item), item);
     }
   }
@@ -62,19 +60,20 @@ std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<R
   return records;
 }
 
-void AddGroups(const std::vector<Guarded>& more, std::vector<Guarded>* groups) {
-  for (const Guarded& each : more) {
-    const bool there = std::ranges::any_of(
-        *groups, [&](const Guarded& group) { return NameOf(group) == NameOf(each); });
-    if (!there) groups->push_back(each);
-  }
+bool HasGroup(const std::vector<UndecidedGroup>& groups, const Guarded& group) {
+  return std::ranges::any_of(groups,
+                             [&](const auto& each) { return NameOf(*each) == NameOf(group); });
 }
 
-absl::InlinedVector<std::string, 1> KeysOf(const std::vector<Guarded>& groups) {
+bool HasGroups(const std::vector<UndecidedGroup>& groups, const std::vector<UndecidedGroup>& some) {
+  return std::ranges::all_of(some, [&](const auto& each) { return HasGroup(groups, *each); });
+}
+
+absl::InlinedVector<std::string, 1> KeysOf(const std::vector<UndecidedGroup>& groups) {
   absl::InlinedVector<std::string, 1> keys;
   absl::flat_hash_set<std::string_view> seen;
-  for (const Guarded& group : groups) {
-    for (const Guarded::Item& item : group.items) {
+  for (const UndecidedGroup& group : groups) {
+    for (const Guarded::Item& item : group->items) {
       if (seen.insert(item.key).second) keys.push_back(item.key);
     }
   }

@@ -12,7 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/record.h"
-#include "message/message.h"
+#include "replica/undecided_groups.h"
 
 namespace kindred {
 
@@ -27,14 +27,15 @@ namespace kindred {
 // groups are looked at first, and what an adopted one was computed from is adopted with it. Of a
 // part that still names a decision nothing is adopted: that says that all is dropped.
 std::vector<Record> Conclude(const std::vector<std::string>& keys, std::vector<Record> shown,
-                             std::vector<Guarded> groups,
+                             std::vector<UndecidedGroup> groups,
                              const std::function<uint64_t(uint8_t db)>& flushed);
 
-// Adds those of `more` that are not there yet.
-void AddGroups(const std::vector<Guarded>& more, std::vector<Guarded>* groups);
+// By their names.
+bool HasGroup(const std::vector<UndecidedGroup>& groups, const Guarded& group);
+bool HasGroups(const std::vector<UndecidedGroup>& groups, const std::vector<UndecidedGroup>& some);
 
 // The record keys that the groups write, each once.
-absl::InlinedVector<std::string, 1> KeysOf(const std::vector<Guarded>& groups);
+absl::InlinedVector<std::string, 1> KeysOf(const std::vector<UndecidedGroup>& groups);
 
 }  // namespace kindred
 

@@ -13,6 +13,8 @@ namespace {
 
 // So soon the keys are free that were held for a coordinator that has died.
 constexpr uint64_t kLookAtHeldMs = 20;
+// A question about many keys gets more time: a replica may have to read them from its disk.
+constexpr uint64_t kAskedKeysPerMs = 20;
 
 bool ChangesLargeCollection(const Operation& operation) {
   if ((operation.commands->list.front().row->flags & kFlagNew) == 0) return false;
@@ -38,7 +40,8 @@ Primary::Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index)
       index_(index),
       grants_(stripe, parts, index, *this),
       queues_(parts.settings.waiting_ops_max, parts.settings.rules.batch_in_order),
-      replier_(parts, index) {
+      replier_(parts, index),
+      fetcher_(stripe, parts, index) {
   CHECK(index < kRoundBit);
 }
 
@@ -239,6 +242,7 @@ bool Primary::EndHeld(const Operation& part) {
 
 void Primary::OnTick(const Turn& turn) {
   grants_.OnTick(turn);
+  fetcher_.OnTick(turn);
   const bool looks = turn.now_ms >= look_at_ms_ || parts_.cluster.is_replaced();
   if (looks) look_at_ms_ = UINT64_MAX;
   for (auto each = works_.begin(); looks && each != works_.end();) {
@@ -295,9 +299,10 @@ void Primary::Tick(Work& work, const Turn& turn) {
     if (!turn.view->paused()) Start(work, turn);
     return;
   }
-  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view);
+  const uint64_t ask_at_ms = work.round_ms + AskAgainMs(work.asked_again, *turn.view) +
+                             work.base.size() * (work.asked_again + 1) / kAskedKeysPerMs;
   if (asks) LookAt(ask_at_ms);
-  // With patience: an answer may hold a large group, which each question brings once more.
+  // With patience: an answer may hold large records, which each question brings once more.
   if (!asks || over_ms < ask_at_ms) return;
   ++work.asked_again;
   EndRound(work);
@@ -327,6 +332,7 @@ std::vector<std::string> Primary::KeysInWork() const {
 
 void Primary::OnLinkUp() {
   grants_.OnLinkUp();
+  fetcher_.OnLinkUp();
   for (auto& [number, work] : works_) work->round_ms = 0;
   look_at_ms_ = 0;
 }
@@ -345,6 +351,7 @@ void Primary::BeginRound(Work& work, State state, const Turn& turn) {
   work.state = state;
   work.round = RoundOf(index_, ++last_round_);
   work.round_ms = turn.now_ms;
+  work.lacks_group = false;
   rounds_[work.round] = &work;
   if (state == State::kWrite || state == State::kUnguarded) TimeSent(work, turn);
   if (state == State::kBase || state == State::kCheck) {

@@ -62,6 +62,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/duration_histogram.h"
+#include "primary/group_fetcher.h"
 #include "primary/guarded_write.h"
 #include "primary/held_grants.h"
 #include "primary/key_queues.h"
@@ -85,6 +86,8 @@ class Primary final : private HeldGrants::Owner {
   void Run(OperationPtr operation, const Turn& turn);
   // Takes the conclusion of undecided groups, which comes before all that waits for these keys.
   void Conclude(const OperationPtr& operation, const Turn& turn);
+  // Whether another conclusion of these groups would add nothing to one that is under way.
+  bool IsConcluding(const std::vector<UndecidedGroup>& groups) const;
 
   // The short way where this node is the key's only replica and nothing is in flight on it: runs
   // the command and writes its reply at once. False: it has to go the long way.
@@ -96,6 +99,7 @@ class Primary final : private HeldGrants::Owner {
   // Answers to its rounds, which their numbers name.
   void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
   void OnTell(Peer from, Tell tell, const Turn& turn);
+  void OnGroupTell(GroupTell tell, const Turn& turn);
   void OnAck(Peer from, const Ack& ack, const Turn& turn);
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
   // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
@@ -186,6 +190,7 @@ class Primary final : private HeldGrants::Owner {
   void DoubtBase(Work& work);
   void AskOthers(Work& work, State state, const Turn& turn);
   bool AwaitsConclusion(Work& work, const Turn& turn);
+  void ConcludeTold(const std::vector<Guarded>& told, Peer from, const Turn& turn);
   void OnConcluded(const Work& work);
 
   // --- unguarded writes (primary_unguarded.cc)
@@ -218,6 +223,8 @@ class Primary final : private HeldGrants::Owner {
   OperationQueues queues_;
   Replier replier_;
   StandInActors stand_in_actors_;
+  GroupFetcher fetcher_;
+  std::vector<std::weak_ptr<const Operation>> conclusions_;  // that wait or run
   // Keys of which a guarded write has come to an unknown end, until a later one is decided.
   std::set<std::string, std::less<>> unknown_;
   uint64_t last_work_ = 0, last_round_ = 0;

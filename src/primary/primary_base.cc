@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "primary/conclusion.h"
 #include "primary/primary.h"
 
 namespace kindred {
@@ -76,23 +77,59 @@ void Primary::OnTell(Peer from, Tell tell, const Turn& turn) {
 // conclusion, a larger one takes its place.
 bool Primary::AwaitsConclusion(Work& work, const Turn& turn) {
   if (!parts_.settings.rules.conclude_groups) return false;
-  std::vector<Guarded> groups = work.batch.front()->concludes;
+  std::vector<UndecidedGroup> groups = work.batch.front()->concludes;
   const size_t known = groups.size();
-  work.base.TakeUndecided(&groups);
-  if (groups.size() == known) return false;
+  work.lacks_group = false;
+  for (const BaseRecords::MetGroup& met : work.base.TakeUndecided()) {
+    if (HasGroup(groups, *met.group)) continue;
+    UndecidedGroup whole = fetcher_.WholeOf(met.group, met.kept_by, turn);
+    work.lacks_group = work.lacks_group || whole == nullptr;
+    if (whole != nullptr) groups.push_back(std::move(whole));
+  }
+  if (groups.size() == known && !work.lacks_group) return false;
   DoubtBase(work);
   EndRound(work);
+  if (work.lacks_group) {
+    // It is as if the answers had been lost.
+    work.state = State::kBase;
+    work.round_ms = turn.now_ms;
+    LookAt(turn.now_ms);
+    return true;
+  }
   work.state = State::kAwaitsConclusion;
   turn.out->conclusions.push_back({std::move(groups)});
   if (known > 0) End(work);
   return true;
 }
 
+// Those that have to be fetched are concluded when they arrive.
+void Primary::ConcludeTold(const std::vector<Guarded>& told, Peer from, const Turn& turn) {
+  std::vector<UndecidedGroup> groups;
+  for (const Guarded& each : told) {
+    UndecidedGroup whole = fetcher_.WholeOf(std::make_shared<const Guarded>(each), from, turn);
+    if (whole != nullptr) groups.push_back(std::move(whole));
+  }
+  if (!groups.empty()) turn.out->conclusions.push_back({std::move(groups)});
+}
+
+void Primary::OnGroupTell(GroupTell tell, const Turn& turn) {
+  if (UndecidedGroup group = fetcher_.OnTell(std::move(tell), turn))
+    turn.out->conclusions.push_back({{std::move(group)}});
+  std::vector<uint64_t> lacking;
+  for (const auto& [number, work] : works_) {
+    if (work->state == State::kBase && work->lacks_group) lacking.push_back(number);
+  }
+  for (uint64_t number : lacking) {
+    if (const auto work = works_.find(number); work != works_.end()) NeedGrant(*work->second, turn);
+  }
+  Drain(turn);
+}
+
 // Each work that has met a group has asked for its conclusion. One will do: the time of the others
 // is over. Whoever still meets the group asks again.
 void Primary::OnConcluded(const Work& work) {
-  const auto is_concluded = [&](const Guarded& group) {
-    return IsConcluded(group, work.write->message().concluded);
+  const auto is_concluded = [&](const UndecidedGroup& group) {
+    return IsConcluded(*group, work.write->message().concluded);
   };
   for (CachedRecord* entry : work.base.entries()) {
     queues_.ForWaiting(entry, [&](Operation& other) {
@@ -102,13 +139,32 @@ void Primary::OnConcluded(const Work& work) {
   }
 }
 
-// What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
+// A work that waits has keys that only Conclude takes from it.
+bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
+  const auto has_them = [&](const std::weak_ptr<const Operation>& each) {
+    const auto other = each.lock();
+    return other != nullptr && !other->answered && HasGroups(other->concludes, groups);
+  };
+  const auto waits = [](const auto& each) {
+    return each.second->state == State::kAwaitsConclusion;
+  };
+  return std::ranges::any_of(conclusions_, has_them) && std::ranges::none_of(works_, waits);
+}
 
+// What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
+// So does what has yet to meet a large group: each such work would queue another conclusion.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
   grants_.Doubt(operation->commands->vnode);
+  std::erase_if(conclusions_, [](const auto& each) { return each.expired(); });
+  conclusions_.push_back(operation);
+  const bool is_large = std::ranges::any_of(operation->concludes,
+                                            [](const auto& group) { return IsLargeGroup(*group); });
   std::vector<Work*> waiting;
   for (auto& [number, work] : works_) {
-    const bool waits = work->state == State::kAwaitsConclusion;
+    const Operation& first = *work->batch.front();
+    const bool seeks_base = (work->state == State::kGrant || work->state == State::kBase) &&
+                            first.is_guarded && first.concludes.empty();
+    const bool waits = work->state == State::kAwaitsConclusion || (is_large && seeks_base);
     if (waits && work->base.SharesKeyWith(operation->entries)) waiting.push_back(work.get());
   }
   for (Work* work : waiting) Requeue(*work);

@@ -70,7 +70,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     const bool decided = !unknown && (validated || !work.base.AnyDiffers());
     return decided ? WriteUnguarded(work, true, turn) : Write(work, {}, turn);
   }
-  if (const std::vector<Guarded>& groups = work.batch.front()->concludes; !groups.empty()) {
+  if (const auto& groups = work.batch.front()->concludes; !groups.empty()) {
     work.base.Conclude(groups);
     return Write(work, {}, turn);
   }

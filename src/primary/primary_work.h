@@ -50,6 +50,7 @@ struct PrimaryWork {
   uint64_t sent_us = 0;      // when its write went out, by Turn::steady_us; 0: that is not timed
   uint32_t asked_again = 0;  // times; after the first a majority has to do
   uint32_t tries = 0;        // that nobody took
+  bool lacks_group = false;  // kBase: it asks again when a group has been fetched
   bool has_asked = false;    // its base is what a majority has told it
 
   std::vector<Operation*> missed_by;  // kAwaitsRecords: by record

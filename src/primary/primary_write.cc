@@ -36,8 +36,8 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
     return RunAgain(work, turn);  // the grant has run out meanwhile
   }
   auto& [message, entries, patches] = named;
-  for (const Guarded& each : work.batch.front()->concludes) {
-    message.concluded.push_back(each.items.front().dot);
+  for (const UndecidedGroup& each : work.batch.front()->concludes) {
+    message.concluded.push_back(NameOf(*each));
   }
   const Commands* commands = work.batch.front()->commands.get();
   if (commands != nullptr && !commands->HoldsKeys() && !work.confirming) {
@@ -200,9 +200,7 @@ void Primary::OnNack(Peer from, const Nack& nack, const Turn& turn) {
   Work* work = WorkOf(nack.id, State::kWrite);
   if (nack.lacks_base && work != nullptr && work->write->SendWhole(from, turn)) return;
   parts_.changes.OnNack(from, nack.id);
-  if (!nack.undecided.empty() && parts_.settings.rules.conclude_groups) {
-    turn.out->conclusions.push_back({nack.undecided});
-  }
+  if (parts_.settings.rules.conclude_groups) ConcludeTold(nack.undecided, from, turn);
   if (work != nullptr) {
     const bool counts = work->replicas.Counts(from);
     if (nack.holder_is_another && counts) grants_.GiveUp(work->vnode, turn);

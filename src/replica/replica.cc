@@ -11,14 +11,28 @@ namespace kindred {
 namespace {
 
 // The groups kept here of which a write that was computed from `base` does not know.
-std::vector<Guarded> UnknownGroups(const Stripe& stripe, const CachedRecord& entry,
-                                   const Context& base, const std::vector<Dot>& concluded) {
-  std::vector<Guarded> unknown;
+std::vector<UndecidedGroup> UnknownGroups(const Stripe& stripe, const CachedRecord& entry,
+                                          const Context& base, const std::vector<Dot>& concluded) {
+  std::vector<UndecidedGroup> unknown;
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
     const Dot& kept = stripe.undecided().WriteOf(group, entry.key()).dot;
-    if (!base.Covers(kept) && !IsConcluded(*group, concluded)) unknown.push_back(*group);
+    if (!base.Covers(kept) && !IsConcluded(*group, concluded)) unknown.push_back(group);
   }
   return unknown;
+}
+
+// Adds a group that writes this key to an answer, which has each group once.
+void TellGroup(const Stripe& stripe, const UndecidedGroup& group, std::string_view key,
+               GroupFormats formats, std::vector<Guarded>* told) {
+  auto its = std::ranges::find_if(
+      *told, [&](const Guarded& each) { return NameOf(each) == NameOf(*group); });
+  if (its == told->end()) {
+    const bool outlines = formats.outlines && IsLargeGroup(*group);
+    its = told->insert(its,
+                       outlines ? Guarded{0, {OutlineOf(group->items.front())}} : Guarded(*group));
+  }
+  if (IsOutline(*its) && key != group->items.front().key)
+    its->items.push_back(OutlineOf(stripe.undecided().WriteOf(group, key)));
 }
 
 Answered Refuse(const Stripe& stripe, const CachedRecord& entry, uint64_t id, uint64_t clock) {
@@ -35,7 +49,8 @@ Answered Refuse(const Stripe& stripe, const CachedRecord& entry, uint64_t id, ui
 // change is no part any more.
 std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& entry,
                                       uint32_t vnode, const Guarded& guarded, Guarded::Item& item,
-                                      uint64_t clock, const GuardRules& rules) {
+                                      uint64_t clock, const GuardRules& rules,
+                                      GroupFormats formats) {
   // What it was computed from is no longer so, if its writer has not heard of a flush.
   const bool flushed = item.flushed < stripe.flushed(DbOf(entry.key()));
   const bool takes =
@@ -48,7 +63,8 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   Nack& nack = std::get<Nack>(refusal.message);
   nack.lacks_base = takes;
   nack.holder_is_another = !stripe.grants().Of(vnode).Allows(item.dot.actor, item.dot.time);
-  nack.undecided = UnknownGroups(stripe, entry, item.base, guarded.concluded);
+  for (const UndecidedGroup& group : UnknownGroups(stripe, entry, item.base, guarded.concluded))
+    TellGroup(stripe, group, entry.key(), formats, &nack.undecided);
   if (!nack.undecided.empty()) refusal.after = std::max(refusal.after, stripe.groups_sequence());
   return refusal;
 }
@@ -80,7 +96,8 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
 }
 
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules, bool logs_parts) {
+                   Guarded&& guarded, uint64_t clock, const GuardRules& rules,
+                   GroupFormats formats) {
   stripe.watched().OnProposed(guarded);
   CHECK(!guarded.items.empty() && entries.size() == guarded.items.size());
   bool shown = true, known = true;
@@ -93,10 +110,11 @@ Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint3
   if (known) {
     return {Ack{guarded.id}, std::max(LastOf(entries), shown ? 0 : stripe.groups_sequence())};
   }
-  const std::vector<Change> patches = logs_parts ? PatchesOf(guarded) : std::vector<Change>();
+  const std::vector<Change> patches =
+      formats.logs_parts ? PatchesOf(guarded) : std::vector<Change>();
   for (size_t i = 0; i < entries.size(); ++i) {
     auto refusal =
-        ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules);
+        ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules, formats);
     if (refusal.has_value()) return std::move(*refusal);
   }
   const uint64_t id = guarded.id;
@@ -120,7 +138,8 @@ Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& repli
   return {Ack{replicate.id}, entry.sequence};
 }
 
-Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask) {
+Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask,
+               GroupFormats formats) {
   CHECK(entries.size() == ask.items.size());
   Tell tell;
   tell.id = ask.id;
@@ -132,15 +151,17 @@ Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, con
     if (!item.same) item.record = entry.record;
     item.db = DbOf(entry.key());
     item.flushed = stripe.flushed(item.db);
-    for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
-      const bool told = std::ranges::any_of(tell.undecided, [&](const Guarded& each) {
-        return each.items.front().dot == group->items.front().dot;
-      });
-      if (!told) tell.undecided.push_back(*group);
-    }
+    for (const UndecidedGroup& group : stripe.UndecidedOf(entry))
+      TellGroup(stripe, group, entry.key(), formats, &tell.undecided);
   }
   const uint64_t kept = tell.undecided.empty() ? 0 : stripe.groups_sequence();
   return {std::move(tell), std::max(LastOf(entries), kept)};
+}
+
+Answered OnGroupAsk(const Stripe& stripe, const GroupAsk& ask) {
+  GroupTell tell{ask.id};
+  if (const UndecidedGroup group = stripe.undecided().Find(ask.key, ask.dot)) tell.group = *group;
+  return {std::move(tell), stripe.groups_sequence()};
 }
 
 }  // namespace kindred

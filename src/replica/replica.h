@@ -30,18 +30,26 @@ struct GuardRules {
 bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, const Dot& dot,
              const Context& base, const GuardRules& rules, const std::vector<Dot>& concluded = {});
 
+// What a replica may use only when all members know it.
+struct GroupFormats {
+  bool logs_parts = true;  // replica/stored_group.h
+  bool outlines = true;    // replica/undecided_groups.h
+};
+
 // Takes all of it in one batch, or nothing. `clock`: this node's, for the refusal.
-// `logs_parts`: a group may be logged in a form that the last release cannot read.
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
                    Guarded&& guarded, uint64_t clock, const GuardRules& rules,
-                   bool logs_parts = true);
+                   GroupFormats formats = {});
 
 // Refused when it brings a version that a flush has killed, or may bring one that all have let go
 // of.
 Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,
                      uint64_t clock);
 
-Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask);
+Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask,
+               GroupFormats formats = {});
+
+Answered OnGroupAsk(const Stripe& stripe, const GroupAsk& ask);
 
 }  // namespace kindred
 

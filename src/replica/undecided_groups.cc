@@ -5,6 +5,31 @@
 #include "base/check.h"
 
 namespace kindred {
+namespace {
+
+// Up to here a group costs less than the round trip that fetches it.
+constexpr size_t kSmallGroupKeysMax = 4;
+constexpr size_t kSmallGroupBytesMax = size_t{16} << 10;
+
+}  // namespace
+
+bool IsLargeGroup(const Guarded& group) {
+  if (group.items.size() > kSmallGroupKeysMax) return true;
+  size_t bytes = 0;
+  for (const Guarded::Item& item : group.items) {
+    bytes += std::string_view(item.change.bytes).size();
+    for (const Version& sibling : item.kept) bytes += std::string_view(sibling.payload).size();
+  }
+  return bytes > kSmallGroupBytesMax;
+}
+
+Guarded::Item OutlineOf(const Guarded::Item& write) {
+  Guarded::Item outline;
+  outline.key = write.key;
+  outline.dot = write.dot;
+  outline.change = {Change::What::kPart, Kind::kString, kNever, {}};
+  return outline;
+}
 
 const Guarded::Item* ItemOf(const Guarded& group, std::string_view record_key) {
   const auto found = std::ranges::find(group.items, record_key, &Guarded::Item::key);
@@ -12,7 +37,7 @@ const Guarded::Item* ItemOf(const Guarded& group, std::string_view record_key) {
 }
 
 bool IsConcluded(const Guarded& group, const std::vector<Dot>& concluded) {
-  return std::ranges::find(concluded, group.items.front().dot) != concluded.end();
+  return std::ranges::find(concluded, NameOf(group)) != concluded.end();
 }
 
 std::span<const UndecidedGroups::Write> UndecidedGroups::WritesOf(

@@ -7,6 +7,11 @@
 // author did not know of it. So a primary meets each group that may be decided, and concludes it
 // first (primary/conclusion.h). Until that is decided, too, the replica forgets nothing.
 //
+// Repair asks about each key by itself, so telling a large group whole would cost the square of its
+// size. A replica tells its *outline* instead: the key and dot of its first write, and of its
+// writes of the keys in question. That is all that a read needs; a primary fetches the group
+// (primary/group_fetcher.h).
+//
 // Part of a stripe; guarded by its lock. The stripe stores every change in the batch that makes it.
 #ifndef KINDRED_REPLICA_UNDECIDED_GROUPS_H_
 #define KINDRED_REPLICA_UNDECIDED_GROUPS_H_
@@ -29,7 +34,20 @@ using UndecidedGroup = std::shared_ptr<const Guarded>;
 // The group's write of a record key; null if it has none.
 const Guarded::Item* ItemOf(const Guarded& group, std::string_view record_key);
 
-// By the dots of groups' first writes.
+// A group is named by the dot of its first write.
+inline const Dot& NameOf(const Guarded& group) { return group.items.front().dot; }
+
+// Whether it has too many keys or bytes to be told whole.
+bool IsLargeGroup(const Guarded& group);
+
+// A write as an outline has it. Its change is an empty part, which no kept group has: so a node
+// that does not know outlines refuses the message, and cannot take one for the group.
+Guarded::Item OutlineOf(const Guarded::Item& write);
+inline bool IsOutline(const Guarded& told) {
+  return told.items.front().change.what == Change::What::kPart;
+}
+
+// By the names of groups.
 bool IsConcluded(const Guarded& group, const std::vector<Dot>& concluded);
 
 class UndecidedGroups {

@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/hybrid_clock.h"
 #include "replica/stored_entries.h"
+#include "replica/undecided_groups.h"
 
 namespace kindred {
 namespace {
@@ -46,8 +47,18 @@ bool HasValidFields(const Writes& m) {
   return std::ranges::all_of(m.writes, [](const Guarded& each) { return HasValidFields(each); });
 }
 
-bool HasValidFields(const Tell& m) { return std::ranges::all_of(m.undecided, IsValidKeptGroup); }
-bool HasValidFields(const Nack& m) { return std::ranges::all_of(m.undecided, IsValidKeptGroup); }
+bool IsValidToldGroup(const Guarded& told) {
+  const auto is_outlined = [](const auto& item) { return item.change == OutlineOf(item).change; };
+  return std::ranges::all_of(told.items, is_outlined) ? HasValidItems(told)
+                                                      : IsValidKeptGroup(told);
+}
+
+bool HasValidFields(const GroupAsk& m) { return IsRecordKey(m.key); }
+bool HasValidFields(const GroupTell& m) {
+  return !m.group.has_value() || IsValidKeptGroup(*m.group);
+}
+bool HasValidFields(const Tell& m) { return std::ranges::all_of(m.undecided, IsValidToldGroup); }
+bool HasValidFields(const Nack& m) { return std::ranges::all_of(m.undecided, IsValidToldGroup); }
 
 bool HasValidFields(const Prepare& m) {
   return std::ranges::all_of(m.items, [](const Prepare::Item& item) {

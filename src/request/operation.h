@@ -13,6 +13,7 @@
 #include "message/message.h"
 #include "message/outbox.h"
 #include "replica/record_cache.h"
+#include "replica/undecided_groups.h"
 #include "request/cluster_view.h"
 #include "request/commands.h"
 #include "request/run_choices.h"
@@ -37,7 +38,7 @@ struct Operation {
   uint64_t writer = 0;  // see Forward
   // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
   // with these groups, or without them (primary/conclusion.h).
-  std::vector<Guarded> concludes = {};
+  std::vector<UndecidedGroup> concludes = {};
 
   // While it is at its primary: its keys' records, in their order, then those that it has missed;
   // and when it came there.

@@ -29,6 +29,7 @@ struct Rules {
   bool spread_decided_only = true;  // 6: repair copies only decided versions
   bool whole_groups = true;         // the writes of a group travel in one message
   bool conclude_groups = true;      // a group of unknown outcome is concluded as a whole
+  bool outline_groups = true;       // a large one is fetched once, not sent for each of its keys
   // Transactions on keys of several vnodes (state/decisions.h).
   bool keep_unchanged = true;        // a part is kept only if its keys are as they were read
   bool heed_decision = true;         // what its coordinator has asked for counts only if it stands

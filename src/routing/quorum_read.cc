@@ -24,7 +24,7 @@ void QuorumRead::AddOwn(const Stripe& stripe, const CachedRecord& entry, const T
   tally_.Add(kSelf, IsQuorum() || is_local_ ? entry.record : stripe.Latest(entry));
   own_after_ = entry.sequence;
   for (const UndecidedGroup& group : stripe.UndecidedOf(entry)) {
-    NoteUndecided(*group);
+    undecided_.push_back(stripe.undecided().WriteOf(group, key_).dot);
     own_after_ = std::max(own_after_, stripe.groups_sequence());
   }
 }

@@ -60,7 +60,7 @@ void SiteBarrier::Await(std::span<const Group> groups, uint64_t deadline_ms, The
   }
 }
 
-// An answer holds the whole of a group that is still hidden, so the pauses grow.
+// An answer holds a whole record, so the pauses grow.
 void SiteBarrier::AskSite(Poll& poll, const Turn& turn) {
   const ReplicaSet* const site = turn.view->LocalReplicasOf(poll.vnode);
   if (site == nullptr || turn.now_ms < poll.ask_at_ms) return;

@@ -82,11 +82,12 @@ Recovery::Recovery(const Inputs& inputs, const ClusterView& view, const Rules& r
 }
 
 void Recovery::ConcludeGroups(const Inputs& inputs, const ClusterView& view, const Rules& rules) {
-  std::vector<Guarded> groups = UndecidedIn(inputs, view);
-  for (Guarded& group : groups) {
-    if (group.decision.empty()) continue;
-    if (SaysDone(MergedOf(inputs, group.decision, view)) || !rules.snapshot_decisions)
-      group.decision.clear();
+  std::vector<UndecidedGroup> groups;
+  for (Guarded& group : UndecidedIn(inputs, view)) {
+    const bool is_done =
+        !group.decision.empty() && SaysDone(MergedOf(inputs, group.decision, view));
+    if (is_done || !rules.snapshot_decisions) group.decision.clear();
+    groups.push_back(std::make_shared<const Guarded>(std::move(group)));
   }
   std::vector<std::string> keys;
   std::vector<Record> records;

@@ -105,7 +105,8 @@ TEST_F(GroupsOfUnknownOutcome, HoldUpNobodyForLongerThanHeWouldWait) {
   Submit({"APPEND", tag_ + "b", "w"}, &reply);
   Submit({"RENAME", tag_ + "b", tag_ + "c"}, &reply);
   EXPECT_EQ(Sent<Ask>().size(), 2u) << "to conclude it";
-  node_->outbox().conclusions.push_back({{written_}});  // and a moment later once more
+  node_->outbox().conclusions.push_back(
+      {{std::make_shared<Guarded>(written_)}});  // and a moment later once more
   node_->OnTick(now_ms_ += 900);
   EXPECT_TRUE(ServeDisk().replies.empty());
   node_->OnTick(now_ms_ += 100);
@@ -144,7 +145,7 @@ TEST_F(ThreeNodesGroups, GroupsThatNameADecisionAreConcludedOnlyWhenAMajorityIsA
   for (Guarded::Item& item : part.items) item.dot = {99, item.dot.time + 1};
   LocateKey(node_->view().topology(), NameOfDecision(now_ms_ + 1000, {99, 1}, 2), kOwnDatabase,
             &part.decision);
-  node_->outbox().conclusions.push_back({{part}});
+  node_->outbox().conclusions.push_back({{std::make_shared<Guarded>(part)}});
   node_->OnTick(++now_ms_);
   EXPECT_TRUE(Sent<Guarded>().empty()) << "before it is known what stands there";
   Receive(1, Verdict{part.decision, true});

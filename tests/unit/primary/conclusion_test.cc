@@ -53,9 +53,12 @@ class ConclusionTest : public testing::Test {
   }
 
   std::vector<std::string> Concluded(const std::vector<Guarded>& groups) {
+    std::vector<UndecidedGroup> kept;
+    kept.reserve(groups.size());
+    for (const Guarded& group : groups) kept.push_back(std::make_shared<Guarded>(group));
     std::vector<std::string> values;
     for (const Record& record :
-         Conclude(keys_, shown_, groups, [this](uint8_t) { return flushed_; })) {
+         Conclude(keys_, shown_, kept, [this](uint8_t) { return flushed_; })) {
       const Version* newest = Newest(record);
       values.push_back(newest == nullptr ? "nothing" : newest->payload);
     }
@@ -121,19 +124,23 @@ TEST_F(ConclusionTest, AFlushOfOneWriteEndsAllThatDoesNotShow) {
 TEST_F(ConclusionTest, WhatIsDroppedIsNotInTheContext) {
   const Guarded group = GroupAt(kOld, 10, {0, 1});
   Write(0, 30);
-  const auto records = Conclude(keys_, shown_, {group}, [](uint8_t) { return uint64_t{0}; });
+  const auto records = Conclude(keys_, shown_, {std::make_shared<Guarded>(group)},
+                                [](uint8_t) { return uint64_t{0}; });
   EXPECT_FALSE(records[1].context.Covers({kOld, 11})) << "who keeps it has to see that it is dead";
 }
 
-TEST(AddGroups, EachIsThereOnce) {
+TEST(HasGroups, GoesByNames) {
   Guarded group;
   group.items.resize(2);
   group.items[0].key = "a";
   group.items[1].key = "b";
   group.items[0].dot = {kOld, 10};
-  std::vector<Guarded> groups;
-  AddGroups({group, group}, &groups);
-  EXPECT_EQ(groups.size(), 1u);
+  const UndecidedGroup first = std::make_shared<Guarded>(group);
+  EXPECT_TRUE(HasGroup({first}, group));
+  group.items[0].dot = {kOld, 20};
+  const std::vector<UndecidedGroup> groups = {first, std::make_shared<Guarded>(group)};
+  EXPECT_TRUE(HasGroups(groups, {first}));
+  EXPECT_FALSE(HasGroups({first}, groups));
   EXPECT_EQ(KeysOf(groups), (absl::InlinedVector<std::string, 1>{"a", "b"}));
 }
 
