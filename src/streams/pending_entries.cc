@@ -10,6 +10,8 @@
 namespace kindred {
 namespace {
 
+constexpr size_t kPendingRunEntries = 256;  // that are put in one edit of a tree
+
 std::string EncodePending(const PendingEntry& entry) {
   std::string value;
   ByteWriter out(&value);
@@ -76,6 +78,12 @@ std::vector<PendingEntry> PendingEntries::List(StreamIdRange range, uint64_t cou
   };
   const RankRange ranks = Ranks(range, consumer);
   const uint64_t to = ranks.from + std::min(count, ranks.size());
+  if (consumer != kAnyConsumer && to > ranks.from + 1) {
+    // Without entries of other consumers among them, none has to be looked up.
+    const StreamIdRange its = {IdOfKey(by_consumer_.KeyAt(ranks.from), 2),
+                               IdOfKey(by_consumer_.KeyAt(to - 1), 2)};
+    if (Ranks(its, kAnyConsumer).size() == to - ranks.from) return List(its, count);
+  }
   TreeOf(consumer).Scan(ranks.from, to, Tree::Order::kAscending, add);
   return entries;
 }
@@ -98,6 +106,35 @@ void PendingEntries::Put(const PendingEntry& entry) {
   }
   const std::string key = KeyOf(entry.id, entry.consumer);
   by_consumer_.Insert(by_consumer_.LowerBound(key), key, {});
+}
+
+void PendingEntries::PutAll(std::span<const PendingEntry> entries) {
+  ForEachElement((entries.size() + kPendingRunEntries - 1) / kPendingRunEntries, [&](size_t run) {
+    const std::span<const PendingEntry> rest = entries.subspan(run * kPendingRunEntries);
+    PutRun(rest.first(std::min(rest.size(), kPendingRunEntries)));
+  });
+}
+
+// One edit will do if their range has no pending entries, or just these of the same consumer.
+void PendingEntries::PutRun(std::span<const PendingEntry> run) {
+  if (run.size() == 1) return Put(run.front());
+  const StreamIdRange range = {run.front().id, run.back().id};
+  const std::vector<PendingEntry> before = List(range, run.size() + 1);
+  const auto is_same = [](const PendingEntry& a, const PendingEntry& b) {
+    return a.id == b.id && a.consumer == b.consumer;
+  };
+  if (!before.empty() && !std::ranges::equal(before, run, is_same))
+    return ForEachElement(run.size(), [&](size_t i) { Put(run[i]); });
+
+  std::vector<Tree::OwnedEntry> stored(run.size());
+  for (size_t i = 0; i < run.size(); ++i)
+    stored[i] = {KeyOf(run[i].id, kAnyConsumer), EncodePending(run[i])};
+  uint64_t rank = by_group_.LowerBound(stored.front().key);
+  by_group_.ReplaceRange(rank, rank + before.size(), stored);
+  if (!before.empty()) return;
+  for (size_t i = 0; i < run.size(); ++i) stored[i] = {KeyOf(run[i].id, run[i].consumer), {}};
+  rank = by_consumer_.LowerBound(stored.front().key);
+  by_consumer_.ReplaceRange(rank, rank, stored);
 }
 
 void PendingEntries::Fill(std::vector<PendingEntry> entries) {

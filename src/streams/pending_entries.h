@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,8 @@ class PendingEntries {
 
   // If the id is pending already, its former consumer loses it.
   void Put(const PendingEntry& entry);
+  // The same for many. REQUIRES: they are of one consumer, and their ids ascend
+  void PutAll(std::span<const PendingEntry> entries);
   // Quicker than to put them one by one; they may be in any order.
   // REQUIRES: the group is the stream's newest and has none, and no id is there twice
   void Fill(std::vector<PendingEntry> entries);
@@ -69,6 +72,7 @@ class PendingEntries {
   RankRange Ranks(StreamIdRange range, uint64_t consumer) const;
 
   Place PlaceOf(StreamId id) const;
+  void PutRun(std::span<const PendingEntry> run);
   void TakeFromConsumer(const PendingEntry& entry);
 
   Tree& by_group_;

@@ -108,20 +108,18 @@ class GroupRead {
   }
 
   void Deliver(RankRange ranks, ReplyWriter& reply) {
-    std::vector<StreamId> ids;
+    std::vector<PendingEntry> delivered;
     reply.Array(ranks.size());
     group_.stream().Scan(ranks, Tree::Order::kAscending, [&](const StreamEntry& entry) {
-      ids.push_back(entry.id);
+      delivered.push_back({entry.id, consumer_.number, now_ms_});
       ReplyEntry(entry, reply);
     });
     GroupPosition position = group_.position();
-    for (const StreamId id : ids) position.Advance(group_.stream(), id);
+    for (const PendingEntry& each : delivered) position.Advance(group_.stream(), each.id);
     group_.SetPosition(position);
     if (!request_.needs_ack) return;
     consumer_.active_ms = now_ms_;
-    ForEachElement(ids.size(), [&](size_t i) {
-      group_.pending().Put({ids[i], consumer_.number, now_ms_});
-    });
+    group_.pending().PutAll(delivered);
   }
 
   // An entry that is no longer in the stream is told without fields.
@@ -129,16 +127,19 @@ class GroupRead {
     PendingEntries pending = group_.pending();
     const std::vector<PendingEntry> owned =
         pending.List(StreamIdRange::After(after), request_.count, consumer_.number);
+    std::vector<PendingEntry> delivered;
     reply.Array(owned.size());
     ForEachElement(owned.size(), [&](size_t i) {
       if (const std::optional<StreamEntry> entry = group_.stream().Find(owned[i].id)) {
         ReplyEntry(*entry, reply);
-        return pending.Put({owned[i].id, consumer_.number, now_ms_, owned[i].deliveries + 1});
+        return delivered.push_back(
+            {owned[i].id, consumer_.number, now_ms_, owned[i].deliveries + 1});
       }
       reply.Array(2);
       reply.Bulk(owned[i].id.ToString());
       reply.NilArray();
     });
+    pending.PutAll(delivered);
   }
 
   bool WasSeenLately() const { return now_ms_ - consumer_.seen_ms <= kBlockedSeenIntervalMs; }

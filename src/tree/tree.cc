@@ -151,6 +151,12 @@ void Tree::Replace(uint64_t rank, std::string_view value) {
   Splice(rank, rank + 1, Encoded(KeyAt(rank), value), 1);
 }
 
+void Tree::ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> entries) {
+  std::string encoded;
+  for (const OwnedEntry& entry : entries) encoded += Encoded(entry.key, entry.value);
+  Splice(from, to, encoded, entries.size());
+}
+
 void Tree::Erase(uint64_t from, uint64_t to) {
   if (from >= to) return;
   if (is_queue_ && from == 0 && to < size() && front_size_ == 0) RefillEnd(true);

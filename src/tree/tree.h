@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -32,6 +33,10 @@ class Tree {
   struct Entry {
     std::string_view key;
     std::string_view value;
+  };
+  struct OwnedEntry {
+    std::string key;
+    std::string value;
   };
   enum class Order : uint8_t { kAscending, kDescending };
   // What lies in the value of the collection. The ends are leaves.
@@ -67,6 +72,8 @@ class Tree {
   void Append(std::string_view key, std::string_view value);
   // Its key stays.
   void Replace(uint64_t rank, std::string_view value);
+  // Puts any number of entries in the place of those in the range, and writes each page once.
+  void ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> entries);
   void Erase(uint64_t from, uint64_t to);
   void Erase(uint64_t rank) { Erase(rank, rank + 1); }
 

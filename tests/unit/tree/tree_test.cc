@@ -117,6 +117,23 @@ TEST_P(RandomTree, IsTheSameSequenceAsAVector) {
   EXPECT_TRUE(stored_.source.stored.empty());
 }
 
+TEST_P(RandomTree, ReplacesRangesAsAVectorDoes) {
+  Entries model;
+  for (int step = 0; step < 100; ++step) {
+    const uint64_t from = AnyRank(model.size());
+    const uint64_t to = std::min(from + (step % 2 == 0 ? 0 : random_.Below(150)), model.size());
+    std::vector<Tree::OwnedEntry> entries(random_.Below(100));
+    model.erase(model.begin() + from, model.begin() + to);
+    for (size_t i = 0; i < entries.size(); ++i) {
+      entries[i].value = AnyValue();
+      model.insert(model.begin() + from + i, {"", entries[i].value});
+    }
+    stored_.Do([&](Tree& tree) { tree.ReplaceRange(from, to, entries); });
+    ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
+  }
+  ExpectNoPageLeaked(stored_);
+}
+
 TEST_P(RandomTree, FindsKeysAsAMultisetDoes) {
   std::multiset<std::string> model;
   for (int step = 0; step < 1500; ++step) {
