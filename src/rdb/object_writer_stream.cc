@@ -14,14 +14,13 @@ namespace kindred {
 namespace {
 
 constexpr size_t kEntryHeadElements = 3;
-constexpr size_t kNodeBytesMax = 4096;      // Redis's default; the last entry goes beyond it
 constexpr uint64_t kMinusOne = UINT64_MAX;  // "unknown", and "never"
 
 // A node while it is written. Its base and its fields are those of its first entry.
 class StreamNodeWriter {
  public:
   bool IsFull() const {
-    return count_ == Stream::kBlockEntries || entries_.element_bytes() >= kNodeBytesMax;
+    return count_ == Stream::kBlockEntries || entries_.element_bytes() >= Stream::kBlockBytes;
   }
 
   void Add(const StreamEntry& entry) {

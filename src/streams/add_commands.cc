@@ -53,14 +53,10 @@ class TrimOptions {
 
   // Returns how many entries it has removed.
   uint64_t Trim(CommandKey& key, Stream stream) const {
-    uint64_t count = Excess(stream);
-    if (is_approximate_) {
-      const uint64_t limit = limit_.value_or(kTrimLimitDefault);
-      count = stream.InWholeBlocks(limit == 0 ? count : std::min(count, limit));
-    }
-    if (count == 0) return 0;
-    stream.Trim(count);
-    key.Notify(kStreamEvent, "xtrim");
+    StreamTrim trim = {Excess(stream), id_min_, is_approximate_};
+    if (is_approximate_ && limit_ != 0U) trim.limit = limit_.value_or(kTrimLimitDefault);
+    const uint64_t count = stream.Trim(trim);
+    if (count > 0) key.Notify(kStreamEvent, "xtrim");
     return count;
   }
 

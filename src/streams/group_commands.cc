@@ -1,4 +1,5 @@
 // XGROUP: consumer groups and consumers are created, moved and deleted.
+#include <algorithm>
 #include <optional>
 
 #include "command/handler_tools.h"
@@ -26,6 +27,11 @@ struct XgroupOptions {
       }
     }
   }
+
+  GroupPosition PositionAt(StreamId id, const Stream& stream) const {
+    if (!entries_read.has_value()) return {id, std::nullopt};
+    return {id, std::min(*entries_read, stream.counters().entries_added)};
+  }
 };
 
 Stream StreamForXgroup(CommandKey& key) {
@@ -50,7 +56,7 @@ void XgroupCreate(CommandKeys& keys, Args args, ReplyWriter& reply) {
   if (ConsumerGroup::Find(stream, args[3]).has_value()) {
     Fail("BUSYGROUP Consumer Group name already exists");
   }
-  ConsumerGroup::Create(stream, args[3], {id, options.entries_read});
+  ConsumerGroup::Create(stream, args[3], options.PositionAt(id, stream));
   keys[0].Notify(kStreamEvent, "xgroup-create");
   reply.Simple("OK");
 }
@@ -62,7 +68,7 @@ void XgroupSetid(CommandKeys& keys, Args args, ReplyWriter& reply) {
   if (args.size() > kWordsMax) FailAsMisusedSubcommand("XGROUP", args[1]);
   const StreamId id =
       args[4] == "$" ? group.stream().counters().last_id : IdOrExtremeArgument(args[4]);
-  group.SetPosition({id, options.entries_read});
+  group.SetPosition(options.PositionAt(id, group.stream()));
   keys[0].Notify(kStreamEvent, "xgroup-setid");
   reply.Simple("OK");
 }

@@ -1,6 +1,6 @@
 // How far a consumer group has read, and the lag that follows from it. Entries have no stored
 // ordinal, so the number of entries read is unknown while a deleted entry may lie ahead of the
-// group. The rules are those of XINFO GROUPS in Redis 7.2.
+// group. The rules are those of XINFO GROUPS in Redis 8.
 //
 // A plain value.
 #ifndef KINDRED_STREAMS_GROUP_POSITION_H_

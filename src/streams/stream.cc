@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "streams/stream_blocks.h"
 #include "tree/node.h"
 
 namespace kindred {
@@ -33,6 +34,12 @@ Stream::Counters Stream::counters() const {
 }
 
 void Stream::SetCounters(const Counters& counters) {
+  StreamBlocks blocks(*this);
+  StoreCounters(counters);
+  blocks.Save();
+}
+
+void Stream::StoreCounters(const Counters& counters) {
   collection_->header().clear();
   ByteWriter out(&collection_->header());
   counters.last_id.Encode(out);
@@ -44,7 +51,7 @@ void Stream::SetCounters(const Counters& counters) {
 uint64_t Stream::NewNumber() {
   Counters changed = counters();
   ++changed.last_number;
-  SetCounters(changed);
+  StoreCounters(changed);
   return changed.last_number;
 }
 
@@ -93,35 +100,38 @@ void Stream::Append(StreamId id, std::span<const std::string_view> words) {
   std::string encoded;
   ByteWriter out(&encoded);
   for (const std::string_view word : words) out.Bytes(word);
+  StreamBlocks blocks(*this);
+  blocks.Append(id, words);
   entries().Append(EntryKey(id), encoded);
   Counters changed = counters();
   changed.last_id = id;
   ++changed.entries_added;
-  SetCounters(changed);
+  StoreCounters(changed);
+  blocks.Save();
 }
 
 bool Stream::Delete(StreamId id) {
   const std::optional<uint64_t> rank = RankOf(id);
   if (!rank.has_value()) return false;
+  StreamBlocks blocks(*this);
+  blocks.Delete(id, *rank);
   entries().Erase(*rank);
+  blocks.Save();
   Counters changed = counters();
   changed.max_deleted_id = std::max(changed.max_deleted_id, id);
-  SetCounters(changed);
+  StoreCounters(changed);
   return true;
 }
 
-uint64_t Stream::RemovedFromFirstBlock() const {
-  return (counters().entries_added - size()) % kBlockEntries;
+uint64_t Stream::Trim(const StreamTrim& trim) {
+  if (trim.excess == 0 && !trim.id_min.has_value()) return 0;
+  StreamBlocks blocks(*this);
+  const uint64_t count = blocks.Trim(trim);
+  entries().Erase(0, count);
+  blocks.Save();
+  return count;
 }
 
-uint64_t Stream::BlockCount() const {
-  return size() == 0 ? 0 : (RemovedFromFirstBlock() + size() - 1) / kBlockEntries + 1;
-}
-
-uint64_t Stream::InWholeBlocks(uint64_t count) const {
-  if (count == size()) return count;  // the last block need not be full
-  const uint64_t in_split_block = (RemovedFromFirstBlock() + count) % kBlockEntries;
-  return count - std::min(count, in_split_block);
-}
+uint64_t Stream::BlockCount() const { return StreamBlocks(*this).Count(); }
 
 }  // namespace kindred

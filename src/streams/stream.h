@@ -1,5 +1,6 @@
 // A stream's entries and counters, in a Collection. Its other trees hold the consumer groups
-// (streams/consumer_group.h) and their pending entries (streams/pending_entries.h).
+// (streams/consumer_group.h), their pending entries (streams/pending_entries.h), and the blocks
+// that approximate trimming removes (streams/stream_blocks.h).
 //
 //   header := nothing | last:id max_deleted:id entries_added:varint last_number:varint
 //   tree 0    key := id    value := (field:bytes value:bytes)+
@@ -33,6 +34,16 @@ enum class StreamTree : uint8_t {
   kConsumerNames = 3,
   kPendingByGroup = 4,
   kPendingByConsumer = 5,
+  kOlderBlocks = 6,
+  kNewestBlock = 7,
+};
+
+// Which of the oldest entries to remove.
+struct StreamTrim {
+  uint64_t excess = 0;             // how many lie beyond the threshold; at most all
+  std::optional<StreamId> id_min;  // the threshold, unless that is a length
+  bool is_approximate = false;     // only whole blocks are removed
+  uint64_t limit = UINT64_MAX;
 };
 
 struct StreamEntry {
@@ -80,20 +91,18 @@ class Stream {
   void Append(StreamId id, std::span<const std::string_view> words);
   // False: there is no such entry.
   bool Delete(StreamId id);
-  // Removes the oldest entries. REQUIRES: count <= size()
-  void Trim(uint64_t count) { entries().Erase(0, count); }
+  // Returns how many entries it has removed.
+  uint64_t Trim(const StreamTrim& trim);
 
-  // Approximate trimming removes whole blocks, as Redis removes whole nodes. Blocks are not stored:
-  // one ends wherever the number of entries removed so far would be a multiple of kBlockEntries.
+  // Redis's defaults for stream-node-max-entries and stream-node-max-bytes.
   static constexpr uint64_t kBlockEntries = 100;
+  static constexpr uint64_t kBlockBytes = 4096;
   uint64_t BlockCount() const;
-  // How many of the `count` oldest entries make up whole blocks. REQUIRES: count <= size()
-  uint64_t InWholeBlocks(uint64_t count) const;
 
  private:
   Tree& entries() const { return tree(StreamTree::kEntries); }
   std::optional<uint64_t> RankOf(StreamId id) const;
-  uint64_t RemovedFromFirstBlock() const;
+  void StoreCounters(const Counters& counters);
 
   Collection* collection_;
 };

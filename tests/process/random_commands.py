@@ -219,8 +219,10 @@ class RandomCommands:
 
 UNORDERED = {"hkeys", "hvals", "hrandfield", "smembers", "sinter", "sunion", "sdiff", "srandmember",
              "spop", "zrandmember", "keys"}
-# Times, and Redis's own storage. `inactive` came with 7.2.
-UNCOMPARED_FIELDS = {b"idle", b"inactive", b"radix-tree-keys", b"radix-tree-nodes"}
+# Times, and Redis's own storage. `inactive` came with 7.2. Redis 7.0 miscounts what a group has
+# read once entries are trimmed; streams_test.py compares that with Redis 8.
+UNCOMPARED_FIELDS = {b"idle", b"inactive", b"radix-tree-keys", b"radix-tree-nodes", b"entries-read",
+                     b"lag"}
 
 
 def comparable(command, reply):

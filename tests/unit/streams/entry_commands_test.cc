@@ -1,4 +1,5 @@
 #include "command/argument_docs.h"
+#include "streams/stream.h"
 #include "streams/stream_families.h"
 #include "tests/unit/streams/stream_test.h"
 
@@ -49,6 +50,25 @@ TEST_F(StreamEntries, ApproximateTrimmingRemovesWholeBlocks) {
   EXPECT_EQ(Do("xtrim s maxlen ~ 0 limit 169"), ":70");
   EXPECT_EQ(Do("xtrim s minid ~ 300"), ":100");
   EXPECT_EQ(Do("xtrim s maxlen ~ 0"), ":150");
+}
+
+TEST_F(StreamEntries, ALargeEntryIsABlockOfItsOwn) {
+  for (int i = 0; i < 30; ++i) Do("xadd s maxlen ~ 10 * f " + std::string(5000, 'x'));
+  EXPECT_EQ(Do("xlen s"), ":10");
+}
+
+TEST_F(StreamEntries, EntriesThatAnEarlierReleaseHasChangedAreTrimmedOneByOne) {
+  const PageChanges none;
+  Collection collection(Kind::kStream, nullptr, pages, "s", 0, none);
+  Stream stream(collection);
+  const std::string_view words[] = {"f", "v"};
+  for (uint64_t ms = 1; ms <= 250; ++ms) stream.Append({ms, 0}, words);
+  stream.tree(StreamTree::kEntries).Erase(0, 30);  // without a look at the blocks
+  for (uint64_t ms = 251; ms <= 400; ++ms) stream.Append({ms, 0}, words);
+  EXPECT_TRUE(stream.Delete({100, 0}));
+  EXPECT_EQ(stream.Trim({9, std::nullopt, /*is_approximate=*/true}), 9u);
+  EXPECT_EQ(stream.Trim({340, std::nullopt, /*is_approximate=*/true}), 310u);
+  EXPECT_EQ(stream.BlockCount(), 1u);
 }
 
 TEST_F(StreamEntries, XsetidKeepsTheCountersConsistent) {

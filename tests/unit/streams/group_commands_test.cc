@@ -12,6 +12,23 @@ TEST_F(StreamGroups, AreCreatedOnce) {
   EXPECT_EQ(Do("xgroup setid s h 0"), "-NOGROUP No such consumer group 'h' for key name 's'");
 }
 
+TEST_F(StreamGroups, TrimmedEntriesAreNoLag) {
+  Fill(10);
+  Do("xgroup create s g 1 entriesread 1");
+  Do("xtrim s maxlen 4");
+  EXPECT_TRUE(Do("xinfo groups s").ends_with("entries-read :1 lag :4"));
+  Do("xreadgroup group g alice count 1 streams s >");
+  EXPECT_TRUE(Do("xinfo groups s").ends_with("entries-read :7 lag :3"));
+  Do("xtrim s maxlen 0");
+  EXPECT_TRUE(Do("xinfo groups s").ends_with("lag :0"));
+}
+
+TEST_F(StreamGroups, NoMoreEntriesAreReadThanWereAdded) {
+  Fill(3);
+  Do("xgroup create s g $ entriesread 9");
+  EXPECT_TRUE(Do("xinfo groups s").ends_with("entries-read :3 lag :0"));
+}
+
 TEST_F(StreamGroups, LagIsUnknownBeforeAGap) {
   Fill(5);
   Do("xgroup create s g 1 entriesread 1");
