@@ -96,6 +96,21 @@ def one_database():
     equal(list(connect(db=1).scan_iter(match=key("*"))), [key("elsewhere").encode()])
 
 
+@case("cursors survive Lua's numbers and their printing")
+def cursors_as_numbers():
+    fill()
+    r.hset(key("hash"), mapping=dict.fromkeys(NAMES, "v"))
+    r.sadd(key("set"), *NAMES)
+    r.zadd(key("zset"), dict.fromkeys(NAMES, 1))
+    printed = "local n = tonumber(ARGV[1]) return {tostring(n), cjson.encode(n)}"
+    for scan, *name in ((r.scan,), (r.hscan, key("hash")), (r.sscan, key("set")),
+                        (r.zscan, key("zset"))):
+        cursor = 0
+        while cursor := scan(*name, cursor, count=200)[0]:
+            equal(r.eval(printed, 0, cursor), [b"%d" % cursor] * 2)
+    r.delete(key("hash"), key("set"), key("zset"))
+
+
 @case("randomkey gives a key that exists")
 def random_key():
     fill()

@@ -14,6 +14,21 @@ namespace {
 constexpr size_t kHashBytes = 6;
 constexpr unsigned kDroppedBits = 64 - 8 * kHashBytes;
 
+// A cursor is the first 28 bits of a hash, followed by a constant tag of 18 bits. That keeps it
+// below 10^14, which Lua and cjson still print exactly.
+//
+// The cursors of earlier releases are whole hashes, and the tag tells the two apart. A scan with
+// such a cursor goes on with whole hashes. A node of such a release takes a tagged cursor for a
+// smaller hash, so it repeats names and skips none.
+constexpr unsigned kBitsBehindPrefix = 20;
+constexpr unsigned kCursorTagBits = 18;
+constexpr uint64_t kCursorTag = 0x2b5a7;
+
+bool IsTaggedCursor(uint64_t cursor) {
+  return cursor % (uint64_t{1} << kCursorTagBits) == kCursorTag &&
+         cursor >> (8 * kHashBytes - kBitsBehindPrefix + kCursorTagBits) == 0;
+}
+
 uint64_t ShortHashOf(std::string_view name) { return Hash64(name) >> kDroppedBits; }
 
 std::string KeyOfHash(uint64_t hash) {
@@ -62,18 +77,22 @@ void Dictionary::ForEach(absl::FunctionRef<void(const Item&)> visit) {
              [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
 }
 
-// Names with the same hash are told in one call, since no cursor lies between them.
+// Names with the same prefix of the hash are told in one call, since no cursor lies between them.
 uint64_t Dictionary::Scan(uint64_t cursor, uint64_t count,
                           absl::FunctionRef<void(const Item&)> visit) {
   if (cursor >> (64 - kDroppedBits) != 0) return 0;
-  const uint64_t from = tree_.LowerBound(KeyOfHash(cursor));
+  const bool is_whole_hash = cursor != 0 && !IsTaggedCursor(cursor);
+  const uint64_t hash = is_whole_hash ? cursor : cursor >> kCursorTagBits << kBitsBehindPrefix;
+  const uint64_t from = tree_.LowerBound(KeyOfHash(hash));
   if (from == tree_.size()) return 0;
   const uint64_t last = from + std::clamp<uint64_t>(count, 1, tree_.size() - from) - 1;
-  const std::string_view last_key = tree_.KeyAt(last);
-  const uint64_t to = tree_.UpperBound(last_key);
+  const uint64_t next_prefix = (HashOfKey(tree_.KeyAt(last)) >> kBitsBehindPrefix) + 1;
+  const uint64_t next_hash = next_prefix << kBitsBehindPrefix;
+  const uint64_t to = tree_.UpperBound(KeyOfHash(next_hash - 1));
   tree_.Scan(from, to, Tree::Order::kAscending,
              [&](const Tree::Entry& entry) { visit(ItemOf(entry)); });
-  return to == tree_.size() ? 0 : HashOfKey(last_key) + 1;
+  if (to == tree_.size()) return 0;
+  return is_whole_hash ? next_hash : next_prefix << kCursorTagBits | kCursorTag;
 }
 
 void Dictionary::Put(const Place& place, std::string_view name, std::string_view value) {

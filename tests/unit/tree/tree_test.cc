@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/hash.h"
 #include "tests/fixtures/fake_pages.h"
 #include "tree/dictionary.h"
 #include "tree/tree_stop.h"
@@ -228,8 +229,28 @@ TEST(Dictionary, AScanTellsEveryNameThatStaysOnceWhileOthersComeAndGo) {
                                      [&](const auto& item) { ++told[std::string(item.name)]; });
       put(tree, "other" + std::to_string(told.size()));
     });
+    EXPECT_LT(cursor, 100'000'000'000'000u) << "Lua prints 14 digits";
   } while (cursor != 0);
   for (int i = 0; i < 300; ++i) EXPECT_EQ(told[std::to_string(i)], 1) << i;
+}
+
+// To an earlier release, a cursor is the least hash that is still to be told.
+TEST(Dictionary, AScanThatChangesBetweenReleasesSkipsNoName) {
+  StoredTree().Do([](Tree& tree) {
+    Dictionary names(tree);
+    for (int i = 0; i < 100; ++i) names.Put(names.Find(std::to_string(i)), std::to_string(i), "v");
+    const auto hash_at = [&](uint64_t rank) { return Hash64(names.At(rank).name) >> 16; };
+    for (uint64_t told = 1; told < 100; ++told) {
+      EXPECT_LE(names.Scan(0, told, [](const auto&) {}), hash_at(told));
+      uint64_t next = told;
+      for (uint64_t cursor = hash_at(told - 1) + 1; cursor != 0;) {
+        ASSERT_GT(cursor, hash_at(next - 1));
+        ASSERT_LE(cursor, hash_at(next));
+        cursor = names.Scan(cursor, 7, [&](const auto&) { ++next; });
+      }
+      EXPECT_EQ(next, 100u);
+    }
+  });
 }
 
 }  // namespace
