@@ -176,6 +176,18 @@ def transaction():
     equal(pipe.execute(), [True, 6, b"no keys", b"6"])
 
 
+@case("a table that occurs several times is encoded each time")
+def shared_tables():
+    shared = "local s = ('x'):rep(2000) local a = {s} local b = {a, 1, a} local t = {b, a, b} "
+    a = [b"x" * 2000]
+    for value in ("t", "cjson.decode(cjson.encode(t))", "cmsgpack.unpack(cmsgpack.pack(t))"):
+        equal(says(f"{shared} return {value}"), [[a, 1, a], a, [a, 1, a]])
+    packed = b"\xc0"
+    for _ in range(16):
+        packed = b"\x92" + 2 * packed
+    equal(says("local t = {} t[1], t[2] = t, t return cmsgpack.pack(t)") == packed, True)
+
+
 @case("libraries: JSON, MessagePack, structs, bits")
 def libraries():
     equal(says("return cjson.encode({a = {1, 2, cjson.null}, b = 'x'}) == '{\"a\":[1,2,null],\"b\":"

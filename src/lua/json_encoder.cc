@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "lua/api.h"
+#include "lua/encoded_tables.h"
 #include "lua/json_library.h"
 
 namespace kindred {
@@ -38,8 +39,13 @@ class JsonEncoder {
     if (depth > settings_.encode_max_depth || lua_checkstack(lua_, 4) == 0) {
       luaL_error(lua_, "Cannot serialise, excessive nesting (%d)", depth);
     }
+    if (tables_.Copy(
+            lua_, depth, [this](size_t bytes) -> auto& { return out_.Reserve(bytes); }))
+      return;
+    const size_t begin = out_.text().size();
     const int length = ArrayLength();
     length == kNoArray ? WriteObject(depth) : WriteArray(length, depth);
+    tables_.Note(lua_, -1, depth, begin, out_.text().size());
   }
 
   void WriteArray(int length, int depth) {
@@ -162,6 +168,7 @@ class JsonEncoder {
   LuaMeter& meter_;
   const JsonSettings& settings_;
   LuaBuffer out_;
+  EncodedTables tables_;
   char digits_[32] = {};
 };
 

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "lua/api.h"
+#include "lua/encoded_tables.h"
 
 namespace kindred {
 namespace {
@@ -140,8 +141,36 @@ size_t CountOf(lua_State* lua, bool* is_array) {
   return count;
 }
 
+void PackValue(lua_State* lua, int depth, EncodedTables& tables, LuaBuffer& buffer);
+
+// The table on the top, which stays there.
+void PackTable(lua_State* lua, int depth, EncodedTables& tables, LuaBuffer& buffer) {
+  if (tables.Copy(
+          lua, depth, [&](size_t bytes) -> auto& { return buffer.Reserve(bytes); }))
+    return;
+  const size_t begin = buffer.text().size();
+  bool is_array = false;
+  const size_t count = CountOf(lua, &is_array);
+  ByteWriter out(&buffer.Reserve(kMarkedNumberBytesMax));
+  if (is_array) {
+    PackCount(count, kFixArray, kArray16, out);
+    for (size_t i = 1; i <= count; ++i) {
+      lua_rawgeti(lua, -1, static_cast<int>(i));
+      PackValue(lua, depth + 1, tables, buffer);
+    }
+  } else {
+    PackCount(count, kFixMap, kMap16, out);
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
+      lua_pushvalue(lua, -2);
+      PackValue(lua, depth + 1, tables, buffer);
+      PackValue(lua, depth + 1, tables, buffer);
+    }
+  }
+  tables.Note(lua, -1, depth, begin, buffer.text().size());
+}
+
 // The value on the top, which it takes off.
-void PackValue(lua_State* lua, int depth, LuaBuffer& buffer) {
+void PackValue(lua_State* lua, int depth, EncodedTables& tables, LuaBuffer& buffer) {
   luaL_checkstack(lua, 5, "the table is nested too deeply");
   ByteWriter out(&buffer.Reserve(kMarkedNumberBytesMax));
   switch (lua_type(lua, -1)) {
@@ -154,26 +183,9 @@ void PackValue(lua_State* lua, int depth, LuaBuffer& buffer) {
     case LUA_TNUMBER:
       PackNumber(lua_tonumber(lua, -1), out);
       break;
-    case LUA_TTABLE: {
-      if (depth == kDepthMax) {
-        out.U8(kNil);
-        break;
-      }
-      bool is_array = false;
-      const size_t count = CountOf(lua, &is_array);
-      PackCount(count, is_array ? kFixArray : kFixMap, is_array ? kArray16 : kMap16, out);
-      for (size_t i = 1; is_array && i <= count; ++i) {
-        lua_rawgeti(lua, -1, static_cast<int>(i));
-        PackValue(lua, depth + 1, buffer);
-      }
-      if (is_array) break;
-      for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
-        lua_pushvalue(lua, -2);
-        PackValue(lua, depth + 1, buffer);
-        PackValue(lua, depth + 1, buffer);
-      }
+    case LUA_TTABLE:
+      depth == kDepthMax ? out.U8(kNil) : PackTable(lua, depth, tables, buffer);
       break;
-    }
     default:
       out.U8(kNil);
   }
@@ -184,10 +196,11 @@ int Pack(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count == 0) return luaL_argerror(lua, 0, "MessagePack pack needs input.");
   LuaBuffer buffer(lua);
+  EncodedTables tables;
   for (int i = 1; i <= count; ++i) {
     luaL_checkstack(lua, 1, "too many arguments");
     lua_pushvalue(lua, i);
-    PackValue(lua, 0, buffer);
+    PackValue(lua, 0, tables, buffer);
   }
   buffer.Push();
   return 1;

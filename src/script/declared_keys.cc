@@ -96,7 +96,7 @@ class Reading {
 
   bool IsHarmless(size_t i) {
     const std::string_view token = At(i);
-    if (token == "redis") {
+    if (IsOneOf(token, {"redis", "server"})) {
       return At(i + 1) == "." && (!IsOneOf(At(i + 2), {"call", "pcall"}) || TakeCall(i + 3));
     }
     if (tables_.contains(token)) {

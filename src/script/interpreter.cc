@@ -72,6 +72,14 @@ void SetKeysAndArguments(const LuaSandbox& sandbox) {
   lua_pop(lua, 1);
 }
 
+// Pops a library, and sets it in the table below under Redis's name and under Valkey's.
+void SetServerApi(lua_State* lua) {
+  MakeReadOnly(lua);
+  lua_pushvalue(lua, -1);
+  lua_setfield(lua, -3, "redis");
+  lua_setfield(lua, -2, "server");
+}
+
 }  // namespace
 
 Interpreter& Interpreter::OfThread() {
@@ -111,13 +119,11 @@ void Interpreter::OpenSandbox() {
   const auto error = sandbox_->Protected([&] {
     sandbox_->PushWritableGlobals();
     PushRedisLibrary(lua);
-    MakeReadOnly(lua);
-    lua_setfield(lua, -2, "redis");
+    SetServerApi(lua);
     lua_newtable(lua);
     PushLoadingLibrary(lua);
     RefuseUnknownFields(lua);
-    MakeReadOnly(lua);
-    lua_setfield(lua, -2, "redis");
+    SetServerApi(lua);
     RefuseUnknownFields(lua);
     loading_globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);
   });

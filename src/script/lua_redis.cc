@@ -190,7 +190,8 @@ constexpr Number kLevels[] = {{"LOG_DEBUG", kDebug},
                               {"LOG_VERBOSE", kVerbose},
                               {"LOG_NOTICE", kNotice},
                               {"LOG_WARNING", kWarning},
-                              {"REDIS_VERSION_NUM", 0x00070204}};
+                              {"REDIS_VERSION_NUM", 0x00070204},
+                              {"VALKEY_VERSION_NUM", 0x00070204}};
 
 }  // namespace
 
@@ -214,8 +215,9 @@ void SetRedisLog(lua_State* lua) {
     lua_pushinteger(lua, each.value);
     lua_setfield(lua, -2, each.name);
   }
-  lua_pushstring(lua, "7.2.4");
-  lua_setfield(lua, -2, "REDIS_VERSION");
+  SetText(lua, "REDIS_VERSION", "7.2.4");
+  SetText(lua, "VALKEY_VERSION", "7.2.4");
+  SetText(lua, "SERVER_NAME", "kindred");
 }
 
 }  // namespace kindred

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "lua/api.h"
+#include "lua/encoded_tables.h"
 #include "resp/double_text.h"
 
 namespace kindred {
@@ -79,8 +80,10 @@ class ValueWriter {
       reply_.Error("ERR reached lua stack limit");
     } else if (!lua_istable(lua_, -1)) {
       WriteScalar();
-    } else if (!WriteTypedScalar()) {
+    } else if (!WriteTypedScalar() && !WriteCopy(top)) {
+      const size_t begin = reply_.out()->size();
       WriteCollection();
+      tables_.Note(lua_, top, top, begin, reply_.out()->size());
     }
     lua_settop(lua_, top - 1);
   }
@@ -161,6 +164,14 @@ class ValueWriter {
     return is_whole;
   }
 
+  [[gnu::noinline]] bool WriteCopy(int depth) {
+    return tables_.Copy(
+        lua_, depth, [this](size_t bytes) -> auto& {
+          Spend(bytes);
+          return *reply_.out();
+        });
+  }
+
   void WriteCollection() {
     if (HasField("map", LUA_TTABLE)) return WritePairs(true);
     if (HasField("set", LUA_TTABLE)) return WritePairs(false);
@@ -196,6 +207,7 @@ class ValueWriter {
   const int protocol_;
   const size_t end_max_;
   ReplyWriter& reply_;
+  EncodedTables tables_;
 };
 
 }  // namespace

@@ -103,6 +103,8 @@ def test_encoders_and_replies_stop_at_the_memory_limit(directory):
     server = one_node(directory)
     with server.client(timeout=30.0) as client:
         for script in ("return cjson.encode(t)", "return cmsgpack.pack(t)", "return t",
+                       "t = {} for i = 1, 5 do t[i] = t end return cmsgpack.pack(t)",
+                       "t = {} for i = 1, 5 do t[i] = t end return t",
                        "return struct.pack(('c0'):rep(2500), unpack(t))",
                        "return redis.call('mset', unpack(t))"):
             assert_error(reply_to(client, "eval", MANY_REFERENCES + script, 0), "not enough memory")

@@ -26,6 +26,7 @@ TEST_F(DeclaredKeys, LocksAndRateLimitersShowThatTheyKeepToThem) {
            "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end",
            "#!lua\nlocal key, most = KEYS[1], ARGV[1] -- the key, for redis\n"
            "local now = redis.call('TIME') redis.pcall(\"SET\", key, now[1], 'nx') return key",
+           "return server.call('incr', KEYS[1])",
            "for i, key in ipairs(KEYS) do redis.call('pexpire', key, 10) end return #KEYS",
            "--[==[ redis.call(x) ]==] return redis.error_reply('\\' redis ' .. KEYS[1])",
        }) {
@@ -36,6 +37,8 @@ TEST_F(DeclaredKeys, LocksAndRateLimitersShowThatTheyKeepToThem) {
 TEST_F(DeclaredKeys, WhatMayReachAnotherKeyDoesNot) {
   for (const char* source : {
            "redis.call('get', 'other')",
+           "server.call('get', 'other')",
+           "local api = server api.call('get', 'other')",
            "redis.call('get', KEYS[1] .. 'x')",
            "redis.call('del', KEYS[1], ARGV[1])",
            "redis.call('move', KEYS[1], 1)",

@@ -133,10 +133,10 @@ TEST_F(LuaLimitsTest, RecursionIsBounded) {
 }
 
 // With a limit of 16 MB. Returns the error, or "ok".
-std::string RunInSmallSandbox(const std::string& script) {
+std::string RunInSmallSandbox(const std::string& script, uint64_t steps_max = LuaMeter::kNoLimit) {
   LuaSandbox sandbox;
   const auto error = sandbox.Protected([&] {
-    sandbox.meter().Start(sandbox.lua(), {.bytes_max = size_t{16} << 20});
+    sandbox.meter().Start(sandbox.lua(), {.bytes_max = size_t{16} << 20, .steps_max = steps_max});
     if (!CompileText(sandbox.lua(), script, "=")) lua_error(sandbox.lua());
     lua_call(sandbox.lua(), 0, 0);
   });
@@ -157,6 +157,15 @@ TEST_F(LuaLimitsTest, EveryWayToBuildAStringStopsAtTheMemoryLimit) {
     EXPECT_TRUE(error.ends_with("not enough memory")) << script << ": " << error;
   }
   EXPECT_EQ(RunInSmallSandbox("local _ = ('x'):rep(15 * 2^20)"), "ok");
+}
+
+TEST_F(LuaLimitsTest, TablesThatExpandExponentiallyReachTheMemoryLimitInFewSteps) {
+  for (const std::string script : {"local t = {} for i = 1, 5 do t[i] = t end cmsgpack.pack(t)",
+                                   "local t = {} t[t], t.a, t.b = t, t, t cmsgpack.pack(t)",
+                                   "cmsgpack.pack(wide)", "cjson.encode(wide)"}) {
+    const std::string error = RunInSmallSandbox(kWide + script, /*steps_max=*/500'000);
+    EXPECT_TRUE(error.ends_with("not enough memory")) << script << ": " << error;
+  }
 }
 
 TEST_F(LuaLimitsTest, WhatLeavesAScriptStopsAtTheMemoryLimit) {
