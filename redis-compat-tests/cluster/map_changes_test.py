@@ -213,6 +213,21 @@ def test_other_libraries_find_all_keys_and_the_new_node(directory):
             client.close()
 
 
+def test_glide_scans_the_slots_that_a_node_takes_over_behind_its_cursor(directory):
+    problem = suite.install_node_modules()
+    assert not problem, problem
+    cluster = filled(directory)
+    first = plain(cluster[0]).execute_command("CLUSTER", "SLOTS")[0][2][1]
+    glide = Driven("node", FOLDER / "node/map_changes/glide.js", first)
+    try:
+        assert glide.ask(200)[0] >= 200
+        next(server for server in cluster if server.cluster_port != first).kill()
+        cluster.wait_ready(alive=2)
+        glide.expect(len(KEYS) + 1, [len(KEYS)])
+    finally:
+        glide.close()
+
+
 def test_clients_that_follow_no_redirections_get_none(directory):
     cluster = filled(directory)
     clients = [plain(cluster[0]) for _ in range(5)]
@@ -250,7 +265,7 @@ def test_clients_that_follow_no_redirections_get_none(directory):
 
     slot, address = wait_until(is_told, what="MOVED").split()[-2:]
     assert int(slot) in {key_slot(key) for key in moved}
-    assert address == f"127.0.0.1:{cluster[3].cluster_port}"
+    assert address == connect(cluster[3]).nodes_manager.get_node_from_slot(int(slot)).name
 
 
 if __name__ == "__main__":

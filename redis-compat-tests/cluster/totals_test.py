@@ -104,6 +104,34 @@ def channel_totals(client, masters, ports):
     return totals
 
 
+def replies_of_all_masters(client, masters):
+    """To the commands that clients send to each master, also when they are repeated."""
+    def reply(master, command):
+        try:
+            return master.execute_command(*command)
+        except redis.ResponseError as error:
+            return str(error)
+
+    code = "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
+    other = code.replace("1", "2")
+    assert set(client.function_load(code).values()) == {b"lib"}
+    dump, sha = masters[0].function_dump(), client.script_load("return 1")
+    commands = [
+        ("FUNCTION", "LOAD", code), ("FUNCTION", "LOAD", other),
+        ("FUNCTION", "LOAD", "REPLACE", other), ("FUNCTION", "LOAD", other),
+        ("FUNCTION", "DELETE", "lib"), ("FUNCTION", "RESTORE", dump),
+        ("FUNCTION", "RESTORE", dump, "REPLACE"), ("FUNCTION", "RESTORE", dump, "FLUSH"),
+        ("FUNCTION", "LIST"), ("FUNCTION", "STATS"), ("FUNCTION", "KILL"), ("FUNCTION", "FLUSH"),
+        ("FUNCTION", "DELETE", "lib"), ("FUNCTION", "LOAD", code),
+        ("SCRIPT", "EXISTS", sha), ("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha), ("SCRIPT", "KILL"),
+        ("ACL", "SETUSER", "ann", "on"), ("ACL", "DELUSER", "ann", "ann", "nobody"),
+        ("CONFIG", "SET", "slowlog-max-len", 5), ("CONFIG", "RESETSTAT"), ("SLOWLOG", "RESET"),
+        ("LATENCY", "RESET"), ("MEMORY", "PURGE"), ("CLIENT", "SETNAME", "n"), ("CLIENT", "UNPAUSE"),
+        ("UNWATCH",), ("PING",), ("SAVE",)]
+    return {f"{i}: {command[:2]}": [reply(master, command) for master in 2 * masters]
+            for i, command in enumerate(commands)}
+
+
 def totals_of(port):
     client = RedisCluster(host=HOST, port=port)
     ports = [node.port for node in client.get_primaries()]
@@ -128,16 +156,16 @@ def totals_of(port):
     for master in masters:
         master.wait(1, 5000)
     reader = RedisCluster(host=HOST, port=port, read_from_replicas=True)
-    # The first slot of each master, which is empty, between others.
-    firsts = {}
-    for first, _, master, *_ in masters[0].execute_command("CLUSTER", "SLOTS"):
-        firsts.setdefault(master[1], first)
-    rare = [key for i in range(200_000) if key_slot(key := b"rare:%d" % i) in firsts.values()]
     wait_until(lambda: all(reader.get(key) == key.encode() for key in KEYS), what="replicas have all")
-    totals["replica reads"] = {reader.get(key) for key in rare for _ in map(reader.get, KEYS[:4])}
+    totals.update(replies_of_all_masters(client, masters))
 
     client.flushall()
     totals["after FLUSHALL"] = client.dbsize(target_nodes=RedisCluster.PRIMARIES)
+    for key in KEYS[:10]:
+        client.set(key, "v")
+        totals[f"RANDOMKEY of only {key}"] = client.randomkey(
+            target_nodes=client.get_node_from_key(key))
+        client.delete(key)
     return totals
 
 

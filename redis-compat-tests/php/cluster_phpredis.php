@@ -64,6 +64,18 @@ test('scans of each node find all', function () use ($c) {
     equal($found, $names);
 });
 
+test('keys() finds all, whichever node of a shard it asks', function () {
+    $c = connect_cluster();
+    $c->setOption(RedisCluster::OPT_SLAVE_FAILOVER, RedisCluster::FAILOVER_DISTRIBUTE);
+    $names = array_map(fn ($n) => key_of("spread:$n"), range(1000, 1099));
+    $c->mset(array_fill_keys($names, '1'));
+    for ($round = 0; $round < 10; $round++) {
+        $found = $c->keys(key_of('spread:*'));
+        sort($found);
+        equal($found, $names);
+    }
+});
+
 test('several keys of one slot', function () use ($c) {
     [$a, $b] = [key_of('{tag}a'), key_of('{tag}b')];
     equal($c->msetnx([$a => '1', $b => '2'])[0], 1);

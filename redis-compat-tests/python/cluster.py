@@ -118,7 +118,7 @@ def slots():
     covered = []
     for begin, end, *owners in plain.execute_command("CLUSTER", "SLOTS"):
         covered += range(begin, end + 1)
-        equal(1 <= len(owners) <= len(PORTS), True)
+        equal(len({owner[2] for owner in owners}), 1)
         for _, port, node_id, *_ in owners:
             equal(port in PORTS, True)
             equal(len(node_id), 40)
@@ -136,7 +136,7 @@ def shards():
             node = dict(zip(flat_node[::2], flat_node[1::2]))
             equal(node[b"port"] in PORTS, True)
             equal(len(node[b"id"]), 40)
-            equal(node[b"role"] in (b"master", b"replica"), True)
+            equal(node[b"role"], b"master")
             equal(node[b"health"], b"online")
     equal(sorted(covered), list(range(16384)))
 

@@ -78,7 +78,7 @@ void ClusterClient::OnClusterSlots(const ClusterView& view, uint64_t now_ms) {
 void ClusterClient::OnClusterInfo() { is_main_ = is_main_ || library_.starts_with("ioredis"); }
 
 // redis-py reads the map, and then the command table on a new connection. That identifies it where
-// keys cannot: at a node that owns all slots, and when it reads from replicas.
+// keys cannot: at a node that owns all slots. So does a READONLY before it.
 void ClusterClient::OnCommandTable(uint64_t now_ms) {
   if (recent_.added() > 0 || has_read_map_) return;
   is_main_ = has_read_commands_ = true;
@@ -96,47 +96,43 @@ std::optional<uint16_t> ClusterClient::Route(const ClusterView& view, const Keye
                                              uint64_t now_ms) {
   Follow(view);
   if (history_->maps.empty() || history_->view_version != view_version_) return {};
-  const bool reads_replica = readonly_ && command.reads_only;
-  const bool is_new = reads_replica || recent_.Add(command.slot);
+  const bool is_new = recent_.Add(command.slot);
   const SlotMap& map = current();
   const uint32_t vnode = VnodeIn(map, command.slot);
-  const bool belongs_here = reads_replica ? map.Lists(vnode, map.self) : map.IsOwn(vnode);
-  if (belongs_here || ignores_redirections_ || !command.may_redirect) return {};
+  if (map.IsOwn(vnode) || ignores_redirections_ || !command.may_redirect) return {};
 
   if (const auto before = redirected_ms_.find(command.slot); before != redirected_ms_.end()) {
     // To serve it would let it overtake the command that the client is about to send again.
     ignores_redirections_ = now_ms > before->second + kIgnoredAfterMs;
     if (ignores_redirections_) return {};
-    return ListedNodesOf(view, vnode).front();
+    return MasterOf(view, vnode);
   }
   if (command.pipelined && !has_read_commands_ && !RetriesPipelines(library_)) return {};
   if (!is_new && !is_stale_) return {};
-  if (!HasOldMap(vnode, reads_replica)) return {};
+  if (!HasOldMap(vnode)) return {};
   is_stale_ = true;
   if (library_.empty() && !is_main_ && ++stale_keys_ <= kStaleKeysServed) return {};
 
-  const uint16_t target = ListedNodesOf(view, vnode).front();
+  const uint16_t target = MasterOf(view, vnode);
   const NodeInfo& node = view.topology().nodes()[target];
   if ((command.tls ? node.tls_cluster_port : node.cluster_port) == 0) return {};
-  if (std::ranges::count(told_, map.nodes[vnode].front()) == 0) {
-    told_.push_back(map.nodes[vnode].front());
+  if (std::ranges::count(told_, map.nodes[vnode]) == 0) {
+    told_.push_back(map.nodes[vnode]);
   }
   redirected_ms_[command.slot] = now_ms;
   return target;
 }
 
 // Whether the client has sent a key of the vnode here because an earlier map says so.
-bool ClusterClient::HasOldMap(uint32_t vnode, bool reads_replica) const {
-  const SlotMap::Address master = current().nodes[vnode].front();
-  const auto sends_here = [&](const auto& map) {
-    return reads_replica ? map->Lists(vnode, map->self) : map->IsOwn(vnode);
+bool ClusterClient::HasOldMap(uint32_t vnode) const {
+  const auto sends_here = [&](const auto& map) { return map->IsOwn(vnode); };
+  // redis-py 4 reads from a slot's nodes in turn, with one counter for all slots of a master. MOVED
+  // leaves the slot with fewer nodes than that master's others, and it would fail with an
+  // IndexError. Such a client knows both nodes, so serving it costs only a hop.
+  const auto has_both = [&](const auto& map) {
+    return sends_here(map) && map->HasMaster(current().nodes[vnode]);
   };
-  // If the new master was a replica of the slot, redis-py takes MOVED for a failover and stops
-  // scanning this node. Such a client knows both nodes, so serving it costs only a hop.
-  const auto looks_like_failover = [&](const auto& map) {
-    return sends_here(map) && map->Lists(vnode, master);
-  };
-  if (std::ranges::any_of(history_->maps, looks_like_failover)) return false;
+  if (readonly_ && library_.empty() && std::ranges::any_of(history_->maps, has_both)) return false;
   if (is_cluster_library_ && std::ranges::any_of(held_, sends_here)) return true;
   return std::ranges::any_of(history_->maps,
                              [&](const auto& map) { return sends_here(map) && RoutesBy(*map); });

@@ -47,7 +47,6 @@ class ClusterClient {
   // A command whose first key is in `slot`.
   struct Keyed {
     uint16_t slot = 0;
-    bool reads_only = false;
     bool pipelined = false;
     bool tls = false;
     bool may_redirect = true;
@@ -63,7 +62,7 @@ class ClusterClient {
  private:
   void Follow(const ClusterView& view);
   const SlotMap& current() const { return *history_->maps.back(); }
-  bool HasOldMap(uint32_t vnode, bool reads_replica) const;
+  bool HasOldMap(uint32_t vnode) const;
   bool RoutesBy(const SlotMap& map) const;
   bool HasDropped(const SlotMap& map) const;
   bool KnowsMaster(const SlotMap& map, SlotMap::Address node) const;

@@ -1,7 +1,6 @@
 #include "clients/cluster_replies.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <set>
 
@@ -12,6 +11,13 @@
 
 namespace kindred {
 namespace {
+
+// Neighbouring slots with the same nodes in the same roles.
+struct SlotRange {
+  uint16_t first = 0;
+  uint16_t last = 0;            // Included.
+  std::vector<uint16_t> nodes;  // Indexes into topology().nodes(). The master is the first.
+};
 
 bool Alive(const ClusterView& view, size_t node) { return view.alive(view.members()[node]); }
 
@@ -24,43 +30,8 @@ std::vector<uint16_t> RolesOf(const ClusterView& view, uint32_t vnode) {
   return nodes;
 }
 
-// redis-py and node-redis take a node for good to be what they first meet it as, a primary or a
-// replica, and ask only primaries for DBSIZE and SCAN. So the first slot of each primary comes
-// first, as a range of its own, and names as replicas only nodes that were primaries before it.
-std::vector<SlotRange> PrimariesFirst(std::vector<SlotRange> ranges) {
-  std::vector<SlotRange> first, rest;
-  std::set<uint16_t> met;
-  for (SlotRange& range : ranges) {
-    if (!met.insert(range.nodes[0]).second) {
-      rest.push_back(std::move(range));
-      continue;
-    }
-    SlotRange known = range;
-    std::erase_if(known.nodes, [&met](uint16_t node) { return !met.contains(node); });
-    const bool whole = known.nodes == range.nodes || range.first == range.last;
-    if (!whole) {
-      known.last = known.first;
-      ++range.first;
-      rest.push_back(std::move(range));
-    }
-    first.push_back(std::move(known));
-  }
-  std::move(rest.begin(), rest.end(), std::back_inserter(first));
-  return first;
-}
-
-// redis-py reads from a slot's nodes in turn, with one counter for all slots of a primary, and
-// fails with an IndexError at a slot that has fewer nodes than another. There the primary is
-// repeated.
-void PadWithPrimaries(std::vector<SlotRange>* ranges) {
-  std::map<uint16_t, size_t> longest;
-  for (const SlotRange& range : *ranges) {
-    longest[range.nodes[0]] = std::max(longest[range.nodes[0]], range.nodes.size());
-  }
-  for (SlotRange& range : *ranges) {
-    const uint16_t primary = range.nodes[0];
-    range.nodes.resize(longest[primary], primary);
-  }
+std::vector<uint16_t> OnlyMasterOf(const ClusterView& view, uint32_t vnode) {
+  return {MasterOf(view, vnode)};
 }
 
 using NodesOfVnode = std::vector<uint16_t> (*)(const ClusterView& view, uint32_t vnode);
@@ -118,50 +89,11 @@ void WriteShardNode(const ClusterView& view, size_t index, bool master, ReplyWri
   field("health", Alive(view, index) ? "online" : "fail");
 }
 
-// Of each node the slots that it is the master of, as CLUSTER NODES writes them. Ranges that differ
-// in their replicas only are one here.
-std::vector<std::string> SlotsOfMasters(const ClusterView& view) {
-  std::vector<std::string> slots(view.topology().nodes().size());
-  const std::vector<SlotRange> ranges = SlotRangesOf(view);
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    const uint16_t master = ranges[i].nodes[0];
-    const uint16_t first = ranges[i].first;
-    while (i + 1 < ranges.size() && ranges[i + 1].nodes[0] == master) ++i;
-    const uint16_t last = ranges[i].last;
-    slots[master] += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
-  }
-  return slots;
-}
-
-}  // namespace
-
-std::vector<SlotRange> SlotRangesOf(const ClusterView& view) { return RangesWith(RolesOf, view); }
-
-// As in Redis. A client would try to read from a replica that is down, and redis-py would take the
-// node for a replica even after it is back as a primary.
-std::vector<uint16_t> ListedNodesOf(const ClusterView& view, uint32_t vnode) {
-  std::vector<uint16_t> nodes = RolesOf(view, vnode);
-  const auto is_down = [&view](uint16_t node) { return !Alive(view, node); };
-  nodes.erase(std::remove_if(nodes.begin() + 1, nodes.end(), is_down), nodes.end());
-  return nodes;
-}
-
-void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply) {
-  std::vector<SlotRange> ranges = PrimariesFirst(RangesWith(ListedNodesOf, view));
-  PadWithPrimaries(&ranges);
-  reply.Array(ranges.size());
-  for (const SlotRange& range : ranges) {
-    reply.Array(2 + range.nodes.size());
-    reply.Integer(range.first);
-    reply.Integer(range.last);
-    for (uint16_t node : range.nodes) WriteEndpoint(view.topology().nodes()[node], tls, reply);
-  }
-}
-
-void WriteClusterShards(const ClusterView& view, ReplyWriter& reply) {
+void WriteShardsWith(NodesOfVnode nodes_of, const ClusterView& view, ReplyWriter& reply) {
   // A shard is what has the same nodes in the same roles.
   std::map<std::vector<uint16_t>, std::vector<SlotRange>> shards;
-  for (SlotRange& range : SlotRangesOf(view)) shards[range.nodes].push_back(std::move(range));
+  for (SlotRange& range : RangesWith(nodes_of, view))
+    shards[range.nodes].push_back(std::move(range));
   reply.Array(shards.size());
   for (const auto& [nodes, ranges] : shards) {
     reply.Map(2);
@@ -175,6 +107,42 @@ void WriteClusterShards(const ClusterView& view, ReplyWriter& reply) {
     reply.Array(nodes.size());
     for (size_t i = 0; i < nodes.size(); ++i) WriteShardNode(view, nodes[i], i == 0, reply);
   }
+}
+
+// Of each node the slots that it is the master of, as CLUSTER NODES writes them.
+std::vector<std::string> SlotsOfMasters(const ClusterView& view) {
+  std::vector<std::string> slots(view.topology().nodes().size());
+  for (const auto& [first, last, nodes] : RangesWith(OnlyMasterOf, view)) {
+    slots[nodes[0]] +=
+        first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
+  }
+  return slots;
+}
+
+}  // namespace
+
+uint16_t MasterOf(const ClusterView& view, uint32_t vnode) { return RolesOf(view, vnode).front(); }
+
+void WriteClusterSlots(const ClusterView& view, bool tls, ReplyWriter& reply,
+                       bool repeats_masters) {
+  const std::vector<SlotRange> ranges = RangesWith(OnlyMasterOf, view);
+  reply.Array(ranges.size());
+  for (const SlotRange& range : ranges) {
+    const NodeInfo& master = view.topology().nodes()[range.nodes[0]];
+    reply.Array(repeats_masters ? 4 : 3);
+    reply.Integer(range.first);
+    reply.Integer(range.last);
+    WriteEndpoint(master, tls, reply);
+    if (repeats_masters) WriteEndpoint(master, tls, reply);
+  }
+}
+
+void WriteClusterShards(const ClusterView& view, ReplyWriter& reply) {
+  WriteShardsWith(OnlyMasterOf, view, reply);
+}
+
+void WritePlacement(const ClusterView& view, ReplyWriter& reply) {
+  WriteShardsWith(RolesOf, view, reply);
 }
 
 std::string ClusterNodesText(const ClusterView& view, bool tls, uint64_t now_ms) {
@@ -214,11 +182,11 @@ void WriteClusterLinks(const ClusterView& view, const std::vector<ClusterState::
   }
 }
 
-std::string ClusterInfoText(const ClusterView& view) {
+std::string ClusterInfoText(const ClusterView& view, uint64_t takeovers) {
   uint32_t slots = 0;
   uint32_t ok = 0;
   std::set<uint16_t> masters;
-  for (const SlotRange& range : SlotRangesOf(view)) {
+  for (const SlotRange& range : RangesWith(RolesOf, view)) {
     uint32_t size = range.last - range.first + 1u;
     slots += size;
     const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(range.first));
@@ -239,7 +207,7 @@ std::string ClusterInfoText(const ClusterView& view) {
       "cluster_stats_messages_received:0\r\n"
       "total_cluster_links_buffer_limit_exceeded:0\r\n",
       ok == kSlots ? "ok" : "fail", slots, ok, slots - ok, view.topology().nodes().size(),
-      masters.size(), view.epoch(), view.epoch());
+      masters.size(), view.epoch(), view.epoch() + takeovers);
 }
 
 std::string ShardIdOf(const std::string& node_id) {

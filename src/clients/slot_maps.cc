@@ -11,6 +11,13 @@ namespace {
 constexpr size_t kFetchesKept = 32;
 constexpr uint64_t kJustFetchedMs = 1000;
 
+bool HasGainedSlots(const SlotMap& before, const SlotMap& after) {
+  for (uint32_t vnode = 0; vnode < std::min(before.nodes.size(), after.nodes.size()); ++vnode) {
+    if (after.IsOwn(vnode) && !before.IsOwn(vnode)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 SlotMap::Address SlotMap::AddressOf(const NodeInfo& node) {
@@ -28,17 +35,12 @@ SlotMap::SlotMap(const ClusterView& view, uint64_t its_number) : number(its_numb
   }
   has_majority = 2 * alive > addresses.size();
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
-    auto& listed = nodes.emplace_back();
-    for (uint16_t node : ListedNodesOf(view, vnode)) listed.push_back(addresses[node]);
-    masters.push_back(listed.front());
+    nodes.push_back(addresses[MasterOf(view, vnode)]);
     if (IsOwn(vnode)) ++own_vnodes;
   }
+  masters = nodes;
   std::ranges::sort(masters);
   masters.erase(std::unique(masters.begin(), masters.end()), masters.end());
-}
-
-bool SlotMap::Lists(uint32_t vnode, Address node) const {
-  return std::ranges::find(nodes[vnode], node) != nodes[vnode].end();
 }
 
 bool SlotMap::HasMaster(Address node) const { return std::ranges::binary_search(masters, node); }
@@ -46,10 +48,15 @@ bool SlotMap::HasMaster(Address node) const { return std::ranges::binary_search(
 std::shared_ptr<const SlotMaps::History> SlotMaps::Update(const ClusterView& view) {
   std::lock_guard lock(mutex_);
   if (history_ != nullptr && view.version() <= history_->view_version) return history_;
-  History next{view.version(), {}};
+  History next{view.version(), view.epoch()};
   if (!view.topology().nodes().empty()) {
     if (history_ != nullptr) next.maps = history_->maps;
     auto map = std::make_shared<const SlotMap>(view, ++last_number_);
+    if (history_ != nullptr && !next.maps.empty()) {
+      const bool takes_over =
+          next.epoch == history_->epoch && HasGainedSlots(*next.maps.back(), *map);
+      next.takeovers = history_->takeovers + (takes_over ? 1 : 0);
+    }
     if (next.maps.empty() || next.maps.back()->nodes != map->nodes) {
       std::erase_if(next.maps, [&map](const auto& old) {
         return old->nodes.size() != map->nodes.size() || old->nodes == map->nodes;

@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "request/cluster_view.h"
 
 namespace kindred {
@@ -29,13 +28,12 @@ struct SlotMap {
   // REQUIRES: the view has nodes
   SlotMap(const ClusterView& view, uint64_t its_number);
 
-  bool IsOwn(uint32_t vnode) const { return nodes[vnode].front() == self; }
-  bool Lists(uint32_t vnode, Address node) const;
+  bool IsOwn(uint32_t vnode) const { return nodes[vnode] == self; }
   bool HasMaster(Address node) const;
 
   uint64_t number = 0;  // Grows from map to map.
   Address self = 0;
-  std::vector<absl::InlinedVector<Address, 3>> nodes;  // By vnode: the master, then its replicas.
+  std::vector<Address> nodes;                          // By vnode: its master.
   std::vector<Address> masters;                        // Sorted.
   uint32_t own_vnodes = 0;
   bool has_majority = false;  // More than half of the members are alive.
@@ -47,9 +45,13 @@ class SlotMaps {
 
   struct History {
     uint64_t view_version = 0;
+    uint64_t epoch = 0;
+    // How often this node has become the master of more slots within one epoch, as in a failover.
+    // Valkey GLIDE repeats its scan of a node only if that node's epoch has changed meanwhile.
+    uint64_t takeovers = 0;
     // The current map is the last. All differ, and have the same number of vnodes. Empty while the
     // node is no member of a cluster.
-    std::vector<std::shared_ptr<const SlotMap>> maps;
+    std::vector<std::shared_ptr<const SlotMap>> maps = {};
   };
   // Adds the view's map, unless a later view has been seen.
   std::shared_ptr<const History> Update(const ClusterView& view);

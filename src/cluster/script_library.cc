@@ -11,49 +11,96 @@
 namespace kindred {
 namespace {
 
-absl::Status Restore(Args args, FunctionLibraries* libraries) {
-  const std::string_view policy = args.size() > 3 ? args[3] : "append";
-  const bool replaces = SameWord(policy, "replace");
-  if (!replaces && !SameWord(policy, "append") && !SameWord(policy, "flush")) {
-    return absl::InvalidArgumentError(
-        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
-  }
-  std::vector<std::string> codes;
-  if (!DecodeFunctions(args[2], &codes)) {
-    return absl::InvalidArgumentError(std::string(kDumpChecksum));
-  }
-  if (SameWord(policy, "flush")) libraries->Clear();
-  for (const std::string& code : codes) {
-    const auto added = libraries->Add(code, replaces);
-    if (added.ok()) continue;
-    std::string error(added.status().message());
-    std::erase(error, '\'');  // Redis quotes a library's name here and there
-    return absl::InvalidArgumentError(error);
-  }
-  return absl::OkStatus();
-}
+// One FUNCTION LOAD, DELETE, FLUSH or RESTORE.
+class LibraryEdit {
+ public:
+  // `repeats` outlives it.
+  LibraryEdit(const Request& request, ExpectedRepeats& repeats)
+      : command_(request.row->name),
+        args_(request.args),
+        may_repeat_(request.cluster_face),
+        repeats_(repeats) {}
 
-// What FUNCTION LOAD and its like do. Returns the name of a library that was loaded.
-absl::StatusOr<std::string> EditLibraries(std::string_view command, Args args,
-                                          FunctionLibraries* libraries) {
-  if (command == "function|load") return libraries->Add(args.back(), /*replaces=*/args.size() > 3);
-  if (command == "function|delete" && !libraries->Delete(args[2])) {
-    return absl::InvalidArgumentError("ERR Library not found");
+  // Returns the name of the library that FUNCTION LOAD has loaded. It may be called again.
+  absl::StatusOr<std::string> Apply(FunctionLibraries* libraries) {
+    const Args args = args_.args();
+    names_.clear();
+    if (command_ == "function|load")
+      return Add(args.back(), /*replaces=*/args.size() > 3, libraries);
+    if (command_ == "function|delete") {
+      if (!libraries->Delete(args[2]) && !IsRepeat(args[2])) {
+        return absl::InvalidArgumentError("ERR Library not found");
+      }
+      names_.emplace_back(args[2]);
+    }
+    if (command_ == "function|flush") Flush(libraries);
+    if (command_ == "function|restore") {
+      if (auto restored = Restore(args, libraries); !restored.ok()) return restored;
+    }
+    return std::string();
   }
-  if (command == "function|flush") libraries->Clear();
-  if (command == "function|restore") {
-    if (auto restored = Restore(args, libraries); !restored.ok()) return restored;
-  }
-  return std::string();
-}
 
-RosterChange ChangeOfFunctions(const Scripts& scripts, const Request& request) {
+  void OnDone() {
+    if (has_flushed_) repeats_.Clear();
+    for (const std::string& name : names_) repeats_.Remove(name);
+  }
+
+ private:
+  bool IsRepeat(std::string_view name) const { return may_repeat_ && repeats_.Has(name); }
+
+  absl::StatusOr<std::string> Add(std::string_view code, bool replaces,
+                                  FunctionLibraries* libraries) {
+    for (const auto& [name, library] : libraries->all()) {
+      if (library->code == code && IsRepeat(name)) return names_.emplace_back(name);
+    }
+    auto name = libraries->Add(code, replaces);
+    if (name.ok()) names_.push_back(*name);
+    return name;
+  }
+
+  void Flush(FunctionLibraries* libraries) {
+    libraries->Clear();
+    has_flushed_ = true;
+  }
+
+  absl::Status Restore(Args args, FunctionLibraries* libraries) {
+    const std::string_view policy = args.size() > 3 ? args[3] : "append";
+    const bool replaces = SameWord(policy, "replace");
+    if (!replaces && !SameWord(policy, "append") && !SameWord(policy, "flush")) {
+      return absl::InvalidArgumentError(
+          "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+    }
+    std::vector<std::string> codes;
+    if (!DecodeFunctions(args[2], &codes)) {
+      return absl::InvalidArgumentError(std::string(kDumpChecksum));
+    }
+    if (SameWord(policy, "flush")) Flush(libraries);
+    for (const std::string& code : codes) {
+      const auto added = Add(code, replaces, libraries);
+      if (added.ok()) continue;
+      std::string error(added.status().message());
+      std::erase(error, '\'');  // Redis quotes a library's name here and there
+      return absl::InvalidArgumentError(error);
+    }
+    return absl::OkStatus();
+  }
+
+  const std::string_view command_;
+  const OwnedArgs args_;
+  const bool may_repeat_;
+  ExpectedRepeats& repeats_;
+  std::vector<std::string> names_;  // of the libraries that it has added or deleted
+  bool has_flushed_ = false;
+};
+
+RosterChange ChangeOfFunctions(const Scripts& scripts, CurrentRoster& roster,
+                               const Request& request) {
+  const auto edit = std::make_shared<LibraryEdit>(request, roster.changed_libraries());
   RosterChange change;
-  change.edit = [&scripts, command = request.row->name,
-                 args = std::make_shared<OwnedArgs>(request.args)](RosterParts* parts,
-                                                                   ReplyWriter& reply) {
+  change.on_done = [edit](std::string*) { edit->OnDone(); };
+  change.edit = [&scripts, edit](RosterParts* parts, ReplyWriter& reply) {
     auto libraries = FunctionLibraries::Decode(parts->functions, *scripts.libraries());
-    const auto loaded = EditLibraries(command, args->args(), &libraries);
+    const auto loaded = edit->Apply(&libraries);
     std::string text = libraries.Encode();
     if (!loaded.ok()) {
       reply.Error(std::string(loaded.status().message()));
@@ -78,7 +125,8 @@ Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, cons
   const std::string_view command = request.row->name;
   const bool kills = command.ends_with("|kill");
   if (command.starts_with("function|") && !kills) {
-    return {.id = parts_.roster_changes.Submit(ChangeOfFunctions(parts_.scripts, request), turn)};
+    return {.id = parts_.roster_changes.Submit(
+                ChangeOfFunctions(parts_.scripts, parts_.roster, request), turn)};
   }
   ScriptNews news;
   std::string answer;

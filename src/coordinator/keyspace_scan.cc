@@ -137,6 +137,12 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
 void Keyspace::Scan(Job& job, const Turn& turn) {
   job.items.clear();
   if (!PickRange(job, turn)) return Fail(job, turn);
+  if (job.open.empty() && job.what == Job::What::kRandom && !job.wrapped) {
+    // It has got behind the last slot of this node.
+    job.wrapped = true;
+    job.from = PositionOf(0);
+    return Scan(job, turn);
+  }
   if (job.open.empty()) return FinishScan(job, turn);
   job.known = job.until;
   const ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};

@@ -1,6 +1,7 @@
 // ACL: users and their rules; ACL LOG is in acl_log_commands.cc.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -46,19 +47,28 @@ void SetUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 }
 
 void DelUser(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  const auto names = std::make_shared<OwnedArgs>(args.subspan(2));
+  const auto names = std::make_shared<std::set<std::string>>(args.begin() + 2, args.end());
   if (std::find(args.begin() + 2, args.end(), kDefaultUser) != args.end()) {
     reply.Error(kAclDefaultUserStays);
     return;
   }
   const auto deleted = std::make_shared<int64_t>(0);
-  const auto edit = [names, deleted](AclUsers* users) -> std::optional<std::string> {
+  ExpectedRepeats& repeats = session.server().shared().roster().deleted_users();
+  const bool may_repeat = session.face() == Face::kCluster;
+  const auto edit = [names, deleted, may_repeat,
+                     &repeats](AclUsers* users) -> std::optional<std::string> {
     *deleted = 0;
-    for (std::string_view name : names->args()) *deleted += users->Remove(name) ? 1 : 0;
+    for (const std::string& name : *names) {
+      if (users->Remove(name) || (may_repeat && repeats.Has(name))) ++*deleted;
+    }
     return std::nullopt;
   };
   const auto answer = [deleted](ReplyWriter& later) { later.Integer(*deleted); };
-  session.ChangeRoster(AclOf(session).ChangeOf(edit, answer));
+  RosterChange change = AclOf(session).ChangeOf(edit, answer);
+  change.on_done = [names, &repeats](std::string*) {
+    for (const std::string& name : *names) repeats.Remove(name);
+  };
+  session.ChangeRoster(std::move(change));
 }
 
 void WriteSelector(const AclSelector& selector, ReplyWriter& reply) {

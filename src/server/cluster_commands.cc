@@ -14,8 +14,14 @@ namespace kindred {
 namespace {
 
 void Slots(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
-  session.cluster_client()->OnClusterSlots(session.node().view(), now_ms);
-  WriteClusterSlots(session.node().view(), session.client().tls, reply);
+  const ClusterView& view = session.node().view();
+  session.cluster_client()->OnClusterSlots(view, now_ms);
+  // phpredis, which names no library, crashes when a master without replicas redirects it to a new
+  // node.
+  const bool repeats_masters =
+      session.server().clients().WordsOf(session.client()).library_name.empty() &&
+      view.topology().nodes().size() > 1;
+  WriteClusterSlots(view, session.client().tls, reply, repeats_masters);
 }
 
 void Shards(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -28,7 +34,8 @@ void Nodes(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
 
 void ClusterInfo(Session& session, Args, ReplyWriter& reply, uint64_t) {
   session.cluster_client()->OnClusterInfo();
-  reply.Verbatim(ClusterInfoText(session.node().view()));
+  const ClusterView& view = session.node().view();
+  reply.Verbatim(ClusterInfoText(view, session.server().slot_maps().Update(view)->takeovers));
 }
 
 void MyId(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -73,7 +80,7 @@ void Links(Session& session, Args, ReplyWriter& reply, uint64_t) {
   WriteClusterLinks(session.node().view(), session.server().shared().cluster().links(), reply);
 }
 
-// Every node is a master of some slots; what it keeps as a replica of others is told by the slots.
+// Every node is published as a master (clients/cluster_replies.h).
 void Replicas(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   if (session.node().view().topology().IndexOf(args[2])) {
     reply.Array(0);

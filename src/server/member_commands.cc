@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/number.h"
+#include "clients/cluster_replies.h"
 #include "clients/session_errors.h"
 #include "fmt/format.h"
 #include "server/command_families.h"
@@ -105,6 +106,10 @@ constexpr SessionCommand Joins(std::string_view name, int arity, SessionHandler 
   return command;
 }
 
+void TellPlacement(Session& session, Args, ReplyWriter& reply, uint64_t) {
+  WritePlacement(session.node().view(), reply);
+}
+
 constexpr SessionCommand kMemberCommands[] = {
     {.row = {.name = "cluster|meet",
              .arity = -4,
@@ -144,6 +149,15 @@ constexpr SessionCommand kMemberCommands[] = {
              .complexity = "O(N) where N is the number of nodes and vnodes.",
              .arguments = "change argument..."},
      .run = Plan},
+    {.row = {.name = "kindred|placement",
+             .arity = 2,
+             .flags = kFlagNoScript | kFlagStale,
+             .summary = "Lists the replicas of all slots, in the form of CLUSTER SHARDS.",
+             .since = "0.2.0",
+             .group = "server",
+             .complexity = "O(N) where N is the number of vnodes.",
+             .tips = "nondeterministic_output"},
+     .run = TellPlacement},
 };
 
 }  // namespace

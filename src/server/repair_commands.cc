@@ -61,6 +61,8 @@ constexpr std::string_view kRepairHelp[] = {
     "    Keep the primaries of all keys in that zone while it is up. An empty name ends it.",
     "PLAN <change>",
     "    Tell what one of these would move, and change nothing.",
+    "PLACEMENT",
+    "    List the replicas of all slots.",
 };
 
 void RepairHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {

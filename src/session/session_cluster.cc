@@ -19,7 +19,6 @@ bool Session::IsRedirected(const CommandRow& row, Args args, bool within_with, u
   command.slot = topology.SlotOf(key);
   // Clients know nothing of colocation, and look for such a key in another slot.
   if (!topology.colocation().empty() && command.slot != KeySlot(key)) return false;
-  command.reads_only = (row.flags & kFlagReadonly) != 0;
   command.pipelined = input_follows_ || !chain_.empty();
   command.tls = client_.tls;
   command.may_redirect = !within_with && !transaction_->open && transaction_->watches.empty() &&

@@ -6,6 +6,40 @@
 #include "state/boot.h"
 
 namespace kindred {
+namespace {
+
+// Each line is "user NAME RULE ...".
+absl::flat_hash_set<std::string_view> UserNamesIn(std::string_view users) {
+  absl::flat_hash_set<std::string_view> names;
+  while (!users.empty()) {
+    std::string_view line = users.substr(0, users.find('\n'));
+    users.remove_prefix(std::min(line.size() + 1, users.size()));
+    line.remove_prefix(line.find(' ') + 1);
+    names.insert(line.substr(0, line.find(' ')));
+  }
+  return names;
+}
+
+void NoteDeletedUsers(std::string_view before, std::string_view after, ExpectedRepeats& deleted) {
+  if (before == after) return;
+  const auto kept = UserNamesIn(after);
+  for (const std::string_view name : UserNamesIn(before)) {
+    if (!kept.contains(name)) deleted.Add(name);
+  }
+}
+
+void NoteChangedLibraries(const FunctionLibraries::Map& before, const FunctionLibraries::Map& after,
+                          ExpectedRepeats& changed) {
+  for (const auto& [name, library] : before) {
+    if (!after.contains(name)) changed.Add(name);
+  }
+  for (const auto& [name, library] : after) {
+    const auto old = before.find(name);
+    if (old == before.end() || old->second->code != library->code) changed.Add(name);
+  }
+}
+
+}  // namespace
 
 CurrentRoster::CurrentRoster(const Parts& parts, const Roster& stored)
     : parts_(parts), roster_(std::make_shared<const Roster>(stored)) {}
@@ -23,8 +57,11 @@ std::optional<RosterVersion> CurrentRoster::told() const {
 }
 
 uint64_t CurrentRoster::StoreLocked(Roster roster) {
+  NoteDeletedUsers(roster_->users(), roster.users(), deleted_users_);
   roster_ = std::make_shared<const Roster>(std::move(roster));
+  const auto libraries = parts_.scripts.libraries();
   parts_.scripts.set_libraries(roster_->functions());
+  NoteChangedLibraries(libraries->all(), parts_.scripts.libraries()->all(), changed_libraries_);
   generation_.fetch_add(1, std::memory_order_release);
   return parts_.store.Commit(RosterBatch(*roster_));
 }

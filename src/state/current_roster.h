@@ -16,6 +16,7 @@
 #include "script/scripts.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
+#include "state/expected_repeats.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -51,11 +52,17 @@ class CurrentRoster {
   void Note(const RosterVersion& version);
   bool is_behind() const;
 
+  // Each new version adds to these. A command removes its own names when it has taken effect.
+  ExpectedRepeats& changed_libraries() { return changed_libraries_; }
+  ExpectedRepeats& deleted_users() { return deleted_users_; }
+
  private:
   uint64_t StoreLocked(Roster roster);
 
   const Parts parts_;
   std::atomic<uint64_t> generation_{1};
+  ExpectedRepeats changed_libraries_;
+  ExpectedRepeats deleted_users_;
   mutable std::mutex mutex_;
   std::shared_ptr<const Roster> roster_;  // guarded by mutex_, as all below
   RosterVersion noted_;

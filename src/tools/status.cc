@@ -61,8 +61,7 @@ bool IsUp(const NodeRow& node, const ClusterStatus& status) {
          });
 }
 
-// CLUSTER SHARDS: ["slots", [first, last, first, last, ...], "nodes", [["id", id, ...], ...]]...
-// (CLUSTER SLOTS leaves out replicas here and there.)
+// KINDRED PLACEMENT: ["slots", [first, last, first, last, ...], "nodes", [["id", id, ...], ...]]...
 void CountSlots(const redisReply& shards, ClusterStatus* status) {
   std::map<std::string, NodeRow*> by_id;
   for (NodeRow& node : status->nodes) by_id[node.id] = &node;
@@ -176,7 +175,10 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
-  const auto shards = face->Ask({"CLUSTER", "SHARDS"});
+  auto shards = face->Ask({"KINDRED", "PLACEMENT"});
+  // Releases without that command list the replicas in their shards.
+  if (shards.ok() && (*shards)->type == REDIS_REPLY_ERROR)
+    shards = face->Ask({"CLUSTER", "SHARDS"});
   if (!shards.ok()) return shards.status();
   CountSlots(**shards, &status);
   return status;

@@ -62,60 +62,26 @@ class ClusterRepliesTest : public testing::Test {
   }
 };
 
-TEST_F(ClusterRepliesTest, NeighbouringSlotsWithTheSameNodesAreOneRange) {
-  std::vector<SlotRange> ranges = SlotRangesOf(View(0));
-  ASSERT_EQ(ranges.size(), 3u);
-  EXPECT_EQ(ranges[0].first, 0);
-  EXPECT_EQ(ranges[0].last, 8191);
-  EXPECT_EQ(ranges[0].nodes, (std::vector<uint16_t>{0, 1, 2}));
-  EXPECT_EQ(ranges[2].first, 12288);
-  EXPECT_EQ(ranges[2].last, 16383);
-}
-
-TEST_F(ClusterRepliesTest, SlotsNameTheFirstReplicaAsMaster) {
+TEST_F(ClusterRepliesTest, SlotsNameTheFirstReplicaAsMasterAndNoOtherNode) {
   ReplyNode reply =
       Reply([&](ReplyWriter& writer) { WriteClusterSlots(View(0), /*tls=*/false, writer); });
-  ASSERT_EQ(reply.items.size(), 5u);
-  const ReplyNode& second = reply.items[3];
-  EXPECT_EQ(second.items[0].integer, 8193);
+  ASSERT_EQ(reply.items.size(), 3u);
+  for (const ReplyNode& range : reply.items) ASSERT_EQ(range.items.size(), 3u);
+  const ReplyNode& second = reply.items[1];
+  EXPECT_EQ(second.items[0].integer, 8192);
   EXPECT_EQ(second.items[1].integer, 12287);
-  ASSERT_GE(second.items.size(), 3u);
   EXPECT_EQ(second.items[2].items[0].text, "127.0.0.1");
   EXPECT_EQ(second.items[2].items[1].integer, 7102);
   EXPECT_EQ(second.items[2].items[2].text, std::string(40, '2'));
   EXPECT_TRUE(second.items[2].items[3].items.empty());
 }
 
-TEST_F(ClusterRepliesTest, SlotsNameNoPrimaryAsReplicaBeforeItsFirstSlot) {
-  ReplyNode reply =
-      Reply([&](ReplyWriter& writer) { WriteClusterSlots(View(0), /*tls=*/false, writer); });
-  std::vector<std::vector<int64_t>> ports;
-  for (const ReplyNode& range : reply.items) {
-    auto& of_range = ports.emplace_back();
-    for (size_t i = 2; i < range.items.size(); ++i) {
-      of_range.push_back(range.items[i].items[1].integer);
-    }
-  }
-  EXPECT_EQ(ports, (std::vector<std::vector<int64_t>>{{7101, 7101, 7101},
-                                                      {7102, 7101, 7102},
-                                                      {7101, 7102, 7103},
-                                                      {7102, 7103, 7101},
-                                                      {7101, 7102, 7103}}));
-}
-
 TEST_F(ClusterRepliesTest, ALivingReplicaTakesTheDeadMastersPlace) {
-  std::vector<SlotRange> ranges = SlotRangesOf(View(1, {0}));
-  EXPECT_EQ(ranges[0].nodes, (std::vector<uint16_t>{1, 0, 2}));
-}
-
-TEST_F(ClusterRepliesTest, SlotsListNoReplicaThatIsDown) {
-  EXPECT_EQ(ListedNodesOf(View(1, {0}), 0), (std::vector<uint16_t>{1, 2}));
   ReplyNode reply =
       Reply([&](ReplyWriter& writer) { WriteClusterSlots(View(1, {0}), /*tls=*/false, writer); });
-  for (const ReplyNode& range : reply.items) {
-    ASSERT_EQ(range.items.size(), 4u);
-    EXPECT_NE(range.items[3].items[1].integer, 7101);
-  }
+  ASSERT_EQ(reply.items.size(), 1u);
+  EXPECT_EQ(reply.items[0].items[1].integer, 16383);
+  EXPECT_EQ(reply.items[0].items[2].items[1].integer, 7102);
 }
 
 TEST_F(ClusterRepliesTest, EveryNodeAnswersTheSame) {
@@ -128,7 +94,7 @@ TEST_F(ClusterRepliesTest, EveryNodeAnswersTheSame) {
   EXPECT_EQ(first, third);
 }
 
-TEST_F(ClusterRepliesTest, ShardsGroupTheRangesOfTheSameNodes) {
+TEST_F(ClusterRepliesTest, AShardIsAMasterWithItsRanges) {
   ReplyNode reply = Reply([&](ReplyWriter& writer) { WriteClusterShards(View(0), writer); }, 3);
   ASSERT_EQ(reply.items.size(), 2u);
   EXPECT_EQ(reply.items[0].items[1].items.size(), 4u);
@@ -137,6 +103,7 @@ TEST_F(ClusterRepliesTest, ShardsGroupTheRangesOfTheSameNodes) {
     ASSERT_EQ(shard.items.size(), 4u);
     EXPECT_EQ(shard.items[0].text, "slots");
     EXPECT_EQ(shard.items[2].text, "nodes");
+    ASSERT_EQ(shard.items[3].items.size(), 1u);
     const ReplyNode& master = shard.items[3].items[0];
     EXPECT_EQ(master.items[8].text, "role");
     EXPECT_EQ(master.items[9].text, "master");
@@ -161,7 +128,6 @@ TEST_F(ClusterRepliesTest, NodesJoinsRangesOfOneMasterWhateverTheirReplicas) {
   EXPECT_NE(text.find(" connected 0-8191 12288-16383\n"), std::string::npos) << text;
   EXPECT_NE(text.find(" connected 8192-12287\n"), std::string::npos) << text;
   // Without the first node the second one has all: three ranges with other replicas.
-  ASSERT_EQ(SlotRangesOf(View(1, {0})).size(), 3u);
   EXPECT_NE(ClusterNodesText(View(1, {0}), /*tls=*/false, 1000).find(" connected 0-16383\n"),
             std::string::npos);
 }
@@ -184,11 +150,10 @@ TEST_F(ClusterRepliesTest, AClientThatSpeaksTlsIsSentToPortsThatDo) {
   EXPECT_EQ(port_of_first_owner({.cluster_face = true, .tls = false}), 7102);
 }
 
-TEST_F(ClusterRepliesTest, ShardsHaveThePortsThatThereAre) {
+TEST_F(ClusterRepliesTest, ThePlacementHasAllReplicasWithThePortsThatThereAre) {
   nodes_ = NodesWithTls();
   nodes_[1].cluster_port = 0;
-  const ReplyNode reply =
-      Reply([&](ReplyWriter& writer) { WriteClusterShards(View(0), writer); }, 3);
+  const ReplyNode reply = Reply([&](ReplyWriter& writer) { WritePlacement(View(0), writer); }, 3);
   std::vector<std::string> names;
   for (const ReplyNode& node : reply.items[0].items[3].items) {
     std::string& text = names.emplace_back();
