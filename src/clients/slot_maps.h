@@ -33,8 +33,8 @@ struct SlotMap {
 
   uint64_t number = 0;  // Grows from map to map.
   Address self = 0;
-  std::vector<Address> nodes;                          // By vnode: its master.
-  std::vector<Address> masters;                        // Sorted.
+  std::vector<Address> nodes;    // By vnode: its master.
+  std::vector<Address> masters;  // Sorted.
   uint32_t own_vnodes = 0;
   bool has_majority = false;  // More than half of the members are alive.
 };

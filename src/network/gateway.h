@@ -31,12 +31,12 @@ class Gateway {
   // The input and the output of one call of Advance.
   struct Step {
     uint64_t now_ms = 0;
-    bool draining = false;      // The node is shutting down.
-    bool backed_up = false;     // The client has not taken all earlier output.
+    bool draining = false;           // The node is shutting down.
+    bool backed_up = false;          // The client has not taken all earlier output.
     bool lacks_certificate = false;  // See TlsSession.
-    std::string replies = {};   // In: whole replies of the session.
-    std::string commands = {};  // Out: for the session.
-    std::string output = {};    // Out: for the client.
+    std::string replies = {};        // In: whole replies of the session.
+    std::string commands = {};       // Out: for the session.
+    std::string output = {};         // Out: for the client.
   };
 
   virtual ~Gateway() = default;

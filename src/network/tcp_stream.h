@@ -71,8 +71,8 @@ class TcpStream {
   size_t unsent_bytes() const;
   bool broken() const;  // sending has failed
 
-  bool handshaking() const;       // of TLS
-  std::string tls_error() const;  // why TLS has failed; empty if it has not
+  bool handshaking() const;        // of TLS
+  std::string tls_error() const;   // why TLS has failed; empty if it has not
   bool lacks_certificate() const;  // see TlsSession
 
   int descriptor() const;  // negative if there is none

@@ -44,9 +44,9 @@ class Transaction {
     const CommandRow* row = nullptr;          // What runs of it.
     const SessionCommand* command = nullptr;  // Null: it is for the node.
     OwnedArgs args;
-    uint8_t db = 0;       // That it runs on, or has chosen.
-    std::string reply;    // Of those that have run, or are denied.
-    bool denied = false;  // At EXEC, by rules that changed: it does not run.
+    uint8_t db = 0;                       // That it runs on, or has chosen.
+    std::string reply;                    // Of those that have run, or are denied.
+    bool denied = false;                  // At EXEC, by rules that changed: it does not run.
     std::unique_ptr<FollowUp> follow_up;  // May be null.
 
     // Whether it is one of those that run in groups, if the transaction does; and whether it is one
