@@ -20,7 +20,8 @@ constexpr uint64_t kMinusOne = UINT64_MAX;  // "unknown", and "never"
 class StreamNodeWriter {
  public:
   bool IsFull() const {
-    return count_ == Stream::kBlockEntries || entries_.element_bytes() >= Stream::kBlockBytes;
+    return count_ == StreamBlocks::kBlockEntries ||
+           entries_.element_bytes() >= StreamBlocks::kBlockBytes;
   }
 
   void Add(const StreamEntry& entry) {

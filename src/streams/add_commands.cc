@@ -10,7 +10,7 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kTrimLimitDefault = 100 * Stream::kBlockEntries;
+constexpr uint64_t kTrimLimitDefault = 100 * StreamBlocks::kBlockEntries;
 // Redis's limit for the fields and values of one entry.
 constexpr size_t kStreamEntryBytesMax = size_t{1} << 30;
 

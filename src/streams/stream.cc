@@ -4,7 +4,6 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "streams/stream_blocks.h"
 #include "tree/node.h"
 
 namespace kindred {
@@ -33,10 +32,14 @@ Stream::Counters Stream::counters() const {
   return stored;
 }
 
+StreamBlocks Stream::OpenBlocks() const {
+  return {tree(StreamTree::kOlderBlocks), tree(StreamTree::kNewestBlock), Totals()};
+}
+
 void Stream::SetCounters(const Counters& counters) {
-  StreamBlocks blocks(*this);
+  StreamBlocks blocks = OpenBlocks();
   StoreCounters(counters);
-  blocks.Save();
+  blocks.Save(Totals());
 }
 
 void Stream::StoreCounters(const Counters& counters) {
@@ -100,23 +103,23 @@ void Stream::Append(StreamId id, std::span<const std::string_view> words) {
   std::string encoded;
   ByteWriter out(&encoded);
   for (const std::string_view word : words) out.Bytes(word);
-  StreamBlocks blocks(*this);
+  StreamBlocks blocks = OpenBlocks();
   blocks.Append(id, words);
   entries().Append(EntryKey(id), encoded);
   Counters changed = counters();
   changed.last_id = id;
   ++changed.entries_added;
   StoreCounters(changed);
-  blocks.Save();
+  blocks.Save(Totals());
 }
 
 bool Stream::Delete(StreamId id) {
   const std::optional<uint64_t> rank = RankOf(id);
   if (!rank.has_value()) return false;
-  StreamBlocks blocks(*this);
+  StreamBlocks blocks = OpenBlocks();
   blocks.Delete(id, *rank);
   entries().Erase(*rank);
-  blocks.Save();
+  blocks.Save(Totals());
   Counters changed = counters();
   changed.max_deleted_id = std::max(changed.max_deleted_id, id);
   StoreCounters(changed);
@@ -125,13 +128,13 @@ bool Stream::Delete(StreamId id) {
 
 uint64_t Stream::Trim(const StreamTrim& trim) {
   if (trim.excess == 0 && !trim.id_min.has_value()) return 0;
-  StreamBlocks blocks(*this);
+  StreamBlocks blocks = OpenBlocks();
   const uint64_t count = blocks.Trim(trim);
   entries().Erase(0, count);
-  blocks.Save();
+  blocks.Save(Totals());
   return count;
 }
 
-uint64_t Stream::BlockCount() const { return StreamBlocks(*this).Count(); }
+uint64_t Stream::BlockCount() const { return OpenBlocks().Count(); }
 
 }  // namespace kindred

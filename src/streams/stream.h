@@ -22,6 +22,7 @@
 #include "absl/functional/function_ref.h"
 #include "collection/arguments.h"
 #include "collection/collection.h"
+#include "streams/stream_blocks.h"
 #include "streams/stream_id.h"
 
 namespace kindred {
@@ -36,14 +37,6 @@ enum class StreamTree : uint8_t {
   kPendingByConsumer = 5,
   kOlderBlocks = 6,
   kNewestBlock = 7,
-};
-
-// Which of the oldest entries to remove.
-struct StreamTrim {
-  uint64_t excess = 0;             // how many lie beyond the threshold; at most all
-  std::optional<StreamId> id_min;  // the threshold, unless that is a length
-  bool is_approximate = false;     // only whole blocks are removed
-  uint64_t limit = UINT64_MAX;
 };
 
 struct StreamEntry {
@@ -94,12 +87,11 @@ class Stream {
   // Returns how many entries it has removed.
   uint64_t Trim(const StreamTrim& trim);
 
-  // Redis's defaults for stream-node-max-entries and stream-node-max-bytes.
-  static constexpr uint64_t kBlockEntries = 100;
-  static constexpr uint64_t kBlockBytes = 4096;
   uint64_t BlockCount() const;
 
  private:
+  StreamBlocks OpenBlocks() const;
+  StreamBlocks::Totals Totals() const { return {size(), counters().entries_added}; }
   Tree& entries() const { return tree(StreamTree::kEntries); }
   std::optional<uint64_t> RankOf(StreamId id) const;
   void StoreCounters(const Counters& counters);

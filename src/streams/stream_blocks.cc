@@ -66,48 +66,47 @@ std::string StreamBlocks::Block::Encode() const {
   return encoded;
 }
 
-StreamBlocks::StreamBlocks(Stream stream) : stream_(stream), loose_(stream.size()) {
-  Tree& saved = stream.tree(StreamTree::kNewestBlock);
-  if (saved.empty()) return;
-  ByteReader in(saved.At(0).value);
-  if (in.Varint() != stream.size() || in.Varint() != stream.counters().entries_added) return;
+StreamBlocks::StreamBlocks(Tree& older, Tree& saved, Totals totals)
+    : older_(older), saved_(saved), loose_(totals.size) {
+  if (saved_.empty()) return;
+  ByteReader in(saved_.At(0).value);
+  if (in.Varint() != totals.size || in.Varint() != totals.entries_added) return;
   loose_ = in.Varint();
   const StreamId last = StreamId::Decode(in);
   newest_ = Block::Decode(last, in);
 }
 
-void StreamBlocks::Save() {
-  Tree& saved = stream_.tree(StreamTree::kNewestBlock);
+void StreamBlocks::Save(Totals totals) {
   if (!newest_.has_value()) {
-    older().Erase(0, older().size());
-    return saved.Erase(0, saved.size());
+    older_.Erase(0, older_.size());
+    return saved_.Erase(0, saved_.size());
   }
   std::string encoded;
   ByteWriter out(&encoded);
-  out.Varint(stream_.size());
-  out.Varint(stream_.counters().entries_added);
+  out.Varint(totals.size);
+  out.Varint(totals.entries_added);
   out.Varint(loose_);
   newest_->last.Encode(out);
   out.Raw(newest_->Encode());
-  if (saved.empty()) return saved.Insert(0, {}, encoded);
-  if (saved.At(0).value != encoded) saved.Replace(0, encoded);
+  if (saved_.empty()) return saved_.Insert(0, {}, encoded);
+  if (saved_.At(0).value != encoded) saved_.Replace(0, encoded);
 }
 
 uint64_t StreamBlocks::Count() const {
-  const uint64_t of_loose = (loose_ + Stream::kBlockEntries - 1) / Stream::kBlockEntries;
-  return of_loose + (newest_.has_value() ? older().size() + 1 : 0);
+  const uint64_t of_loose = (loose_ + kBlockEntries - 1) / kBlockEntries;
+  return of_loose + (newest_.has_value() ? older_.size() + 1 : 0);
 }
 
 StreamBlocks::Block StreamBlocks::At(uint64_t index) const {
-  if (index == older().size()) return *newest_;
-  const Tree::Entry entry = older().At(index);
+  if (index == older_.size()) return *newest_;
+  const Tree::Entry entry = older_.At(index);
   return Block::Decode(IdOfKey(entry.key), ByteReader(entry.value));
 }
 
 void StreamBlocks::Shrink(uint64_t index, uint64_t entries) {
   Block block = At(index);
   block.live -= std::min(entries, block.live);
-  if (index < older().size()) return older().Replace(index, block.Encode());
+  if (index < older_.size()) return older_.Replace(index, block.Encode());
   newest_ = block;
 }
 
@@ -115,11 +114,10 @@ void StreamBlocks::Append(StreamId id, EntryWords words) {
   const EntrySizes entry(words);
   const Block fresh = {id, id, 0, 0, kEmptyBlockBytes + entry.field_bytes, entry.fields};
   if (!newest_.has_value()) {
-    older().Erase(0, older().size());
+    older_.Erase(0, older_.size());
     newest_ = fresh;
-  } else if (newest_->added >= Stream::kBlockEntries ||
-             newest_->bytes + entry.raw_bytes >= Stream::kBlockBytes) {
-    older().Append(OrderedKey({newest_->last.ms, newest_->last.sequence}), newest_->Encode());
+  } else if (newest_->added >= kBlockEntries || newest_->bytes + entry.raw_bytes >= kBlockBytes) {
+    older_.Append(OrderedKey({newest_->last.ms, newest_->last.sequence}), newest_->Encode());
     newest_ = fresh;
   }
   Block& block = *newest_;
@@ -139,12 +137,12 @@ void StreamBlocks::Delete(StreamId id, uint64_t rank) {
     --loose_;
     return;
   }
-  const uint64_t index = older().LowerBound(OrderedKey({id.ms, id.sequence}));
+  const uint64_t index = older_.LowerBound(OrderedKey({id.ms, id.sequence}));
   if (At(index).live > 1) return Shrink(index, 1);
-  if (index < older().size()) return older().Erase(index);
+  if (index < older_.size()) return older_.Erase(index);
   if (index == 0) return newest_.reset();
   newest_ = At(index - 1);
-  older().Erase(index - 1);
+  older_.Erase(index - 1);
 }
 
 uint64_t StreamBlocks::Trim(const StreamTrim& trim) {
@@ -162,11 +160,11 @@ uint64_t StreamBlocks::Trim(const StreamTrim& trim) {
     ++blocks;
     return true;
   };
-  older().ScanWhile(0, older().size(), Tree::Order::kAscending, [&](const Tree::Entry& entry) {
+  older_.ScanWhile(0, older_.size(), Tree::Order::kAscending, [&](const Tree::Entry& entry) {
     return take(Block::Decode(IdOfKey(entry.key), ByteReader(entry.value)));
   });
-  older().Erase(0, blocks);
-  if (older().empty() && take(*newest_)) newest_.reset();
+  older_.Erase(0, blocks);
+  if (older_.empty() && take(*newest_)) newest_.reset();
   if (trim.is_approximate) return removed;
   if (removed < most && newest_.has_value()) Shrink(0, most - removed);
   return most;

@@ -22,13 +22,33 @@
 #include <string>
 #include <string_view>
 
-#include "streams/stream.h"
+#include "base/bytes.h"
+#include "streams/stream_id.h"
+#include "tree/tree.h"
 
 namespace kindred {
 
+// Which of the oldest entries to remove.
+struct StreamTrim {
+  uint64_t excess = 0;             // how many lie beyond the threshold; at most all
+  std::optional<StreamId> id_min;  // the threshold, unless that is a length
+  bool is_approximate = false;     // only whole blocks are removed
+  uint64_t limit = UINT64_MAX;
+};
+
 class StreamBlocks {
  public:
-  explicit StreamBlocks(Stream stream);
+  // Redis's defaults for stream-node-max-entries and stream-node-max-bytes.
+  static constexpr uint64_t kBlockEntries = 100;
+  static constexpr uint64_t kBlockBytes = 4096;
+  // Of the stream.
+  struct Totals {
+    uint64_t size = 0;
+    uint64_t entries_added = 0;
+  };
+
+  // Trees 6 and 7, which outlive it.
+  StreamBlocks(Tree& older, Tree& saved, Totals totals);
 
   // Loose entries count as full blocks.
   uint64_t Count() const;
@@ -38,7 +58,7 @@ class StreamBlocks {
   void Delete(StreamId id, uint64_t rank);
   // Returns how many entries the stream is to remove.
   uint64_t Trim(const StreamTrim& trim);
-  void Save();
+  void Save(Totals totals);
 
  private:
   // Only `live` changes when an entry is removed.
@@ -53,14 +73,14 @@ class StreamBlocks {
     std::string Encode() const;
   };
 
-  Tree& older() const { return stream_.tree(StreamTree::kOlderBlocks); }
-  // In these, the index older().size() means the newest block.
+  // In these, the index older_.size() means the newest block.
   Block At(uint64_t index) const;
   void Shrink(uint64_t index, uint64_t entries);
 
-  Stream stream_;
+  Tree& older_;
+  Tree& saved_;
   uint64_t loose_;
-  std::optional<Block> newest_;  // nothing: there are no blocks, whatever older() holds
+  std::optional<Block> newest_;  // nothing: there are no blocks, whatever older_ holds
 };
 
 }  // namespace kindred
