@@ -14,7 +14,7 @@
 //      could bring back what was buried, or be refused though nobody else has what it holds.
 //      A large cluster asks them for many rounds at once whether they keep any hints: a *poll*,
 //      which is a SettleAsk without items. Only a node that does is asked about the keys, and one
-//      whose clients watch absent keys (state/absence_watch.h).
+//      whose clients watch absent keys (session/absence_watch.h).
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|

@@ -1,4 +1,4 @@
-// What a stripe has seen happen to keys that clients of this node watch (state/absence_watch.h).
+// What a stripe has seen happen to keys that clients of this node watch (session/absence_watch.h).
 //
 // Guarded by the stripe's lock.
 #ifndef KINDRED_REPLICA_WATCHED_KEYS_H_

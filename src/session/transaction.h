@@ -26,9 +26,9 @@
 
 #include "acl/acl_log.h"
 #include "node/node.h"
+#include "session/absence_watch.h"
 #include "session/follow_up.h"
 #include "session/session_command.h"
-#include "state/absence_watch.h"
 
 namespace kindred {
 

@@ -1,4 +1,4 @@
-#include "state/absence_watch.h"
+#include "session/absence_watch.h"
 
 #include <mutex>
 #include <string>

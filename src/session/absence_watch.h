@@ -7,8 +7,8 @@
 // key cannot tell what a flush has removed, and takes the flush for a change.
 //
 // Owned by a session. Each call takes the lock of the key's stripe.
-#ifndef KINDRED_STATE_ABSENCE_WATCH_H_
-#define KINDRED_STATE_ABSENCE_WATCH_H_
+#ifndef KINDRED_SESSION_ABSENCE_WATCH_H_
+#define KINDRED_SESSION_ABSENCE_WATCH_H_
 
 #include <cstdint>
 #include <string_view>
@@ -43,4 +43,4 @@ class AbsenceWatch {
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATE_ABSENCE_WATCH_H_
+#endif  // KINDRED_SESSION_ABSENCE_WATCH_H_
