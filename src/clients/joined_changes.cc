@@ -16,17 +16,22 @@ KeysChanged JoinedChanges::Command::Take() {
 
 KeysChanged JoinedChanges::Add(const KeysChanged& changed) {
   const uint64_t id = CommandOfTag(changed.writer);
-  if (id == 0) return Command{changed.writer, {changed.keys.begin(), changed.keys.end()}}.Take();
+  std::set<std::string> keys(changed.keys.begin(), changed.keys.end());
+  if (id == 0) return Command{changed.writer, std::move(keys)}.Take();
   Command& command = commands_[id];
-  if (changed.keys.empty()) {
-    command.expected = KeysOfEndTag(changed.writer);
-  } else {
-    // The commands of two clients may have the same id by chance.
+  if (!keys.empty()) {
+    // The commands of two nodes may have the same id by chance.
     const bool is_mixed = !command.keys.empty() && command.writer != changed.writer;
     command.writer = is_mixed ? 0 : changed.writer;
-    command.keys.insert(changed.keys.begin(), changed.keys.end());
+    command.arrived += keys.size();
+    command.keys.merge(keys);
+  } else if (const uint64_t dropped = DroppedByEndTag(changed.writer); dropped != 0) {
+    command.dropped = dropped;
+  } else {
+    command.expected = KeysOfEndTag(changed.writer);
   }
-  return command.keys.size() >= command.expected ? command.Take() : KeysChanged();
+  if (command.dropped != 0 && command.dropped == command.writer) command.keys.clear();
+  return command.arrived >= command.expected ? command.Take() : KeysChanged();
 }
 
 std::vector<KeysChanged> JoinedChanges::OnSecond() {

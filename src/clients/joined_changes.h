@@ -28,7 +28,9 @@ class JoinedChanges {
 
     uint64_t writer = 0;
     std::set<std::string> keys;
+    uint64_t arrived = 0;  // keys, once for each part that has changed them
     uint64_t expected = UINT64_MAX;
+    uint64_t dropped = 0;  // the tag of parts that have changed nothing
     bool is_old = false;
   };
 

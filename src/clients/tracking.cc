@@ -122,6 +122,7 @@ void Tracking::OnChanged(const KeysChanged& changed) {
     for (auto& [id, tracker] : trackers_) TellLocked(tracker, changed);
     readers_.clear();
     items_ = 0;
+    joined_ = {};  // A node that has restarted uses its tags again.
     return ForgetRecentLocked();
   }
   for (const std::string& key : changed.keys) {

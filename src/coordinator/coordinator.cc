@@ -128,10 +128,8 @@ void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
   const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;
   if (std::exchange(request.writer, tag) != tag) {
-    absl::flat_hash_set<std::string_view> names;
-    for (size_t i = 0; i < keys.count; ++i) names.insert(request.args[keys.At(i)]);
-    then = [this, tag, named = names.size(), reply = std::move(then)](JobResult&& result,
-                                                                      const Turn& later) {
+    then = [this, tag, named = keys.count, reply = std::move(then)](JobResult&& result,
+                                                                    const Turn& later) {
       parts_.events.TellEndOfParts(tag, KeysChangedBy(result.reply, named), later);
       reply(std::move(result), later);
     };

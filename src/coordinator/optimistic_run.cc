@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "channels/change_feed.h"
+#include "channels/writer_tag.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -456,8 +457,10 @@ size_t OptimisticRun::CountChangedKeys() const {
 }
 
 void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
-  if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_)
-    parts_.events.TellEndOfParts(tag, done ? CountChangedKeys() : 0, turn);
+  if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
+    const uint64_t keys = done ? CountChangedKeys() : kPartsDropped;
+    parts_.events.TellEndOfParts(tag, decision_.empty() ? 0 : keys, turn);
+  }
   if (decision_.empty()) return;
   const Verdict verdict{std::exchange(decision_, {}), done};
   for (Peer peer : split_.NodesToTell(*turn.view)) {

@@ -40,7 +40,7 @@ void EventFeed::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t la
 
 uint64_t EventFeed::TagParts(uint64_t writer) {
   if ((channels_.wished() & kWantsChanges) == 0) return writer;
-  return PartTag(writer, Hash64(cluster_.self_id(), ++tagged_commands_));
+  return PartTag(writer, Hash64(cluster_.self_id(), 0) + ++tagged_commands_);
 }
 
 void EventFeed::TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn) {

@@ -36,7 +36,7 @@ class EventFeed {
   // The writer of the parts of one command, which several primaries run (channels/writer_tag.h).
   // While nobody tracks keys it stays `writer`.
   uint64_t TagParts(uint64_t writer);
-  // The parts with this writer have changed so many different keys. 0: none, or it is not known.
+  // The parts with this writer have changed so many keys, or kPartsDropped. 0: it is not known.
   void TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn);
   // A write with these events may or may not have taken effect: tells those that hold either way.
   void TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn);

@@ -71,7 +71,8 @@ def check_broadcasts(server, writer):
                             ("rename @a @g", "ag")):
             assert client("mset", f"{prefix}own", 1, f"{prefix}mine", 1) == "OK"
             writer.pipeline(parse(write, prefix))
-            assert client.read() == invalidation(*[prefix + key for key in keys]), write
+            message = client.read()
+            assert message == invalidation(*[prefix + key for key in keys]), (write, message)
 
 
 def check_monitor(server):

@@ -43,14 +43,19 @@ TEST_F(TrackerTest, AChangeThatOvertakesTheReplyOfAScriptIsNotLost) {
 
 TEST_F(TrackerTest, ThePartsOfACommandAreOneBroadcastInAnyOrder) {
   tracking_.Begin(&client_, {.on = true, .broadcast = true, .prefixes = {""}}, ClientTag(1));
-  size_t order[] = {0, 1, 2};
-  uint64_t hash = 0;
+  size_t order[] = {0, 1, 2, 3, 4, 5};
+  uint64_t number = 0;
   do {
-    const uint64_t tag = PartTag(0, hash += 4);
-    const KeysChanged messages[] = {{tag, false, {"b"}}, {tag, false, {"a"}}, {EndTag(tag, 2)}};
+    const uint64_t dropped = PartTag(0, ++number), tag = PartTag(0, ++number);
+    const KeysChanged messages[] = {{dropped, false, {"c"}}, {EndTag(dropped, kPartsDropped)},
+                                    {tag, false, {"b"}},     {tag, false, {"a"}},
+                                    {tag, false, {"a"}},     {EndTag(tag, 3)}};
     for (size_t i : order) tracking_.OnChanged(messages[i]);
     EXPECT_EQ(Heard(), Invalid("ab"));
   } while (std::ranges::next_permutation(order).found);
+  tracking_.OnSecond();
+  tracking_.OnSecond();
+  EXPECT_EQ(Heard(), "");
 }
 
 TEST_F(TrackerTest, APartIsBroadcastAlthoughTheOthersAreLost) {
