@@ -211,10 +211,14 @@ def categories():
         equal((category, sorted(mine ^ other)), (category, []))
 
 
-@case("HELP but for its last line")
+@case("HELP has the same lines of syntax, each with an explanation")
 def help_texts():
     for name in ("COMMAND", "OBJECT"):
-        equal(raw(ours, name, "HELP")[:-1], raw(theirs, name, "HELP")[:-1])
+        mine, other = ([line for line in raw(client, name, "HELP") if not line.startswith(" ")]
+                       for client in (ours, theirs))
+        equal(mine, other)
+        lines = raw(ours, name, "HELP")
+        equal([line for line in mine[1:] if not lines[lines.index(line) + 1].startswith(" ")], [])
 
 
 main()

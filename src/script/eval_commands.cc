@@ -46,7 +46,7 @@ constexpr std::string_view kReadNotes =
 
 constexpr CommandRow Eval() {
   CommandRow row = RowOf("eval", kFlagMayReplicate, kWrites);
-  row.summary = "Executes a server-side Lua script.";
+  row.summary = "Runs Lua source code as one atomic step.";
   row.since = "2.6.0";
   row.arguments = "script:string numkeys:integer [key]... [arg:string]...";
   row.key_notes = kWriteNotes;
@@ -55,7 +55,7 @@ constexpr CommandRow Eval() {
 
 constexpr CommandRow EvalSha() {
   CommandRow row = RowOf("evalsha", kFlagMayReplicate, kWrites);
-  row.summary = "Executes a server-side Lua script by SHA1 digest.";
+  row.summary = "Like EVAL, for a cached script that is named by its hash.";
   row.since = "2.6.0";
   row.arguments = "sha1:string numkeys:integer [key]... [arg:string]...";
   return row;
@@ -63,7 +63,7 @@ constexpr CommandRow EvalSha() {
 
 constexpr CommandRow EvalRo() {
   CommandRow row = RowOf("eval_ro", kFlagReadonly, kReads);
-  row.summary = "Executes a read-only server-side Lua script.";
+  row.summary = "Like EVAL, but the script may not write.";
   row.since = "7.0.0";
   row.arguments = "script:string numkeys:integer [key]... [arg:string]...";
   row.key_notes = kReadNotes;
@@ -72,7 +72,7 @@ constexpr CommandRow EvalRo() {
 
 constexpr CommandRow EvalShaRo() {
   CommandRow row = RowOf("evalsha_ro", kFlagReadonly, kReads);
-  row.summary = "Executes a read-only server-side Lua script by SHA1 digest.";
+  row.summary = "Like EVALSHA, but the script may not write.";
   row.since = "7.0.0";
   row.arguments = "sha1:string numkeys:integer [key]... [arg:string]...";
   return row;
@@ -81,7 +81,7 @@ constexpr CommandRow EvalShaRo() {
 constexpr CommandRow Fcall() {
   CommandRow row = RowOf("fcall", kFlagMayReplicate, kWrites);
   row.check = CheckFcall;
-  row.summary = "Invokes a function.";
+  row.summary = "Runs a function of a loaded library as one atomic step.";
   row.since = "7.0.0";
   row.complexity = "Depends on the function that is executed.";
   row.arguments = "function:string numkeys:integer [key]... [arg:string]...";
@@ -94,7 +94,7 @@ constexpr CommandRow FcallRo() {
   row.name = "fcall_ro";
   row.flags = kEvalFlags | kFlagReadonly;
   row.key_use = kReads;
-  row.summary = "Invokes a read-only function.";
+  row.summary = "Like FCALL, for functions with the no-writes flag.";
   row.key_notes = kReadNotes;
   return row;
 }
@@ -113,7 +113,7 @@ constexpr CommandRow Move() {
   row.keys = kFirstKey;
   row.key_use = kWrites;
   row.kind = RowKind::kScript;
-  row.summary = "Moves a key to another database.";
+  row.summary = "Transfers a key out of this database, unless the target has one of that name.";
   row.since = "1.0.0";
   row.group = "generic";
   row.complexity = "O(1)";

@@ -74,7 +74,7 @@ constexpr SessionCommand kAclLogCommands[] = {
     {.row = {.name = "acl|log",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale,
-             .summary = "Lists recent security events generated due to ACL rules.",
+             .summary = "Shows or clears the record of denied commands and failed logins.",
              .since = "6.0.0",
              .group = "server",
              .complexity = "O(N) with N being the number of entries shown.",

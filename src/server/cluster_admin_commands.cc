@@ -34,7 +34,7 @@ constexpr SessionCommand Admin(std::string_view name, int arity, std::string_vie
 
 constexpr SessionCommand ClusterAdminReset() {
   SessionCommand command =
-      Admin("cluster|reset", -2, "3.0.0", "Resets a node.",
+      Admin("cluster|reset", -2, "3.0.0", "Is refused: use KINDRED LEAVE to take a member out.",
             "O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a "
             "side effect.",
             "[reset-type=HARD|SOFT]");
@@ -47,29 +47,28 @@ constexpr std::string_view kByRange =
     "O(N) where N is the total number of the slots between the start slot and end slot arguments.";
 
 constexpr SessionCommand kClusterAdminCommands[] = {
-    Admin("cluster|addslots", -3, "3.0.0", "Assigns new hash slots to a node.", kBySlot,
+    Admin("cluster|addslots", -3, "3.0.0", "Is refused: Kindred places slots by itself.", kBySlot,
           "slot:integer..."),
-    Admin("cluster|addslotsrange", -4, "7.0.0", "Assigns new hash slot ranges to a node.", kByRange,
-          "range={start-slot:integer end-slot:integer}..."),
-    Admin("cluster|bumpepoch", 2, "3.0.0", "Advances the cluster config epoch.", "O(1)", {},
-          "nondeterministic_output"),
-    Admin("cluster|delslots", -3, "3.0.0", "Sets hash slots as unbound for a node.", kBySlot,
-          "slot:integer..."),
-    Admin("cluster|delslotsrange", -4, "7.0.0", "Sets hash slot ranges as unbound for a node.",
+    Admin("cluster|addslotsrange", -4, "7.0.0", "Is refused: Kindred places slots by itself.",
           kByRange, "range={start-slot:integer end-slot:integer}..."),
-    Admin("cluster|failover", -2, "3.0.0",
-          "Forces a replica to perform a manual failover of its master.", "O(1)",
+    Admin("cluster|bumpepoch", 2, "3.0.0", "Is refused: Kindred numbers its epochs by itself.",
+          "O(1)", {}, "nondeterministic_output"),
+    Admin("cluster|delslots", -3, "3.0.0", "Is refused: Kindred places slots by itself.", kBySlot,
+          "slot:integer..."),
+    Admin("cluster|delslotsrange", -4, "7.0.0", "Is refused: Kindred places slots by itself.",
+          kByRange, "range={start-slot:integer end-slot:integer}..."),
+    Admin("cluster|failover", -2, "3.0.0", "Is refused: primaries fail over automatically.", "O(1)",
           "[options=FORCE|TAKEOVER]"),
-    Admin("cluster|flushslots", 2, "3.0.0", "Deletes all slots information from a node.", "O(1)"),
-    Admin("cluster|forget", 3, "3.0.0", "Removes a node from the nodes table.", "O(1)", "node-id"),
-    Admin("cluster|replicate", 3, "3.0.0", "Configure a node as replica of a master node.", "O(1)",
+    Admin("cluster|flushslots", 2, "3.0.0", "Is refused: Kindred places slots by itself.", "O(1)"),
+    Admin("cluster|forget", 3, "3.0.0", "Is refused: use KINDRED LEAVE.", "O(1)", "node-id"),
+    Admin("cluster|replicate", 3, "3.0.0", "Is refused: Kindred places replicas by itself.", "O(1)",
           "node-id"),
     ClusterAdminReset(),
     Admin("cluster|saveconfig", 2, "3.0.0",
-          "Forces a node to save the cluster configuration to disk.", "O(1)"),
-    Admin("cluster|set-config-epoch", 3, "3.0.0", "Sets the configuration epoch for a new node.",
-          "O(1)", "config-epoch:integer"),
-    Admin("cluster|setslot", -4, "3.0.0", "Binds a hash slot to a node.", "O(1)",
+          "Is refused: the topology is saved whenever it changes.", "O(1)"),
+    Admin("cluster|set-config-epoch", 3, "3.0.0",
+          "Is refused: Kindred numbers its epochs by itself.", "O(1)", "config-epoch:integer"),
+    Admin("cluster|setslot", -4, "3.0.0", "Is refused: Kindred places slots by itself.", "O(1)",
           "slot:integer subcommand=IMPORTING node-id|MIGRATING node-id|NODE node-id|STABLE"),
 };
 

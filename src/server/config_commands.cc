@@ -87,13 +87,13 @@ const CommandRow* AtNode(Session&, Args args) {
 
 constexpr std::string_view kConfigHelp[] = {
     "GET <pattern>",
-    "    Return parameters matching the glob-like <pattern> and their values.",
+    "    Reads the settings whose names fit glob patterns.",
     "SET <directive> <value>",
-    "    Set the configuration <directive> to <value>.",
+    "    Changes settings without a restart.",
     "RESETSTAT",
-    "    Reset statistics reported by the INFO command.",
+    "    Sets this node's INFO counters back to zero.",
     "REWRITE",
-    "    Rewrite the configuration file.",
+    "    Updates this node's settings file with the values in use.",
 };
 
 void ConfigHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -105,7 +105,7 @@ constexpr uint32_t kAdminAnyTime = kFlagAdmin | kFlagNoScript | kFlagLoading | k
 constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config",
              .arity = -2,
-             .summary = "A container for server configuration commands.",
+             .summary = "Groups the subcommands that read and change settings.",
              .since = "2.0.0",
              .group = "server",
              .complexity = "Depends on subcommand."},
@@ -113,7 +113,7 @@ constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config|get",
              .arity = -3,
              .flags = kAdminAnyTime,
-             .summary = "Returns the effective values of configuration parameters.",
+             .summary = "Reads the settings whose names fit glob patterns.",
              .since = "2.0.0",
              .group = "server",
              .complexity = "O(N) when N is the number of configuration parameters provided",
@@ -122,7 +122,7 @@ constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config|set",
              .arity = -4,
              .flags = kAdminAnyTime,
-             .summary = "Sets configuration parameters in-flight.",
+             .summary = "Changes settings without a restart.",
              .since = "2.0.0",
              .group = "server",
              .complexity = "O(N) when N is the number of configuration parameters provided",
@@ -133,7 +133,7 @@ constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config|resetstat",
              .arity = 2,
              .flags = kAdminAnyTime,
-             .summary = "Resets the server's statistics.",
+             .summary = "Sets this node's INFO counters back to zero.",
              .since = "2.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -142,7 +142,7 @@ constexpr SessionCommand kConfigCommands[] = {
     {.row = {.name = "config|rewrite",
              .arity = 2,
              .flags = kAdminAnyTime,
-             .summary = "Persists the effective configuration to file.",
+             .summary = "Updates this node's settings file with the values in use.",
              .since = "2.8.0",
              .group = "server",
              .complexity = "O(1)",

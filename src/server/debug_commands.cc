@@ -45,13 +45,11 @@ void SetActiveExpire(Session& session, std::string_view text, ReplyWriter& reply
 
 constexpr std::string_view kDebugHelp[] = {
     "OBJECT <key>",
-    "    Show low level info about `key` and associated value.",
+    "    Shows a value's encoding and serialized length.",
     "SET-ACTIVE-EXPIRE <0|1>",
-    "    Setting it to 0 disables expiring keys in background when they are not",
-    "    accessed (otherwise the Redis behavior). Setting it to 1 reenables back the",
-    "    default.",
+    "    Stops (0) or resumes (1) the background sweep of expired keys.",
     "SLEEP <seconds>",
-    "    Stop the connection for <seconds>. Decimals allowed.",
+    "    Delays this connection, and no other, by a time such as 0.5.",
 };
 
 void Debug(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
@@ -77,7 +75,7 @@ constexpr SessionCommand kDebugCommands[] = {
     {.row = {.name = "debug",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale,
-             .summary = "A container for debugging commands.",
+             .summary = "Groups the subcommands that are meant for tests.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "Depends on subcommand.",

@@ -132,7 +132,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
     {.row = {.name = "save",
              .arity = 1,
              .flags = kAdminFlags | kFlagNoMulti,
-             .summary = "Synchronously saves the database(s) to disk.",
+             .summary = "Writes an RDB file if dbfilename is set, and otherwise syncs the log.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(N) where N is the total number of keys in all databases"},
@@ -141,7 +141,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
     {.row = {.name = "bgsave",
              .arity = -1,
              .flags = kAdminFlags,
-             .summary = "Asynchronously saves the database(s) to disk.",
+             .summary = "Starts writing an RDB file, if dbfilename is set.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -151,7 +151,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
     {.row = {.name = "bgrewriteaof",
              .arity = 1,
              .flags = kAdminFlags,
-             .summary = "Asynchronously rewrites the append-only file to disk.",
+             .summary = "Has no effect, as Kindred has no AOF.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(1)"},
@@ -160,7 +160,8 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .arity = 1,
              .flags = kFlagLoading | kFlagStale | kFlagFast,
              .acl = kAclAdmin | kAclDangerous,
-             .summary = "Returns the Unix timestamp of the last successful save to disk.",
+             .summary =
+                 "Tells when dbfilename was last written; without that setting, the current time.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -169,8 +170,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
     {.row = {.name = "wait",
              .arity = 3,
              .acl = kAclConnection,
-             .summary = "Blocks until the asynchronous replication of all preceding write commands "
-                        "sent by the connection is completed.",
+             .summary = "Tells at once how many further replicas have each acknowledged write.",
              .since = "3.0.0",
              .group = "generic",
              .complexity = "O(1)",
@@ -182,8 +182,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .arity = 4,
              .flags = kFlagNoScript,
              .acl = kAclConnection,
-             .summary = "Blocks until all of the preceding write commands sent by the connection "
-                        "are written to the append-only file of the master and/or replicas.",
+             .summary = "Tells at once how many nodes have synced each acknowledged write.",
              .since = "7.2.0",
              .group = "generic",
              .complexity = "O(1)",
@@ -195,8 +194,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .arity = -1,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale | kFlagNoMulti |
                       kFlagAllowBusy,
-             .summary = "Synchronously saves the database(s) to disk and shuts down the Redis "
-                        "server.",
+             .summary = "Stops this node cleanly. Its data is kept.",
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(N) when saving, where N is the total number of keys in all databases "

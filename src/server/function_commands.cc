@@ -119,58 +119,25 @@ bool CheckRestore(Args args, ReplyWriter& reply) {
   return false;
 }
 
-// Longer than a line here may be.
-constexpr std::string_view kDumpHelp =
-    "    Return a serialized payload representing the current libraries, can be restored "
-    "using FUNCTION RESTORE command";
-constexpr std::string_view kRestoreHelp =
-    "    Restore the libraries represented by the given payload, it is possible to give a "
-    "restore policy to";
-constexpr std::string_view kReplaceHelp =
-    "    * REPLACE: appends the restored libraries to the existing libraries, On "
-    "collision, replace the old";
-constexpr std::string_view kConflictHelp =
-    "      libraries with the new libraries (notice that even on this option there is a "
-    "chance of failure";
-
 constexpr std::string_view kFunctionHelp[] = {
     "LOAD [REPLACE] <FUNCTION CODE>",
-    "    Create a new library with the given library name and code.",
+    "    Installs Lua source code as a library on all nodes.",
     "DELETE <LIBRARY NAME>",
-    "    Delete the given library.",
+    "    Removes one library from the whole cluster.",
     "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
-    "    Return general information on all the libraries:",
-    "    * Library name",
-    "    * The engine used to run the Library",
-    "    * Library description",
-    "    * Functions list",
-    "    * Library code (if WITHCODE is given)",
-    "    It also possible to get only function that matches a pattern using LIBRARYNAME argument.",
+    "    Describes the loaded libraries, with their source if asked.",
     "STATS",
-    "    Return information about the current function running:",
-    "    * Function name",
-    "    * Command used to run the function",
-    "    * Duration in MS that the function is running",
-    "    If no function is running, return nil",
-    "    In addition, returns a list of available engines.",
+    "    Shows the longest-running FCALL, and counts libraries and functions.",
     "KILL",
-    "    Kill the current running function.",
+    "    Stops a long-running FCALL and drops its writes.",
     "FLUSH [ASYNC|SYNC]",
-    "    Delete all the libraries.",
-    "    When called without the optional mode argument, the behavior is determined by the",
-    "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
-    "    * ASYNC: Asynchronously flush the libraries.",
-    "    * SYNC: Synchronously flush the libraries.",
+    "    Removes every library from the whole cluster.",
     "DUMP",
-    kDumpHelp,
+    "    Encodes every library's code for FUNCTION RESTORE.",
     "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
-    kRestoreHelp,
-    "    control how to handle existing libraries (default APPEND):",
-    "    * FLUSH: delete all existing libraries.",
-    "    * APPEND: appends the restored libraries to the existing libraries. On collision, abort.",
-    kReplaceHelp,
-    kConflictHelp,
-    "      in case of functions name collision with another library).",
+    "    Installs the libraries that FUNCTION DUMP has encoded.",
+    "    APPEND, the default, fails if a name is taken. REPLACE overwrites such a library.",
+    "    FLUSH removes all others first.",
 };
 
 void FunctionHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -205,30 +172,30 @@ constexpr std::string_view kAtAll = "request_policy:all_shards response_policy:a
 constexpr SessionCommand kFunctionCommands[] = {
     {.row = {.name = "function",
              .arity = -2,
-             .summary = "A container for function commands.",
+             .summary = "Groups the subcommands that manage Lua libraries.",
              .since = "7.0.0",
              .group = "scripting",
              .complexity = "Depends on subcommand."},
      .has_subcommands = true},
     {.row = Changes(FunctionRow("function|delete", 3, kFlagWrite,
-                                "Deletes a library and its functions.", "O(1)"),
+                                "Removes one library from the whole cluster.", "O(1)"),
                     "library-name:string", kAtAll)},
-    {.row =
-         FunctionRow("function|dump", 2, 0, "Dumps all libraries into a serialized binary payload.",
-                     "O(N) where N is the number of functions"),
+    {.row = FunctionRow("function|dump", 2, 0, "Encodes every library's code for FUNCTION RESTORE.",
+                        "O(N) where N is the number of functions"),
      .run = Dump,
      .after_all = true},
-    {.row = Changes(
-         FunctionRow("function|flush", -2, kFlagWrite, "Deletes all libraries and functions.",
-                     "O(N) where N is the number of functions deleted"),
-         "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
+    {.row = Changes(FunctionRow("function|flush", -2, kFlagWrite,
+                                "Removes every library from the whole cluster.",
+                                "O(N) where N is the number of functions deleted"),
+                    "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
     {.row = Changes(FunctionRow("function|kill", 2, kFlagAllowBusy,
-                                "Terminates a function during execution.", "O(1)"),
+                                "Stops a long-running FCALL and drops its writes.", "O(1)"),
                     "", "request_policy:all_shards response_policy:one_succeeded")},
     {.row =
          [] {
            CommandRow row =
-               FunctionRow("function|list", -2, 0, "Returns information about all libraries.",
+               FunctionRow("function|list", -2, 0,
+                           "Describes the loaded libraries, with their source if asked.",
                            "O(N) where N is the number of functions");
            row.arguments = "[LIBRARYNAME library-name-pattern:string] [WITHCODE]";
            row.tips = "nondeterministic_output_order";
@@ -236,19 +203,19 @@ constexpr SessionCommand kFunctionCommands[] = {
          }(),
      .run = FunctionList,
      .after_all = true},
-    {.row =
-         Changes(FunctionRow("function|load", -3, kFlagWrite | kFlagDenyOom, "Creates a library.",
-                             "O(1) (considering compilation time is redundant)"),
-                 "[REPLACE] function-code:string", kAtAll, CheckLoad)},
+    {.row = Changes(FunctionRow("function|load", -3, kFlagWrite | kFlagDenyOom,
+                                "Installs Lua source code as a library on all nodes.",
+                                "O(1) (considering compilation time is redundant)"),
+                    "[REPLACE] function-code:string", kAtAll, CheckLoad)},
     {.row = Changes(FunctionRow("function|restore", -3, kFlagWrite | kFlagDenyOom,
-                                "Restores all libraries from a payload.",
+                                "Installs the libraries that FUNCTION DUMP has encoded.",
                                 "O(N) where N is the number of functions on the payload"),
                     "serialized-value:string [policy=FLUSH|APPEND|REPLACE]", kAtAll, CheckRestore)},
     {.row =
          [] {
-           CommandRow row =
-               FunctionRow("function|stats", 2, kFlagAllowBusy,
-                           "Returns information about a function during execution.", "O(1)");
+           CommandRow row = FunctionRow(
+               "function|stats", 2, kFlagAllowBusy,
+               "Shows the longest-running FCALL, and counts libraries and functions.", "O(1)");
            row.tips = "nondeterministic_output request_policy:all_shards response_policy:special";
            return row;
          }(),

@@ -114,7 +114,7 @@ constexpr SessionCommand kMemberCommands[] = {
     {.row = {.name = "cluster|meet",
              .arity = -4,
              .flags = kFlagNoAsyncLoading | kFlagAdmin | kFlagStale,
-             .summary = "Forces a node to handshake with another node.",
+             .summary = "Makes this node, if it is empty and alone, join another's cluster.",
              .since = "3.0.0",
              .group = "cluster",
              .complexity = "O(1)",

@@ -165,16 +165,16 @@ void MallocStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kMemoryHelp[] = {
     "DOCTOR",
-    "    Return memory problems reports.",
+    "    Explains what is unusual about this node's use of memory.",
     "MALLOC-STATS",
-    "    Return internal statistics report from the memory allocator.",
+    "    Shows jemalloc's own report.",
     "PURGE",
-    "    Attempt to purge dirty pages for reclamation by the allocator.",
+    "    Gives unused heap pages back to the operating system.",
     "STATS",
-    "    Return information about the memory usage of the server.",
+    "    Breaks this node's memory down by purpose.",
     "USAGE <key> [SAMPLES <count>]",
-    "    Return memory in bytes used by <key> and its value. Nested values are",
-    "    sampled up to <count> times (default: 5, 0 means sample all).",
+    "    Tells roughly how many bytes a key takes, with its siblings and pages.",
+    "    SAMPLES has no effect.",
 };
 
 void MemoryHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -187,7 +187,7 @@ constexpr std::string_view kMemoryTips =
 constexpr SessionCommand kMemoryCommands[] = {
     {.row = {.name = "memory|doctor",
              .arity = 2,
-             .summary = "Outputs a memory problems report.",
+             .summary = "Explains what is unusual about this node's use of memory.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -195,7 +195,7 @@ constexpr SessionCommand kMemoryCommands[] = {
      .run = MemoryDoctor},
     {.row = {.name = "memory|malloc-stats",
              .arity = 2,
-             .summary = "Returns the allocator statistics.",
+             .summary = "Shows jemalloc's own report.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "Depends on how much memory is allocated, could be slow",
@@ -203,7 +203,7 @@ constexpr SessionCommand kMemoryCommands[] = {
      .run = MallocStats},
     {.row = {.name = "memory|purge",
              .arity = 2,
-             .summary = "Asks the allocator to release memory.",
+             .summary = "Gives unused heap pages back to the operating system.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "Depends on how much memory is allocated, could be slow",
@@ -211,7 +211,7 @@ constexpr SessionCommand kMemoryCommands[] = {
      .run = Purge},
     {.row = {.name = "memory|stats",
              .arity = 2,
-             .summary = "Returns details about memory usage.",
+             .summary = "Breaks this node's memory down by purpose.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",

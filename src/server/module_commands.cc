@@ -14,7 +14,7 @@ void NotAllowed(Session&, Args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kModuleHelp[] = {
     "LIST",
-    "    Return a list of loaded modules.",
+    "    Replies with an empty array of modules.",
 };
 
 void ModuleHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -26,7 +26,7 @@ constexpr uint32_t kLoadFlags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript
 constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module",
              .arity = -2,
-             .summary = "A container for module commands.",
+             .summary = "Groups the subcommands for modules, which Kindred does not support.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "Depends on subcommand."},
@@ -34,7 +34,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|list",
              .arity = 2,
              .flags = kFlagAdmin | kFlagNoScript,
-             .summary = "Returns all loaded modules.",
+             .summary = "Replies with an empty array of modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(N) where N is the number of loaded modules.",
@@ -43,7 +43,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|load",
              .arity = -3,
              .flags = kLoadFlags,
-             .summary = "Loads a module.",
+             .summary = "Is refused: Kindred does not support modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -52,7 +52,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|loadex",
              .arity = -3,
              .flags = kLoadFlags,
-             .summary = "Loads a module using extended parameters.",
+             .summary = "Is refused: Kindred does not support modules.",
              .since = "7.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -61,7 +61,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|unload",
              .arity = 3,
              .flags = kLoadFlags,
-             .summary = "Unloads a module.",
+             .summary = "Is refused: Kindred does not support modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",

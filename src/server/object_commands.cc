@@ -7,18 +7,10 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kObjectHelp[] = {
-    "ENCODING <key>",
-    "    Return the kind of internal representation used in order to store the value",
-    "    associated with a <key>.",
-    "FREQ <key>",
-    "    Return the access frequency index of the <key>. The returned integer is",
-    "    proportional to the logarithm of the recent access frequency of the key.",
-    "IDLETIME <key>",
-    "    Return the idle time of the <key>, that is the approximated number of",
-    "    seconds elapsed since the last access to the key.",
-    "REFCOUNT <key>",
-    "    Return the number of references of the value associated with the specified",
-    "    <key>.",
+    "ENCODING <key>", "    Names a value's encoding, such as int or listpack.",
+    "FREQ <key>",     "    Tells how often a key is used, as LFU eviction scores it.",
+    "IDLETIME <key>", "    Tells for how many seconds a key has been unused.",
+    "REFCOUNT <key>", "    Tells how many references Redis would hold to such a value.",
 };
 
 void ObjectHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -27,15 +19,16 @@ void ObjectHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kXgroupHelp[] = {
     "CREATE <key> <groupname> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
-    "    Create a consumer group. MKSTREAM creates the stream if it does not exist.",
+    "    Adds a consumer group to a stream.",
+    "    With MKSTREAM, a missing key becomes an empty stream.",
     "CREATECONSUMER <key> <groupname> <consumer>",
-    "    Create a consumer in the group.",
+    "    Registers a consumer before its first read.",
     "DELCONSUMER <key> <groupname> <consumer>",
-    "    Remove the consumer and its pending entries.",
+    "    Drops one consumer together with its pending entries.",
     "DESTROY <key> <groupname>",
-    "    Remove the group.",
+    "    Deletes a consumer group with its consumers and pending entries.",
     "SETID <key> <groupname> <id|$> [ENTRIESREAD <count>]",
-    "    Set the last ID that was delivered to the group.",
+    "    Moves the position from which a group reads new entries.",
 };
 
 void XgroupHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -44,11 +37,11 @@ void XgroupHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kXinfoHelp[] = {
     "CONSUMERS <key> <groupname>",
-    "    Show the consumers of the group.",
+    "    Shows each consumer's pending count and idle time.",
     "GROUPS <key>",
-    "    Show the consumer groups of the stream.",
+    "    Shows each group's position, lag and pending count.",
     "STREAM <key> [FULL [COUNT <count>]]",
-    "    Show information about the stream.",
+    "    Describes a stream, and with FULL its groups and consumers too.",
 };
 
 void XinfoHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {

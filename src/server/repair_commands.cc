@@ -72,7 +72,7 @@ void RepairHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
 constexpr SessionCommand kRepairCommands[] = {
     {.row = {.name = "kindred",
              .arity = -2,
-             .summary = "A container for what administrators can have a node do.",
+             .summary = "Groups the subcommands that administer the cluster.",
              .since = "0.1.0",
              .group = "server",
              .complexity = "Depends on subcommand."},

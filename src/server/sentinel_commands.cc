@@ -173,7 +173,7 @@ constexpr SessionCommand SentinelRow(std::string_view name, int arity, SessionHa
 constexpr SessionCommand kSentinelCommands[] = {
     {.row = {.name = "sentinel",
              .arity = -2,
-             .summary = "A container for the commands of the Sentinel port.",
+             .summary = "Groups the subcommands of the Sentinel port.",
              .since = "0.2.0",
              .group = "connection",
              .complexity = "Depends on subcommand."},

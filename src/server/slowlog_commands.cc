@@ -44,14 +44,13 @@ void SlowlogReset(Session& session, Args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kSlowlogHelp[] = {
     "GET [<count>]",
-    "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
-    "    Entries are made of:",
-    "    id, timestamp, time in microseconds, arguments array, client IP and port,",
-    "    client name",
+    "    Lists recent commands that took long, newest first.",
+    "    <count> is 10 unless given; -1 lists all. Each has an id, a Unix time, its",
+    "    microseconds, its words, and the address and name of its client.",
     "LEN",
-    "    Return the length of the slowlog.",
+    "    Tells how many slow commands are on record.",
     "RESET",
-    "    Reset the slowlog.",
+    "    Forgets the recorded slow commands.",
 };
 
 void SlowlogHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -62,14 +61,14 @@ constexpr uint32_t kSlowlogFlags = kFlagAdmin | kFlagLoading | kFlagStale;
 
 constexpr CommandRow SlowLogHelpRow() {
   CommandRow row = HelpRow("slowlog|help", "6.2.0", "server");
-  row.summary = "Show helpful text about the different subcommands";
+  row.summary = "Explains each subcommand.";
   return row;
 }
 
 constexpr SessionCommand kSlowlogCommands[] = {
     {.row = {.name = "slowlog",
              .arity = -2,
-             .summary = "A container for slow log commands.",
+             .summary = "Groups the subcommands that report which commands took long.",
              .since = "2.2.12",
              .group = "server",
              .complexity = "Depends on subcommand."},
@@ -77,7 +76,7 @@ constexpr SessionCommand kSlowlogCommands[] = {
     {.row = {.name = "slowlog|get",
              .arity = -2,
              .flags = kSlowlogFlags,
-             .summary = "Returns the slow log's entries.",
+             .summary = "Lists recent commands that took long, newest first.",
              .since = "2.2.12",
              .group = "server",
              .complexity = "O(N) where N is the number of entries returned",
@@ -87,7 +86,7 @@ constexpr SessionCommand kSlowlogCommands[] = {
     {.row = {.name = "slowlog|len",
              .arity = 2,
              .flags = kSlowlogFlags,
-             .summary = "Returns the number of entries in the slow log.",
+             .summary = "Tells how many slow commands are on record.",
              .since = "2.2.12",
              .group = "server",
              .complexity = "O(1)",
@@ -96,7 +95,7 @@ constexpr SessionCommand kSlowlogCommands[] = {
     {.row = {.name = "slowlog|reset",
              .arity = 2,
              .flags = kSlowlogFlags,
-             .summary = "Clears all entries from the slow log.",
+             .summary = "Forgets the recorded slow commands.",
              .since = "2.2.12",
              .group = "server",
              .complexity = "O(N) where N is the number of entries in the slowlog",

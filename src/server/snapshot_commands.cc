@@ -61,7 +61,7 @@ constexpr SessionCommand kSnapshotCommands[] = {
     {.row = {.name = "replconf",
              .arity = -1,
              .flags = kFlagAdmin | kFlagNoScript | kFlagLoading | kFlagStale | kFlagAllowBusy,
-             .summary = "An internal command for configuring the replication stream.",
+             .summary = "Takes the options that redis-cli --rdb sends before SYNC.",
              .since = "3.0.0",
              .group = "server",
              .complexity = "O(1)",

@@ -88,8 +88,7 @@ constexpr CommandRow kCounterRows[] = {
      .kind = RowKind::kWrite,
      .write = Incr,
      .event = "incrby",
-     .summary = "Increments the integer value of a key by one. Uses 0 as initial value if the key "
-                "doesn't exist.",
+     .summary = "Adds 1 to a counter. A missing key counts as 0.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -103,8 +102,7 @@ constexpr CommandRow kCounterRows[] = {
      .kind = RowKind::kWrite,
      .write = Decr,
      .event = "incrby",
-     .summary = "Decrements the integer value of a key by one. Uses 0 as initial value if the key "
-                "doesn't exist.",
+     .summary = "Subtracts 1 from a counter. A missing key counts as 0.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -117,8 +115,7 @@ constexpr CommandRow kCounterRows[] = {
      .key_use = kKeyReadWrite | kKeyAccess | kKeyUpdate,
      .kind = RowKind::kWrite,
      .write = Incrby,
-     .summary = "Increments the integer value of a key by a number. Uses 0 as initial value if the "
-                "key doesn't exist.",
+     .summary = "Adds an integer to a counter. A missing key counts as 0.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -132,8 +129,7 @@ constexpr CommandRow kCounterRows[] = {
      .kind = RowKind::kWrite,
      .write = Decrby,
      .event = "incrby",
-     .summary = "Decrements a number from the integer value of a key. Uses 0 as initial value if "
-                "the key doesn't exist.",
+     .summary = "Subtracts an integer from a counter. A missing key counts as 0.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -146,8 +142,7 @@ constexpr CommandRow kCounterRows[] = {
      .key_use = kKeyReadWrite | kKeyAccess | kKeyUpdate,
      .kind = RowKind::kWrite,
      .write = Incrbyfloat,
-     .summary = "Increment the floating point value of a key by a number. Uses 0 as initial value "
-                "if the key doesn't exist.",
+     .summary = "Adds a decimal number to a counter. A missing key counts as 0.",
      .since = "2.6.0",
      .group = "string",
      .complexity = "O(1)",

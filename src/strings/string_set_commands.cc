@@ -124,8 +124,8 @@ constexpr CommandRow kStringSetRows[] = {
      .write = Set,
      .blind = SetIsBlind,
      .key_use_of = SetUse,
-     .summary = "Sets the string value of a key, ignoring its type. The key is created if it "
-                "doesn't exist.",
+     .summary =
+         "Writes a string over whatever the key holds, optionally with a condition or a TTL.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -142,7 +142,7 @@ constexpr CommandRow kStringSetRows[] = {
      .kind = RowKind::kWrite,
      .write = Setnx,
      .event = "set",
-     .summary = "Set the string value of a key only when the key doesn't exist.",
+     .summary = "Writes a string unless the key is present.",
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -159,8 +159,7 @@ constexpr CommandRow kStringSetRows[] = {
      .write = Setex,
      .blind = AlwaysBlind,
      .event = "set",
-     .summary = "Sets the string value and expiration time of a key. Creates the key if it "
-                "doesn't exist.",
+     .summary = "Writes a string that expires after some seconds.",
      .since = "2.0.0",
      .group = "string",
      .complexity = "O(1)",
@@ -177,8 +176,7 @@ constexpr CommandRow kStringSetRows[] = {
      .write = Psetex,
      .blind = AlwaysBlind,
      .event = "set",
-     .summary = "Sets both string value and expiration time in milliseconds of a key. The key is "
-                "created if it doesn't exist.",
+     .summary = "Writes a string that expires after some milliseconds.",
      .since = "2.6.0",
      .group = "string",
      .complexity = "O(1)",
@@ -197,7 +195,7 @@ constexpr CommandRow kStringSetRows[] = {
      .blind = AlwaysBlind,
      .check = CheckMset,
      .event = "set",
-     .summary = "Atomically creates or modifies the string values of one or more keys.",
+     .summary = "Writes several strings; across nodes atomically only with atomic-multi-key.",
      .since = "1.0.1",
      .group = "string",
      .complexity = "O(N) where N is the number of keys to set.",
@@ -213,9 +211,7 @@ constexpr CommandRow kStringSetRows[] = {
      .many = Msetnx,
      .check = CheckMsetnx,
      .event = "set",
-     .summary =
-         "Atomically modifies the string values of one or more keys only when all keys don't "
-         "exist.",
+     .summary = "Writes several strings, or none if any of the keys is present.",
      .since = "1.0.1",
      .group = "string",
      .complexity = "O(N) where N is the number of keys to set.",

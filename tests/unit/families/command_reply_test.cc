@@ -120,8 +120,8 @@ TEST_F(CommandReplyTest, InfoInResp2IsAllArrays) {
 
 TEST_F(CommandReplyTest, DocsTellWhatReplacesADeprecatedCommand) {
   EXPECT_EQ(Docs("getset"),
-            "%1 $6 getset %8 $7 summary $75 Returns the previous string value of a key after "
-            "setting it to a new value. $5 since $5 1.0.0 $5 group $6 string "
+            "%1 $6 getset %8 $7 summary $48 Replaces a string, and replies with the old one. "
+            "$5 since $5 1.0.0 $5 group $6 string "
             "$10 complexity $4 O(1) $9 doc_flags ~1 +deprecated $16 deprecated_since $5 6.2.0 "
             "$11 replaced_by $30 `SET` with the `!GET` argument $9 arguments "
             "*2 %4 $4 name $3 key $4 type $3 key $12 display_text $3 key $14 key_spec_index :0 "

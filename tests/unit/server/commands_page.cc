@@ -81,7 +81,7 @@ constexpr CommandDifference kDifferences[] = {
      true},
     {"latency|histogram", kTimes},
     {"mget",
-     "Returns the string values of one or more keys. With several nodes these are no snapshot, "
+     "Reads several strings. With several nodes these are no snapshot, "
      "unless `atomic-multi-key` is set.",
      true},
     {"module|list", "There are none."},
@@ -123,7 +123,7 @@ constexpr std::string_view kRefusedHead = R"(
 ## Refused
 
 These are known, and answered with an error that says why: Kindred's nodes see to slots, primaries
-and replicas themselves, databases keep their numbers, and there are no modules.
+and replicas themselves, and there are no modules.
 
 )";
 
@@ -162,7 +162,7 @@ std::string Code(const std::string& text) {
   return "`" + absl::StrReplaceAll(text, {{"|", "\\|"}}) + "`";
 }
 
-// A sentence of Redis's, which mark with "!" what its own pages shall not link.
+// As in Redis, `replaced_by` marks with "!" a word that is not to be linked.
 std::string Sentence(std::string_view text) {
   std::string sentence = absl::StrReplaceAll(
       std::string(text), {{"|", "\\|"}, {"<", "\\<"}, {"*", "\\*"}, {"`!", "`"}});

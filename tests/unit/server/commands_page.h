@@ -3,8 +3,7 @@
 
 // docs/commands.md: every command for people, as COMMAND DOCS has them for programs. It is made
 // from the rows by a test (tests/unit/server/commands_page_test.cc), which also sees that it is up
-// to date. The rows' texts are Redis's, word for word, as clients may compare them; what Kindred
-// does otherwise is told here.
+// to date. Differences from Redis are added here.
 //
 // Pure functions, any thread.
 
@@ -19,7 +18,7 @@ namespace kindred {
 struct CommandDifference {
   std::string_view name;  // The row's: "client|id".
   std::string_view text;  // Markdown, whole sentences.
-  bool is_all = false;    // Redis's summary is not true here, and is left out.
+  bool is_all = false;    // It replaces the row's summary.
 };
 
 std::span<const CommandDifference> CommandDifferences();

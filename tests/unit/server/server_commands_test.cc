@@ -149,7 +149,7 @@ TEST_F(ServerCommandsTest, DebugOfWhatIsNotThere) {
              {"DEBUG JMAP",
               "-ERR unknown subcommand or wrong number of arguments for 'JMAP'. Try DEBUG "
               "HELP.\r\n"}});
-  EXPECT_TRUE(Say("DEBUG HELP\r\n").ends_with("+    Prints this help.\r\n"));
+  EXPECT_TRUE(Say("DEBUG HELP\r\n").ends_with("+    Explains each subcommand.\r\n"));
 }
 
 TEST_F(ServerCommandsTest, DebugObjectTellsWhatRedisTellsOfTheSameBytes) {
