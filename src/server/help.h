@@ -20,7 +20,7 @@ constexpr CommandRow HelpRow(std::string_view name, std::string_view since, std:
   row.arity = 2;
   row.flags = kFlagLoading | kFlagStale;
   row.acl = acl;
-  row.summary = "Returns helpful text about the different subcommands.";
+  row.summary = "Explains each subcommand.";
   row.since = since;
   row.group = group;
   row.complexity = "O(1)";
