@@ -1,16 +1,17 @@
-# kindred_layer(<folder> [<folders it may include>...])
+# kindred_layer(<area>/<folder> [<folders it may include>...])
 #
-# Makes the target kindred_<folder> from src/<folder>/*.cc. Its public include directory is a
-# generated one that holds nothing but a link to src/<folder>, so that `#include "folder/file.h"`
+# Makes the target kindred_<folder> from the folder's *.cc. Its public include directory is a
+# generated one that holds nothing but a link to the folder, so that `#include "folder/file.h"`
 # resolves only for the folders that the target links, directly or through them: a forbidden
 # include is a compile error. Quoted includes with ".." are refused at configure time because they
 # would go around that.
-function(kindred_layer folder)
+function(kindred_layer path)
+  get_filename_component(folder ${path} NAME)
   set(root ${CMAKE_BINARY_DIR}/include/${folder})
   file(MAKE_DIRECTORY ${root})
-  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${folder} ${root}/${folder} SYMBOLIC)
+  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/${path} ${root}/${folder} SYMBOLIC)
 
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${path}/*.cc)
   if(sources)
     add_library(kindred_${folder} STATIC ${sources})
     kindred_use_precompiled_headers(kindred_headers kindred_${folder})
@@ -24,8 +25,8 @@ function(kindred_layer folder)
   list(TRANSFORM ARGN PREPEND kindred_)
   target_link_libraries(kindred_${folder} ${scope} ${ARGN})
 
-  file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc
-    ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.h)
+  file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${path}/*.cc
+    ${CMAKE_CURRENT_SOURCE_DIR}/${path}/*.h)
   foreach(file IN LISTS files)
     file(STRINGS ${file} climbing REGEX "^[ \t]*#[ \t]*include[ \t]*\"\\.\\.?/")
     if(climbing)

@@ -54,11 +54,13 @@ kindred_fixture(node_fixture node
 kindred_fixture(session_world server config clients session server)
 kindred_fixture(store_fixture disk wal rocks)
 
-file(GLOB unit_folders CONFIGURE_DEPENDS LIST_DIRECTORIES true
-  RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit ${CMAKE_CURRENT_SOURCE_DIR}/unit/*)
-foreach(folder IN LISTS unit_folders)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${folder}/*.cc)
-  if(sources AND TARGET kindred_${folder})
+file(GLOB_RECURSE unit_paths CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/*.cc)
+list(TRANSFORM unit_paths REPLACE "/[^/]+$" "")
+list(REMOVE_DUPLICATES unit_paths)
+foreach(path IN LISTS unit_paths)
+  get_filename_component(folder ${path} NAME)
+  file(GLOB sources ${path}/*.cc)
+  if(TARGET kindred_${folder})
     add_executable(unit_${folder} ${sources})
     target_include_directories(unit_${folder} PRIVATE ${CMAKE_SOURCE_DIR})
     target_link_libraries(unit_${folder} PRIVATE

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "tests/unit/topology/balance.h"
+#include "tests/unit/model/topology/balance.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
 

@@ -6,8 +6,12 @@ if(NOT CLANGXX OR KINDRED_SANITIZER)
   return()
 endif()
 
+# They find the folders of src/ through the links of src/layers.cmake.
+set(links ${CMAKE_BINARY_DIR}/include)
+file(GLOB fuzz_includes ${links}/*)
+list(TRANSFORM fuzz_includes PREPEND -I)
 set(fuzz_flags -std=c++20 -O1 -g -Wall -Wextra -fno-omit-frame-pointer
-  -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -I${CMAKE_SOURCE_DIR}/src
+  -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all ${fuzz_includes}
   -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
   -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
@@ -22,9 +26,9 @@ function(kindred_fuzzer name)
       string(APPEND part "/*.cc")
     endif()
     get_filename_component(folder ${part} DIRECTORY)
-    file(GLOB more CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${part})
+    file(GLOB more CONFIGURE_DEPENDS ${links}/${folder}/${part})
     list(APPEND sources ${more})
-    file(GLOB more CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${folder}/*.h)
+    file(GLOB more CONFIGURE_DEPENDS ${links}/${folder}/${folder}/*.h)
     list(APPEND headers ${more})
   endforeach()
   set(binary ${CMAKE_CURRENT_BINARY_DIR}/${name}_fuzzer)

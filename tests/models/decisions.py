@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Executable model of how commands on keys of several slots become one (src/state/decisions.h).
+"""Executable model of how commands on keys of several slots become one (src/engine/state/decisions.h).
 
 Each key has its own primary, which any of the three replicas can take for itself at any moment. A transaction adds its name to what several keys hold; whoever
 reads all keys finds it in all of them or in none. Messages are lost and delayed, nodes crash, primaries duel.

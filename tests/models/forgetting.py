@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Executable model of how replicas let go of what is dead, key by key (src/maintenance/settler.h).
+"""Executable model of how replicas let go of what is dead, key by key (src/engine/maintenance/settler.h).
 
 One key on three replicas, and a node that reads and copies but holds nothing. Messages are delayed, lost, repeated and reordered; nodes stop for any time, and
 crash; their clocks differ. Writes are unguarded and come with the context of an earlier read: the hardest case, as nothing but merging puts them in order.

@@ -1,5 +1,5 @@
 """Shopping carts: adds and removes on small hashes and sets are taken on all sides of a partition,
-and are merged by element afterwards (src/merging/merge_siblings.h). The sides run in turn."""
+and are merged by element afterwards (src/commands/merging/merge_siblings.h). The sides run in turn."""
 
 import contextlib
 import time

@@ -1,7 +1,7 @@
 """A cluster whose peer links are under the test's control. It needs no privileges.
 
 Every node listens on 127.0.0.1 and announces RELAY_HOST, where a relay listens on the node's peer
-port. The relay reads from the hello of each link who has dialed (src/message/handshake_messages.h).
+port. The relay reads from the hello of each link who has dialed (src/replication/message/handshake_messages.h).
 Links always pass through the relays, so rates with and without a fault can be compared. Clients
 connect to the nodes directly.
 

@@ -1,6 +1,6 @@
 """The data folders in released_data/: one for each release, written by that release's binary.
 
-    KINDRED_BINARY=<binary of the release> python3 tests/process/released_data.py <commit>
+    KINDRED_BINARY=<binary of the release> python3 tests/process/lib/released_data.py <commit>
 
 writes released_data/<commit>.tar.xz, and <commit>-backup.tar.xz with a full and an incremental
 backup of the same data. A folder that is committed is never written again. What later

@@ -26,7 +26,7 @@ def masked_crc32c(data):
 
 
 def rewrite_log(server, old, new):
-    """With checksums that fit (src/wal/log_format.h)."""
+    """With checksums that fit (src/storage/wal/log_format.h)."""
     with open(log_of(server), "r+b") as file:
         log, at, changed = file.read(), 0, 0
         while at + 7 <= len(log):

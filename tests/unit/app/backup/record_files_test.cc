@@ -7,7 +7,7 @@
 #include <map>
 
 #include "base/random.h"
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/random.h"
 #include "tests/fixtures/rdb_transcript.h"
-#include "tests/unit/rdb/payload_test.h"
+#include "tests/unit/commands/rdb/payload_test.h"
 
 namespace kindred {
 namespace {

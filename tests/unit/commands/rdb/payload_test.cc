@@ -1,4 +1,4 @@
-#include "tests/unit/rdb/payload_test.h"
+#include "tests/unit/commands/rdb/payload_test.h"
 
 #include <gtest/gtest.h>
 

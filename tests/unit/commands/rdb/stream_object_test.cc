@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "tests/unit/rdb/payload_test.h"
+#include "tests/unit/commands/rdb/payload_test.h"
 
 namespace kindred {
 namespace {

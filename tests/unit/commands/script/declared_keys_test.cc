@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 #include "script/lua_tokens.h"
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <atomic>
 
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

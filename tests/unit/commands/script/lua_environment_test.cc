@@ -1,7 +1,7 @@
 // What a script finds in its environment: what Redis gives it, and nothing of an earlier call.
 // The expected values are those of Redis.
 
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

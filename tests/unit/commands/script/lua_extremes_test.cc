@@ -3,7 +3,7 @@
 
 #include "base/random.h"
 #include "fmt/format.h"
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

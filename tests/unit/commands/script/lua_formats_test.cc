@@ -1,7 +1,7 @@
 // The libraries cmsgpack and struct.
 
 #include "base/hex.h"
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

@@ -7,7 +7,7 @@
 #include "lua/protected_calls.h"
 #include "lua/sandbox.h"
 #include "script/interpreter.h"
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

@@ -1,6 +1,6 @@
 #include "script/script_run.h"
 
-#include "tests/unit/script/script_fixture.h"
+#include "tests/unit/commands/script/script_fixture.h"
 
 namespace kindred {
 namespace {

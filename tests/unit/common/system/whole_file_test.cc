@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

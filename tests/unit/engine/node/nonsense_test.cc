@@ -19,8 +19,8 @@
 #include "state/boot.h"
 #include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
-#include "tests/unit/message/random_message.h"
-#include "tests/unit/node/plausible_message.h"
+#include "tests/unit/engine/node/plausible_message.h"
+#include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
 namespace {

@@ -15,7 +15,7 @@
 #include "request/locate.h"
 #include "script/script_context.h"
 #include "store/keys.h"
-#include "tests/unit/message/random_message.h"
+#include "tests/unit/replication/message/random_message.h"
 #include "topology/planner.h"
 
 namespace kindred {

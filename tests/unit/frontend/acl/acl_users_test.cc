@@ -1,7 +1,7 @@
 #include "acl/acl_users.h"
 
 #include "acl/acl_describe.h"
-#include "tests/unit/acl/acl_fixture.h"
+#include "tests/unit/frontend/acl/acl_fixture.h"
 
 namespace kindred {
 namespace {

@@ -305,7 +305,7 @@ TEST(Config, WhatItDescribesItReadsBack) {
 
 // conf/kindred.toml is made from the table: KINDRED_WRITE=1 unit_server writes it anew.
 TEST(Config, TheFileInConfHoldsEveryOption) {
-  auto path = std::filesystem::path(__FILE__).parent_path() / "../../../conf/kindred.toml";
+  auto path = std::filesystem::path(__FILE__).parent_path() / "../../../../conf/kindred.toml";
   if (std::getenv("KINDRED_WRITE") != nullptr) std::ofstream(path) << Config().Describe();
   std::ostringstream bytes;
   bytes << std::ifstream(path).rdbuf();

@@ -281,11 +281,11 @@ std::string TableForTheManual() {
 // KINDRED_WRITE=1 unit_server writes it anew.
 TEST(IdleOptions, TheManualHasThemAll) {
   const auto path =
-      std::filesystem::path(__FILE__).parent_path() / "../../../docs/configuration.md";
+      std::filesystem::path(__FILE__).parent_path() / "../../../../docs/configuration.md";
   std::ostringstream bytes;
   bytes << std::ifstream(path).rdbuf();
   std::string manual = bytes.str();
-  const size_t mark = manual.find("<!-- Made from the rows in src/config/idle_options.cc");
+  const size_t mark = manual.find("<!-- Made from the rows in src/frontend/config/idle_options.cc");
   const size_t begin = manual.find('\n', mark) + 1;
   const size_t end = manual.find("<!-- end -->", begin);
   ASSERT_NE(end, std::string::npos);

@@ -2,8 +2,8 @@
 
 #include <openssl/ssl.h>
 
-#include "tests/unit/network/tls_fixture.h"
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
+#include "tests/unit/frontend/network/tls_fixture.h"
 
 namespace kindred {
 namespace {

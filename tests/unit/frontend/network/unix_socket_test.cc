@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

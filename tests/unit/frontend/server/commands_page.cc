@@ -1,4 +1,4 @@
-#include "tests/unit/server/commands_page.h"
+#include "tests/unit/frontend/server/commands_page.h"
 
 #include <algorithm>
 #include <span>

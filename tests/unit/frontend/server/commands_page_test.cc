@@ -1,4 +1,4 @@
-#include "tests/unit/server/commands_page.h"
+#include "tests/unit/frontend/server/commands_page.h"
 
 #include <gtest/gtest.h>
 
@@ -110,7 +110,7 @@ TEST(CommandsPage, WhatItCallsRefusedIsRefused) {
 
 // KINDRED_WRITE=1 unit_server writes it anew.
 TEST(CommandsPage, TheOneInDocsHoldsEveryCommand) {
-  const auto path = std::filesystem::path(__FILE__).parent_path() / "../../../docs/commands.md";
+  const auto path = std::filesystem::path(__FILE__).parent_path() / "../../../../docs/commands.md";
   const std::string page = CommandsPage(AllCommands());
   if (std::getenv("KINDRED_WRITE") != nullptr) std::ofstream(path) << page;
   std::ostringstream bytes;

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "tests/unit/causal/generators.h"
+#include "tests/unit/model/causal/generators.h"
 
 namespace kindred {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "causal/record.h"
-#include "tests/unit/causal/generators.h"
+#include "tests/unit/model/causal/generators.h"
 
 namespace kindred {
 namespace {

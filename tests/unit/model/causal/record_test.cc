@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/causal/generators.h"
+#include "tests/unit/model/causal/generators.h"
 
 namespace kindred {
 namespace {

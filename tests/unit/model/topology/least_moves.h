@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/topology/balance.h"
+#include "tests/unit/model/topology/balance.h"
 #include "topology/topology.h"
 
 namespace kindred {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "tests/unit/topology/balance.h"
-#include "tests/unit/topology/least_moves.h"
+#include "tests/unit/model/topology/balance.h"
+#include "tests/unit/model/topology/least_moves.h"
 #include "topology/moves.h"
 
 namespace kindred {

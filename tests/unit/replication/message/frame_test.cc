@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "message/message_codec.h"
-#include "tests/unit/message/random_message.h"
+#include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
 namespace {

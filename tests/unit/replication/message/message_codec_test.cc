@@ -11,7 +11,7 @@
 
 #include "base/hex.h"
 #include "message/message_fields.h"
-#include "tests/unit/message/random_message.h"
+#include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
 namespace {

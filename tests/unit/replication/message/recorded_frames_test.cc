@@ -19,7 +19,7 @@
 #include "fmt/format.h"
 #include "message/frame.h"
 #include "message/handshake.h"
-#include "tests/unit/message/random_message.h"
+#include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
 namespace {

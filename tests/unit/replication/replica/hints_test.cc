@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

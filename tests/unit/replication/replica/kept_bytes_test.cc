@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

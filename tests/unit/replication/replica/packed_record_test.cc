@@ -12,7 +12,7 @@
 
 #include "base/random.h"
 #include "replica/record_cache.h"
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

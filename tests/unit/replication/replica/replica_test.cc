@@ -4,7 +4,7 @@
 
 #include <variant>
 
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

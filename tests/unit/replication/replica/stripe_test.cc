@@ -4,7 +4,7 @@
 
 #include "replica/record_patch.h"
 #include "replica/stored_group.h"
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "replica/stored_group.h"
-#include "tests/unit/replica/stripe_fixture.h"
+#include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
 namespace {

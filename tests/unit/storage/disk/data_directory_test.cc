@@ -10,7 +10,7 @@
 #include <string>
 
 #include "tests/fixtures/store_fixture.h"
-#include "tests/unit/disk/child_test.h"
+#include "tests/unit/storage/disk/child_test.h"
 
 namespace kindred {
 namespace {

@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "disk/disk_probe.h"
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "disk/rocks_store.h"
 #include "tests/fixtures/store_fixture.h"
-#include "tests/unit/disk/child_test.h"
+#include "tests/unit/storage/disk/child_test.h"
 
 namespace kindred {
 namespace {

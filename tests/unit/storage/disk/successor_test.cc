@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

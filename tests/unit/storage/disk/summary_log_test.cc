@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "disk/data_directory.h"
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

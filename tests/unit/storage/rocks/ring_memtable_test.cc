@@ -11,7 +11,7 @@
 
 #include "base/random.h"
 #include "store/keys.h"
-#include "tests/unit/system/temporary_directory.h"
+#include "tests/unit/common/system/temporary_directory.h"
 
 namespace kindred {
 namespace {

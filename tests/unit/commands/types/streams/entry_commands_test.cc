@@ -1,7 +1,7 @@
 #include "command/argument_docs.h"
 #include "streams/stream.h"
 #include "streams/stream_families.h"
-#include "tests/unit/streams/stream_test.h"
+#include "tests/unit/commands/types/streams/stream_test.h"
 
 namespace kindred {
 namespace {

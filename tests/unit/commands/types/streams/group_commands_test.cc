@@ -1,4 +1,4 @@
-#include "tests/unit/streams/stream_test.h"
+#include "tests/unit/commands/types/streams/stream_test.h"
 
 namespace kindred {
 namespace {
