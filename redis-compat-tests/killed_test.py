@@ -8,7 +8,7 @@ import sys
 
 sys.dont_write_bytecode = True
 FOLDER = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(FOLDER), str(FOLDER.parent / "tests" / "process")]
+sys.path[:0] = [str(FOLDER), str(FOLDER.parent / "tests" / "process/lib")]
 from kindred import Cluster, run  # noqa: E402  (the path has to be set first)
 from lib import servers, suite  # noqa: E402
 

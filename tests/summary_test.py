@@ -45,7 +45,7 @@ def summary(arguments, phases="", program=sys.executable):
             f'add_test(one "{program}" cases.py {arguments})\n'
             "set_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n")
         tests = subprocess.run(["ctest", "--output-junit", "tests.xml"], cwd=folder, check=False,
-                               env={**os.environ, "PYTHONPATH": str(TESTS / "process")},
+                               env={**os.environ, "PYTHONPATH": str(TESTS / "process/lib")},
                                capture_output=True)
         (folder / "phases").write_text(f"{tests.returncode} 1 tests\n{phases}")
         done = subprocess.run(

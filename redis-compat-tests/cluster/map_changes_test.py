@@ -14,7 +14,7 @@ from redis.crc import key_slot
 
 sys.dont_write_bytecode = True
 FOLDER = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(FOLDER), str(FOLDER.parent / "tests" / "process")]
+sys.path[:0] = [str(FOLDER), str(FOLDER.parent / "tests" / "process/lib")]
 from kindred import (Cluster, Server, free_port, info, run, run_binary,  # noqa: E402
                      wait_until)
 from lib import servers, suite  # noqa: E402

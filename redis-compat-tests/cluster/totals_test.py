@@ -13,7 +13,7 @@ from redis.cluster import RedisCluster
 from redis.crc import key_slot
 
 sys.dont_write_bytecode = True
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "process")]
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "process/lib")]
 from kindred import Client, Cluster, RedisServer, free_port, run, wait_until  # noqa: E402
 
 HOST = "127.0.0.1"

@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "process"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "process/lib"))
 from ports import free_port  # noqa: E402  (the path has to be set first)
 
 START_SECONDS = 60

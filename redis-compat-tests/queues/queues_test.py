@@ -21,7 +21,7 @@ import sys
 
 sys.dont_write_bytecode = True
 FOLDER = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(FOLDER.parent), str(FOLDER.parents[1] / "tests" / "process")]
+sys.path[:0] = [str(FOLDER.parent), str(FOLDER.parents[1] / "tests" / "process/lib")]
 from kindred import Cluster, run, wait_until  # noqa: E402  (the path has to be set first)
 from lib import suite  # noqa: E402
 

@@ -11,7 +11,7 @@ import time
 
 sys.dont_write_bytecode = True
 FOLDER = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(FOLDER.parent), str(FOLDER.parents[1] / "tests" / "process")]
+sys.path[:0] = [str(FOLDER.parent), str(FOLDER.parents[1] / "tests" / "process/lib")]
 from kindred import SLOWNESS, check_time, run  # noqa: E402  (the path has to be set first)
 from lib import suite  # noqa: E402
 from sentinel_ports import agreed_master, sentinel_cluster, sentinel_port  # noqa: E402

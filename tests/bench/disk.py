@@ -23,7 +23,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
 
 LOAD = pathlib.Path(kindred.BINARY).parent / "tests" / "bench" / "kindred_load"

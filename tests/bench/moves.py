@@ -17,7 +17,7 @@ import sys
 import threading
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
 
 REPLICAS = 3

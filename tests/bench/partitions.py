@@ -13,9 +13,10 @@ import math
 import pathlib
 import sys
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
-import convergence_test as convergence  # noqa: E402  (the path has to be set first)
-import partial_partition_test as partition  # noqa: E402
+from faults import convergence_test as convergence  # noqa: E402  (the path has to be set first)
+from faults import partial_partition_test as partition  # noqa: E402
 from faulty_network import RelayedCluster  # noqa: E402
 from kindred import Cluster, temporary_directory  # noqa: E402
 

@@ -14,7 +14,7 @@ import socket
 import subprocess
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 import kindred  # noqa: E402  (the path has to be set first)
 from load import KEY_BYTES, VALUE_BYTES  # noqa: E402
 

@@ -14,10 +14,11 @@ import sys
 import time
 from collections.abc import Iterator
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process/lib"))
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "process"))
 from faulty_network import SitesCluster  # noqa: E402  (the path has to be set first)
 from kindred import Client, ReplyError, temporary_directory, wait_until  # noqa: E402
-from sites_test import KEYS, LOCAL, ROUND_TRIP, change, own_copies  # noqa: E402
+from cluster.sites_test import KEYS, LOCAL, ROUND_TRIP, change, own_copies  # noqa: E402
 
 CUT_SECONDS = 60
 

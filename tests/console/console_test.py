@@ -9,7 +9,7 @@ import urllib.error
 import urllib.request
 
 sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process/lib"))
 from browser import Console, origin  # noqa: E402  (the path has to be set first)
 from faulty_network import RELAY_HOST, RelayedCluster, SitesCluster  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402

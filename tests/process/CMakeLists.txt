@@ -1,12 +1,15 @@
 # Tests with real processes: each file *_test.py is one test, written with the helpers of
-# kindred.py, and finds the binary through KINDRED_BINARY.
+# lib/, and finds the binary through KINDRED_BINARY. ./run runs one by hand.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-file(GLOB process_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+list(APPEND KINDRED_TEST_ENVIRONMENT
+  "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/lib:${CMAKE_CURRENT_SOURCE_DIR}")
+
+file(GLOB_RECURSE process_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
 if(KINDRED_SANITIZER)
   # No package is made of such a build.
-  list(REMOVE_ITEM process_tests package_test.py service_test.py)
+  list(REMOVE_ITEM process_tests deployment/package_test.py deployment/service_test.py)
 endif()
 foreach(test IN LISTS process_tests)
   get_filename_component(name ${test} NAME_WE)

@@ -8,7 +8,7 @@ import threading
 import time
 from typing import Any
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process/lib"))
 from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)

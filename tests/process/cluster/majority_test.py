@@ -30,7 +30,7 @@ def status(server):
 def test_the_default_follows_the_replicas_and_a_lower_number_is_warned_of(directory):
     cluster = Cluster(directory, 5, ("--threads", 1))
     file = pathlib.Path(directory, "kindred.toml")
-    file.write_text((pathlib.Path(__file__).parents[2] / "conf" / "kindred.toml").read_text())
+    file.write_text((pathlib.Path(__file__).parents[3] / "conf" / "kindred.toml").read_text())
     cluster[0].options += ["--config", str(file)]
     cluster[1].options += ["--read-quorum", "2"]
     cluster.start()

@@ -17,7 +17,7 @@ from fake_kubectl import ScriptRun
 from kindred import BINARY, SLOWNESS, Client, RedisServer, Server, free_port, run, wait_until
 from load import Load
 from monitoring import ROOT, get
-from tls_test import Authority
+from connections.tls_test import Authority
 
 NAMESPACE = "shop"
 PASSWORD = "sesame"

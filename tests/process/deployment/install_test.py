@@ -11,7 +11,7 @@ import subprocess
 from kindred import BINARY, Server, free_port, run, wait_until
 
 BUILD = os.path.dirname(BINARY)
-SCRIPT = os.path.join(os.path.dirname(__file__), "..", "..", "packaging", "install.sh")
+SCRIPT = os.path.join(os.path.dirname(__file__), "../../..", "packaging", "install.sh")
 
 
 def install(what, prefix, destdir="", folder="."):

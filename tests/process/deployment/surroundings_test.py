@@ -11,7 +11,7 @@ from unittest import SkipTest
 from kindred import SLOWNESS, Server, free_port, run
 from strace import why_skipped
 
-UNIT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "packaging",
+UNIT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..", "packaging",
                     "kindred.service.in")
 
 

@@ -8,7 +8,7 @@ import re
 
 from kindred import SLOWNESS
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def get(port, path, host="127.0.0.1", login=None, tls=None):

@@ -12,7 +12,7 @@ sys.path.append("/usr/lib/python3/dist-packages")  # if this Python is not Debia
 import jsonschema
 import yaml
 
-SPEC = yaml.safe_load((pathlib.Path(__file__).parents[2] / "conf" / "openapi.yaml").read_text())
+SPEC = yaml.safe_load((pathlib.Path(__file__).parents[3] / "conf" / "openapi.yaml").read_text())
 OTHER_STATUSES = (408, 413, 414, 415, 421, 431, 501, 507)
 OPERATIONS = {(method.upper(), path): operation for path, item in SPEC["paths"].items()
               for method, operation in item.items() if method != "parameters"}

@@ -14,7 +14,7 @@ from unittest import mock
 from kindred import (BINARY, SLOWNESS, Client, Cluster, RedisServer, ReplyError, Server, free_port,
                      info, run, run_binary, wait_until)
 from redis_contents import check_same_contents
-from tls_test import TLS, Authority
+from connections.tls_test import TLS, Authority
 
 LATER_MS = 4_000_000_000_000
 LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 1 end)"

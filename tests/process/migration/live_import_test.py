@@ -6,7 +6,7 @@ import signal
 from kindred import Cluster, free_port, info, run, wait_until
 from live_import import (FAR_MS, Import, Link, assert_equal, fill, full_copies, library, run_all,
                          start_node, start_redis, start_redis_cluster, wait_applied, writing)
-from tls_test import TLS, Authority
+from connections.tls_test import TLS, Authority
 
 
 def test_one_copy_from_disk_and_without(directory):

@@ -18,7 +18,7 @@ from unittest import SkipTest
 from http_client import basic, read_response, request
 from kindred import SLOWNESS, Server, check_time, free_port, info, run, wait_until
 from terminal import OTHER_ADDRESSES, enter_own_network
-from tls_test import TLS, Authority
+from connections.tls_test import TLS, Authority
 
 PUT = b"PUT /kv/k HTTP/1.1\r\nHost: localhost\r\n"
 GET = b"GET /kv/%s HTTP/1.1\r\nHost: localhost\r\n\r\n"
