@@ -1,6 +1,6 @@
 // Runs the writes of one stripe's keys when this node is their primary: guarded writes under
 // grants, the unguarded ones that a client asked for, and the confirmation of reads. See
-// docs/architecture.md, "The way of a SET".
+// docs/internals/writes.md, "The way of a SET".
 //
 // A write that needs a majority and has no client's context is *guarded*. Six rules make plain
 // commands linearizable per key as long as a majority of its replicas can be reached, though no

@@ -13,7 +13,7 @@ namespace kindred {
 
 // The rules that keep a key in one piece; the numbers are those of primary/primary.h. All hold in
 // every server; the simulator leaves them out one at a time to show that its checkers notice. See
-// docs/architecture.md, "Where to add something".
+// docs/internals/extending.md, "Where to add something".
 struct Rules {
   bool ack_after_sync = true;  // an ack leaves only when what it depends on is durable
   bool new_actor_after_crash = true;

@@ -1,5 +1,5 @@
 // Finds partial partitions: links that are down, or very slow, between two nodes that a third one
-// reaches. See docs/architecture.md, "Partial partitions".
+// reaches. See docs/internals/failures.md, "Partial partitions".
 //
 //   A                          B                          C
 //   |--- slow: C ------------->|                          |

@@ -7,7 +7,7 @@
 // (quorum/replica_set.h), as `of_epoch`; who knows another one does not answer, nor does he answer
 // a node that is no member any more. What replicas are compared by names the epoch of the whole
 // topology, as `at_epoch`. How to add one:
-// docs/architecture.md, "Where to add something".
+// docs/internals/extending.md, "Where to add something".
 #ifndef KINDRED_MESSAGE_MESSAGE_H_
 #define KINDRED_MESSAGE_MESSAGE_H_
 

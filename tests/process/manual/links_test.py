@@ -19,7 +19,7 @@ def files(*patterns):
 
 def test_links_between_pages_lead_somewhere(_):
     broken = []
-    for name in files("*.md", "docs/*.md", "*/README.md", "*/*/README.md"):
+    for name in files("*.md", "docs/**/*.md", "*/README.md", "*/*/README.md"):
         for link in pages.links(name):
             if re.match(r"\w+:", link):
                 continue  # another site
@@ -37,16 +37,16 @@ def test_the_first_page_leads_to_all_others(_):
 
 
 def test_sources_name_sections_that_there_are(_):
-    """As in: docs/architecture.md, "Guarded writes"."""
+    """As in: docs/internals/writes.md, "Guarded writes"."""
     named = 0
     broken = []
     for name in files(*SOURCES):
         if not name.endswith((".h", ".cc", ".py", ".txt", "Makefile")):
             continue
         text = re.sub(r"\s+(//|#)?\s*", " ", pages.read(name))
-        for page, section in re.findall(r'\b(docs/\w+\.md)(?:, "([^"]+)")?', text):
+        for page, section in re.findall(r'\b(docs/[\w/]+\.md)(?:, "([^"]+)")?', text):
             named += 1
-            if page not in pages.names() or section and section not in (
+            if not files(page) or section and section not in (
                     pages.headings(page) + pages.paragraph_titles(page)):
                 broken.append(f'{name}: {page}, "{section}"')
     assert named > 10 and not broken, (named, broken)
