@@ -51,8 +51,9 @@ class ScanPass {
   absl::StatusOr<RedisClient> Connect() {
     auto client = shard_.ConnectToMaster();
     if (!client.ok()) return client;
-    if (const auto master = AdmitMaster(shard_, *client, target_); !master.ok())
-      return master.status();
+    const auto master = AdmitMaster(shard_, *client, target_);
+    if (!master.ok()) return master.status();
+    is_replica_ = master->is_replica;
     return client;
   }
 
@@ -131,6 +132,10 @@ class ScanPass {
   absl::Status DeleteMissing(int64_t db, const std::vector<std::string>& keys) {
     const auto missing = KeysMissingAt(master_, settings_.slots, db, keys);
     if (!missing.ok()) return missing.status();
+    // A replica keeps its connections when it loads the data of another master.
+    if (is_replica_ && !missing->empty()) {
+      if (const auto again = Connect(); !again.ok()) return again.status();
+    }
     std::vector<CommandWords> deletes;
     for (const std::string& key : *missing) deletes.push_back({"DEL", key});
     return target_.Run(db, deletes).status();
@@ -141,6 +146,7 @@ class ScanPass {
   RetryingClient master_;
   RetryingClient& target_;
   RateLimiter limiter_;
+  bool is_replica_ = false;
 };
 
 }  // namespace

@@ -42,15 +42,19 @@ void ReadMasterInfo(std::string_view info, SourceMaster* master) {
   }
   master->is_in_cluster = NumberOf(info, "cluster_enabled") != 0;
   master->run_id = FieldOf(info, "run_id");
-  for (const char* name : {"run_id", "master_replid", "master_replid2"}) {
+  master->is_replica = !FieldOf(info, "master_link_status").empty();
+  // A replica takes whatever its master has, without a restart of its own. In a cluster it is a
+  // former master, whose successor is followed in a moment.
+  const bool owns_data = !master->is_replica || master->is_in_cluster;
+  for (const std::string_view name : {"run_id", "master_replid", "master_replid2"}) {
+    if (name == "run_id" && !owns_data) continue;
     std::string id = FieldOf(info, name);
     if (id.find_first_not_of('0') != std::string::npos) master->ids.push_back(std::move(id));
   }
   if (master->ids.empty())
     master->ids.push_back(fmt::format("{}:{}", master->address.host, master->address.port));
-  master->has_loaded_data =
-      NumberOf(info, "rdb_last_load_keys_loaded") > 0 || NumberOf(info, "aof_enabled") != 0;
-  master->is_replica = !FieldOf(info, "master_link_status").empty();
+  master->has_loaded_data = owns_data && (NumberOf(info, "rdb_last_load_keys_loaded") > 0 ||
+                                          NumberOf(info, "aof_enabled") != 0);
   master->is_cut_off = FieldOf(info, "master_link_status") == "down";
 }
 

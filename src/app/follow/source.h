@@ -30,7 +30,7 @@ struct SourceMaster {
   bool is_migrating = false;            // a slot, to or from another master
   bool is_in_cluster = false;
   std::string run_id = {};
-  std::vector<std::string> ids = {};  // that, and its replication ids; else its address
+  std::vector<std::string> ids = {};  // a master's run id, and replication ids; else its address
   bool has_loaded_data = false;       // from its own files, at its start
   bool is_replica = false;
   bool is_cut_off = false;  // a replica whose link to its master is down

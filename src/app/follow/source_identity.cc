@@ -67,13 +67,15 @@ absl::StatusOr<SourceMaster> AdmitMaster(const Shard& shard, RedisClient& client
   const auto ids = RecordedIds(target);
   if (!ids.ok()) return ids.status();
   if (!HasAnyId(master, *ids) && !(master.has_loaded_data && master.keys > 0)) {
+    // A replica that has restarted gets its master's id with the data.
+    if (master.is_cut_off) return absl::UnavailableError(client.name() + " waits for its master");
     const auto is_empty = AreSlotsEmpty(target, master.slots);
     if (!is_empty.ok()) return is_empty.status();
     if (!*is_empty) {
       return absl::FailedPreconditionError(
-          fmt::format("{} has restarted without its data, or is another server; the target keeps "
+          fmt::format("{}{} has restarted without its data, or is another server; the target keeps "
                       "its copy unless you run --follow --replace",
-                      client.name()));
+                      master.is_replica ? "the master of " : "", client.name()));
     }
   }
   if (absl::Status status = RecordMaster(target, master); !status.ok()) return status;

@@ -146,6 +146,10 @@ absl::Status Supervisor::Survey() {
       std::ranges::any_of(*masters, &SourceMaster::is_migrating)) {
     return absl::AbortedError("slots move between masters");
   }
+  const SourceMaster& first = masters->front();
+  if (masters_.front().is_replica && !first.is_replica && !first.is_in_cluster)
+    reporter_.Say(
+        "the source is no longer a replica: writes to its former master are not imported");
   masters_ = *std::move(masters);
   for (size_t i = 0; i < workers_.size(); ++i) {
     const SourceMaster& master = masters_[i];

@@ -4,6 +4,7 @@ KINDRED_NEWER_REDIS may list, like PATH, folders with the redis-server of a Redi
 The functions check_* then run against each."""
 
 import os
+import pathlib
 import signal
 from unittest import mock
 
@@ -54,6 +55,24 @@ def test_the_copy_outlives_a_source_that_restarts_empty(directory):
         running.ends(1, "restarted without its data")
         Import(directory, redis, node, "--finish").ends(0, "switched over")
         assert run_all(node, ("get", "key")) == b"2"
+
+
+def test_the_copy_outlives_a_replica_whose_master_restarts_empty(directory):
+    master, node = start_redis(directory), start_node(directory)
+    replica = start_redis(directory, "replica", "--replicaof", "127.0.0.1", master.port)
+    for options in ((), ("--scan", "--replace")):
+        run_all(master, ("set", "key", 1))
+        wait_applied(master)
+        running = follow(directory, replica, node, *options)
+        master.kill()
+        pathlib.Path(master.directory, "dump.rdb").unlink(missing_ok=True)
+        run_all(master.start().wait_ready(), ("set", "new", 1))
+        running.ends(1, "the master of", "restarted without its data")
+        assert run_all(node, ("get", "key")) == b"1"
+
+    running = follow(directory, replica, node, "--replace")
+    run_all(replica, ("replicaof", "no", "one"))
+    running.wait_for("no longer a replica").switch_over()
 
 
 def test_a_replica_that_lacks_writes_is_not_switched_over(directory):
