@@ -28,6 +28,7 @@ set(KINDRED_LONG
   eviction:*replicas_agree*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   http:*slow_senders*,*silent_idle*
+  large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
   model:*a_node_answers*

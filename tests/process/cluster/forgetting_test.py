@@ -16,8 +16,9 @@ def status(server):
 def test_deleted_and_expired_keys_go_from_all_nodes(directory):
     cluster = Cluster(directory).start()
     with cluster[0].client() as client:
-        client.pipeline([("set", f"session:{number}", "v", "px", 500) for number in range(KEYS)])
-        client.pipeline([("set", f"key:{number}", "v") for number in range(KEYS)])
+        for name, expiry in (("session", ("px", 500)), ("key", ())):
+            replies = client.pipeline([("set", f"{name}:{n}", "v", *expiry) for n in range(KEYS)])
+            assert set(replies) == {"OK"}, set(map(str, replies))
         assert client.pipeline([("del", f"key:{number}") for number in range(KEYS)]) == [1] * KEYS
     for server in cluster:
         wait_until(lambda: settled(server) >= 2 * KEYS, 30.0, "all is gone from this node")

@@ -20,6 +20,8 @@ def check_memory(cluster):
     if SLOWNESS != 1:
         return  # A sanitizer has memory of its own.
     for server in cluster:
+        if server.process.returncode is not None:
+            continue  # The test has killed it.
         status = pathlib.Path(f"/proc/{server.pid}/status").read_text()
         peak_mib = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
         assert peak_mib < PEAK_MIB_MAX, f"port {server.port} has used {peak_mib} MiB"

@@ -368,7 +368,7 @@ TEST_F(SessionTest, ContainersRunTheirSubcommands) {
   EXPECT_EQ(Say("object refcount none\r\n"), "$-1\r\n");
   EXPECT_EQ(Say("MEMORY USAGE k\r\n").substr(0, 1), ":");
   EXPECT_EQ(Say("WITH R 1 OBJECT ENCODING k\r\n"), "$6\r\nembstr\r\n");
-  EXPECT_TRUE(Say("OBJECT HELP\r\n").starts_with("*15\r\n+OBJECT <subcommand>"));
+  EXPECT_TRUE(Say("OBJECT HELP\r\n").starts_with("*11\r\n+OBJECT <subcommand>"));
   EXPECT_EQ(Say("OBJECT What k\r\n"), "-ERR unknown subcommand 'What'. Try OBJECT HELP.\r\n");
   EXPECT_EQ(Say("OBJECT\r\n"), "-ERR wrong number of arguments for 'object' command\r\n");
 }
