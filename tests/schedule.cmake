@@ -1,14 +1,15 @@
 # When the tests with real processes run. `acl` stands for the test process_acl_test.
 #
 # A test that is not named here is part of `make test`, and no other test's servers run beside it.
-# That is right for a test that keeps the cores busy or has tight time limits.
+# That is right for a test that keeps the cores busy or has tight time limits. A pipeline of
+# thousands of writes to a cluster has such a limit: the default request timeout.
 
 # These mainly wait, so several run at once. They start in this order: the longest first.
-set(KINDRED_SERVER_SLOTS 3)
+set(KINDRED_SERVER_SLOTS 2)
 set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
-  remove_dead tls succession forgetting founding import live_import local join acl metrics repair
-  collection_conflicts rest undecodable disk_faults export sentinel majority stand_ins gossip
+  tls remove_dead founding import live_import live_import_sources local join acl metrics
+  collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data install package surroundings config links)
 
@@ -27,19 +28,24 @@ set(KINDRED_LONG
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
+  forgetting:*stood_still*
+  hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
+  import:*outlasts_a_lost_majority*
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
   package:*until_a_purge
-  partial_partition:*link_takes*,*after_all_nodes*
+  partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node
+  remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
+  repair:*who_interrupts*
   restart:*expire_together*
   returning:*rolling_restart*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*survives_the_death*,*keeps_changing*
-  succession:*while_clients_write
+  succession:*while_clients_write,*not_a_second_one,*another_node_is_away
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)
