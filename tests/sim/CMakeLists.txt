@@ -27,7 +27,7 @@ add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
 
 add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
-  costs_test.cc large_group_test.cc sabotage_test.cc sites_test.cc slow_copy_test.cc swap_test.cc)
+  costs_test.cc large_group_test.cc sabotage_test.cc sites_test.cc slow_copy_test.cc stand_in_edits_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*)
 if(NOT KINDRED_SANITIZER)
