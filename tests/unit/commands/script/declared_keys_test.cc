@@ -24,8 +24,8 @@ class DeclaredKeys : public ScriptFixture {
 TEST_F(DeclaredKeys, LocksAndRateLimitersShowThatTheyKeepToThem) {
   for (const char* source : {
            "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end",
-           "#!lua\nlocal key, most = KEYS[1], ARGV[1] -- the key, for redis\n"
-           "local now = redis.call('TIME') redis.pcall(\"SET\", key, now[1], 'nx') return key",
+           ("#!lua\nlocal key, most = KEYS[1], ARGV[1] -- the key, for redis\n"
+            "local now = redis.call('TIME') redis.pcall(\"SET\", key, now[1], 'nx') return key"),
            "return server.call('incr', KEYS[1])",
            "for i, key in ipairs(KEYS) do redis.call('pexpire', key, 10) end return #KEYS",
            "--[==[ redis.call(x) ]==] return redis.error_reply('\\' redis ' .. KEYS[1])",
