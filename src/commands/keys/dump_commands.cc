@@ -96,10 +96,7 @@ constexpr CommandRow kDumpRows[] = {
      .summary = "Encodes a value as a payload for RESTORE.",
      .since = "2.6.0",
      .group = "generic",
-     .complexity = "O(1) to access the key and additional O(N*M) to serialize it, where N is the "
-                   "number of Redis objects composing the value and M their average size. For "
-                   "small string values the time complexity is thus O(1)+O(1*M) where M is small, "
-                   "so simply O(1).",
+     .complexity = "O(N) for a value of N bytes",
      .arguments = "key",
      .tips = "nondeterministic_output"},
     {.name = "restore",
@@ -114,12 +111,7 @@ constexpr CommandRow kDumpRows[] = {
      .summary = "Decodes a payload of DUMP and stores it under a key.",
      .since = "2.6.0",
      .group = "generic",
-     .complexity = "O(1) to create the new key and additional O(N*M) to reconstruct the serialized "
-                   "value, where N is the number of Redis objects composing the value and M their "
-                   "average size. For small string values the time complexity is thus "
-                   "O(1)+O(1*M) where M is small, so simply O(1). However for sorted set values "
-                   "the complexity is O(N*M*log(N)) because inserting values into sorted sets is "
-                   "O(log(N)).",
+     .complexity = "O(N) for a payload of N bytes; O(M log M) for a collection of M elements",
      .arguments = "key ttl:integer serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] "
                   "[FREQ frequency:integer]"},
 };

@@ -79,7 +79,7 @@ constexpr CommandRow kExtensionRows[] = {
                 "plain commands do not show because a later write did not see them.",
      .since = "0.1.0",
      .group = "generic",
-     .complexity = "O(N) where N is the number of siblings, nearly always 1.",
+     .complexity = "O(N) for N siblings, nearly always 1",
      .arguments = "key [WITHMETA]"},
 };
 

@@ -43,10 +43,7 @@ constexpr CommandRow kKeyRows[] = {
      .summary = "Removes keys, and tells how many existed.",
      .since = "1.0.0",
      .group = "generic",
-     .complexity = "O(N) where N is the number of keys that will be removed. When a key to remove "
-                   "holds a value other than a string, the individual complexity for this key is "
-                   "O(M) where M is the number of elements in the list, set, sorted set or hash. "
-                   "Removing a single key that holds a string value is O(1).",
+     .complexity = "O(1) for each key; the pages of large collections are freed in the background",
      .arguments = "key...",
      .tips = kSumTips},
     {.name = "unlink",
@@ -62,9 +59,7 @@ constexpr CommandRow kKeyRows[] = {
      .summary = "Does the same as DEL.",
      .since = "4.0.0",
      .group = "generic",
-     .complexity = "O(1) for each key removed regardless of its size. Then the command does O(N) "
-                   "work in a different thread in order to reclaim memory, where N is the number "
-                   "of allocations the deleted objects where composed of.",
+     .complexity = "O(1) for each key, as for DEL",
      .arguments = "key...",
      .tips = kSumTips},
     {.name = "exists",
@@ -79,7 +74,7 @@ constexpr CommandRow kKeyRows[] = {
      .summary = "Counts how many of the named keys are present.",
      .since = "1.0.0",
      .group = "generic",
-     .complexity = "O(N) where N is the number of keys to check.",
+     .complexity = "O(N) for N keys",
      .arguments = "key...",
      .tips = kSumTips},
     {.name = "touch",
@@ -94,7 +89,7 @@ constexpr CommandRow kKeyRows[] = {
      .summary = "Marks keys as used, and counts those that are present.",
      .since = "3.2.1",
      .group = "generic",
-     .complexity = "O(N) where N is the number of keys that will be touched.",
+     .complexity = "O(N) for N keys",
      .arguments = "key...",
      .tips = kSumTips},
     {.name = "type",

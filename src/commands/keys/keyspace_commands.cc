@@ -29,9 +29,7 @@ constexpr CommandRow kKeyspaceRows[] = {
      .summary = "Lists a database's keys, a few with each call.",
      .since = "2.8.0",
      .group = "generic",
-     .complexity = "O(1) for every call. O(N) for a complete iteration, including enough command "
-                   "calls for the cursor to return back to 0. N is the number of elements inside "
-                   "the collection.",
+     .complexity = "O(count) for each call, on a majority of the replicas",
      .arguments = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .tips = "nondeterministic_output request_policy:special"},
     {.name = "keys",
@@ -42,8 +40,7 @@ constexpr CommandRow kKeyspaceRows[] = {
      .summary = "Searches the whole database with a glob pattern, in one reply.",
      .since = "1.0.0",
      .group = "generic",
-     .complexity = "O(N) with N being the number of keys in the database, under the assumption "
-                   "that the key names in the database and the given pattern have limited length.",
+     .complexity = "O(N) for N stored keys, on a majority of the replicas",
      .arguments = "pattern",
      .tips = "request_policy:all_shards nondeterministic_output_order"},
     {.name = "randomkey",
@@ -75,7 +72,7 @@ constexpr CommandRow kKeyspaceRows[] = {
      .summary = "Empties the selected database on all nodes.",
      .since = "1.0.0",
      .group = "server",
-     .complexity = "O(N) where N is the number of keys in the selected database",
+     .complexity = "O(N) for N keys in this database",
      .arguments = "[flush-type=ASYNC|SYNC]",
      .tips = "request_policy:all_shards response_policy:all_succeeded"},
     {.name = "flushall",
@@ -87,7 +84,7 @@ constexpr CommandRow kKeyspaceRows[] = {
      .summary = "Empties every database of the cluster.",
      .since = "1.0.0",
      .group = "server",
-     .complexity = "O(N) where N is the total number of keys in all databases",
+     .complexity = "O(N) for N stored keys",
      .arguments = "[flush-type=ASYNC|SYNC]",
      .tips = "request_policy:all_shards response_policy:all_succeeded"},
 };

@@ -134,7 +134,7 @@ constexpr CommandRow kObjectRows[] = {
      .summary = "Groups the subcommands that show a key's metadata.",
      .since = "2.2.3",
      .group = "generic",
-     .complexity = "Depends on subcommand."},
+     .complexity = "See each subcommand"},
     {.name = "object|encoding",
      .arity = 3,
      .flags = kFlagReadonly | kFlagNoTouch,
@@ -197,7 +197,7 @@ constexpr CommandRow kObjectRows[] = {
      .summary = "Groups the subcommands that report on a node's memory.",
      .since = "4.0.0",
      .group = "server",
-     .complexity = "Depends on subcommand."},
+     .complexity = "See each subcommand"},
     {.name = "memory|usage",
      .arity = -3,
      .flags = kFlagReadonly | kFlagNoTouch,
@@ -209,7 +209,7 @@ constexpr CommandRow kObjectRows[] = {
      .summary = "Tells roughly how many bytes a key takes, with its siblings and pages.",
      .since = "4.0.0",
      .group = "server",
-     .complexity = "O(N) where N is the number of samples.",
+     .complexity = "O(N) for a record of N bytes",
      .arguments = "key [SAMPLES count]"},
 };
 

@@ -138,8 +138,7 @@ constexpr CommandRow kRenameRows[] = {
      .summary = "Duplicates a key under another name, or in another database.",
      .since = "6.2.0",
      .group = "generic",
-     .complexity = "O(N) worst case for collections, where N is the number of nested items. O(1) "
-                   "for string values.",
+     .complexity = "O(N) for a value of N bytes",
      .arguments = "source:key destination:key [DB destination-db:integer] [REPLACE]"},
 };
 

@@ -33,16 +33,14 @@ constexpr CommandRow RowOf(std::string_view name, uint32_t more_flags, uint32_t 
   row.kind = RowKind::kScript;
   row.check = Check;
   row.group = "scripting";
-  row.complexity = "Depends on the script that is executed.";
+  row.complexity = "That of the script";
   return row;
 }
 
 constexpr uint32_t kWrites = kKeyReadWrite | kKeyAccess | kKeyUpdate;
 constexpr uint32_t kReads = kKeyReadOnly | kKeyAccess;
-constexpr std::string_view kWriteNotes =
-    "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE";
-constexpr std::string_view kReadNotes =
-    "We cannot tell how the keys will be used so we assume the worst, RO and ACCESS";
+constexpr std::string_view kWriteNotes = "A script may read and write any of its keys";
+constexpr std::string_view kReadNotes = "A read-only script may read any of its keys";
 
 constexpr CommandRow Eval() {
   CommandRow row = RowOf("eval", kFlagMayReplicate, kWrites);
@@ -83,7 +81,7 @@ constexpr CommandRow Fcall() {
   row.check = CheckFcall;
   row.summary = "Runs a function of a loaded library as one atomic step.";
   row.since = "7.0.0";
-  row.complexity = "Depends on the function that is executed.";
+  row.complexity = "That of the function";
   row.arguments = "function:string numkeys:integer [key]... [arg:string]...";
   row.key_notes = kWriteNotes;
   return row;

@@ -77,7 +77,7 @@ constexpr SessionCommand kAclLogCommands[] = {
              .summary = "Shows or clears the record of denied commands and failed logins.",
              .since = "6.0.0",
              .group = "server",
-             .complexity = "O(N) with N being the number of entries shown.",
+             .complexity = "O(N) for N returned entries",
              .arguments = "[operation=count:integer|RESET]"},
      .run = Log},
 };

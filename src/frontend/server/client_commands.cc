@@ -124,7 +124,7 @@ constexpr SessionCommand kClientCommands[] = {
              .summary = "Groups the subcommands that inspect and control connections.",
              .since = "2.4.0",
              .group = "connection",
-             .complexity = "Depends on subcommand."},
+             .complexity = "See each subcommand"},
      .has_subcommands = true},
     {.row = {.name = "client|id",
              .arity = 2,
@@ -152,7 +152,7 @@ constexpr SessionCommand kClientCommands[] = {
              .summary = "Describes connected clients, one on each line.",
              .since = "2.4.0",
              .group = "connection",
-             .complexity = "O(N) where N is the number of client connections",
+             .complexity = "O(N) for N clients",
              .arguments =
                  "[client-type=TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [ID client-id:integer]...",
              .tips = "nondeterministic_output"},

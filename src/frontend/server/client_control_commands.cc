@@ -198,7 +198,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .summary = "Disconnects the clients that match an address or filters.",
              .since = "2.4.0",
              .group = "connection",
-             .complexity = "O(N) where N is the number of client connections",
+             .complexity = "O(N) for N clients",
              .arguments =
                  "filter=old-format|new-format=<[ID client-id:integer]|[client-type=TYPE "
                  "<NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>]|[USER username]|[ADDR addr]|[LADDR laddr]|"
@@ -221,7 +221,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .summary = "Ends a CLIENT PAUSE early.",
              .since = "6.2.0",
              .group = "connection",
-             .complexity = "O(N) Where N is the number of paused clients"},
+             .complexity = "O(N) for N paused clients"},
      .run = Unpause},
     {.row = {.name = "client|reply",
              .arity = 3,
@@ -240,7 +240,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .summary = "Ends another client's wait, as a timeout or with an error.",
              .since = "5.0.0",
              .group = "connection",
-             .complexity = "O(log N) where N is the number of client connections",
+             .complexity = "Up to O(N) for N clients",
              .arguments = "client-id:integer [unblock-type=TIMEOUT|ERROR]"},
      .run = Unblock},
     {.row = HelpRow("client|help", "5.0.0", "connection", kAclConnection),

@@ -148,7 +148,7 @@ constexpr SessionCommand kClientTrackingCommands[] = {
                  "Switches on or off the invalidation messages for keys that the caller caches.",
              .since = "6.0.0",
              .group = "connection",
-             .complexity = "O(1). Some options may introduce additional complexity.",
+             .complexity = "O(1) without prefixes",
              .arguments = "status=ON|OFF [REDIRECT client-id:integer] [PREFIX prefix]* "
                           "[bcast=BCAST] [optin=OPTIN] [optout=OPTOUT] [noloop=NOLOOP]"},
      .run = Track},

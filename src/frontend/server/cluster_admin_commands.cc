@@ -35,16 +35,13 @@ constexpr SessionCommand Admin(std::string_view name, int arity, std::string_vie
 constexpr SessionCommand ClusterAdminReset() {
   SessionCommand command =
       Admin("cluster|reset", -2, "3.0.0", "Is refused: use KINDRED LEAVE to take a member out.",
-            "O(N) where N is the number of known nodes. The command may execute a FLUSHALL as a "
-            "side effect.",
-            "[reset-type=HARD|SOFT]");
+            "O(1), as it is refused", "[reset-type=HARD|SOFT]");
   command.row.flags = kFlagAdmin | kFlagStale | kFlagNoScript;
   return command;
 }
 
-constexpr std::string_view kBySlot = "O(N) where N is the total number of hash slot arguments";
-constexpr std::string_view kByRange =
-    "O(N) where N is the total number of the slots between the start slot and end slot arguments.";
+constexpr std::string_view kBySlot = "O(1), as it is refused";
+constexpr std::string_view kByRange = "O(1), as it is refused";
 
 constexpr SessionCommand kClusterAdminCommands[] = {
     Admin("cluster|addslots", -3, "3.0.0", "Is refused: Kindred places slots by itself.", kBySlot,

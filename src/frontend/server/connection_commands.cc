@@ -116,7 +116,7 @@ constexpr SessionCommand kConnectionCommands[] = {
              .summary = "Logs in with a password, as the named user or the default one.",
              .since = "1.0.0",
              .group = "connection",
-             .complexity = "O(N) where N is the number of passwords defined for the user",
+             .complexity = "O(N) for a user with N passwords",
              .arguments = "[username] password"},
      .run = Auth},
     {.row = {.name = "ping",

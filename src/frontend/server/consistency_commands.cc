@@ -70,7 +70,7 @@ constexpr SessionCommand kConsistencyCommands[] = {
                         "of preference.",
              .since = "0.1.0",
              .group = "generic",
-             .complexity = "O(N) where N is the number of replicas.",
+             .complexity = "O(N) for N nodes",
              .arguments = "key"},
      .run = Owners},
 };

@@ -135,7 +135,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .summary = "Writes an RDB file if dbfilename is set, and otherwise syncs the log.",
              .since = "1.0.0",
              .group = "server",
-             .complexity = "O(N) where N is the total number of keys in all databases"},
+             .complexity = "O(N) for N stored keys"},
      .run = Save,
      .after_all = true},
     {.row = {.name = "bgsave",
@@ -197,8 +197,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .summary = "Stops this node cleanly. Its data is kept.",
              .since = "1.0.0",
              .group = "server",
-             .complexity = "O(N) when saving, where N is the total number of keys in all databases "
-                           "when saving data, otherwise O(1)",
+             .complexity = "That of finishing the requests in flight, and of saving",
              .arguments = "[save-selector=NOSAVE|SAVE] [NOW] [FORCE] [ABORT]"},
      .run = Shutdown,
      .after_all = true},

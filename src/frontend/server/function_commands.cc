@@ -175,19 +175,19 @@ constexpr SessionCommand kFunctionCommands[] = {
              .summary = "Groups the subcommands that manage Lua libraries.",
              .since = "7.0.0",
              .group = "scripting",
-             .complexity = "Depends on subcommand."},
+             .complexity = "See each subcommand"},
      .has_subcommands = true},
     {.row = Changes(FunctionRow("function|delete", 3, kFlagWrite,
                                 "Removes one library from the whole cluster.", "O(1)"),
                     "library-name:string", kAtAll)},
     {.row = FunctionRow("function|dump", 2, 0, "Encodes every library's code for FUNCTION RESTORE.",
-                        "O(N) where N is the number of functions"),
+                        "O(N) for N functions"),
      .run = Dump,
      .after_all = true},
-    {.row = Changes(FunctionRow("function|flush", -2, kFlagWrite,
-                                "Removes every library from the whole cluster.",
-                                "O(N) where N is the number of functions deleted"),
-                    "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
+    {.row = Changes(
+         FunctionRow("function|flush", -2, kFlagWrite,
+                     "Removes every library from the whole cluster.", "O(N) for N functions"),
+         "[flush-type=ASYNC|SYNC]", kAtAll, CheckFunctionFlush)},
     {.row = Changes(FunctionRow("function|kill", 2, kFlagAllowBusy,
                                 "Stops a long-running FCALL and drops its writes.", "O(1)"),
                     "", "request_policy:all_shards response_policy:one_succeeded")},
@@ -196,7 +196,7 @@ constexpr SessionCommand kFunctionCommands[] = {
            CommandRow row =
                FunctionRow("function|list", -2, 0,
                            "Describes the loaded libraries, with their source if asked.",
-                           "O(N) where N is the number of functions");
+                           "O(N) for N functions");
            row.arguments = "[LIBRARYNAME library-name-pattern:string] [WITHCODE]";
            row.tips = "nondeterministic_output_order";
            return row;
@@ -205,11 +205,11 @@ constexpr SessionCommand kFunctionCommands[] = {
      .after_all = true},
     {.row = Changes(FunctionRow("function|load", -3, kFlagWrite | kFlagDenyOom,
                                 "Installs Lua source code as a library on all nodes.",
-                                "O(1) (considering compilation time is redundant)"),
+                                "O(N) for N bytes of source code"),
                     "[REPLACE] function-code:string", kAtAll, CheckLoad)},
     {.row = Changes(FunctionRow("function|restore", -3, kFlagWrite | kFlagDenyOom,
                                 "Installs the libraries that FUNCTION DUMP has encoded.",
-                                "O(N) where N is the number of functions on the payload"),
+                                "O(N) for a payload of N bytes"),
                     "serialized-value:string [policy=FLUSH|APPEND|REPLACE]", kAtAll, CheckRestore)},
     {.row =
          [] {

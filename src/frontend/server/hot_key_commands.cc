@@ -22,8 +22,8 @@ constexpr SessionCommand kHotKeyCommands[] = {
     {.row = {.name = "kindred|hot",
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,
-             .summary = "Returns the keys that this node's clients name most, with how often in a "
-                        "second, which share of that writes, and the node that runs the writes.",
+             .summary = "Returns the keys that this node's clients use most, each with its rate, "
+                        "its share of writes and its primary.",
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(1)",

@@ -28,17 +28,17 @@ std::string WhyNotAgain(const Topology& topology, const std::vector<PeerAddress>
   const std::vector<NodeInfo>& nodes = topology.nodes();
   const auto is_gone = [&](const NodeInfo& node) { return node.id.starts_with(gone); };
   if (!gone.empty() && std::ranges::any_of(nodes, is_gone)) {
-    return "this node is a member already, and only an empty one that runs alone can take the "
-           "place "
-           "of another";
+    return "this node is a member already, and only an empty node outside any cluster can replace "
+           "another";
   }
   const auto is_named = [&](const NodeInfo& node) {
     const PeerAddress at{node.host, node.peer_port};
     return std::ranges::find(members, at) != members.end();
   };
   if (std::ranges::any_of(nodes, is_named)) return {};
-  return fmt::format("this node is a member of a cluster of {} already, and none of them is there",
-                     nodes.size());
+  return fmt::format(
+      "this node is a member of a cluster of {} already, and no member has that address",
+      nodes.size());
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ void JoinCluster(Session& session, const std::string& member, const std::string&
   }
   const NodeInfo& self = topology.nodes().front();
   if (config.join()->front() == PeerAddress{self.host, self.peer_port}) {
-    return refuse("that is this node itself: name a member of the cluster that it is to join");
+    return refuse("that is this node itself: name a member of the cluster to join");
   }
   if (const int64_t keys = CountKeys(shared); keys > 0) {
     return refuse(fmt::format(

@@ -125,7 +125,7 @@ constexpr SessionCommand kLatencyCommands[] = {
              .summary = "Groups the subcommands that report delays.",
              .since = "2.8.13",
              .group = "server",
-             .complexity = "Depends on subcommand."},
+             .complexity = "See each subcommand"},
      .has_subcommands = true},
     {.row = {.name = "latency|doctor",
              .arity = 2,
@@ -152,8 +152,7 @@ constexpr SessionCommand kLatencyCommands[] = {
              .summary = "Counts each command's calls by how long they took.",
              .since = "7.0.0",
              .group = "server",
-             .complexity = "O(N) where N is the number of commands with latency information being "
-                           "retrieved.",
+             .complexity = "O(N) for N reported commands",
              .arguments = "[command]...",
              .tips = kLatencyTips},
      .run = Histogram},

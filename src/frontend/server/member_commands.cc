@@ -89,7 +89,7 @@ constexpr SessionCommand Wanted(std::string_view name, int arity, std::string_vi
   row.summary = summary;
   row.since = kSince;
   row.group = "server";
-  row.complexity = "O(N) where N is the number of nodes and vnodes; data moves afterwards.";
+  row.complexity = "O(N) for N nodes and vnodes; data moves afterwards";
   row.arguments = arguments;
   SessionCommand command;
   command.row = row;
@@ -100,7 +100,7 @@ constexpr SessionCommand Joins(std::string_view name, int arity, SessionHandler 
                                std::string_view summary, std::string_view arguments) {
   SessionCommand command = Wanted(name, arity, summary, arguments);
   command.row.kind = RowKind::kSession;
-  command.row.complexity = "O(1); the node begins anew, and data moves afterwards.";
+  command.row.complexity = "O(1); the node restarts, and data moves afterwards";
   command.run = run;
   command.after_all = true;
   return command;
@@ -123,22 +123,20 @@ constexpr SessionCommand kMemberCommands[] = {
      .after_all = true,
      .cluster_only = true},
     Joins("kindred|join", 3, JoinMember,
-          "Has this node, which runs alone and is empty, join the cluster of the member with that "
-          "peer-port.",
+          "Joins this empty, single node to the cluster of the member at that peer address.",
           "member"),
-    Joins("kindred|replace", 4, Replace,
-          "Has this node, which runs alone and is empty, take the place of a member that is gone.",
+    Joins("kindred|replace", 4, Replace, "Makes this empty, single node replace a lost member.",
           "node member"),
     Wanted("kindred|leave", 3,
-           "Has a node hand over all that it holds to the others, and leave the cluster.", "node"),
-    Wanted("kindred|weight", 4, "Gives a node another share of the data.", "node weight:integer"),
-    Wanted("kindred|zone", 4, "Says where a node stands, and deals the data accordingly.",
-           "node zone"),
-    Wanted("kindred|primary-zone", 3,
-           "Keeps the primaries of all keys in a zone while that is up; an empty name ends it.",
-           "zone"),
-    Wanted("kindred|replicas", 3, "Has each key kept by so many nodes.", "replicas:integer"),
-    Wanted("kindred|rebalance", 2, "Deals the data to the nodes by their weights.", {}),
+           "Moves a node's data to the others, and removes it from the cluster.", "node"),
+    Wanted("kindred|weight", 4, "Changes a node's share of the data.", "node weight:integer"),
+    Wanted("kindred|zone", 4, "Sets a node's zone, and rebalances the data.", "node zone"),
+    Wanted(
+        "kindred|primary-zone", 3,
+        "Keeps the primaries of all keys in a zone while it is up; an empty name turns this off.",
+        "zone"),
+    Wanted("kindred|replicas", 3, "Sets the number of replicas of each key.", "replicas:integer"),
+    Wanted("kindred|rebalance", 2, "Redistributes the data according to the nodes' weights.", {}),
     {.row = {.name = "kindred|plan",
              .arity = -3,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,
@@ -146,7 +144,7 @@ constexpr SessionCommand kMemberCommands[] = {
                         "and changes nothing.",
              .since = kSince,
              .group = "server",
-             .complexity = "O(N) where N is the number of nodes and vnodes.",
+             .complexity = "O(N) for N nodes and vnodes",
              .arguments = "change argument..."},
      .run = Plan},
     {.row = {.name = "kindred|placement",
@@ -155,7 +153,7 @@ constexpr SessionCommand kMemberCommands[] = {
              .summary = "Lists the replicas of all slots, in the form of CLUSTER SHARDS.",
              .since = "0.2.0",
              .group = "server",
-             .complexity = "O(N) where N is the number of vnodes.",
+             .complexity = "O(N) for N vnodes",
              .tips = "nondeterministic_output"},
      .run = TellPlacement},
 };

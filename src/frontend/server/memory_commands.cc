@@ -120,38 +120,32 @@ void WriteStats(Session& session, Args, ReplyWriter& reply, uint64_t) {
 void MemoryDoctor(Session& session, Args, ReplyWriter& reply, uint64_t) {
   const MemoryFigures f = MemoryFiguresOf(session);
   if (f.used() < kLittleBytes) {
-    return reply.Verbatim(
-        "Hi Sam, this instance is empty or is using very little memory, my issues detector can't "
-        "be used in these conditions. Please, leave for your mission on Earth and fill it with "
-        "some data. The new Sam and I will be back to our programming as soon as I finished "
-        "rebooting.\n");
+    return reply.Verbatim("Memory report: this node uses too little memory for a diagnosis.\n");
   }
   std::string report;
   if (MemoryRatio(f.peak, f.used()) > 1.5) {
     report += fmt::format(
-        " * Peak memory: at most {} were in use, now it is {}. MEMORY PURGE gives what is left "
-        "over back to the system.\n",
+        " * Peak memory: the peak was {}, and {} is in use now. MEMORY PURGE returns unused memory "
+        "to the system.\n",
         HumanBytes(f.peak), HumanBytes(f.used()));
   }
   if (MemoryRatio(f.process.rss_bytes, f.used()) > 1.4 &&
       f.process.rss_bytes > f.used() + 10 * kMebibyte) {
     report += fmt::format(
-        " * Fragmentation: the process has {} of memory for {} that are in use. MEMORY PURGE may "
-        "give some of it back.\n",
+        " * Fragmentation: the process holds {} of memory, of which {} is in use. MEMORY PURGE may "
+        "release some of it.\n",
         HumanBytes(f.process.rss_bytes), HumanBytes(f.used()));
   }
   if (f.clients > f.used() / 4) {
     report += fmt::format(
-        " * Clients: {} hold what clients have sent or not yet taken. CLIENT LIST shows which, and "
-        "maxmemory-clients bounds it.\n",
+        " * Clients: their buffers use {}. CLIENT LIST shows each client's share, and "
+        "maxmemory-clients sets a limit.\n",
         HumanBytes(f.clients));
   }
   if (report.empty()) {
-    return reply.Verbatim(
-        "Hi Sam, I can't find any memory issue in your instance. I can only account for what "
-        "occurs on this base.\n");
+    return reply.Verbatim("Memory report: no problems found on this node.\n");
   }
-  reply.Verbatim("Sam, I detected a few issues in this instance's memory:\n\n" + report);
+  reply.Verbatim("Memory report: possible problems on this node:\n\n" + report);
 }
 
 void Purge(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -198,7 +192,7 @@ constexpr SessionCommand kMemoryCommands[] = {
              .summary = "Shows jemalloc's own report.",
              .since = "4.0.0",
              .group = "server",
-             .complexity = "Depends on how much memory is allocated, could be slow",
+             .complexity = "Grows with the size of the heap",
              .tips = kMemoryTips},
      .run = MallocStats},
     {.row = {.name = "memory|purge",
@@ -206,7 +200,7 @@ constexpr SessionCommand kMemoryCommands[] = {
              .summary = "Gives unused heap pages back to the operating system.",
              .since = "4.0.0",
              .group = "server",
-             .complexity = "Depends on how much memory is allocated, could be slow",
+             .complexity = "Grows with the size of the heap",
              .tips = "request_policy:all_shards response_policy:all_succeeded"},
      .run = Purge},
     {.row = {.name = "memory|stats",

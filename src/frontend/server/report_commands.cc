@@ -54,7 +54,7 @@ constexpr SessionCommand kReportCommands[] = {
                         "answers, by node id.",
              .since = "0.2.0",
              .group = "server",
-             .complexity = "O(N*M) where N is the number of nodes and M the count.",
+             .complexity = "O(N * count) for N nodes",
              .arguments = "topic=LOAD|SLOWLOG|HOT count:integer",
              .tips = "nondeterministic_output"},
      .run = RefuseReport,

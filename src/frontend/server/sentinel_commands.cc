@@ -164,7 +164,7 @@ constexpr SessionCommand SentinelRow(std::string_view name, int arity, SessionHa
   command.row.summary = summary;
   command.row.since = "0.2.0";
   command.row.group = "connection";
-  command.row.complexity = "O(N) where N is the number of nodes.";
+  command.row.complexity = "O(N) for N nodes";
   command.row.arguments = arity == 3 ? "master-name" : "";
   command.run = run;
   return command;
@@ -176,7 +176,7 @@ constexpr SessionCommand kSentinelCommands[] = {
              .summary = "Groups the subcommands of the Sentinel port.",
              .since = "0.2.0",
              .group = "connection",
-             .complexity = "Depends on subcommand."},
+             .complexity = "See each subcommand"},
      .has_subcommands = true},
     SentinelRow("sentinel|get-master-addr-by-name", 3, SentinelMasterAddress,
                 "On the Sentinel port, returns the address of the node to connect to."),

@@ -115,8 +115,7 @@ constexpr SessionCommand kServerCommands[] = {
              .summary = "Exchanges the contents of two databases.",
              .since = "4.0.0",
              .group = "server",
-             .complexity = "O(N) where N is the count of clients watching or blocking on keys from "
-                           "both databases.",
+             .complexity = "One change agreed by all nodes; no key is copied",
              .arguments = "index1:integer index2:integer"},
      .run = SwapNothing,
      .at_node = SwapDbAtNode},

@@ -82,7 +82,7 @@ constexpr SessionCommand kSnapshotCommands[] = {
                         "backup and kindred export.",
              .since = "0.2.0",
              .group = "server",
-             .complexity = "O(N) where N is the count.",
+             .complexity = "O(count)",
              .arguments = "action=BEGIN|NEXT [count:integer]",
              .tips = "nondeterministic_output"},
      .run = RefuseSnapshotToUser,

@@ -99,23 +99,19 @@ size_t LatencyEvents::Reset(const std::vector<std::string_view>& events) {
 std::string LatencyReport(const std::map<std::string, LatencySeries, std::less<>>& all,
                           uint64_t threshold_ms, int64_t slower_than_us, uint64_t now_s) {
   if (all.empty() && threshold_ms == 0) {
-    return "I'm sorry, Dave, I can't do that. Latency monitoring is disabled in this Redis "
-           "instance. You may use \"CONFIG SET latency-monitor-threshold <milliseconds>.\" in "
-           "order to enable it. If we weren't in a deep space mission I'd suggest to take a look "
-           "at https://redis.io/topics/latency-monitor.\n";
+    return "This node records no latency events. To record them, set latency-monitor-threshold to "
+           "a number of milliseconds.\n";
   }
   if (all.empty()) {
-    return "Dave, no latency spike was observed during the lifetime of this Redis instance, not "
-           "in the slightest bit. I honestly think you ought to sit down calmly, take a stress "
-           "pill, and think things over.\n";
+    return "No event on this node has reached latency-monitor-threshold.\n";
   }
   std::string report = "These latency spikes were observed:\n\n";
   size_t number = 0;
   for (const auto& [name, series] : all) {
     const Figures figures = FiguresOf(series, now_s);
     report += fmt::format(
-        "{}. {}: {} latency spikes (average {}ms, mean deviation {}ms, period {:.2f} sec). Worst "
-        "all time event {}ms.\n",
+        "{}. {}: {} spikes, {} ms on average (+/- {} ms), one every {:.2f} s. The longest took {} "
+        "ms.\n",
         ++number, name, series.samples.size(), figures.average_ms, figures.deviation_ms,
         figures.period_s, series.max_ms);
   }
@@ -131,16 +127,16 @@ std::string LatencyReport(const std::map<std::string, LatencySeries, std::less<>
       report += "- SLOWLOG GET shows which commands these were.\n";
     }
     report +=
-        "- A command waits for other nodes and, when it writes, for their disks and this one's: "
-        "`kindred status` shows whether a node is slow or away.\n";
+        "- Commands wait for other nodes, and writes also for their disks: `kindred status` shows "
+        "whether a node is down.\n";
   }
   if (all.contains("aof-fsync-always")) {
     report +=
-        "- The disk takes long to sync. A local SSD that nobody else uses is faster; appendfsync "
-        "everysec does not wait for it, and may lose the last second when the power fails.\n";
+        "- Disk syncs are slow. A dedicated local SSD is faster; appendfsync everysec does not "
+        "wait for syncs, but may lose the last second in a power failure.\n";
   }
   if (all.contains("aof-write")) {
-    report += "- The disk takes long to be written to: it may be shared, or nearly full.\n";
+    report += "- Disk writes are slow: the disk may be shared, or nearly full.\n";
   }
   return report;
 }

@@ -99,12 +99,12 @@ constexpr CommandRow kBitfieldRows[] = {
      .summary = "Reads, writes and adds to integers that are packed into a string's bits.",
      .since = "3.2.0",
      .group = "bitmap",
-     .complexity = "O(1) for each subcommand specified",
+     .complexity = "O(N) for N operations",
      .arguments = "key [operation=get-block=GET {encoding offset:integer}|"
                   "write={[overflow-block=OVERFLOW <WRAP|SAT|FAIL>] "
                   "write-operation=set-block=SET {encoding offset:integer value:integer}|"
                   "incrby-block=INCRBY {encoding offset:integer increment:integer}}]...",
-     .key_notes = "This command allows both access and modification of the key"},
+     .key_notes = "GET reads the key; SET and INCRBY write it"},
     {.name = "bitfield_ro",
      .arity = -2,
      .flags = kFlagReadonly | kFlagFast,
@@ -116,7 +116,7 @@ constexpr CommandRow kBitfieldRows[] = {
      .summary = "Reads integers that are packed into a string's bits.",
      .since = "6.0.0",
      .group = "bitmap",
-     .complexity = "O(1) for each subcommand specified",
+     .complexity = "O(N) for N operations",
      .arguments = "key [get-block=GET {encoding offset:integer}]*"},
 };
 

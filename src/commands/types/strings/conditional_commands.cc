@@ -94,7 +94,7 @@ constexpr CommandRow kConditionalRows[] = {
      .summary = "Deletes a key if its value, or the digest of its value, meets a condition.",
      .since = "8.4.0",
      .group = "string",
-     .complexity = "O(N) where N is the length of the value",
+     .complexity = "O(N) for a value of N bytes",
      .arguments = "key [condition=IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|"
                   "IFDNE ifdne-digest]"},
     {.name = "delifeq",
@@ -108,7 +108,7 @@ constexpr CommandRow kConditionalRows[] = {
      .summary = "Deletes a key if it holds the given string.",
      .since = "9.0.0",
      .group = "string",
-     .complexity = "O(N) where N is the length of the value",
+     .complexity = "O(N) for a value of N bytes",
      .arguments = "key value"},
     {.name = "msetex",
      .arity = -4,
@@ -123,7 +123,7 @@ constexpr CommandRow kConditionalRows[] = {
      .summary = "Writes several strings that expire together, in one step.",
      .since = "8.4.0",
      .group = "string",
-     .complexity = "O(N) where N is the number of keys to set.",
+     .complexity = "O(N) for N keys",
      .arguments = "numkeys:integer data={key value}... [condition=NX|XX] "
                   "[expiration=EX seconds|PX milliseconds|EXAT unix-time-seconds|"
                   "PXAT unix-time-milliseconds|KEEPTTL]",

@@ -87,7 +87,7 @@ constexpr CommandRow kLcsRows[] = {
      .summary = "Compares two strings for the longest subsequence that they share.",
      .since = "7.0.0",
      .group = "string",
-     .complexity = "O(N*M) where N and M are the lengths of s1 and s2, respectively",
+     .complexity = "O(N*M) for strings of N and M bytes",
      .arguments = "key1:key key2:key [LEN] [IDX] [MINMATCHLEN min-match-len:integer] "
                   "[WITHMATCHLEN]"},
 };

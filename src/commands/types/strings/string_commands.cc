@@ -100,7 +100,7 @@ constexpr CommandRow kStringRows[] = {
      .summary = "Reads several strings; across nodes atomically only with atomic-multi-key.",
      .since = "1.0.0",
      .group = "string",
-     .complexity = "O(N) where N is the number of keys to retrieve.",
+     .complexity = "O(N) for N keys",
      .arguments = "key...",
      .tips = "request_policy:multi_shard"},
     {.name = "strlen",
@@ -159,7 +159,7 @@ constexpr CommandRow kStringRows[] = {
      .complexity = "O(1)",
      .arguments = "key [expiration=EX seconds|PX milliseconds|EXAT unix-time-seconds|"
                   "PXAT unix-time-milliseconds|PERSIST]",
-     .key_notes = "RW and UPDATE because it changes the TTL"},
+     .key_notes = "Setting the expiry time counts as a write"},
     {.name = "append",
      .arity = 3,
      .flags = kFlagWrite | kFlagDenyOom | kFlagFast,
@@ -171,10 +171,7 @@ constexpr CommandRow kStringRows[] = {
      .summary = "Adds bytes at the end of a string, and tells its new length.",
      .since = "2.0.0",
      .group = "string",
-     .complexity = "O(1). The amortized time complexity is O(1) assuming the appended value is "
-                   "small and the already present value is of any size, since the dynamic string "
-                   "library used by Redis will double the free space available on every "
-                   "reallocation.",
+     .complexity = "Up to O(N) for a resulting string of N bytes",
      .arguments = "key value"},
 };
 

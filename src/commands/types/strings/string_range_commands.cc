@@ -45,9 +45,7 @@ void Getrange(const ValueView* value, Args args, const Call& call, ReplyWriter& 
 }
 
 constexpr std::string_view kSubstringComplexity =
-    "O(N) where N is the length of the returned string. The complexity is ultimately determined by "
-    "the returned length, but because creating a substring from an existing string is very cheap, "
-    "it can be considered O(1) for small strings.";
+    "O(N) for N returned bytes, once the value is cached";
 
 constexpr CommandRow kStringRangeRows[] = {
     {.name = "setrange",
@@ -61,9 +59,7 @@ constexpr CommandRow kStringRangeRows[] = {
      .summary = "Writes bytes at an offset. A short string is padded with zeros.",
      .since = "2.2.0",
      .group = "string",
-     .complexity = "O(1), not counting the time taken to copy the new string in place. Usually, "
-                   "this string is very small so the amortized complexity is O(1). Otherwise, "
-                   "complexity is O(M) with M being the length of the value argument.",
+     .complexity = "Up to O(N) for a resulting string of N bytes",
      .arguments = "key offset:integer value"},
     {.name = "getrange",
      .arity = 4,

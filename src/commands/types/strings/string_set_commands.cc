@@ -132,7 +132,7 @@ constexpr CommandRow kStringSetRows[] = {
      .arguments = "key value [condition=NX|XX|IFEQ comparison-value] [GET] "
                   "[expiration=EX seconds|PX milliseconds|EXAT unix-time-seconds|"
                   "PXAT unix-time-milliseconds|KEEPTTL]",
-     .key_notes = "RW and ACCESS due to the optional `GET` argument"},
+     .key_notes = "With `GET`, the old value is read too"},
     {.name = "setnx",
      .arity = 3,
      .flags = kFlagWrite | kFlagDenyOom | kFlagFast,
@@ -198,7 +198,7 @@ constexpr CommandRow kStringSetRows[] = {
      .summary = "Writes several strings; across nodes atomically only with atomic-multi-key.",
      .since = "1.0.1",
      .group = "string",
-     .complexity = "O(N) where N is the number of keys to set.",
+     .complexity = "O(N) for N keys",
      .arguments = "data={key value}...",
      .tips = "request_policy:multi_shard response_policy:all_succeeded"},
     {.name = "msetnx",
@@ -214,7 +214,7 @@ constexpr CommandRow kStringSetRows[] = {
      .summary = "Writes several strings, or none if any of the keys is present.",
      .since = "1.0.1",
      .group = "string",
-     .complexity = "O(N) where N is the number of keys to set.",
+     .complexity = "O(N) for N keys",
      .arguments = "data={key value}..."},
 };
 

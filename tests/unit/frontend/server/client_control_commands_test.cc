@@ -128,7 +128,7 @@ TEST_F(ClientControlTest, NothingIsTrackedAndNobodyBlocks) {
 
 TEST_F(ClientControlTest, HelpBeginsAndEndsAsAllHelpDoes) {
   const std::string help = Say("client help\r\n");
-  EXPECT_NE(help.find("+CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\r\n"
+  EXPECT_NE(help.find("+CLIENT <subcommand> takes one of these forms:\r\n"
                       "+CACHING (YES|NO)\r\n"),
             std::string::npos);
   EXPECT_TRUE(help.starts_with("*" + std::to_string(std::ranges::count(help, '+')) + "\r\n"));

@@ -25,25 +25,26 @@ Replies and error texts are those of Redis 7.2, in RESP2 and RESP3. Where Kindre
 line says so after **Here:**. [Several keys at once](compatibility.md#transactions-and-multi-key-commands) and
 [what is missing](compatibility.md#differences-from-redis) have pages of their own.
 
-| face | what commands see |
+| port | what commands see |
 | --- | --- |
-| plain (`port`) | all keys of the cluster, from any node, in 16 databases |
-| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` speak of the slots that this node is the first live replica of. A command for a key of another node is served; only a client with an [old slot map](compatibility.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
+| standalone (`port`) | all keys of the cluster, from any node, in 16 databases |
+| cluster (`cluster-port`) | the same keys, in database 0 only. `SCAN`, `KEYS`, `RANDOMKEY` and `DBSIZE` cover the slots whose primary this node is. A command for a key of another node is served; only a client with an [old slot map](compatibility.md#cluster-clients) gets `MOVED`. Only here do the commands below "Cluster" work. |
 
-What stands in `[]` may be left out, of what stands in `<>` one is needed, and `...` is more of the
-same. `HELP` behind a name that has subcommands explains them: `CLIENT HELP`, `DEBUG HELP`.
+`[]` marks optional arguments, `<>` a required choice, and `...` repetition.
+Every command with subcommands also has `HELP`: `CLIENT HELP`, `DEBUG HELP`.
 )";
 
-constexpr std::string_view kOfThisNode = "Of the node that is asked, not of the cluster.";
+constexpr std::string_view kOfThisNode = "Covers this node only.";
 constexpr std::string_view kNothingToSwitch =
     "Changes nothing, as every node answers for every slot.";
 constexpr std::string_view kReadsAnywhere =
-    "Reads are as consistent at a replica as at the master, with or without `READONLY`.";
-constexpr std::string_view kForAllNodes = "Holds for the whole cluster.";
+    "Reads are equally consistent at every node, with or without `READONLY`.";
+constexpr std::string_view kForAllNodes = "Applies to the whole cluster.";
+constexpr std::string_view kScripts = "See [Scripts](compatibility.md#scripts).";
 constexpr std::string_view kTimes =
-    "A command's time ends when its answer may leave, so other nodes and the disk are part of it.";
+    "A command's time includes waiting for other nodes and the disk.";
 constexpr std::string_view kNothingLeft =
-    "Does nothing: what was answered is on the disk already, unless `appendfsync` says otherwise.";
+    "Does nothing: acknowledged writes are already on disk, unless `appendfsync` says otherwise.";
 
 constexpr CommandDifference kDifferences[] = {
     {"acl|deluser", kForAllNodes},
@@ -60,19 +61,19 @@ constexpr CommandDifference kDifferences[] = {
      "Lists this node's clients, and on the standalone port also the named ones of other nodes.",
      true},
     {"client|unblock", kOfThisNode},
-    {"client|no-touch",
-     "Shows in `CLIENT LIST`, but to eviction what is read is used all the same."},
+    {"client|no-touch", "Shows in `CLIENT LIST`, but reads still count as uses for eviction."},
     {"cluster|count-failure-reports", "Nodes do not report each other, so there are none."},
-    {"cluster|meet", "Has this node, which runs alone and is empty, join the other's cluster.",
-     true},
+    {"cluster|meet", "Joins this empty, single node to the other node's cluster.", true},
     {"config|set",
      "Changes this node only, but `requirepass` and `colocate` the whole cluster. `colocate` "
      "changes "
      "while no key would get another slot by it."},
-    {"dbsize", "Asks one live replica of each range for its count."},
+    {"dbsize", "Adds up the counts of the primaries."},
     {"debug", "`OBJECT`, `SLEEP` and `SET-ACTIVE-EXPIRE`.", true},
     {"del", "With several nodes keys are deleted one by one, unless `atomic-multi-key` is set."},
     {"dump", "The payload is that of Redis 7, so that keys can be carried over both ways."},
+    {"eval", kScripts},
+    {"fcall", kScripts},
     {"flushall", "Frees no space on the disk by itself."},
     {"flushdb", "Frees no space on the disk by itself."},
     {"info", kOfThisNode},
@@ -81,7 +82,7 @@ constexpr CommandDifference kDifferences[] = {
      true},
     {"latency|histogram", kTimes},
     {"mget",
-     "Reads several strings. With several nodes these are no snapshot, "
+     "Reads several strings. With several nodes they are not read atomically, "
      "unless `atomic-multi-key` is set.",
      true},
     {"module|list", "There are none."},
@@ -90,13 +91,13 @@ constexpr CommandDifference kDifferences[] = {
      "Sets one or more keys. With several nodes these are several writes, unless "
      "`atomic-multi-key` is set.",
      true},
-    {"object|encoding", "Says what Redis would say of the same bytes."},
-    {"object|freq", "As the node knows it that answers."},
+    {"object|encoding", "Reports the encoding that Redis would use."},
+    {"object|freq", "As tracked by the answering node."},
     {"object|idletime",
-     "As the node knows it that answers; 0 where there is neither a `maxmemory` nor a policy."},
+     "As tracked by the answering node; 0 where there is neither a `maxmemory` nor a policy."},
     {"readonly", kReadsAnywhere, true},
     {"readwrite", kReadsAnywhere, true},
-    {"publish", "On the cluster face it returns how many of the node's own clients got it."},
+    {"publish", "On the cluster port it returns how many of the node's own clients got it."},
     {"restore", "Takes the payloads of Redis 2.6 to 8.8 and Valkey 9."},
     {"swapdb", "All nodes have to be up, and no data may be moving."},
     {"role", "Always a master without replicas."},
@@ -105,25 +106,26 @@ constexpr CommandDifference kDifferences[] = {
      "syncs what was written until now, whatever `appendfsync` says.",
      true},
     {"scan", "Reads a majority of each range, so it costs more."},
-    {"set", "`IFEQ` is Valkey's: it writes if the value is the one to compare with."},
-    {"shutdown", "Ends this node in an orderly way. Nothing is lost by `NOSAVE`.", true},
+    {"set", "`IFEQ` is Valkey's: it writes if the value equals the given one."},
+    {"shutdown", "Shuts this node down cleanly. Nothing is lost by `NOSAVE`.", true},
     {"slowlog|get", kTimes},
     {"unlink", "The same as `DEL`.", true},
     {"wait",
-     "Returns at once how many replicas beside one have every write that was answered: W - 1.",
+     "Returns at once with W - 1, the number of further replicas that have every acknowledged "
+     "write.",
      true},
     {"waitaof",
      "Returns at once 1 and W - 1, as an answered write is synced on W nodes; with another "
      "`appendfsync` than `always` 0 and 0.",
      true},
-    {"watch", "On the cluster face all keys have to be of one slot."},
+    {"watch", "On the cluster port all keys have to be of one slot."},
 };
 
 constexpr std::string_view kRefusedHead = R"(
 ## Refused
 
-These are known, and answered with an error that says why: Kindred's nodes see to slots, primaries
-and replicas themselves, and there are no modules.
+These commands return an error that gives the reason: Kindred assigns slots, primaries and
+replicas automatically, and has no modules.
 
 )";
 
@@ -181,7 +183,7 @@ std::string WhatItDoes(const CommandRow& row) {
   }
   if (differs) sentences.push_back(fmt::format("**Here:** {}", difference->text));
   if (!row.replaced_by.empty()) {
-    sentences.push_back("Deprecated: better " + Sentence(row.replaced_by));
+    sentences.push_back("Deprecated: use " + Sentence(row.replaced_by));
   }
   return absl::StrJoin(sentences, " ");
 }

@@ -11,6 +11,7 @@
 #include "command/syntax.h"
 #include "command/table.h"
 #include "families/families.h"
+#include "script/eval_commands.h"
 #include "server/command_families.h"
 #include "session/session_command.h"
 #include "tests/fixtures/session_world.h"
@@ -22,6 +23,7 @@ namespace {
 const CommandTable& AllCommands() {
   static const CommandTable table = [] {
     std::vector<std::span<const CommandRow>> families = DataCommandFamilies();
+    families.push_back(EvalCommands());
     for (std::span<const SessionCommand> family : SessionCommandFamilies()) {
       for (const SessionCommand& command : family) families.emplace_back(&command.row, 1);
     }
@@ -66,7 +68,7 @@ TEST(CommandsPage, HasATableAGroupByName) {
       "\n## Generic" + head + "| `DEL` | Deletes. **Here:** With several nodes keys are deleted"))
       << tables;
   EXPECT_NE(tables.find("\n## String" + head +
-                        "| `APPEND` | Appends N\\*M. Deprecated: better `SET` with `GET`. |\n"
+                        "| `APPEND` | Appends N\\*M. Deprecated: use `SET` with `GET`. |\n"
                         "| `GET` | Returns a\\|b. |\n"
                         "| `MSET` | **Here:** Sets one or more keys."),
             std::string::npos)

@@ -52,7 +52,7 @@ TEST_F(JoiningTest, AMemberSaysOkAgainAndJoinsNobodyElse) {
   EXPECT_TRUE(Say("KINDRED JOIN 127.0.0.1:9999\r\n")
                   .starts_with("-ERR this node is a member of a cluster of 2 already"));
   EXPECT_TRUE(Say("KINDRED REPLACE ffff 127.0.0.1:7202\r\n")
-                  .starts_with("-ERR this node is a member already, and only an empty one"));
+                  .starts_with("-ERR this node is a member already, and only an empty node"));
   EXPECT_EQ(host_.joins, Asked());
 }
 

@@ -99,12 +99,13 @@ TEST_F(ServerCommandsTest, MemoryIsReported) {
   host_.facts.rss_bytes = 200 << 20;
   EXPECT_NE(Say("MEMORY DOCTOR\r\n").find(" * Fragmentation: "), std::string::npos);
   host_.facts.rss_bytes = 110 << 20;
-  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find("can't find any memory issue"), std::string::npos);
+  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find("no problems found"), std::string::npos);
   host_.facts.used_memory_bytes = 20 << 20;
   host_.facts.rss_bytes = 21 << 20;
-  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find(" * Peak memory: at most 100.00M"), std::string::npos);
+  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find(" * Peak memory: the peak was 100.00M"),
+            std::string::npos);
   host_.facts.used_memory_bytes = 1 << 20;
-  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find("very little memory"), std::string::npos);
+  EXPECT_NE(Say("MEMORY DOCTOR\r\n").find("too little memory"), std::string::npos);
   EXPECT_EQ(Say("MEMORY PURGE\r\n"), "+OK\r\n");
   EXPECT_EQ(host_.releases, 1);
   EXPECT_EQ(Say("MEMORY MALLOC-STATS\r\n"), "$22\r\nthe allocator's report\r\n");

@@ -48,21 +48,21 @@ TEST(LatencyEvents, AGraphHasTheNewestAtTheRightAndAgesBelow) {
 
 TEST(LatencyEvents, AReportSaysWhatWasSeenAndWhatMayHelp) {
   LatencyEvents events;
-  EXPECT_NE(LatencyReport(events.all(), 0, 10000, 100).find("monitoring is disabled"),
+  EXPECT_NE(LatencyReport(events.all(), 0, 10000, 100).find("records no latency events"),
             std::string::npos);
-  EXPECT_NE(LatencyReport(events.all(), 5, 10000, 100).find("no latency spike was observed"),
+  EXPECT_NE(LatencyReport(events.all(), 5, 10000, 100).find("No event on this node has reached"),
             std::string::npos);
   events.Add("command", {97, 20});
   events.Add("command", {98, 50});
   events.Add("command", {99, 10});
   events.Add("aof-fsync-always", {99, 10});
   const std::string report = LatencyReport(events.all(), 5, 10000, 100);
-  EXPECT_NE(report.find("2. command: 3 latency spikes (average 26ms, mean deviation 15ms, period "
-                        "1.00 sec). Worst all time event 50ms.\n"),
+  EXPECT_NE(report.find("2. command: 3 spikes, 26 ms on average (+/- 15 ms), one every "
+                        "1.00 s. The longest took 50 ms.\n"),
             std::string::npos)
       << report;
   EXPECT_NE(report.find("CONFIG SET slowlog-log-slower-than 5000."), std::string::npos);
-  EXPECT_NE(report.find("The disk takes long to sync"), std::string::npos);
+  EXPECT_NE(report.find("Disk syncs are slow"), std::string::npos);
 }
 
 }  // namespace
