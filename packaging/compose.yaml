@@ -2,7 +2,7 @@
 name: kindred
 
 x-node: &node
-  image: kindred:0.1.0
+  image: kindred:0.2.0
   pull_policy: never
   command:
     - server

@@ -96,6 +96,7 @@ target_link_libraries(kindred_http PRIVATE Boost::headers)
 set_source_files_properties(frontend/http/http_codec.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(kindred_metrics PRIVATE PkgConfig::prometheus)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
+target_link_libraries(kindred_tools PRIVATE nlohmann_json::nlohmann_json)
 
 # The console's page is compiled into the program.
 find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED)
@@ -110,7 +111,14 @@ set_source_files_properties(page_files.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
-  add_executable(kindred main.cc)
+  set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cc)
+  add_custom_target(build_commit
+    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
+      -P ${CMAKE_CURRENT_SOURCE_DIR}/build_commit.cmake
+    BYPRODUCTS ${commit_source} COMMENT "Reading the commit" VERBATIM)
+  set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  add_executable(kindred main.cc ${commit_source})
+  add_dependencies(kindred build_commit)
   target_link_libraries(kindred PRIVATE kindred_follow kindred_process kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

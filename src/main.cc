@@ -18,6 +18,7 @@
 #include "follow/live_import.h"
 #include "follow/redis_url.h"
 #include "import/import_file.h"
+#include "process/build_commit.h"
 #include "process/run_server.h"
 #include "process/salvage.h"
 #include "system/hidden_arguments.h"
@@ -48,10 +49,10 @@ std::string ValueNameOf(const OptionRow& row) {
       return row.values.empty() ? "TEXT" : std::string(row.values);
     case OptionType::kLevel:
       return "LEVEL";
+    case OptionType::kEvents:
+      return "FLAGS";
     case OptionType::kText:
     case OptionType::kPercentiles:
-    case OptionType::kEvents:
-      return "LETTERS";
     case OptionType::kBufferLimits:
       break;
   }
@@ -62,11 +63,10 @@ std::string ValueNameOf(const OptionRow& row) {
 // as redis-server reads it, which CLI11 cannot (config/server_flags.h).
 void DescribeServerOptions(CLI::App* app) {
   static std::string unused;
-  app->add_option("file", unused, "A file with options, in the format of Kindred or of Redis")
+  app->add_option("file", unused, "A configuration file, in Kindred's or Redis's format")
       ->option_text("[FILE]")
       ->type_name("FILE");
-  app->add_option("--config", unused,
-                  "The same; those on the command line come after it, in the order given")
+  app->add_option("--config", unused, "The configuration file; command-line options override it")
       ->type_name("FILE");
   for (const OptionRow& row : OptionRows()) {
     std::string names = fmt::format("--{}", row.name);
@@ -91,7 +91,7 @@ int Server(const std::vector<std::string>& words) {
   absl::Status status = config.status();
   if (status.ok()) {
     const bool is_file = flags->config_file != "-";
-    status = RunServer(*config, is_file ? flags->config_file : "", KINDRED_VERSION);
+    status = RunServer(*config, is_file ? flags->config_file : "", KINDRED_VERSION, kBuildCommit);
   }
   if (status.ok()) return 0;
   fmt::print(stderr, "kindred: {}\n", std::string(status.message()));
@@ -107,27 +107,32 @@ int Salvage(const std::string& dir) {
 
 // In the form of all our refusals.
 std::string Refusal(const CLI::App*, const CLI::Error& error) {
-  return fmt::format("kindred: {}; --help says more\n", error.what());
+  return fmt::format("kindred: {}; see --help\n", error.what());
 }
 
-// By redis-cli's names.
-void AddTlsOptions(CLI::App* app, TlsOptions* tls) {
-  CLI::Option* on = app->add_flag("--tls", tls->tls, "That port speaks TLS");
+// For every subcommand that connects to a node. The names are redis-cli's.
+void AddConnectionOptions(CLI::App* app, std::string* user, TlsOptions* tls) {
+  app->add_option("--user", *user,
+                  "The ACL user to log in as; the password is read from REDISCLI_AUTH")
+      ->option_text("NAME")
+      ->type_name("NAME");
+  CLI::Option* on = app->add_flag("--tls", tls->tls, "Connect with TLS");
   const auto add = [&](const std::string& name, std::string* value, const std::string& type,
                        const std::string& text) {
     app->add_option(name, *value, text)->option_text(type)->type_name(type)->needs(on);
   };
-  add("--cacert", &tls->cacert, "FILE", "The CA of the nodes' certificates; else the system's CAs");
-  add("--cert", &tls->cert, "FILE", "The certificate to show to the nodes");
-  add("--key", &tls->key, "FILE", "The key of that certificate");
-  add("--sni", &tls->sni, "HOST", "The name of the server to ask for");
-  app->add_flag("--insecure", tls->insecure, "Any certificate of the nodes will do")->needs(on);
+  add("--cacert", &tls->cacert, "FILE",
+      "The CA that verifies the nodes' certificates (default: the system's CAs)");
+  add("--cert", &tls->cert, "FILE", "The client certificate");
+  add("--key", &tls->key, "FILE", "The client certificate's private key");
+  add("--sni", &tls->sni, "HOST", "The server name to send in the TLS handshake");
+  app->add_flag("--insecure", tls->insecure, "Do not verify the nodes' certificates")->needs(on);
 }
 
 // Of all subcommands that move data in or out.
-void AddTransferOptions(CLI::App* app, std::string* user, uint64_t* bytes_per_s) {
-  app->add_option("--user", *user, "The cluster's user whose password is in REDISCLI_AUTH");
-  app->add_option("--rate", *bytes_per_s, "At most so many bytes per second, such as 10mb")
+void AddRateOption(CLI::App* app, uint64_t* bytes_per_s) {
+  app->add_option("--rate", *bytes_per_s,
+                  "Limit the transfer to this many bytes per second, such as 10mb")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::Range(uint64_t{0}, uint64_t{1} << 50).description(""))
       ->option_text("BYTES")
@@ -144,7 +149,7 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
        "Keep applying its writes; Ctrl-C switches over once they stop");
   flag("--verify", options->verify,
        "Only compare both sides; with --follow, after the switch-over");
-  flag("--replace", options->replace, "Let --follow delete all that the cluster holds");
+  flag("--replace", options->replace, "Let --follow delete all data in the cluster");
   flag("--finish", options->finish, "End a paused --follow without asking the source");
   flag("--scan", options->scan, "Use SCAN and DUMP, and do not try PSYNC");
   app->get_option("--replace")->needs("--follow");
@@ -175,7 +180,7 @@ int Import(const CLI::App& app, const LiveImportOptions& options) {
 }
 
 CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
-  CLI::App* command = app->add_subcommand("import", "Load the data of a Redis into a cluster");
+  CLI::App* command = app->add_subcommand("import", "Import data from Redis into a cluster");
   command
       ->add_option(
           "source", options->source,
@@ -190,13 +195,13 @@ CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
       ->required();
   command->add_flag("--skip-unknown", options->skip_unknown,
                     "Leave out the keys and commands of modules, and of other unknown types");
-  AddTransferOptions(command, &options->user, &options->bytes_per_s);
-  AddTlsOptions(command, &options->target_tls);
+  AddRateOption(command, &options->bytes_per_s);
+  AddConnectionOptions(command, &options->user, &options->target_tls);
   AddLiveImportOptions(command, options);
   return command;
 }
 
-// The subcommands that deal a cluster's data anew, and what is said after them.
+// The subcommands that redistribute a cluster's data, and their arguments.
 struct Changes {
   struct Each {
     CLI::App* app;
@@ -207,7 +212,8 @@ struct Changes {
   std::vector<std::unique_ptr<Each>> all;
 
   void Add(CLI::App* app, const std::string& name, const std::string& text,
-           const std::vector<std::pair<std::string, std::string>>& arguments, TlsOptions* tls) {
+           const std::vector<std::pair<std::string, std::string>>& arguments,
+           ConnectionOptions* connection) {
     Each& each = *all.emplace_back(std::make_unique<Each>());
     each.app = app->add_subcommand(name, text);
     each.app->add_option("address", each.address, "Any client port of any node")
@@ -221,23 +227,26 @@ struct Changes {
       each.app->add_option(argument, each.words[i + 1], what)->type_name("TEXT")->required();
     }
     each.app->add_flag("--plan", each.only_plans, "Show what would move, and change nothing");
-    AddTlsOptions(each.app, tls);
+    AddConnectionOptions(each.app, &connection->user, &connection->tls);
   }
 };
 
-Changes AddChanges(CLI::App* app, TlsOptions* tls) {
-  const std::pair<std::string, std::string> node = {"node", "The beginning of the node's id"};
+Changes AddChanges(CLI::App* app, ConnectionOptions* connection) {
+  const std::pair<std::string, std::string> node = {"node", "The node's id, or a prefix of it"};
   Changes changes;
-  changes.Add(app, "leave", "Have a node hand over all that it holds, and leave its cluster",
-              {node}, tls);
-  changes.Add(app, "weight", "Give a node another share of the data",
-              {node, {"weight", "Twice as much gets twice the data"}}, tls);
-  changes.Add(app, "zone", "Say where a node stands: replicas of a key go to different zones",
-              {node, {"zone", "Its name"}}, tls);
+  changes.Add(app, "leave", "Move a node's data to the others, and remove it from the cluster",
+              {node}, connection);
+  changes.Add(app, "weight", "Change a node's share of the data",
+              {node, {"weight", "The new weight; a node's share is proportional to it"}},
+              connection);
+  changes.Add(app, "zone", "Set a node's zone; the replicas of a key are spread over the zones",
+              {node, {"zone", "The zone's name"}}, connection);
   changes.Add(app, "primary-zone", "Keep the primaries of all keys in one zone while it is up",
-              {{"zone", "Its name; empty for none"}}, tls);
-  changes.Add(app, "replicas", "Have each key kept by so many nodes", {{"number", "1 to 7"}}, tls);
-  changes.Add(app, "rebalance", "Deal the data to the nodes by their weights", {}, tls);
+              {{"zone", "The zone's name; empty for none"}}, connection);
+  changes.Add(app, "replicas", "Set the number of replicas of each key", {{"number", "1 to 7"}},
+              connection);
+  changes.Add(app, "rebalance", "Redistribute the data according to the nodes' weights", {},
+              connection);
   return changes;
 }
 
@@ -247,7 +256,7 @@ struct Joins {
   CLI::App* replace;
 };
 
-Joins AddJoins(CLI::App* app, JoinOptions* options, TlsOptions* tls) {
+Joins AddJoins(CLI::App* app, JoinOptions* options, ConnectionOptions* connection) {
   const auto add = [&](const std::string& name, const std::string& text, bool replaces) {
     CLI::App* joins = app->add_subcommand(name, text);
     const auto argument = [&](const std::string& what, std::string* value, const std::string& type,
@@ -255,15 +264,14 @@ Joins AddJoins(CLI::App* app, JoinOptions* options, TlsOptions* tls) {
       joins->add_option(what, *value, description)->option_text(type)->type_name(type)->required();
     };
     argument("address", &options->address, "HOST:PORT",
-             "Any client port of the node, which runs alone and holds no keys");
-    if (replaces) argument("node", &options->gone, "NODE", "The beginning of the old node's id");
+             "Any client port of the new node, which must be empty and in no cluster");
+    if (replaces) argument("node", &options->gone, "NODE", "The lost node's id, or a prefix of it");
     argument("member", &options->member, "HOST:PORT", "Any port of any node of the cluster");
-    AddTlsOptions(joins, tls);
+    AddConnectionOptions(joins, &connection->user, &connection->tls);
     return joins;
   };
-  return {add("join", "Have a running, empty node join a cluster", false),
-          add("replace", "Have a running, empty node take the place of one that is gone for good",
-              true)};
+  return {add("join", "Add a running, empty node to a cluster", false),
+          add("replace", "Replace a permanently lost node with a running, empty one", true)};
 }
 
 // The subcommands that take data out of a cluster, and put it back.
@@ -281,13 +289,13 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
   CLI::App* backup = app->add_subcommand(
       "backup", "Back up a running cluster into a folder; later backups there are incremental");
   argument(backup, "address", &options->address, "HOST:PORT",
-           "Any client port of any node; left out, --verify only reads the folder");
+           "Any client port of any node; without it, --verify only checks the folder");
   const CLI::Option* dir =
       argument(backup, "dir", &options->path, "DIR", "The folder")->required(false);
   backup->callback([dir, options] {
     if (dir->empty()) options->path.swap(options->address);
   });
-  backup->add_flag("--full", options->is_full, "Do not build on earlier backups");
+  backup->add_flag("--full", options->is_full, "Take a full backup instead of an incremental one");
   backup->add_flag("--verify", options->verifies, "Read all backups in the folder, and check them");
 
   CLI::App* restore = app->add_subcommand("restore", "Restore a backup into an empty cluster");
@@ -306,14 +314,16 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
       ->capture_default_str();
 
   for (CLI::App* reads : {restore, rdb}) {
-    reads->add_option("--backup", options->number, "Which backup of the folder; else the latest")
+    reads
+        ->add_option("--backup", options->number,
+                     "The number of the backup to read (default: the latest)")
         ->check(CLI::Range(1, 999'999).description(""))
         ->option_text("NUMBER")
         ->type_name("NUMBER");
   }
   for (CLI::App* each : {backup, restore, rdb}) {
-    AddTransferOptions(each, &options->user, &options->bytes_per_s);
-    AddTlsOptions(each, tls);
+    AddRateOption(each, &options->bytes_per_s);
+    AddConnectionOptions(each, &options->user, tls);
   }
   return {backup, restore, rdb};
 }
@@ -338,7 +348,8 @@ int Main(int argc, char** argv) {
     return Server(words);
   }
   CLI::App app("Kindred: a clustered key-value server that speaks the Redis protocol");
-  app.set_version_flag("--version", std::string("kindred " KINDRED_VERSION));
+  app.set_version_flag("--version",
+                       fmt::format("kindred {} (commit {})", KINDRED_VERSION, kBuildCommit));
   app.require_subcommand(0, 1);
   app.failure_message(Refusal);
 
@@ -347,58 +358,62 @@ int Main(int argc, char** argv) {
 
   LocalOptions local_options;
   CLI::App* local = app.add_subcommand(
-      "local", "Run a cluster on this machine; further options go to each of its nodes");
-  local->add_option("--nodes", local_options.nodes, "How many nodes")->capture_default_str();
-  local->add_option("--port", local_options.port, "Port of the first node; the others follow")
+      "local", "Run a cluster on this machine; other options are passed to every node");
+  local->add_option("--nodes", local_options.nodes, "The number of nodes")->capture_default_str();
+  local
+      ->add_option("--port", local_options.port,
+                   "Standalone port of the first node; the others use the next ports")
       ->capture_default_str();
   local
       ->add_option("--tls-port", local_options.tls_port,
-                   "The same for clients that speak TLS; 0 means none")
+                   "TLS standalone port of the first node; 0 means none")
       ->capture_default_str();
   local
       ->add_option("--tls-cluster-port", local_options.tls_cluster_port,
-                   "Cluster face of the first node for clients that speak TLS; 0 means none")
+                   "TLS cluster port of the first node; 0 means none")
       ->capture_default_str();
   local
       ->add_option("--sentinel-port", local_options.sentinel_port,
-                   "Sentinel port of the first node; the others follow; 0 means none")
+                   "Sentinel port of the first node; 0 means none")
       ->capture_default_str();
-  local->add_option("--dir", local_options.dir, "Where their data and their logs go")
+  local->add_option("--dir", local_options.dir, "The directory for the nodes' data and logs")
       ->capture_default_str();
   local->allow_extras();
 
   std::string address;
   CLI::App* status = app.add_subcommand("status", "Show the nodes of a cluster");
-  status->add_option("address", address, "Any client port of any of its nodes")
+  status->add_option("address", address, "Any client port of any node")
       ->option_text("HOST:PORT")
       ->type_name("HOST:PORT")
       ->required();
-  TlsOptions tls;
-  AddTlsOptions(status, &tls);
+  bool as_json = false;
+  status->add_flag("--json", as_json, "Print JSON, with each node's version and commit");
+  ConnectionOptions connection;
+  AddConnectionOptions(status, &connection.user, &connection.tls);
 
   size_t hot_keys = 10;
   CLI::App* hot = app.add_subcommand("hot", "Show the keys that a cluster's clients use most");
-  hot->add_option("address", address, "Any client port of any of its nodes")
+  hot->add_option("address", address, "Any client port of any node")
       ->option_text("HOST:PORT")
       ->type_name("HOST:PORT")
       ->required();
-  hot->add_option("--count", hot_keys, "How many keys")
+  hot->add_option("--count", hot_keys, "The number of keys to show")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  AddTlsOptions(hot, &tls);
+  AddConnectionOptions(hot, &connection.user, &connection.tls);
 
   CLI::App* repair = app.add_subcommand(
-      "repair", "Have a node compare all that it holds with the other replicas, and heal it");
+      "repair", "Compare a node's data with the other replicas, and repair differences");
   repair->add_option("address", address, "Any client port of the node")
       ->option_text("HOST:PORT")
       ->type_name("HOST:PORT")
       ->required();
-  AddTlsOptions(repair, &tls);
+  AddConnectionOptions(repair, &connection.user, &connection.tls);
 
   std::string damaged_dir;
   CLI::App* salvage = app.add_subcommand(
-      "salvage", "Keep what is whole of a stopped node's data whose log is damaged");
-  salvage->add_option("dir", damaged_dir, "The node's dir")
+      "salvage", "Recover the intact writes from a stopped node's damaged write-ahead log");
+  salvage->add_option("dir", damaged_dir, "The node's data directory")
       ->option_text("DIR")
       ->type_name("DIR")
       ->required();
@@ -407,10 +422,10 @@ int Main(int argc, char** argv) {
   CLI::App* imports = AddImport(&app, &import_options);
 
   BackupOptions backup_options;
-  const Backups backups = AddBackups(&app, &backup_options, &tls);
+  const Backups backups = AddBackups(&app, &backup_options, &connection.tls);
   JoinOptions join_options;
-  const Joins joins = AddJoins(&app, &join_options, &tls);
-  const Changes changes = AddChanges(&app, &tls);
+  const Joins joins = AddJoins(&app, &join_options, &connection);
+  const Changes changes = AddChanges(&app, &connection);
   const Described described = AddDescribed(&app);
 
   CLI11_PARSE(app, argc, argv);
@@ -421,17 +436,18 @@ int Main(int argc, char** argv) {
     local_options.server_options = local->remaining();
     return RunLocal(local_options);
   }
-  if (*backups.backup) return RunBackup(backup_options, tls);
-  if (*backups.restore) return RunRestore(backup_options, tls);
-  if (*backups.rdb) return RunExport(backup_options, tls);
-  if (*status) return RunStatus(address, tls);
-  if (*hot) return RunHot(address, hot_keys, tls);
-  if (*repair) return RunRepair(address, tls);
+  if (*backups.backup) return RunBackup(backup_options, connection.tls);
+  if (*backups.restore) return RunRestore(backup_options, connection.tls);
+  if (*backups.rdb) return RunExport(backup_options, connection.tls);
+  if (*status) return RunStatus(address, as_json, connection);
+  if (*hot) return RunHot(address, hot_keys, connection);
+  if (*repair) return RunRepair(address, connection);
   if (*imports) return Import(*imports, import_options);
   if (*salvage) return Salvage(damaged_dir);
-  if (*joins.join || *joins.replace) return RunJoin(join_options, tls);
+  if (*joins.join || *joins.replace) return RunJoin(join_options, connection);
   for (const auto& change : changes.all) {
-    if (*change->app) return RunChange(change->address, change->words, change->only_plans, tls);
+    if (*change->app)
+      return RunChange(change->address, change->words, change->only_plans, connection);
   }
   if (*described.manual || *described.completion) {
     app.name("kindred");

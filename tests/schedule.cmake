@@ -11,7 +11,7 @@ set(KINDRED_SIDE_BY_SIDE
   tls remove_dead founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
-  released_data install package surroundings config links)
+  released_data install package surroundings config links subcommands command_list)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.

@@ -62,7 +62,7 @@ spec:
                   matchLabels: {app: kindred}
       containers:
         - name: kindred
-          image: kindred:0.1.0
+          image: kindred:0.2.0
           command: [kindred, server]
           args:
             - --config=/run/secrets/kindred/kindred.toml

@@ -57,6 +57,9 @@ def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
             console.wait_for(STATES, ["Alive"] * 3)
             assert console.texts("#nodes .node") == [address(server) for server in cluster]
             assert console.texts("#health") == ["Healthy"]
+            build = "v{kindred_version} ({kindred_commit})".format(**info(victim, "server"))
+            wait_until(lambda: [build in text for text in console.texts("#nodes small.indented")]
+                       == [True] * 3, 20, "each node shows its version and commit")
             for chart in ("ops", "p99", "disk"):
                 wait_until(lambda c=chart: [any(line) for line in console.lines(c).values()] == [True] * 3,
                            20, f"the chart of {chart} shows three nodes")

@@ -57,7 +57,7 @@ class BackupCommand {
       if (!backup.ok()) return backup.status();
       Say(DescribeBackup(*backup));
     } else if (!options_.verifies) {
-      return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; --help says more");
+      return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; see --help");
     }
     return options_.verifies ? Verify(folder) : absl::OkStatus();
   }
@@ -171,7 +171,7 @@ class BackupCommand {
         client.ok() ? client->AskText({"INFO", "kindred", "cluster"}) : client.status();
     if (!info.ok()) return info.status();
     if (FieldOf(*info, "cluster_port").empty())
-      return absl::InvalidArgumentError(client->name() + " is no Kindred server");
+      return absl::InvalidArgumentError(client->name() + " is not a Kindred server");
     is_cluster_port_ = NumberOf(*info, "cluster_enabled") != 0;
     nodes_ = {*address};
     const auto port =

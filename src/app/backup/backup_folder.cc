@@ -151,7 +151,7 @@ absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, b
   std::filesystem::create_directories(dir_, error);
   if (error)
     return absl::FailedPreconditionError(
-        fmt::format("the folder '{}' cannot be made: {}", dir_, error.message()));
+        fmt::format("the folder '{}' cannot be created: {}", dir_, error.message()));
   const FileDescriptor lock(open((dir_ + "/lock").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (lock.get() < 0) return FileError(dir_, "written");
   if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)

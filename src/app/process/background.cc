@@ -52,12 +52,12 @@ bool Background::IsWanted(const Config& config) {
 absl::Status Background::Enter() {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) {
-    return absl::UnavailableError(fmt::format("no pipe can be made: {}", std::strerror(errno)));
+    return absl::UnavailableError(fmt::format("cannot create a pipe: {}", std::strerror(errno)));
   }
   const pid_t child = fork();
   if (child < 0) {
     return absl::UnavailableError(
-        fmt::format("no process can be made for the background: {}", std::strerror(errno)));
+        fmt::format("cannot fork the background process: {}", std::strerror(errno)));
   }
   if (child > 0) {
     close(ends[1]);

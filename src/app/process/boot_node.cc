@@ -66,10 +66,10 @@ absl::Status TakePlace(const Config& config, Identity* identity) {
   if (nodes.size() == 1) {
     identity->replaces = gone;
   } else if (std::ranges::any_of(nodes, is_gone)) {
-    return absl::FailedPreconditionError(fmt::format(
-        "the data directory {} holds the data of node {}, which is a member of the cluster: a node "
-        "that is to replace {} needs an empty one",
-        config.GetText("dir"), identity->self.id, gone));
+    return absl::FailedPreconditionError(
+        fmt::format("the data directory {} holds the data of node {}, which is a member of the "
+                    "cluster: a replacement for {} needs an empty one",
+                    config.GetText("dir"), identity->self.id, gone));
   }
   return absl::OkStatus();
 }
@@ -79,7 +79,7 @@ void LogIdentity(const Config& config, const Booted& booted) {
   Log(LogLevel::kNotice, "node {} {}, epoch {}, {} nodes", identity.self.id,
       !identity.lived_before ? "is new"
       : booted.was_clean     ? "was shut down cleanly"
-                             : "was not shut down cleanly and is a new actor",
+                             : "was not shut down cleanly",
       identity.topology.epoch(), identity.topology.nodes().size());
   const std::string& colocate = config.GetText("colocate");
   const std::string& in_force = identity.topology.colocation().text();

@@ -47,7 +47,7 @@ absl::Status ClusterSearch::Find() {
   if (!found.ok() || signals_.told_to_end()) return found;
   if (is_try_ && !has_joined() && shared_.cluster().view()->members().size() == 1) {
     return absl::FailedPreconditionError(
-        "that is this node itself: name a member of the cluster that it is to join");
+        "that is this node itself: name a member of the cluster to join");
   }
   // If there is little to take over, whoever looks when it is ready sees it in its place.
   if (has_joined()) {
@@ -57,7 +57,7 @@ absl::Status ClusterSearch::Find() {
   gather_ = search_.nodes;
   Log(LogLevel::kNotice, "{}: epoch {}, {} nodes{}", has_joined() ? "joined" : "founded a cluster",
       shared_.cluster().view()->epoch(), shared_.cluster().view()->members().size(),
-      shared_.cluster().view()->IsFilling(kSelf) ? ", in the place of one that is gone" : "");
+      shared_.cluster().view()->IsFilling(kSelf) ? ", replacing a lost node" : "");
   return absl::OkStatus();
 }
 
@@ -75,14 +75,14 @@ absl::Status ClusterSearch::AwaitCluster() {
     }
     if (search_.trouble != trouble) {
       trouble = search_.trouble;
-      Log(LogLevel::kNotice, "not taken in yet: {}", trouble);
+      Log(LogLevel::kNotice, "not accepted yet: {}", trouble);
     }
     if (signals_.Wait(kJoinLookEvery)) return absl::OkStatus();
     search_ = first_.search();
   }
   if (search_.state == Seeker::State::kRefused) {
     return absl::FailedPreconditionError(
-        fmt::format("the cluster of {} does not take this node: {}", join_, search_.trouble));
+        fmt::format("the cluster of {} rejects this node: {}", join_, search_.trouble));
   }
   return absl::OkStatus();
 }
@@ -90,14 +90,14 @@ absl::Status ClusterSearch::AwaitCluster() {
 absl::Status ClusterSearch::WhyNoCluster() const {
   if (!search_.trouble.empty()) {
     return absl::FailedPreconditionError(
-        fmt::format("the cluster of {} has not taken this node within {} s: {} ({})", join_,
+        fmt::format("the cluster of {} has not accepted this node within {} s: {} ({})", join_,
                     timeout_s_, search_.trouble, search_.report));
   }
-  return absl::FailedPreconditionError(fmt::format(
-      "no cluster was found within {} s ({}): start one of its members, or, if it is new, more "
-      "than half of the {} nodes that join stands for; join has to name peer ports, and nodes on "
-      "other machines need the same cluster-secret-file and tls-cluster",
-      timeout_s_, search_.report, search_.nodes));
+  return absl::FailedPreconditionError(
+      fmt::format("no cluster was found within {} s ({}): start one of its members or, for a new "
+                  "cluster, more than half of the {} nodes in join; join has to name peer ports, "
+                  "and nodes on other machines need the same cluster-secret-file and tls-cluster",
+                  timeout_s_, search_.report, search_.nodes));
 }
 
 void ClusterSearch::WaitForPeers() {

@@ -27,8 +27,8 @@ absl::Status CheckLeftByRedis(const Config& config) {
   if (const std::string& file = config.GetText("aclfile");
       !file.empty() && !fs::exists(file, error)) {
     return Refuse(
-        fmt::format("there is no aclfile {}, and without it everybody could come in; an "
-                    "empty one will do",
+        fmt::format("there is no aclfile {}, and starting without it would disable authentication; "
+                    "an empty file is enough",
                     file));
   }
   return absl::OkStatus();

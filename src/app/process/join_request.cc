@@ -51,7 +51,7 @@ absl::Status CheckReachable(const PeerAddress& member) {
     why = std::strerror(error);
   }
   return absl::UnavailableError(
-      fmt::format("nobody answers at {}:{} ({}): name the peer-port of a member that runs",
+      fmt::format("cannot connect to {}:{} ({}): name the peer-port of a running member",
                   member.host, member.port, why));
 }
 
@@ -76,11 +76,10 @@ std::optional<JoinRequest::Wish> TakeWish(JoinRequest& joins, const Server& serv
   const absl::Status reachable = CheckReachable(config.join()->front());
   if (!reachable.ok()) {
     joins.Fail(std::string(reachable.message()));
-    Log(LogLevel::kWarning, "this node stays alone: {}", joins.trouble());
+    Log(LogLevel::kWarning, "join failed, this node stays alone: {}", joins.trouble());
     return std::nullopt;
   }
-  Log(LogLevel::kNotice, "this node is to join the cluster of {}, and begins anew for that",
-      wish->member);
+  Log(LogLevel::kNotice, "restarting to join the cluster of {}", wish->member);
   return wish;
 }
 

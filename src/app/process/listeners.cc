@@ -33,7 +33,7 @@ absl::Status Listeners::Open(const Config& config, bool has_secret) {
     Face face;
     bool tls;
   };
-  const char* plain = config.GetBool("cluster-enabled") ? "plain port" : "port";
+  const char* plain = config.GetBool("cluster-enabled") ? "standalone port" : "port";
   for (const Place& place :
        {Place{ports.plain, "port", plain, Face::kPlain, false},
         Place{ports.cluster, "cluster-port", "cluster port", Face::kCluster, false},

@@ -57,8 +57,8 @@ std::optional<absl::Status> Lives::RunSuccessor() {
   }
   if (status = PromoteSuccessor(dir); !status.ok()) return status;
   Log(LogLevel::kWarning,
-      "all data is fetched anew from the other nodes; the old files are in {}, which can be "
-      "deleted when this node is filled",
+      "all data will be copied from the other nodes; the old files are in {}, which can be deleted "
+      "when the copy is complete",
       DamagedDir(dir));
   ++identity_.damaged_stores;
   role_ = Role::kNode;

@@ -53,13 +53,14 @@ void NodeWatch::LookAtFilling() {
   const uint64_t keys = shared_.counters().filled_keys();
   if (!fills) {
     return Log(LogLevel::kNotice,
-               "filled: {} keys were taken from the other nodes, and this one counts again", keys);
+               "filled: {} keys were copied from the other nodes, and this node now counts towards "
+               "quorums",
+               keys);
   }
   const auto now = Clock::now();
   if (std::exchange(is_filling_, true) && now < tell_filling_at_) return;
   tell_filling_at_ = now + kTellEvery;
-  Log(LogLevel::kNotice,
-      "filling: {} vnodes are to be compared with the other nodes, {} keys were taken",
+  Log(LogLevel::kNotice, "filling: {} vnodes left to compare with the other nodes, {} keys copied",
       shared_.counters().vnodes_to_compare(), keys);
 }
 
@@ -101,8 +102,7 @@ void NodeWatch::LookAtHints() {
   if (!is_new || Clock::now() < tell_hints_at_) return;
   tell_hints_at_ = Clock::now() + kTellEvery;
   Log(LogLevel::kWarning,
-      "{} writes for nodes that are away were refused, as there are many (hint-max-bytes), and {} "
-      "given up, as these are away for long (hint-window)",
+      "{} hints for unreachable nodes were refused (hint-max-bytes), and {} expired (hint-window)",
       refused - hints_refused_, given_up - hints_given_up_);
   hints_refused_ = refused;
   hints_given_up_ = given_up;
@@ -113,7 +113,7 @@ void NodeWatch::LookAtDisk() {
   const bool failed = disk_failed();
   if (failed == shared_.disk().failed()) return;
   shared_.disk().set_failed(failed);
-  if (!failed) Log(LogLevel::kWarning, "the disk is well again");
+  if (!failed) Log(LogLevel::kWarning, "the disk has recovered");
 }
 
 void NodeWatch::LookAtDamage() {
@@ -132,8 +132,8 @@ void NodeWatch::LookAtSpace() {
   if ((room == 0) != shared_.disk().full()) {
     shared_.disk().set_full(room == 0);
     Log(LogLevel::kWarning, "{}",
-        room == 0 ? "the disk is full, only deletions are taken until there is room"
-                  : "there is room on the disk again");
+        room == 0 ? "the disk is full: only deletions are accepted until space is freed"
+                  : "the disk has free space again");
     tidied_up_to_ = store_.last_sequence();
   }
   if (room > 0 || store_.last_sequence() == tidied_up_to_ || Clock::now() < tidy_up_at_) return;
@@ -148,16 +148,16 @@ void NodeWatch::LookAtClock() {
   if (clock.state == std::exchange(clock_state_, clock.state)) return;
   switch (clock.state) {
     case ClusterClock::State::kRight:
-      return Log(LogLevel::kWarning, "the clock is right again");
+      return Log(LogLevel::kWarning, "the clock is correct again");
     case ClusterClock::State::kOff:
       return Log(LogLevel::kWarning,
-                 "the clock is off, {} s {} the other nodes': this node stands aside until it is "
-                 "set right",
+                 "the clock is off, {} s {} the other nodes': this node is excluded from quorums "
+                 "until it is corrected",
                  (std::abs(clock.off_ms) + 500) / 1000, clock.off_ms > 0 ? "ahead of" : "behind");
     case ClusterClock::State::kWaits:
       return Log(LogLevel::kWarning,
-                 "this node has used times that are far ahead, as a clock was wrong: it stands "
-                 "aside until they have come");
+                 "a wrong clock made this node use timestamps in the future: it is excluded from "
+                 "quorums until that time");
   }
 }
 

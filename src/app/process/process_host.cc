@@ -77,9 +77,10 @@ absl::Status ProcessHost::ReplaceFile(const std::string& path, const std::string
 absl::Status ProcessHost::ConfigureTls(const Config& config) {
   absl::Status status = tls_.Configure(TlsSettingsOf(config));
   if (status.ok()) {
-    Log(LogLevel::kNotice, "certificates and keys were read; new connections get them");
+    Log(LogLevel::kNotice, "certificates and keys were reloaded; new connections use them");
   } else {
-    Log(LogLevel::kWarning, "TLS stays as it was: {}", std::string(status.message()));
+    Log(LogLevel::kWarning, "the TLS configuration is unchanged: {}",
+        std::string(status.message()));
   }
   return status;
 }

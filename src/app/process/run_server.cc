@@ -20,9 +20,11 @@
 namespace kindred {
 namespace {
 
-ProcessIdentity IdentityOf(const std::string& config_file, const std::string& version) {
+ProcessIdentity IdentityOf(const std::string& config_file, const std::string& version,
+                           const std::string& commit) {
   ProcessIdentity identity;
   identity.version = version;
+  identity.commit = commit;
   identity.pid = getpid();
   identity.executable = ExecutablePath();
   if (!config_file.empty()) {
@@ -34,7 +36,8 @@ ProcessIdentity IdentityOf(const std::string& config_file, const std::string& ve
 
 }  // namespace
 
-absl::Status RunServer(Config config, const std::string& config_file, const std::string& version) {
+absl::Status RunServer(Config config, const std::string& config_file, const std::string& version,
+                       const std::string& commit) {
   if (const auto why = WhyNotServed(SessionCommandFamilies(), config))
     return absl::InvalidArgumentError(*why);
   absl::Status status = CheckLeftByRedis(config);
@@ -69,7 +72,7 @@ absl::Status RunServer(Config config, const std::string& config_file, const std:
         "more",
         allowed, wanted, files.clients);
   }
-  return Lives(config, IdentityOf(config_file, version), files.store, background).Run();
+  return Lives(config, IdentityOf(config_file, version, commit), files.store, background).Run();
 }
 
 }  // namespace kindred

@@ -15,7 +15,8 @@ namespace kindred {
 
 // Returns when the process is to end; an error is one sentence for the user.
 // REQUIRES: config.Check() is OK, and no other thread runs yet.
-absl::Status RunServer(Config config, const std::string& config_file, const std::string& version);
+absl::Status RunServer(Config config, const std::string& config_file, const std::string& version,
+                       const std::string& commit);
 
 }  // namespace kindred
 

@@ -98,7 +98,7 @@ absl::Status OpenOnce(const std::string& dir, RocksSettings settings) {
 absl::Status RunSalvage(const std::string& dir) {
   std::error_code error;
   if (!std::filesystem::exists(std::filesystem::path(dir) / "CURRENT", error)) {
-    return absl::NotFoundError(fmt::format("{} is no data directory of a node", dir));
+    return absl::NotFoundError(fmt::format("{} is not a node's data directory", dir));
   }
   const RocksSettings settings;
   const auto logs = SalvageLogs(dir, settings);
@@ -111,8 +111,8 @@ absl::Status RunSalvage(const std::string& dir) {
   std::filesystem::remove_all(SuccessorDir(dir), error);  // which the cluster has not taken
   for (const SalvagedLog& log : *logs) {
     fmt::print(
-        "{}: kept {} groups of writes that are whole; missing: {}. The damaged file is now {}\n",
-        log.path, log.groups,
+        "{}: kept {} intact write batches; missing: {}. The damaged file is now {}\n", log.path,
+        log.groups,
         log.changes == 0 ? "an unknown number of changes" : fmt::format("{} changes", log.changes),
         log.kept_as);
   }

@@ -197,7 +197,7 @@ CommitListeners ServerProcess::ListenersOfStore() {
             for (auto& loop : loops_) loop->inbox().OnDurable(sequence);
           },
           [this](const std::string& error) {
-            Log(LogLevel::kWarning, "the disk fails, writes are refused until it is well: {}",
+            Log(LogLevel::kWarning, "disk failure, writes are refused until it recovers: {}",
                 error);
             if (loops_ready_.load(std::memory_order_acquire)) shared_->disk().set_failed(true);
           },
@@ -335,7 +335,7 @@ void ServerProcess::ServeClients() {
   if (!listeners_.http_trouble().empty()) {
     Log(LogLevel::kWarning, "this node runs without HTTP: {}", listeners_.http_trouble());
   }
-  Log(LogLevel::kNotice, "ready: {}{} loops, data in {}", listeners_.ports(), loops_.size(),
+  Log(LogLevel::kNotice, "ready: {}{} threads, data in {}", listeners_.ports(), loops_.size(),
       config_.data_dir());
   const std::string& unix_socket = listeners_.unix_socket();
   if (!unix_socket.empty()) Log(LogLevel::kNotice, "ready on the unixsocket {}", unix_socket);
@@ -353,16 +353,14 @@ absl::Status ServerProcess::WaitForTheEnd() {
   while (!signals_.Wait(watch_->pause())) {
     if (shared_->cluster().has_left()) {
       Log(LogLevel::kNotice,
-          "this node has left the cluster, which has all that was here; {} is of "
-          "no use any more",
+          "this node has left the cluster and handed over all its data; {} can be deleted",
           config_.GetText("dir"));
       return absl::OkStatus();
     }
     if (shared_->cluster().is_replaced()) {
       return absl::FailedPreconditionError(
-          fmt::format("this node was removed, or another node has taken the place of this one, "
-                      "whose data in {} are of no use any more: "
-                      "to join again it needs an empty directory",
+          fmt::format("this node was removed or replaced, and its data in {} is obsolete: to join "
+                      "again it needs an empty directory",
                       config_.GetText("dir")));
     }
     wish_ = TakeWish(joins_, *server_);
@@ -409,7 +407,7 @@ void ServerProcess::ShareMemory() {
 }
 
 void ServerProcess::Stop() {
-  Log(LogLevel::kNotice, "stopping: what is in flight is finished first");
+  Log(LogLevel::kNotice, "stopping: finishing the requests in flight");
   saver_->Stop();
   shared_->cluster().SetStandsDown(true);
   UpdateSentinel();

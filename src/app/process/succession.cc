@@ -32,7 +32,7 @@ absl::Status CheckMayBeSucceeded(Shared& shared, const std::string& dir) {
     return peer == kSelf ||
            (view->alive(peer) && !view->IsFilling(peer) && !view->refuses_writes(peer));
   });
-  if (!others_are_well) return absl::UnavailableError("another node is away, or not well either");
+  if (!others_are_well) return absl::UnavailableError("another node is down or unhealthy");
   return CheckCopiesAndRoom(view->topology(), dir);
 }
 
@@ -46,7 +46,8 @@ absl::StatusOr<JoinRequest::Wish> WishOfSuccessor(const std::string& dir) {
   if (!meta.ok()) return meta.status();
   const Identity identity = StoredIdentity(*meta);
   if (absl::Status status = CheckCopiesAndRoom(identity.topology, dir); !status.ok()) return status;
-  if (!identity.lived_before) return absl::DataLossError("it does not tell which node this is");
+  if (!identity.lived_before)
+    return absl::DataLossError("the node's identity cannot be read from it");
   JoinRequest::Wish wish{.member = {}, .gone = identity.self.id};
   for (const NodeInfo& node : identity.topology.nodes()) {
     if (node.id == identity.self.id) continue;
@@ -58,7 +59,8 @@ absl::StatusOr<JoinRequest::Wish> WishOfSuccessor(const std::string& dir) {
 }
 
 void LogNoSuccessor(const absl::Status& why) {
-  Log(LogLevel::kWarning, "the damaged data is not fetched anew: {}", std::string(why.message()));
+  Log(LogLevel::kWarning, "the damaged data cannot be restored from other nodes: {}",
+      std::string(why.message()));
 }
 
 }  // namespace kindred

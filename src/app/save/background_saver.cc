@@ -58,7 +58,7 @@ absl::Status PrepareToReplace(const std::string& path) {
   if (file.read(head.data(), 64).gcount() == 0 || head.find(kKindredAuxField) != std::string::npos)
     return absl::OkStatus();
   if (!head.starts_with("REDIS") && !head.starts_with("VALKEY"))
-    return absl::FailedPreconditionError(path + " exists, and is no RDB file");
+    return absl::FailedPreconditionError(path + " exists, and is not an RDB file");
   return KeepDumpOfRedis(path);
 }
 
@@ -112,7 +112,7 @@ absl::Status BackgroundSaver::MayGoOn(uint64_t bytes) {
   if (now_us < had_room_us_ + kRoomCheckUs && bytes < kSaveLeavesBytes / 16)
     return absl::OkStatus();
   if (parts_.room_bytes() < kSaveLeavesBytes + bytes) {
-    return absl::ResourceExhaustedError(fmt::format("there is not enough room in {}", parts_.dir));
+    return absl::ResourceExhaustedError(fmt::format("there is not enough space in {}", parts_.dir));
   }
   had_room_us_ = now_us;
   return absl::OkStatus();
@@ -183,7 +183,8 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
 void BackgroundSaver::RunStream(const Job& job) {
   const std::string mark = HexEncode(SecretRandomBytes(20));
   const auto send = [&job](std::string_view bytes) {
-    return job.reply->Write(bytes) ? absl::OkStatus() : absl::CancelledError("the client has gone");
+    return job.reply->Write(bytes) ? absl::OkStatus()
+                                   : absl::CancelledError("the client has disconnected");
   };
   bool has_begun = false;
   JobControl control{.on_warning = LogSaveWarning};

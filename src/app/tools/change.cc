@@ -25,7 +25,7 @@ int FailChange(std::string_view why) {
 std::string ErrorOf(const std::string& name, const redisReply& reply) {
   const std::string_view error(reply.str, reply.len), code = "ERR ";
   if (error.starts_with("ERR unknown")) {
-    return name + " is no Kindred server, or one that is too old for this";
+    return name + " is not a Kindred server, or is too old for this command";
   }
   return fmt::format("{} answers: {}", name,
                      error.substr(error.starts_with(code) ? code.size() : 0));
@@ -59,19 +59,19 @@ void TellPlan(const redisReply& nodes) {
     moved += gets;
     all += NumberIn(node, "replicas-after");
   }
-  fmt::print("\n{} of {} replicas of vnodes would move, {} % of the data. Nothing was changed.\n",
+  fmt::print("\n{} of {} vnode replicas would move, {} % of the data. Nothing was changed.\n",
              moved, all, all == 0 ? 0 : (100 * moved + all / 2) / all);
 }
 
 }  // namespace
 
 int RunChange(const std::string& address, const std::vector<std::string>& words, bool only_plans,
-              const TlsOptions& tls) {
+              const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
   if (!where.ok()) return FailChange(std::string(where.status().message()));
   const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = RedisClient::Connect(*where, kChangeTimeoutMs, tls);
+  auto client = connection.Open(*where, kChangeTimeoutMs);
   if (!client.ok()) return FailChange(std::string(client.status().message()));
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
@@ -93,10 +93,10 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     TellPlan(**reply);
     return 0;
   }
-  fmt::print("agreed; data moves, and `kindred status {}` shows how far it is\n", name);
+  fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n", name);
   std::fflush(stdout);
-  const int code = AwaitMoves(*where, tls);
-  if (words.front() == "replicas") WarnOfQuorums(*where, tls);
+  const int code = AwaitMoves(*where, connection);
+  if (words.front() == "replicas") WarnOfQuorums(*where, connection);
   return code;
 }
 

@@ -12,7 +12,7 @@ namespace kindred {
 
 // `words`: as KINDRED takes them. Returns the exit code.
 int RunChange(const std::string& address, const std::vector<std::string>& words, bool only_plans,
-              const TlsOptions& tls);
+              const ConnectionOptions& connection);
 
 }  // namespace kindred
 

@@ -39,7 +39,7 @@ std::optional<std::string> ChildServer::Start() {
   const std::string executable = std::filesystem::read_symlink(kSelf, error).string();
   const pid_t parent = getpid();
   pid_ = fork();
-  if (pid_ < 0) return fmt::format("no new process can be made: {}", std::strerror(errno));
+  if (pid_ < 0) return fmt::format("cannot start a process: {}", std::strerror(errno));
   if (pid_ == 0) {
     // Ctrl-C goes to the parent, which tells the children in its own order.
     setpgid(0, 0);

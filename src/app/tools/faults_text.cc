@@ -22,7 +22,8 @@ std::string RemovalText(const DeadNodeFacts& facts) {
   std::erase(after_s, 0);
   std::ranges::sort(after_s);
   const auto majority = static_cast<size_t>(facts.members / 2 + 1);
-  if (after_s.empty()) return "Start it, replace it, or have it leave; remove-dead-after is off.";
+  if (after_s.empty())
+    return "Start it, replace it, or remove it with `kindred leave`; remove-dead-after is off.";
   if (facts.members <= facts.replicas) {
     return fmt::format("It is not removed, as fewer than {} nodes would remain.", facts.replicas);
   }
@@ -72,8 +73,8 @@ std::string SiteWarnings(std::map<std::string, SiteFields> sites) {
 
 std::string DeadNodeText(const DeadNodeFacts& facts) {
   return fmt::format(
-      "No node has heard of {} for {} s: it is dead, or cut off from all others.\n"
-      "For that long its keys have had one copy less, and no tombstone was collected.\n{}\n",
+      "No node has heard from {} for {} s: it is dead, or cut off from all others.\nSince then its "
+      "keys have had one copy less, and no tombstone was collected.\n{}\n",
       facts.id.substr(0, kShortIdDigits), facts.dead_s, RemovalText(facts));
 }
 

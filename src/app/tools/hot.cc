@@ -39,8 +39,9 @@ ToldKey KeyOf(const redisReply& fields) {
   return key;
 }
 
-absl::Status AskNode(const HostAndPort& face, const TlsOptions& tls, std::vector<ToldKey>* told) {
-  auto client = RedisClient::Connect(face, kHotTimeoutMs, tls);
+absl::Status AskNode(const HostAndPort& face, const ConnectionOptions& connection,
+                     std::vector<ToldKey>* told) {
+  auto client = connection.Open(face, kHotTimeoutMs);
   if (!client.ok()) return client.status();
   const auto reply = client->Ask({"KINDRED", "HOT", kAll});
   if (!reply.ok()) return reply.status();
@@ -60,11 +61,11 @@ int FailHot(const absl::Status& status) {
 
 }  // namespace
 
-int RunHot(const std::string& address, size_t count, const TlsOptions& tls) {
+int RunHot(const std::string& address, size_t count, const ConnectionOptions& connection) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
   if (!where.ok()) return FailHot(where.status());
-  auto face = ConnectToClusterFace(*where, kHotTimeoutMs, tls);
+  auto face = ConnectToClusterFace(*where, kHotTimeoutMs, connection);
   if (!face.ok()) return FailHot(face.status());
   const auto members = AskForMembers(*face);
   if (!members.ok()) return FailHot(members.status());
@@ -73,7 +74,7 @@ int RunHot(const std::string& address, size_t count, const TlsOptions& tls) {
   int code = 0;
   for (const Member& member : *members) {
     if (!member.alive) continue;  // it has no clients, or none that get far
-    const absl::Status status = AskNode(member.cluster_face, tls, &told);
+    const absl::Status status = AskNode(member.cluster_face, connection, &told);
     status.ok() ? ++answered : code = FailHot(status);
   }
   if (answered > 0) fmt::print("{}", HotKeysText(told, count));

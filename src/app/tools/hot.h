@@ -6,13 +6,13 @@
 #include <cstddef>
 #include <string>
 
-#include "tools/tls_stream.h"
+#include "tools/redis_client.h"
 
 namespace kindred {
 
 // Returns the exit code: 0 if all nodes that are alive have answered. By TLS they are asked at
 // their TLS ports.
-int RunHot(const std::string& address, size_t count, const TlsOptions& tls);
+int RunHot(const std::string& address, size_t count, const ConnectionOptions& connection);
 
 }  // namespace kindred
 

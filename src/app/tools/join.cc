@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 #include "fmt/format.h"
 #include "tools/interrupt.h"
@@ -34,33 +35,34 @@ std::string NameOf(const HostAndPort& address) {
 }
 
 absl::StatusOr<std::string> AskInfo(const HostAndPort& address, int timeout_ms,
-                                    const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, timeout_ms, tls);
+                                    const ConnectionOptions& connection) {
+  auto client = connection.Open(address, timeout_ms);
   return client.ok() ? client->AskText({"INFO", "server", "kindred"}) : client.status();
 }
 
 // Where other nodes reach the member. What does not speak to clients is taken for its peer-port.
-absl::StatusOr<HostAndPort> PeerAddressOf(const HostAndPort& member, const TlsOptions& tls) {
-  const auto info = AskInfo(member, kPeerPortMs, tls);
+absl::StatusOr<HostAndPort> PeerAddressOf(const HostAndPort& member,
+                                          const ConnectionOptions& connection) {
+  const auto info = AskInfo(member, kPeerPortMs, connection);
   if (absl::IsFailedPrecondition(info.status())) return info.status();
   if (!info.ok()) return member;
-  auto face = ConnectToClusterFace(member, kJoinTimeoutMs, tls);
+  auto face = ConnectToClusterFace(member, kJoinTimeoutMs, connection);
   if (!face.ok()) return face.status();
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
   for (const Member& each : *members) {
     if (each.is_asked) return HostAndPort{each.cluster_face.host, each.peer_port};
   }
-  return absl::UnavailableError(NameOf(member) + " does not say where other nodes reach it");
+  return absl::UnavailableError(NameOf(member) + " does not report its peer address");
 }
 
 // `run_id`: of the node as long as it is alone. It begins anew, and takes no clients for a moment.
 absl::Status AwaitMembership(const HostAndPort& address, const std::string& run_id,
-                             const TlsOptions& tls) {
+                             const ConnectionOptions& connection) {
   const auto until = std::chrono::steady_clock::now() + kJoinMax;
   while (!IsInterrupted() && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(kJoinAskEvery);
-    const auto info = AskInfo(address, kJoinTimeoutMs, tls);
+    const auto info = AskInfo(address, kJoinTimeoutMs, connection);
     if (!info.ok()) {
       const std::string why(info.status().message());
       // It has the cluster's users now.
@@ -75,23 +77,29 @@ absl::Status AwaitMembership(const HostAndPort& address, const std::string& run_
       return absl::OkStatus();
     }
   }
-  if (IsInterrupted()) return absl::CancelledError("it goes on by itself");
+  if (IsInterrupted()) return absl::CancelledError("the join continues in the background");
   return absl::DeadlineExceededError(
-      fmt::format("{} still looks for the cluster; its log says more", NameOf(address)));
+      fmt::format("{} is still looking for the cluster; see its log", NameOf(address)));
 }
 
 }  // namespace
 
-int RunJoin(const JoinOptions& options, const TlsOptions& tls) {
+int RunJoin(const JoinOptions& options, const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(options.address), at = ParseHostAndPort(options.member);
   if (!where.ok() || !at.ok()) return Fail(where.ok() ? at.status() : where.status());
   const std::string name = NameOf(*where);
-  const auto info = AskInfo(*where, kJoinTimeoutMs, tls);
+  ConnectionOptions newcomer = connection;
+  auto info = AskInfo(*where, kJoinTimeoutMs, newcomer);
+  if (absl::IsFailedPrecondition(info.status()) && !newcomer.user.empty()) {
+    // A new node gets the cluster's users only by joining.
+    newcomer.user.clear();
+    if (auto again = AskInfo(*where, kJoinTimeoutMs, newcomer); again.ok()) info = std::move(again);
+  }
   if (!info.ok()) return Fail(info.status());
-  const auto member = PeerAddressOf(*at, tls);
+  const auto member = PeerAddressOf(*at, connection);
   if (!member.ok()) return Fail(member.status());
-  auto client = RedisClient::Connect(*where, kJoinTimeoutMs, tls);
+  auto client = newcomer.Open(*where, kJoinTimeoutMs);
   if (!client.ok()) return Fail(client.status());
   const auto asked = options.gone.empty()
                          ? client->AskText({"KINDRED", "JOIN", NameOf(*member)})
@@ -101,14 +109,14 @@ int RunJoin(const JoinOptions& options, const TlsOptions& tls) {
     fmt::print("{} is a member of that cluster already\n", name);
     return 0;
   }
-  const absl::Status joined = AwaitMembership(*where, FieldOf(*info, "run_id"), tls);
+  const absl::Status joined = AwaitMembership(*where, FieldOf(*info, "run_id"), newcomer);
   if (!joined.ok()) {
     const int code = Fail(joined);
     return IsInterrupted() ? kInterrupted : code;
   }
-  fmt::print("{} has joined, and gets its part of the data\n", name);
+  fmt::print("{} has joined, and is receiving its share of the data\n", name);
   std::fflush(stdout);
-  return AwaitMoves(*where, tls);
+  return AwaitMoves(*where, connection);
 }
 
 }  // namespace kindred

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "tools/tls_stream.h"
+#include "tools/redis_client.h"
 
 namespace kindred {
 
@@ -17,7 +17,7 @@ struct JoinOptions {
 };
 
 // Returns the exit code: 0 also if the node is a member there already.
-int RunJoin(const JoinOptions& options, const TlsOptions& tls);
+int RunJoin(const JoinOptions& options, const ConnectionOptions& connection);
 
 }  // namespace kindred
 

@@ -21,15 +21,18 @@ std::string TimeText(int64_t s) {
 
 // What is the matter with the node, and until when.
 std::string Reason(std::string_view state, std::string_view id) {
-  if (state == "suspect") {
+  if (state == "suspect" || state == "dead") {
     return fmt::format(
-        "is away; they go when it is back, or replaced (kindred server --replace {})", id);
+        "is down; they are collected when it is back, or replaced (kindred server --replace {})",
+        id);
   }
-  if (state == "clock off") return "has a wrong clock; they go when that is set right";
-  if (state == "waits") return "waits for its clock; they go when it counts again";
-  if (state == "filling") return "gets back what it had lost; they go when it has all of it";
-  if (state == "no writes") return "has a disk that refuses writes; they go when it takes them";
-  return "has not got all of that; they go when the nodes have compared what they hold";
+  if (state == "clock off") return "has a wrong clock; they are collected when that is corrected";
+  if (state == "waits")
+    return "is waiting for its clock; they are collected when it rejoins the quorums";
+  if (state == "filling") return "is restoring its data; they are collected when it has finished";
+  if (state == "no writes")
+    return "has a disk that refuses writes; they are collected when the disk recovers";
+  return "lacks some of them; they are collected after the next repair";
 }
 
 // What follows `name` and "=" in a field of several.
@@ -58,7 +61,7 @@ std::string KeptHintsText(const std::vector<std::string>& told) {
   }
   std::string text;
   for (const auto& [node, kept] : by_node) {
-    text += fmt::format("Node {} waits for {} writes that others keep for it, the first for {}.\n",
+    text += fmt::format("Node {} has {} hinted writes waiting on other nodes, the oldest for {}.\n",
                         node, kept.hints, TimeText(kept.age_s));
   }
   return text;
@@ -67,7 +70,7 @@ std::string KeptHintsText(const std::vector<std::string>& told) {
 std::string KeptKeysText(int64_t age_s, const std::string& held_by, std::string_view state) {
   const size_t comma = held_by.find(",addr=");
   if (!held_by.starts_with("id=") || comma == std::string::npos) return {};
-  return fmt::format("Deleted keys are kept for {}: node {} {}.", TimeText(age_s),
+  return fmt::format("Tombstones have been kept for {}: node {} {}.", TimeText(age_s),
                      held_by.substr(comma + 6), Reason(state, held_by.substr(3, 8)));
 }
 

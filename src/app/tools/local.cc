@@ -132,7 +132,7 @@ int LocalCluster::Run() {
 
 std::string LocalCluster::Prepare() {
   if (options_.nodes < 1 || options_.nodes > kLocalNodesMax) {
-    return fmt::format("--nodes is {}, but can be 1 to {}", options_.nodes, kLocalNodesMax);
+    return fmt::format("--nodes is {}, but must be 1 to {}", options_.nodes, kLocalNodesMax);
   }
   const int last_port = options_.port + options_.nodes - 1 + kPortsApart;
   if (options_.port < 1 || last_port > 65535) {
@@ -141,7 +141,7 @@ std::string LocalCluster::Prepare() {
   }
   for (const int port : {options_.tls_port, options_.tls_cluster_port, options_.sentinel_port}) {
     if (port < 0 || port + options_.nodes - 1 > 65535) {
-      return fmt::format("from {} on there are no ports for {} nodes", port, options_.nodes);
+      return fmt::format("there are not enough ports above {} for {} nodes", port, options_.nodes);
     }
   }
   for (const char* own :
@@ -160,7 +160,7 @@ std::string LocalCluster::Prepare() {
     const std::filesystem::path dir = std::filesystem::path(options_.dir) / name;
     std::error_code error;
     std::filesystem::create_directories(dir, error);
-    if (error) return fmt::format("{} cannot be made: {}", dir.string(), error.message());
+    if (error) return fmt::format("{} cannot be created: {}", dir.string(), error.message());
     Node node;
     node.port = options_.port + i;
     // With a Redis's settings the data is in a folder of its own.
@@ -326,7 +326,7 @@ std::string LocalCluster::Watch() {
     for (Node& node : nodes_) {
       if (node.reported || node.server->Running()) continue;
       node.reported = true;
-      Complain(fmt::format("{} (port {}) has ended with {}, see {}; the others go on",
+      Complain(fmt::format("{} (port {}) has ended with {}, see {}; the others keep running",
                            node.server->name(), node.port, node.server->Ending(),
                            node.server->log()));
     }

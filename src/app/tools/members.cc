@@ -39,19 +39,20 @@ std::vector<Member> ParseMembers(std::string_view text) {
 }
 
 absl::StatusOr<RedisClient> ConnectToClusterFace(const HostAndPort& address, int timeout_ms,
-                                                 const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, timeout_ms, tls);
+                                                 const ConnectionOptions& connection) {
+  auto client = connection.Open(address, timeout_ms);
   if (!client.ok()) return client.status();
   const auto info = client->AskText({"INFO", "kindred"});
   if (!info.ok()) return info.status();
-  const std::string_view field = tls.tls ? "tls_cluster_port" : "cluster_port";
-  if (FieldOf(*info, field).empty()) return NoFace(address, "is no Kindred server");
+  const std::string_view field = connection.tls.tls ? "tls_cluster_port" : "cluster_port";
+  if (FieldOf(*info, field).empty()) return NoFace(address, "is not a Kindred server");
   const auto port = static_cast<int>(NumberOf(*info, field));
   if (port == 0) {
-    return NoFace(address, tls.tls ? "has no cluster face with TLS: it needs a tls-cluster-port"
-                                   : "has a cluster face with TLS only: say --tls");
+    return NoFace(address, connection.tls.tls
+                               ? "has no cluster port with TLS: it needs a tls-cluster-port"
+                               : "accepts only TLS on its cluster port: use --tls");
   }
-  return RedisClient::Connect({address.host, port}, timeout_ms, tls);
+  return connection.Open({address.host, port}, timeout_ms);
 }
 
 absl::StatusOr<std::vector<Member>> AskForMembers(RedisClient& face) {

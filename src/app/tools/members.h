@@ -25,7 +25,7 @@ std::vector<Member> ParseMembers(std::string_view text);
 
 // A conversation with the cluster face of the node with this client port. An error is one sentence.
 absl::StatusOr<RedisClient> ConnectToClusterFace(const HostAndPort& address, int timeout_ms,
-                                                 const TlsOptions& tls);
+                                                 const ConnectionOptions& connection);
 
 // Of the cluster of the node with this cluster face, and itself.
 absl::StatusOr<std::vector<Member>> AskForMembers(RedisClient& face);

@@ -18,14 +18,14 @@ constexpr std::chrono::milliseconds kMovesAskEvery(200);
 constexpr int kAskMembersEvery = 5;  // of these
 
 // Who does not answer has been told of before.
-void AskMembers(const HostAndPort& address, const TlsOptions& tls, Moves* moves) {
-  auto face = ConnectToClusterFace(address, kMemberTimeoutMs, tls);
+void AskMembers(const HostAndPort& address, const ConnectionOptions& connection, Moves* moves) {
+  auto face = ConnectToClusterFace(address, kMemberTimeoutMs, connection);
   if (!face.ok()) return;
   const auto members = AskForMembers(*face);
   if (!members.ok()) return;
   for (const Member& member : *members) {
     if (!member.alive) continue;
-    auto client = RedisClient::Connect(member.cluster_face, kMemberTimeoutMs, tls);
+    auto client = connection.Open(member.cluster_face, kMemberTimeoutMs);
     if (!client.ok()) continue;
     const auto told = client->AskText({"INFO", "kindred"});
     if (told.ok()) moves->Tell(member.id, *told);
@@ -64,8 +64,8 @@ Progress Moves::Sum() const {
   return sum;
 }
 
-int AwaitMoves(const HostAndPort& address, const TlsOptions& tls) {
-  auto client = RedisClient::Connect(address, kMovesTimeoutMs, tls);
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection) {
+  auto client = connection.Open(address, kMovesTimeoutMs);
   Moves moves;
   ProgressLine line;
   for (int asked = 0; !IsInterrupted(); ++asked) {
@@ -74,10 +74,11 @@ int AwaitMoves(const HostAndPort& address, const TlsOptions& tls) {
     if (!info.ok()) {
       line.Clear();
       if (absl::IsFailedPrecondition(info.status())) {  // one that has joined has other users
-        fmt::print("it goes on by itself; {}\n", std::string(info.status().message()));
+        fmt::print("the change continues in the background; {}\n",
+                   std::string(info.status().message()));
       } else {  // it may be the one that leaves
-        fmt::print("{}:{} does not answer any more; another node can tell how far it is\n",
-                   address.host, address.port);
+        fmt::print("{}:{} no longer answers; ask another node for the progress\n", address.host,
+                   address.port);
       }
       return 0;
     }
@@ -86,12 +87,12 @@ int AwaitMoves(const HostAndPort& address, const TlsOptions& tls) {
       fmt::print("done\n");
       return 0;
     }
-    if (asked % kAskMembersEvery == 1) AskMembers(address, tls, &moves);
+    if (asked % kAskMembersEvery == 1) AskMembers(address, connection, &moves);
     line.Show(moves.Sum());
     std::this_thread::sleep_for(kMovesAskEvery);
   }
   line.Clear();
-  fmt::print("it goes on by itself\n");
+  fmt::print("the change continues in the background\n");
   return kInterrupted;
 }
 

@@ -28,7 +28,7 @@ class Moves {
 
 // Waits until nothing moves any more, and shows how far it is. `address`: any client port of a
 // node, which may be the one that leaves. Returns the exit code.
-int AwaitMoves(const HostAndPort& address, const TlsOptions& tls);
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection);
 
 }  // namespace kindred
 

@@ -48,7 +48,7 @@ absl::StatusOr<HostAndPort> ParseHostAndPort(std::string_view text) {
   }
   const auto port = ParseInt64(digits);
   if (!port || *port < 1 || *port > 65535) {
-    return absl::InvalidArgumentError(fmt::format("{} is no HOST:PORT", text));
+    return absl::InvalidArgumentError(fmt::format("{} is not a valid HOST:PORT", text));
   }
   return HostAndPort{host.empty() ? "127.0.0.1" : std::string(host), static_cast<int>(*port)};
 }
@@ -124,7 +124,7 @@ absl::Status RedisClient::NoAnswer(std::string_view why) const {
 // For what a TLS port does to a client that does not speak TLS.
 absl::Status RedisClient::NotUnderstood(std::string_view why) const {
   if (tls_ || has_replied_) return NoAnswer(why);
-  return NoAnswer(fmt::format("{}; if it is a port for TLS, say --tls", why));
+  return NoAnswer(fmt::format("{}; if it is a TLS port, use --tls", why));
 }
 
 absl::StatusOr<size_t> RedisClient::WriteSome(std::string_view bytes) {
@@ -164,7 +164,7 @@ absl::Status RedisClient::Send(std::string_view bytes) {
     const auto got = ReadSome();
     if (!got.ok()) return got.status();
     if (*got == 0 && !WaitForSocket(context_->fd, POLLIN | POLLOUT, timeout_ms_)) {
-      return NoAnswer("it takes too long");
+      return NoAnswer("timed out");
     }
   }
   return absl::OkStatus();
@@ -182,7 +182,7 @@ absl::StatusOr<bool> RedisClient::WaitForChunk(int wait_ms) {
 absl::StatusOr<std::string> RedisClient::NextChunk() {
   const auto arrived = WaitForChunk(timeout_ms_);
   if (!arrived.ok()) return arrived.status();
-  if (!*arrived) return NoAnswer("it takes too long");
+  if (!*arrived) return NoAnswer("timed out");
   std::string chunk = std::move(chunks_.front());
   chunks_.pop_front();
   return chunk;

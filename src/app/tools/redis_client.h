@@ -108,6 +108,16 @@ class RedisClient {
   bool has_replied_ = false;
 };
 
+// How a subcommand connects to the nodes: its --user and TLS flags.
+struct ConnectionOptions {
+  std::string user;  // empty: the default user
+  TlsOptions tls;
+
+  absl::StatusOr<RedisClient> Open(const HostAndPort& address, int timeout_ms) const {
+    return RedisClient::Connect(address, timeout_ms, tls, LoginOf(user));
+  }
+};
+
 // The value of "name:value" in a text of such lines; empty if there is none.
 std::string FieldOf(std::string_view text, std::string_view name);
 int64_t NumberOf(std::string_view text, std::string_view name);  // 0 if there is none

@@ -51,7 +51,8 @@ absl::StatusOr<Report> Ask(RedisClient& client, const std::string& name,
   if (it.type != REDIS_REPLY_ERROR) return ReportOf(it);
   const std::string_view error(it.str, it.len);
   if (error.starts_with("ERR unknown command")) {
-    return absl::UnavailableError(name + " is no Kindred server, or one that is too old for this");
+    return absl::UnavailableError(name +
+                                  " is not a Kindred server, or is too old for this command");
   }
   const std::string_view kCode = "ERR ";
   return absl::UnavailableError(fmt::format(
@@ -66,7 +67,7 @@ Progress ProgressOf(const Report& report, std::chrono::steady_clock::time_point 
   const auto took = std::chrono::steady_clock::now() - begun;
   return {report.vnodes - report.vnodes_left, report.vnodes,
           std::chrono::duration_cast<std::chrono::seconds>(took).count(),
-          Counted(report.healed, "key", "keys") + " healed"};
+          Counted(report.healed, "key", "keys") + " repaired"};
 }
 
 // What has come of it, as a sentence; returns the exit code.
@@ -79,13 +80,14 @@ int Tell(const std::string& name, const Report& report) {
   const bool all_healed = report.healed == report.differing;
   const std::string found =
       report.differing == 0 ? "none differed"
-      : all_healed ? Counted(report.healed, "differed and was healed", "differed and were healed")
-                   : fmt::format("{} differed, and {} could be healed; try it again for the others",
-                                 report.differing, report.healed);
+      : all_healed
+          ? Counted(report.healed, "differed and was repaired", "differed and were repaired")
+          : fmt::format("{} differed, and {} could be repaired; run it again for the rest",
+                        report.differing, report.healed);
   fmt::print("{} has compared {} with {}: {}\n", name, Counted(report.keys, "key", "keys"),
              Counted(report.nodes, "other node", "other nodes"), found);
   if (report.nodes_away > 0) {
-    fmt::print("{} could not be reached; try it again when all are back\n", away);
+    fmt::print("{} could not be reached; run it again when all nodes are up\n", away);
   }
   return all_healed && report.nodes_away == 0 ? 0 : 1;
 }
@@ -105,13 +107,13 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
                                       : Ask(client, name, {"KINDRED", "REPAIR", "STATUS"});
     if (IsInterrupted()) {
       line.Clear();
-      fmt::print("{} goes on by itself; the same command shows how far it is\n", name);
+      fmt::print("{} continues in the background; the same command shows the progress\n", name);
       return kInterrupted;
     }
     if (!next.ok()) {
       line.Clear();
       return FailRepair(absl::UnavailableError(
-          fmt::format("{}; it had not compared everything yet, and what was healed stays healed",
+          fmt::format("{}; the repair is incomplete, but repaired keys stay repaired",
                       std::string(next.status().message()))));
     }
     report = *next;
@@ -122,12 +124,12 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
 
 }  // namespace
 
-int RunRepair(const std::string& address, const TlsOptions& tls) {
+int RunRepair(const std::string& address, const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
   if (!where.ok()) return FailRepair(where.status());
   const std::string name = fmt::format("{}:{}", where->host, where->port);
-  auto client = RedisClient::Connect(*where, kRepairTimeoutMs, tls);
+  auto client = connection.Open(*where, kRepairTimeoutMs);
   if (!client.ok()) return FailRepair(client.status());
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {

@@ -7,13 +7,13 @@
 
 #include <string>
 
-#include "tools/tls_stream.h"
+#include "tools/redis_client.h"
 
 namespace kindred {
 
 // Returns the exit code: 0 if all replicas were compared and nothing differs any more, 130 if it
 // was interrupted, else 1.
-int RunRepair(const std::string& address, const TlsOptions& tls);
+int RunRepair(const std::string& address, const ConnectionOptions& connection);
 
 }  // namespace kindred
 

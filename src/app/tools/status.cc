@@ -11,6 +11,7 @@
 
 #include "base/quorum_warning.h"
 #include "fmt/format.h"
+#include "nlohmann/json.hpp"
 #include "tools/faults_text.h"
 #include "tools/kept_keys.h"
 #include "tools/members.h"
@@ -32,8 +33,8 @@ struct NodeRow : Member {
   std::string clock = "right";                 // or "off", or "waits"
   int64_t first_slots = 0;                     // of which it is the first replica
   int64_t replica_slots = 0;                   // of which it is any
-  std::string plain_port = "-";                // of the plain face; by TLS its TLS port
-  std::string keys = "-";                      // of its first slots
+  std::string plain_port = "-";                // the standalone port; with --tls its TLS port
+  std::optional<int64_t> keys;                 // of its first slots
   int64_t floor_age_s = 0;                     // so long it keeps what is dead,
   std::string floor_held_by;                   // as this node lacks that
   std::vector<std::string> hints_for;          // nodes that are away, as INFO tells them
@@ -41,6 +42,9 @@ struct NodeRow : Member {
   std::string below_majority;                  // as INFO tells it
   int64_t dead_s = 0;                          // so long no node has heard of it
   std::optional<int64_t> remove_dead_after_s;  // its setting, if it has answered
+  std::string version;                         // empty if it has not answered
+  std::string commit;                          // also empty before 0.2.0
+  bool is_dead = false;                        // in the view of the asked node
 };
 
 struct ClusterStatus {
@@ -96,7 +100,8 @@ int64_t KeysIn(const std::string& keyspace) {
   return keys;
 }
 
-// The lines node0, node1, … of INFO nodes: "id=...,state=dead,heard_sec=12,...[,zone=NAME]"
+// The lines node0, node1, … of INFO nodes:
+// "id=...,addr=...,state=dead,heard_sec=12,...[,zone=NAME]"
 void NoteNodes(std::string_view info, std::vector<NodeRow>* nodes) {
   constexpr std::string_view kDead = ",state=dead,heard_sec=", kZone = ",zone=";
   for (size_t i = 0; i < nodes->size(); ++i) {
@@ -104,6 +109,12 @@ void NoteNodes(std::string_view info, std::vector<NodeRow>* nodes) {
     const auto node = std::ranges::find_if(
         *nodes, [&line](const NodeRow& row) { return line.starts_with("id=" + row.id + ","); });
     if (node == nodes->end()) continue;
+    // The asked node is read first. Its view counts, as in its console.
+    if (node->plain_port == "-") {
+      const std::string_view name = std::string_view(line).substr(0, line.find(",state="));
+      node->plain_port = name.substr(name.rfind(':') + 1);
+      node->is_dead = line.find(kDead) != std::string::npos;
+    }
     if (const size_t at = line.find(kZone); at != std::string::npos && node->zone.empty())
       node->zone = line.substr(at + kZone.size());
     if (const size_t at = line.find(kDead); at != std::string::npos && !node->alive) {
@@ -131,8 +142,8 @@ void NoteSites(std::string_view info, ClusterStatus* status) {
 }
 
 // What only the node itself knows.
-void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
-  auto client = RedisClient::Connect(node->cluster_face, kStatusTimeoutMs, tls);
+void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* status) {
+  auto client = connection.Open(node->cluster_face, kStatusTimeoutMs);
   if (!client.ok()) return;
   const auto info = client->AskText({"INFO", "kindred", "nodes", "keyspace", "persistence"});
   if (!info.ok()) return;
@@ -148,17 +159,20 @@ void AskNode(const TlsOptions& tls, NodeRow* node, ClusterStatus* status) {
     if (hints.empty()) break;
     node->hints_for.push_back(std::move(hints));
   }
-  node->plain_port = FieldOf(*info, tls.tls ? "tls_port" : "plain_port");
+  node->plain_port = FieldOf(*info, connection.tls.tls ? "tls_port" : "plain_port");
   node->below_majority = FieldOf(*info, "below_majority");
-  node->keys = std::to_string(KeysIn(*info));
+  node->keys = KeysIn(*info);
+  node->version = FieldOf(*info, "kindred_version");
+  node->commit = FieldOf(*info, "kindred_commit");
   node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
   NoteBrokenLinks(*info, status);
   NoteSites(*info, status);
   NoteNodes(*info, &status->nodes);
 }
 
-absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOptions& tls) {
-  auto face = ConnectToClusterFace(address, kStatusTimeoutMs, tls);
+absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
+                                         const ConnectionOptions& connection) {
+  auto face = ConnectToClusterFace(address, kStatusTimeoutMs, connection);
   if (!face.ok()) return face.status();
   const auto info = face->AskText({"INFO", "kindred", "nodes"});
   if (!info.ok()) return info.status();
@@ -174,7 +188,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
   NoteNodes(*info, &status.nodes);
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
-  for (NodeRow& node : status.nodes) AskNode(tls, &node, &status);
+  for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
   auto shards = face->Ask({"KINDRED", "PLACEMENT"});
   // Releases without that command list the replicas in their shards.
   if (shards.ok() && (*shards)->type == REDIS_REPLY_ERROR)
@@ -187,9 +201,17 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address, const TlsOp
 std::string_view StateOf(const NodeRow& node) {
   if (node.clock == "off") return "clock off";
   if (node.clock == "waits") return "waits";
-  if (!node.alive) return "suspect";
+  if (!node.alive) return node.is_dead ? "dead" : "suspect";
   if (!node.writes) return "no writes";
   return node.is_filling ? "filling" : "alive";
+}
+
+std::string AddressOf(const NodeRow& node) {
+  return fmt::format("{}:{}", node.cluster_face.host, node.plain_port);
+}
+
+int64_t VnodesOf(int64_t slots, const ClusterStatus& status) {
+  return (slots * status.vnodes + kSlots - 1) / kSlots;
 }
 
 // One sentence, for the keys that are kept longest.
@@ -226,8 +248,8 @@ void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
 
 void PrintFilling(const NodeRow& node) {
   fmt::print(
-      "\nNode {} gets its part of the data, and counts when it has all of it: {} vnodes are still "
-      "to be compared.\n",
+      "\nNode {} is receiving its share of the data, and does not count towards quorums yet: {} "
+      "vnodes are left to compare.\n",
       node.id.substr(0, 8), node.to_compare);
   if (node.moves.all > 0) fmt::print("{}\n", ProgressBar(node.moves));
 }
@@ -249,14 +271,13 @@ void Print(const ClusterStatus& status) {
   constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}{}\n";
   const bool has_zones =
       std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.zone.empty(); });
-  fmt::print(fmt::runtime(kRow), "node", "plain face", "cluster", "state", "first replica",
+  fmt::print(fmt::runtime(kRow), "node", "client address", "cluster", "state", "first replica",
              "replica", "keys", has_zones ? "  zone" : "");
-  const auto vnodes = [&status](int64_t slots) { return slots * status.vnodes / kSlots; };
   for (const NodeRow& node : status.nodes) {
-    fmt::print(fmt::runtime(kRow), node.id.substr(0, 8),
-               fmt::format("{}:{}", node.cluster_face.host, node.plain_port),
-               node.cluster_face.port, StateOf(node), vnodes(node.first_slots),
-               vnodes(node.replica_slots), node.keys, node.zone.empty() ? "" : "  " + node.zone);
+    fmt::print(fmt::runtime(kRow), node.id.substr(0, 8), AddressOf(node), node.cluster_face.port,
+               StateOf(node), VnodesOf(node.first_slots, status),
+               VnodesOf(node.replica_slots, status), node.keys ? std::to_string(*node.keys) : "-",
+               node.zone.empty() ? "" : "  " + node.zone);
   }
   if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
   for (const NodeRow& node : status.nodes) {
@@ -268,7 +289,8 @@ void Print(const ClusterStatus& status) {
   }
   if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return node.clock == "off"; })) {
     fmt::print(
-        "\nA node stands aside until its clock is set right; its log says how far it is off.\n");
+        "\nA node is excluded from quorums until its clock is corrected; its log shows the "
+        "offset.\n");
   }
   for (const NodeRow& node : status.nodes) {
     if (node.is_filling) PrintFilling(node);
@@ -282,31 +304,58 @@ void Print(const ClusterStatus& status) {
   PrintQuorumWarnings(status.nodes);
   if (status.slots_without_majority > 0) {
     fmt::print("\n{} vnodes have no majority of their replicas alive.\n",
-               std::max<int64_t>(1, vnodes(status.slots_without_majority)));
+               VnodesOf(status.slots_without_majority, status));
     fmt::print("{}", LocalServiceText(status.sites));
   }
 }
 
+// The fields are documented in docs/monitoring.md.
+void PrintJson(const ClusterStatus& status) {
+  using Json = nlohmann::ordered_json;
+  const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
+  Json nodes = Json::array();
+  for (const NodeRow& node : status.nodes) {
+    nodes.push_back({{"id", node.id},
+                     {"address", AddressOf(node)},
+                     {"cluster_port", node.cluster_face.port},
+                     {"state", StateOf(node)},
+                     {"zone", or_null(node.zone)},
+                     {"first_replica_vnodes", VnodesOf(node.first_slots, status)},
+                     {"replica_vnodes", VnodesOf(node.replica_slots, status)},
+                     {"keys", node.keys ? Json(*node.keys) : Json()},
+                     {"version", or_null(node.version)},
+                     {"commit", or_null(node.commit)}});
+  }
+  const Json json = {{"epoch", status.epoch},
+                     {"replicas", status.replicas},
+                     {"vnodes", status.vnodes},
+                     {"vnodes_without_majority", VnodesOf(status.slots_without_majority, status)},
+                     {"moving", status.is_moving},
+                     {"broken_links", status.broken_links.size()},
+                     {"nodes", nodes}};
+  fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
+}
+
 }  // namespace
 
-void WarnOfQuorums(const HostAndPort& address, const TlsOptions& tls) {
-  const auto status = AskCluster(address, tls);
+void WarnOfQuorums(const HostAndPort& address, const ConnectionOptions& connection) {
+  const auto status = AskCluster(address, connection);
   if (status.ok()) PrintQuorumWarnings(status->nodes);
 }
 
-int RunStatus(const std::string& address, const TlsOptions& tls) {
+int RunStatus(const std::string& address, bool as_json, const ConnectionOptions& connection) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
   if (!where.ok()) {
     fmt::print(stderr, "kindred: {}\n", std::string(where.status().message()));
     return 1;
   }
-  const auto status = AskCluster(*where, tls);
+  const auto status = AskCluster(*where, connection);
   if (!status.ok()) {
     fmt::print(stderr, "kindred: {}\n", std::string(status.status().message()));
     return 1;
   }
-  Print(*status);
+  as_json ? PrintJson(*status) : Print(*status);
   return status->slots_without_majority == 0 ? 0 : 1;
 }
 

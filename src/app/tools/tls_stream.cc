@@ -21,8 +21,8 @@ struct Advice {
 };
 constexpr Advice kAdvice[] = {
     {SSL_R_WRONG_VERSION_NUMBER, "; if that port does not speak TLS, leave out --tls"},
-    {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, "; --cert and --key name the files of yours"},
-    {SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE, "; it may want a certificate: --cert and --key"},
+    {SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED, "; pass a client certificate with --cert and --key"},
+    {SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE, "; it may require a certificate: use --cert and --key"},
     {SSL_R_TLSV1_ALERT_UNKNOWN_CA, "; --cert has to name a certificate of the server's CA"},
 };
 
@@ -48,7 +48,7 @@ absl::Status LoadFiles(SSL_CTX* context, const TlsOptions& options) {
                           : SSL_CTX_load_verify_file(context, options.cacert.c_str()) == 1;
   if (!trusts) return Trouble(fmt::format("--cacert {}: {}", options.cacert, TakeErrors()));
   if (options.cert.empty() != options.key.empty()) {
-    return Trouble("--cert and --key belong together");
+    return Trouble("--cert and --key must be used together");
   }
   if (options.cert.empty()) return absl::OkStatus();
   if (SSL_CTX_use_certificate_chain_file(context, options.cert.c_str()) != 1) {
@@ -66,7 +66,7 @@ absl::Status Judge(SSL* ssl, int result) {
   switch (SSL_get_error(ssl, result)) {
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE:
-      return Trouble("it takes too long");
+      return Trouble("timed out");
     case SSL_ERROR_ZERO_RETURN:
       return Trouble("it has closed the connection");
     case SSL_ERROR_SYSCALL:
@@ -105,8 +105,8 @@ absl::StatusOr<TlsStream> TlsStream::Connect(int fd, const TlsOptions& options) 
   if (options.insecure || verified == X509_V_OK) return Judge(ssl.get(), result);
   ERR_clear_error();
   return Trouble(
-      fmt::format("its certificate will not do: {}; --cacert names the file of its CA, and "
-                  "--insecure takes any",
+      fmt::format("its certificate cannot be verified: {}; pass its CA with --cacert, or skip the "
+                  "check with --insecure",
                   X509_verify_cert_error_string(verified)));
 }
 

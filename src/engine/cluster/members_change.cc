@@ -127,8 +127,8 @@ void Members::GoOnWithChange(const Turn& turn) {
   parts_.cluster.Install(done.next);
   if (done.is_for_all && !done.open.empty()) {
     return AnswerJoin(done.joiner,
-                      "it is done, so do not repeat it; but a member has not answered, and follows "
-                      "only when it is back",
+                      "the change is applied, so do not repeat it; a member has not answered, and "
+                      "will apply it when it is back",
                       turn);
   }
   const auto& colocation = done.next.colocation_change();
@@ -159,7 +159,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   if (stands.has_value() && *stands != change.next) {
     TellMembers(Install{++last_id_, stands->Encode()}, turn);
     parts_.cluster.Install(*stands);
-    return EndJoin("another change has just come first; try again", turn);
+    return EndJoin("a concurrent change came first; try again", turn);
   }
   if (replaces) return OnAgreedToReplace(stands.has_value(), turn);
   if (!stands.has_value()) {

@@ -35,7 +35,7 @@ std::string IsInTheWay(std::string_view record_key, const Topology& topology) {
   if (!parts.has_value()) return "a member has a key that would get another slot";
   const std::string_view key = OwnerOf(parts->key, parts->db);
   return fmt::format(
-      "key {}{} of database {} would get another slot, and what is stored does not move",
+      "key {}{} of database {} would get another slot, and stored keys cannot change slots",
       Quoted(key.substr(0, kShownBytesMax)), key.size() > kShownBytesMax ? "..." : "",
       topology.databases().Named(DbOf(record_key)));
 }
@@ -118,7 +118,7 @@ void Members::AnswerColocation(const Turn& turn) {
   if (!colocating_.has_value() || turn.view->epoch() <= colocating_->epoch) return;
   Colocating ended = *std::exchange(colocating_, std::nullopt);
   const bool holds = turn.view->topology().colocation() == ended.wanted;
-  if (!holds && ended.why_not.empty()) ended.why_not = "it was given up; try again";
+  if (!holds && ended.why_not.empty()) ended.why_not = "the change was aborted; try again";
   AnswerJoin(ended.asker, holds ? std::string() : std::move(ended.why_not), turn);
 }
 

@@ -79,7 +79,7 @@ void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& tur
   // take it into a cluster of his own.
   const bool is_joiner = parts_.cluster.IdOf(from) == message.node.id;
   if (!takes_joiners_ || (!is_joiner && !turn.view->IsMember(from))) {
-    return AnswerJoin(joiner, "a member is only starting; try again", turn);
+    return AnswerJoin(joiner, "a member is still starting; try again", turn);
   }
   // It may have died, or lost its link, before it was told.
   if (turn.view->topology().IndexOf(message.node.id).has_value()) {
@@ -98,14 +98,14 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const ClusterView& view = *turn.view;
   const NodeInfo& node = ask.node;
   const auto refuse = [&](std::string why) { AnswerJoin(joiner, std::move(why), turn); };
-  if (node.id.size() != 40) return refuse("the joining node does not say who it is");
+  if (node.id.size() != 40) return refuse("the joining node did not identify itself");
   if (running_.has_value()) return refuse("another node is joining at this moment; try again");
   const auto replaced = FindReplaced(ask, view);
   if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
   const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
   if (gone.empty()) {  // it gets its part while the others go on
     if (view.topology().colocation_change().has_value()) {
-      return refuse("it is being changed which keys share a slot; try again");
+      return refuse("colocate is being changed; try again");
     }
     const auto target = PlanJoin(view.topology(), node);
     if (!target.ok()) return refuse(std::string(target.status().message()));

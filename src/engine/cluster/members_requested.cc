@@ -217,7 +217,7 @@ std::string Members::WhyNotWithAll(const ClusterView& view) const {
   if (running_.has_value() || view.topology().colocation_change().has_value()) {
     return "the cluster is being changed at this moment; try again";
   }
-  if (view.topology().is_moving()) return "data moves between the nodes at this moment; try again";
+  if (view.topology().is_moving()) return "data is moving between the nodes; try again";
   const bool are_up =
       std::ranges::all_of(view.members(), [&](Peer peer) { return view.link_up(peer); });
   return are_up ? std::string() : std::string(kMemberIsDown);

@@ -140,8 +140,7 @@ absl::Status Config::Check() const {
     std::optional<int64_t> number = ParseInt64(GetText(name));
     if (number && *number > replicas) {
       return Invalid(
-          fmt::format("{} is {}, but there are only {} replicas to answer: lower it, or "
-                      "say QUORUM",
+          fmt::format("{} is {}, but there are only {} replicas to answer: lower it, or use QUORUM",
                       name, *number, replicas));
     }
   }
@@ -187,7 +186,7 @@ absl::Status Config::Check() const {
     return Invalid("suspect-after-ms has to be longer than heartbeat-ms");
   }
   if (!GetText("join").empty() && all.peer == 0) {
-    return Invalid("a node that is to join others needs a peer-port");
+    return Invalid("join needs a peer-port");
   }
   if (!join().has_value()) {
     return Invalid(
@@ -205,10 +204,10 @@ absl::Status Config::Check() const {
     }
   }
   if (GetText("unixsocketperm").find_first_of("89") != std::string::npos) {
-    return Invalid("unixsocketperm has to be octal, as chmod has it: 770");
+    return Invalid("unixsocketperm has to be octal, such as 770");
   }
   if (!user_lines_.empty() && !GetText("aclfile").empty()) {
-    return Invalid("there are both an aclfile and lines `user`: put all users into one of the two");
+    return Invalid("both an aclfile and `user` lines are set: put all users into one of the two");
   }
   if (bind().empty()) return Invalid("bind needs at least one address");
   if (GetText("dir").empty()) return Invalid("dir needs a directory");

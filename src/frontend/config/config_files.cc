@@ -170,7 +170,7 @@ std::vector<std::string> Config::Notes() const {
   std::vector<std::string> notes;
   if (!GetBool("appendonly")) {
     notes.push_back(
-        "appendonly is no: writes are logged all the same, but not synced, as with appendfsync no");
+        "appendonly is no: writes are still logged, but not synced, as with appendfsync no");
   }
   const std::span<const OptionRow> rows = IdleOptionRows();
   for (size_t i = 0; i < rows.size();) {
@@ -189,8 +189,8 @@ std::string Config::FileValueOf(const OptionRow& row) const { return TomlValue(r
 
 std::string Config::Describe() const {
   std::string out =
-      "# Kindred's options, each with its default. Every one is also a flag of `kindred server`:\n"
-      "# --port 7001 goes before port = 6379 here. Sizes may be written as \"64mb\".\n";
+      "# Kindred's options, each with its default. Every one is also a flag of `kindred "
+      "server`:\n# --port 7001 overrides port = 6379 here. Sizes may be written as \"64mb\".\n";
   std::optional<OptionSection> section;
   for (const OptionRow& row : OptionRows()) {
     if (section != row.section) {

@@ -13,21 +13,21 @@ constexpr int64_t kUnbounded = std::numeric_limits<int64_t>::max();
 constexpr std::string_view kSnapshots =
     "every write is logged, and RDB files are saved only on request";
 constexpr std::string_view kLogFiles =
-    "the log of writes sees to itself; an AOF is only imported, at the first start";
+    "the write-ahead log needs no tuning; an AOF is only imported, at the first start";
 constexpr std::string_view kEviction =
-    "eviction goes on beside the commands, as fast as they add data";
+    "eviction runs in the background, as fast as commands add data";
 constexpr std::string_view kReplicas =
-    "nodes are equals and copy from each other by themselves; see replicas and write-quorum";
+    "replication is leaderless and automatic; see replicas and write-quorum";
 constexpr std::string_view kClusters =
-    "nodes find, watch and replace each other by themselves; see join";
-constexpr std::string_view kEncodings = "values are kept in one form, whatever their size";
+    "discovery, failure detection and failover are automatic; see join";
+constexpr std::string_view kEncodings = "Kindred has its own storage format";
 constexpr std::string_view kMachine =
     "memory and threads are managed by other means; see threads "
     "and cache-bytes";
-constexpr std::string_view kOfProcess = "the process does without";
+constexpr std::string_view kOfProcess = "Kindred does not need it";
 constexpr std::string_view kTlsDetails =
-    "peers are shown the same certificate as clients, and OpenSSL sees to the rest";
-constexpr std::string_view kNotYet = "what it is about does not exist here yet";
+    "peers get the same certificate as clients, and OpenSSL's defaults apply otherwise";
+constexpr std::string_view kNotYet = "Kindred does not have this feature";
 
 struct Range {
   int64_t min = 0;
@@ -253,13 +253,12 @@ constexpr std::array kIdleRows = {
 
 constexpr std::array kRefused = {
     RefusedSetting{"replicaof", "slaveof",
-                   "a Kindred does not follow a Redis, and its nodes are equals: to have this one "
-                   "in a cluster of Kindreds take the line out and say join", "no one"},
-    RefusedSetting{"loadmodule", "", "there are no modules, and what they do would be missing"},
-    RefusedSetting{"sentinel", "", "a Kindred needs no Sentinel; for its clients, set sentinel-port"},
+                   "Kindred cannot be a replica of Redis: to add this node to a Kindred cluster, remove the line and set join", "no one"},
+    RefusedSetting{"loadmodule", "", "there are no modules, so their commands would be missing"},
+    RefusedSetting{"sentinel", "", "Kindred needs no Sentinel; for Sentinel clients, set sentinel-port"},
     RefusedSetting{"tls-auth-clients-user", "",
-                   "a certificate logs nobody in, so its client would be the default user", "off"},
-    RefusedSetting{"import-mode", "", "keys would expire and be evicted all the same", "no"},
+                   "certificates do not select a user, so the client would be the default user", "off"},
+    RefusedSetting{"import-mode", "", "keys would still expire and be evicted", "no"},
     RefusedSetting{"cluster-databases", "", "the cluster port has database 0 only", "1"},
     RefusedSetting{"rdma-port", "", "clients cannot connect by RDMA", "0"},
 };

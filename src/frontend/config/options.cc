@@ -85,14 +85,11 @@ constexpr auto kProcess = OptionSection::kProcess;
 // clang-format off
 constexpr std::array kRows = {
     Integer("port", "6379", {0, 65535}, kNetwork, kAtStart,
-            "The plain face: looks like one standalone Redis that holds everything; 0 means that "
-            "clients come by TLS only."),
+            "The standalone port, where the cluster looks like one Redis with all keys; 0 means TLS clients only."),
     Integer("cluster-port", "0", {0, 65535}, kNetwork, kAtStart,
-            "The cluster face, for cluster-aware clients; 0 means port + 100, or none if port is "
-            "0."),
+            "The cluster port, for Redis Cluster clients; 0 means port + 100, or none if port is 0."),
     Integer("peer-port", "0", {0, 65535}, kNetwork, kAtStart,
-            "Where the other nodes connect to this one; 0 means port + 200, or tls-port + 200 if "
-            "port is 0."),
+            "The port for connections from other nodes; 0 means port + 200, or tls-port + 200 if port is 0."),
     Integer("http-port", "0", {0, 65535}, kNetwork, kAtStart,
             "The HTTP port; 0 means port + 300, or tls-port + 300 if port is 0, and the node then "
             "starts without HTTP if that port is taken."),
@@ -102,145 +99,109 @@ constexpr std::array kRows = {
          "Host names that HTTP requests may be addressed to, as glob patterns separated by spaces. "
          "IP addresses, localhost, advertise-host and the names in bind are always allowed."),
     Integer("sentinel-port", "0", {0, 65535}, kNetwork, kAtStart,
-            "Where clients of Redis Sentinel ask which node to connect to; 0 means none."),
+            "The port for Redis Sentinel clients; 0 means none."),
     Text("sentinel-name", "mymaster", kNetwork,
-         "The name of the master that those clients ask for; the same on all nodes."),
+         "The master name that Sentinel clients ask for; use the same on all nodes."),
     Text("bind", "127.0.0.1 -::1", kNetwork,
-         "Addresses to listen on, separated by spaces; one after a \"-\" may be missing on this "
-         "machine."),
+         "Addresses to listen on, separated by spaces; an address with a leading \"-\" is skipped if unavailable."),
     OptionRow{"advertise-host", "cluster-announce-ip", OptionType::kText, "", 0, 0, "", kNetwork,
               kAtStart,
-              "The address that clients and other nodes are told; empty means the first of bind, or "
-              "where that is all addresses, and there is a cluster-secret-file, one of this "
-              "machine's."},
+              "The address announced to clients and other nodes. Empty means the first address in bind; if that is a wildcard and cluster-secret-file is set, one of this machine's addresses."},
     Text("unixsocket", "", kNetwork,
-         "A Unix socket for clients on this machine, beside the port; empty means none."),
+         "The path of an additional Unix socket for clients; empty means none."),
     Integer("unixsocketperm", "0", {0, 777}, kNetwork, kAtStart,
-            "The permissions of unixsocket as chmod has them, such as 770; 0 leaves them to the "
-            "umask."),
+            "The permissions of unixsocket in octal, such as 770; 0 uses the umask."),
     Text("unixsocketgroup", "", kNetwork,
-         "The group that unixsocket belongs to, by name; empty means that of the process."),
+         "The name of the group that owns unixsocket; empty means the group of the process."),
     Integer("threads", "0", {0, 256}, kNetwork, kAtStart,
-            "Loops that serve connections, each on its own thread; 0 means one for each core that "
-            "the process may use, by its CPU affinity and the quota of its control group."),
+            "The number of event-loop threads; 0 means one for each core allowed by the CPU affinity and the cgroup quota."),
     Integer("maxclients", "10000", {1, 1000000}, kNetwork, kRunTime,
-            "Connections beyond this number are told so and closed."),
+            "The maximum number of client connections; further ones get an error and are closed."),
     Integer("timeout", "0", {0, 2147483647}, kNetwork, kRunTime,
-            "Seconds after which a silent client is disconnected; 0 means never."),
+            "Seconds after which an idle client is disconnected; 0 means never."),
     Integer("tcp-keepalive", "300", {0, 2147483647}, kNetwork, kRunTime,
-            "Seconds of silence before TCP asks whether the client is still there; 0 means never."),
+            "Idle seconds before TCP keepalive probes are sent; 0 disables them."),
     Integer("tcp-backlog", "511", {1, 65535}, kNetwork, kAtStart,
-            "Connections that may wait to be accepted."),
+            "The length of the queue of connections waiting to be accepted."),
     Special("client-output-buffer-limit", OptionType::kBufferLimits,
             "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", kNetwork,
-            "A client for which more than the first size waits to be taken is disconnected, as is "
-            "one for which more than the second waits for so many seconds; 0 means no limit. "
-            "A client that has subscribed to something is of the class pubsub."),
+            "Limits on unsent replies, as CLASS HARD SOFT SECONDS. A client is disconnected above HARD, or after SECONDS above SOFT; 0 means no limit. Subscribers are in the class pubsub."),
     Special("maxmemory-clients", OptionType::kShare, "25%", kNetwork,
-            "Memory for all clients' commands that have not run and replies that they have not "
-            "taken: a size, or a part of what the machine, or the control group, has. Beyond it, "
-            "those that hold most are disconnected; 0 means no limit."),
+            "Memory for the input and output buffers of all clients: a size, or a percentage of the machine's or cgroup's memory. Above it, the clients that use most are disconnected; 0 means no limit."),
     Special("notify-keyspace-events", OptionType::kEvents, "", kNetwork,
-            "Which changes of keys clients may subscribe to, on channels such as "
-            "__keyevent@0__:expired: letters as in Redis, KEA for nearly all. What one node is told "
-            "holds for the keys and the clients of all."),
+            "The keyspace notifications to publish, on channels such as __keyevent@0__:expired, as Redis's event flags; KEA selects nearly all. Setting it on one node applies it to the whole cluster."),
     Integer("tracking-table-max-keys", "1000000", {0, kNoMax}, kNetwork, kRunTime,
-            "Of so many keys it is remembered which clients keep copies (CLIENT TRACKING); 0 means "
-            "no limit."),
+            "The maximum number of keys remembered for CLIENT TRACKING; 0 means no limit."),
     Bytes("client-query-buffer-limit", "", "1gb", {kMiB, kNoMax}, kNetwork, kRunTime,
-          "A connection that sends a longer command is closed; holds for new connections."),
+          "A connection that sends a longer command is closed; changes apply to new connections."),
     Bytes("proto-max-bulk-len", "max-value-bytes", "512mb", {kKiB, 4 * kGiB - 1}, kNetwork,
-          kAtStart, "The longest value, and the longest single argument."),
+          kAtStart, "The maximum size of a value or a single argument."),
 
     OptionRow{"protected-mode", "", OptionType::kBool, "yes", 0, 0, "", kSecurity, kRunTime,
               "Refuse clients from other machines as long as the default user needs no password."},
     OptionRow{"requirepass", "", OptionType::kText, "", 0, 0, "", kSecurity, kRunTime,
-              "The default user's password, for the whole cluster; heeded at a start if this node "
-              "has not heeded it before, and empty changes nothing then."},
+              "The default user's password, for the whole cluster. At startup it is applied only if it is not empty and this node has not applied it before."},
     Text("aclfile", "", kSecurity,
-         "The file of ACL SAVE and ACL LOAD, loaded at a start if it was edited since; empty means "
-         "users.acl in dir."),
+         "The file for ACL SAVE and ACL LOAD, also loaded at startup if it was edited; empty means users.acl in dir."),
     Enum("acl-pubsub-default", "", "resetchannels", "allchannels|resetchannels", kSecurity, kRunTime,
-         "Which channels a user may use who is created or reset at this node, before any rule "
-         "about channels: all, or none."),
+         "The initial channel permissions of a user created or reset on this node: all channels, or none."),
     Integer("acllog-max-len", "128", {0, 100000}, kSecurity, kRunTime,
-            "How many denials ACL LOG remembers."),
+            "The maximum number of entries in ACL LOG."),
 
     Integer("tls-port", "0", {0, 65535}, kTls, kAtStart,
-            "The plain face for clients that speak TLS; 0 means none."),
+            "The standalone port for TLS clients; 0 means none."),
     Integer("tls-cluster-port", "0", {0, 65535}, kTls, kAtStart,
-            "The cluster face for clients that speak TLS; 0 means none."),
+            "The cluster port for TLS clients; 0 means none."),
     Enum("http-tls", "", "auto", "auto|yes|no", kTls, kAtStart,
-         "Whether http-port speaks HTTPS; auto means that it does if tls-port or tls-cluster-port "
-         "is set."),
+         "Whether http-port uses HTTPS; auto means yes if tls-port or tls-cluster-port is set."),
     Changeable("tls-cert-file", kTls,
-               "This server's certificate, and what lies between it and its CA's, as PEM; setting "
-               "it, or any of the options that follow, reads all files again."),
-    Changeable("tls-key-file", kTls, "The key of the certificate, as PEM."),
+               "The server's certificate chain, as PEM. Setting this or any of the following TLS options reloads all TLS files."),
+    Changeable("tls-key-file", kTls, "The certificate's private key, as PEM."),
     Changeable("tls-key-file-pass", kTls, "The passphrase of the key, if it has one."),
     Changeable("tls-ca-cert-file", kTls,
-               "The certificates of the CAs whose certificates clients and peers may come with, as "
-               "PEM."),
+               "The CA certificates used to verify clients and peers, as PEM."),
     Changeable("tls-ca-cert-dir", kTls,
-               "A directory of such certificates, named by their hashes (openssl rehash)."),
+               "A directory of CA certificates, named by their hashes (openssl rehash)."),
     Enum("tls-auth-clients", "", "yes", "no|yes|optional", kTls, kRunTime,
-         "Whether clients need a certificate: no, yes, or only those that have one show it."),
+         "Whether clients must present a certificate; optional verifies one if it is presented."),
     OptionRow{"tls-cluster", "", OptionType::kBool, "no", 0, 0, "", kTls, kAtStart,
-              "Nodes speak TLS with each other on their peer ports, both with a certificate of the "
-              "CA; it has to be the same on all nodes."},
+              "Use mutual TLS between nodes; it must be the same on all nodes."},
     Changeable("tls-protocols", kTls,
-               "Of TLSv1.2 and TLSv1.3 those that are spoken, separated by a space; empty means "
-               "both."),
-    Changeable("tls-ciphers", kTls, "The ciphers of TLS 1.2, as OpenSSL names them; empty means "
-               "its own choice."),
-    Changeable("tls-ciphersuites", kTls, "The same for TLS 1.3."),
+               "The enabled versions, TLSv1.2 and TLSv1.3, separated by a space; empty means both."),
+    Changeable("tls-ciphers", kTls, "The TLS 1.2 ciphers, in OpenSSL's syntax; empty means OpenSSL's default."),
+    Changeable("tls-ciphersuites", kTls, "The TLS 1.3 cipher suites; empty means OpenSSL's default."),
     OptionRow{"tls-prefer-server-ciphers", "", OptionType::kBool, "no", 0, 0, "", kTls, kRunTime,
-              "Of the ciphers that both sides know the server's first is taken, not the client's."},
+              "Choose the cipher by the server's order of preference, not the client's."},
 
     Text("join", "", kCluster,
-         "HOST:PEERPORT of nodes, separated by commas, the same for all: this one joins the cluster of "
-         "one of them, or founds it with most of them. A member that comes back needs it only if all "
-         "others have moved."),
+         "Seed nodes as HOST:PEERPORT, separated by commas; use the same list on all nodes. The node joins their cluster, or creates one with a majority of them. A restarting member needs it only if all other addresses have changed."),
     Integer("join-nodes", "0", {0, 1000}, kCluster, kAtStart,
-            "How many nodes are to found the cluster, if a name in join stands for several; 0 means "
-            "as many as join has addresses."),
+            "The number of nodes in a new cluster, if a name in join resolves to several; 0 means the number of addresses in join."),
     Integer("join-timeout", "240", {0, 86400}, kCluster, kAtStart,
-            "Seconds after which a node that has found no cluster ends; 0 means never. Until then "
-            "clients are told -LOADING."),
+            "Seconds after which a node that has found no cluster exits; 0 means never. Until then clients get -LOADING."),
     Text("replace", "", kCluster,
-         "The id, or its beginning, of a node whose disk was lost and whose place this one is to take, "
-         "with an empty dir; not needed at the address that it had."),
+         "The id, or id prefix, of a node with a lost disk that this node replaces. It needs an empty dir, and is unnecessary at the old node's address."),
     OptionRow{"cluster-enabled", "", OptionType::kBool, "no", 0, 0, "", kCluster, kAtStart,
-              "The two faces change places: port has the cluster face, as on a Redis with this "
-              "option, and port + 100 the plain one."},
+              "Swap the two client ports: port becomes the cluster port, as in Redis, and port + 100 the standalone port."},
     Integer("replicas", "3", {1, 7}, kCluster, kAtStart,
-            "N: how many nodes keep each key, as far as there are as many."),
+            "N: the number of nodes that store each key; a smaller cluster stores it on every node."),
     QuorumLevel("write-quorum", kAutoLevel,
-          "W: how many replicas must hold a write durably before it is answered: 1 to N, ONE, "
-          "QUORUM, LOCAL_QUORUM, ALL, or auto, which is a majority of N; holds for new "
-          "connections."),
+          "W: how many replicas must store a write durably before the reply: 1 to N, ONE, QUORUM, LOCAL_QUORUM, ALL, or auto (a majority of N); changes apply to new connections."),
     OptionRow{"min-replicas-to-write", "min-slaves-to-write", OptionType::kInteger, "0", 0,
               std::numeric_limits<int32_t>::max(), "", kCluster, kRunTime,
-              "So many replicas of a key must be alive besides its primary, or writes of it are "
-              "answered -NOREPLICAS."},
+              "Writes get -NOREPLICAS unless this many replicas of the key are alive besides its primary."},
     QuorumLevel("read-quorum", kAutoLevel,
-          "R: how many replicas a read asks: 1 to N, ONE, QUORUM, LOCAL_QUORUM, ALL, or auto, "
-          "which is a majority of N; holds for new connections."),
+          "R: how many replicas must answer a read: 1 to N, ONE, QUORUM, LOCAL_QUORUM, ALL, or auto (a majority of N); changes apply to new connections."),
     Integer("vnodes", "1024", {1, 16384}, kCluster, kAtStart,
-            "Runs of slots that are placed as one, a power of two; fixed when the cluster is "
-            "made."),
+            "The number of virtual nodes (slot ranges placed as a unit), a power of two; fixed when the cluster is created."),
     Changeable("colocate", kCluster,
-               "Patterns, separated by spaces, of how keys begin that share a slot and so can be used "
-               "in one transaction or script, such as bull:*: for the queues of BullMQ. The cluster's: "
-               "heeded by the node that founds it, and changed only while no key is there that would "
-               "get another slot."),
+               "Key prefix patterns, separated by spaces, such as bull:*: for BullMQ. Keys with the same matching prefix share a slot, which makes transactions and scripts on them faster. The setting is cluster-wide, is read when the cluster is created, and can change only if no stored key would change slots."),
     Text("zone", "", kCluster,
          "This node's site or rack; the replicas of a key are spread evenly over the zones."),
     Integer("weight", "1", {1, 1000}, kCluster, kAtStart,
-            "This node's share of the data, in relation to the others' weights."),
+            "This node's share of the data, relative to the other nodes' weights."),
     Text("cluster-secret-file", "", kCluster,
-         "A file with the secret that nodes prove to each other; without one, peers are accepted "
-         "from this machine only."),
+         "A file with the shared secret that authenticates nodes; without one, peers are accepted from this machine only."),
     OptionRow{"atomic-multi-key", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
               "MSET, MGET, DEL and the other commands that run key by key in a cluster run as one "
               "transaction, up to 1000 keys. That is slower, and needs a majority for each key."},
@@ -248,104 +209,87 @@ constexpr std::array kRows = {
             "A request that has not reached its quorum by then is answered -NOQUORUM."),
     OptionRow{"busy-reply-threshold", "lua-time-limit", OptionType::kInteger, "5000", 0,
               1'000'000'000, "", kCluster, kRunTime,
-              "Milliseconds after which a script counts as stuck: SCRIPT KILL ends such scripts "
-              "before all others. Below 5000 one that has no keys makes its node answer -BUSY."},
+              "Milliseconds after which a script counts as stuck; SCRIPT KILL stops stuck scripts first. If it is below 5000, a stuck script without keys makes its node answer -BUSY."},
     OptionRow{"strict-transactions", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
-              "Means nothing any more: transactions are atomic, whatever the slots of their keys."},
+              "Obsolete and ignored: transactions are atomic across slots."},
     Integer("heartbeat-ms", "250", {10, 60000}, kCluster, kAtStart,
-            "How often nodes tell each other that they live."),
+            "Milliseconds between heartbeats."),
     Integer("suspect-after-ms", "600", {20, 600000}, kCluster, kAtStart,
-            "A peer that has not been heard for so long is passed over."),
+            "Milliseconds of silence after which a peer is suspect, and requests go to other replicas."),
     Integer("grant-ms", "2000", {100, 60000}, kCluster, kAtStart,
-            "How far ahead a primary asks its replicas for the right to write."),
+            "The duration of the write lease that a primary requests from its replicas."),
     Integer("read-lease-ms", "60", {0, 100}, kCluster, kAtStart,
-            "How long a replica promises another one that nothing changes without its knowing, so that "
-            "reads need not ask; takes clocks to run about equally fast. 0: each read asks."),
+            "The duration of read leases, which let a replica answer reads without contacting others. They assume that clocks run at about the same rate; 0 disables them."),
     Integer("anti-entropy-interval", "600", {0, 31536000}, kCluster, kAtStart,
-            "Seconds between two times that nodes compare all they hold and mend what differs. Known "
-            "misses are repaired at once, as when a node is back. 0: neither is done."),
+            "Seconds between anti-entropy runs, which compare and repair all replicas. Writes known to be missed are repaired at once; 0 disables both."),
     Integer("remove-dead-after", "0", {0, 31536000}, kCluster, kRunTime,
-            "Seconds after which this node votes to remove a dead member, so that its keys get all their "
-            "copies again. It takes a majority of the members, and all others must be up. 0: never."),
+            "Seconds after which this node votes to remove a dead member and re-replicate its keys. Removal needs a majority of votes, and all other members up; 0 means never."),
     Bytes("hint-max-bytes", "", "128mb", {0, kNoMax}, kCluster, kAtStart,
-          "Memory, and room on the disk, for plain writes that this node keeps in the place of "
-          "replicas that are away, if no majority of a key's replicas can be reached. What does not "
-          "fit is refused. 0: none is kept, and such writes and reads are refused."),
+          "Memory and disk space for hints: plain writes stored for unreachable replicas when a key has no majority (sloppy quorum). Further writes are refused; 0 disables sloppy reads and writes."),
     Integer("hint-window", "10800", {1, 31536000}, kCluster, kAtStart,
-            "Seconds after which such a write is given up if a replica has it, too: the others get it "
-            "from that one."),
+            "Seconds after which a hint is dropped if a replica also has the write; repair then copies it from there."),
     Bytes("hint-rate-bytes", "", "10mb", {1024, kNoMax}, kCluster, kAtStart,
-          "How much of them this node delivers in a second, once the replicas are back."),
+          "Bytes of hints that this node delivers per second, once the replicas are back."),
     Bytes("move-rate-bytes", "", "50mb", {1024, kNoMax}, kCluster, kAtStart,
-          "How much a node takes over in a second, when the cluster deals its data anew or its own disk "
-          "was lost."),
+          "Bytes per second that a node receives during rebalancing, or after losing its disk."),
     Integer("max-clock-drift-ms", "60000", {100, 3600000}, kCluster, kAtStart,
-            "A node whose clock is further from the others' than this stands aside."),
+            "A node whose clock differs from the others' by more than this is excluded from quorums."),
 
-    Text("dir", "data", kStorage, "The directory that holds everything this node keeps."),
+    Text("dir", "data", kStorage, "The node's data directory."),
     Text("dbfilename", "", kStorage,
-         "The RDB file in dir that SAVE and BGSAVE write, with the keys of the whole cluster; "
-         "without a name they write none."),
+         "The RDB file in dir that SAVE and BGSAVE write, with the keys of the whole cluster; empty means none."),
     Enum("appendfsync", "", "always", "always|everysec|no", kStorage, kAtStart,
-         "When writes are synced to disk: before they are answered, every second, or when the "
-         "system likes."),
+         "When writes are synced to disk: before the reply, every second, or when the operating system decides."),
     OptionRow{"cache-bytes", "", OptionType::kShare, "33%", kMiB, kNoMax, "", kStorage, kAtStart,
-              "Memory for the data in use: a size, or a part of what the machine, or the control "
-              "group, has, but then at least 256mb. It is shared out between keys and values that "
-              "are at hand, blocks of the store's files, and what was written last."},
+              "Memory for the record cache, the block cache and the write buffers together: a size, or a percentage of the machine's or cgroup's memory (then at least 256mb)."},
     Bytes("collection-page-bytes", "", "2kb", {64, 65536}, kStorage, kAtStart,
           "The size of the pages into which large hashes, lists, sets, sorted sets and streams are "
           "split. It may be changed at any start; existing pages stay readable."),
     Bytes("maxmemory", "", "0", {0, kNoMax}, kStorage, kRunTime,
-          "How much data this node keeps, on disk; where there is more keys are evicted, or commands "
-          "that add some refused. 0 means that there is no limit."),
+          "The limit on this node's data on disk. Above it, keys are evicted or commands that add data are refused; 0 means no limit."),
     Enum("maxmemory-policy", "", "noeviction",
          "volatile-lru|volatile-lfu|volatile-random|volatile-ttl|allkeys-lru|allkeys-lfu|"
          "allkeys-random|noeviction", kStorage, kRunTime,
-         "Which keys are evicted: of all, or of the volatile ones, which expire, those that were used "
-         "least lately (lru), least often (lfu), any, or those that expire next (ttl)."),
+         "Which keys to evict, among all (allkeys) or those with a TTL (volatile): least recently used (lru), least frequently used (lfu), random, or next to expire (ttl)."),
     Integer("maxmemory-samples", "5", {1, 2147483647}, kStorage, kRunTime,
-            "Of so many keys that are looked at one is evicted: more choose better, and cost more."),
+            "The number of keys sampled for each eviction; more is more accurate and slower."),
     Integer("lfu-log-factor", "10", {0, 2147483647}, kStorage, kRunTime,
-            "How slowly the count of a key's uses grows, which ends at 255."),
+            "How slowly a key's LFU counter grows towards its maximum of 255."),
     Integer("lfu-decay-time", "1", {0, 2147483647}, kStorage, kRunTime,
-            "Minutes after which a key that is not used has one use less; 0 means that it keeps them."),
+            "Idle minutes after which a key's LFU counter drops by one; 0 means never."),
     Integer("databases", "16", {1, 16}, kStorage, kAtStart,
-            "How many databases clients expect; the plain face always has 16."),
+            "The number of databases that clients expect; the standalone port always has 16."),
     OptionRow{"appendonly", "", OptionType::kBool, "yes", 0, 0, "", kStorage, kRunTime,
-              "Every write is logged; no means that no sync is needed, as with appendfsync no."},
+              "Writes are always logged; no only turns off syncing, like appendfsync no."},
 
     Enum("loglevel", "log-level", "notice", "debug|verbose|notice|warning|nothing", kLog, kRunTime,
-         "The least important messages that are written."),
-    Text("logfile", "", kLog, "Where messages go; empty means standard error."),
+         "The lowest severity that is logged."),
+    Text("logfile", "", kLog, "The log file; empty means standard error."),
     OptionRow{"syslog-enabled", "", OptionType::kBool, "no", 0, 0, "", kLog, kAtStart,
-              "Messages go to the system's log as well."},
-    Text("syslog-ident", "redis", kLog, "The name that they have there."),
+              "Also send the log to syslog."},
+    Text("syslog-ident", "redis", kLog, "The program name in syslog."),
     Enum("syslog-facility", "", "local0",
          "user|local0|local1|local2|local3|local4|local5|local6|local7", kLog, kAtStart,
-         "The part of the system's log that they belong to."),
+         "The facility of syslog messages."),
     OptionRow{"slowlog-log-slower-than", "commandlog-execution-slower-than", OptionType::kInteger,
               "10000", -1, kNoMax, "", kLog, kRunTime,
-              "Microseconds from which on a command is kept in the slow log; 0 keeps all, -1 none."},
+              "Commands that take at least this many microseconds enter the slow log; 0 logs all, -1 none."},
     OptionRow{"slowlog-max-len", "commandlog-slow-execution-max-len", OptionType::kInteger, "128",
               0, kNoMax, "", kLog, kRunTime, "How many commands the slow log keeps."},
     Integer("latency-monitor-threshold", "0", {0, kNoMax}, kLog, kRunTime,
-            "Milliseconds from which on an event is kept for LATENCY; 0 keeps none."),
+            "Events that take at least this many milliseconds are recorded for LATENCY; 0 records none."),
     OptionRow{"latency-tracking", "", OptionType::kBool, "yes", 0, 0, "", kLog, kRunTime,
-              "Keep a histogram of each command's times."},
+              "Keep a latency histogram for each command."},
     Special("latency-tracking-info-percentiles", OptionType::kPercentiles, "50 99 99.9", kLog,
-            "Which percentiles of each command's times INFO shows."),
+            "The latency percentiles that INFO shows for each command."),
     Enum("enable-debug-command", "", "local", "no|yes|local", kLog, kAtStart,
-         "Who may use DEBUG, which has nothing here that harms the data: nobody, all clients, or "
-         "those on this machine."),
+         "Which clients may use DEBUG: none, all, or local ones. No DEBUG subcommand harms the data."),
 
     OptionRow{"daemonize", "", OptionType::kBool, "no", 0, 0, "", kProcess, kAtStart,
-              "Go on in the background; the command ends when clients are served, or says why they "
-              "are not."},
+              "Run in the background; the command returns when the node is ready, or reports why it failed."},
     Enum("supervised", "", "no", "upstart|systemd|auto|no", kProcess, kAtStart,
-         "With another value than no, daemonize is not heeded where a service manager has started "
-         "this process; it is told in any case when clients are served."),
-    Text("pidfile", "", kProcess, "Where the process's number is written; empty means nowhere."),
+         "Any value but no disables daemonize under a service manager. Readiness is reported to the manager in either case."),
+    Text("pidfile", "", kProcess, "The file to write the process id to; empty means none."),
 };
 // clang-format on
 

@@ -26,8 +26,7 @@ absl::Status CheckCount(const std::vector<std::string>& setting) {
   const OptionRow* row = FindOption(setting[0]);
   if (row == nullptr || TakesWords(*row) || setting.size() == 2) return absl::OkStatus();
   if (setting.size() > 2) return BelongsToNone(setting[2]);
-  return InvalidFlag(
-      fmt::format("--{} needs a value; `kindred server --help` says more", setting[0]));
+  return InvalidFlag(fmt::format("--{} needs a value; see `kindred server --help`", setting[0]));
 }
 
 }  // namespace

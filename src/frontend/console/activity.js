@@ -32,7 +32,7 @@ function* comparing(node) {
   if (left === 0) return;
   yield { tone: "info", title: `${node.address} is comparing replicas`, done: node.mostToCompare - left,
           all: node.mostToCompare,
-          text: `${counted(left, "vnode")} left, ${counted(Number(node.info.healed_keys), "key")} healed` };
+          text: `${counted(left, "vnode")} left, ${counted(Number(node.info.healed_keys), "key")} repaired` };
 }
 
 function* owed(node) {
@@ -67,7 +67,7 @@ function* activities() {
 
 export function renderActivity() {
   const all = [...activities()];
-  if (all.length === 0) all.push({ tone: "good", title: "Nothing to do", text: "No data is moving or waiting to be healed" });
+  if (all.length === 0) all.push({ tone: "good", title: "Nothing to do", text: "No data is moving or waiting to be repaired" });
   update($("#activity"), all.map(({ tone, title, text, done, all: total }) =>
     el(`li.${tone}`, el("b", title), el("span", text),
        total !== undefined && el("progress", total > 0 ? { max: total, value: done } : {}))));

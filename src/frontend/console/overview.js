@@ -31,7 +31,8 @@ function nodeRow(node) {
   const held = cluster.ring.replicas.filter((replicas) => replicas.includes(index));
   const first = held.filter((replicas) => replicas[0] === index);
   const { info, load } = node;
-  const details = [node.id.slice(0, 8), node.zone, info && `v${info.kindred_version}`].filter(Boolean);
+  const version = info && `v${info.kindred_version}${info.kindred_commit ? ` (${info.kindred_commit})` : ""}`;
+  const details = [node.id.slice(0, 8), node.zone, version].filter(Boolean);
   return {
     dataset: { node: node.id },
     cells: [

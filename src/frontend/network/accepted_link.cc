@@ -80,7 +80,7 @@ void AcceptedLink::OnBytes(std::string_view bytes) {
   if (!sane) {
     over_ = true;
     foreign_ = true;
-    why_ = "what came was no message";
+    why_ = "the peer sent a malformed message";
   }
   host_.OnBusy(frames_.TakeBusyBytes());
   host_.OnMoving(frames_.awaited_bytes());
@@ -89,7 +89,7 @@ void AcceptedLink::OnBytes(std::string_view bytes) {
 
 void AcceptedLink::OnEnd(int error) {
   over_ = true;
-  why_ = error == UV_EOF ? "the peer has closed it" : uv_strerror(error);
+  why_ = error == UV_EOF ? "closed by the peer" : uv_strerror(error);
   if (const std::string trouble = stream_.tls_error(); !trouble.empty()) why_ = "TLS: " + trouble;
   host_.OnAcceptedInput(*this);
 }
@@ -103,7 +103,7 @@ bool AcceptedLink::Flush() {
   if (over_) return false;
   host_.OnMoving(frames_.waiting_bytes());
   if (frames_.Flush(stream_)) return true;
-  why_ = stream_.broken() ? "sending failed" : "the peer does not take what it is sent";
+  why_ = stream_.broken() ? "sending failed" : "the peer is not reading its messages";
   return false;
 }
 

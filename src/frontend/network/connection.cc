@@ -195,8 +195,7 @@ bool Connection::IsEvicted() {
   std::string line = server.clients().Line(client, loop_.now_ms());
   line.pop_back();  // its line feed
   Log(LogLevel::kWarning,
-      "clients hold more memory than maxmemory-clients allows, and this one holds most: closed: {}",
-      line);
+      "client buffers exceed maxmemory-clients; closed the client that used most: {}", line);
   return true;
 }
 
@@ -218,8 +217,8 @@ bool Connection::TakesTooLittle(uint64_t now_ms) {
                            client.message_bytes.load(std::memory_order_relaxed);
   if (!output_watch_.IsOver(loop_.server().output_limit(client), waiting, now_ms)) return false;
   Log(LogLevel::kWarning,
-      "client {} does not take its replies, {} bytes wait, more than client-output-buffer-limit "
-      "allows: closed",
+      "client {} is not reading its replies, and {} pending bytes exceed "
+      "client-output-buffer-limit: closed",
       client.address, waiting);
   return true;
 }

@@ -89,9 +89,8 @@ const sockaddr* DialedLink::NextOf(const addrinfo* found) {
 void DialedLink::ConnectTo(const sockaddr* address) {
   if (host_.handshake().secret.empty() && !IsLoopback(address)) {
     return Fail(
-        "without a cluster-secret-file nodes link to others on the same machine only, by a "
-        "loopback "
-        "address: give all nodes the same one",
+        "without a cluster-secret-file, nodes connect only over loopback on the same machine: give "
+        "all nodes the same secret",
         /*refused=*/true);
   }
   stream_ = std::make_unique<TcpStream>(host_.uv(), host_.read_buffer(),
@@ -143,7 +142,7 @@ void DialedLink::OnFrameBytes(std::string_view bytes) {
   const bool sane = frames_->OnBytes(bytes, [this](std::span<Message> messages) {
     for (Message& message : messages) host_.OnMessage(*this, std::move(message));
   });
-  if (!sane) Fail("what came was no message");
+  if (!sane) Fail("the peer sent a malformed message");
   if (up_) host_.OnBusy(frames_->TakeBusyBytes());
   if (up_ && frames_->awaited_bytes() > 0) host_.OnPart(*this, frames_->awaited_bytes());
   host_.OnInput();
@@ -161,8 +160,8 @@ void DialedLink::OnEnd(int error) {
     return Fail("TLS: " + trouble, /*refused=*/error == UV_EPROTO);
   }
   if (error != UV_EOF) return Fail(uv_strerror(error));
-  Fail(stream_->handshaking() ? "the peer has closed it in the handshake of TLS"
-                              : "the peer has closed it");
+  Fail(stream_->handshaking() ? "closed by the peer during the TLS handshake"
+                              : "closed by the peer");
 }
 
 void DialedLink::Send(const Message& message, Stream stream) {
@@ -179,7 +178,7 @@ void DialedLink::Flush() {
   if (!up_) return;
   host_.OnMoving(frames_->waiting_bytes());
   if (!frames_->Flush(*stream_)) {
-    Fail(stream_->broken() ? "sending failed" : "the peer does not take what it is sent");
+    Fail(stream_->broken() ? "sending failed" : "the peer is not reading its messages");
   }
 }
 

@@ -170,8 +170,8 @@ void Loop::TellHttp(const std::string& address) {
   if (now_ms() < http_told_ms_ + kHttpTellMs) return;
   http_told_ms_ = now_ms();
   Log(LogLevel::kWarning,
-      "possible SECURITY ATTACK: {} has sent POST or Host:, as a web page makes a browser do that "
-      "wants to smuggle commands in here; the connection was closed",
+      "possible SECURITY ATTACK: {} has sent POST or Host:, so a web page may be sending commands "
+      "through a browser; the connection was closed",
       address);
 }
 

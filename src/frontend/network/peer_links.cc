@@ -134,8 +134,8 @@ void PeerLinks::OnLinkUp(DialedLink& link) {
     for (Message& message : dialed.demand.OnDialed()) Send(peer, std::move(message));
     if (std::exchange(dialed.counts_as_up, true)) return;  // it has only rested
   }
-  Log(LogLevel::kVerbose, "lane {}: linked to {} at {}:{}", lane_, link.peer_id().substr(0, 8),
-      link.target().host, link.target().port);
+  Log(LogLevel::kVerbose, "peer connection {}: linked to {} at {}:{}", lane_,
+      link.peer_id().substr(0, 8), link.target().host, link.target().port);
   loop_.OnLinkUp(peer, link.target());
 }
 

@@ -43,8 +43,8 @@ absl::Status UseProtocols(SSL_CTX* context, const std::string& protocols) {
     } else if (lower == "tlsv1.3") {
       v13 = true;
     } else {
-      return Refuse(
-          fmt::format("tls-protocols is '{}', but can only be of TLSv1.2 and TLSv1.3", protocols));
+      return Refuse(fmt::format("tls-protocols is '{}', but only TLSv1.2 and TLSv1.3 are supported",
+                                protocols));
     }
   }
   if (!v12 && !v13) return Refuse("tls-protocols names no protocol");
@@ -86,7 +86,7 @@ absl::Status UseCertificate(SSL_CTX* context, const TlsSettings& settings) {
   SSL_CTX_set_default_passwd_cb(context, nullptr);
   if (used != 1) return RefuseFile("tls-key-file", settings.key_file);
   if (SSL_CTX_check_private_key(context) != 1) {
-    return Refuse(fmt::format("tls-key-file {} does not fit tls-cert-file {}: {}",
+    return Refuse(fmt::format("tls-key-file {} does not match tls-cert-file {}: {}",
                               settings.key_file, settings.cert_file, TakeTlsErrors()));
   }
   return absl::OkStatus();
@@ -97,8 +97,8 @@ absl::Status UseAuthorities(SSL_CTX* context, const TlsSettings& settings) {
   if (settings.ca_cert_file.empty() && settings.ca_cert_dir.empty()) {
     if (!asked) return absl::OkStatus();
     return Refuse(
-        "tls-ca-cert-file or tls-ca-cert-dir has to be set where certificates are asked for: with "
-        "tls-cluster, and unless tls-auth-clients is no");
+        "tls-ca-cert-file or tls-ca-cert-dir is needed to verify certificates: with tls-cluster, "
+        "and unless tls-auth-clients is no");
   }
   if (!settings.ca_cert_file.empty() &&
       SSL_CTX_load_verify_file(context, settings.ca_cert_file.c_str()) != 1) {

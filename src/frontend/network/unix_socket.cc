@@ -36,7 +36,7 @@ absl::Status RemoveOld(const std::string& path, const sockaddr_un& address) {
   struct stat old {};
   if (lstat(path.c_str(), &old) != 0) return absl::OkStatus();
   if (!S_ISSOCK(old.st_mode)) {
-    return SocketRefused(fmt::format("the unixsocket {} exists and is no socket", path));
+    return SocketRefused(fmt::format("the unixsocket {} exists and is not a socket", path));
   }
   if (IsListenedOn(address)) {
     return SocketRefused(fmt::format("the unixsocket {} is taken by another process", path));

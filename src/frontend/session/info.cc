@@ -53,8 +53,9 @@ std::string Listener(std::string_view name, int port, const InfoFacts& facts) {
 void ServerSection(const InfoFacts& facts, Lines lines) {
   const ProcessIdentity& identity = facts.identity;
   lines("redis_version", kRedisVersion)("redis_git_sha1", "00000000")("redis_git_dirty", 0);
-  lines("redis_build_id", "0")("kindred_version", identity.version)("redis_mode",
-                                                                    ModeOf(facts.face));
+  lines("redis_build_id", "0")("kindred_version", identity.version)("kindred_commit",
+                                                                    identity.commit);
+  lines("redis_mode", ModeOf(facts.face));
   lines("os", identity.os)("arch_bits", 64)("monotonic_clock", "POSIX clock_gettime");
   lines("multiplexing_api", "libuv")("atomicvar_api", "c11-builtin")("gcc_version", GccVersion());
   lines("process_id", identity.pid)("process_supervised", "no")("run_id", identity.run_id);
@@ -316,7 +317,8 @@ void KeyspaceSection(const InfoFacts& facts, Lines lines) {
 }
 
 void KindredSection(const InfoFacts& facts, Lines lines) {
-  lines("kindred_version", facts.identity.version)("node_id", facts.node_id)("epoch", facts.epoch);
+  lines("kindred_version", facts.identity.version)("kindred_commit", facts.identity.commit);
+  lines("node_id", facts.node_id)("epoch", facts.epoch);
   lines("nodes", facts.nodes)("nodes_alive", facts.nodes_alive)("vnodes", facts.vnodes)(
       "vnodes_held", facts.vnodes_held)("vnodes_primary", facts.vnodes_primary);
   lines("peer_protocol", uint64_t{kMessageVersion})("cluster_peer_protocol",

@@ -34,6 +34,7 @@ inline constexpr std::string_view kRedisVersion = "7.2.4";
 // What never changes while the process lives.
 struct ProcessIdentity {
   std::string version = "0.0.0";  // Kindred's.
+  std::string commit;
   int64_t pid = 0;
   std::string run_id;  // 40 hex digits, drawn at each start.
   uint64_t started_ms = 0;

@@ -38,8 +38,7 @@ absl::StatusOr<Colocation> Colocation::Parse(std::string_view text) {
   for (const std::string& pattern : colocation.patterns_) {
     if (pattern.back() != '*') continue;
     return absl::InvalidArgumentError(
-        absl::StrCat("pattern ", pattern,
-                     " has to end with what ends the beginning of keys, such as ", pattern, ":"));
+        absl::StrCat("pattern ", pattern, " has to end with a delimiter, such as ", pattern, ":"));
   }
   colocation.text_ = absl::StrJoin(colocation.patterns_, " ");
   if (!colocation.empty()) colocation.digest_ = Hash64(colocation.text_) | 2;

@@ -45,7 +45,7 @@ absl::StatusOr<std::string> IdOf(const Topology& topology, std::string_view begi
 absl::StatusOr<uint32_t> NumberOf(const std::string& text) {
   uint32_t number = 0;
   if (absl::SimpleAtoi(text, &number)) return number;
-  return absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is no number"));
+  return absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not a number"));
 }
 
 }  // namespace

@@ -283,8 +283,9 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   }
   for (const NodeInfo& other : topology.nodes()) {
     if (!other.is_filling || other.id == gone) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", other.id, " is still being filled, and only one is at a time; try again"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", other.id,
+                     " is still being filled, and nodes are filled one at a time; try again"));
   }
   std::vector<NodeInfo> nodes = topology.nodes();
   node.zone = nodes[*index].zone;

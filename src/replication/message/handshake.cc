@@ -71,7 +71,7 @@ std::optional<std::string> Handshake::Hear(LinkSaying expected, std::string* out
     case LinkListener::Heard::kForeign:
       // Whoever it is would not understand a refusal either.
       state_ = HandshakeState::kRefused;
-      refusal_ = "the other side is no Kindred node: its first bytes are foreign";
+      refusal_ = "the other side is not a Kindred node: unknown protocol";
       return std::nullopt;
     case LinkListener::Heard::kSaying:
       break;

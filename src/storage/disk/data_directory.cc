@@ -167,8 +167,8 @@ absl::Status CheckLogs(const std::string& dir, const RocksSettings& settings) {
   if (!damage.ok()) return damage.status();
   if (damage->empty()) return absl::OkStatus();
   return absl::DataLossError(
-      fmt::format("the log {} is damaged at byte {}, and a start would drop all that was written "
-                  "later; `kindred salvage {}` keeps all that is whole",
+      fmt::format("the log {} is damaged at byte {}, and starting would drop all later writes; "
+                  "`kindred salvage {}` recovers the intact ones",
                   damage->front().path, damage->front().offset, dir));
 }
 

@@ -37,14 +37,14 @@ def test_what_was_deleted_while_a_node_was_away_stays_deleted_and_goes_when_it_i
         assert client.pipeline([("del", key) for key in keys]) == [1] * KEYS
         wait_until(lambda: client("dbsize") == 0, 10.0)
     assert settled(other) == 0, "the node that is away has not heard of it"
-    kept = f": node 127.0.0.1:{away.port} is away; they go when it is back, or replaced"
+    kept = f": node 127.0.0.1:{away.port} is down; they are collected when it is back, or replaced"
     wait_until(lambda: kept in status(other), 10.0, "the status says what is kept, and for whom")
     assert info(other, "kindred")["oldest_floor_held_by"].endswith(f",addr=127.0.0.1:{away.port}")
     away.start()
     cluster.wait_ready()
     for server in cluster:
         wait_until(lambda: settled(server) >= KEYS, 60.0, "all is gone from this node")
-    assert "Deleted keys" not in status(other)
+    assert "Tombstones" not in status(other)
     with away.client() as client:
         assert client.pipeline([("with", "r", "all", "get", key) for key in keys]) == [None] * KEYS
 
@@ -57,11 +57,11 @@ def test_what_was_deleted_while_a_node_stood_still_goes_when_it_goes_on(director
         paused.pause()
         wait_until(lambda: nodes_alive(other) == 2, 5.0)
         client.pipeline([("del", f"key:{number}") for number in range(100)])
-        wait_until(lambda: "Deleted keys are kept" in status(other), 10.0)
+        wait_until(lambda: "Tombstones have been kept" in status(other), 10.0)
     paused.resume()
     for server in cluster:
         wait_until(lambda: settled(server) >= 100, 30.0, "all is gone from this node")
-    assert "Deleted keys" not in status(other)
+    assert "Tombstones" not in status(other)
 
 
 run(globals())

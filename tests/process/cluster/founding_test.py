@@ -121,7 +121,7 @@ def test_a_node_that_finds_nobody_says_why_and_ends(directory):
     for why in (f"127.0.0.1:{nobodys}: connection refused",
                 f"nobody.invalid:{port + 200}: the name is unknown",
                 f"127.0.0.1:{mute}: it did not answer in time",
-                "more than half of the 4 nodes that join stands for"):
+                "more than half of the 4 nodes in join"):
         assert why in last, last
 
 

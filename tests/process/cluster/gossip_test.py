@@ -1,5 +1,6 @@
 """What nodes gossip of each other: who is dead, and what was known of it."""
 
+import json
 import re
 
 from kindred import Cluster, info, run, run_binary, wait_until
@@ -25,7 +26,12 @@ def test_all_hear_who_is_dead_and_who_is_back(directory):
         wait_until(lambda s=server: states(s)[third.port] == "dead", DEAD_AFTER, "one is dead")
         assert states(server) == {**everybody, third.port: "dead"}
     code, out, err = run_binary("status", f":{first.port}")
-    assert code == 0 and " suspect " in out, out + err
+    assert code == 0 and re.search(rf" 127.0.0.1:{third.port} +\d+ +dead ", out), out + err
+    code, out, err = run_binary("status", f":{first.port}", "--json")
+    assert code == 0, err
+    assert [(node["address"], node["state"], node["keys"], node["version"], node["commit"])
+            for node in json.loads(out)["nodes"] if node["state"] != "alive"] == [
+                (f"127.0.0.1:{third.port}", "dead", None, None, None)], out
     third.start()
     wait_until(lambda: all(states(server) == everybody for server in cluster), 30.0, "it is back")
 

@@ -60,7 +60,7 @@ def test_a_running_node_joins(directory):
     fill(second)
     assert "FLUSHALL empties it" in refused("join", at(second), at(first))
     empty(second)
-    assert "nobody answers at" in refused("join", at(second), f"127.0.0.1:{free_port()}")
+    assert "cannot connect to" in refused("join", at(second), f"127.0.0.1:{free_port()}")
     assert "this node itself" in refused("join", at(second), at(second))
     pid = second.pid
     code, out, err = run_binary("join", at(second), at(first), seconds=150.0)
@@ -97,7 +97,7 @@ def test_tools_of_redis_cluster_have_it_join(directory):
     fill(first)
     with second.client() as client:
         assert client("kindred", "join", f"127.0.0.1:{free_port()}") == "OK"
-    wait_until(lambda: "nobody answers" in info(second, "kindred")["join_trouble"], 10.0)
+    wait_until(lambda: "cannot connect to" in info(second, "kindred")["join_trouble"], 10.0)
     with Client(second.cluster_port) as client:
         assert client("cluster", "meet", "127.0.0.1", first.cluster_port) == "OK"
     wait_until(lambda: nodes_alive(second) == 2, 60.0, "it has joined")

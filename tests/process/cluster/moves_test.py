@@ -99,7 +99,7 @@ def test_nodes_join_and_leave_under_load(directory):
                     f"127.0.0.1:{cluster[0].peer_port}").start()
     fourth.wait_ready()
     wait_until(lambda: has_moved(cluster[0], 4), 60.0, "the fourth has its part")
-    assert "replicas of vnodes would move" in run_binary(
+    assert "vnode replicas would move" in run_binary(
         "leave", f"127.0.0.1:{cluster[1].port}", node_id(cluster[2])[:8], "--plan")[1]
     code, text, error = run_binary("leave", f"127.0.0.1:{cluster[1].port}", node_id(cluster[2])[:8],
                                    seconds=60.0)

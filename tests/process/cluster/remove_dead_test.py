@@ -68,10 +68,10 @@ def test_by_default_a_dead_node_stays_and_the_status_says_for_how_long(directory
     with cluster[0].client() as client:
         assert client("config", "get", "remove-dead-after") == [b"remove-dead-after", b"0"]
     before = settled_membership(cluster)
-    report = rf"No node has heard of {node_id(cluster[3])[:8]} for (\d+) s"
+    report = rf"No node has heard from {node_id(cluster[3])[:8]} for (\d+) s"
     killed_at = time.monotonic()
     cluster[3].kill()
-    assert "No node has heard of" not in status(cluster[0])
+    assert "No node has heard from" not in status(cluster[0])
     time.sleep(9.0)
     found = wait_until(lambda: re.search(report, status(cluster[0])), 15.0, "the status reports it")
     # The node may last have been heard of a round or two of gossip before its end.
@@ -94,7 +94,7 @@ def test_a_dead_node_is_removed_its_copies_are_restored_and_it_cannot_return(dir
     wait_until(lambda: sum(int(info(s, "kindred")["settled_keys"]) for s in living) >= 2 * len(KEYS)
                and all(info(s, "kindred")["oldest_floor_age_sec"] == "0" for s in living),
                30.0, "the tombstones are collected")
-    assert "No node has heard of" not in status(living[0])
+    assert "No node has heard from" not in status(living[0])
 
     dead.start()
     assert dead.process.wait(20 * SLOWNESS) == 1

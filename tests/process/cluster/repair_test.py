@@ -57,7 +57,7 @@ def test_what_the_node_lacks_is_healed_and_what_the_others_lack(directory):
         code, out, err = repair(asked)
         assert code == 0 and not err, (code, out, err)
         assert out.splitlines()[-1] == (f"127.0.0.1:{asked.port} has compared {KEYS} keys with 2 other "
-                                        f"nodes: {MISSED} differed and were healed"), out
+                                        f"nodes: {MISSED} differed and were repaired"), out
         wait_until(lambda v=value: own_copies(away, keys[:MISSED]) == [v.encode()] * MISSED, 5.0,
                    "the node has what it had missed")
     code, out, _ = repair(away)
@@ -68,7 +68,7 @@ def test_what_cannot_be_done_is_said_in_one_sentence(directory):
     alone = Server(os.path.join(directory, "alone"), free_port()).start().wait_ready()
     for arguments, sentence in (
             ((), "address is required"),
-            (("127.0.0.1:x",), "127.0.0.1:x is no HOST:PORT"),
+            (("127.0.0.1:x",), "127.0.0.1:x is not a valid HOST:PORT"),
             ((f"127.0.0.1:{free_port()}",), "cannot be reached"),
             ((f"127.0.0.1:{alone.port}", "--nosuch"), "--nosuch"),
             ((f"127.0.0.1:{alone.port}",), "no other node holds copies of this one's keys"),
@@ -84,7 +84,7 @@ def test_nodes_that_are_away_are_not_passed_over_in_silence(directory):
     cluster.wait_ready(alive=2)
     code, out, _ = repair(cluster[0])
     assert code == 1 and f"{KEYS} keys with 1 other node: none differed" in out, out
-    assert "1 other node could not be reached; try it again when all are back" in out, out
+    assert "1 other node could not be reached; run it again when all nodes are up" in out, out
     cluster[2].pause()
     wait_until(lambda: info(cluster[0], "kindred")["nodes_alive"] == "1", 10.0, "it is alone")
     code, out, err = repair(cluster[0])
@@ -107,7 +107,7 @@ class Watched:
         os.close(side)
         self.terminal = terminal
         self.shown = ""
-        self.read_until(r"\[[#.]{40}\] +\d+ %, [1-9]\d* keys healed")
+        self.read_until(r"\[[#.]{40}\] +\d+ %, [1-9]\d* keys repaired")
 
     def read_until(self, pattern):
         while not re.search(pattern, self.shown):
@@ -126,9 +126,9 @@ def test_who_interrupts_it_does_not_interrupt_the_node(directory):
     watched = Watched(directory)
     watched.process.send_signal(signal.SIGINT)
     code, last = watched.rest()
-    assert code == 130 and "goes on by itself; the same command shows how far it is" in last, last
+    assert code == 130 and "in the background; the same command shows the progress" in last, last
     code, out, err = repair(watched.away)
-    assert code == 0 and "differed and were healed" in out, out + err
+    assert code == 0 and "differed and were repaired" in out, out + err
     assert own_copies(watched.away, watched.keys) == [b"new"] * len(watched.keys)
 
 
@@ -136,7 +136,7 @@ def test_a_node_that_dies_in_the_middle_is_an_error(directory):
     watched = Watched(directory)
     watched.away.kill()
     code, last = watched.rest()
-    assert code == 1 and "does not answer" in last and "what was healed stays healed" in last, last
+    assert code == 1 and "does not answer" in last and "repaired keys stay repaired" in last, last
 
 
 def test_it_takes_the_password_from_the_environment(directory):

@@ -144,7 +144,7 @@ def test_an_operator_is_told_what_a_cut_means(directory):
         cluster[0].start().wait_ready()
         wait_until(lambda: int(sites_of(cluster[0])["b"]["lag_ms"]) > 2000, 20.0, "a lag")
         status = run_binary("status", address)[1]
-        assert "Site a still serves" in status and re.search(r"suspect .*  b\n", status), status
+        assert "Site a still serves" in status and re.search(r"(suspect|dead) .*  b\n", status), status
         code, _, error = run_binary("primary-zone", address, "a")
         assert code == 1 and "needs a majority" in error, error
 

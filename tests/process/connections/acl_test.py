@@ -245,7 +245,7 @@ def test_without_a_secret_peers_are_on_this_machine_only(directory):
         assert code == 1 and time.monotonic() - begun < 10 * SLOWNESS
         return err.splitlines()[-1]
 
-    assert "without a cluster-secret-file nodes link to others on the same machine only" in join()
+    assert "without a cluster-secret-file, nodes connect only over loopback" in join()
     assert "different cluster secrets" in join("--cluster-secret-file",
                                                secret_file(directory, "other"))
     friend = Server(os.path.join(directory, "friend"), free_port(),

@@ -144,7 +144,7 @@ def test_strangers_on_the_peer_port_are_turned_away(directory):
         noise.send_raw(b"KNDR" + os.urandom(4000))
         noise.file.read()
     assert server.answers()
-    assert "is no Kindred node" in server.log_text()
+    assert "is not a Kindred node" in server.log_text()
 
 
 def test_nodes_need_the_same_secret(directory):
@@ -164,7 +164,7 @@ def test_nodes_need_the_same_secret(directory):
         # At once: to try again would change nothing.
         assert stranger.process.wait(5 * SLOWNESS) == 1
         sentence = stranger.log_text().splitlines()[-1]
-        assert sentence.startswith(f"kindred: the cluster of {join[1]} does not take this node: ")
+        assert sentence.startswith(f"kindred: the cluster of {join[1]} rejects this node: ")
         assert why in sentence and "the same cluster-secret-file" in sentence, sentence
     friend = Server(os.path.join(directory, "friend"), free_port(), "--cluster-secret-file",
                     secrets[0], *join).start().wait_ready()

@@ -398,7 +398,7 @@ def test_new_certificates_without_a_restart(directory):
         with open(cert, "w", encoding="ascii") as file:
             file.write("no certificate")
         server.signal(signal.SIGHUP)
-        wait_until(lambda: server.log_text().count("TLS stays as it was") == 2, 5.0)
+        wait_until(lambda: server.log_text().count("TLS configuration is unchanged") == 2, 5.0)
         assert serial() == good
 
         # Its own connection is as it was, through all of it.
@@ -601,11 +601,11 @@ def test_status_by_tls(directory):
         assert code != 0 and not out, (code, out)
         return err
 
-    assert "if it is a port for TLS, say --tls" in refusal_of(port)
+    assert "if it is a TLS port, use --tls" in refusal_of(port)
     assert "leave out --tls" in refusal_of(cluster[0].port, *flags)
-    assert "--cacert names the file of its CA" in refusal_of(port, "--tls", *flags[3:])
-    assert "--cert and --key name the files of yours" in refusal_of(port, *flags[:3])
-    assert "--cert and --key belong together" in refusal_of(port, *flags[:5])
+    assert "pass its CA with --cacert" in refusal_of(port, "--tls", *flags[3:])
+    assert "pass a client certificate with --cert and --key" in refusal_of(port, *flags[:3])
+    assert "--cert and --key must be used together" in refusal_of(port, *flags[:5])
     assert "--cacert /nowhere: No such file" in refusal_of(port, "--tls", "--cacert", "/nowhere")
     assert "--cert has to name a certificate of the server's CA" in refusal_of(
         port, *flags[:3], *other.flags()[3:])
@@ -613,7 +613,7 @@ def test_status_by_tls(directory):
 
     # One that is away, and one whose cluster face speaks no TLS.
     cluster[2].kill()
-    wait_until(lambda: " suspect " in status(port, *flags)[1], what="one is away")
+    wait_until(lambda: " dead " in status(port, *flags)[1], 30.0, what="one is away")
     alone = Server(os.path.join(directory, "alone"), free_port(), "--tls-port", free_port(),
                    *authority.options()).start().wait_ready()
     assert "it needs a tls-cluster-port" in refusal_of(alone.options[1], *flags)

@@ -142,7 +142,7 @@ def test_who_never_reads_is_disconnected_at_the_limit_and_nobody_else(directory)
             assert all(modest.read() == VALUE for _ in range(30))
             check_time(slowest, ANSWER_SECONDS, "answering another client")
         log = server.log_text()
-        assert "more memory than maxmemory-clients allows" in log and "cmd=echo" in log
+        assert "client buffers exceed maxmemory-clients" in log and "cmd=echo" in log
 
 
 def test_nobody_waits_for_who_never_reads(directory):

@@ -30,7 +30,7 @@ def test_there_is_one_loop_for_each_core_that_it_may_run_on(directory):
     core = min(os.sched_getaffinity(0))
     server = WrappedServer(["taskset", "-c", str(core)], directory).start().wait_ready()
     assert server.stop() == 0
-    assert " 1 loops" in server.log_text(), server.log_text()
+    assert " 1 threads" in server.log_text(), server.log_text()
 
 
 def unit_setting(name):

@@ -176,7 +176,7 @@ def test_a_node_whose_clock_is_off_says_so_and_stands_aside(directory):
         check_writes(cluster, f"right after {ahead}")
     log = cluster[2].log_text()
     for line in ("the clock is off, 150 s ahead of", "the clock is off, 150 s behind",
-                 "the clock is right again"):
+                 "the clock is correct again"):
         assert line in log, line
 
 

@@ -63,7 +63,7 @@ def test_nothing_is_lost_with_one_disk_after_the_other(directory):
         begun = time.monotonic()
         wait_until(lambda: is_filled(fresh), 30.0, "it is filled")
         print(f"    filled within {time.monotonic() - begun:.1f} s, under load")
-        wait_until(lambda: "this one counts again" in fresh.log_text(), 5.0, "the log says so")
+        wait_until(lambda: "now counts towards quorums" in fresh.log_text(), 5.0, "the log says so")
         load.wait_for_acks(500, "by three nodes again")
     cluster.wait_ready()
     lose(next_gone)
@@ -111,7 +111,7 @@ def test_what_cannot_be_replaced_is_told(directory):
     cluster[1].kill()
     fresh.start("--replace", gone_id, *join).wait_ready()
     said = refusal(cluster[1])
-    assert "another node has taken the place of this one" in said, said
+    assert "this node was removed or replaced" in said, said
 
 
 run(globals())

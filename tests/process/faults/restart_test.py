@@ -84,7 +84,7 @@ def test_a_restart_after_a_crash_is_a_new_actor_with_the_old_identity(directory)
         assert client("set", "k", "v") == "OK"
     server.kill()
     server.start().wait_ready()
-    assert "was not shut down cleanly and is a new actor" in server.log_text()
+    assert "was not shut down cleanly" in server.log_text()
     assert info(server, "kindred")["node_id"] == node_id
     with server.client() as client:
         assert client("get", "k") == b"v"

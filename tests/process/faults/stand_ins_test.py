@@ -40,7 +40,7 @@ def test_plain_writes_and_reads_go_on_without_two_of_five_nodes(directory):
     for server in left:
         assert call_all(server, [("get", key) for key in keys]) == wanted
     assert sum(hints(server) for server in left) > 0
-    assert "waits for" in run_binary("status", f"127.0.0.1:{left[0].port}")[1]
+    assert "hinted writes waiting" in run_binary("status", f"127.0.0.1:{left[0].port}")[1]
     with left[0].client() as client:
         refused = [reply for reply in client.pipeline([("incr", f"n:{key}") for key in keys])
                    if isinstance(reply, ReplyError)]

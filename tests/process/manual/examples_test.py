@@ -15,8 +15,9 @@ from terminal import OTHER_ADDRESSES, Terminal, enter_own_network
 # What differs from run to run, and the word that stands for it when a line is compared.
 SHAPES = (
     (r"\bAQ[\w-]{20,}", "TOKEN"),  # of SIBLINGS
-    # `kindred status`: id, plain face, cluster port, state, vnodes that are first here, replicas, keys.
-    (r"^[0-9a-f]{8} +(\S+) +(\d+) +(alive|suspect) +\d+ +(\d+) +(\d+|-)$", r"ID \1 \2 \3 N \4 KEYS"),
+    # `kindred status`: id, address, cluster port, state, vnodes that are first here, replicas, keys.
+    (r"^[0-9a-f]{8} +(\S+) +(\d+) +(alive|suspect|dead) +\d+ +(\d+) +(\d+|-)$", r"ID \1 \2 \3 N \4 KEYS"),
+    (r"^(ID \S+ \d+) (suspect|dead) ", r"\1 DOWN "),  # suspect turns into dead within seconds
     # `kindred hot`: per second, writes, database, primary, key.
     (r'^ +[\d.]+ +\d+ % +(\d+)  \S+ +(".*")$', r"HOT \1 \2"),
     (r"^epoch \d+,", "EPOCH"),  # the last node may have found the others, or have joined them

@@ -78,7 +78,7 @@ def test_info_and_lastsave_tell_of_the_file(directory):
     assert client("dbsize") == 19_999, "its own file is not imported"
 
     file.write_text("something else")
-    assert "no RDB file" in str(client.pipeline([("save",)])[0])
+    assert "not an RDB file" in str(client.pipeline([("save",)])[0])
     assert info(node)["rdb_last_bgsave_status"] == "err" and file.read_text() == "something else"
 
 

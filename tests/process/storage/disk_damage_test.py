@@ -70,7 +70,7 @@ def test_a_damaged_byte_is_told_and_what_is_whole_is_kept(directory):
     assert values(server) == all_values(without=(20, 50))
     with server.client() as client:
         assert client("dbsize") == WRITES - 2
-    assert "is a new actor" in server.log_text()
+    assert "was not shut down cleanly" in server.log_text()
     with server.client() as client:
         assert client("set", "key:20", "value:20") == "OK"
     server.kill()
@@ -91,7 +91,7 @@ def test_damage_after_an_orderly_end_is_told(directory):
     server.start().wait_ready()
     assert values(server) == [b"value:20" if number == 20 else f"again:{number}".encode()
                               for number in range(WRITES)]
-    assert "is a new actor" in server.log_text().splitlines()[-2]
+    assert "was not shut down cleanly" in server.log_text().splitlines()[-2]
 
 
 def test_a_torn_tail_is_what_a_crash_leaves(directory):
@@ -115,7 +115,7 @@ def test_without_syncs_a_crash_may_leave_holes(directory):
 
 def test_salvage_leaves_alone_what_is_no_ones_or_in_use_or_whole(directory):
     code, _, error = run_binary("salvage", directory)
-    assert code == 1 and "is no data directory" in error, error
+    assert code == 1 and "is not a node's data directory" in error, error
     server = written_and_killed(directory)
     server.start().wait_ready()
     code, _, error = run_binary("salvage", server.directory)

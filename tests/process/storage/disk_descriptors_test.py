@@ -45,7 +45,7 @@ def test_clients_get_what_the_store_leaves(directory):
         replies = clients[number % len(clients)].pipeline(
             [("set", f"key:{number}:{n}", value) for n in range(100)])
         assert set(replies) == {"OK"}, (number, replies[-1])
-    assert "the disk fails" not in server.log_text()
+    assert "disk failure" not in server.log_text()
 
 
 def test_too_few_are_refused(directory):

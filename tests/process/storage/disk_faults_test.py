@@ -81,9 +81,9 @@ def survives(server, begin, end=None, value_bytes=100):
             time.sleep(FAILS_SECONDS)
             end()
         else:
-            wait_until(lambda: "the disk fails" in server.log_text(), what="the disk has failed")
+            wait_until(lambda: "disk failure" in server.log_text(), what="the disk has failed")
         begun = time.monotonic()
-        wait_until(lambda: "the disk is well again" in server.log_text(), SECONDS_TO_MEND, "mended")
+        wait_until(lambda: "the disk has recovered" in server.log_text(), SECONDS_TO_MEND, "mended")
         mended = len(writer.answers)
         wait_until(lambda: len(writer.answers) > mended + 100 and writer.writes_go_on(),
                    SECONDS_TO_MEND, "writes go on")

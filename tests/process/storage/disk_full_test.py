@@ -117,7 +117,7 @@ def test_a_save_without_room_fails_and_harms_nothing(directory):
         for number in range(300):
             client("set", number, os.urandom(100_000))
         disk.leave(140)  # enough for the temporary file, but not for both
-        assert "not enough room" in str(client.pipeline([("save",)])[0])
+        assert "not enough space" in str(client.pipeline([("save",)])[0])
         assert info(server)["rdb_last_bgsave_status"] == "err"
         assert os.path.getsize(file) == size and not os.path.exists(file + ".partial")
         assert client("set", "key", "value") == "OK"

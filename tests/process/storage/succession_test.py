@@ -70,7 +70,7 @@ def has_all_by_itself(server):
 
 
 def wait_healed(cluster, server, path):
-    wait_until(lambda: "all data is fetched anew" in server.log_text(), 30.0, "it has a successor")
+    wait_until(lambda: "all data will be copied" in server.log_text(), 30.0, "it has a successor")
     server.wait_ready()
     wait_until(lambda: info(server, "kindred")["filling"] == "0", 60.0, "it is filled")
     cluster.wait_ready()
@@ -140,7 +140,7 @@ def test_it_keeps_what_it_has_while_another_node_is_away(directory):
     path = damage_file(server, "*.blob")
     cluster[2].kill()
     meet_damage(server.start().wait_ready())
-    wait_until(lambda: "another node is away" in server.log_text())
+    wait_until(lambda: "another node is down" in server.log_text())
     time.sleep(3)  # longer than it waits otherwise
     assert "data is damaged" not in server.log_text()
     cluster[2].start()

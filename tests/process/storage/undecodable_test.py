@@ -94,7 +94,7 @@ def check_that_a_member_heals(directory, change):
     # A start does not read the records. The damage is found by the first read of this one.
     with contextlib.suppress(OSError), server.client() as client:
         client.send("with", "r", "local", "get", "victim")
-    wait_until(lambda: "all data is fetched anew" in server.log_text(), 30.0, "it has a successor")
+    wait_until(lambda: "all data will be copied" in server.log_text(), 30.0, "it has a successor")
     server.wait_ready()
     wait_until(lambda: info(server, "kindred")["filling"] == "0", 60.0, "it is filled")
     with server.client() as client:

@@ -113,7 +113,7 @@ TEST_F(ColocationTest, NamesAKeyThatIsInTheWay) {
   Colocate("bull:*:");
   EXPECT_EQ(Told(500),
             kRefused + std::string("key \"bull:mail:wait\" of database 3 would get "
-                                   "another slot, and what is stored does not move\r\n"));
+                                   "another slot, and stored keys cannot change slots\r\n"));
   EXPECT_FALSE(SharesSlots());
   EXPECT_EQ(Run({"del", "bull:mail:wait"}, 3).integer, 1) << "writes go on";
   Colocate("bull:*:");

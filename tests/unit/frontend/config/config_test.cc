@@ -135,7 +135,7 @@ TEST(Config, QuorumsMayBeNamesOrNumbersUpToTheReplicas) {
   }
   EXPECT_TRUE(config.Set("write-quorum", "4").ok());
   EXPECT_EQ(ErrorOf(config.Check()),
-            "write-quorum is 4, but there are only 3 replicas to answer: lower it, or say QUORUM");
+            "write-quorum is 4, but there are only 3 replicas to answer: lower it, or use QUORUM");
 }
 
 TEST(Config, ReadsItsFile) {
@@ -271,7 +271,7 @@ TEST(Config, AUnixSocketMayBeTheOnlyWayIn) {
   ASSERT_TRUE(config.Set("unixsocket", "k.sock").ok());
   EXPECT_TRUE(config.Check().ok());
   ASSERT_TRUE(config.Set("join", "127.0.0.1:7201").ok());
-  EXPECT_EQ(ErrorOf(config.Check()), "a node that is to join others needs a peer-port");
+  EXPECT_EQ(ErrorOf(config.Check()), "join needs a peer-port");
 }
 
 TEST(Config, AllAddressesAreNoneToTellOthers) {
@@ -303,7 +303,7 @@ TEST(Config, WhatItDescribesItReadsBack) {
   for (const OptionRow& row : OptionRows()) EXPECT_EQ(copy.TextOf(row), config.TextOf(row));
 }
 
-// conf/kindred.toml is made from the table: KINDRED_WRITE=1 unit_server writes it anew.
+// conf/kindred.toml is made from the table: KINDRED_WRITE=1 unit_config writes it anew.
 TEST(Config, TheFileInConfHoldsEveryOption) {
   auto path = std::filesystem::path(__FILE__).parent_path() / "../../../../conf/kindred.toml";
   if (std::getenv("KINDRED_WRITE") != nullptr) std::ofstream(path) << Config().Describe();

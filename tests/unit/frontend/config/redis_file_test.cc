@@ -263,13 +263,13 @@ std::string NamesWhere(std::string_view why) {
 }
 
 std::string TableForTheManual() {
-  std::string table = "| refused | as |\n| --- | --- |\n";
+  std::string table = "| refused | reason |\n| --- | --- |\n";
   for (const RefusedSetting& setting : RefusedSettings()) {
     const std::string unless =
         setting.unless.empty() ? "" : fmt::format(", unless it is `{}`", setting.unless);
     table += fmt::format("| `{}`{} | {} |\n", setting.name, unless, setting.why);
   }
-  table += "\n| taken without effect, which the log tells | as |\n| --- | --- |\n";
+  table += "\n| ignored, with a note in the log | reason |\n| --- | --- |\n";
   std::string_view last;
   for (const OptionRow& row : IdleOptionRows()) {
     if (row.doc != last) table += fmt::format("| {} | {} |\n", NamesWhere(row.doc), row.doc);
@@ -278,7 +278,7 @@ std::string TableForTheManual() {
   return table;
 }
 
-// KINDRED_WRITE=1 unit_server writes it anew.
+// KINDRED_WRITE=1 unit_config writes it anew.
 TEST(IdleOptions, TheManualHasThemAll) {
   const auto path =
       std::filesystem::path(__FILE__).parent_path() / "../../../../docs/configuration.md";

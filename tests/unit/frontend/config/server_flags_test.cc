@@ -50,8 +50,7 @@ TEST(ServerFlags, WhatBelongsToNoneIsRefused) {
             "'2' belongs to no option; `kindred server --help` lists all");
   EXPECT_EQ(Refusal({"--port=1", "2"}),
             "'2' belongs to no option; `kindred server --help` lists all");
-  EXPECT_EQ(Refusal({"--requirepass"}),
-            "--requirepass needs a value; `kindred server --help` says more");
+  EXPECT_EQ(Refusal({"--requirepass"}), "--requirepass needs a value; see `kindred server --help`");
   EXPECT_EQ(Refusal({"--prot", "1"}), "unknown option 'prot' (did you mean 'port'?)");
 }
 

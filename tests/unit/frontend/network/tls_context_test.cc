@@ -34,7 +34,7 @@ TEST_F(TlsContextTest, WhatIsMissingIsNamed) {
   settings_ = all;
   settings_.ca_cert_file.clear();
   const std::string no_ca =
-      "tls-ca-cert-file or tls-ca-cert-dir has to be set where certificates are asked for: with "
+      "tls-ca-cert-file or tls-ca-cert-dir is needed to verify certificates: with "
       "tls-cluster, and unless tls-auth-clients is no";
   EXPECT_EQ(Refusal(), no_ca);
   settings_.auth_clients = TlsSettings::AuthClients::kNo;
@@ -81,7 +81,7 @@ TEST_F(TlsContextTest, ProtocolsAndCiphersAreThoseThatAreNamed) {
   EXPECT_EQ(Refusal(), "");
   settings_.protocols = "TLSv1.1 TLSv1.2";
   EXPECT_EQ(Refusal(),
-            "tls-protocols is 'TLSv1.1 TLSv1.2', but can only be of TLSv1.2 and TLSv1.3");
+            "tls-protocols is 'TLSv1.1 TLSv1.2', but only TLSv1.2 and TLSv1.3 are supported");
   settings_.protocols.clear();
   settings_.ciphers = "nonsense";
   EXPECT_EQ(Refusal(), "tls-ciphers 'nonsense' cannot be used: no cipher match");

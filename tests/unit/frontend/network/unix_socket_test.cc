@@ -43,7 +43,7 @@ TEST_F(UnixSocketTest, OneThatWasLeftBehindIsReplacedAndOneInUseIsNot) {
 
 TEST_F(UnixSocketTest, AFileIsLeftAlone) {
   std::ofstream(path_) << "mine";
-  EXPECT_EQ(Refusal(), "the unixsocket " + path_ + " exists and is no socket");
+  EXPECT_EQ(Refusal(), "the unixsocket " + path_ + " exists and is not a socket");
   EXPECT_EQ(access(path_.c_str(), F_OK), 0);
 }
 

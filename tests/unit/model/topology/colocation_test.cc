@@ -48,7 +48,7 @@ TEST(Colocation, IsTheSameHoweverItWasWritten) {
 
 TEST(Colocation, RefusesWhatHasNoEndAndWhatIsTooLong) {
   EXPECT_EQ(Colocation::Parse("rq: bull:*").status().message(),
-            "pattern bull:* has to end with what ends the beginning of keys, such as bull:*:");
+            "pattern bull:* has to end with a delimiter, such as bull:*:");
   EXPECT_FALSE(Colocation::Parse("*").ok());
   EXPECT_TRUE(Colocation::Parse(std::string(kColocationBytesMax, 'a')).ok());
   EXPECT_FALSE(Colocation::Parse(std::string(kColocationBytesMax + 1, 'a')).ok());

@@ -219,7 +219,7 @@ TEST(Handshake, AForeignProtocolIsNoticedAtItsFirstByte) {
   std::string out;
   EXPECT_EQ(accepter.OnBytes("P", &out), State::kRefused);
   EXPECT_EQ(out, "");
-  EXPECT_EQ(accepter.refusal(), "the other side is no Kindred node: its first bytes are foreign");
+  EXPECT_EQ(accepter.refusal(), "the other side is not a Kindred node: unknown protocol");
 }
 
 TEST(Handshake, AForeignSentenceIsTamed) {
