@@ -142,12 +142,16 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   const auto age_ms = [](uint64_t since_ms, uint64_t now_ms) {
     return since_ms == 0 ? 0 : now_ms - std::min(now_ms, since_ms);
   };
-  for (const KnownNode& each : shared.known_nodes().all()) {
-    const auto index = view.topology().IndexOf(each.id);
-    if (!index.has_value()) continue;
+  // A member that has just joined is listed before gossip knows it.
+  std::vector<KnownNode> known(view.topology().nodes().size());
+  for (KnownNode& each : shared.known_nodes().all()) {
+    if (const auto index = view.topology().IndexOf(each.id)) known[*index] = std::move(each);
+  }
+  for (size_t i = 0; i < known.size(); ++i) {
+    const KnownNode& each = known[i];
     const NodeDigest& digest = each.digest;
-    facts->members.push_back({.node = NameOf(view.topology().nodes()[*index]),
-                              .state = StateOf(each, view, *index),
+    facts->members.push_back({.node = NameOf(view.topology().nodes()[i]),
+                              .state = StateOf(each, view, i),
                               .heard_ms = age_ms(each.heard_ms, facts->now_ms),
                               .epoch = digest.epoch,
                               .keys = digest.keys,
@@ -155,7 +159,7 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
                               .floor_age_ms = age_ms(digest.oldest_floor_ms, time_ms),
                               .writes = !digest.refuses_writes,
                               .is_filling = digest.is_filling,
-                              .zone = EncodedZone(view.topology().nodes()[*index].zone)});
+                              .zone = EncodedZone(view.topology().nodes()[i].zone)});
   }
 }
 
