@@ -54,6 +54,13 @@ kindred_fixture(node_fixture node
 kindred_fixture(session_world server config clients session server)
 kindred_fixture(store_fixture disk wal rocks)
 
+# Tests that link `kindred_sabotage` can turn rules off (base/rule.h).
+add_library(sabotage_object OBJECT fixtures/sabotage.cc)
+target_link_libraries(sabotage_object PRIVATE kindred_base)
+add_library(kindred_sabotage INTERFACE)
+target_sources(kindred_sabotage INTERFACE $<TARGET_OBJECTS:sabotage_object>)
+target_link_libraries(node_fixture INTERFACE kindred_sabotage)
+
 file(GLOB_RECURSE unit_paths CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/*.cc)
 list(TRANSFORM unit_paths REPLACE "/[^/]+$" "")
 list(REMOVE_DUPLICATES unit_paths)

@@ -145,7 +145,7 @@ void ExpectEachHeardOnce(Trouble trouble, uint64_t seeds) {
   EXPECT_GT(expired, 20 * seeds);
 }
 
-bool IsMissed(bool Rules::*rule) {
+bool IsMissed(Rule Rules::*rule) {
   Rules rules;
   rules.*rule = false;
   size_t expired = 0;

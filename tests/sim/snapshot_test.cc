@@ -204,7 +204,7 @@ TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
   EXPECT_GT(checked, 3 * seeds);
 }
 
-bool SnapshotsFailWithout(bool Rules::*rule) {
+bool SnapshotsFailWithout(Rule Rules::*rule) {
   for (uint64_t seed = 1; seed <= 4000; ++seed) {
     WorldOptions options = SnapshotWorld(seed);
     options.rules.*rule = false;

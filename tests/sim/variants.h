@@ -11,7 +11,7 @@ namespace kindred {
 
 struct RuleName {
   std::string_view name;
-  bool Rules::*rule;
+  Rule Rules::*rule;
 };
 
 inline constexpr RuleName kRuleNames[] = {

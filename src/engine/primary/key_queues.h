@@ -27,6 +27,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
+#include "base/rule.h"
 
 namespace kindred {
 
@@ -37,7 +38,7 @@ class KeyQueues {
   using Key = std::ranges::range_value_t<std::invoke_result_t<decltype(kKeys), Item&>>;
 
   // So many items may wait for one key. `keeps_order`: see Rules::batch_in_order.
-  explicit KeyQueues(size_t waiting_max, bool keeps_order = true)
+  explicit KeyQueues(size_t waiting_max, Rule keeps_order = true)
       : waiting_max_(waiting_max), keeps_order_(keeps_order) {}
 
   // False: too many wait for one of its keys.
@@ -207,7 +208,7 @@ class KeyQueues {
   }
 
   const size_t waiting_max_;
-  const bool keeps_order_;
+  const Rule keeps_order_;
   uint64_t last_number_ = 0;
   uint64_t last_holder_ = 0;
   absl::flat_hash_map<Key, std::unique_ptr<Queue>> queues_;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/rule.h"
 #include "message/message_version.h"
 #include "value/pages.h"
 
@@ -15,113 +16,113 @@ namespace kindred {
 // every server; the simulator leaves them out one at a time to show that its checkers notice. See
 // docs/internals/extending.md, "Where to add something".
 struct Rules {
-  bool ack_after_sync = true;  // an ack leaves only when what it depends on is durable
-  bool new_actor_after_crash = true;
-  bool grants = true;               // 1: guarded dots only below a granted time
-  bool quorum_base = true;          // 2: the first touch of a key reads a quorum
-  bool granters_base = true;        // 2: only those count that have granted to who reads
-  bool equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
-  bool notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
-  bool guard = true;                // 3: replicas refuse what was computed from less than they know
-  bool own_copy_last = true;        // 4
-  bool links_once = true;           // 5: in order and at most once
-  bool confirm_undecided = true;    // 6: a read never answers an undecided version as it is
-  bool spread_decided_only = true;  // 6: repair copies only decided versions
-  bool whole_groups = true;         // the writes of a group travel in one message
-  bool conclude_groups = true;      // a group of unknown outcome is concluded as a whole
-  bool outline_groups = true;       // a large one is fetched once, not sent for each of its keys
+  Rule ack_after_sync = true;  // an ack leaves only when what it depends on is durable
+  Rule new_actor_after_crash = true;
+  Rule grants = true;               // 1: guarded dots only below a granted time
+  Rule quorum_base = true;          // 2: the first touch of a key reads a quorum
+  Rule granters_base = true;        // 2: only those count that have granted to who reads
+  Rule equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
+  Rule notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
+  Rule guard = true;                // 3: replicas refuse what was computed from less than they know
+  Rule own_copy_last = true;        // 4
+  Rule links_once = true;           // 5: in order and at most once
+  Rule confirm_undecided = true;    // 6: a read never answers an undecided version as it is
+  Rule spread_decided_only = true;  // 6: repair copies only decided versions
+  Rule whole_groups = true;         // the writes of a group travel in one message
+  Rule conclude_groups = true;      // a group of unknown outcome is concluded as a whole
+  Rule outline_groups = true;       // a large one is fetched once, not sent for each of its keys
   // Transactions on keys of several vnodes (state/decisions.h).
-  bool keep_unchanged = true;        // a part is kept only if its keys are as they were read
-  bool heed_decision = true;         // what its coordinator has asked for counts only if it stands
-  bool drop_before_asked = true;     // he says "dropped" only if he has not asked for "done"
-  bool ask_decisions = true;         // who doubts writes "dropped", and heeds what stands;
-  bool ask_decided = true;           // then he asks a majority again
-  bool keep_decisions = true;        // "done" stays until nobody keeps a part
-  bool look_twice = true;            // what is only read is read again, until nothing has changed
-  bool run_once = true;              // of two nodes that were sent a command one runs it
-  bool keep_order = true;            // a command that was not run does not take its turn too late
-  bool scripts_wait = true;          // for those before them (coordinator/group_queue.h)
-  bool compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
-  bool queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
+  Rule keep_unchanged = true;        // a part is kept only if its keys are as they were read
+  Rule heed_decision = true;         // what its coordinator has asked for counts only if it stands
+  Rule drop_before_asked = true;     // he says "dropped" only if he has not asked for "done"
+  Rule ask_decisions = true;         // who doubts writes "dropped", and heeds what stands;
+  Rule ask_decided = true;           // then he asks a majority again
+  Rule keep_decisions = true;        // "done" stays until nobody keeps a part
+  Rule look_twice = true;            // what is only read is read again, until nothing has changed
+  Rule run_once = true;              // of two nodes that were sent a command one runs it
+  Rule keep_order = true;            // a command that was not run does not take its turn too late
+  Rule scripts_wait = true;          // for those before them (coordinator/group_queue.h)
+  Rule compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
+  Rule queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
   // Batches (primary/batch_run.h).
-  bool ack_only_taken = true;   // an ack of several writes leaves out those that were refused
-  bool batch_in_order = true;   // an operation joins only if it is the first for all of its keys
-  bool batch_watches = true;    // a watch fails if an earlier operation of the batch has written
-  bool undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
-  bool discover_fresh = true;   // a discovered record joins a work at once only if it is fresh
-  bool return_to_front = true;  // a batch that has missed records keeps its place
-  bool mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
-  bool mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
-  bool restore_parts = true;    // a group that was logged as its changes is whole after a start
+  Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused
+  Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
+  Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
+  Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts
+  Rule discover_fresh = true;   // a discovered record joins a work at once only if it is fresh
+  Rule return_to_front = true;  // a batch that has missed records keeps its place
+  Rule mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
+  Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
+  Rule restore_parts = true;    // a group that was logged as its changes is whole after a start
   // Collections (value/pages.h, merging/merge_siblings.h).
-  bool check_pages = true;        // a page counts only with the hash that its parent has
-  bool void_missed_pages = true;  // a run that has missed a page is repeated with it
-  bool flush_trees = true;        // a tree that was born before a flush is absent
-  bool confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
-  bool merge_edits = true;        // siblings of a hash or a set are merged by element
-  bool stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
-  bool heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
-  bool watch_sources = true;      // it is committed only if what it was made from is unchanged
-  bool decide_pops = true;        // a blocking pop is decided at its client's node
+  Rule check_pages = true;        // a page counts only with the hash that its parent has
+  Rule void_missed_pages = true;  // a run that has missed a page is repeated with it
+  Rule flush_trees = true;        // a tree that was born before a flush is absent
+  Rule confirm_owners = true;     // a tree is reaped only if a majority's owner does not name it
+  Rule merge_edits = true;        // siblings of a hash or a set are merged by element
+  Rule stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
+  Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
+  Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
+  Rule decide_pops = true;        // a blocking pop is decided at its client's node
   // Snapshots (snapshot/cluster_snapshot.h).
-  bool freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
-  bool snapshot_majority = true;   // each vnode is read from a majority
-  bool snapshot_groups = true;     // undecided groups are concluded,
-  bool snapshot_decisions = true;  // the parts of transactions as their decisions say
+  Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
+  Rule snapshot_majority = true;   // each vnode is read from a majority
+  Rule snapshot_groups = true;     // undecided groups are concluded,
+  Rule snapshot_decisions = true;  // the parts of transactions as their decisions say
   // Leases (state/steps.h, replica/leases.h).
-  bool step_under_grant = true;    // records join a step only where all have granted to the primary
-  bool step_by_roots = true;       // a whole vnode joins only where the roots are equal,
-  bool doubt_ends_step = true;     // and leaves when others may have more of it than its primary
-  bool heed_changes = true;        // a change at who has given the lease ends the step
-  bool heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
-  bool leases_end = true;          // a reader uses a lease only as long as it lasts,
-  bool lease_from_asking = true;   // counted from when it was asked for
-  bool leases_hold_writes = true;  // a write waits for who may read what was before it
-  bool leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
-  bool leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
-  bool mend_differences = true;    // what anti-entropy finds is mended
-  bool settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
-  bool widen_scripts = true;    // a run of a script that lacked a key counts for nothing
-  bool fill_first = true;  // who has lost its disk counts when it is filled (maintenance/filler.h)
+  Rule step_under_grant = true;    // records join a step only where all have granted to the primary
+  Rule step_by_roots = true;       // a whole vnode joins only where the roots are equal,
+  Rule doubt_ends_step = true;     // and leaves when others may have more of it than its primary
+  Rule heed_changes = true;        // a change at who has given the lease ends the step
+  Rule heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
+  Rule leases_end = true;          // a reader uses a lease only as long as it lasts,
+  Rule lease_from_asking = true;   // counted from when it was asked for
+  Rule leases_hold_writes = true;  // a write waits for who may read what was before it
+  Rule leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
+  Rule leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
+  Rule mend_differences = true;    // what anti-entropy finds is mended
+  Rule settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
+  Rule widen_scripts = true;    // a run of a script that lacked a key counts for nothing
+  Rule fill_first = true;  // who has lost its disk counts when it is filled (maintenance/filler.h)
   // Moving data (cluster/members_change.cc).
-  bool fill_moved = true;          // the old replicas go when the new ones are filled
-  bool clean_first = true;         // nobody gets a vnode back as long as he has something of it
-  bool hold_displaced = true;      // nobody writes a key while it may get another slot
-  bool hints_until_ack = true;     // a hint is kept until its replica has it durably
-  bool hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
-  bool heed_polls = true;          // also in a large cluster (maintenance/settler.h)
-  bool hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
-  bool roster_by_majority = true;  // changes of users and functions are ordered by a majority
-  bool roster_told_first = true;   // and answered when the nodes that can be reached have them
-  bool share_time = true;          // keys expire by the cluster's time, not by each node's clock
+  Rule fill_moved = true;          // the old replicas go when the new ones are filled
+  Rule clean_first = true;         // nobody gets a vnode back as long as he has something of it
+  Rule hold_displaced = true;      // nobody writes a key while it may get another slot
+  Rule hints_until_ack = true;     // a hint is kept until its replica has it durably
+  Rule hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
+  Rule heed_polls = true;          // also in a large cluster (maintenance/settler.h)
+  Rule hints_for_all = true;       // whose replica is none any more (maintenance/hint_keeper.h)
+  Rule roster_by_majority = true;  // changes of users and functions are ordered by a majority
+  Rule roster_told_first = true;   // and answered when the nodes that can be reached have them
+  Rule share_time = true;          // keys expire by the cluster's time, not by each node's clock
   // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
-  bool expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
-  bool tell_unknown = true;     // it is told also if the outcome of that write is unknown
-  bool resend_events = true;    // until the subscribers' node has answered,
-  bool drop_repeats = true;     // which delivers each once
+  Rule expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
+  Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown
+  Rule resend_events = true;    // until the subscribers' node has answered,
+  Rule drop_repeats = true;     // which delivers each once
   // Sites (primary/primary_local.cc, tests/sim/sites_test.cc).
-  bool local_base = true;        // a local write first reads a majority of its site
-  bool local_acks = true;        // only the acks of its site count
-  bool local_reads = true;       // a local read asks a majority of its site
-  bool local_plain_only = true;  // what reads before it writes needs a majority of all sites,
-  bool await_site = true;        // and waits for one of its client's site
-  bool site_barrier = true;      // an atomic batch is answered when that site shows it
-  bool local_many_keys = true;   // reads that combine keys stay in the site
-  bool local_repair = true;      // a site that is cut off mends its own replicas
-  bool local_pages = true;       // a replica of its site runs a local read that lacks pages
-  bool yield_to_local = true;    // a write that is stuck does not hold up local ones
-  bool follow_links = true;      // timeouts grow with measured round trips
-  bool far_leases = true;        // a flush outwaits the longer leases of other sites
+  Rule local_base = true;        // a local write first reads a majority of its site
+  Rule local_acks = true;        // only the acks of its site count
+  Rule local_reads = true;       // a local read asks a majority of its site
+  Rule local_plain_only = true;  // what reads before it writes needs a majority of all sites,
+  Rule await_site = true;        // and waits for one of its client's site
+  Rule site_barrier = true;      // an atomic batch is answered when that site shows it
+  Rule local_many_keys = true;   // reads that combine keys stay in the site
+  Rule local_repair = true;      // a site that is cut off mends its own replicas
+  Rule local_pages = true;       // a replica of its site runs a local read that lacks pages
+  Rule yield_to_local = true;    // a write that is stuck does not hold up local ones
+  Rule follow_links = true;      // timeouts grow with measured round trips
+  Rule far_leases = true;        // a flush outwaits the longer leases of other sites
   // Liveness (tests/sim/liveness_test.cc).
-  bool route_around = true;     // broken links (membership/broken_links.h)
-  bool repair_misses = true;    // at once (maintenance/catch_up.h)
-  bool bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
-  bool link_grace = true;       // a new member, or a clock that was just set, breaks no link
-  bool announce_links = true;   // also those that no third node bridges
-  bool tell_version = true;     // of the cluster (membership/peer_versions.h)
+  Rule route_around = true;     // broken links (membership/broken_links.h)
+  Rule repair_misses = true;    // at once (maintenance/catch_up.h)
+  Rule bound_takeovers = true;  // they do not push clocks far ahead (primary/held_grants.h)
+  Rule link_grace = true;       // a new member, or a clock that was just set, breaks no link
+  Rule announce_links = true;   // also those that no third node bridges
+  Rule tell_version = true;     // of the cluster (membership/peer_versions.h)
   // Not a rule that anything depends on: without it every replica runs what it is asked, so that
   // several are primary all the time.
-  bool first_alive_is_primary = true;
+  Rule first_alive_is_primary = true;
 };
 
 struct Settings {

@@ -16,13 +16,14 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "base/rule.h"
 #include "routing/job.h"
 
 namespace kindred {
 
 class ReturnedJobs {
  public:
-  explicit ReturnedJobs(bool keeps_order) : keeps_order_(keeps_order) {}
+  explicit ReturnedJobs(Rule keeps_order) : keeps_order_(keeps_order) {}
 
   // It is not sent as long as this node goes by `outdated_epoch`, nor before `due_ms`. `job` must
   // live until it is removed.
@@ -46,7 +47,7 @@ class ReturnedJobs {
     uint64_t due_ms = 0;
   };
 
-  const bool keeps_order_;
+  const Rule keeps_order_;
   absl::btree_map<uint64_t, Returned> jobs_;
 };
 

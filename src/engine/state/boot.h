@@ -28,6 +28,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/random.h"
+#include "base/rule.h"
 #include "state/identity.h"
 #include "store/store.h"
 
@@ -38,7 +39,7 @@ struct BootOptions {
   uint32_t replicas = 3;
   uint32_t vnodes = 1024;
   Colocation colocation;              // of a cluster that this node founds, as the two before
-  bool new_actor_after_crash = true;  // left out by the simulator alone
+  Rule new_actor_after_crash = true;  // left out by the simulator alone
 };
 
 struct Booted {

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "base/rule.h"
 #include "channels/channel_directory.h"
 #include "message/outbox.h"
 #include "value/key_event.h"
@@ -41,7 +42,7 @@ class EventDelivery {
   static constexpr size_t kRememberedMin = 400'000;          // ids; up to twice as many are
 
   // Both are rules that the simulator leaves out. `directory` outlives it.
-  EventDelivery(const ChannelDirectory& directory, bool resends, bool drops_repeats)
+  EventDelivery(const ChannelDirectory& directory, Rule resends, Rule drops_repeats)
       : directory_(directory), resends_(resends), drops_repeats_(drops_repeats) {}
 
   // Whether a Publish, or its answer, is one of these.
@@ -91,8 +92,8 @@ class EventDelivery {
   void MeetLocked(std::span<const Peer> members, uint64_t now_ms);
 
   const ChannelDirectory& directory_;
-  const bool resends_;
-  const bool drops_repeats_;
+  const Rule resends_;
+  const Rule drops_repeats_;
   mutable std::mutex mutex_;
   std::map<Peer, Queue> queues_;  // guarded by mutex_, as all below
   absl::flat_hash_set<uint64_t> recent_, older_;

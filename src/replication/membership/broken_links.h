@@ -35,6 +35,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/rule.h"
 #include "message/message.h"
 
 namespace kindred {
@@ -59,8 +60,8 @@ class BrokenLinks {
   // Reported for a member that does not respond.
   static constexpr uint64_t kUnreachableMs = UINT32_MAX;
 
-  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, bool gives_grace,
-              bool announces = true)
+  BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, Rule gives_grace,
+              Rule announces = true)
       : self_(self),
         heartbeat_ms_(heartbeat_ms),
         suspect_after_ms_(suspect_after_ms),
@@ -119,8 +120,8 @@ class BrokenLinks {
   const uint64_t self_;
   const uint64_t heartbeat_ms_;
   const uint64_t suspect_after_ms_;
-  const bool gives_grace_;
-  const bool announces_;
+  const Rule gives_grace_;
+  const Rule announces_;
   std::map<uint64_t, Member> members_;
   // Links that this node could bridge, by their ends, and since when.
   std::map<std::pair<uint64_t, uint64_t>, uint64_t> candidates_;

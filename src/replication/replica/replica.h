@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "base/rule.h"
 #include "message/message.h"
 #include "replica/stripe.h"
 
@@ -21,8 +22,8 @@ struct Answered {
 
 // Which checks of a guarded write hold; the simulator leaves them out one at a time.
 struct GuardRules {
-  bool grants = true;
-  bool guard = true;
+  Rule grants = true;
+  Rule guard = true;
 };
 
 // Whether a replica with this entry may take a version with this dot, computed from `base` and by a

@@ -1,0 +1,8 @@
+#include "base/rule.h"
+
+namespace kindred {
+
+// Alone in its object file, which the linker leaves out of a test that has its own definition.
+const bool kAllowsSabotage = false;
+
+}  // namespace kindred
