@@ -71,8 +71,9 @@ run_clang_tidy() {
   # nothing is built.
   cmake --preset release -B "$build" -DKINDRED_PRECOMPILE=OFF -DCMAKE_UNITY_BUILD=OFF \
     -DKINDRED_TESTS=ON > "$work/cmake" || { cat "$work/cmake"; exit 1; }
+  # Headers are included through links in the build folder, which keep only their last folder.
   local headers
-  headers=$(new_files '*.h' | sed 's/\./\\./g' | paste -sd '|')
+  headers=$(new_files '*.h' | grep -oE '/[^/]+/[^/]+$' | sed 's/\./\\./g' | paste -sd '|')
   batch=1 check_files clang-tidy --quiet -p "$build" --header-filter="(${headers:-none})\$"
 }
 
