@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 #include <rocksdb/cache.h>
+#include <rocksdb/version.h>
+#if ROCKSDB_MAJOR >= 8
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <algorithm>
 #include <cstdio>
@@ -50,7 +54,8 @@ rocksdb::Status GetFromMemory(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* hand
                               std::string_view key, std::string* value) {
   rocksdb::ReadOptions options;
   options.read_tier = rocksdb::kBlockCacheTier;
-  rocksdb::GetMergeOperandsOptions one{.expected_max_number_of_operands = 1};
+  rocksdb::GetMergeOperandsOptions one;
+  one.expected_max_number_of_operands = 1;
   rocksdb::PinnableSlice piece;
   int pieces = 0;
   rocksdb::Status status =

@@ -53,7 +53,7 @@ std::shared_ptr<rocksdb::TableFactory> MakeTableFactory(
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.pin_top_level_index_and_filter = true;
   table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
-  table.format_version = 5;
+  table.format_version = 5;  // the newest that RocksDB 7.8 reads
   return std::shared_ptr<rocksdb::TableFactory>(rocksdb::NewBlockBasedTableFactory(table));
 }
 
@@ -109,14 +109,14 @@ rocksdb::ColumnFamilyOptions MakeMetaOptions(const std::shared_ptr<rocksdb::Cach
 // bytes before it, of older logs too, so that record lies behind everything that was announced.
 // (kTolerateCorruptedTailRecords accepts only a record that is cut off; pages of a torn write may
 // reach the disk in any order and leave a wrong checksum, which it refuses. kAbsoluteConsistency
-// refuses both.) RocksDB 7.8 turns recycle_log_file_num off under all three, since an old record in
-// a recycled file could be taken for a new one; we leave it at 0 to say so. What a recycled file
+// refuses both.) Logs are not recycled: RocksDB 7.8 does not allow it under these three modes, and
+// wal/log_reader.h does not know the fragments that a recycled file has. What a recycled file
 // would spare a sync the zeros do that a log is filled with ahead (wal/log_file_system.h). Where
 // no group is synced they would only cost, and after a power loss could hide that one is missing.
 void SetUpLog(const RocksSettings& settings, rocksdb::DBOptions* options) {
   options->wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   options->recycle_log_file_num = 0;
-  if (settings.fsync == AppendFsync::kAlways) options->env = LogAheadEnv();
+  options->env = settings.fsync == AppendFsync::kAlways ? LogAheadEnv() : PlainLogEnv();
   options->wal_bytes_per_sync = 0;
   options->use_fsync = false;
   // A group is in the operating system's hands when its write returns, also where it is not

@@ -7,9 +7,13 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
+
+#include "wal/log_format.h"
 
 namespace kindred {
 
@@ -17,6 +21,7 @@ namespace {
 
 using rocksdb::FileOptions;
 using rocksdb::FileSystem;
+using rocksdb::FSSequentialFile;
 using rocksdb::FSWritableFile;
 using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
@@ -83,27 +88,82 @@ class LogAhead : public rocksdb::FSWritableFileOwnerWrapper {
   uint64_t ahead_ = 0;  // up to here the file is there
 };
 
+// Replaces the fragment types that Kindred never writes by one that means nothing to RocksDB.
+class FragmentTypeFilter : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  using FSSequentialFileOwnerWrapper::FSSequentialFileOwnerWrapper;
+
+  // RocksDB's log reader asks for one block at a time.
+  IOStatus Read(size_t bytes, const IOOptions& options, Slice* result, char* scratch,
+                IODebugContext* debug) override {
+    IOStatus status = FSSequentialFileOwnerWrapper::Read(bytes, options, result, scratch, debug);
+    if (status.ok() && bytes == kLogBlockBytes && result->data() == scratch) {
+      Filter({reinterpret_cast<uint8_t*>(scratch), result->size()});
+    }
+    return status;
+  }
+
+ private:
+  void Filter(std::span<uint8_t> block) {
+    constexpr uint8_t kUnknownType = 0x7f;
+    for (size_t at = 0; at + kFragmentHeaderBytes <= block.size();) {
+      const size_t length = block[at + 4] | block[at + 5] << 8;
+      const auto type = static_cast<FragmentType>(block[at + 6]);
+      if (type == FragmentType::kZero) return;
+      if (type > FragmentType::kLast) {
+        if (is_plain_) block[at + 6] = kUnknownType;
+        return;
+      }
+      is_plain_ = true;
+      at += kFragmentHeaderBytes + length;
+    }
+  }
+
+  bool is_plain_ = false;  // not a recycled log, which another program's database may have
+};
+
 class LogFileSystem : public rocksdb::FileSystemWrapper {
  public:
-  explicit LogFileSystem(const std::shared_ptr<FileSystem>& target) : FileSystemWrapper(target) {}
+  explicit LogFileSystem(bool writes_ahead)
+      : FileSystemWrapper(FileSystem::Default()), writes_ahead_(writes_ahead) {}
 
   const char* Name() const override { return "kindred.LogFileSystem"; }
 
   IOStatus NewWritableFile(const std::string& name, const FileOptions& options,
                            std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) override {
     IOStatus status = FileSystemWrapper::NewWritableFile(name, options, file, debug);
-    if (!status.ok() || !name.ends_with(".log")) return status;
+    if (!status.ok() || !writes_ahead_ || !name.ends_with(".log")) return status;
     const int descriptor = open(name.c_str(), O_WRONLY | O_CLOEXEC);
     *file = std::make_unique<LogAhead>(std::move(*file), descriptor);
     return status;
   }
+
+  IOStatus NewSequentialFile(const std::string& name, const FileOptions& options,
+                             std::unique_ptr<FSSequentialFile>* file,
+                             IODebugContext* debug) override {
+    IOStatus status = FileSystemWrapper::NewSequentialFile(name, options, file, debug);
+    const std::string file_name = std::filesystem::path(name).filename();
+    if (status.ok() && (file_name.ends_with(".log") || file_name.starts_with("MANIFEST-"))) {
+      *file = std::make_unique<FragmentTypeFilter>(std::move(*file));
+    }
+    return status;
+  }
+
+ private:
+  const bool writes_ahead_;
 };
 
 }  // namespace
 
 rocksdb::Env* LogAheadEnv() {
   static const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(std::make_shared<LogFileSystem>(FileSystem::Default()));
+      rocksdb::NewCompositeEnv(std::make_shared<LogFileSystem>(/*writes_ahead=*/true));
+  return env.get();
+}
+
+rocksdb::Env* PlainLogEnv() {
+  static const std::unique_ptr<rocksdb::Env> env =
+      rocksdb::NewCompositeEnv(std::make_shared<LogFileSystem>(/*writes_ahead=*/false));
   return env.get();
 }
 

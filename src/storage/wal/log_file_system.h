@@ -12,6 +12,10 @@
 // written to its block, and goes on to the next, so that a log that was not closed ends there. A
 // log that is closed is cut to what was written.
 //
+// When RocksDB reads a log or a manifest, a fragment whose type is damaged is made to fail its
+// checksum. RocksDB 9.10 takes some types for those of a recycled log before it looks at the
+// checksum, and then reads the same header for ever (log::Reader::ReadPhysicalRecord).
+//
 // Threads: as RocksDB's.
 
 #include <rocksdb/env.h>
@@ -24,8 +28,9 @@ namespace kindred {
 // ends within a block of RocksDB's (32 KiB).
 inline constexpr size_t kLogAheadBytes = size_t{256} << 10;
 
-// Lives as long as the process.
+// With and without the zeros. Both live as long as the process.
 rocksdb::Env* LogAheadEnv();
+rocksdb::Env* PlainLogEnv();
 
 }  // namespace kindred
 

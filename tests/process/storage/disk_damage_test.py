@@ -7,6 +7,7 @@ import shutil
 from kindred import Server, free_port, run, run_binary
 
 WRITES = 100
+RECYCLED_TYPE = 5  # one bit away from the type of a whole group
 
 
 def log_of(server):
@@ -103,6 +104,36 @@ def test_a_torn_tail_is_what_a_crash_leaves(directory):
         server.start().wait_ready()
         assert values(server) == all_values(without=(WRITES - 1,))
         server.kill()
+
+
+def set_type_of_last_fragment(path, fragment_type):
+    """The file has one block of fragments (wal/log_format.h)."""
+    with open(path, "r+b") as file:
+        data = file.read()
+        last = end = 0
+        while any(data[end:end + 7]):
+            last, end = end, end + 7 + int.from_bytes(data[end + 4:end + 6], "little")
+        assert 0 < last < end < 32768, (last, end)
+        file.seek(last + 6)
+        file.write(bytes([fragment_type]))
+
+
+def test_a_tail_that_looks_like_a_recycled_log_does_not_stop_the_start(directory):
+    for policy in ("always", "everysec"):
+        folder = os.path.join(directory, policy)
+        os.mkdir(folder)
+        server = written_and_killed(folder, "--appendfsync", policy)
+        set_type_of_last_fragment(log_of(server), RECYCLED_TYPE)
+        server.start().wait_ready()
+        assert values(server)[:-1] == all_values()[:-1]
+        server.kill()
+
+
+def test_a_manifest_that_looks_like_a_recycled_log_is_refused(directory):
+    server = written_and_killed(directory)
+    manifest = max(name for name in os.listdir(server.directory) if name.startswith("MANIFEST-"))
+    set_type_of_last_fragment(os.path.join(server.directory, manifest), RECYCLED_TYPE)
+    assert "checksum mismatch" in refusal(server)
 
 
 def test_without_syncs_a_crash_may_leave_holes(directory):
