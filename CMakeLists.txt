@@ -40,7 +40,15 @@ endif()
 
 # hiredis wants it, and precompiled headers want it to be the same everywhere.
 add_compile_definitions(_FILE_OFFSET_BITS=64)
-add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Werror -fno-omit-frame-pointer)
+
+# Warnings are errors with the compiler of CI. Another compiler's must not stop a user's build.
+set(is_ci_compiler OFF)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.2\\.")
+  set(is_ci_compiler ON)
+endif()
+option(KINDRED_WERROR "Treat warnings as errors" ${is_ci_compiler})
+add_compile_options(-Wall -Wextra -Wpedantic -Wshadow $<$<BOOL:${KINDRED_WERROR}>:-Werror>
+  -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports overlaps in std::string's own operator+ that cannot happen (GCC bug 105651), and
   # takes a std::variant for one of its other alternatives (GCC bug 80635).
@@ -61,26 +69,7 @@ if(KINDRED_SANITIZER STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/third_party/cmake)
-find_package(PkgConfig REQUIRED)
-find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(absl REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(ZLIB REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(Boost 1.81 CONFIG REQUIRED)
-find_package(nlohmann_json REQUIRED)
-find_package(RocksDB MODULE REQUIRED)
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)
-pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(tomlplusplus REQUIRED IMPORTED_TARGET tomlplusplus)
-pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.1-c++)
-find_library(LUA_BITOP lua5.1-bitop REQUIRED)
-pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
-
+include(Libraries)
 include(PrecompiledHeaders)
 add_subdirectory(src)
 add_subdirectory(packaging)

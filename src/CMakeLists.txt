@@ -100,7 +100,6 @@ kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Th
 target_link_libraries(kindred_tools PRIVATE nlohmann_json::nlohmann_json)
 
 # The console's page is compiled into the program.
-find_file(CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js REQUIRED)
 file(GLOB page_files CONFIGURE_DEPENDS frontend/console/*.html frontend/console/*.css
   frontend/console/*.js frontend/console/*.svg)
 add_custom_command(OUTPUT page_files.cc
