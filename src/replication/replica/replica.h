@@ -8,7 +8,6 @@
 #include <span>
 #include <vector>
 
-#include "base/rule.h"
 #include "message/message.h"
 #include "replica/stripe.h"
 
@@ -20,10 +19,10 @@ struct Answered {
   bool taken = false;  // a guarded write, which the records are now, or which is kept aside
 };
 
-// Which checks of a guarded write hold; the simulator leaves them out one at a time.
+// Which checks apply to one guarded write. A vnode with a single replica needs no grants.
 struct GuardRules {
-  Rule grants = true;
-  Rule guard = true;
+  bool grants = true;
+  bool guard = true;
 };
 
 // Whether a replica with this entry may take a version with this dot, computed from `base` and by a
