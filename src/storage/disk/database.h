@@ -50,6 +50,9 @@ class Database {
     return read(*open_.db, open_.handles[static_cast<size_t>(column)]);
   }
 
+  // The disk took no writes when it was opened. REQUIRES: it is called within a Read
+  bool is_read_only() const { return open_.lock != nullptr; }
+
   // Snapshots, by name; from any thread. They go when the database is closed or opened again.
   bool TakeSnapshot(uint64_t name);
   void ReleaseSnapshot(uint64_t name);

@@ -158,6 +158,8 @@ Found RocksStore::Get(Column column, std::string_view key, std::string* value) {
   }
   const rocksdb::Status status =
       database_->Read(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+        // In RocksDB 9.10, GetMergeOperands on a read-only database fails an assertion.
+        if (database_->is_read_only()) return rocksdb::Status::Incomplete();
         return GetFromMemory(db, handle, key, value);
       });
   const Found found = FoundOf(status);
