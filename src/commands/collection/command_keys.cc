@@ -17,7 +17,11 @@ CommandKey::CommandKey(const KeyDraft& key, const Call& call)
 // An unguarded RESTORE replaces the value, as a SET does. Only a merge can have changed the draft
 // of an unguarded write.
 CollectionWrite CommandKey::WriteOf() const {
-  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) return {call_.now_ms};
+  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) {
+    return {.now_ms = call_.now_ms,
+            .pruned_pages_max = call_.pruned_pages_max,
+            .may_detach = call_.may_detach};
+  }
   const Version* const newest = Newest(record());
   if (newest == nullptr) return {call_.now_ms, call_.unguarded_dot, kNeverWritten};
   const uint64_t ancestor = AncestorOf(*newest);

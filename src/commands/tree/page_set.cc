@@ -30,6 +30,7 @@ std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
         source_.Read({head_.tree, link.number, owner_}, db_, link.hash, &page->second);
     if (found == PageSource::Found::kDamaged) FailAsDamaged();
     if (found == PageSource::Found::kMissed) page->second = {};
+    has_missed_ = has_missed_ || page->second.empty();
   }
   if (page->second.empty()) return std::nullopt;
   return page->second;
@@ -68,10 +69,7 @@ void PageSet::NameTree() {
 }
 
 bool PageSet::LeaveCopyToSource(const PageSet& other, std::span<const std::string_view> nodes) {
-  if (!source_.CopyPages({other.head_.tree, 0, other.owner_}, other.db_, nodes)) {
-    CheckChanged(other.head_.pages);
-    return false;
-  }
+  if (!source_.CopyPages({other.head_.tree, 0, other.owner_}, other.db_, nodes)) return false;
   NameTree();
   head_.pages = other.head_.pages;
   head_.page_bytes = other.head_.page_bytes;

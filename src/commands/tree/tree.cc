@@ -157,14 +157,15 @@ void Tree::ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> 
   Splice(from, to, encoded, entries.size());
 }
 
-void Tree::Erase(uint64_t from, uint64_t to) {
+void Tree::Erase(uint64_t from, uint64_t to, std::string* detached) {
   if (from >= to) return;
   if (is_queue_ && from == 0 && to < size() && front_size_ == 0) RefillEnd(true);
   if (is_queue_ && from > 0 && to == size() && back_size_ == 0) RefillEnd(false);
-  Splice(from, to, {}, 0);
+  Splice(from, to, {}, 0, detached);
 }
 
-void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count) {
+void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
+                  std::string* detached) {
   if (from > to || to > size()) FailAsDamaged();
   const uint64_t back_begin = front_size_ + body_size_;
   // An entry that goes between the body and an end of a queue joins the end.
@@ -173,8 +174,8 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
                                              (from > 0 || from < to || empty()));
   const bool to_front = !to_back && (from < front_size_ || (from == front_size_ && joins_end));
   const auto edit_in = [&](uint64_t begin, uint64_t size, bool gets_entries) {
-    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size),
-                    gets_entries ? entries : ""};
+    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size), gets_entries ? entries : "",
+                    true, detached};
   };
   const NodeEdit front = edit_in(0, front_size_, to_front);
   const NodeEdit body = edit_in(front_size_, body_size_, !to_front && !to_back);
@@ -187,7 +188,7 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
   try {
     apply(body, EditRoot, root_.body, body_size_);
   } catch (const PageMissing&) {
-    LoadAhead(from, to);
+    if (detached == nullptr) LoadAhead(from, to);
     throw;
   }
   apply(front, EditLeaf, root_.front, front_size_);

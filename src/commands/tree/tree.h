@@ -74,7 +74,9 @@ class Tree {
   void Replace(uint64_t rank, std::string_view value);
   // Puts any number of entries in the place of those in the range, and writes each page once.
   void ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> entries);
-  void Erase(uint64_t from, uint64_t to);
+  // With `detached` it touches only the pages along the two cuts, and adds the subtrees between
+  // them to that list (tree/detached.h).
+  void Erase(uint64_t from, uint64_t to, std::string* detached = nullptr);
   void Erase(uint64_t rank) { Erase(rank, rank + 1); }
 
   // What is to be stored.
@@ -93,7 +95,8 @@ class Tree {
 
   std::string Encoded(std::string_view key, std::string_view value);
   // Puts `count` encoded entries in the place of those in the range.
-  void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count);
+  void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
+              std::string* detached = nullptr);
   void RefillEnd(bool is_front);
   void SpillEnd(bool is_front, size_t kept_bytes_max);
 

@@ -75,17 +75,32 @@ void StagedRun::Begin(const Turn& turn) {
   ReadNextKey(turn);
 }
 
-void StagedRun::ReadNextKey(const Turn& turn) {
+void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
   seen_ms_ = turn.time_ms;
   if (seen_.size() == command_->keys.size()) return Run(turn);
   const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
-  const auto take = [this](std::vector<Record> records, const Turn& then) {
+  const auto take = [this, is_pruned](std::vector<Record> records, const Turn& then) {
     // A merge would change pages of the source. Its primary stores it in a moment.
     if (NeedsMerge(records.front())) return Refuse(ErrorReply(kSourceChanges, 2), then);
+    const Version* const live = NewestLive(records.front(), then.time_ms);
+    if (live != nullptr && HasDetachedPages(live->kind, live->payload) &&
+        parts_.settings.rules.prune_sources)
+      return is_pruned ? BeginAnew(then) : PruneNextKey(CollectionHead::Of(*live).tree, then);
     seen_.push_back(std::move(records.front()));
     ReadNextKey(then);
   };
   ReadRecords({key.key}, key.db, take, turn);
+}
+
+// Otherwise the reaper would change the key meanwhile, and a copy would count pages that it lacks.
+void StagedRun::PruneNextKey(const Dot& tree, const Turn& turn) {
+  const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
+  const std::string page = AnchorOf(tree, key.key);
+  const std::string_view args[] = {ReapRow().name, key.key, page};
+  const auto go_on = [this, tree](std::string_view reply, const Turn& then) {
+    reply == ":2\r\n" ? PruneNextKey(tree, then) : ReadNextKey(then, /*is_pruned=*/true);
+  };
+  Ask(LocateCommand(turn.topology(), {&ReapRow(), args, key.db}), go_on, turn);
 }
 
 void StagedRun::Run(const Turn& turn) {

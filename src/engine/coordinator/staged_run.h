@@ -60,7 +60,8 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   };
 
   void Begin(const Turn& turn);
-  void ReadNextKey(const Turn& turn);
+  void ReadNextKey(const Turn& turn, bool is_pruned = false);
+  void PruneNextKey(const Dot& tree, const Turn& turn);
   void Run(const Turn& turn);
   void RunOnWorker(Call call);
   void OnRan(const Turn& turn);

@@ -63,6 +63,7 @@ struct Rules {
   Rule stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
   Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
   Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
+  Rule prune_sources = true;      // its source has no detached pages, which it would count
   Rule decide_pops = true;        // a blocking pop is decided at its client's node
   // Snapshots (snapshot/cluster_snapshot.h).
   Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
@@ -157,6 +158,7 @@ struct Settings {
   uint64_t max_clock_drift_ms = 60000;
   size_t page_bytes = 2048;                      // of collections (tree/tree.h)
   size_t unstaged_pages_max = kChangedPagesMax;  // of a copy (coordinator/staged_run.h)
+  size_t pruned_pages_max = kPrunedPagesMax;     // by one write (tree/detached.h)
   uint64_t reap_every_ms = 3'600'000;            // how often the reaper looks at all slots
   uint32_t batch_ops_max = 512;                  // operations that travel as one write
   uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused

@@ -39,6 +39,8 @@ class CallMaker {
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();
     call.has_collections = turn.view->peer_version() >= kCollectionsVersion;
+    call.may_detach = turn.view->peer_version() >= kDetachedVersion;
+    call.pruned_pages_max = settings_.pruned_pages_max;
     call.is_full = eviction_.room() == Eviction::Room::kNone &&
                    RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
     return call;

@@ -34,6 +34,8 @@ struct PageName {
 
 // What one command may change of one collection, in one group or transaction.
 inline constexpr size_t kChangedPagesMax = 50'000;
+// What one write deletes of the pages that a trim has detached (tree/detached.h).
+inline constexpr size_t kPrunedPagesMax = 512;
 // With this the anchor of a staged tree begins (request/staged_trees.h).
 inline constexpr std::string_view kAnchorPrefix = "\xffstaged until ";
 

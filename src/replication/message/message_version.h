@@ -23,7 +23,7 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 28;
+inline constexpr uint8_t kMessageVersion = 29;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 
@@ -33,6 +33,7 @@ inline constexpr uint8_t kCollectionsVersion = 26;
 inline constexpr uint8_t kSnapshotsVersion = 27;
 inline constexpr uint8_t kSitesVersion = 27;
 inline constexpr uint8_t kOutlinesVersion = 28;
+inline constexpr uint8_t kDetachedVersion = 29;  // tree/detached.h
 
 }  // namespace kindred
 

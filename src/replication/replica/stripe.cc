@@ -188,7 +188,9 @@ void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& 
     batch->Put(Column::kMeta, std::string(kFormatKey), {kFormatOfCollections});
   }
   if (!has_collections_) return;
-  if (LeavesTree(before, after)) slots_to_reap_.insert(slot);
+  const auto is_trimmed = [](const Version& v) { return HasDetachedPages(v.kind, v.payload); };
+  if (LeavesTree(before, after) || std::ranges::any_of(after.versions, is_trimmed))
+    slots_to_reap_.insert(slot);
   has_merges_due_ = has_merges_due_ || IsMergeDue(after);
 }
 
