@@ -42,6 +42,9 @@ class PageSet {
   CollectionHead& head() { return head_; }
   const CollectionHead& head() const { return head_; }
 
+  // See PageSource::Spend. It fails the command if that is too much.
+  void Spend(uint64_t steps);
+
   // Good until that page is freed. Throws PageMissing.
   std::string_view Read(const PageLink& link);
   // The same, but nothing if it is missing.

@@ -87,6 +87,7 @@ void Tree::LoadAhead(uint64_t from, uint64_t to) {
 
 void Tree::Scan(uint64_t from, uint64_t to, Order order,
                 absl::FunctionRef<void(const Entry&)> visit) {
+  pages_.Spend(RankIn(to, from, size()));
   bool has_missed = false;
   try {
     Visit(from, to, order, [&](const NodeEntry& entry) {

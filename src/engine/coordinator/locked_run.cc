@@ -36,9 +36,9 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!group_.needs->is_slow) {
-    computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
-    computation_->Run(entries);
+  if (!group_.needs->is_slow && !Compute(entries, turn)) {
+    ComputeBeside(entries, turn);
+    return {};
   }
   if (computation_ != nullptr && computation_->is_void()) {
     return JobResult{Outcome::kWants, 0, computation_->wants(0).Encode()};
@@ -81,6 +81,18 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
   }
   Await(loads ? Awaits::kDisk : Awaits::kKeys);
   return {};
+}
+
+// Nothing holds the keys for a worker. If they have changed, long commands run under the locks.
+bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
+  if (group_.needs->is_long) {
+    if (computation_ == nullptr) return false;
+    const bool has_only_read = !computation_->is_void() && !computation_->writes();
+    if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
+  }
+  computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  computation_->Run(entries);
+  return !computation_->has_met_long();
 }
 
 void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {

@@ -251,7 +251,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   if (is_same && !is_unchecked_) return EndDone(turn);
   seen_before_.clear();
   computation_ = std::make_shared<Computation>(parts_, jobs_, keys_, turn);
-  if (!jobs_.front().needs->is_slow) {
+  if (!computation_->needs_worker()) {
     ComputeOnLoop(turn);
     return OnComputed(turn);
   }
@@ -285,6 +285,11 @@ void OptimisticRun::ComputeOnLoop(const Turn& turn) {
 }
 
 void OptimisticRun::OnComputed(const Turn& turn) {
+  if (computation_->has_met_long()) {
+    // It would lose to every other writer, so it queues for its keys.
+    for (const std::string& key : keys_.record_keys()) contended_.Note(key, turn.now_ms);
+    return OnOvertaken(turn);
+  }
   if (computation_->has_met_wrong_page() && tries_ < 2 * kQueuesForAllAfter)
     return OnOvertaken(turn);
   if (computation_->is_void()) return Discover(turn);

@@ -403,6 +403,12 @@ void Node::SettleHandovers(const Turn& turn) {
 }
 
 void Node::FindMissed(const Outbox::Missed& missed, const Turn& turn) {
+  if (missed.task != nullptr) {
+    const auto found = std::make_shared<Outbox::Missed>(missed);
+    return waits_.UntilComputed([found] { found->keys = std::exchange(found->task, nullptr)(); },
+                                [this, found](const Turn& then) { FindMissed(*found, then); },
+                                turn);
+  }
   Stripe& stripe = shared_.stripes().OfVnode(missed.vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = loader_.FindAllOrDefer(stripe, missed.keys, [&] {

@@ -27,7 +27,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.patience(), shared.changes(),
                shared.steps(), shared.hints(), shared.flushes(), ids_, loader_, timings_,
-               step_joiner_, own_copy_, router_}),
+               step_joiner_, own_copy_, router_, shared.calls(), waits_}),
       concluder_({shared.settings(), shared.stripes(), shared.primaries(), shared.decisions(),
                   loader_, waits_, router_, reader_}),
       keyspace_({shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.disk(),

@@ -38,6 +38,7 @@ void BatchRun::Run() {
       Postpone(i);
     } else if (!work_.batch[i]->answered) {
       RunOne(*work_.batch[i]);
+      if (has_met_long_) return;
     }
   }
   if (missed_.empty() && !work_.answered()) TakePages();
@@ -47,13 +48,16 @@ void BatchRun::RunOne(Operation& operation) {
   if (!MayRun(operation)) return parts_.replier.Answer(operation, Outcome::kNotHere, {}, 0, turn_);
   const SharedDrafts::How how{
       .may_undo = work_.batch.size() > 1 && operation.commands->HasScripts(),
-      .is_replica_away = is_replica_away_};
+      .is_replica_away = is_replica_away_,
+      .computed = operation.long_run.get()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
   if (operation.choices.seed == 0)
     operation.choices.seed = operation.request ^ parts_.node.clock.actor();
   NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
                   [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
+  pages.set_steps_max(parts_.node.settings.loop_steps_max);
   const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
+  if (pages.is_long()) return OnLong(operation);
   if (pages.missed() > 0 && parts_.node.settings.rules.void_missed_pages) {
     std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
     return work_.missed_by.resize(missed_.size(), &operation);
@@ -88,6 +92,18 @@ void BatchRun::OnRan(const Operation& operation) {
                                   std::ranges::none_of(declared, is_changed) &&
                                   std::ranges::any_of(touched, is_changed);
   if (operation.confirm || writes_only_others) may_mark_ = false;
+}
+
+// A slow script runs at its coordinator, where it can be killed.
+void BatchRun::OnLong(Operation& operation) {
+  if (operation.script == nullptr) {
+    operation.long_run = std::make_shared<LongRun>();
+    has_met_long_ = true;
+    return;
+  }
+  operation.script->wants.time = true;
+  if (missed_.empty()) SendBack(operation);
+  drafts_.Undo();
 }
 
 // False: it wants what this primary cannot give.

@@ -48,6 +48,8 @@ class BatchRun {
 
   // Record keys; if there are any the run is void. The work's `missed_by` says whose they are.
   std::vector<std::string>& missed() { return missed_; }
+  // The run is void, as an operation has turned out to need a worker (primary/long_work.h).
+  bool has_met_long() const { return has_met_long_; }
   SharedDrafts& drafts() { return drafts_; }
   // Another node has one of the operations, too. That is written also if it changes nothing, so
   // that the other one finds out that it has been run.
@@ -59,6 +61,7 @@ class BatchRun {
   void RunOne(Operation& operation);
   bool MayRun(const Operation& operation);
   void OnRan(const Operation& operation);
+  void OnLong(Operation& operation);
   bool NoteMissed(Operation& operation);
   void SendBack(Operation& operation);
   void Postpone(size_t from);
@@ -78,6 +81,7 @@ class BatchRun {
   std::vector<std::string> missed_;
   bool is_second_ = false;
   bool may_mark_ = true;
+  bool has_met_long_ = false;
 };
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "primary/batch_run.h"
+#include "primary/long_work.h"
 #include "primary/primary.h"
 #include "resp/errors.h"
 
@@ -18,7 +19,7 @@ constexpr size_t kBatchBytesMax = size_t{4} << 20;
 
 bool MayShareRound(const Operation& operation) {
   return operation.is_guarded && operation.concludes.empty() &&
-         operation.commands->decision.empty();
+         operation.commands->decision.empty() && operation.long_run == nullptr;
 }
 
 size_t BytesOf(const Operation& operation, std::span<CachedRecord* const> entries) {
@@ -75,11 +76,16 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     return Write(work, {}, turn);
   }
   if (RefuseDisplaced(work, turn)) return;
+  if (NeedsWorker(work, turn)) {
+    EndRound(work);
+    return StartWorker(parts_, stripe_, work, turn);
+  }
 
   const size_t known_keys = work.base.size();
   BatchRun run({parts_, stripe_, grants_, queues_, replier_}, work, turn);
   run.Run();
   if (work.answered()) return End(work);
+  if (run.has_met_long()) return Requeue(work);
   if (!run.missed().empty()) {
     EndRound(work);
     work.state = State::kAwaitsRecords;
@@ -145,7 +151,8 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   if (found == works_.end()) return;
   Work& work = *found->second;
   CHECK(work.state == State::kAwaitsRecords);
-  absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
+  work.missed_by.resize(entries.size(), work.batch.front().get());  // those of a worker
+  absl::flat_hash_set<const CachedRecord*> has;                     // of the operation at hand
   for (size_t i = 0; i < entries.size(); ++i) {
     CachedRecords& its = work.missed_by[i]->entries;
     if (i == 0 || work.missed_by[i] != work.missed_by[i - 1])

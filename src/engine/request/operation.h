@@ -16,6 +16,7 @@
 #include "replica/undecided_groups.h"
 #include "request/cluster_view.h"
 #include "request/commands.h"
+#include "request/long_run.h"
 #include "request/run_choices.h"
 #include "request/turn.h"
 #include "script/script_context.h"
@@ -48,6 +49,8 @@ struct Operation {
   uint32_t misses = 0;      // runs that were void, as it lacked records
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
+  // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.
+  std::shared_ptr<LongRun> long_run = {};
   // While it runs.
   std::string reply = {};
   Lookups lookups = {};

@@ -157,6 +157,7 @@ struct Settings {
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
   size_t page_bytes = 2048;                      // of collections (tree/tree.h)
+  uint64_t loop_steps_max = 65'536;              // of a command on collections (request/long_run.h)
   size_t unstaged_pages_max = kChangedPagesMax;  // of a copy (coordinator/staged_run.h)
   size_t pruned_pages_max = kPrunedPagesMax;     // by one write (tree/detached.h)
   uint64_t reap_every_ms = 3'600'000;            // how often the reaper looks at all slots

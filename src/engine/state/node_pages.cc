@@ -27,6 +27,12 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   return Found::kMissed;
 }
 
+bool NodePages::Spend(uint64_t steps) {
+  steps_ += steps;
+  if (steps_ > steps_max_) ++refusals_;
+  return !is_long();
+}
+
 // A name from before a flush would make the collection absent.
 Dot NodePages::NameTree() {
   if (named_ == choices_.trees.size()) choices_.trees.emplace_back();

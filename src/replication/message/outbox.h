@@ -42,6 +42,8 @@ struct Outbox {
     uint32_t vnode = 0;
     uint64_t work = 0;
     std::vector<std::string> keys;
+    // Not null: a worker runs this first, and it returns the keys.
+    std::function<std::vector<std::string>()> task = {};
   };
   struct Doubt {  // a part waits for this decision: of this loop's own node
     std::string decision;
