@@ -61,7 +61,7 @@ void CommandKey::CountLookup() {
 Collection& CommandKey::Replace(Kind kind, uint64_t expires_ms) {
   if (!call_.has_collections) Fail(kNoCollectionsYet);
   CollectionWrite write = WriteOf();
-  if (MakesCollection(*call_.row)) write.pages_max = call_.made_pages_max;
+  if (MakesCollection(*call_.row) && call_.may_block) write.pages_max = call_.made_pages_max;
   created_ = std::make_unique<Collection>(kind, nullptr, *call_.pages, key_.name, key_.db,
                                           key_.draft->pages(), write);
   expires_ms_ = expires_ms;

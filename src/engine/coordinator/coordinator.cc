@@ -69,7 +69,8 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   const KeyRange keys = KeysOf(*request.row, request.args);
   const size_t before = reply->size();
   Submitted at_once{.done = true};
-  if (parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
+  const bool is_staged = StagedRun::IsLargeRestore(*request.row, request.args);
+  if (!is_staged && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
   reply->resize(before);
   const CommandRow& row = *request.row;
   if (row.kind == RowKind::kScript) return SubmitScript(request, reply, turn);
@@ -99,7 +100,10 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
       return {.id = id};
     }
   }
-  if (StagedRun::IfLargeRestore(parts_, transactions_, &job, turn)) return {.id = id};
+  if (is_staged) {
+    std::make_shared<StagedRun>(parts_, transactions_, job.commands, job)->Begin(turn);
+    return {.id = id};
+  }
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
   // If this node is the primary, its client would not outlive it anyway.

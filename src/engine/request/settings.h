@@ -156,14 +156,14 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
-  size_t page_bytes = 2048;                      // of collections (tree/tree.h)
-  uint64_t loop_steps_max = 65'536;              // of a command on collections (request/long_run.h)
-  size_t unstaged_pages_max = kChangedPagesMax;  // of a copy (coordinator/staged_run.h)
-  size_t pruned_pages_max = kPrunedPagesMax;     // by one write (tree/detached.h)
-  uint64_t reap_every_ms = 3'600'000;            // how often the reaper looks at all slots
-  uint32_t batch_ops_max = 512;                  // operations that travel as one write
-  uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
-  bool active_expiry = true;         // the sweeper runs
+  size_t page_bytes = 2048;                   // of collections (tree/tree.h)
+  uint64_t loop_steps_max = 65'536;           // of a command on collections (request/long_run.h)
+  size_t unstaged_pages_max = 4096;           // of a copy (coordinator/staged_run.h)
+  size_t pruned_pages_max = kPrunedPagesMax;  // by one write (tree/detached.h)
+  uint64_t reap_every_ms = 3'600'000;         // how often the reaper looks at all slots
+  uint32_t batch_ops_max = 512;               // operations that travel as one write
+  uint32_t waiting_ops_max = 10000;           // operations that wait for one key; more are refused
+  bool active_expiry = true;                  // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.
   uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;
