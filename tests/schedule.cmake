@@ -35,6 +35,7 @@ set(KINDRED_LONG
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
+  long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
   package:*until_a_purge

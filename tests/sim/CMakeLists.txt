@@ -1,6 +1,6 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
-  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc
+  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
   world_partitions.cc local_keys.cc costs.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
@@ -81,6 +81,7 @@ foreach(options IN ITEMS
     "leases readers healing" "batches groups slots calm"
     "collections" "collections duels" "collections slots leases" "collections healing settling"
     "collections healing stand-ins" "collections healing moves lost-disks"
+    "collections long-commands healing" "collections long-commands swarm"
     "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
     "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")

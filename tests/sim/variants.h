@@ -77,6 +77,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"VoidMissedPages", &Rules::void_missed_pages},
     {"FlushTrees", &Rules::flush_trees},
     {"ConfirmOwners", &Rules::confirm_owners},
+    {"PruneSources", &Rules::prune_sources},
     {"HeedAnchors", &Rules::heed_anchors},
     {"WatchSources", &Rules::watch_sources},
     {"MergeEdits", &Rules::merge_edits},
@@ -155,6 +156,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
                            !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
                            !rules.stand_in_actors || !rules.heed_anchors || !rules.watch_sources;
+    if (!rules.prune_sources)
+      options->collections = options->long_commands = options->healing = true;
     options->stand_ins = options->stand_ins || !rules.stand_in_actors;
     options->sites = options->sites || !rules.local_base || !rules.local_acks ||
                      !rules.local_reads || !rules.local_plain_only;

@@ -149,6 +149,10 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.page_bytes = OneOf<size_t>(pages, {64, 64, 128, 256, 1024});
     settings.reap_every_ms = 200;
     settings.unstaged_pages_max = OneOf<size_t>(pages, {1, 8, 1000});
+    if (options.long_commands) {
+      settings.loop_steps_max = OneOf<uint64_t>(pages, {30, 150, 1000});
+      settings.pruned_pages_max = OneOf<size_t>(pages, {2, 5});
+    }
   }
   if (options.healing) settings.anti_entropy_ms = 300;
   if (options.settling) {

@@ -53,6 +53,8 @@ struct WorldOptions {
   bool batches = false;
   // Clients mostly use collections, whose pages are tiny (collections.h). Off, likewise.
   bool collections = false;
+  // With `collections`: short commands need a worker, and short trims detach pages (trims.h).
+  bool long_commands = false;
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -140,6 +142,7 @@ class World {
   bool scripts() const { return options_.scripts; }
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
+  bool long_commands() const { return options_.long_commands; }
   bool healing() const { return options_.healing; }
   bool known_misses() const { return options_.healing && options_.known_misses; }
   bool settling() const { return options_.settling; }
