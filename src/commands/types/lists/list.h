@@ -10,6 +10,8 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "collection/collection.h"
@@ -49,6 +51,7 @@ class List {
   void Trim(uint64_t from, uint64_t to) { collection_.Trim(tree_, from, to); }
   // REQUIRES: count <= size()
   void EraseEnd(End end, uint64_t count);
+  void EraseRanks(std::vector<uint64_t> ranks) { tree_.EraseRanks(std::move(ranks)); }
 
  private:
   Collection& collection_;

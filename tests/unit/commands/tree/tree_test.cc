@@ -167,6 +167,28 @@ TEST_P(RandomTree, CutsRangesAsAVectorDoesAndLosesNoPage) {
   EXPECT_TRUE(stored_.source.stored.empty());
 }
 
+TEST_P(RandomTree, ErasesRanksAsAVectorDoes) {
+  Entries model;
+  for (int step = 0; step < 60; ++step) {
+    std::vector<Tree::OwnedEntry> entries(random_.Below(300));
+    for (Tree::OwnedEntry& entry : entries) model.emplace_back("", entry.value = AnyValue());
+    stored_.Do([&](Tree& tree) {
+      tree.ReplaceRange(tree.size(), tree.size(), entries);
+      tree.Insert(0, {}, "first");
+    });
+    model.insert(model.begin(), {"", "first"});
+    std::vector<uint64_t> ranks;
+    for (uint64_t rank = model.size(); rank-- > 0;) {
+      if (random_.Below(1 + step % 20) != 0) continue;
+      ranks.push_back(rank);
+      model.erase(model.begin() + rank);
+    }
+    stored_.Do([&](Tree& tree) { tree.EraseRanks(ranks); });
+    ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
+    ExpectNoPageLeaked(stored_);
+  }
+}
+
 TEST(Tree, ACutNeedsOnlyThePagesAlongIt) {
   StoredTree stored;
   stored.Fill(100'000);
