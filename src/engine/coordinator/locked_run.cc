@@ -85,10 +85,11 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
 
 // Nothing holds the keys for a worker. If they have changed, long commands run under the locks.
 bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
-  if (group_.needs->is_long) {
+  if (group_.needs->is_long && !group_.needs->stays_locked) {
     if (computation_ == nullptr) return false;
     const bool has_only_read = !computation_->is_void() && !computation_->writes();
     if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
+    group_.needs->stays_locked = true;
   }
   computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
   computation_->Run(entries);

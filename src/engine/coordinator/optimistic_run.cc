@@ -292,6 +292,9 @@ void OptimisticRun::OnComputed(const Turn& turn) {
   }
   if (computation_->has_met_wrong_page() && tries_ < 2 * kQueuesForAllAfter)
     return OnOvertaken(turn);
+  // It came with the pages of an earlier run. It will want others until it holds its keys.
+  if (computation_->is_void() && is_large_ && jobs_.front().needs->is_long && decision_.empty())
+    return OnOvertaken(turn);
   if (computation_->is_void()) return Discover(turn);
   if (!computation_->writes()) return ReadAgain(turn);
   PlanParts(false, turn);
@@ -308,6 +311,7 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
+  if (is_large_ && job.needs->is_long) return discoveries_ < kDiscoveriesOfWriterMax;
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
   const bool writes = computation_->has_begun_to_write();
   const bool is_only_slow = !is_large_ && job.needs->queries == nullptr;
