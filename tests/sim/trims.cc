@@ -33,8 +33,17 @@ void Trims::Run(size_t node) {
   } else if (random.Chance(0.3)) {
     args = {"rename", key, copy};
   }
-  world_.Command(node, args, Consistency(), timeout_ms_,
-                 calls_.Hear(node, [](OpOutcome, const ReplyNode&) {}), kTrimsDb);
+  // A copy that stays, made before the reaper has come.
+  const auto then = [this, node, key, trims = args[0].ends_with("trim")](OpOutcome,
+                                                                         const ReplyNode&) {
+    if (!trims) return;
+    world_.After(1, [this, node, key] {
+      if (!world_.can_serve_clients(node)) return;
+      world_.Command(node, {"copy", key, key + std::to_string(elements_)}, Consistency(),
+                     timeout_ms_, calls_.Hear(node, [](OpOutcome, const ReplyNode&) {}), kTrimsDb);
+    });
+  };
+  world_.Command(node, args, Consistency(), timeout_ms_, calls_.Hear(node, then), kTrimsDb);
 }
 
 void Trims::Audit(size_t node) {

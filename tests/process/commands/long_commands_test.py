@@ -98,6 +98,7 @@ def test_a_busy_collection_is_read_and_copied(directory):
             return replies
 
     for nodes in (1, 3):
+        pathlib.Path(directory, str(nodes)).mkdir()
         cluster = Cluster(f"{directory}/{nodes}", nodes, TINY_PAGES).start()
         with cluster[0].client(timeout=120.0) as client, \
                 concurrent.futures.ThreadPoolExecutor() as pool:

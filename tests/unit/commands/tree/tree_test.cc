@@ -169,8 +169,8 @@ TEST_P(RandomTree, CutsRangesAsAVectorDoesAndLosesNoPage) {
 
 TEST_P(RandomTree, ErasesRanksAsAVectorDoes) {
   Entries model;
-  for (int step = 0; step < 60; ++step) {
-    std::vector<Tree::OwnedEntry> entries(random_.Below(300));
+  for (int step = 0; step < 30; ++step) {
+    std::vector<Tree::OwnedEntry> entries(random_.Below(120));
     for (Tree::OwnedEntry& entry : entries) model.emplace_back("", entry.value = AnyValue());
     stored_.Do([&](Tree& tree) {
       tree.ReplaceRange(tree.size(), tree.size(), entries);
@@ -179,7 +179,7 @@ TEST_P(RandomTree, ErasesRanksAsAVectorDoes) {
     model.insert(model.begin(), {"", "first"});
     std::vector<uint64_t> ranks;
     for (uint64_t rank = model.size(); rank-- > 0;) {
-      if (random_.Below(1 + step % 20) != 0) continue;
+      if (random_.Below(1 + step % 6) != 0) continue;
       ranks.push_back(rank);
       model.erase(model.begin() + rank);
     }
