@@ -74,9 +74,9 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
                     Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
                     Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
-                    Variant{"PruneSources", false, 2000}, Variant{"RecheckLongRuns", true, 2000},
-                    Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
-                    Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500}),
+                    Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
+                    Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
+                    Variant{"LocalPlainOnly", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

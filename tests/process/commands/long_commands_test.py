@@ -5,10 +5,10 @@ import pathlib
 
 from kindred import Client, Cluster, run, wait_until
 from large_collections import error_of, pages_of
-from snapshots import address, succeeds
+from snapshots import address, redis_in, succeeds
 
 TINY_PAGES = ("--collection-page-bytes", 64)
-SIZE = 60_000
+SIZE = 80_000
 VALUES = [b"%040d" % number for number in range(SIZE)]  # each has a tiny page of its own
 
 
@@ -25,9 +25,10 @@ def test_a_trim_has_no_limit_and_its_rest_can_be_copied_at_once(directory):
     server = Cluster(directory, 1, TINY_PAGES).start()[0]
     with server.client(timeout=120.0) as client:
         add_all(client, "rpush", "list", VALUES)
-        replies = client.pipeline([("multi",), ("ltrim", "list", 30_000, 34_999),
+        replies = client.pipeline([("multi",), ("ltrim", "list", 0, 39_999),
+                                   ("ltrim", "list", 30_000, 34_999),
                                    ("copy", "list", "unstaged"), ("exec",)])
-        assert replies[-1] == ["OK", 1]
+        assert replies[-1] == ["OK", "OK", 1]
         assert client("rename", "list", "staged") == "OK"
         assert pages_of(client, "staged") == pages_of(client, "unstaged") < 8000
         for key in ("staged", "unstaged"):
@@ -63,12 +64,16 @@ def test_a_single_node_restores_more_pages_than_one_write_takes(directory):
         assert client("lrange", "copy", 0, -1) == VALUES[:45_000]
 
 
-def check_whole_commands(cluster, size):
-    members = [b"%040d" % number for number in range(size)]
+def check_whole_commands(directory, nodes, size):
+    members = [b"%07d" % number for number in range(size)]
+    with redis_in(directory, "redis").client(timeout=120.0) as redis:
+        add_all(redis, "zadd", "z", [word for pair in enumerate(members) for word in pair])
+        payload = redis("dump", "z")
+    cluster = Cluster(directory, nodes).start()
     cut = size // 5
     with cluster[0].client(timeout=120.0) as client:
         add_all(client, "rpush", "list", members)
-        add_all(client, "zadd", "z", [word for pair in enumerate(members) for word in pair])
+        client("restore", "z", 0, payload)
         assert client("zunionstore", "union", 1, "z") == size
         # Those behind a long command wait for it.
         assert client.pipeline([("zadd", "z", -1, "a"), ("zremrangebyrank", "z", 0, cut),
@@ -81,11 +86,11 @@ def check_whole_commands(cluster, size):
 
 
 def test_whole_commands_on_one_node(directory):
-    check_whole_commands(Cluster(directory, 1).start(), 70_000)
+    check_whole_commands(directory, 1, 70_000)
 
 
 def test_whole_commands_on_a_million_elements(directory):
-    check_whole_commands(Cluster(directory, 3).start(), 1_000_000)
+    check_whole_commands(directory, 3, 1_000_000)
 
 
 def test_a_busy_collection_is_read_and_copied(directory):
