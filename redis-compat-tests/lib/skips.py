@@ -1,5 +1,7 @@
 """skip.txt: the known gaps of Kindred, and whether each of its lines still skips something."""
 
+import subprocess
+
 
 class Skips:
     """`reasons`: {script or "script/case title": reason}; scripts are paths below `folder`."""
@@ -38,18 +40,26 @@ class Skips:
         return script in self._searched or not (self._folder / script).is_file()
 
 
-def read(folder):
-    """The skip.txt of the folder."""
+def _reasons_in(path):
     reasons = {}
-    for line in (folder / "skip.txt").read_text().splitlines():
+    for line in path.read_text().splitlines():
         if line.strip() and not line.startswith("#"):
-            name, colon, reason = line.partition(": ")
+            name, colon, reason = line.rpartition(": ")
             if not colon or not reason.strip():
-                raise ValueError(f"skip.txt: no reason given: {line}")
+                raise ValueError(f"{path.name}: no reason given: {line}")
             reasons[name] = reason
-    return Skips(folder, reasons)
+    return reasons
 
 
-def none(folder):
-    """For the reference, of which nothing is skipped."""
-    return Skips(folder, {})
+def _reasons_of_system(folder):
+    is_debian_12 = b" v=7.0." in subprocess.check_output(["redis-server", "--version"])
+    return {} if is_debian_12 else _reasons_in(folder / "skip_debian13.txt")
+
+
+def read(folder):
+    """For Kindred."""
+    return Skips(folder, _reasons_in(folder / "skip.txt") | _reasons_of_system(folder))
+
+
+def for_reference(folder):
+    return Skips(folder, _reasons_of_system(folder))

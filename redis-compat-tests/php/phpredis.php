@@ -43,7 +43,8 @@ test('parts of strings', function () use ($r) {
     equal([$r->append($k, 'hello'), $r->strlen($k), $r->getRange($k, 1, -2)], [5, 5, 'ell']);
     equal([$r->setRange($k, 4, 'p!'), $r->get($k)], [6, 'hellp!']);
     equal([$r->setBit($k, 7, true), $r->getBit($k, 7), $r->bitcount($k)], [0, 1, 21]);
-    equal($r->bitpos(key_of('none'), 1), -1);
+    $one = version_compare(phpversion('redis'), '6', '<') ? 1 : true;
+    equal($r->bitpos(key_of('none'), $one), -1);
 });
 
 test('many keys', function () use ($r) {

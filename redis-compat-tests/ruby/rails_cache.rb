@@ -9,6 +9,7 @@ require "active_support/core_ext/numeric/bytes"
 
 # What fails must be seen, though RedisCacheStore would go on as if nothing was cached.
 RAISE = ->(method:, returning:, exception:) { raise exception }
+OLD_RAILS = ActiveSupport::VERSION::MAJOR < 7
 
 def store(**options)
   ActiveSupport::Cache::RedisCacheStore.new(
@@ -23,10 +24,10 @@ cache = store
 test("write, read, exist? and delete") do
   value = {"text" => "\u00e4", number: 1.5, list: [nil, :symbol]}
   equal(cache.read("k"), nil)
-  equal(cache.write("k", value), "OK")
+  equal(cache.write("k", value), OLD_RAILS ? "OK" : true)
   equal(cache.read("k"), value)
   equal(cache.exist?("k"), true)
-  equal([cache.delete("k"), cache.delete("k")], [1, 0])
+  equal([cache.delete("k"), cache.delete("k")], OLD_RAILS ? [1, 0] : [true, false])
   equal(cache.exist?("k"), false)
 end
 
@@ -136,7 +137,7 @@ test("clear without a namespace empties the database") do
 end
 
 test("a pool of connections") do
-  pooled = store(pool_size: 4, pool_timeout: 20)
+  pooled = OLD_RAILS ? store(pool_size: 4, pool_timeout: 20) : store(pool: {size: 4, timeout: 20})
   (1..8).map { Thread.new { 25.times { pooled.increment("pooled") } } }.each(&:join)
   equal(pooled.read("pooled", raw: true), "200")
 end

@@ -7,7 +7,7 @@ KINDRED_SEED and KINDRED_STEPS in the environment give other and longer runs.
 import os
 import re
 
-from kindred import Client, Cluster, RedisServer, free_port, info, run
+from kindred import Client, Cluster, RedisServer, free_port, info, require_redis_7_0, run
 from random_commands import ALL_KEYS, BLOCKING, RandomCommands, comparable
 
 SEED = int(os.environ.get("KINDRED_SEED", 1))
@@ -50,6 +50,7 @@ class Comparison:
     """Sends the same to Redis and to one node of the cluster after another."""
 
     def __init__(self, directory, cluster, seed):
+        require_redis_7_0()  # Redis 8 prints coordinates with fewer digits
         self.cluster = cluster
         self.seed = SEED * 100 + seed
         self.commands = RandomCommands(self.seed)

@@ -8,7 +8,8 @@ import re
 import subprocess
 import urllib.request
 
-from kindred import SLOWNESS, Client, Cluster, RedisServer, free_port, run, wait_until
+from kindred import (SLOWNESS, Client, Cluster, RedisServer, free_port, require_redis_7_0, run,
+                     wait_until)
 
 NODES = 3
 KEYS = 300
@@ -109,7 +110,7 @@ def test_redis_cli_looks_at_the_keys(directory):
         fill(face)
         for mode in ("--bigkeys", "--memkeys"):
             output = expect_the_same(face, "redis-cli", "-p", "PORT", mode)
-            assert re.search(r"Biggest string found '\"large:", output), output
+            assert re.search(r"Biggest string found '?\"large:", output), output
         expect_the_same(face, "redis-cli", "-p", "PORT", "--hotkeys", code=1)
         found = [key for port in (face.all_ports if face.is_cluster else face.all_ports[:1])
                  for key in tool("redis-cli", "-p", port, "--scan", "--pattern",
@@ -221,6 +222,7 @@ def metrics_of(page):
 
 
 def test_prometheus_scrapes_a_node(directory):
+    require_redis_7_0()
     for face in start(directory):
         fill(face)
         options = ["--include-system-metrics", "--count-keys", "*", "--check-keys", "key:1?"]

@@ -40,7 +40,7 @@ class Authority:
         self.serial = 100
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                 "-keyout", self.file("ca.key"), "-out", self.cert, "-subj", f"/CN={name}",
-                "-days", "2")
+                "-days", "2", "-addext", "keyUsage=keyCertSign")
 
     def file(self, name):
         return os.path.join(self.path, name)
@@ -129,7 +129,7 @@ def test_redis_cli_and_redis_py(directory):
     assert cli(server.port, "get", "hello") == "world"
     assert cli(server.port + TLS_CLUSTER, *flags, "-c", "get", "hello") == "world"
     with redis.Redis(port=server.port + TLS, ssl=True, ssl_ca_certs=authority.cert,
-                     ssl_certfile=cert, ssl_keyfile=key) as client:
+                     ssl_certfile=cert, ssl_keyfile=key, ssl_check_hostname=False) as client:
         value = os.urandom(20 << 20)
         assert client.set("large", value) and client.get("large") == value
         with client.pipeline(transaction=False) as pipe:
@@ -475,7 +475,7 @@ def test_a_cluster_whose_nodes_speak_tls(directory):
     cert, key = authority.sign("client")
     with redis.RedisCluster(host="127.0.0.1", port=cluster[1].port + TLS_CLUSTER, ssl=True,
                             ssl_ca_certs=authority.cert, ssl_certfile=cert,
-                            ssl_keyfile=key) as client:
+                            ssl_keyfile=key, ssl_check_hostname=False) as client:
         ports = {node.port for node in client.get_nodes()}
         assert ports == {server.port + TLS_CLUSTER for server in cluster}, ports
         for i in range(50):

@@ -244,6 +244,12 @@ class RedisServer(Server):
                 self.directory, "--save", "", *self.options, *more]
 
 
+def require_redis_7_0():
+    """Skips a case that compares with details in which newer servers differ."""
+    if b" v=7.0." not in subprocess.check_output(["redis-server", "--version"]):
+        raise SkipTest("it compares with Redis 7.0, which Debian 12 has")
+
+
 class Cluster:
     """Servers that are members of one cluster, on consecutive ports below `directory`."""
 

@@ -2,7 +2,6 @@
 
 import base64
 import concurrent.futures
-import json
 import os
 import pathlib
 import time
@@ -10,7 +9,7 @@ import urllib.parse
 
 import http_client
 from kindred import Cluster, Server, free_port, run, wait_until
-from openapi import OPERATIONS, SPEC, jsonschema, request
+from openapi import OPERATIONS, SPEC, jsonschema, request, yaml
 
 BYTES = {"Accept": "application/octet-stream"}
 
@@ -46,8 +45,8 @@ def statuses(response):
 
 
 def test_the_file_is_valid_and_lists_the_methods_that_the_server_has(directory):
-    schema = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.json").read_text()
-    jsonschema.Draft4Validator(json.loads(schema)).validate(SPEC)
+    schema = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.yaml").read_text()
+    jsonschema.Draft4Validator(yaml.safe_load(schema)).validate(SPEC)
     node = one_node(directory)
     for path in SPEC["paths"]:
         response = http_client.request(node, "PATCH", path.replace("{key}", "k"))
