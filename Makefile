@@ -1,4 +1,4 @@
-# The one door for users: each target works on a fresh Debian 12 machine and installs what it needs
+# The one door for users: each target works on a fresh Debian 12 or 13 and installs what it needs
 # itself. How things are built is in CMakePresets.json.
 
 JOBS ?= $(shell nproc)
@@ -18,16 +18,16 @@ configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 # Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
 ctest = ctest -j $$(($(JOBS) + 3)) $(CTEST_FLAGS)
-PARTS ?= test test-long soak test-models upgrade-test test-package asan tsan
+PARTS ?= test test-long soak test-models upgrade-test test-package test-debian13 asan tsan
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
-  build-tests test-full test-long test-models test-package upgrade-test clean help deps
+  build-tests test-full test-long test-models test-package test-debian13 upgrade-test clean help deps
 
 help:  ## Show this list
-	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
 
-deps:  ## Install all that any of these needs from Debian
+deps:  ## Install from Debian what building, testing, linting and packaging need
 	@third_party/install-deps.sh
 
 deps-%:
@@ -62,6 +62,9 @@ test-models: deps-build-test  ## Run the executable models of the protocols
 test-package: build-tests  ## Make the package, install it in a root of its own, and run its service
 	$(MAKE) package
 	$(ctest) --preset all -R '^process_(package|service)_test'
+
+test-debian13: deps-chroot  ## Build, run, package and test in a Debian 13 root (STEPS="run package" chooses)
+	JOBS=$(JOBS) tests/debian/check.sh $(STEPS)
 
 check: deps-build-test  ## Build what changed and run the quick tests, in under three minutes
 	$(configure_tests)
