@@ -7,6 +7,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from unittest import SkipTest
 
 import redis
 from redis.cluster import RedisCluster
@@ -22,6 +23,11 @@ from lib import servers, suite  # noqa: E402
 logging.getLogger("redis").setLevel(logging.CRITICAL)  # It logs every MOVED.
 KEYS = sorted(f"key:{i}".encode() for i in range(900))
 OPTIONS = ("--request-timeout-ms", 10_000, "--suspect-after-ms", 10_000, "--threads", 1)
+
+
+def require_redis_py_4():
+    if redis.VERSION[0] != 4:
+        raise SkipTest("only for redis-py 4 does DBSIZE include masters that its map lacks")
 
 
 def filled(directory, nodes=3):
@@ -101,6 +107,7 @@ class Driven:
 
 
 def test_redis_py_finds_all_keys_and_the_new_node_after_a_join(directory):
+    require_redis_py_4()
     cluster = filled(directory)
     idle, scanner, user, batcher = (connect(cluster[i % 3]) for i in range(4))
     reader = connect(cluster[1], read_from_replicas=True)
@@ -142,6 +149,7 @@ def test_redis_py_finds_all_keys_and_the_new_node_after_a_join(directory):
 
 
 def test_redis_py_finds_a_node_that_has_come_back(directory):
+    require_redis_py_4()
     cluster = filled(directory)
     before = connect(cluster[0])
     get_all(before)
@@ -167,6 +175,7 @@ def test_redis_py_finds_a_node_that_has_come_back(directory):
 
 
 def test_redis_py_follows_a_single_node_that_becomes_a_cluster(directory):
+    require_redis_py_4()
     cluster = filled(directory, nodes=1)
     client, other = connect(cluster[0]), plain(cluster[0])
     other.execute_command("CLUSTER SLOTS")
