@@ -136,7 +136,10 @@ void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
   constexpr size_t kLoadedKeysPerMs = 10;
-  const uint64_t deadline_ms = job_.deadline_ms + keys_.size() / kLoadedKeysPerMs;
+  const uint64_t deadline_ms =
+      (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms)
+                            : job_.deadline_ms) +
+      keys_.size() / kLoadedKeysPerMs;
   if (deadline_ms > turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }

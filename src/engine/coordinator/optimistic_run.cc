@@ -116,7 +116,8 @@ uint64_t OptimisticRun::ExtraMs() const {
 }
 
 bool OptimisticRun::HasTime(const Turn& turn) const {
-  return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms;
+  return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms ||
+         parts_.router.timeouts().IsBelowCeiling(terms_, turn);
 }
 
 void OptimisticRun::RenewDeadline(const Turn& turn) {
@@ -543,7 +544,9 @@ void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result
   End(refusal, turn);
   if (others.empty()) return;
   const auto next = std::make_shared<OptimisticRun>(parts_, contended_, std::move(others), turn);
-  next->RenewDeadline(turn);
+  // The router gives a client's jobs more time if their replicas respond, and only then.
+  next->terms_.deadline_ms = std::max(next->terms_.deadline_ms, turn.now_ms);
+  if (next->terms_.connection == 0) next->RenewDeadline(turn);
   next->Start(turn);
 }
 

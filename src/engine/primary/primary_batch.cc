@@ -78,6 +78,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   if (RefuseDisplaced(work, turn)) return;
   if (NeedsWorker(work, turn)) {
     EndRound(work);
+    LookAt(turn.now_ms);
     return StartWorker(parts_, stripe_, work, turn);
   }
 
@@ -94,7 +95,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   // No majority has been asked about what was discovered.
   if (work.base.size() > known_keys && work.replicas.size() > 1) validated = work.has_asked = false;
   work.may_mark = run.may_mark() && turn.view->peer_version() >= kMarkersVersion;
-  if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.is_second(), turn);
+  if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.has_retry(), turn);
 
   // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
   // that no other primary has given the key more time.
@@ -125,13 +126,13 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
   return ends;
 }
 
-void Primary::EndUnchanged(Work& work, bool validated, bool is_second, const Turn& turn) {
+void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn) {
   // A part that only reads is kept like any other, so that its keys stay until all is decided.
   const Operation& first = *work.batch.front();
   const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
   const bool holds = first.commands->HoldsKeys();
   if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
-  if (is_second || work.base.AnyDiffers()) return Write(work, {}, turn);
+  if (has_retry || work.base.AnyDiffers()) return Write(work, {}, turn);
   // What the commands saw has to be what a quorum has. Who queues has that checked later.
   if (!validated && !first.commands->Queues()) return AskOthers(work, State::kCheck, turn);
 

@@ -81,7 +81,7 @@ struct KeyReader::Reading {
   uint8_t db() const { return DbOf(key()); }
 
   const uint64_t id;
-  const Job job;
+  Job job;
   const For what_for;
   Awaits awaits = Awaits::kDisk;
   uint8_t attempt = 0;
@@ -379,7 +379,10 @@ void KeyReader::OnTick(const Turn& turn) {
 
 void KeyReader::Tick(Reading& reading, const Turn& turn) {
   if (reading.awaits == Awaits::kWorker) return;
-  if (reading.job.deadline_ms <= turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
+  const RequestTimeouts& timeouts = parts_.router.timeouts();
+  const bool is_late = timeouts.IsOver(reading.job.deadline_ms, turn);
+  if (is_late ? !timeouts.Renew(reading.job, /*writes=*/false, turn)
+              : timeouts.IsToEnd(reading.job, /*writes=*/false, turn)) {
     return Refuse(reading, reading.read.has_value() ? reading.read->tally().answers() : 0, turn);
   }
   if (reading.awaits == Awaits::kHints) return EvaluateHints(reading, turn);
@@ -390,7 +393,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   const bool is_cut_off =
       reading.what_for == For::kJob && !read.is_local() &&
       IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);
-  if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off)
+  if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off || is_late)
     return Begin(reading, turn);
   if (turn.now_ms < reading.hedge_at_ms) return;
   const uint32_t expected = read.expected();

@@ -66,7 +66,8 @@ struct Outbox {
     uint64_t after = 0;
     std::string bytes;
     Lookups lookups = {};
-    uint64_t group_time = 0;  // see JobResult
+    uint64_t group_time = 0;   // see JobResult
+    bool is_recorded = false;  // see Forwarded
   };
   struct Load {  // a record that needs the disk: comes back as OnLoaded
     std::string key;
