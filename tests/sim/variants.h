@@ -17,6 +17,15 @@ struct RuleName {
 inline constexpr RuleName kRuleNames[] = {
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
+    {"RetryWrites", &Rules::retry_writes},
+    {"HearRequests", &Rules::hear_requests},
+    {"InheritCompletions", &Rules::inherit_completions},
+    {"HeedHorizon", &Rules::heed_horizon},
+    {"HeedCollected", &Rules::heed_collected},
+    {"CommitReplays", &Rules::commit_replays},
+    {"RecordRetries", &Rules::record_retries},
+    {"IgnoreUnrecorded", &Rules::ignore_unrecorded},
+    {"RetryInOrder", &Rules::retry_in_order},
     {"Grants", &Rules::grants},
     {"QuorumBase", &Rules::quorum_base},
     {"GrantersBase", &Rules::granters_base},
@@ -124,7 +133,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->calm_duels = granters_only;
     // It takes clocks that differ, which the nodes see to.
     if (granters_only) options->rules.share_time = false;
-    if (!options->rules.keep_order) options->pipelines = true;
+    if (!options->rules.keep_order || !options->rules.retry_in_order) options->pipelines = true;
     if (!options->rules.scripts_wait) options->pipelines = options->scripts = true;
     const bool of_order = !all.scripts_wait || !all.batch_in_order || !all.return_to_front;
     const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
