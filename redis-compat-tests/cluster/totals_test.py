@@ -39,7 +39,8 @@ def start_redis(directory):
 
 
 def start_kindred(directory):
-    return Cluster(directory, options=EVENTS).start()
+    options = ("--request-timeout-ms", 10_000, "--suspect-after-ms", 10_000, *EVENTS)
+    return Cluster(directory, options=options).start()
 
 
 def subscribed(port, *command):

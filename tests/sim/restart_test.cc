@@ -2,7 +2,6 @@
 // nodes write. No request may fail.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <string>
 
 #include "tests/sim/pipelines.h"
@@ -60,8 +59,7 @@ class RollingClients {
 };
 
 TEST(RollingRestart, FailsNoRequest) {
-  const char* const seeds = std::getenv("RESTART_SEEDS");
-  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 40 : std::stoull(seeds)); ++seed) {
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.calm = true;

@@ -3,8 +3,7 @@
 namespace kindred {
 
 void SharedBytes::Share() {
-  if (std::string* own = std::get_if<std::string>(&bytes_))
-    bytes_ = std::make_shared<const std::string>(std::move(*own));
+  bytes_ = std::make_shared<const std::string>(std::move(std::get<std::string>(bytes_)));
 }
 
 const std::string& SharedBytes::shared() const {

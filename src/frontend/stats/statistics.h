@@ -21,13 +21,10 @@ enum class Counter : uint8_t {
   kEvicted,      // Disconnected: maxmemory-clients.
   kInputBytes,
   kOutputBytes,
-  kReads,            // Times that bytes arrived ...
-  kWrites,           // ... or left.
-  kAdmissionWaits,   // Times that a connection has waited for room (clients/admission.h) ...
-  kAdmissionWaitMs,  // ... and how long.
-  kUnknownOutcomes,  // Replies that say that a write may still take effect.
+  kReads,   // Times that bytes arrived ...
+  kWrites,  // ... or left.
 };
-inline constexpr size_t kCounters = 14;
+inline constexpr size_t kCounters = 11;
 
 class Totals {
  public:

@@ -24,7 +24,6 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/record.h"
-#include "message/retry_messages.h"
 #include "message/snapshot_messages.h"
 #include "topology/topology.h"
 #include "value/change.h"
@@ -92,7 +91,6 @@ struct Guarded {
   // A record key of the own database. Not empty: this is the part of a transaction on keys of
   // several vnodes, and what stands there says what becomes of it (state/decisions.h).
   std::string decision = {};
-  std::string history = {};  // extension: HistoryEntry::Encode
 
   bool IsKeptAside() const { return items.size() > 1 || !concluded.empty() || !decision.empty(); }
 };
@@ -241,10 +239,11 @@ struct Verdict {
 
 // --- whole requests
 
-// A command is run only if no other node has written its keys since it was sent (routing/router.h).
+// A command may be sent to two nodes, one after the other, when the first falls silent. At most one
+// of them runs it (coordinator/coordinator.h).
 struct Once {
   uint64_t sent = 0;    // a time of the coordinator's clock from before it was sent; 0: to one only
-  bool second = false;  // another node has it, too; before version 29
+  bool second = false;  // another node has it, too
 };
 
 // Commands on keys of one slot, for their primary, which runs them as one.
@@ -272,7 +271,6 @@ struct Forward {
   std::vector<Watch> watches;
   uint64_t writer = 0;        // a client that does not want to hear of its own changes; 0: another
   std::string decision = {};  // see Guarded
-  Attempt attempt = {};       // extension
 };
 enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
@@ -289,8 +287,7 @@ struct Forwarded {
   std::string reply;  // RESP bytes; an error text if refused or unknown
   // kNotHere: the answering node's; it may do what is sent later. kDone: JobResult::group_time.
   uint64_t clock = 0;
-  Lookups lookups = {};      // of the command
-  bool is_recorded = false;  // extension: every other attempt gets the same answer
+  Lookups lookups = {};  // of the command
 };
 
 // --- many keys
@@ -764,7 +761,7 @@ using AnyMessage =
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
                  SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion, GroupAsk,
-                 GroupTell, HistoryAsk, HistoryTell>;
+                 GroupTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

@@ -82,9 +82,7 @@ bool HasValidFields(const RangeTell& m) {
 }
 
 bool HasValidFields(const Forward& m) {
-  const bool may_be_recorded = m.once.sent != 0 && m.decision.empty() && !m.context.has_value();
-  return HaveRecordKeys(m.watches) && IsRecordKeyOrEmpty(m.decision) &&
-         (m.attempt.empty() || may_be_recorded);
+  return HaveRecordKeys(m.watches) && IsRecordKeyOrEmpty(m.decision);
 }
 
 bool HasValidFields(const Settle& m) {

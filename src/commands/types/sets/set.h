@@ -15,8 +15,6 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "collection/collection.h"
@@ -52,7 +50,7 @@ class Set {
   // A member that is there is added anew, so that a concurrent remove does not take it.
   bool Renew(std::string_view member);
   bool Remove(std::string_view member);
-  void RemoveAt(std::vector<uint64_t> ranks) { members_.EraseRanks(std::move(ranks)); }
+  void RemoveAt(uint64_t rank) { members_.Erase(rank); }
   // Quicker than to add them one by one. REQUIRES: it is new, and no member is there twice
   void Fill(std::span<const std::string_view> members);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
-#include <utility>
 
 #include "base/bytes.h"
 #include "tree/tree_stop.h"
@@ -185,13 +184,11 @@ bool SortedSet::Remove(std::string_view member) {
 }
 
 void SortedSet::Erase(uint64_t from, uint64_t to) {
-  std::vector<uint64_t> ranks;
   Scan(from, to, Tree::Order::kAscending, [&](std::string_view member, double) {
     const Dictionary::Place place = by_member_.Find(member);
     if (!place.value.has_value()) FailAsDamaged();
-    ranks.push_back(place.rank);
+    by_member_.Erase(place.rank);
   });
-  by_member_.EraseRanks(std::move(ranks));
   by_score_.Erase(from, to);
 }
 
