@@ -150,7 +150,7 @@ struct Settings {
   // What this node keeps for replicas that are away (replica/hints.h): so much, 0: no node stands
   // in for another; so long, if a replica has it as well; and so fast it is delivered.
   uint64_t hint_bytes_max = 0;
-  uint64_t hint_window_ms = 3 * 3600 * 1000;
+  uint64_t hint_window_ms = uint64_t{3} * 3600 * 1000;
   uint64_t hint_rate_bytes = 10u << 20;
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
