@@ -40,7 +40,7 @@ def test_locks_and_limits_hold_while_each_node_is_killed_in_turn(directory):
 
 
 def test_frameworks_work_at_the_two_nodes_that_are_left(directory):
-    cluster = Cluster(directory, options=("--request-timeout-ms", 10_000)).start()
+    cluster = Cluster(directory).start()
     cluster[0].kill()
     command = [FOLDER / "run", "--host", servers.LOOPBACK]
     for server in cluster[1:]:

@@ -1,8 +1,7 @@
 # When the tests with real processes run. `acl` stands for the test process_acl_test.
 #
 # A test that is not named here is part of `make test`, and no other test's servers run beside it.
-# That is right for a test that keeps the cores busy or has tight time limits. A pipeline of
-# thousands of writes to a cluster has such a limit: the default request timeout.
+# That is right for a test that keeps the cores busy or has tight time limits.
 
 # These mainly wait, so several run at once. They start in this order: the longest first.
 set(KINDRED_SERVER_SLOTS 2)
@@ -27,6 +26,7 @@ set(KINDRED_LONG
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
+  exactly_once:*fifty*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   forgetting:*stood_still*
   hostile:*takes_nothing,*many_slow_readers
@@ -35,8 +35,10 @@ set(KINDRED_LONG
   large_groups:*sorted_set*
   large_values:*small_commands_go_on
   live_import:*whatever_breaks,*slow_copy*,*during_the_lag,*failover_and_a_resharding
+  long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
+  overload:*fifth*,*as_many*
   package:*until_a_purge
   partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node

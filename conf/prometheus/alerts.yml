@@ -95,6 +95,21 @@ groups:
             Check the disk's health and its I/O limits, and what else writes to it. Move the data
             directory to a faster disk.
 
+      - alert: KindredOverloaded
+        expr: rate(kindred_admission_wait_seconds_total[5m]) / rate(kindred_admission_waits_total[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Connections at {{ $labels.instance }} wait more than 100 ms for admission."
+          action: Look for a hot key with `kindred hot`. Otherwise add CPU or nodes, or send less.
+
+      - alert: KindredUnknownOutcomes
+        expr: increase(kindred_unknown_outcomes_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.instance }} were not told whether their writes took effect."
+          action: Run `kindred status`, and see the causes in docs/overload.md, Retries.
+
       - alert: KindredDiskFilling
         expr: |
           kindred_disk_free_bytes / kindred_disk_size_bytes < 0.1

@@ -22,7 +22,7 @@ from lib import servers, suite  # noqa: E402
 
 logging.getLogger("redis").setLevel(logging.CRITICAL)  # It logs every MOVED.
 KEYS = sorted(f"key:{i}".encode() for i in range(900))
-OPTIONS = ("--request-timeout-ms", 10_000, "--suspect-after-ms", 10_000, "--threads", 1)
+OPTIONS = ("--threads", 1)
 
 
 def require_redis_py_4():

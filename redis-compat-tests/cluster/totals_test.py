@@ -39,8 +39,7 @@ def start_redis(directory):
 
 
 def start_kindred(directory):
-    options = ("--request-timeout-ms", 10_000, "--suspect-after-ms", 10_000, *EVENTS)
-    return Cluster(directory, options=options).start()
+    return Cluster(directory, options=EVENTS).start()
 
 
 def subscribed(port, *command):

@@ -67,14 +67,8 @@ def kindred_cluster(binary, base_port=None):
         base_port = free_port(NODES)
     ports = [base_port + node for node in range(NODES)]
 
-    # What is compared is what a client is told, not how soon: Redis waits for as long as it takes.
-    # On a slow machine a node may be busy with its first values of 8 MB for more than the 600 ms
-    # after which its peers would pass it over, or for the four heartbeats after which they would
-    # take a link for slow.
     def command(folder):
-        return [binary, "local", "--nodes", str(NODES), "--port", str(base_port), "--dir", folder,
-                "--request-timeout-ms", "10000", "--suspect-after-ms", "10000",
-                "--heartbeat-ms", "1000"]
+        return [binary, "local", "--nodes", str(NODES), "--port", str(base_port), "--dir", folder]
 
     with _running("kindred local", command) as server:
         for port in ports:

@@ -71,8 +71,7 @@ function produce(Manager $queue, RedisManager $redis): void
 $redis = new RedisManager(null, 'phpredis', ['default' => ['host' => '127.0.0.1', 'port' => $port]]);
 $queue = new Manager();
 $queue->getContainer()->instance('redis', $redis);
-// A job whose reservation had an unknown outcome is given out again after `retry_after` seconds.
-$queue->addConnection(['driver' => 'redis', 'queue' => 'jobs', 'retry_after' => 2, 'block_for' => 1]);
+$queue->addConnection(['driver' => 'redis', 'queue' => 'jobs', 'block_for' => 1]);
 
 if ($role === 'work') {
     $worker = new Worker($queue->getQueueManager(), new Dispatcher(), new Reporter(), fn () => false);

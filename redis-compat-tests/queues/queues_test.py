@@ -8,8 +8,7 @@ any other line, a question, on its standard output. All append what happens to t
 "acknowledged N", "refused N WHY", "held N", "done N". While the file `hold` exists, a worker
 stays in its job.
 
-No acknowledged job may be lost. The one exception is RQ's own: its worker ends on an error reply to
-any write, such as that of its heartbeat, and drops the job that it has in hand.
+No job may be refused or lost, and no worker may end.
 """
 
 import contextlib
@@ -25,12 +24,10 @@ sys.path[:0] = [str(FOLDER.parent), str(FOLDER.parents[1] / "tests" / "process/l
 from kindred import Cluster, run, wait_until  # noqa: E402  (the path has to be set first)
 from lib import suite  # noqa: E402
 
-OPTIONS = ("--request-timeout-ms", 20_000)
 SECONDS = 60.0
 JOBS = 200  # more than a collection holds without pages
 FEW_JOBS = 40  # for the frameworks that send many commands for each
 JOBS_AFTER_KILL = 10
-UNKNOWN = "may still take effect"
 
 
 class Process:
@@ -54,9 +51,6 @@ class Process:
         self.process.kill()
         self.process.wait()
 
-    def was_told_unknown(self):
-        return UNKNOWN in self.log.read_text(errors="replace")
-
 
 class Application(contextlib.ExitStack):
     """A cluster, two workers and a producer. `key` is where the framework keeps waiting jobs."""
@@ -66,11 +60,11 @@ class Application(contextlib.ExitStack):
         self.command = command
         self.directory = pathlib.Path(directory)
         (self.directory / "ledger").touch()
-        self.cluster = Cluster(directory, options=OPTIONS).start()
+        self.cluster = Cluster(directory).start()
         with self.cluster[0].client() as client:
             port = client("owners", key)[5][0][5]
         self.primary = next(server for server in self.cluster if server.port == port)
-        self.count = self.restarts = 0
+        self.count = 0
 
     def __enter__(self):
         ports = [server.port for server in self.cluster if server is not self.primary]
@@ -84,14 +78,10 @@ class Application(contextlib.ExitStack):
         return process
 
     def wait(self, condition, what):
-        """Also restarts workers, as a supervisor does: RQ's and Celery's end on an error reply."""
         def holds():
             assert self.producer.process.poll() is None, "the producer has ended"
             for worker in self.workers:
-                if worker.process.poll() is not None:
-                    assert worker.was_told_unknown(), "a worker has ended"
-                    self.restarts += 1
-                    worker.start()
+                assert worker.process.poll() is None, "a worker has ended"
             return condition()
 
         wait_until(holds, SECONDS, what)
@@ -128,7 +118,7 @@ class Application(contextlib.ExitStack):
     def kill_primary(self):
         self.primary.kill()
         self.wait_for_answers()
-        assert all(UNKNOWN in line for line in self.lines("refused")), self.lines("refused")
+        assert not self.lines("refused"), self.lines("refused")
         later = self.enqueue(JOBS_AFTER_KILL)
         self.wait_for_answers()
         assert later <= self.noted("acknowledged"), self.lines("refused")
@@ -147,15 +137,11 @@ class Application(contextlib.ExitStack):
         self.primary.start()
         self.cluster.wait_ready()
 
-    def kill_while_jobs_run(self, jobs, drops_on_error=False):
+    def kill_while_jobs_run(self, jobs):
         numbers = self.enqueue(jobs)
         self.wait(lambda: len(numbers & self.noted("done")) >= jobs // 10, "jobs are being done")
         self.kill_primary()
-        self.wait(lambda: len(self.missing()) <= (
-            sum(worker.was_told_unknown() for worker in self.workers) if drops_on_error else 0),
-            "each acknowledged job is done")
-        print(f"    {len(self.noted('acknowledged'))} acknowledged, {len(self.noted('refused'))} "
-              f"not; at most {len(self.missing())} lost; {self.restarts} workers restarted")
+        self.wait(lambda: not self.missing(), "each acknowledged job is done")
 
     def expect_none_done_twice(self):
         assert len(self.lines("done")) == len(self.noted("done"))
@@ -194,7 +180,7 @@ def test_rq(directory):
     with Application(directory, ["/usr/bin/python3", FOLDER / "rq_app.py"], "rq:queue:jobs") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(FEW_JOBS)
-        app.kill_while_jobs_run(FEW_JOBS, drops_on_error=True)
+        app.kill_while_jobs_run(FEW_JOBS)
         assert app.ask("result") == -1
         app.expect_none_done_twice()
 

@@ -12,6 +12,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "process/lib"))
 from browser import Console, origin  # noqa: E402  (the path has to be set first)
 from faulty_network import RELAY_HOST, RelayedCluster, SitesCluster  # noqa: E402
+from flood import flood  # noqa: E402
 from kindred import Cluster, Server, free_port, info, run, wait_until  # noqa: E402
 from load import Load  # noqa: E402
 
@@ -83,6 +84,10 @@ def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
         console.wait_for(STATES, ["Alive"] * 3)
         console.wait_for("#activity b", ["Nothing to do"], 60)
         assert ring_color() == color
+
+        with flood(cluster[0], "lpush", 50, 200):
+            console.wait_for("#overload b",
+                             lambda titles: f"{address(cluster[0])} is queueing commands" in titles)
 
         cluster[0].kill()
         console.wait_for("#health", ["Disconnected"])

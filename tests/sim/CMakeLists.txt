@@ -1,8 +1,8 @@
 add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
-  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc
+  batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
-  world_partitions.cc local_keys.cc costs.cc)
+  world_partitions.cc local_keys.cc costs.cc exact_clients.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
 if(NOT KINDRED_SANITIZER)
@@ -26,7 +26,7 @@ kindred_use_precompiled_headers(kindred_headers gossip_table)
 add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
 
-add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc restart_test.cc
+add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc
   costs_test.cc large_group_test.cc sabotage_test.cc sites_test.cc slow_copy_test.cc stand_in_edits_test.cc swap_test.cc)
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
 kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*)
@@ -39,6 +39,12 @@ if(NOT KINDRED_SANITIZER)
     kindred_test(soak_swarm_${from} soak 1800 kindred_sim --swarm --from ${from} --seeds 5000)
   endforeach()
 endif()
+
+add_executable(single_fault_test single_fault_test.cc restart_test.cc)
+target_link_libraries(single_fault_test PRIVATE kindred_sim_world kindred_server GTest::gtest_main)
+kindred_test(sim_single_fault sim 1200 single_fault_test)
+kindred_test(soak_single_fault soak 2400 ${CMAKE_COMMAND} -E env FAULT_SEEDS=500 RESTART_SEEDS=2000
+  $<TARGET_FILE:single_fault_test>)
 
 # LINK_SEED in the environment draws other timings.
 add_executable(third_node_test third_node_test.cc)
@@ -62,6 +68,8 @@ kindred_test(sim_hundred "sim;check" 600 kindred_sim --seeds 100)
 # All kinds of faults and work, as each seed draws them.
 kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
   --also 2296 2584 3014 3736 4184 4960 5960 6733 9462 9728 9929 11472 11766 13503 18919)
+# As during an upgrade, when no completions are recorded.
+kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
 kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots
@@ -81,6 +89,7 @@ foreach(options IN ITEMS
     "leases readers healing" "batches groups slots calm"
     "collections" "collections duels" "collections slots leases" "collections healing settling"
     "collections healing stand-ins" "collections healing moves lost-disks"
+    "collections long-commands healing" "collections long-commands swarm"
     "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
     "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")

@@ -18,7 +18,8 @@ constexpr uint64_t kLastRoundUs = 400'000;
 
 void IgnoreReply(OpOutcome, const ReplyNode&) {}
 
-// For each tree, the pages that the node has beyond those that its root counts.
+// For each tree, the pages that the node has beyond those that its root counts. A root that still
+// has detached pages counts none.
 std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
   std::map<Dot, int64_t> surplus;
   const ClusterView& view = node.node().view();
@@ -29,7 +30,8 @@ std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
     const Version* const newest = Newest(record);
     if (newest == nullptr || !view.IsReplica(view.VnodeOfRecordKey(entry.key))) continue;
     const CollectionHead head = CollectionHead::Of(*newest);
-    surplus[head.tree] -= static_cast<int64_t>(head.pages);
+    if (!HasDetachedPages(newest->kind, newest->payload))
+      surplus[head.tree] -= static_cast<int64_t>(head.pages);
     if (newest->kind == Kind::kPage)
       ++surplus[PageName::Decode(SplitRecordKey(entry.key)->key)->tree];
   }
@@ -40,6 +42,7 @@ std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
 
 void Collections::Run(size_t node) {
   Random& random = world_.random();
+  if (world_.long_commands() && random.Chance(0.4)) return trims_.Run(node);
   if (random.Chance(0.15)) return copies_.Run(node);
   const uint64_t kind = random.Below(world_.stand_ins() ? 16 : 10);
   for (uint64_t left = 1 + random.Below(3); left > 0; --left) {
@@ -112,6 +115,7 @@ void Collections::Finish() {
     queue_.Audit(node);
     carts_.Audit(node);
     copies_.Audit(node);
+    if (world_.long_commands()) trims_.Audit(node);
     registers_.ReadAll(node, true, false);
     registers_.ReadAll(node, false, false);
     ReadPassingSet(node);

@@ -17,6 +17,7 @@
 #include "tests/sim/element_registers.h"
 #include "tests/sim/job_queue.h"
 #include "tests/sim/open_calls.h"
+#include "tests/sim/trims.h"
 
 namespace kindred {
 
@@ -29,7 +30,8 @@ class Collections {
         queue_(world, calls_, timeout_ms),
         registers_(world, calls_, timeout_ms),
         carts_(world, calls_, timeout_ms),
-        copies_(world, calls_, timeout_ms) {}
+        copies_(world, calls_, timeout_ms),
+        trims_(world, calls_, timeout_ms) {}
 
   // Of database 0.
   static std::vector<std::string> Keys() {
@@ -60,6 +62,7 @@ class Collections {
   ElementRegisters registers_;
   Carts carts_;
   Copies copies_;
+  Trims trims_;
   uint64_t last_dozen_ = 0;
 };
 

@@ -2,6 +2,7 @@
 // nodes write. No request may fail.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <string>
 
 #include "tests/sim/pipelines.h"
@@ -59,7 +60,8 @@ class RollingClients {
 };
 
 TEST(RollingRestart, FailsNoRequest) {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  const char* const seeds = std::getenv("RESTART_SEEDS");
+  for (uint64_t seed = 1; seed <= (seeds == nullptr ? 40 : std::stoull(seeds)); ++seed) {
     SCOPED_TRACE(seed);
     WorldOptions options;
     options.calm = true;

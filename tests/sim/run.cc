@@ -130,11 +130,12 @@ std::string Converge(World& world, Workload& workload, std::map<std::string, std
   return differs;
 }
 
-// Transactions on hot keys wait in queues, which clients that do not wait may have filled.
+// Transactions on hot keys wait in queues, which clients that do not wait may have filled. And
+// requests go on beyond their first deadline.
 void DrainQueues(World& world, const Workload& workload) {
   const uint64_t until_us = world.now_us() + kDrainUsMax;
   uint64_t progress_us = world.now_us();
-  while (world.has_transactions() && workload.open() > 0 && world.now_us() < until_us &&
+  while (workload.open() > 0 && world.now_us() < until_us &&
          world.now_us() < progress_us + kNoProgressUsMax) {
     const auto open = workload.open();
     world.RunUntil(world.now_us() + 100'000);

@@ -41,7 +41,7 @@ TEST_P(Sabotage, IsCaught) {
 // rare timings: batch_test.cc and vnode_step_test.cc tell their stories with and without them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
-// stand_in_edits_test.cc.
+// stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(Variant{"AckAfterSync", false, 2000},
@@ -74,8 +74,9 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
                     Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
                     Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
-                    Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
-                    Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500}),
+                    Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
+                    Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
+                    Variant{"LocalPlainOnly", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -39,6 +39,8 @@ constexpr WorldFeature kFeatures[] = {
      0.2},
     {"sites", &WorldOptions::sites, "whole sites are cut off or die, and clients use LOCAL_QUORUM",
      0},
+    {"long-commands", &WorldOptions::long_commands,
+     "commands on collections run on workers, and trims detach pages", 0},
 };
 
 }  // namespace

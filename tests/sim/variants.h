@@ -17,6 +17,15 @@ struct RuleName {
 inline constexpr RuleName kRuleNames[] = {
     {"AckAfterSync", &Rules::ack_after_sync},
     {"NewActorAfterCrash", &Rules::new_actor_after_crash},
+    {"RetryWrites", &Rules::retry_writes},
+    {"HearRequests", &Rules::hear_requests},
+    {"InheritCompletions", &Rules::inherit_completions},
+    {"HeedHorizon", &Rules::heed_horizon},
+    {"HeedCollected", &Rules::heed_collected},
+    {"CommitReplays", &Rules::commit_replays},
+    {"RecordRetries", &Rules::record_retries},
+    {"IgnoreUnrecorded", &Rules::ignore_unrecorded},
+    {"RetryInOrder", &Rules::retry_in_order},
     {"Grants", &Rules::grants},
     {"QuorumBase", &Rules::quorum_base},
     {"GrantersBase", &Rules::granters_base},
@@ -77,6 +86,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"VoidMissedPages", &Rules::void_missed_pages},
     {"FlushTrees", &Rules::flush_trees},
     {"ConfirmOwners", &Rules::confirm_owners},
+    {"PruneSources", &Rules::prune_sources},
     {"HeedAnchors", &Rules::heed_anchors},
     {"WatchSources", &Rules::watch_sources},
     {"MergeEdits", &Rules::merge_edits},
@@ -123,7 +133,7 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->calm_duels = granters_only;
     // It takes clocks that differ, which the nodes see to.
     if (granters_only) options->rules.share_time = false;
-    if (!options->rules.keep_order) options->pipelines = true;
+    if (!options->rules.keep_order || !options->rules.retry_in_order) options->pipelines = true;
     if (!options->rules.scripts_wait) options->pipelines = options->scripts = true;
     const bool of_order = !all.scripts_wait || !all.batch_in_order || !all.return_to_front;
     const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
@@ -155,6 +165,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
                            !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
                            !rules.stand_in_actors || !rules.heed_anchors || !rules.watch_sources;
+    if (!rules.prune_sources)
+      options->collections = options->long_commands = options->healing = true;
     options->stand_ins = options->stand_ins || !rules.stand_in_actors;
     options->sites = options->sites || !rules.local_base || !rules.local_acks ||
                      !rules.local_reads || !rules.local_plain_only;

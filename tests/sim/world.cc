@@ -127,6 +127,7 @@ World::World(uint64_t seed, const WorldOptions& options)
   settings.stripes = 2;
   settings.cache_bytes = OneOf<size_t>(random_, {20'000, 200});  // most records are packed
   settings.request_timeout_ms = 300;
+  settings.request_timeouts_max = 4;
   settings.decide_ms = 500;  // more than clocks differ
   settings.doubt_ms = 60;
   settings.heartbeat_ms = 50;
@@ -149,6 +150,10 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.page_bytes = OneOf<size_t>(pages, {64, 64, 128, 256, 1024});
     settings.reap_every_ms = 200;
     settings.unstaged_pages_max = OneOf<size_t>(pages, {1, 8, 1000});
+    if (options.long_commands) {
+      settings.loop_steps_max = OneOf<uint64_t>(pages, {30, 150, 1000});
+      settings.pruned_pages_max = OneOf<size_t>(pages, {2, 5});
+    }
   }
   if (options.healing) settings.anti_entropy_ms = 300;
   if (options.settling) {
@@ -347,6 +352,7 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   at += link.fault.round_trip_us / 2;
   if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
   if (SiteOf(from) != SiteOf(to)) at += layout_.round_trip_us / 2;
+  if (message_us_ != 0) at = busy_until_us_[to] = std::max(at, busy_until_us_[to] + message_us_);
   at = std::max(at, last);  // a link keeps its order
   last = at;
   if (options_.pieces) at = InPieces(link, from, answer, message, at);
@@ -443,6 +449,14 @@ void World::CrashNode(size_t index) {
     // A machine that loses its power tells nobody.
     BreakLink(other, index, options_.leases ? 200'000 : kNoticedWithinUs);
   }
+}
+
+void World::PauseNode(size_t index, uint64_t for_us) {
+  Trace("pause " + std::to_string(index));
+  paused_until_us_[index] = std::max(paused_until_us_[index], now_us_ + for_us);
+  WhenRunning(index, [this, index, before_ms = NowMs(index)] {
+    nodes_[index]->shared().patience().OnTurn(before_ms, NowMs(index));
+  });
 }
 
 void World::StartNode(size_t index) {
@@ -670,8 +684,7 @@ void World::DrawFault() {
     Cut(node, other, random_.Below(500'000));
     if (both_ways) Cut(other, node, random_.Below(500'000));
   } else if ((draw -= pause_weight_) < 0) {
-    Trace("pause " + std::to_string(node));
-    paused_until_us_[node] = std::max(paused_until_us_[node], now_us_ + random_.Below(400'000));
+    PauseNode(node, random_.Below(400'000));
   } else if ((draw -= reset_weight_) < 0) {
     Trace("reset " + std::to_string(node) + " " + std::to_string(other));
     BreakLink(node, other, kNoticedWithinUs);

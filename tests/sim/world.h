@@ -53,6 +53,8 @@ struct WorldOptions {
   bool batches = false;
   // Clients mostly use collections, whose pages are tiny (collections.h). Off, likewise.
   bool collections = false;
+  // With `collections`: short commands need a worker, and short trims detach pages (trims.h).
+  bool long_commands = false;
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -135,11 +137,11 @@ class World {
   bool groups() const { return options_.groups; }
   bool batches() const { return options_.batches; }
   bool collections() const { return options_.collections; }
-  bool has_transactions() const { return options_.slots || options_.batches; }  // of several slots
   bool calm() const { return options_.calm; }
   bool scripts() const { return options_.scripts; }
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
+  bool long_commands() const { return options_.long_commands; }
   bool healing() const { return options_.healing; }
   bool known_misses() const { return options_.healing && options_.known_misses; }
   bool settling() const { return options_.settling; }
@@ -219,6 +221,9 @@ class World {
   void SetSiteFault(size_t site, LinkFault fault);    // of all links between it and the others
   void SetWallClock(size_t index, int64_t ahead_ms);  // with `clocks`
   void CrashNode(size_t index);
+  void PauseNode(size_t index, uint64_t for_us);
+  // Slow processors: each node takes so long for a message, and the others queue behind it.
+  void set_message_us(uint64_t us) { message_us_ = us; }
   void StartNode(size_t index);
   void TryToJoin(size_t index);
   void LoseDisk(size_t index);  // an empty node takes its place
@@ -313,6 +318,8 @@ class World {
   std::vector<double> pace_;  // of the nodes' steady clocks
   std::vector<uint64_t> paused_until_us_;
   std::vector<uint64_t> crashed_us_;
+  uint64_t message_us_ = 0;
+  std::map<size_t, uint64_t> busy_until_us_;  // by node
   std::map<size_t, uint64_t> idle_since_us_;  // of nodes that have left
   uint64_t lease_ms_ = 0;
   uint64_t grant_ms_ = 0;

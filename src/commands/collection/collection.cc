@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "resp/errors.h"
+#include "tree/detached.h"
 #include "tree/tree_stop.h"
 #include "value/splices.h"
 
@@ -57,6 +58,7 @@ Collection::Collection(Kind kind, const ValueView* value, PageSource& source,
       pages_(source, owner, db, HeadOf(before_), earlier, write.pages_max),
       write_(write) {
   if (!before_.empty()) header_ = before_[kHeaderSection];
+  if (!before_.empty() && is_queue()) detached_ = before_[kHistorySection];
 }
 
 Collection::Sections Collection::Split(const ValueView* value) {
@@ -118,25 +120,35 @@ Tree& Collection::tree(size_t index) {
     const std::string_view* nodes = &before_[kFirstTreeSection + index * kSectionsOfTree];
     root = {std::string(nodes[0]), std::string(nodes[1]), std::string(nodes[2])};
   }
-  const bool is_queue = index == 0 && (kind_ == Kind::kList || kind_ == Kind::kStream);
-  tree = std::make_unique<Tree>(pages_, std::move(root), is_queue);
+  tree = std::make_unique<Tree>(pages_, std::move(root), index == 0 && is_queue());
   return *tree;
 }
 
-// Pages do not name their tree, so their hashes stay as they are.
+void Collection::Trim(Tree& tree, uint64_t from, uint64_t to) {
+  CHECK(is_queue());
+  if (!write_.may_detach || to <= from + write_.pruned_pages_max) return tree.Erase(from, to);
+  tree.Erase(from, to, &detached_);
+  Prune();
+}
+
+void Collection::Prune() { PruneDetached(pages_, write_.pruned_pages_max, &detached_); }
+
+// Pages do not name their tree, so their hashes stay as they are. Detached ones are left out.
 void Collection::CopyFrom(Collection& other) {
   CHECK(before_.empty() && kind_ == other.kind_);
   const auto roots = std::span(other.before_).subspan(kFirstTreeSection);
   const bool has_pages = pages_.LeaveCopyToSource(other.pages_, roots);
+  const bool is_counted = other.detached_.empty();
+  if (!has_pages && is_counted) pages_.CheckChanged(other.head().pages);
   header_ = other.header_;
-  if (!other.before_[kHistorySection].empty()) history_ = other.history();
+  if (!is_queue() && !other.before_[kHistorySection].empty()) history_ = other.history();
   pages_.head().due_ms = other.head().due_ms;
   for (size_t i = 0; i < other.stored_trees(); ++i) {
     if (!has_pages) other.tree(i).CopyPages(pages_);
-    const bool is_queue = i == 0 && (kind_ == Kind::kList || kind_ == Kind::kStream);
-    trees_[i] = std::make_unique<Tree>(pages_, other.tree(i).Finish(), is_queue);
+    trees_[i] = std::make_unique<Tree>(pages_, other.tree(i).Finish(), i == 0 && is_queue());
   }
-  if (head().pages != other.head().pages) throw PageMissing();
+  if (is_counted ? head().pages != other.head().pages : other.pages_.has_missed())
+    throw PageMissing();
   pages_.head().next_page = other.head().next_page;
 }
 
@@ -153,6 +165,7 @@ Change Collection::Finish(uint64_t expires_ms, bool is_written, PageChanges* pag
     after[at + 2] = root.back;
   }
   after[kHeaderSection] = header_;
+  if (is_queue()) after[kHistorySection] = detached_;
   if (!is_written && after == before_) return Change::None();
   MarkAsEdit();
   std::string head_bytes;

@@ -7,6 +7,7 @@
 // causal/collection_head.h has the head, collection/add_history.h the history of a hash or a set,
 // and tree/node.h the nodes. The first tree of a list or a stream is a queue. A collection whose
 // first tree is empty is deleted, unless it is a stream or an edit.
+// In the place of a history, a list or a stream has its detached subtrees (tree/detached.h).
 //
 // A value on the stack of one thread.
 #ifndef KINDRED_COLLECTION_COLLECTION_H_
@@ -35,6 +36,8 @@ struct CollectionWrite {
   uint64_t ancestor = 0;
   bool continues_edit = false;          // what it changes is one already
   size_t pages_max = kChangedPagesMax;  // that it may change
+  size_t pruned_pages_max = kPrunedPagesMax;
+  bool may_detach = false;
 
   bool is_edit() const { return ancestor != 0; }
 };
@@ -62,6 +65,12 @@ class Collection {
   // For a merge, whose elements keep their own.
   void set_stamp(const Stamp& stamp) { stamp_ = stamp; }
 
+  // Erases a range of any size from one of the trees of a list or a stream. The pages that one
+  // Prune does not delete are left to the reaper.
+  void Trim(Tree& tree, uint64_t from, uint64_t to);
+  // Deletes some of its detached pages.
+  void Prune();
+
   // Becomes the same as `other`, with pages of its own. REQUIRES: it is new, and of that kind
   void CopyFrom(Collection& other);
 
@@ -77,6 +86,7 @@ class Collection {
   static Sections Split(const ValueView* value);
   static CollectionHead HeadOf(const Sections& sections);
   size_t stored_trees() const;
+  bool is_queue() const { return kind_ == Kind::kList || kind_ == Kind::kStream; }
   void MarkAsEdit();
 
   const Kind kind_;
@@ -86,6 +96,7 @@ class Collection {
   std::optional<AddHistory> history_;  // if it was asked for
   std::optional<Stamp> stamp_;
   std::string header_;
+  std::string detached_;
   std::array<std::unique_ptr<Tree>, kTreesMax> trees_;  // those that were asked for
 };
 

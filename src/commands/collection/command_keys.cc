@@ -17,7 +17,11 @@ CommandKey::CommandKey(const KeyDraft& key, const Call& call)
 // An unguarded RESTORE replaces the value, as a SET does. Only a merge can have changed the draft
 // of an unguarded write.
 CollectionWrite CommandKey::WriteOf() const {
-  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) return {call_.now_ms};
+  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) {
+    return {.now_ms = call_.now_ms,
+            .pruned_pages_max = call_.pruned_pages_max,
+            .may_detach = call_.may_detach};
+  }
   const Version* const newest = Newest(record());
   if (newest == nullptr) return {call_.now_ms, call_.unguarded_dot, kNeverWritten};
   const uint64_t ancestor = AncestorOf(*newest);
@@ -57,7 +61,7 @@ void CommandKey::CountLookup() {
 Collection& CommandKey::Replace(Kind kind, uint64_t expires_ms) {
   if (!call_.has_collections) Fail(kNoCollectionsYet);
   CollectionWrite write = WriteOf();
-  if (MakesCollection(*call_.row)) write.pages_max = call_.made_pages_max;
+  if (MakesCollection(*call_.row) && call_.may_block) write.pages_max = call_.made_pages_max;
   created_ = std::make_unique<Collection>(kind, nullptr, *call_.pages, key_.name, key_.db,
                                           key_.draft->pages(), write);
   expires_ms_ = expires_ms;

@@ -52,9 +52,11 @@ struct Call {
   int frequency = -1;
   const CommandRow* row = nullptr;           // for its `run`,
   PageSource* pages = nullptr;               // which needs this, too
-  size_t made_pages_max = kChangedPagesMax;  // of a new collection, if the row MakesCollection
-  bool has_collections = true;               // every member of the cluster knows them
-  bool may_block = false;  // the command comes by itself, not from MULTI or a script
+  size_t made_pages_max = kChangedPagesMax;  // if the row MakesCollection, and comes by itself
+  size_t pruned_pages_max = kPrunedPagesMax;
+  bool may_detach = true;       // every member of the cluster knows detached subtrees
+  bool has_collections = true;  // every member of the cluster knows them
+  bool may_block = false;       // the command comes by itself, not from MULTI or a script
   // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
   // guarded.
   Dot unguarded_dot = {};

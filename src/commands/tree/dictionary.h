@@ -12,6 +12,8 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "tree/tree.h"
@@ -45,6 +47,7 @@ class Dictionary {
   // REQUIRES: `place` is that of `name`
   void Put(const Place& place, std::string_view name, std::string_view value);
   void Erase(uint64_t rank) { tree_.Erase(rank); }
+  void EraseRanks(std::vector<uint64_t> ranks) { tree_.EraseRanks(std::move(ranks)); }
   // Quicker than to put them one by one. REQUIRES: it is empty, and no name is there twice
   void Fill(std::span<const Item> items);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "tree/detached.h"
 #include "tree/node_walk.h"
 
 namespace kindred {
@@ -66,11 +67,18 @@ std::string EditInnerEntries(PageSet& pages, std::string_view node, const NodeEd
   // The children from `first` up to `end` are replaced by pages of `run`.
   std::string run;
   size_t end = first;
+  size_t detached_end = 0, detached = 0;  // so many children before that one
   do {
     const uint64_t size = links[end].link().size;
     const NodeEdit its{std::max(edit.from, begin) - begin, std::min(edit.to - begin, size),
-                       end == first ? edit.entries : "", edit.frees_values};
-    run += EditEntries(pages, ChildOf(pages, links[end++], level), its);
+                       end == first ? edit.entries : "", edit.frees_values, edit.detached};
+    if (edit.detached != nullptr && its.to - its.from == size) {
+      DetachNode(links[end++].link(), edit.detached);
+      detached_end = end;
+      ++detached;
+    } else {
+      run += EditEntries(pages, ChildOf(pages, links[end++], level), its);
+    }
     begin += size;
   } while (begin < edit.to && end < links.size());
   if (!run.empty() && run.size() < pages.page_bytes() / kSparseParts) {
@@ -83,6 +91,7 @@ std::string EditInnerEntries(PageSet& pages, std::string_view node, const NodeEd
 
   PageNumbers numbers;
   for (size_t i = first; i < end; ++i) {
+    if (i >= detached_end - detached && i < detached_end) continue;
     numbers.push_back(links[i].link().number);
     pages.Free(numbers.back(), pages.Read(links[i].link()).size());
   }

@@ -18,6 +18,9 @@ struct NodeEdit {
   uint64_t from = 0, to = 0;  // ranks
   std::string_view entries;   // encoded; no view into the tree
   bool frees_values = true;   // false: the replaced entries move elsewhere, with their pages
+  // Not null: subtrees that lie wholly in the range are added here, unread (tree/detached.h).
+  // REQUIRES: no entries
+  std::string* detached = nullptr;
 };
 
 // The new root of a tree. A root may be twice as large as a page.

@@ -8,6 +8,18 @@
 #include "tree/tree_stop.h"
 
 namespace kindred {
+namespace {
+
+constexpr uint64_t kStepsToFindPage = 24;
+constexpr uint64_t kStepsToWritePage = 2;
+constexpr uint64_t kReadBytesPerStep = 1024;
+
+}  // namespace
+
+// No PageMissing, behind which commands go on. The run is void, so nobody sees the error.
+void PageSet::Spend(uint64_t steps) {
+  if (!source_.Spend(steps)) Fail("ERR the command takes too long");
+}
 
 std::string_view PageSet::Read(const PageLink& link) {
   const std::optional<std::string_view> bytes = TryRead(link);
@@ -16,6 +28,7 @@ std::string_view PageSet::Read(const PageLink& link) {
 }
 
 std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
+  Spend(1);
   for (const PageChanges* changes : {&std::as_const(changes_), &earlier_}) {
     if (changes == &earlier_ && earlier_.tree != head_.tree) break;
     const auto found = changes->pages.find(link.number);
@@ -30,12 +43,15 @@ std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
         source_.Read({head_.tree, link.number, owner_}, db_, link.hash, &page->second);
     if (found == PageSource::Found::kDamaged) FailAsDamaged();
     if (found == PageSource::Found::kMissed) page->second = {};
+    has_missed_ = has_missed_ || page->second.empty();
+    Spend(kStepsToFindPage + page->second.size() / kReadBytesPerStep);
   }
   if (page->second.empty()) return std::nullopt;
   return page->second;
 }
 
 PageLink PageSet::Write(uint64_t number, std::string bytes) {
+  Spend(number != 0 ? kStepsToWritePage : kStepsToFindPage);
   NameTree();
   const PageLink link{number != 0 ? number : head_.next_page++, 0, Hash64(bytes)};
   ++head_.pages;
@@ -68,10 +84,7 @@ void PageSet::NameTree() {
 }
 
 bool PageSet::LeaveCopyToSource(const PageSet& other, std::span<const std::string_view> nodes) {
-  if (!source_.CopyPages({other.head_.tree, 0, other.owner_}, other.db_, nodes)) {
-    CheckChanged(other.head_.pages);
-    return false;
-  }
+  if (!source_.CopyPages({other.head_.tree, 0, other.owner_}, other.db_, nodes)) return false;
   NameTree();
   head_.pages = other.head_.pages;
   head_.page_bytes = other.head_.page_bytes;

@@ -38,8 +38,12 @@ class PageSet {
 
   size_t page_bytes() const { return source_.page_bytes(); }
   Random& random() { return source_.random(); }
+  bool has_missed() const { return has_missed_; }
   CollectionHead& head() { return head_; }
   const CollectionHead& head() const { return head_; }
+
+  // See PageSource::Spend. It fails the command if that is too much.
+  void Spend(uint64_t steps);
 
   // Good until that page is freed. Throws PageMissing.
   std::string_view Read(const PageLink& link);
@@ -52,13 +56,14 @@ class PageSet {
   void Free(uint64_t number, size_t bytes);
 
   // True: the source copies the pages of `other`, whose roots are `nodes`, and this has them now.
-  // False: they are few enough to be written here. REQUIRES: it has no tree yet
+  // False: they are to be written here. REQUIRES: it has no tree yet
   bool LeaveCopyToSource(const PageSet& other, std::span<const std::string_view> nodes);
 
+  // Fails if the command may not change so many.
+  void CheckChanged(size_t pages) const;
   PageChanges TakeChanges();
 
  private:
-  void CheckChanged(size_t pages) const;
   void NameTree();
 
   PageSource& source_;
@@ -69,6 +74,7 @@ class PageSet {
   const PageChanges& earlier_;
   const uint64_t first_new_page_ = head_.next_page;
   PageChanges changes_;
+  bool has_missed_ = false;
   absl::node_hash_map<uint64_t, SharedBytes> read_;  // empty: it is missing
 };
 

@@ -11,6 +11,10 @@
 namespace kindred {
 namespace {
 
+// Entries are erased together if they lie at most so far apart, and all within so many ranks.
+constexpr uint64_t kErasedGapMax = 64;
+constexpr uint64_t kErasedSpanMax = 4096;
+
 // A longer value gets a page of its own.
 size_t InlineBytesMax(const PageSet& pages) { return pages.page_bytes() / 2; }
 
@@ -87,6 +91,7 @@ void Tree::LoadAhead(uint64_t from, uint64_t to) {
 
 void Tree::Scan(uint64_t from, uint64_t to, Order order,
                 absl::FunctionRef<void(const Entry&)> visit) {
+  pages_.Spend(RankIn(to, from, size()));
   bool has_missed = false;
   try {
     Visit(from, to, order, [&](const NodeEntry& entry) {
@@ -157,14 +162,64 @@ void Tree::ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> 
   Splice(from, to, encoded, entries.size());
 }
 
-void Tree::Erase(uint64_t from, uint64_t to) {
+void Tree::Erase(uint64_t from, uint64_t to, std::string* detached) {
   if (from >= to) return;
   if (is_queue_ && from == 0 && to < size() && front_size_ == 0) RefillEnd(true);
   if (is_queue_ && from > 0 && to == size() && back_size_ == 0) RefillEnd(false);
-  Splice(from, to, {}, 0);
+  Splice(from, to, {}, 0, detached);
 }
 
-void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count) {
+void Tree::EraseRanks(std::vector<uint64_t> ranks) {
+  std::ranges::sort(ranks);
+  bool has_missed = false;
+  while (!ranks.empty()) {
+    try {
+      EraseLastRanks(&ranks);
+    } catch (const PageMissing&) {
+      has_missed = true;
+    }
+  }
+  if (has_missed) throw PageMissing();
+}
+
+// It stops at a gap of half a page, or it would rewrite pages in which nothing changes.
+void Tree::EraseLastRanks(std::vector<uint64_t>* ranks) {
+  const uint64_t to = ranks->back() + 1;
+  uint64_t from = to - 1;
+  ranks->pop_back();
+  const auto is_next_close = [&] {
+    return !ranks->empty() && from - ranks->back() <= kErasedGapMax && to - from < kErasedSpanMax;
+  };
+  if (!is_next_close()) return Erase(from);
+
+  std::vector<std::string_view> kept;  // the last one first
+  std::vector<PageLink> freed;
+  uint64_t rank = to, erased = 0, gap_bytes = 0;
+  Visit(0, to, Order::kDescending, [&](const NodeEntry& entry) {
+    if (--rank == ranks->back()) {
+      from = rank;
+      ranks->pop_back();
+    }
+    if (rank != from) {
+      kept.push_back(entry.bytes);
+      gap_bytes += entry.bytes.size();
+      return gap_bytes < pages_.page_bytes() / 2;
+    }
+    if (entry.is_link) freed.push_back(entry.link());
+    ++erased;
+    gap_bytes = 0;
+    return is_next_close();
+  });
+  const uint64_t count = to - from - erased;
+  if (count > kept.size()) FailAsDamaged();
+  std::string entries;
+  for (uint64_t i = count; i > 0; --i) entries += kept[i - 1];
+  Splice(from, to, entries, count, nullptr, /*frees_values=*/false);
+  for (const PageLink& value : freed) pages_.Free(value.number, value.size);
+}
+
+void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
+                  std::string* detached, bool frees_values) {
   if (from > to || to > size()) FailAsDamaged();
   const uint64_t back_begin = front_size_ + body_size_;
   // An entry that goes between the body and an end of a queue joins the end.
@@ -173,8 +228,8 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
                                              (from > 0 || from < to || empty()));
   const bool to_front = !to_back && (from < front_size_ || (from == front_size_ && joins_end));
   const auto edit_in = [&](uint64_t begin, uint64_t size, bool gets_entries) {
-    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size),
-                    gets_entries ? entries : ""};
+    return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size), gets_entries ? entries : "",
+                    frees_values, detached};
   };
   const NodeEdit front = edit_in(0, front_size_, to_front);
   const NodeEdit body = edit_in(front_size_, body_size_, !to_front && !to_back);
@@ -187,7 +242,7 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
   try {
     apply(body, EditRoot, root_.body, body_size_);
   } catch (const PageMissing&) {
-    LoadAhead(from, to);
+    if (detached == nullptr) LoadAhead(from, to);
     throw;
   }
   apply(front, EditLeaf, root_.front, front_size_);

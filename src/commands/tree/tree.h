@@ -20,6 +20,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "tree/page_set.h"
@@ -74,8 +75,13 @@ class Tree {
   void Replace(uint64_t rank, std::string_view value);
   // Puts any number of entries in the place of those in the range, and writes each page once.
   void ReplaceRange(uint64_t from, uint64_t to, std::span<const OwnedEntry> entries);
-  void Erase(uint64_t from, uint64_t to);
+  // With `detached` it touches only the pages along the two cuts, and adds the subtrees between
+  // them to that list (tree/detached.h).
+  void Erase(uint64_t from, uint64_t to, std::string* detached = nullptr);
   void Erase(uint64_t rank) { Erase(rank, rank + 1); }
+  // Quicker than one by one, as it rewrites a page once for all of its entries. REQUIRES: no rank
+  // is there twice
+  void EraseRanks(std::vector<uint64_t> ranks);
 
   // What is to be stored.
   const Root& Finish();
@@ -93,7 +99,10 @@ class Tree {
 
   std::string Encoded(std::string_view key, std::string_view value);
   // Puts `count` encoded entries in the place of those in the range.
-  void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count);
+  void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
+              std::string* detached = nullptr, bool frees_values = true);
+  // Erases the last of these ascending ranks and those close to it, and takes them off.
+  void EraseLastRanks(std::vector<uint64_t>* ranks);
   void RefillEnd(bool is_front);
   void SpillEnd(bool is_front, size_t kept_bytes_max);
 

@@ -3,7 +3,8 @@
 namespace kindred {
 
 void SharedBytes::Share() {
-  bytes_ = std::make_shared<const std::string>(std::move(std::get<std::string>(bytes_)));
+  if (std::string* own = std::get_if<std::string>(&bytes_))
+    bytes_ = std::make_shared<const std::string>(std::move(*own));
 }
 
 const std::string& SharedBytes::shared() const {

@@ -34,6 +34,9 @@ class SharedBytes {
     }
   }
 
+  // For fewer than kSharedMin that are about to be copied several times.
+  void Share();
+
   const std::string& str() const {
     const std::string* own = std::get_if<std::string>(&bytes_);
     return own != nullptr ? *own : shared();
@@ -50,7 +53,6 @@ class SharedBytes {
  private:
   using Shared = std::shared_ptr<const std::string>;  // null once it was moved from
 
-  void Share();
   const std::string& shared() const;
 
   std::variant<std::string, Shared> bytes_;

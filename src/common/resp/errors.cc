@@ -26,6 +26,8 @@ std::string UpperCase(std::string_view text) {
 }
 
 std::string NoQuorum(int got, int need, std::string_view outcome) {
+  // A holder of a read lease is missing, or a replica that the data is moving to.
+  if (got >= need) return fmt::format("NOQUORUM not all required replicas answered{}", outcome);
   return fmt::format("NOQUORUM {} of {} replicas answered{}", got, need, outcome);
 }
 

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "primary/worker_run.h"
 #include "request/locate.h"
 #include "script/script_call.h"
 #include "script/script_row.h"
@@ -69,10 +70,13 @@ void Computation::Run(const std::vector<Record>& records, const Discoverer& disc
 
 void Computation::RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then,
                             const Turn& turn) {
-  CHECK(runs_.size() == 1);
-  JobRun& only = *runs_.front();
-  running_ = parts_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
-  only.script.stop = &running_->stop;
+  is_beside_ = true;
+  if (JobRun& only = *runs_.front(); only.needs->is_slow) {
+    CHECK(runs_.size() == 1);
+    running_ =
+        parts_.slow_scripts.Begin(turn.now_ms, !keys_->keys.empty(), FcallOf(*only.commands));
+    only.script.stop = &running_->stop;
+  }
   auto run = [self = shared_from_this(), records = std::move(records)] { self->Run(records); };
   auto end = [self = shared_from_this(), then = std::move(then)](const Turn& later) {
     self->runs_.front()->script.stop = nullptr;
@@ -90,9 +94,18 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   for (job_ = 0; job_ < runs_.size(); ++job_) {
     JobRun* const run = runs_[job_].get();
     NodePages pages(parts_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
+    if (!is_beside_ && !run->needs->is_long) pages.set_steps_max(parts_.settings.loop_steps_max);
     Call call = run->call;
     call.pages = &pages;
     if (!drafts.Run(*run->commands, call, {}, &run->reply) || pages.missed() > 0) is_void_ = true;
+    if (pages.is_long()) {
+      if (run->commands->HasScripts()) {
+        run->script.wants.time = true;
+      } else {
+        run->needs->is_long = has_met_long_ = true;
+      }
+      continue;
+    }
     for (const std::string& key : pages.missed_keys())
       run->script.wants.keys.push_back({key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)});
     has_met_wrong_page_ = has_met_wrong_page_ || pages.has_met_wrong();
@@ -124,11 +137,15 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
   }
   if (!view_->IsReplica(vnode)) return {};
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
-  std::unique_lock lock(stripe.mutex(), std::defer_lock);
-  if (!is_locked) lock.lock();
-  const CachedRecord* entry = stripe.FindToRead(record_key);
-  if (entry == nullptr) return {};
-  own_page_ = entry->record;
+  if (is_beside_) {
+    own_page_ = LoadPage(stripe, record_key);
+  } else {
+    std::unique_lock lock(stripe.mutex(), std::defer_lock);
+    if (!is_locked) lock.lock();
+    const CachedRecord* entry = stripe.FindToRead(record_key);
+    if (entry == nullptr) return {};
+    own_page_ = entry->record;
+  }
   if (page_copies_ != nullptr) page_copies_->emplace(record_key, own_page_);
   return {&own_page_};
 }
@@ -142,6 +159,11 @@ void Computation::TakePages(SharedDrafts& drafts) {
     runs_.front()->script.wants.keys.push_back({std::string(key), db});
     is_void_ = true;
   });
+}
+
+bool Computation::needs_worker() const {
+  return std::ranges::any_of(
+      runs_, [](const auto& run) { return run->needs->is_slow || run->needs->is_long; });
 }
 
 bool Computation::writes() const {

@@ -54,9 +54,14 @@ class Computation : public std::enable_shared_from_this<Computation> {
   // On the records of the keys, in their order.
   void Run(const CachedRecords& entries);
   void Run(const std::vector<Record>& records, const Discoverer& discoverer = {});
-  // The same for scripts that take longer than a loop may be held up. REQUIRES: there is one job.
+  // The same for jobs that take longer than a loop may be held up. REQUIRES: a slow script is
+  // alone.
   void RunBeside(std::vector<Record> records, Waits& waits, Waits::Then then, const Turn& turn);
 
+  // A job is known to be slow or long.
+  bool needs_worker() const;
+  // This run has found one to be long, and is void.
+  bool has_met_long() const { return has_met_long_; }
   // A script has wanted more than it was given; then nothing else of this counts.
   bool is_void() const { return is_void_; }
   const ScriptWants& wants(size_t job) const { return runs_[job]->script.wants; }
@@ -99,6 +104,8 @@ class Computation : public std::enable_shared_from_this<Computation> {
   const std::shared_ptr<const ClusterView> view_;
   std::vector<std::unique_ptr<JobRun>> runs_;
   std::shared_ptr<SlowScripts::Running> running_;  // while it runs beside the loop
+  bool is_beside_ = false;
+  bool has_met_long_ = false;
   bool is_void_ = false;
   bool was_killed_ = false;
   bool has_begun_to_write_ = false;

@@ -69,7 +69,8 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   const KeyRange keys = KeysOf(*request.row, request.args);
   const size_t before = reply->size();
   Submitted at_once{.done = true};
-  if (parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
+  const bool is_staged = StagedRun::IsLargeRestore(*request.row, request.args);
+  if (!is_staged && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
   reply->resize(before);
   const CommandRow& row = *request.row;
   if (row.kind == RowKind::kScript) return SubmitScript(request, reply, turn);
@@ -99,7 +100,10 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
       return {.id = id};
     }
   }
-  if (StagedRun::IfLargeRestore(parts_, transactions_, &job, turn)) return {.id = id};
+  if (is_staged) {
+    std::make_shared<StagedRun>(parts_, transactions_, job.commands, job)->Begin(turn);
+    return {.id = id};
+  }
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
 
   // If this node is the primary, its client would not outlive it anyway.
@@ -243,9 +247,9 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
     if (is_returned && too_early_.size() == kTooEarlyMax) too_early_.clear();
     if (is_returned && pipeline != 0) too_early_.insert(pipeline);
     const uint64_t clock = is_returned ? parts_.clock.last() : result.group_time;
-    then.out->answers.push_back(
-        {link, result.after,
-         Forwarded{id, result.outcome, std::move(result.reply), clock, result.lookups}});
+    then.out->answers.push_back({link, result.after,
+                                 Forwarded{id, result.outcome, std::move(result.reply), clock,
+                                           result.lookups, result.is_recorded}});
   };
   // A node that has just started may have a wrong clock, and would take keys for expired.
   const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
@@ -256,9 +260,10 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
   }
   std::optional<Job> job = JobOf(forward, parts_.commands, turn.topology(), turn.now_ms);
   // What this node names from now on is later than when the commands were sent.
+  const uint64_t sent = std::max(forward.once.sent, forward.attempt.since);
   const bool is_understood =
       job.has_value() && turn.view->CommonVnode(job->commands->keys).has_value() &&
-      (forward.once.sent == 0 || parts_.clock.Hear(forward.once.sent, turn.now_ms));
+      (sent == 0 || !parts_.settings.rules.hear_requests || parts_.clock.Hear(sent, turn.now_ms));
   if (!is_understood) {
     constexpr std::string_view kError =
         "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "

@@ -23,7 +23,9 @@ namespace kindred {
 struct ScriptNeeds {
   absl::btree_set<ScriptWants::Key> keys;  // that the commands have not declared
   size_t key_bytes = 0;
-  bool is_slow = false;                    // they take longer than a loop may be held up
+  bool is_slow = false;       // they take longer than a loop may be held up
+  bool is_long = false;       // the same of commands without scripts (request/long_run.h)
+  bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
   RunChoices choices;
 

@@ -35,6 +35,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   job.then = std::move(then);
   job.db = request.db;
   job.protocol = request.protocol;
+  job.is_of_client = request.connection != 0;
   job.begun_ms = turn.now_ms;
   job.cluster_face = request.cluster_face;
   job.extra_vnodes = request.extra_vnodes;
@@ -67,6 +68,7 @@ void Keyspace::Abandon(uint64_t id) {
 
 void Keyspace::Next(Job& job, const Turn& turn) {
   job.deadline_ms = turn.now_ms + job.step_ms;
+  job.timeouts = 0;
   Begin(job, turn);
 }
 
@@ -102,9 +104,31 @@ void Keyspace::OnTick(const Turn& turn) {
   for (const auto& [link, ask] : std::exchange(asked_counts_, {})) OnCountAsk(link, ask, turn);
   const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
   ForJobs([&](Job& job) {
-    if (job.deadline_ms <= over_ms) return Fail(job, turn);
+    if (job.deadline_ms <= over_ms) return OnDeadline(job, turn);
     if (job.what == Job::What::kFlush) GoOnWithFlush(job, turn);
   });
+}
+
+// A client's command goes on waiting for nodes that are alive. A read asks others in place of one
+// that is not. A flush is told again, which keeps the leases suspended.
+void Keyspace::OnDeadline(Job& job, const Turn& turn) {
+  const auto is_alive = [&](Peer peer) { return turn.view->alive(peer); };
+  const bool waits = !job.open.empty() && std::ranges::all_of(job.open, [&](Peer peer) {
+    return is_alive(peer) && (job.what != Job::What::kFlush || !turn.view->refuses_writes(peer));
+  });
+  const bool asks_others = !waits && job.what != Job::What::kFlush && job.timeouts == 0;
+  if (!job.is_of_client || !(waits || asks_others) ||
+      ++job.timeouts == parts_.settings.request_timeouts_max)
+    return Fail(job, turn);
+  job.deadline_ms = turn.now_ms + (waits ? job.step_ms : parts_.settings.hedge_ms_max);
+  if (asks_others) return Begin(job, turn);
+  if (job.what != Job::What::kFlush) return;
+  const Flush flush{job.step, job.dbs, job.flush_time};
+  for (Peer peer : turn.view->members()) {
+    if (peer != kSelf && turn.view->link_up(peer))
+      turn.out->sends.push_back({peer, turn.loop, flush});
+  }
+  OnFlush(kOwnJob, flush, turn);
 }
 
 void Keyspace::Finish(Job& job, const Turn& turn) {

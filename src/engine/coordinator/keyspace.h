@@ -93,6 +93,8 @@ class Keyspace {
     uint64_t begun_ms = 0;
     uint64_t step_ms = 0;  // so long a step may take: the whole ring takes as it takes
     uint64_t deadline_ms = 0;
+    bool is_of_client = false;
+    uint64_t timeouts = 0;  // of this step
     std::string reply;
     uint64_t after = 0;  // the sequence that the reply waits for
 
@@ -145,6 +147,7 @@ class Keyspace {
   void ForJobs(const Act& act);
   void Finish(Job& job, const Turn& turn);
   void Refuse(Job& job, std::string_view error, const Turn& turn);
+  void OnDeadline(Job& job, const Turn& turn);
   void Fail(Job& job, const Turn& turn);
   // --- counts and flushes (keyspace.cc)
   void Count(Job& job, const Turn& turn);

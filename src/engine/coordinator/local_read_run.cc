@@ -70,9 +70,20 @@ void LocalReadRun::OnRead(const std::string& key, JobResult&& result, const Turn
 void LocalReadRun::Compute(const Turn& turn) {
   std::vector<Record> roots;
   for (const std::string& key : keys_.record_keys()) roots.push_back(records_.at(key));
-  Computation computation(parts_, {&group_, 1}, keys_, turn);
-  computation.set_page_copies(&records_);
-  computation.Run(roots);
+  const auto computation =
+      std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  computation->set_page_copies(&records_);
+  const auto go_on = [self = shared_from_this(), computation](const Turn& then) {
+    self->OnComputed(*computation, then);
+  };
+  if (computation->needs_worker())
+    return computation->RunBeside(std::move(roots), parts_.waits, go_on, turn);
+  computation->Run(roots);
+  go_on(turn);
+}
+
+void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
+  if (computation.has_met_long()) return Compute(turn);
   if (!computation.is_void()) {
     parts_.events.TellEvents(computation.events(0), 0, turn.loop, turn.out);
     return group_.job.then(computation.End(0, after_, turn), turn);

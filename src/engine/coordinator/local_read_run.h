@@ -38,6 +38,7 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void ReadNext(const Turn& turn);
   void OnRead(const std::string& key, JobResult&& result, const Turn& turn);
   void Compute(const Turn& turn);
+  void OnComputed(Computation& computation, const Turn& turn);
   void ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn);
 
   const CoordinatorParts& parts_;

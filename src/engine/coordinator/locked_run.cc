@@ -36,9 +36,9 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!group_.needs->is_slow) {
-    computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
-    computation_->Run(entries);
+  if (!group_.needs->is_slow && !Compute(entries, turn)) {
+    ComputeBeside(entries, turn);
+    return {};
   }
   if (computation_ != nullptr && computation_->is_void()) {
     return JobResult{Outcome::kWants, 0, computation_->wants(0).Encode()};
@@ -83,6 +83,19 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
   return {};
 }
 
+// Nothing holds the keys for a worker. If they have changed, long commands run under the locks.
+bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
+  if (group_.needs->is_long && !group_.needs->stays_locked) {
+    if (computation_ == nullptr) return false;
+    const bool has_only_read = !computation_->is_void() && !computation_->writes();
+    if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
+    group_.needs->stays_locked = true;
+  }
+  computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  computation_->Run(entries);
+  return !computation_->has_met_long();
+}
+
 void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
   seen_.clear();
   for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
@@ -123,7 +136,10 @@ void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
   constexpr size_t kLoadedKeysPerMs = 10;
-  const uint64_t deadline_ms = job_.deadline_ms + keys_.size() / kLoadedKeysPerMs;
+  const uint64_t deadline_ms =
+      (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms)
+                            : job_.deadline_ms) +
+      keys_.size() / kLoadedKeysPerMs;
   if (deadline_ms > turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }

@@ -34,6 +34,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   // Nothing: it goes on later.
   std::optional<JobResult> RunLocked(const Turn& turn);
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
+  bool Compute(const CachedRecords& entries, const Turn& turn);  // false: a worker has to
   void ComputeBeside(const CachedRecords& entries, const Turn& turn);
   JobResult Write(const StripeLocks::Indexes& stripes, const CachedRecords& entries,
                   const Turn& turn);

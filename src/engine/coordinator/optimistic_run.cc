@@ -116,7 +116,8 @@ uint64_t OptimisticRun::ExtraMs() const {
 }
 
 bool OptimisticRun::HasTime(const Turn& turn) const {
-  return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms;
+  return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms ||
+         parts_.router.timeouts().IsBelowCeiling(terms_, turn);
 }
 
 void OptimisticRun::RenewDeadline(const Turn& turn) {
@@ -251,7 +252,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   if (is_same && !is_unchecked_) return EndDone(turn);
   seen_before_.clear();
   computation_ = std::make_shared<Computation>(parts_, jobs_, keys_, turn);
-  if (!jobs_.front().needs->is_slow) {
+  if (!computation_->needs_worker()) {
     ComputeOnLoop(turn);
     return OnComputed(turn);
   }
@@ -285,7 +286,15 @@ void OptimisticRun::ComputeOnLoop(const Turn& turn) {
 }
 
 void OptimisticRun::OnComputed(const Turn& turn) {
+  if (computation_->has_met_long()) {
+    // It would lose to every other writer, so it queues for its keys.
+    for (const std::string& key : keys_.record_keys()) contended_.Note(key, turn.now_ms);
+    return OnOvertaken(turn);
+  }
   if (computation_->has_met_wrong_page() && tries_ < 2 * kQueuesForAllAfter)
+    return OnOvertaken(turn);
+  // It came with the pages of an earlier run. It will want others until it holds its keys.
+  if (computation_->is_void() && is_large_ && jobs_.front().needs->is_long && decision_.empty())
     return OnOvertaken(turn);
   if (computation_->is_void()) return Discover(turn);
   if (!computation_->writes()) return ReadAgain(turn);
@@ -303,6 +312,7 @@ void OptimisticRun::OnComputed(const Turn& turn) {
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
 // it goes through the queue again.
 bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
+  if (is_large_ && job.needs->is_long) return discoveries_ < kDiscoveriesOfWriterMax;
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
   const bool writes = computation_->has_begun_to_write();
   const bool is_only_slow = !is_large_ && job.needs->queries == nullptr;
@@ -534,7 +544,9 @@ void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result
   End(refusal, turn);
   if (others.empty()) return;
   const auto next = std::make_shared<OptimisticRun>(parts_, contended_, std::move(others), turn);
-  next->RenewDeadline(turn);
+  // The router gives a client's jobs more time if their replicas respond, and only then.
+  next->terms_.deadline_ms = std::max(next->terms_.deadline_ms, turn.now_ms);
+  if (next->terms_.connection == 0) next->RenewDeadline(turn);
   next->Start(turn);
 }
 

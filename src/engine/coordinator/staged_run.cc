@@ -50,15 +50,10 @@ void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactio
   };
 }
 
-bool StagedRun::IfLargeRestore(const CoordinatorParts& parts, GroupQueue& transactions, Job* job,
-                               const Turn& turn) {
+bool StagedRun::IsLargeRestore(const CommandRow& row, Args args) {
   constexpr char kTypeOfStrings = 0;  // with which a payload begins
-  const std::shared_ptr<const Commands> command = job->commands;
-  if (command->list.front().row->name != "restore") return false;
-  const std::string_view payload = command->list.front().args.args()[3];
-  if (payload.size() <= kUnstagedPayloadBytesMax || payload.front() == kTypeOfStrings) return false;
-  std::make_shared<StagedRun>(parts, transactions, command, std::move(*job))->Begin(turn);
-  return true;
+  return row.name == "restore" && args[3].size() > kUnstagedPayloadBytesMax &&
+         args[3].front() != kTypeOfStrings;
 }
 
 StagedRun::StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
@@ -75,17 +70,32 @@ void StagedRun::Begin(const Turn& turn) {
   ReadNextKey(turn);
 }
 
-void StagedRun::ReadNextKey(const Turn& turn) {
+void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
   seen_ms_ = turn.time_ms;
   if (seen_.size() == command_->keys.size()) return Run(turn);
   const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
-  const auto take = [this](std::vector<Record> records, const Turn& then) {
+  const auto take = [this, is_pruned](std::vector<Record> records, const Turn& then) {
     // A merge would change pages of the source. Its primary stores it in a moment.
-    if (NeedsMerge(records.front())) return Refuse(ErrorReply(kSourceChanges, 2), then);
+    if (NeedsMerge(records.front())) return BeginAnew(then);
+    const Version* const live = NewestLive(records.front(), then.time_ms);
+    if (live != nullptr && HasDetachedPages(live->kind, live->payload) &&
+        parts_.settings.rules.prune_sources)
+      return is_pruned ? BeginAnew(then) : PruneNextKey(CollectionHead::Of(*live).tree, then);
     seen_.push_back(std::move(records.front()));
     ReadNextKey(then);
   };
   ReadRecords({key.key}, key.db, take, turn);
+}
+
+// Otherwise the reaper would change the key meanwhile, and a copy would count pages that it lacks.
+void StagedRun::PruneNextKey(const Dot& tree, const Turn& turn) {
+  const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
+  const std::string page = AnchorOf(tree, key.key);
+  const std::string_view args[] = {ReapRow().name, key.key, page};
+  const auto go_on = [this, tree](std::string_view reply, const Turn& then) {
+    reply == ":2\r\n" ? PruneNextKey(tree, then) : ReadNextKey(then, /*is_pruned=*/true);
+  };
+  Ask(LocateCommand(turn.topology(), {&ReapRow(), args, key.db}), go_on, turn);
 }
 
 void StagedRun::Run(const Turn& turn) {
@@ -121,9 +131,12 @@ void StagedRun::RunOnWorker(Call call) {
 void StagedRun::OnRan(const Turn& turn) {
   if (pages_->missed() > 0) return FetchForRun(turn);
   if (result_.made.has_value()) return MakeAnchor(turn);
-  if (IsError(result_.reply, kTooManyPagesChanged) || IsError(result_.reply, kTooManyPagesRead))
+  // Several keys were read at different moments, so another error may never have been true.
+  const bool has_failed = seen_.size() == 1 && result_.reply.starts_with('-');
+  if (has_failed || IsError(result_.reply, kTooManyPagesChanged) ||
+      IsError(result_.reply, kTooManyPagesRead))
     return Refuse(result_.reply, turn);
-  RunUnstaged(turn);
+  RunUnstaged(/*as_multi=*/false, turn);
 }
 
 void StagedRun::FetchForRun(const Turn& turn) {
@@ -285,15 +298,27 @@ void StagedRun::DropAnchor(const Turn& turn) {
 
 void StagedRun::BeginAnew(const Turn& turn) {
   DropAnchor(turn);
-  ++tries_ < kStagedTriesMax ? Begin(turn) : Refuse(ErrorReply(kSourceChanges, 2), turn);
+  if (++tries_ > kStagedTriesMax) return Refuse(ErrorReply(kSourceChanges, 2), turn);
+  // MOVE has been tried as a script, which may change as much.
+  const bool tries_multi =
+      tries_ == 1 && job_.commands == command_ && command_->list.front().row->name != "restore";
+  tries_multi ? RunUnstaged(/*as_multi=*/true, turn) : Begin(turn);
 }
 
-void StagedRun::RunUnstaged(const Turn& turn) {
-  const auto hear = [self = shared_from_this()](JobResult&& result, const Turn& then) {
+void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
+  const auto hear = [self = shared_from_this(), as_multi](JobResult&& result, const Turn& then) {
+    if (as_multi && result.reply.starts_with('*'))
+      result.reply = std::string(ReplyElements(result.reply).front());
     if (IsError(result.reply, kTooManyPagesChanged)) return self->BeginAnew(then);
     self->job_.then(std::move(result), then);
   };
-  std::make_shared<GroupRun>(parts_, transactions_, Part(job_.commands, hear, turn))->Run(turn);
+  Job part = Part(job_.commands, hear, turn);
+  if (as_multi) {
+    const Commands::Command& only = command_->list.front();
+    const GroupRequest::Command command{only.row, only.args.args(), only.db};
+    part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
+  }
+  std::make_shared<GroupRun>(parts_, transactions_, std::move(part))->Run(turn);
 }
 
 void StagedRun::Refuse(std::string_view reply, const Turn& turn) {

@@ -7,8 +7,9 @@
 //                    ^ |                          ^ |
 //                    fetch                       fetch
 //
-// If a key has changed it begins anew, a few times. What it has staged is left to the reaper, also
-// if this node dies.
+// If a key has changed it runs as a MULTI, which can hold its keys and may change more pages. If it
+// is too large even for that it begins anew, a few times. What it has staged is left to the reaper,
+// also if this node dies.
 //
 // Kept alive by what it waits for; of one loop. While the command runs a worker alone has it.
 #ifndef KINDRED_COORDINATOR_STAGED_RUN_H_
@@ -37,13 +38,14 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   static void IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactions,
                          std::shared_ptr<const Commands> command, Job* job);
 
-  // Stages a large RESTORE without a first try. It has no source that could change, and as one
-  // group it would hold up the primary. False: `job` is no such one, and is left as it was.
-  static bool IfLargeRestore(const CoordinatorParts& parts, GroupQueue& transactions, Job* job,
-                             const Turn& turn);
+  // Such a one is staged without a first try. It has no source that could change, and only to
+  // parse it would hold up the primary.
+  static bool IsLargeRestore(const CommandRow& row, Args args);
 
   StagedRun(const CoordinatorParts& parts, GroupQueue& transactions,
             std::shared_ptr<const Commands> command, Job job);
+
+  void Begin(const Turn& turn);
 
  private:
   using Step = void (StagedRun::*)(const Turn& turn);
@@ -59,8 +61,8 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
     std::optional<size_t> made;   // the key that gets the tree
   };
 
-  void Begin(const Turn& turn);
-  void ReadNextKey(const Turn& turn);
+  void ReadNextKey(const Turn& turn, bool is_pruned = false);
+  void PruneNextKey(const Dot& tree, const Turn& turn);
   void Run(const Turn& turn);
   void RunOnWorker(Call call);
   void OnRan(const Turn& turn);
@@ -84,7 +86,7 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
 
   void DropAnchor(const Turn& turn);
   void BeginAnew(const Turn& turn);
-  void RunUnstaged(const Turn& turn);
+  void RunUnstaged(bool as_multi, const Turn& turn);
   void Refuse(std::string_view reply, const Turn& turn);
 
   const CoordinatorParts& parts_;

@@ -12,6 +12,7 @@
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "request/staged_trees.h"
+#include "resp/errors.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -162,7 +163,10 @@ std::string Reaper::OwnWordOnTree(const Commands& reap) {
 
 void Reaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
   std::string tree(TreePrefixOf(pages_.front()));
-  if (reply == ":0\r\n") return GoOnBehind(tree + std::string(sizeof(uint64_t), '\xff'));
+  if (reply == ":2\r\n") return pages_.clear();  // it is asked again, until all are pruned
+  // A damaged tree must not keep it from the others.
+  if (reply == ":0\r\n" || reply == ErrorReply(kCollectionDamaged, 2))
+    return GoOnBehind(tree + std::string(sizeof(uint64_t), '\xff'));
   if (reply != ":1\r\n") return TryLater(turn);
   dead_tree_ = std::move(tree);
   DeletePages(turn);

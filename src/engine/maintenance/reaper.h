@@ -7,6 +7,8 @@
 // cluster has changed, for what a restart or a change of primary has made it miss.
 // It leaves a tree alone while that is being staged (request/staged_trees.h).
 //
+// If the tree lives and has detached pages (tree/detached.h), each `_reap` deletes some of them.
+//
 // Owned by loop 0.
 #ifndef KINDRED_MAINTENANCE_REAPER_H_
 #define KINDRED_MAINTENANCE_REAPER_H_

@@ -33,6 +33,7 @@ uint64_t TimeMs(const DotClock& clock, uint64_t now_ms) {
 
 void Node::OnSecond(uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
+  shared_.stripes().history().ForgetOld(now_ms - shared_.patience().MoreMs(now_ms));
   far_counts_.OnSecond(turn);
   gossiper_.OnSecond(turn);
   members_.OnSecond(turn);
@@ -226,7 +227,8 @@ constexpr bool IsForMembers = requires(M m) {
 || std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, Tell> ||
     std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
     std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead> ||
-    std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell>;
+    std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> ||
+    std::is_same_v<M, HistoryTell>;
 
 // What names the epoch of another replica set than this node knows is not answered: whichever of
 // the two nodes knows the older one hears of the newer. If it is the asker he begins anew, else his
@@ -265,6 +267,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
           [&](GroupTell& m) {
             WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
           },
+          [&](HistoryAsk& m) { AnswerLink(link, {shared_.stripes().history().OnAsk(m)}, turn); },
+          [&](HistoryTell& m) { shared_.stripes().history().OnTell(m, turn.now_ms); },
           [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
           [&](Tell& m) {
             for (const Tell::Item& item : m.items)
@@ -403,6 +407,12 @@ void Node::SettleHandovers(const Turn& turn) {
 }
 
 void Node::FindMissed(const Outbox::Missed& missed, const Turn& turn) {
+  if (missed.task != nullptr) {
+    const auto found = std::make_shared<Outbox::Missed>(missed);
+    return waits_.UntilComputed([found] { found->keys = std::exchange(found->task, nullptr)(); },
+                                [this, found](const Turn& then) { FindMissed(*found, then); },
+                                turn);
+  }
   Stripe& stripe = shared_.stripes().OfVnode(missed.vnode);
   std::lock_guard lock(stripe.mutex());
   const auto held = loader_.FindAllOrDefer(stripe, missed.keys, [&] {
@@ -498,7 +508,7 @@ void Node::EndTurn(uint64_t now_ms) {
 }
 
 void Node::OnTick(uint64_t now_ms) {
-  shared_.cluster().OnLivenessTick(now_ms);
+  shared_.cluster().OnLivenessTick(loop_, now_ms);
   if (loop_ == 0) shared_.disk().WatchLog(now_ms);
   const Turn turn = TurnAt(now_ms);
   DispatchEarly(turn);

@@ -86,6 +86,8 @@ class Node {
   // What comes from now on has arrived before this, on a steady clock, in microseconds.
   void SetSteady(uint64_t steady_us) { steady_us_ = steady_us; }
 
+  void SetRequestTimeout(uint64_t ms) { router_.timeouts().set_timeout_ms(ms); }
+
   // Inputs from the edge. `link` is where an answer goes; for answers on our own links it is 0.
   void OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms);
   void OnLinkUp(Peer peer, uint64_t now_ms);    // our link of this loop to `peer` is ready

@@ -132,6 +132,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
   const auto keys = KeysOf(guarded);
   const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
+  shared_.stripes().history().Add(std::exchange(guarded.history, {}), turn.now_ms);
   for (const Guarded::Item& item : guarded.items) {
     shared_.flushes().Learn(DbOf(item.key), item.flushed, turn);
   }

@@ -129,4 +129,9 @@ bool BaseRecords::MayRun(size_t i, uint64_t sent, uint64_t actor) const {
   return FlushedOf(i) <= sent && std::ranges::none_of((*this)[i].context, may_be_it);
 }
 
+Dot BaseRecords::HeadOf(size_t i, const Rules& rules) const {
+  const bool may_be_gone = (*this)[i].versions.empty() && rules.heed_collected;
+  return kindred::HeadOf((*this)[i], may_be_gone ? stripe_.ForgottenUpTo(entries_[i]->key()) : 0);
+}
+
 }  // namespace kindred

@@ -17,6 +17,7 @@
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
+#include "request/settings.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -66,6 +67,8 @@ class BaseRecords {
   // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
   // or will.
   bool MayRun(size_t i, uint64_t sent, uint64_t actor) const;
+  // Where the history of the i-th key starts.
+  Dot HeadOf(size_t i, const Rules& rules) const;
 
  private:
   void MergeTold();

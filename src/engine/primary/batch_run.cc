@@ -38,22 +38,28 @@ void BatchRun::Run() {
       Postpone(i);
     } else if (!work_.batch[i]->answered) {
       RunOne(*work_.batch[i]);
+      if (has_met_long_) return;
     }
   }
   if (missed_.empty() && !work_.answered()) TakePages();
 }
 
 void BatchRun::RunOne(Operation& operation) {
-  if (!MayRun(operation)) return parts_.replier.Answer(operation, Outcome::kNotHere, {}, 0, turn_);
-  const SharedDrafts::How how{
-      .may_undo = work_.batch.size() > 1 && operation.commands->HasScripts(),
-      .is_replica_away = is_replica_away_};
+  operation.outcome = Outcome::kDone;
+  operation.is_recorded = false;
+  if (!IsToRun(operation)) return;
+  const SharedDrafts::How how{.may_undo = (work_.batch.size() > 1 || operation.attempt.is_retry) &&
+                                          operation.commands->HasScripts(),
+                              .is_replica_away = is_replica_away_,
+                              .computed = operation.long_run.get()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
   if (operation.choices.seed == 0)
     operation.choices.seed = operation.request ^ parts_.node.clock.actor();
   NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
                   [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
+  pages.set_steps_max(parts_.node.settings.loop_steps_max);
   const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
+  if (pages.is_long()) return OnLong(operation);
   if (pages.missed() > 0 && parts_.node.settings.rules.void_missed_pages) {
     std::ranges::move(pages.missed_keys(), std::back_inserter(missed_));
     return work_.missed_by.resize(missed_.size(), &operation);
@@ -66,21 +72,11 @@ void BatchRun::RunOne(Operation& operation) {
   drafts_.Undo();
 }
 
-// Every run of it, at any node, leaves a dot on each key that it has declared.
-bool BatchRun::MayRun(const Operation& operation) {
-  if (operation.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
-  const auto& keys = operation.commands->keys;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    const size_t place = drafts_.PlaceOf(keys[i], i);
-    if (!work_.base.MayRun(place, operation.once.sent, parts_.node.clock.actor())) return false;
-  }
-  return true;
-}
-
 // A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
 // another node's run of the same script, with other discovered keys, has to lose to this one.
-void BatchRun::OnRan(const Operation& operation) {
-  is_second_ = is_second_ || operation.once.second;
+void BatchRun::OnRan(Operation& operation) {
+  has_retry_ = has_retry_ || operation.once.second ||
+               (operation.attempt.is_retry && parts_.node.settings.rules.record_retries);
   const std::span<const size_t> touched = drafts_.touched();
   const std::span<const size_t> declared = touched.first(operation.commands->keys.size());
   const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };
@@ -88,6 +84,20 @@ void BatchRun::OnRan(const Operation& operation) {
                                   std::ranges::none_of(declared, is_changed) &&
                                   std::ranges::any_of(touched, is_changed);
   if (operation.confirm || writes_only_others) may_mark_ = false;
+  operation.is_recorded = operation.attempt.is_retry ||
+                          (!operation.attempt.empty() && std::ranges::any_of(touched, is_changed));
+}
+
+// A slow script runs at its coordinator, where it can be killed.
+void BatchRun::OnLong(Operation& operation) {
+  if (operation.script == nullptr) {
+    operation.long_run = std::make_shared<LongRun>();
+    has_met_long_ = true;
+    return;
+  }
+  operation.script->wants.time = true;
+  if (missed_.empty()) SendBack(operation);
+  drafts_.Undo();
 }
 
 // False: it wants what this primary cannot give.
@@ -119,6 +129,7 @@ void BatchRun::SendBack(Operation& operation) {
     wants.keys.push_back(
         {std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
   }
+  if (operation.attempt.is_retry) return Commit(operation, Outcome::kWants, wants.Encode());
   parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
 }
 

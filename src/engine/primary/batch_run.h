@@ -48,17 +48,19 @@ class BatchRun {
 
   // Record keys; if there are any the run is void. The work's `missed_by` says whose they are.
   std::vector<std::string>& missed() { return missed_; }
+  // The run is void, as an operation has turned out to need a worker (primary/long_work.h).
+  bool has_met_long() const { return has_met_long_; }
   SharedDrafts& drafts() { return drafts_; }
-  // Another node has one of the operations, too. That is written also if it changes nothing, so
-  // that the other one finds out that it has been run.
-  bool is_second() const { return is_second_; }
+  // There is another attempt at one of the operations. The batch is written even if it changes
+  // nothing, so that the other one finds out that it has been run.
+  bool has_retry() const { return has_retry_; }
   // Whether markers will do for the keys that stay as they are.
-  bool may_mark() const { return may_mark_ && !is_second_; }
+  bool may_mark() const { return may_mark_ && !has_retry_; }
 
  private:
   void RunOne(Operation& operation);
-  bool MayRun(const Operation& operation);
-  void OnRan(const Operation& operation);
+  void OnRan(Operation& operation);
+  void OnLong(Operation& operation);
   bool NoteMissed(Operation& operation);
   void SendBack(Operation& operation);
   void Postpone(size_t from);
@@ -69,6 +71,18 @@ class BatchRun {
   void TakePages();
   const Record* Guess(std::string_view key, uint8_t db);
 
+  // --- attempts (batch_run_retries.cc)
+  struct Past;
+  bool IsToRun(Operation& operation);  // false: it has been returned, or has its reply
+  bool IsFirstRun(const Operation& operation);
+  bool IsRetryToRun(Operation& operation);
+  bool FollowsFailure(const Operation& operation) const;
+  Past PastOf(const Operation& retry);
+  void AskForHistory(const HistoryAsk& ask);
+  void Return(Operation& operation, std::string_view why);
+  // A retry gets this answer when its keys have been written, changed or not.
+  void Commit(Operation& operation, Outcome outcome, std::string reply);
+
   const Parts parts_;
   PrimaryWork& work_;
   const Turn& turn_;
@@ -76,8 +90,10 @@ class BatchRun {
   const bool is_replica_away_;
   std::forward_list<Record> guesses_;
   std::vector<std::string> missed_;
-  bool is_second_ = false;
+  bool has_retry_ = false;
   bool may_mark_ = true;
+  bool has_met_long_ = false;
+  Dot asked_for_;
 };
 
 }  // namespace kindred

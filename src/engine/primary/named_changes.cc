@@ -9,6 +9,9 @@
 namespace kindred {
 namespace {
 
+// The further pages of a write get no history. A retry finds the write through their owner.
+constexpr size_t kLinkedPagesMax = 256;
+
 // The newest version again, under a new name, but as old as it was; the siblings that clients made
 // stay. Of the other guarded versions only the newest may: the rest are writes that nobody has
 // acknowledged, and that it has overtaken. An edit also stays under its own name (see KeepEdits).
@@ -46,7 +49,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named) {
   DotClock& clock = parts.clock;
-  auto& [message, entries, patches] = *named;
+  auto& [message, entries, patches, history] = *named;
   // Who lacks something is sent the whole.
   const auto travels_in_part = [&](size_t i) {
     return changes[i].what == Change::What::kPart && !base.Differs(i);
@@ -74,6 +77,11 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     if (item.dot.time == 0) {
       for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
       return false;
+    }
+    if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key))) {
+      const Rules& rules = parts.settings.rules;
+      history.links.push_back(
+          {item.dot, rules.inherit_completions ? base.HeadOf(i, rules) : Dot()});
     }
     message.items.push_back(std::move(item));
     entries.push_back(base.entries()[i]);

@@ -15,6 +15,7 @@ struct NamedChanges {
   Guarded message;              // with whole values
   CachedRecords entries;        // of its items
   std::vector<Change> patches;  // see GuardedWrite::Send
+  HistoryEntry history;         // without completions
 };
 
 // `changes`: by key; none: all stay as they are. Keys that stay get a dot, too: replicas then guard

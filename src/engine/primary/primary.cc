@@ -26,9 +26,9 @@ bool ChangesLargeCollection(const Operation& operation) {
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   const uint32_t need = std::min(operation.need, replicas.n());
-  const bool as_asked =
-      operation.context.has_value() ||
-      (operation.commands->IsBlind() && !operation.confirm && !ChangesLargeCollection(operation));
+  const bool as_asked = operation.context.has_value() ||
+                        (operation.commands->IsBlind() && !operation.confirm &&
+                         operation.attempt.empty() && !ChangesLargeCollection(operation));
   return as_asked ? need : std::max(need, replicas.Majority());
 }
 
@@ -258,7 +258,23 @@ void Primary::OnTick(const Turn& turn) {
   Drain(turn);
 }
 
+void Primary::RenewDeadlines(Work& work, uint64_t timeouts, const Turn& turn) {
+  const uint64_t deadline_ms = turn.DeadlineMs(timeouts * parts_.settings.request_timeout_ms);
+  const auto renew = [deadline_ms](Operation& operation) {
+    if (operation.concludes.empty())
+      operation.deadline_ms = std::max(operation.deadline_ms, deadline_ms);
+  };
+  for (const OperationPtr& operation : work.batch) renew(*operation);
+  for (CachedRecord* entry : work.base.entries()) queues_.ForWaiting(entry, renew);
+}
+
 void Primary::Tick(Work& work, const Turn& turn) {
+  // A worker's time does not count.
+  if (const auto& run = work.batch.front()->long_run;
+      run != nullptr && run->commands != nullptr && !run->is_done) {
+    RenewDeadlines(work, 1, turn);
+    LookAt(turn.now_ms + kLookAtHeldMs);
+  }
   const uint64_t number = work.number;
   if (work.state == State::kWrite) Evaluate(work, turn);
   if (works_.contains(number) && work.state == State::kUnguarded) EvaluateUnguarded(work, turn);

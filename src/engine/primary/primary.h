@@ -164,6 +164,8 @@ class Primary final : private HeldGrants::Owner {
   bool EndHeld(const Operation& part);  // true: its keys were held
   bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
+  // For its operations, and those that wait for their keys.
+  void RenewDeadlines(Work& work, uint64_t timeouts, const Turn& turn);
   void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }
 
   // --- batches (primary_batch.cc)
@@ -171,7 +173,7 @@ class Primary final : private HeldGrants::Owner {
   // `validated`: a majority had the same records after the work had begun.
   void Compute(Work& work, bool validated, const Turn& turn);
   bool RefuseDisplaced(Work& work, const Turn& turn);  // true: some were, and the work has ended
-  void EndUnchanged(Work& work, bool validated, bool is_second, const Turn& turn);
+  void EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn);
   void Requeue(Work& work);  // ends it
 
   // --- writing (primary_write.cc)

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "primary/batch_run.h"
+#include "primary/long_work.h"
 #include "primary/primary.h"
 #include "resp/errors.h"
 
@@ -18,7 +19,7 @@ constexpr size_t kBatchBytesMax = size_t{4} << 20;
 
 bool MayShareRound(const Operation& operation) {
   return operation.is_guarded && operation.concludes.empty() &&
-         operation.commands->decision.empty();
+         operation.commands->decision.empty() && operation.long_run == nullptr;
 }
 
 size_t BytesOf(const Operation& operation, std::span<CachedRecord* const> entries) {
@@ -75,11 +76,17 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
     return Write(work, {}, turn);
   }
   if (RefuseDisplaced(work, turn)) return;
+  if (NeedsWorker(work, turn)) {
+    EndRound(work);
+    LookAt(turn.now_ms);
+    return StartWorker(parts_, stripe_, work, turn);
+  }
 
   const size_t known_keys = work.base.size();
   BatchRun run({parts_, stripe_, grants_, queues_, replier_}, work, turn);
   run.Run();
   if (work.answered()) return End(work);
+  if (run.has_met_long()) return Requeue(work);
   if (!run.missed().empty()) {
     EndRound(work);
     work.state = State::kAwaitsRecords;
@@ -88,7 +95,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   // No majority has been asked about what was discovered.
   if (work.base.size() > known_keys && work.replicas.size() > 1) validated = work.has_asked = false;
   work.may_mark = run.may_mark() && turn.view->peer_version() >= kMarkersVersion;
-  if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.is_second(), turn);
+  if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.has_retry(), turn);
 
   // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
   // that no other primary has given the key more time.
@@ -119,13 +126,13 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
   return ends;
 }
 
-void Primary::EndUnchanged(Work& work, bool validated, bool is_second, const Turn& turn) {
+void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn) {
   // A part that only reads is kept like any other, so that its keys stay until all is decided.
   const Operation& first = *work.batch.front();
   const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
   const bool holds = first.commands->HoldsKeys();
   if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
-  if (is_second || work.base.AnyDiffers()) return Write(work, {}, turn);
+  if (has_retry || work.base.AnyDiffers()) return Write(work, {}, turn);
   // What the commands saw has to be what a quorum has. Who queues has that checked later.
   if (!validated && !first.commands->Queues()) return AskOthers(work, State::kCheck, turn);
 
@@ -145,7 +152,8 @@ void Primary::OnFound(uint64_t number, const CachedRecords& entries, const Turn&
   if (found == works_.end()) return;
   Work& work = *found->second;
   CHECK(work.state == State::kAwaitsRecords);
-  absl::flat_hash_set<const CachedRecord*> has;  // of the operation at hand
+  work.missed_by.resize(entries.size(), work.batch.front().get());  // those of a worker
+  absl::flat_hash_set<const CachedRecord*> has;                     // of the operation at hand
   for (size_t i = 0; i < entries.size(); ++i) {
     CachedRecords& its = work.missed_by[i]->entries;
     if (i == 0 || work.missed_by[i] != work.missed_by[i - 1])

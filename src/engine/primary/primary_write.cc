@@ -11,6 +11,8 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
+// To give up on a large write costs more than to write it.
+constexpr size_t kWrittenKeysPerTimeout = 2000;
 
 }  // namespace
 
@@ -35,7 +37,14 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
                    &named)) {
     return RunAgain(work, turn);  // the grant has run out meanwhile
   }
-  auto& [message, entries, patches] = named;
+  auto& [message, entries, patches, history] = named;
+  if (!alone && turn.view->peer_version() >= kRetriesVersion) {
+    for (const OperationPtr& each : work.batch) {
+      if (each->is_recorded && !each->answered) history.completions.push_back(each->completion());
+    }
+    message.history = history.Encode();
+    parts_.stripes.history().Add(message.history, turn.now_ms);
+  }
   for (const UndecidedGroup& each : work.batch.front()->concludes) {
     message.concluded.push_back(NameOf(*each));
   }
@@ -43,6 +52,8 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   if (commands != nullptr && !commands->HoldsKeys() && !work.confirming) {
     message.decision = commands->decision;
   }
+  if (entries.size() >= kWrittenKeysPerTimeout)
+    RenewDeadlines(work, 1 + entries.size() / kWrittenKeysPerTimeout, turn);
   BeginRound(work, State::kWrite, turn);
   message.id = work.round;
   message.of_epoch = work.replicas.epoch();

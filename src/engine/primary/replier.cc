@@ -107,20 +107,27 @@ void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint
 }
 
 void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn) {
-  Answer(operation, Outcome::kDone, std::move(operation.reply), after, turn);
+  HandOver(operation, operation.outcome, std::move(operation.reply), after, turn);
 }
 
 void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
                      const Turn& turn) {
+  operation.is_recorded = false;
+  if (outcome != Outcome::kDone && outcome != Outcome::kWants) outdated_.OnFailed(operation);
+  HandOver(operation, outcome, std::move(bytes), after, turn);
+}
+
+void Replier::HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+                       const Turn& turn) {
   operation.answered = true;
   if (!operation.concludes.empty()) return;
   if (operation.script != nullptr && outcome == Outcome::kDone) {
     parts_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
   }
   TellEvents(operation, outcome, turn);
-  turn.out->handovers.push_back({operation.loop, operation.request, outcome, after,
-                                 std::move(bytes), operation.lookups,
-                                 outcome == Outcome::kDone ? operation.group_time : 0});
+  turn.out->handovers.push_back(
+      {operation.loop, operation.request, outcome, after, std::move(bytes), operation.lookups,
+       outcome == Outcome::kDone ? operation.group_time : 0, operation.is_recorded});
 }
 
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.

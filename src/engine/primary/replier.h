@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "primary/outdated_attempts.h"
 #include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "request/operation.h"
@@ -23,7 +24,8 @@ std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& d
 
 class Replier {
  public:
-  Replier(const PrimaryParts& parts, uint32_t stripe) : parts_(parts), stripe_(stripe) {}
+  Replier(const PrimaryParts& parts, uint32_t stripe)
+      : parts_(parts), stripe_(stripe), outdated_(parts.clock.last()) {}
 
   // False: it has been refused. A conclusion may start whenever a write may.
   bool MayStart(Operation& operation, const Turn& turn);
@@ -46,13 +48,18 @@ class Replier {
   void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
               const Turn& turn);
 
+  OutdatedAttempts& outdated() { return outdated_; }
+
  private:
+  void HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+                const Turn& turn);
   void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
   bool IsLate(const Operation& operation, const Turn& turn) const;
   bool MayComeBack(uint64_t undone) const;
 
   const PrimaryParts& parts_;
   const uint32_t stripe_;
+  OutdatedAttempts outdated_;
 };
 
 }  // namespace kindred

@@ -31,6 +31,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
     if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
   }
   TakeCuts();
+  are_all_alive_ = std::ranges::all_of(members_, [this](Peer peer) { return alive(peer); });
   TakeSites();
   for (uint32_t number = 0; number < topology_->vnode_count(); ++number) {
     Vnode& vnode = vnodes_.emplace_back();

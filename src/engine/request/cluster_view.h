@@ -76,6 +76,7 @@ class ClusterView {
   bool TakesCopies(Peer peer) const { return alive(peer) || (IsRelayed(peer) && !IsCutOff(peer)); }
   // Whether the vnode's primary is known to have a majority that takes no broken link.
   bool HasWayAround(uint32_t vnode) const;
+  bool are_all_alive() const { return are_all_alive_; }  // of the members
   // There is no other member.
   bool is_alone() const { return members_.size() == 1; }
   // Then news of a write goes only to whom it concerns, or writes would cost more with every node.
@@ -188,6 +189,7 @@ class ClusterView {
   bool paused_ = false;
   bool has_single_copies_ = true;
   bool has_to_fill_ = false;
+  bool are_all_alive_ = true;
 };
 
 }  // namespace kindred

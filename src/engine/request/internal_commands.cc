@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/number.h"
 #include "causal/collection_head.h"
+#include "collection/command_keys.h"
 #include "command/key_events.h"
 #include "families/families.h"
 #include "hashes/hash_families.h"
@@ -87,12 +88,24 @@ Change Succeed(const ValueView* value, Args args, const Call&, ReplyWriter& repl
   return Change::Put({Kind::kString, kNever, std::string(args[2])});
 }
 
+void Prune(CommandKeys& keys, Args, ReplyWriter& reply) {
+  keys[0].Find(keys[0].value()->kind)->Prune();
+  reply.Integer(2);
+}
+
 // A version that has expired may still be given more time by a write of unknown outcome, so it is
 // overwritten first.
 void Reap(std::span<Draft* const> keys, Args args, const Call& call, ReplyWriter& reply) {
   Draft& draft = *keys.front();
   const std::optional<PageName> page = PageName::Decode(args[2]);
   if (!page.has_value()) return reply.Integer(0);
+  const ValueView* const value = draft.value();
+  if (value != nullptr && HasDetachedPages(value->kind, value->payload) &&
+      CollectionHead::Of(value->kind, value->payload).tree == page->tree) {
+    Call silent = call;
+    silent.events = nullptr;
+    return Run<Prune>(keys, args, silent, reply);
+  }
   if (draft.changed()) return reply.Integer(-1);
   const auto& versions = draft.record().versions;
   if (std::ranges::all_of(versions,

@@ -14,7 +14,8 @@
 //   _roster key proposal next  a compare-and-set of the roster (request/roster_key.h)
 //   _trim key            removes expired fields of a hash, and stores what its siblings merge to
 //   _reap key page       :1 if no version of the key names that page's tree, or ever will;
-//                        :0 if one does; :-1: ask again (maintenance/reaper.h)
+//                        :0 if one does; :2 if it has deleted detached pages of that tree;
+//                        :-1: ask again (maintenance/reaper.h)
 //   _stage, _unstage     see request/staged_trees.h
 //   _script ...          runs a script (script/script_call.h)
 //

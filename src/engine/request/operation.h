@@ -10,12 +10,14 @@
 #include <string_view>
 #include <vector>
 
+#include "history/history_entry.h"
 #include "message/message.h"
 #include "message/outbox.h"
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
 #include "request/cluster_view.h"
 #include "request/commands.h"
+#include "request/long_run.h"
 #include "request/run_choices.h"
 #include "request/turn.h"
 #include "script/script_context.h"
@@ -35,6 +37,7 @@ struct Operation {
   std::optional<Context> context;  // the client's token: the write replaces just what it has seen
   uint64_t deadline_ms = 0;
   Once once;
+  Attempt attempt;
   uint64_t writer = 0;  // see Forward
   // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
   // with these groups, or without them (primary/conclusion.h).
@@ -48,7 +51,11 @@ struct Operation {
   uint32_t misses = 0;      // runs that were void, as it lacked records
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
+  // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.
+  std::shared_ptr<LongRun> long_run = {};
   // While it runs.
+  Outcome outcome = Outcome::kDone;  // another only for a retry
+  bool is_recorded = false;          // by the write of its batch
   std::string reply = {};
   Lookups lookups = {};
   KeyEvents events = {};
@@ -65,9 +72,13 @@ struct Operation {
   bool is_local = false;
   bool awaits_site = false;
   uint64_t group_time = 0;  // see JobResult
+
+  Completion completion() const { return {attempt.request, attempt.pipeline, outcome, reply}; }
 };
 // The reply of a local write that ends as kNotHere because it needs a majority of all replicas.
 inline constexpr std::string_view kNeedsAllSites = "all sites";
+// And that of a retry whose primary cannot tell, or not yet, whether it has been run.
+inline constexpr std::string_view kLacksHistory = "history";
 
 using OperationPtr = std::shared_ptr<Operation>;
 // That run together, one after the other.

@@ -44,6 +44,17 @@ struct Rules {
   Rule scripts_wait = true;          // for those before them (coordinator/group_queue.h)
   Rule compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
   Rule queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
+  // Retries (docs/internals/retries.md).
+  Rule retry_writes = true;         // without it they are sent as during an upgrade
+  Rule hear_requests = true;        // a primary names dots after the time of the request
+  Rule inherit_completions = true;  // a version is linked to the one that it was computed from
+  Rule heed_horizon = true;         // a retry is not run if records may be missing,
+  Rule heed_collected = true;       // also those of a tombstone that is gone
+  Rule commit_replays = true;     // a recorded reply is given only after the keys are written again
+  Rule record_retries = true;     // also one that changes nothing
+  Rule ignore_unrecorded = true;  // after a retry only recorded answers count
+  Rule retry_in_order = true;     // of its pipeline
+  Rule time_silence = true;       // deadlines are renewed (routing/request_timeouts.h)
   // Batches (primary/batch_run.h).
   Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused
   Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
@@ -63,6 +74,7 @@ struct Rules {
   Rule stand_in_actors = true;    // a stand-in's edit does not cover those that it has forgotten
   Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
   Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
+  Rule prune_sources = true;      // its source has no detached pages, which it would count
   Rule decide_pops = true;        // a blocking pop is decided at its client's node
   // Snapshots (snapshot/cluster_snapshot.h).
   Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
@@ -132,6 +144,7 @@ struct Settings {
   size_t value_bytes_max = 512u << 20;
   uint32_t databases = 16;
   uint64_t request_timeout_ms = 1000;
+  uint64_t request_timeouts_max = 30;  // while its replicas respond (routing/request_timeouts.h)
   // So long a transaction on keys of several vnodes can be done, and is left to its coordinator.
   uint64_t decide_ms = 60'000;
   uint64_t doubt_ms = 300;
@@ -155,12 +168,14 @@ struct Settings {
   uint64_t move_rate_bytes =
       50u << 20;  // that a node takes over in a second (maintenance/filler.h)
   uint64_t max_clock_drift_ms = 60000;
-  size_t page_bytes = 2048;                      // of collections (tree/tree.h)
-  size_t unstaged_pages_max = kChangedPagesMax;  // of a copy (coordinator/staged_run.h)
-  uint64_t reap_every_ms = 3'600'000;            // how often the reaper looks at all slots
-  uint32_t batch_ops_max = 512;                  // operations that travel as one write
-  uint32_t waiting_ops_max = 10000;  // operations that wait for one key; more are refused
-  bool active_expiry = true;         // the sweeper runs
+  size_t page_bytes = 2048;                   // of collections (tree/tree.h)
+  uint64_t loop_steps_max = 65'536;           // of a command on collections (request/long_run.h)
+  size_t unstaged_pages_max = 4096;           // of a copy (coordinator/staged_run.h)
+  size_t pruned_pages_max = kPrunedPagesMax;  // by one write (tree/detached.h)
+  uint64_t reap_every_ms = 3'600'000;         // how often the reaper looks at all slots
+  uint32_t batch_ops_max = 512;               // operations that travel as one write
+  uint32_t waiting_ops_max = 10000;           // operations that wait for one key; more go back
+  bool active_expiry = true;                  // the sweeper runs
   // What a member is taken to speak until a link has told. Nodes in one process need not tell.
   uint8_t unknown_peer_version = kMessageVersion;
   Rules rules;

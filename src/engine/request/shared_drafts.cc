@@ -64,6 +64,10 @@ bool SharedDrafts::Run(const Commands& commands, Call call, How how, std::string
     reply.NilArray();
     return true;
   }
+  if (how.computed != nullptr) {
+    TakeComputed(*how.computed, call, reply);
+    return true;
+  }
   call.unguarded_dot = how.unguarded_dot;
   call.is_replica_away = how.is_replica_away;
   for (size_t place : touched_) Merge(place, commands, call);
@@ -72,6 +76,17 @@ bool SharedDrafts::Run(const Commands& commands, Call call, How how, std::string
   const bool counts = RunEach(commands, call, reply);
   call.script->discover = nullptr;
   return counts;
+}
+
+void SharedDrafts::TakeComputed(const LongRun& run, const Call& call, ReplyWriter& reply) {
+  for (size_t i = 0; i < run.changes.size(); ++i) {
+    Draft& draft = At(touched_[i]).draft;
+    draft.Take(run.changes[i], /*buries=*/true);
+    draft.TakePages(run.pages[i]);
+  }
+  reply.Raw(run.reply);
+  if (call.lookups != nullptr) *call.lookups = run.lookups;
+  if (call.events != nullptr) *call.events = run.events;
 }
 
 bool SharedDrafts::WatchesHold(const Commands& commands) {

@@ -25,6 +25,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "request/commands.h"
+#include "request/long_run.h"
 #include "request/settings.h"
 #include "script/script_context.h"
 #include "value/change.h"
@@ -38,6 +39,7 @@ class SharedDrafts {
     bool may_undo = false;   // Undo may follow
     Dot unguarded_dot = {};  // see Call
     bool is_replica_away = false;
+    const LongRun* computed = nullptr;  // its result is taken in place of running the commands
   };
 
   SharedDrafts(const Rules& rules, uint64_t now_ms) : rules_(rules), now_ms_(now_ms) {}
@@ -86,6 +88,7 @@ class SharedDrafts {
   bool SeeMerged(const Commands& commands) const;
   void Merge(size_t place, const Commands& commands, const Call& call);
   void Offer(const Commands& commands, const Call& call);
+  void TakeComputed(const LongRun& run, const Call& call, ReplyWriter& reply);
   bool WatchesHold(const Commands& commands);
   bool RunEach(const Commands& commands, Call call, ReplyWriter& reply);
 

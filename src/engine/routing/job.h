@@ -26,6 +26,7 @@ struct JobResult {
   Lookups lookups = {};
   // If it was written as a group at LOCAL_QUORUM: see SiteBarrier::Group. Else 0.
   uint64_t group_time = 0;
+  bool is_recorded = false;  // see Forwarded
 
   // Nothing unless it is done, and the reply a bulk string.
   std::optional<std::string> Text() const {
@@ -49,7 +50,8 @@ struct Job {
   std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
   uint64_t connection = 0;                          // see Request
   Peer sender = kSelf;                              // see Operation
-  bool is_plain = false;  // a client's command by itself, and no part of anything
+  bool is_plain = false;           // a client's command by itself, and no part of anything
+  uint64_t first_deadline_ms = 0;  // 0: it has not been renewed (routing/request_timeouts.h)
 
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "primary/worker_run.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -21,6 +22,7 @@ enum class Awaits : uint8_t {
   kPrimary,   // the router keeps its deadline
   kReplicas,  // too few can be reached, or have the pages: it begins anew with the next tick
   kHints,
+  kWorker,  // as long as that takes
 };
 
 namespace {
@@ -79,11 +81,12 @@ struct KeyReader::Reading {
   uint8_t db() const { return DbOf(key()); }
 
   const uint64_t id;
-  const Job job;
+  Job job;
   const For what_for;
   Awaits awaits = Awaits::kDisk;
   uint8_t attempt = 0;
-  uint8_t page_runs = 0;  // that have missed pages
+  uint8_t page_runs = 0;       // that have missed pages
+  bool stays_on_loop = false;  // however long it takes
   std::optional<QuorumRead> read;
   uint64_t hedge_at_ms = 0;
   std::unique_ptr<HintedRead> hinted;
@@ -241,9 +244,12 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
                        bool has_waited) {
   std::vector<std::string> missed, missed_before;
   while (true) {
-    JobResult result = parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
-                                                  reading.id ^ parts_.clock.actor(), &missed, turn);
-    if (missed.empty()) return End(reading, std::move(result), turn);
+    const uint64_t steps_max = reading.stays_on_loop ? UINT64_MAX : parts_.settings.loop_steps_max;
+    std::optional<JobResult> result =
+        parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
+                                   reading.id ^ parts_.clock.actor(), steps_max, &missed, turn);
+    if (!result.has_value()) return AnswerOnWorker(reading, record, after, turn);
+    if (missed.empty()) return End(reading, *std::move(result), turn);
     if (missed == missed_before && has_waited) return Begin(reading, turn);
     if (missed == missed_before || ++reading.page_runs > kPageLoadsMax ||
         !turn.view->IsReplica(reading.vnode()))
@@ -270,6 +276,34 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
     return;
   }
   AskPrimary(reading, turn, /*delegates=*/replica != kSelf, replica);
+}
+
+// Writers may change pages meanwhile. The primary can make them wait, but needs a majority; so a
+// read that asks for less runs under the stripe's lock then.
+void KeyReader::AnswerOnWorker(Reading& reading, const Record& record, uint64_t after,
+                               const Turn& turn) {
+  reading.awaits = Awaits::kWorker;
+  const auto run = std::make_shared<LongRun>();
+  run->commands = reading.job.commands;
+  run->inputs = {{reading.key(), record}};
+  run->view = parts_.cluster.view();
+  run->call = parts_.calls.Make(0, nullptr, turn);
+  run->choices.seed = reading.id ^ parts_.clock.actor();
+  run->now_ms = turn.now_ms;
+  const auto task = [&pages = parts_.calls.pages(),
+                     &stripe = parts_.stripes.OfVnode(reading.vnode()),
+                     run] { RunOnWorker(pages, stripe, run.get()); };
+  const auto end = [this, id = reading.id, run, after](const Turn& then) {
+    Reading& ran = readings_.At(id);
+    if (run->missed.empty())
+      return End(ran, {Outcome::kDone, after, std::move(run->reply), run->lookups}, then);
+    const Level& level = ran.job.consistency.read;
+    const uint32_t replicas = then.view->replicas();
+    ran.stays_on_loop =
+        level.IsLocal() || ran.read->is_local() || level.Of(replicas) <= replicas / 2;
+    ran.stays_on_loop ? Begin(ran, then) : AskPrimary(ran, then);
+  };
+  parts_.waits.UntilComputed(task, end, turn);
 }
 
 void KeyReader::AskPrimary(Reading& reading, const Turn& turn, bool delegates, Peer site_replica) {
@@ -344,7 +378,11 @@ void KeyReader::OnTick(const Turn& turn) {
 }
 
 void KeyReader::Tick(Reading& reading, const Turn& turn) {
-  if (reading.job.deadline_ms <= turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
+  if (reading.awaits == Awaits::kWorker) return;
+  const RequestTimeouts& timeouts = parts_.router.timeouts();
+  const bool is_late = timeouts.IsOver(reading.job.deadline_ms, turn);
+  if (is_late ? !timeouts.Renew(reading.job, /*writes=*/false, turn)
+              : timeouts.IsToEnd(reading.job, /*writes=*/false, turn)) {
     return Refuse(reading, reading.read.has_value() ? reading.read->tally().answers() : 0, turn);
   }
   if (reading.awaits == Awaits::kHints) return EvaluateHints(reading, turn);
@@ -355,7 +393,7 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
   const bool is_cut_off =
       reading.what_for == For::kJob && !read.is_local() &&
       IsCutOffFromMajority(*turn.view, reading.vnode(), reading.job.consistency.read);
-  if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off)
+  if (read.epoch() != turn.view->dealt_epoch() || has_left || is_cut_off || is_late)
     return Begin(reading, turn);
   if (turn.now_ms < reading.hedge_at_ms) return;
   const uint32_t expected = read.expected();

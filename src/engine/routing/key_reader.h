@@ -52,6 +52,7 @@ class KeyReader {
   void Begin(Reading& reading, const Turn& turn);
   void Answer(Reading& reading, const Record& record, uint64_t after, const Turn& turn,
               bool has_waited = false);
+  void AnswerOnWorker(Reading& reading, const Record& record, uint64_t after, const Turn& turn);
   void AskQuorum(Reading& reading, uint32_t need, const Turn& turn);
   void AskMore(Reading& reading, uint32_t count, const Turn& turn);
   void OnEnough(Reading& reading, const Turn& turn);

@@ -122,6 +122,8 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
     choices.seed = ++last_seed_ ^ turn.steady_us << 16;
     call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
                                 FinderIn(stripe));
+    // The longer way begins again, in the same turn.
+    pages->set_steps_max(parts_.settings.loop_steps_max / 4);
   }
   if (writes) {
     KeyEvents events;
@@ -230,8 +232,9 @@ std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, cons
   return entry->record;
 }
 
-JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64_t after,
-                              uint64_t seed, std::vector<std::string>* missed, const Turn& turn) {
+std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record& record,
+                                             uint64_t after, uint64_t seed, uint64_t steps_max,
+                                             std::vector<std::string>* missed, const Turn& turn) {
   const Commands::Command& command = read.list.front();
   JobResult result{.after = after};
   Stripe& stripe = parts_.stripes.OfVnode(read.vnode);
@@ -244,12 +247,14 @@ JobResult OwnCopy::AnswerWith(const Commands& read, const Record& record, uint64
   KeyEvents misses;
   RunChoices choices{seed};
   NodePages pages(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
+  pages.set_steps_max(steps_max);
   call.pages = &pages;
   {
     std::unique_lock lock(stripe.mutex(), std::defer_lock);
     if (command.row->run != nullptr || NeedsMerge(record)) lock.lock();
     RunRead(*command.row, record, command.args.args(), call, writer, &misses);
   }
+  if (pages.is_long()) return {};
   *missed = std::move(pages.missed_keys());
   parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return result;

@@ -66,9 +66,10 @@ class OwnCopy {
   std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
 
   // Runs a read on a record that others have told, in place of this node's. The result is void if
-  // it has `missed` pages, which are this node's.
-  JobResult AnswerWith(const Commands& read, const Record& record, uint64_t after, uint64_t seed,
-                       std::vector<std::string>* missed, const Turn& turn);
+  // it has `missed` pages, which are this node's. Nothing: it takes more than `steps_max`.
+  std::optional<JobResult> AnswerWith(const Commands& read, const Record& record, uint64_t after,
+                                      uint64_t seed, uint64_t steps_max,
+                                      std::vector<std::string>* missed, const Turn& turn);
 
  private:
   // What an answer rests on.

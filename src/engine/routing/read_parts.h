@@ -5,6 +5,7 @@
 #include "loop/job_ids.h"
 #include "loop/peer_timings.h"
 #include "loop/record_loader.h"
+#include "loop/waits.h"
 #include "primary/primaries.h"
 #include "replica/changes.h"
 #include "replica/hints.h"
@@ -40,6 +41,8 @@ struct ReadParts {
   StepJoiner& step_joiner;
   OwnCopy& own_copy;
   Router& router;
+  const CallMaker& calls;
+  Waits& waits;
 };
 
 }  // namespace kindred

@@ -7,13 +7,19 @@
 
 namespace kindred {
 
-std::vector<uint64_t> ReturnedJobs::Before(uint64_t id, const Job& job) const {
+bool ReturnedJobs::Remove(uint64_t id) {
+  const auto removed = jobs_.extract(id);
+  return !removed.empty() && by_connection_.erase({removed.mapped().job->connection, id}) != 0;
+}
+
+std::vector<uint64_t> ReturnedJobs::Before(uint64_t id, const Job& job, size_t most) const {
   std::vector<uint64_t> before;
   const auto is_shared = [&](const std::string& key) { return job.commands->Has(key); };
-  for (const auto& [its_id, returned] : jobs_) {
-    if (its_id >= id || !keeps_order_) break;
-    if (returned.job->connection != job.connection) continue;
-    if (std::ranges::any_of(returned.job->commands->keys, is_shared)) before.push_back(its_id);
+  const auto end = by_connection_.lower_bound({job.connection, id});
+  for (auto each = by_connection_.lower_bound({job.connection, 0}); each != end; ++each) {
+    if (before.size() == most || !keeps_order_) break;
+    if (std::ranges::any_of(jobs_.at(each->second).job->commands->keys, is_shared))
+      before.push_back(each->second);
   }
   return before;
 }

@@ -13,9 +13,11 @@
 
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "base/rule.h"
 #include "routing/job.h"
 
@@ -29,13 +31,15 @@ class ReturnedJobs {
   // live until it is removed.
   void Add(uint64_t id, const Job& job, uint64_t outdated_epoch = 0, uint64_t due_ms = 0) {
     jobs_[id] = {&job, outdated_epoch, due_ms};
+    by_connection_.insert({job.connection, id});
   }
-  bool Remove(uint64_t id) { return jobs_.erase(id) != 0; }
+  bool Remove(uint64_t id);
   bool empty() const { return jobs_.empty(); }
   size_t size() const { return jobs_.size(); }
 
   // Those that have to take effect before this job.
-  std::vector<uint64_t> Before(uint64_t id, const Job& job) const;
+  std::vector<uint64_t> Before(uint64_t id, const Job& job, size_t most = SIZE_MAX) const;
+  bool IsAnyBefore(uint64_t id, const Job& job) const { return !Before(id, job, 1).empty(); }
   // Those that may be sent now, in their order.
   std::vector<uint64_t> Ready(std::span<const Job* const> on_their_way, uint64_t epoch,
                               uint64_t now_ms) const;
@@ -49,6 +53,7 @@ class ReturnedJobs {
 
   const Rule keeps_order_;
   absl::btree_map<uint64_t, Returned> jobs_;
+  absl::btree_set<std::pair<uint64_t, uint64_t>> by_connection_;  // and id
 };
 
 }  // namespace kindred

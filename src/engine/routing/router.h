@@ -2,13 +2,14 @@
 // them.
 //
 // A primary that is gone. When the node that was sent a write falls silent, the next live replica
-// gets it as well: at once if the link breaks, else after 200 ms. At most one of the two runs it,
-// and nobody remembers requests for that. `Once` carries a time from before the write was sent;
-// whoever hears it names only later dots. Of two guarded writes of a key the later one was computed
-// from a record that has the earlier one's dot, so a look at the base tells whether the other may
-// have run it (BaseRecords::MayRun). If there is nothing to change, the second one writes the key
-// as it is, for the first one to find. All this rests on contexts: no entry of one may be dropped
-// that is younger than the longest deadline.
+// gets it: at once if the link breaks, else after 200 ms. So does a write whose primary could not
+// tell its outcome. Completion records keep it from being applied twice
+// (docs/internals/retries.md).
+//
+// Every guarded write carries `Once`, a time from before it was sent; whoever hears that names only
+// later dots. So a look at the base tells whether another node may have run it
+// (BaseRecords::MayRun). Until all members record completions that is all there is: a write goes to
+// a second node at most, and its outcome is unknown if the first may have run it.
 //
 // A primary behind a broken link is sent the command through a relay, whose router passes it on
 // once, and the answer back (membership/broken_links.h).
@@ -36,10 +37,13 @@
 #include "request/settings.h"
 #include "routing/job.h"
 #include "routing/job_table.h"
+#include "routing/request_timeouts.h"
 #include "routing/returned_jobs.h"
+#include "routing/routed_job.h"
 #include "routing/site_barrier.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
+#include "state/info_counters.h"
 #include "state/patience.h"
 #include "state/stripes.h"
 #include "store/store.h"
@@ -48,17 +52,7 @@ namespace kindred {
 
 class Router {
  public:
-  struct How {
-    // If not, any number of nodes may run it, and it ends as kNotHere when its link breaks.
-    bool writes = true;
-    bool confirm = false;  // see Operation
-    // A read that the next node on the way to the primary is to coordinate. To have it confirmed
-    // would give a version on which replicas differ a new dot, which clients' tokens do not cover.
-    bool delegates = false;
-    // With `delegates`: this replica coordinates it instead, at LOCAL_QUORUM. kSelf: none.
-    Peer site_replica = kSelf;
-    bool when_durable = false;  // it ends only then, as others are told of it at once
-  };
+  using How = RouteOptions;
 
   // All of them outlive it.
   struct Parts {
@@ -69,6 +63,7 @@ class Router {
     DotClock& clock;
     ClusterState& cluster;
     const Patience& patience;
+    InfoCounters& counters;
     JobIds& ids;
     Waits& waits;
     RecordLoader& loader;
@@ -98,10 +93,12 @@ class Router {
   // Jobs pass it before they end, except the parts of a transaction, which show only later.
   SiteBarrier& site_barrier() { return site_barrier_; }
 
+  RequestTimeouts& timeouts() { return timeouts_; }
+
   size_t size() const { return routed_.size(); }
 
  private:
-  struct Routed;
+  using Routed = RoutedJob;
   // The guarded writes of one connection that are in flight on one key.
   struct Pipeline {
     uint64_t sent = 0;  // see Once
@@ -111,13 +108,13 @@ class Router {
 
   Routed& AddForPeer(Job&& job, const Forward& forward);
   void Route(Routed& routed, const Turn& turn);
+  bool IsGuarded(const Routed& routed, const ClusterView& view) const;
+  bool RecordsCompletions(const ClusterView& view) const;
   // False: earlier commands of its pipeline are on another way, and it has to wait for them.
   bool NameOnce(Routed& routed, Peer primary, const Turn& turn);
   void LeavePipeline(Routed& routed);
   void RunHere(Routed& routed, const Turn& turn);
   void SendTo(Peer peer, Routed& routed, const Turn& turn);
-  bool HasFallenSilent(const Routed& routed, const Turn& turn);
-  void SendToNext(Routed& routed, const Turn& turn);
   void OnRan(Routed& routed, JobResult&& result, const Turn& turn);
   bool MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const;
   void Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn);
@@ -128,11 +125,23 @@ class Router {
   void End(Routed& routed, JobResult&& result, const Turn& turn);
   void EndWhenShown(Job&& job, JobResult&& result, const Turn& turn);
 
+  // --- when no answer comes (router_failover.cc)
+  Peer NextPrimary(uint32_t vnode, Peer has_it, const Turn& turn) const;
+  bool IsSilent(Peer peer, const Turn& turn) const;
+  bool HasFallenSilent(const Routed& routed, const Turn& turn);
+  void OnSilence(Routed& routed, const Turn& turn);
+  void OnDeadline(Routed& routed, const Turn& turn);
+  void OnLost(Routed& routed, const Turn& turn);
+  void NoteUnknown(Routed& routed);
+  void SendToNext(Routed& routed, const Turn& turn);
+
   const Parts parts_;
+  RequestTimeouts timeouts_;
   JobTable<Routed> routed_;
   ReturnedJobs returned_;
   SiteBarrier site_barrier_;
   absl::flat_hash_map<uint64_t, Pipeline> pipelines_;  // by a hash of connection and key
+  absl::flat_hash_map<Peer, uint64_t> silent_ms_;      // when a peer was found to be
 };
 
 }  // namespace kindred

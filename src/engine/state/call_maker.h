@@ -34,11 +34,14 @@ class CallMaker {
     call.now_ms = turn.time_ms;
     call.db = db;
     call.value_bytes_max = settings_.value_bytes_max;
-    call.made_pages_max = settings_.unstaged_pages_max;
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();
     call.has_collections = turn.view->peer_version() >= kCollectionsVersion;
+    call.may_detach = turn.view->peer_version() >= kDetachedVersion;
+    // An earlier release would stage it, and give up if its source changes.
+    if (call.may_detach) call.made_pages_max = settings_.unstaged_pages_max;
+    call.pruned_pages_max = settings_.pruned_pages_max;
     call.is_full = eviction_.room() == Eviction::Room::kNone &&
                    RoomNow(eviction_, stripes_) == Eviction::Room::kNone;
     return call;

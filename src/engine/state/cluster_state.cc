@@ -124,9 +124,14 @@ void ClusterState::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
   if (liveness_.OnHeard(peer, lane, now_ms)) RebuildViewLocked();
 }
 
-void ClusterState::OnLivenessTick(uint64_t now_ms) {
+uint64_t ClusterState::HeardMs(Peer peer) const {
   std::lock_guard lock(mutex_);
-  const bool is_silent = liveness_.OnTick(now_ms - parts_.patience.MoreMs(now_ms));
+  return liveness_.heard_ms(peer);
+}
+
+void ClusterState::OnLivenessTick(uint32_t lane, uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  const bool is_silent = liveness_.OnTick(now_ms - parts_.patience.MoreMs(now_ms), lane);
   const bool is_new =
       NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();

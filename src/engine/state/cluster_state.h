@@ -57,7 +57,8 @@ class ClusterState {
   void OnLinkUp(Peer peer, uint32_t lane, uint64_t now_ms);
   void OnLinkDown(Peer peer, uint32_t lane);
   void OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
-  void OnLivenessTick(uint64_t now_ms);
+  uint64_t HeardMs(Peer peer) const;  // last, on any lane
+  void OnLivenessTick(uint32_t lane, uint64_t now_ms);
   // A member has answered a heartbeat after so long.
   void OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms);
   // The broken links that are known now.

@@ -48,6 +48,10 @@ class InfoCounters {
   void NoteReaped(size_t n) { reaped_pages_.fetch_add(n, std::memory_order_relaxed); }
   uint64_t reaped_pages() const { return reaped_pages_.load(std::memory_order_relaxed); }
 
+  // Writes that this node has sent again because their outcome was unknown (routing/router.h).
+  void NoteRetried() { retried_writes_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t retried_writes() const { return retried_writes_.load(std::memory_order_relaxed); }
+
   // Live keys of all vnodes that this node does not hold, by database (coordinator/far_counts.h).
   void set_far_keys(const std::vector<Counts::Number>& by_db) {
     std::lock_guard lock(mutex_);
@@ -59,6 +63,7 @@ class InfoCounters {
   }
 
  private:
+  std::atomic<uint64_t> retried_writes_{0};
   std::atomic<uint64_t> expired_keys_{0};
   std::atomic<uint64_t> healed_keys_{0};
   std::atomic<uint64_t> compared_keys_{0};

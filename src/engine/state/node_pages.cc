@@ -27,6 +27,12 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   return Found::kMissed;
 }
 
+bool NodePages::Spend(uint64_t steps) {
+  steps_ += steps;
+  if (steps_ > steps_max_) ++refusals_;
+  return !is_long();
+}
+
 // A name from before a flush would make the collection absent.
 Dot NodePages::NameTree() {
   if (named_ == choices_.trees.size()) choices_.trees.emplace_back();
@@ -47,6 +53,10 @@ void TakePage(const std::string* bytes, Draft& draft) {
     return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
   std::string splices;
   AddSplice(0, before->payload, *bytes, &splices);
+  // It would save little, and every node would hold both it and the page.
+  constexpr size_t kLargeSpliceBytes = 512;
+  if (splices.size() > std::max(kLargeSpliceBytes, bytes->size() * 2 / 3))
+    return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
   draft.Take(Change::Elements(*before, std::move(splices)));
 }
 

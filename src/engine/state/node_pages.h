@@ -46,10 +46,16 @@ class NodePages final : public PageSource {
         random_(choices.seed) {}
 
   Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) override;
-  size_t missed() const override { return missed_.size(); }
+  size_t missed() const override { return missed_.size() + refusals_; }
+  bool Spend(uint64_t steps) override;
   Dot NameTree() override;
   size_t page_bytes() const override { return parts_.settings.page_bytes; }
   Random& random() override { return random_; }
+
+  // For a run on an event loop.
+  void set_steps_max(uint64_t steps) { steps_max_ = steps; }
+  // It has wanted more steps than that.
+  bool is_long() const { return refusals_ > 0; }
 
   std::vector<std::string>& missed_keys() { return missed_; }  // record keys
   // A final record was not the page that its parent names.
@@ -63,6 +69,8 @@ class NodePages final : public PageSource {
   const Finder finder_;
   Random random_;
   size_t named_ = 0;
+  uint64_t steps_ = 0, steps_max_ = UINT64_MAX;
+  size_t refusals_ = 0;
   std::vector<std::string> missed_;
   bool has_met_wrong_ = false;
 };

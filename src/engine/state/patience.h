@@ -4,6 +4,9 @@
 // silent is taken to be busy: for so long as its bytes may take. A link that breaks counts at once,
 // as ever.
 //
+// Nor does time count in which this process has not run, as in Cassandra's pause detection: for a
+// moment after it, all that is due is put off by as long. Leases and grants are not.
+//
 // The edge tells what moves. Threads: any.
 #ifndef KINDRED_STATE_PATIENCE_H_
 #define KINDRED_STATE_PATIENCE_H_
@@ -27,12 +30,18 @@ class Patience {
   // meanwhile.
   void OnLook(uint64_t before_ms, uint64_t now_ms);
 
-  // What is due by now may wait for so much longer; 0: nothing large moves.
+  // A loop begins a turn, and began its last one at `before_ms`.
+  void OnTurn(uint64_t before_ms, uint64_t now_ms);
+
+  // What is due by now may wait for so much longer.
   uint64_t MoreMs(uint64_t now_ms) const;
 
  private:
   std::atomic<uint64_t> more_ms_{0};
   std::atomic<uint64_t> until_ms_{0};  // that holds
+  std::atomic<uint64_t> paused_ms_{0};
+  std::atomic<uint64_t> resumed_ms_{0};
+  std::atomic<uint64_t> paused_until_ms_{0};  // that holds
 };
 
 }  // namespace kindred

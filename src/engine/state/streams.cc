@@ -33,6 +33,7 @@ Stream StreamOf(const Message& request, const CommandTable& commands, const Stri
                 const Topology& topology) {
   const Ask* ask = std::get_if<Ask>(&request);
   if (ask != nullptr && !ask->primary.has_value()) return kAnyOrder;
+  if (std::holds_alternative<HistoryAsk>(request)) return kAnyOrder;
   return std::visit(
       [&]<typename M>(const M& m) -> Stream {
         if constexpr (std::is_same_v<M, Forward>) {

@@ -9,6 +9,9 @@
 namespace kindred {
 namespace {
 
+constexpr size_t kHistoryBytesMin = size_t{4} << 20;
+constexpr size_t kHistoryBytesMax = size_t{256} << 20;
+
 // Whether there is no record on the disk at all.
 bool HasNoRecords(Store& store) {
   const Page page = store.Scan({Column::kRecords, {}, {}});
@@ -21,7 +24,8 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
     : size_(settings.stripes),
       loops_(settings.loops),
       store_(store),
-      cache_budget_(settings.cache_bytes, settings.stripes) {
+      cache_budget_(settings.cache_bytes, settings.stripes),
+      history_(std::clamp(settings.cache_bytes / 8, kHistoryBytesMin, kHistoryBytesMax)) {
   for (uint32_t i = 0; i < size_; ++i) {
     Stripe& stripe = *stripes_.emplace_back(std::make_unique<Stripe>(store, cache_budget_));
     for (uint8_t db = 0; db < Stripe::kDatabases; ++db)

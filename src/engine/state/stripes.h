@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "history/write_history.h"
 #include "replica/stripe.h"
 #include "request/settings.h"
 #include "state/identity.h"
@@ -25,6 +26,7 @@ class Stripes {
   Stripe& operator[](uint32_t index) { return *stripes_[index]; }
   Stripe& OfVnode(uint32_t vnode) { return *stripes_[IndexOf(vnode)]; }
   CacheBudget& cache_budget() { return cache_budget_; }
+  WriteHistory& history() { return history_; }
 
   // Which loop's links carry the writes of a stripe, its grants and its repairs. Writes to a key
   // may come from any loop, and would overtake each other on the links of several.
@@ -51,6 +53,7 @@ class Stripes {
   const uint32_t loops_;
   Store& store_;
   CacheBudget cache_budget_;
+  WriteHistory history_;
   std::vector<std::unique_ptr<Stripe>> stripes_;
 };
 

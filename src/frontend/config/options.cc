@@ -206,7 +206,7 @@ constexpr std::array kRows = {
               "MSET, MGET, DEL and the other commands that run key by key in a cluster run as one "
               "transaction, up to 1000 keys. That is slower, and needs a majority for each key."},
     Integer("request-timeout-ms", "1000", {10, 600000}, kCluster, kRunTime,
-            "A request that has not reached its quorum by then is answered -NOQUORUM."),
+            "A request fails with NOQUORUM when its replicas are silent for this long. While they respond, it may take 30 times as long."),
     OptionRow{"busy-reply-threshold", "lua-time-limit", OptionType::kInteger, "5000", 0,
               1'000'000'000, "", kCluster, kRunTime,
               "Milliseconds after which a script counts as stuck; SCRIPT KILL stops stuck scripts first. If it is below 5000, a stuck script without keys makes its node answer -BUSY."},

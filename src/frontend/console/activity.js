@@ -1,4 +1,4 @@
-// What is moving or healing, and what keeps it from doing so.
+// What is moving or healing, and what keeps it from doing so; and what is overloaded.
 
 import { cluster, nodeById, numbered } from "./cluster.js";
 import { $, el, update } from "./dom.js";
@@ -42,6 +42,33 @@ function* owed(node) {
   }
 }
 
+const RECENT_MS = 60_000;
+
+// By how much a field of INFO has risen in the last minute, as far as the page has seen it.
+function recently(node, field) {
+  const [now, value] = [Date.now(), Number(node.info[field] ?? 0)];
+  node.seen ??= {};
+  const earlier = (node.seen[field] ?? []).filter((each) => each.at > now - RECENT_MS && each.value <= value);
+  node.seen[field] = [...earlier, { at: now, value }];
+  return value - node.seen[field][0].value;
+}
+
+function* overload(node) {
+  const [waits, waitedMs, retried, unknown] =
+    ["admission_waits", "admission_wait_ms", "retried_writes", "unknown_outcomes"].map((field) => recently(node, field));
+  if (waits > 0) {
+    yield { tone: waitedMs / waits > 100 ? "warn" : "info", title: `${node.address} is queueing commands`,
+            text: `${counted(waits, "wait")} for admission in the last minute, ${count(Math.round(waitedMs / waits))} ms on average` };
+  }
+  if (retried > 0) {
+    yield { tone: "info", title: `${node.address} has retried writes`, text: `${counted(retried, "write")} in the last minute` };
+  }
+  if (unknown > 0) {
+    yield { tone: "bad", title: `${node.address} has writes of unknown outcome`,
+            text: `${counted(unknown, "write")} in the last minute` };
+  }
+}
+
 function* outages() {
   for (const node of cluster.nodes.filter((each) => !each.up)) {
     const heard = node.gossip && `last heard ${duration(node.gossip.heard_sec)} ago; `;
@@ -65,10 +92,15 @@ function* activities() {
   }
 }
 
-export function renderActivity() {
-  const all = [...activities()];
-  if (all.length === 0) all.push({ tone: "good", title: "Nothing to do", text: "No data is moving or waiting to be repaired" });
-  update($("#activity"), all.map(({ tone, title, text, done, all: total }) =>
+function renderList(list, all, ifNone) {
+  if (all.length === 0) all.push({ tone: "good", ...ifNone });
+  update(list, all.map(({ tone, title, text, done, all: total }) =>
     el(`li.${tone}`, el("b", title), el("span", text),
        total !== undefined && el("progress", total > 0 ? { max: total, value: done } : {}))));
+}
+
+export function renderActivity() {
+  renderList($("#activity"), [...activities()], { title: "Nothing to do", text: "No data is moving or waiting to be repaired" });
+  renderList($("#overload"), cluster.nodes.filter((node) => node.info).flatMap((node) => [...overload(node)]),
+             { title: "None", text: "No command is waiting or being retried" });
 }

@@ -247,6 +247,18 @@ void AddProcessMetrics(const InfoFacts& info, Metrics& metrics) {
       .Counter("rejected_connections_total",
                "Connections refused for maxclients or protected mode.")
       .Add(info.totals[Counter::kRejected]);
+  metrics
+      .Counter("admission_waits_total",
+               "Times that a connection has waited because the node was overloaded.")
+      .Add(info.totals[Counter::kAdmissionWaits]);
+  metrics
+      .Counter("admission_wait_seconds_total", "Time that connections have spent in those waits.")
+      .Add(static_cast<double>(info.totals[Counter::kAdmissionWaitMs]) / 1000);
+  metrics.Counter("retried_writes_total", "Writes that were sent again to find out their outcome.")
+      .Add(info.retried_writes);
+  metrics
+      .Counter("unknown_outcomes_total", "Replies which said that a write may still take effect.")
+      .Add(info.totals[Counter::kUnknownOutcomes]);
   metrics.Gauge("resident_memory_bytes", "Resident memory.").Add(info.process.rss_bytes);
   metrics.Counter("cpu_seconds_total", "CPU time, user and system.")
       .Add(info.process.cpu_user_s + info.process.cpu_system_s);

@@ -44,6 +44,8 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   Session::Peername names{stream_.PeerName(), stream_.LocalName(), socket, encrypted,
                           [&loop = loop_, id = id_] { loop.Wake(id); }};
   names.is_internal = is_internal_;
+  names.admission = &loop_.admission();
+  names.connection = id_;
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
   if (gateway_ != nullptr) {
     gateway_->Open(
@@ -89,6 +91,11 @@ void Connection::OnTurn() {
   session_->OnBytes({}, loop_.now_ms());
   TakeNewRequests();
   loop_.Touch(*this);
+}
+
+void Connection::OnAdmitted() {
+  session_->OnAdmitted(loop_.now_ms());
+  if (!broken_ && !session_->Killed()) OnTurn();
 }
 
 void Connection::GiveUpOnDisk(uint64_t durable) {

@@ -70,6 +70,9 @@ class Connection final : private TcpStream::Owner {
 
   // It has waited for this turn (Loop::RunNextTurn).
   void OnTurn();
+  // Or for room (clients/admission.h).
+  void OnAdmitted();
+  void EndTurn() { session_->EndTurn(); }
 
   // It is about to be closed for a newer one. REQUIRES: its gateway is surplus
   void Displace();

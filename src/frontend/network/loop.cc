@@ -23,6 +23,8 @@ constexpr uint64_t kBusyMs = 1500;
 constexpr uint64_t kPatienceWithDisk = 10;
 // So long a turn goes on with what connections have left over from the last one.
 constexpr uint64_t kWaitingNs = 2'000'000;
+// After so long a turn starts no more pipelines, so that peers and other clients are answered.
+constexpr uint64_t kTurnMsMax = 10;
 
 template <typename... Handlers>
 struct Overloaded : Handlers... {
@@ -97,7 +99,9 @@ void Loop::Join() {
 }
 
 uint64_t Loop::now_ms() {
-  if (now_ms_ == 0) now_ms_ = SteadyTimeMs();
+  if (now_ms_ != 0) return now_ms_;
+  now_ms_ = SteadyTimeMs();
+  parts_.shared.patience().OnTurn(std::exchange(turn_ms_, now_ms_), now_ms_);
   return now_ms_;
 }
 
@@ -146,6 +150,7 @@ void Loop::OnClientBytes(Connection& connection, std::string_view bytes) {
   RunShortInputs();
   if (kept) return;
   OnArrival();
+  if (SteadyTimeMs() > now_ms() + kTurnMsMax) connection.EndTurn();
   connection.Run(bytes);
   OnInput();
 }
@@ -196,6 +201,7 @@ void Loop::SetTick(uint64_t period_ms) {
 void Loop::OnTick() {
   OnArrival();
   parts_.shared.patience().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
+  node_.SetRequestTimeout(parts_.server.request_timeout_ms());
   node_.OnTick(now_ms());
   DrainOutbox();
   if (parts_.shared.cluster().view_version() != view_version_) {
@@ -211,6 +217,7 @@ void Loop::OnTick() {
     for_workers_.pop_front();
     RunOnWorker(std::move(task));
   }
+  admission_.set_round_trip_ms(node_.view().longest_round_trip_ms());
   WatchDisk();
   if (!ticking_.empty()) TickConnections();
   if (now_ms() >= next_second_ms_) OnSecond();
@@ -258,6 +265,7 @@ void Loop::TickConnections() {
 void Loop::EndTurn() {
   if (stopping_) return CloseAll();
   RunShortInputs();
+  RunAdmitted();
   while (true) {
     const uint64_t durable = parts_.store.durable();
     if (node_.WantsEndTurn()) {
@@ -347,6 +355,20 @@ void Loop::RunWaiting() {
     FlushConnections(parts_.store.durable());
   } while (!waiting_.empty() && uv_hrtime() < until_ns);
   if (waiting_.empty()) uv_idle_stop(&next_turn_);
+}
+
+// What is left runs at the end of a later turn: at the latest after the next tick.
+void Loop::RunAdmitted() {
+  if (admission_.IsOpen()) return;
+  const uint64_t until_ms = SteadyTimeMs() + kTurnMsMax;
+  admission_.Serve([&](uint64_t id) {
+    const auto found = connections_.find(id);
+    if (found == connections_.end()) return true;
+    OnArrival();
+    found->second->OnAdmitted();
+    OnInput();
+    return SteadyTimeMs() < until_ms;
+  });
 }
 
 void Loop::Expect(uint64_t request, Connection& connection) {

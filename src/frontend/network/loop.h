@@ -118,6 +118,7 @@ class Loop final : public LoopHost {
   ReadBuffer& read_buffer() override { return read_buffer_; }
   Node& node() override { return node_; }
   Server& server() override { return parts_.server; }
+  Admission& admission() override { return admission_; }
   Shared& shared() override { return parts_.shared; }
   const PeerTrust& peer_trust() const override { return parts_.peer_trust; }
   bool draining() const override { return draining_; }
@@ -154,6 +155,7 @@ class Loop final : public LoopHost {
   void OnSecond();
   void TickConnections();
   void RunWaiting();
+  void RunAdmitted();
   void RunShortInputs();
   void TouchById(uint64_t connection);
   void WatchDisk();
@@ -215,6 +217,7 @@ class Loop final : public LoopHost {
   uint64_t tls_troubles_untold_ = 0;
   uint64_t http_told_ms_ = 0;
 
+  Admission admission_;
   absl::flat_hash_map<uint64_t, std::unique_ptr<Connection>> connections_;
   ShortInputs short_inputs_;
   uint64_t last_connection_ = 0;
@@ -233,6 +236,7 @@ class Loop final : public LoopHost {
   uint64_t now_ms_ = 0;   // 0: not read in this turn
   uint64_t tick_ms_ = 0;  // the period of the tick
   uint64_t ticked_ms_ = 0;
+  uint64_t turn_ms_ = 0;  // when the last turn began
   uint64_t busy_until_ms_ = 0;
   uint64_t next_second_ms_ = 0;
   // What was durable when the disk last moved or nothing waited for it, and when that was, by

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "clients/admission.h"
 #include "network/dialed_link.h"
 #include "network/tcp_stream.h"
 #include "network/tls_session.h"
@@ -31,6 +32,7 @@ class LoopHost {
   virtual ReadBuffer& read_buffer() = 0;
   virtual Node& node() = 0;
   virtual Server& server() = 0;
+  virtual Admission& admission() = 0;
   virtual Shared& shared() = 0;
   virtual const PeerTrust& peer_trust() const = 0;
   virtual bool draining() const = 0;

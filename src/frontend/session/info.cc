@@ -326,6 +326,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("vnodes_to_compare", facts.vnodes_to_compare)("healed_keys", facts.healed_keys)(
       "settled_keys", facts.settled_keys)("reaped_pages", facts.reaped_pages);
   lines("staged_pages", facts.staged_pages);
+  lines("admission_waits", facts.totals[Counter::kAdmissionWaits]);
+  lines("admission_wait_ms", facts.totals[Counter::kAdmissionWaitMs]);
+  lines("retried_writes", facts.retried_writes);
+  lines("unknown_outcomes", facts.totals[Counter::kUnknownOutcomes]);
   lines("oldest_floor_age_sec", (facts.floor_age_ms + 999) / 1000);
   lines("oldest_floor_held_by", facts.floor_held_by);
   uint64_t hints = 0, age_ms = 0;

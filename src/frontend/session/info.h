@@ -103,6 +103,7 @@ struct InfoFacts {
   uint64_t compared_keys = 0;
   uint64_t healed_keys = 0;
   uint64_t settled_keys = 0;
+  uint64_t retried_writes = 0;
   uint64_t reaped_pages = 0;
   uint64_t staged_pages = 0;
   uint64_t floor_age_ms = 0;  // of the oldest floor that is held; 0: none is

@@ -570,6 +570,7 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->vnodes_to_compare = shared_.counters().vnodes_to_compare();
   facts->healed_keys = shared_.counters().healed_keys();
   facts->settled_keys = shared_.counters().settled_keys();
+  facts->retried_writes = shared_.counters().retried_writes();
   facts->reaped_pages = shared_.counters().reaped_pages();
   facts->staged_pages = shared_.counters().staged_pages();
   FillFloor(shared_, *view, facts);

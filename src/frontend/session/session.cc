@@ -23,6 +23,8 @@ ParserLimits LimitsOf(const Server& server) {
 
 // Memory that a session keeps for input to come.
 constexpr size_t kInputBytesKept = size_t{64} << 10;
+// While a command waits for admission, what is beyond this waits in the socket.
+constexpr size_t kUnadmittedBytesMax = size_t{16} << 10;
 // An argument gets its room when so much of it has come: one part of so many.
 constexpr size_t kArgumentParts = 128;
 
@@ -35,6 +37,8 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
       hot_keys_(server.hot_keys().OfLoop(node.loop())),
       user_(server.acl(), names.is_internal),
       timer_(server, node.loop(), client_),
+      admission_(names.is_internal ? nullptr : names.admission),
+      connection_(names.connection),
       parser_(LimitsOf(server)),
       consistency_(server.DefaultConsistency()),
       transaction_(std::make_unique<Transaction>()) {
@@ -61,14 +65,14 @@ Session::~Session() {
   if (client_.monitor) server_.monitors().Remove(&client_);
   server_.waiters().Release(&client_);
   if (blocked_ != nullptr) server_.waiters().Remove(&client_);
-  if (blocked_ != nullptr && blocked_->request != 0) node_.Abandon(blocked_->request);
+  if (blocked_ != nullptr && blocked_->request != 0) Abandon(blocked_->request);
   server_.clients().Remove(&client_);
   server_.tracking().Leave(&client_);
   UnsubscribeFromAll();
   if (piped_reply_ != nullptr) piped_reply_->Close(BytePipe::State::kBroken);
   node_.OnDisconnect(client_.id);
-  for (uint64_t request : flight_.requests()) node_.Abandon(request);
-  if (transaction_->request != 0) node_.Abandon(transaction_->request);
+  for (uint64_t request : flight_.requests()) Abandon(request);
+  if (transaction_->request != 0) Abandon(transaction_->request);
 }
 
 void Session::OnBytes(std::string_view bytes, uint64_t now_ms) {
@@ -99,6 +103,7 @@ void Session::MakeRoom() {
 }
 
 void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
+  if (admission_ != nullptr) admission_->End(reply.request, now_ms);
   CountLookups(reply.lookups);
   if (reply.request == roster_request_) EndRosterChange();
   if (blocked_ != nullptr && blocked_->request == reply.request) {
@@ -147,6 +152,7 @@ void Session::GiveUpOnDisk(uint64_t durable) {
 }
 
 bool Session::ReadingPaused() const {
+  if (awaits_admission_since_ms_ != 0 && input_bytes() >= kUnadmittedBytesMax) return true;
   return chain_.pending() >= window_.replies() || chain_.bytes() >= kOutputWaitingBytesMax ||
          ((waits_for_ != 0 || stalled_ || WantsTicks()) && input_bytes() >= kInputWaitingBytesMax);
 }
@@ -248,8 +254,8 @@ void Session::ResetState() {
 bool Session::CanRun() const {
   return commands_left_ > 0 && !closing_ && waits_for_ == 0 && sleeps_until_ms_ == 0 &&
          blocked_ == nullptr && piped_reply_ == nullptr && !transaction_->running &&
-         !client_.is_held && chain_.pending() < window_.replies() &&
-         chain_.bytes() < kOutputWaitingBytesMax;
+         awaits_admission_since_ms_ == 0 && !client_.is_held &&
+         chain_.pending() < window_.replies() && chain_.bytes() < kOutputWaitingBytesMax;
 }
 
 void Session::RunInput(uint64_t now_ms) {

@@ -23,6 +23,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/byte_pipe.h"
+#include "clients/admission.h"
 #include "clients/clients.h"
 #include "clients/tracking.h"
 #include "clients/waiters.h"
@@ -64,6 +65,8 @@ class Session {
     bool tls = false;
     std::function<void()> wake = {};  // Client::wake
     bool is_internal = false;
+    Admission* admission = nullptr;  // Of its loop. Null: its commands never wait for room.
+    uint64_t connection = 0;         // As the loop numbers it.
   };
   // `server` and `node` outlive the session.
   Session(Server& server, Node& node, Face face, Peername names, uint64_t now_ms);
@@ -94,6 +97,10 @@ class Session {
 
   // A turn of the loop begins: as many commands as a turn may have can run.
   void BeginTurn() { commands_left_ = kCommandsPerTurn; }
+  // The turn has taken long enough: no more commands run in it.
+  void EndTurn() { commands_left_ = 0; }
+  // It has waited for room, and the loop is about to call OnBytes with nothing.
+  void OnAdmitted(uint64_t now_ms);
   // Commands wait for the next turn: the loop calls BeginTurn and OnBytes with nothing in it.
   bool WaitsForTurn() const { return stalled_ && commands_left_ == 0; }
 
@@ -238,6 +245,13 @@ class Session {
   Request RequestOf(const CommandRow& row, Args args, const Consistency& consistency,
                     uint64_t now_ms);
 
+  // Admission control (session_admission.cc).
+  Admission::Ticket TicketOf(const CommandRow& row, Args args);
+  Admission::Ticket TicketOfExec();
+  bool Admit(const Admission::Ticket& ticket, uint64_t now_ms);  // False: the command waits.
+  void Expect(uint64_t request, const Admission::Ticket& ticket, uint64_t now_ms);
+  void Abandon(uint64_t request);
+
   // Blocking commands (session_blocking.cc).
   void BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency,
                      uint64_t now_ms);
@@ -333,6 +347,10 @@ class Session {
   SessionUser user_;
   CommandTimer timer_;
   ReplyWindow window_;
+  Admission* const admission_;
+  const uint64_t connection_;
+  uint64_t awaits_admission_since_ms_ = 0;  // 0: it does not.
+  Admission::Ticket steps_ticket_;          // Of the WATCH or EXEC that runs.
 
   CommandParser parser_;
   std::string input_;       // What has arrived; whole commands that wait may be in it.

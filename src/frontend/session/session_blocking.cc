@@ -106,7 +106,7 @@ void Session::TryBlocked(uint64_t now_ms) {
       node_.Submit(RequestOf(*blocked_->row, args, blocked_->consistency, now_ms), &reply, now_ms);
   if (submitted.done) return OnTried(reply, submitted.after, now_ms);
   blocked_->request = submitted.id;
-  new_requests_.push_back(submitted.id);
+  Expect(submitted.id, TicketOf(*blocked_->row, args), now_ms);
 }
 
 void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {

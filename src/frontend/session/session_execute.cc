@@ -279,6 +279,8 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   std::unique_ptr<FollowUp> follow_up = PlanFollowUp(called, args);
   const bool runs_alone = follow_up != nullptr && follow_up->runs_alone();
   if (runs_alone && HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+  const bool may_lack_room = admission_ != nullptr && !admission_->IsOpen();
+  if (may_lack_room && !Admit(TicketOf(row, args), now_ms)) return Ran::kWaits;
   BeginCommand(called, args);
   if ((row.flags & kFlagBlocking) != 0) {
     BeginBlocking(row, args, consistency, now_ms);
@@ -307,8 +309,8 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   if (runs_alone) waits_for_ = submitted.id;
   timer_.Pending(submitted.id);
   chain_.Pending(submitted.id);
+  Expect(submitted.id, TicketOf(row, args), now_ms);
   flight_.Add(submitted.id, alone ? TouchOf(row, args, consistency) : touch);
-  new_requests_.push_back(submitted.id);
   return Ran::kYes;
 }
 
@@ -448,6 +450,7 @@ void Session::Answered(std::string_view reply, uint64_t after) {
 void Session::CountReply(std::string_view reply) {
   if (!reply.starts_with("-")) return;
   statistics_.Add(Counter::kErrors);
+  if (reply.ends_with("may still take effect\r\n")) statistics_.Add(Counter::kUnknownOutcomes);
   server_.errors().Add(reply.substr(1));
 }
 

@@ -64,6 +64,8 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
   Transaction& transaction = *transaction_;
   if (row.name == "watch") {
     if (IsCrossSlot(row, args)) return Reject(row, args, kCrossSlot);
+    steps_ticket_ = TicketOf(row, args);
+    if (!Admit(steps_ticket_, now_ms)) return Ran::kWaits;
     if (!Watch(row, args)) return Ran::kYes;
     BeginCommand(row, args);
   } else {
@@ -82,6 +84,8 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
       EndTransaction();
       return Fail(row, args, error);
     }
+    steps_ticket_ = TicketOfExec();
+    if (!Admit(steps_ticket_, now_ms)) return Ran::kWaits;
     BeginUntold(row, args);
     transaction.is_exec = true;
     transaction.word = args[0];
@@ -152,7 +156,7 @@ void Session::RunSteps(uint64_t now_ms) {
       continue;
     }
     transaction.request = submitted.id;
-    new_requests_.push_back(submitted.id);
+    Expect(submitted.id, steps_ticket_, now_ms);
     if (transaction.first_request != 0) return;
     transaction.first_request = submitted.id;
     timer_.Pending(submitted.id);

@@ -21,10 +21,13 @@ enum class Counter : uint8_t {
   kEvicted,      // Disconnected: maxmemory-clients.
   kInputBytes,
   kOutputBytes,
-  kReads,   // Times that bytes arrived ...
-  kWrites,  // ... or left.
+  kReads,            // Times that bytes arrived ...
+  kWrites,           // ... or left.
+  kAdmissionWaits,   // Times that a connection has waited for room (clients/admission.h) ...
+  kAdmissionWaitMs,  // ... and how long.
+  kUnknownOutcomes,  // Replies that say that a write may still take effect.
 };
-inline constexpr size_t kCounters = 11;
+inline constexpr size_t kCounters = 14;
 
 class Totals {
  public:

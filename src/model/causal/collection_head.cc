@@ -41,4 +41,11 @@ uint64_t AncestorOf(const Version& version) {
                                                            : 0;
 }
 
+bool HasDetachedPages(Kind kind, std::string_view payload) {
+  if (kind != Kind::kList && kind != Kind::kStream) return false;
+  ByteReader in(payload);
+  CollectionHead::Decode(in);
+  return !in.Bytes().empty();
+}
+
 }  // namespace kindred

@@ -24,7 +24,7 @@ struct CollectionHead {
   // is never used again. Time 0: it has never had a page.
   Dot tree;
   uint64_t next_page = 1;
-  uint64_t pages = 0;
+  uint64_t pages = 0;        // with those that are detached
   uint64_t page_bytes = 0;   // of all of them
   uint64_t due_ms = kNever;  // when the first of its elements expires
   // Of an edit: when the last version that it descends from and that was no edit was written;
@@ -41,6 +41,9 @@ struct CollectionHead {
 
 // 0: it is no edit. A guarded write that keeps an edit's bytes, such as EXPIRE, makes none.
 uint64_t AncestorOf(const Version& version);
+
+// It is a list or a stream whose trimmed pages are not all deleted yet (tree/detached.h).
+bool HasDetachedPages(Kind kind, std::string_view payload);
 
 }  // namespace kindred
 

@@ -23,13 +23,20 @@ std::string CopyFor(std::string_view operations, std::string_view value) {
   return copy;
 }
 
+// One write may have tens of thousands of pages, and each passes through many hands.
+void ShareIfPage(Change* change) {
+  constexpr size_t kSharedPageBytesMin = 256;
+  if (change->kind == Kind::kPage && change->bytes.size() >= kSharedPageBytesMin)
+    change->bytes.Share();
+}
+
 }  // namespace
 
 void Change::Add(Change next) {
   if (next.what == What::kNone) return;
   if (next.what != What::kPart || what == What::kNone) {
     *this = std::move(next);
-    return;
+    return ShareIfPage(this);
   }
   CHECK(what != What::kDelete && next.kind == kind);
   expires_ms = next.expires_ms;
@@ -53,6 +60,7 @@ bool Change::Complete(const Version* newest) {
     std::string value = CopyFor(bytes, newest->payload);
     if (!Operate(kind, bytes, &value)) return false;
     bytes = std::move(value);
+    ShareIfPage(this);
   }
   what = What::kPut;
   return true;
@@ -75,6 +83,7 @@ bool Change::Decode(ByteReader& in, Change* out) {
   out->kind = static_cast<Kind>(in.U8());
   out->expires_ms = in.U64();
   out->bytes.Assign(in.Bytes());
+  ShareIfPage(out);
   return in.ok() && out->kind != Kind::kTombstone && IsKind(static_cast<uint8_t>(out->kind));
 }
 

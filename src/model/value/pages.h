@@ -34,6 +34,8 @@ struct PageName {
 
 // What one command may change of one collection, in one group or transaction.
 inline constexpr size_t kChangedPagesMax = 50'000;
+// What one write deletes of the pages that a trim has detached (tree/detached.h).
+inline constexpr size_t kPrunedPagesMax = 512;
 // With this the anchor of a staged tree begins (request/staged_trees.h).
 inline constexpr std::string_view kAnchorPrefix = "\xffstaged until ";
 
@@ -58,6 +60,9 @@ class PageSource {
   virtual Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) = 0;
   // How often it has answered kMissed.
   virtual size_t missed() const = 0;
+  // Counts work, in steps of up to about a microsecond. False: the run takes too long for this
+  // thread. That counts as a miss, and the run is repeated on a worker (request/long_run.h).
+  virtual bool Spend(uint64_t /*steps*/) { return true; }
   virtual Dot NameTree() = 0;
   // The size at which a page is split.
   virtual size_t page_bytes() const = 0;

@@ -38,9 +38,10 @@ bool Liveness::OnHeard(Peer peer, uint32_t lane, uint64_t now_ms) {
   return changed && link.up;
 }
 
-bool Liveness::OnTick(uint64_t now_ms) {
+bool Liveness::OnTick(uint64_t now_ms, std::optional<uint32_t> lane) {
   bool changed = false;
   for (size_t i = lanes_; i < links_.size(); ++i) {  // behind those to this node itself
+    if (lane.has_value() && i % lanes_ != *lane) continue;
     Link& link = links_[i];
     const uint64_t silence_ms = suspect_after_ms_ + round_trip_ms(static_cast<Peer>(i / lanes_));
     if (link.up && !link.silent && now_ms > link.heard_ms + silence_ms) {
@@ -83,6 +84,15 @@ bool Liveness::gone(Peer peer) const {
     if (index < links_.size() && links_[index].gone) return true;
   }
   return false;
+}
+
+uint64_t Liveness::heard_ms(Peer peer) const {
+  uint64_t last_ms = 0;
+  for (uint32_t lane = 0; lane < lanes_; ++lane) {
+    const size_t index = static_cast<size_t>(peer) * lanes_ + lane;
+    if (index < links_.size()) last_ms = std::max(last_ms, links_[index].heard_ms);
+  }
+  return last_ms;
 }
 
 uint64_t Liveness::link_up_since_ms(Peer peer) const {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "membership/round_trip.h"
@@ -23,7 +24,8 @@ class Liveness {
   bool OnUp(Peer peer, uint32_t lane, uint64_t now_ms);
   bool OnDown(Peer peer, uint32_t lane);
   bool OnHeard(Peer peer, uint32_t lane, uint64_t now_ms);
-  bool OnTick(uint64_t now_ms);
+  // Each loop looks at its own lane, as nothing is heard there while that loop is busy.
+  bool OnTick(uint64_t now_ms, std::optional<uint32_t> lane = {});
   // A peer of another site may be silent for a round trip longer. Whether that has changed.
   bool OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
     return round_trips_[peer].Add(ms, now_ms);
@@ -38,6 +40,7 @@ class Liveness {
   bool link_up(Peer peer) const;               // all links up: what is sent may still arrive
   bool gone(Peer peer) const;                  // some link has been down for longer than that
   uint64_t link_up_since_ms(Peer peer) const;  // REQUIRES: link_up(peer)
+  uint64_t heard_ms(Peer peer) const;          // on any link; 0: never
 
  private:
   struct Link {

@@ -24,6 +24,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/record.h"
+#include "message/retry_messages.h"
 #include "message/snapshot_messages.h"
 #include "topology/topology.h"
 #include "value/change.h"
@@ -91,6 +92,7 @@ struct Guarded {
   // A record key of the own database. Not empty: this is the part of a transaction on keys of
   // several vnodes, and what stands there says what becomes of it (state/decisions.h).
   std::string decision = {};
+  std::string history = {};  // extension: HistoryEntry::Encode
 
   bool IsKeptAside() const { return items.size() > 1 || !concluded.empty() || !decision.empty(); }
 };
@@ -239,11 +241,10 @@ struct Verdict {
 
 // --- whole requests
 
-// A command may be sent to two nodes, one after the other, when the first falls silent. At most one
-// of them runs it (coordinator/coordinator.h).
+// A command is run only if no other node has written its keys since it was sent (routing/router.h).
 struct Once {
   uint64_t sent = 0;    // a time of the coordinator's clock from before it was sent; 0: to one only
-  bool second = false;  // another node has it, too
+  bool second = false;  // another node has it, too; before version 29
 };
 
 // Commands on keys of one slot, for their primary, which runs them as one.
@@ -271,6 +272,7 @@ struct Forward {
   std::vector<Watch> watches;
   uint64_t writer = 0;        // a client that does not want to hear of its own changes; 0: another
   std::string decision = {};  // see Guarded
+  Attempt attempt = {};       // extension
 };
 enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
@@ -287,7 +289,8 @@ struct Forwarded {
   std::string reply;  // RESP bytes; an error text if refused or unknown
   // kNotHere: the answering node's; it may do what is sent later. kDone: JobResult::group_time.
   uint64_t clock = 0;
-  Lookups lookups = {};  // of the command
+  Lookups lookups = {};      // of the command
+  bool is_recorded = false;  // extension: every other attempt gets the same answer
 };
 
 // --- many keys
@@ -761,7 +764,7 @@ using AnyMessage =
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
                  SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion, GroupAsk,
-                 GroupTell>;
+                 GroupTell, HistoryAsk, HistoryTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

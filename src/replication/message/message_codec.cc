@@ -10,24 +10,37 @@ namespace kindred {
 namespace {
 
 constexpr size_t kTypes = std::variant_size_v<AnyMessage>;
-static_assert(kTypes <= 0x100, "a message's type is one byte");
+constexpr uint8_t kExtendedBit = 0x80;
+static_assert(kTypes <= kExtendedBit, "a message's type is seven bits");
+
+void AllFields(auto& io, auto& message, bool is_extended) {
+  Fields(io, message);
+  if constexpr (requires { Extension(io, message); }) {
+    if (is_extended) Extension(io, message);
+  }
+}
 
 // Fills `message` with the alternative of number `type`; nothing if there is none of that number.
 template <size_t... kIndexes>
 bool ReadAs(size_t type, FieldReader& in, Message* message, std::index_sequence<kIndexes...>) {
+  const bool is_extended = (type & kExtendedBit) != 0;
   const auto read = [&](auto& alternative) {
-    Fields(in, alternative);
-    return in.ok();
+    AllFields(in, alternative, is_extended);
+    return in.ok() && is_extended == HasExtension(alternative);
   };
-  return ((type == kIndexes && read(message->emplace<kIndexes>())) || ...);
+  return ((type % kExtendedBit == kIndexes && read(message->emplace<kIndexes>())) || ...);
 }
 
 }  // namespace
 
 void EncodeMessage(const Message& message, std::string* out) {
-  ByteWriter(out).U8(static_cast<uint8_t>(message.index()));
-  FieldWriter writer(out);
-  std::visit([&writer](const auto& alternative) { Fields(writer, alternative); }, message);
+  const auto write = [&](const auto& alternative) {
+    const bool is_extended = HasExtension(alternative);
+    ByteWriter(out).U8(static_cast<uint8_t>(message.index() + (is_extended ? kExtendedBit : 0)));
+    FieldWriter writer(out);
+    AllFields(writer, alternative, is_extended);
+  };
+  std::visit(write, message);
 }
 
 bool DecodeMessage(ByteReader& reader, Message* message) {

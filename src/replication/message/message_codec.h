@@ -1,6 +1,7 @@
 // The byte forms of messages. One message:
 //
 //   [type u8 = index in Message][fields, in the order of the struct]
+//   [type u8 = index + 128][fields][extension]       if that is set (message_fields.h)
 //
 // integers as varints, strings with their length before them. A link's frame holds a turn's
 // messages:

@@ -97,7 +97,9 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "SnapshotKeep",
                                                                                   "ClusterVersion",
                                                                                   "GroupAsk",
-                                                                                  "GroupTell"};
+                                                                                  "GroupTell",
+                                                                                  "HistoryAsk",
+                                                                                  "HistoryTell"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

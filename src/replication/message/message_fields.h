@@ -237,6 +237,47 @@ void Fields(auto& io, Is<Forwarded> auto& forwarded) {
   io.Group("", forwarded.lookups);
 }
 
+void Fields(auto& io, Is<Attempt> auto& attempt) {
+  io.Group("request", attempt.request);
+  io.Time("since", attempt.since);
+  io.Word("pipeline", attempt.pipeline);
+  io.Flag("retry", attempt.is_retry);
+}
+
+void Fields(auto& io, Is<HistoryAsk> auto& ask) {
+  io.Group("", ask.version);
+  io.Time("since", ask.since);
+}
+
+void Fields(auto& io, Is<HistoryTell> auto& tell) {
+  io.List("", tell.entries, [](auto& its_io, auto& entry) { its_io.Blob("", entry); });
+}
+
+// --- extensions: fields that older nodes do not know, and that are sent only if they are set
+
+bool HasExtension(const auto&) { return false; }
+
+inline bool HasExtension(const Guarded& guarded) { return !guarded.history.empty(); }
+void Extension(auto& io, Is<Guarded> auto& guarded) { io.Blob("history", guarded.history); }
+
+inline bool HasExtension(const Writes& bundle) {
+  return std::ranges::any_of(bundle.writes, [](const Guarded& each) { return HasExtension(each); });
+}
+void Extension(auto& io, Is<Writes> auto& bundle) {
+  for (auto& each : bundle.writes) Extension(io, each);
+}
+
+inline bool HasExtension(const Forward& forward) { return !forward.attempt.empty(); }
+void Extension(auto& io, Is<Forward> auto& forward) { io.Group("", forward.attempt); }
+
+inline bool HasExtension(const Relayed<Forward>& relayed) { return HasExtension(relayed.message); }
+void Extension(auto& io, Is<Relayed<Forward>> auto& relayed) { Extension(io, relayed.message); }
+
+inline bool HasExtension(const Forwarded& forwarded) { return forwarded.is_recorded; }
+void Extension(auto& io, Is<Forwarded> auto& forwarded) {
+  io.Flag("recorded", forwarded.is_recorded);
+}
+
 // --- many keys
 
 void Fields(auto& io, Is<ScanAsk> auto& ask) {

@@ -16,6 +16,8 @@
 //       LOCAL_QUORUM in Forward; the primary zone in the topology; longer leases between sites
 //   28  ClusterVersion, which is sent to each node that has this version;
 //       outlines of groups in Tell and Nack; GroupAsk and GroupTell
+//   29  the extensions of Guarded, Forward and Forwarded; HistoryAsk and HistoryTell;
+//       lists and streams with detached subtrees
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -23,7 +25,7 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 28;
+inline constexpr uint8_t kMessageVersion = 29;
 // At most that of the last release.
 inline constexpr uint8_t kOldestMessageVersion = 22;
 
@@ -33,6 +35,8 @@ inline constexpr uint8_t kCollectionsVersion = 26;
 inline constexpr uint8_t kSnapshotsVersion = 27;
 inline constexpr uint8_t kSitesVersion = 27;
 inline constexpr uint8_t kOutlinesVersion = 28;
+inline constexpr uint8_t kRetriesVersion = 29;
+inline constexpr uint8_t kDetachedVersion = 29;  // tree/detached.h
 
 }  // namespace kindred
 

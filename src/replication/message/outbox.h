@@ -42,6 +42,8 @@ struct Outbox {
     uint32_t vnode = 0;
     uint64_t work = 0;
     std::vector<std::string> keys;
+    // Not null: a worker runs this first, and it returns the keys.
+    std::function<std::vector<std::string>()> task = {};
   };
   struct Doubt {  // a part waits for this decision: of this loop's own node
     std::string decision;
@@ -64,7 +66,8 @@ struct Outbox {
     uint64_t after = 0;
     std::string bytes;
     Lookups lookups = {};
-    uint64_t group_time = 0;  // see JobResult
+    uint64_t group_time = 0;   // see JobResult
+    bool is_recorded = false;  // see Forwarded
   };
   struct Load {  // a record that needs the disk: comes back as OnLoaded
     std::string key;

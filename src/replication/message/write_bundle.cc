@@ -9,7 +9,8 @@ bool WriteBundle::Add(Message& message) {
   auto* write = std::get_if<Guarded>(&message);
   if (write == nullptr || write->IsKeptAside()) return false;
   const Guarded::Item& item = write->items.front();
-  if (!item.kept.empty() || item.key.size() + item.change.bytes.size() > kWriteBytesMax)
+  if (!item.kept.empty() ||
+      item.key.size() + item.change.bytes.size() + write->history.size() > kWriteBytesMax)
     return false;
   writes_.push_back(std::move(*write));
   return true;

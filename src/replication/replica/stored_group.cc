@@ -13,6 +13,7 @@ namespace {
 
 constexpr uint8_t kFormatWithDecision = 2;
 constexpr uint8_t kFormatWithForms = 3;
+constexpr size_t kStoredItemBytes = 128;  // enough for most, besides the key and the value
 
 bool IsWhole(const Change& change) {
   return change.what == Change::What::kPut || change.what == Change::What::kDelete;
@@ -65,7 +66,14 @@ std::string MetaKeyOfGroup(const Guarded& group) {
 std::string EncodeGroup(const Guarded& group, std::span<const Change> patches) {
   const bool has_forms = !std::ranges::all_of(patches, IsWhole) ||
                          std::ranges::any_of(group.items, &Guarded::Item::is_marker);
+  size_t size = 0;
+  for (size_t i = 0; i < group.items.size(); ++i) {
+    const Guarded::Item& item = group.items[i];
+    size += kStoredItemBytes + item.key.size() +
+            (patches.empty() ? item.change : patches[i]).bytes.size();
+  }
   std::string bytes;
+  bytes.reserve(size);
   ByteWriter out(&bytes);
   out.U8(has_forms ? kFormatWithForms : kFormatWithDecision);
   out.Varint(group.items.size());

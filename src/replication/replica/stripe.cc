@@ -188,7 +188,9 @@ void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& 
     batch->Put(Column::kMeta, std::string(kFormatKey), {kFormatOfCollections});
   }
   if (!has_collections_) return;
-  if (LeavesTree(before, after)) slots_to_reap_.insert(slot);
+  const auto is_trimmed = [](const Version& v) { return HasDetachedPages(v.kind, v.payload); };
+  if (LeavesTree(before, after) || std::ranges::any_of(after.versions, is_trimmed))
+    slots_to_reap_.insert(slot);
   has_merges_due_ = has_merges_due_ || IsMergeDue(after);
 }
 
@@ -445,9 +447,17 @@ void Stripe::RaiseFence(uint32_t vnode, uint64_t fence, Batch* batch) {
   batch->Put(Column::kMeta, std::move(key), std::move(value));
 }
 
+void Stripe::RestoreFence(uint64_t fence) { fence_ = collected_unseen_ = std::max(fence_, fence); }
+
+uint64_t Stripe::ForgottenUpTo(std::string_view key) const {
+  return std::max(
+      {flushed_[DbOf(key)], collected_unseen_, collected_[Hash64(key) % collected_.size()]});
+}
+
 void Stripe::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
   Batch batch;
   RaiseFence(vnode, promises.fence, &batch);
+  collected_unseen_ = std::max(collected_unseen_, promises.fence);
   if (const auto log = grants_.Heed(vnode, promises.holder, promises.granted_until)) {
     batch.Put(Column::kMeta, Grants::MetaKey(vnode), log->Encode());
   }
@@ -475,6 +485,8 @@ void Stripe::Settle(std::span<CachedRecord* const> entries, uint32_t vnode, uint
   RaiseFence(vnode, fence, &batch);
   std::vector<Record> settled;
   for (CachedRecord* entry : entries) {
+    uint64_t& collected = collected_[Hash64(entry->key()) % collected_.size()];
+    for (const Dot& dot : entry->record.context) collected = std::max(collected, dot.time);
     AddTo(&batch, *entry, settled.emplace_back(Settled(entry->record)));
   }
   const uint64_t sequence = store_.Commit(std::move(batch));

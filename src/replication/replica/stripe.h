@@ -131,7 +131,9 @@ class Stripe {
   DigestTell::Promises PromisesOf(uint32_t vnode, const Topology& topology) const;
   // What was named, or gathered, before this time is not taken any more.
   uint64_t fence() const { return fence_; }
-  void RestoreFence(uint64_t fence) { fence_ = std::max(fence_, fence); }
+  void RestoreFence(uint64_t fence);
+  // Writes of the key up to this time may have left no trace: they were collected or flushed.
+  uint64_t ForgottenUpTo(std::string_view key) const;
   static constexpr char kFencePrefix[] = "fence/";
 
   // Where a large collection has been deleted or replaced since the last call
@@ -234,6 +236,10 @@ class Stripe {
   bool has_collections_ = false;
   bool has_merges_due_ = false;
   uint64_t fence_ = 0;
+  // The latest dot that was let go of, by a hash of its key; and a bound for all that this process
+  // has not seen go.
+  std::array<uint64_t, 256> collected_{};
+  uint64_t collected_unseen_ = 0;
   bool is_alone_ = false;
 };
 

@@ -82,7 +82,9 @@ bool HasValidFields(const RangeTell& m) {
 }
 
 bool HasValidFields(const Forward& m) {
-  return HaveRecordKeys(m.watches) && IsRecordKeyOrEmpty(m.decision);
+  const bool may_be_recorded = m.once.sent != 0 && m.decision.empty() && !m.context.has_value();
+  return HaveRecordKeys(m.watches) && IsRecordKeyOrEmpty(m.decision) &&
+         (m.attempt.empty() || may_be_recorded);
 }
 
 bool HasValidFields(const Settle& m) {

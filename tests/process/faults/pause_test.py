@@ -1,6 +1,6 @@
 """SIGSTOP of one node: reads and writes through the two others go on, and none fails. What waits for
-the paused node goes to another when it has been silent for the time of two hedges. Only what it had
-already begun to run may have an unknown outcome. With two nodes paused, nothing is committed."""
+the paused node goes to another when it has been silent for the time of two hedges. With two
+nodes paused, nothing is committed."""
 
 import os
 import select
@@ -164,7 +164,7 @@ def check_requests(requests, paused, stopped, resumed, is_first_of):
     check_time(max(r[1] for r in during), SILENCE + MARGIN, "a request while the node was silent")
     assert by_place[True] and by_place[False], "keys of both kinds were meant"
     begun = [r for r in requests if r[0] < stopped and r[4] is not None]
-    assert all("may still take effect" in r[4] for r in begun), begun
+    assert not begun, begun
     failed = [r for r in during if r[4] is not None]
     assert not failed, f"failed {failed[0][0] - stopped:.3f} s after the pause: {failed[0]}"
     assert len(late) > 100, f"only {len(late)} requests ran once the node was suspect"

@@ -10,6 +10,8 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "collection/collection.h"
@@ -45,8 +47,11 @@ class List {
   void Insert(uint64_t rank, std::string_view element) { tree_.Insert(rank, {}, element); }
   void Replace(uint64_t rank, std::string_view element) { tree_.Replace(rank, element); }
   void Erase(uint64_t from, uint64_t to) { tree_.Erase(from, to); }
+  // The same for a range of any size, which is not read.
+  void Trim(uint64_t from, uint64_t to) { collection_.Trim(tree_, from, to); }
   // REQUIRES: count <= size()
   void EraseEnd(End end, uint64_t count);
+  void EraseRanks(std::vector<uint64_t> ranks) { tree_.EraseRanks(std::move(ranks)); }
 
  private:
   Collection& collection_;

@@ -61,16 +61,17 @@ void Lrange(CommandKeys& keys, Args args, ReplyWriter& reply) {
             [&](std::string_view element) { reply.Bulk(element); });
 }
 
-void KeepOnly(CommandKey& key, List& list, RankRange kept) {
+void KeepOnly(CommandKey& key, List& list, RankRange kept, const Call& call) {
   if (kept.size() == 0) return key.Delete();
   const uint64_t removed = list.size() - kept.size();
-  if (removed >= kTrimByCopyMin && removed > kept.size()) {
+  const bool is_cheap = !call.may_detach || kept.size() <= call.pruned_pages_max;
+  if (removed >= kTrimByCopyMin && removed > kept.size() && is_cheap) {
     List copy(key.Replace(Kind::kList, key.value()->expires_ms));
     return list.Scan(kept.from, kept.to, Tree::Order::kAscending,
                      [&](std::string_view element) { copy.Push(List::End::kRight, element); });
   }
-  list.Erase(kept.to, list.size());
-  list.Erase(0, kept.from);
+  list.Trim(kept.to, list.size());
+  list.Trim(0, kept.from);
 }
 
 void Ltrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -78,7 +79,7 @@ void Ltrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const int64_t stop = IntegerArgument(args[3]);
   if (Collection* const found = keys[0].Find(Kind::kList)) {
     List list(*found);
-    KeepOnly(keys[0], list, RanksOf(start, stop, list.size()));
+    KeepOnly(keys[0], list, RanksOf(start, stop, list.size()), keys.call());
     keys[0].Notify('l', "ltrim");
   }
   reply.Simple("OK");

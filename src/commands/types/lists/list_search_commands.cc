@@ -1,5 +1,4 @@
 // Commands that search a list for an element.
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -100,17 +99,6 @@ void Linsert(CommandKeys& keys, Args args, ReplyWriter& reply) {
   reply.Integer(static_cast<int64_t>(list.size()));
 }
 
-// Erases from the tail, so that the remaining ranks stay true, and neighbours in one step.
-void EraseRanks(List& list, std::vector<uint64_t> ranks) {
-  std::ranges::sort(ranks);
-  while (!ranks.empty()) {
-    const uint64_t to = ranks.back() + 1;
-    uint64_t from = to;
-    for (; !ranks.empty() && ranks.back() + 1 == from; ranks.pop_back()) --from;
-    list.Erase(from, to);
-  }
-}
-
 void Lrem(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const int64_t count = IntegerArgument(args[2]);
   Collection* const found = keys[0].Find(Kind::kList);
@@ -123,7 +111,7 @@ void Lrem(CommandKeys& keys, Args args, ReplyWriter& reply) {
   if (ranks.empty()) return;
   keys[0].Notify('l', "lrem");
   if (ranks.size() == list.size()) return keys[0].Delete();
-  EraseRanks(list, std::move(ranks));
+  list.EraseRanks(std::move(ranks));
 }
 
 constexpr CommandRow kListSearchRows[] = {

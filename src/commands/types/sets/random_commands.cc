@@ -70,7 +70,7 @@ void Spop(CommandKeys& keys, Args args, ReplyWriter& reply) {
   }
   const std::vector<uint64_t> ranks = DrawRanks(count, set.size(), keys.random());
   WriteMembersAt(set, ranks, reply);
-  ForEachElement(ranks.size(), [&](size_t i) { set.RemoveAt(ranks[i]); });
+  set.RemoveAt(ranks);
 }
 
 void Srandmember(CommandKeys& keys, Args args, ReplyWriter& reply) {

@@ -15,6 +15,8 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "collection/collection.h"
@@ -50,7 +52,7 @@ class Set {
   // A member that is there is added anew, so that a concurrent remove does not take it.
   bool Renew(std::string_view member);
   bool Remove(std::string_view member);
-  void RemoveAt(uint64_t rank) { members_.Erase(rank); }
+  void RemoveAt(std::vector<uint64_t> ranks) { members_.EraseRanks(std::move(ranks)); }
   // Quicker than to add them one by one. REQUIRES: it is new, and no member is there twice
   void Fill(std::span<const std::string_view> members);
 

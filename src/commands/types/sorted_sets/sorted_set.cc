@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <utility>
 
 #include "base/bytes.h"
 #include "tree/tree_stop.h"
@@ -184,11 +185,13 @@ bool SortedSet::Remove(std::string_view member) {
 }
 
 void SortedSet::Erase(uint64_t from, uint64_t to) {
+  std::vector<uint64_t> ranks;
   Scan(from, to, Tree::Order::kAscending, [&](std::string_view member, double) {
     const Dictionary::Place place = by_member_.Find(member);
     if (!place.value.has_value()) FailAsDamaged();
-    by_member_.Erase(place.rank);
+    ranks.push_back(place.rank);
   });
+  by_member_.EraseRanks(std::move(ranks));
   by_score_.Erase(from, to);
 }
 

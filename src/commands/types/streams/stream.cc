@@ -33,7 +33,7 @@ Stream::Counters Stream::counters() const {
 }
 
 StreamBlocks Stream::OpenBlocks() const {
-  return {tree(StreamTree::kOlderBlocks), tree(StreamTree::kNewestBlock), Totals()};
+  return {*collection_, tree(StreamTree::kOlderBlocks), tree(StreamTree::kNewestBlock), Totals()};
 }
 
 void Stream::SetCounters(const Counters& counters) {
@@ -130,7 +130,7 @@ uint64_t Stream::Trim(const StreamTrim& trim) {
   if (trim.excess == 0 && !trim.id_min.has_value()) return 0;
   StreamBlocks blocks = OpenBlocks();
   const uint64_t count = blocks.Trim(trim);
-  entries().Erase(0, count);
+  collection_->Trim(entries(), 0, count);
   blocks.Save(Totals());
   return count;
 }

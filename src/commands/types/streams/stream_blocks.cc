@@ -66,8 +66,8 @@ std::string StreamBlocks::Block::Encode() const {
   return encoded;
 }
 
-StreamBlocks::StreamBlocks(Tree& older, Tree& saved, Totals totals)
-    : older_(older), saved_(saved), loose_(totals.size) {
+StreamBlocks::StreamBlocks(Collection& stream, Tree& older, Tree& saved, Totals totals)
+    : stream_(stream), older_(older), saved_(saved), loose_(totals.size) {
   if (saved_.empty()) return;
   ByteReader in(saved_.At(0).value);
   if (in.Varint() != totals.size || in.Varint() != totals.entries_added) return;
@@ -78,7 +78,7 @@ StreamBlocks::StreamBlocks(Tree& older, Tree& saved, Totals totals)
 
 void StreamBlocks::Save(Totals totals) {
   if (!newest_.has_value()) {
-    older_.Erase(0, older_.size());
+    stream_.Trim(older_, 0, older_.size());
     return saved_.Erase(0, saved_.size());
   }
   std::string encoded;
@@ -114,7 +114,7 @@ void StreamBlocks::Append(StreamId id, EntryWords words) {
   const EntrySizes entry(words);
   const Block fresh = {id, id, 0, 0, kEmptyBlockBytes + entry.field_bytes, entry.fields};
   if (!newest_.has_value()) {
-    older_.Erase(0, older_.size());
+    stream_.Trim(older_, 0, older_.size());
     newest_ = fresh;
   } else if (newest_->added >= kBlockEntries || newest_->bytes + entry.raw_bytes >= kBlockBytes) {
     older_.Append(OrderedKey({newest_->last.ms, newest_->last.sequence}), newest_->Encode());
@@ -152,6 +152,14 @@ uint64_t StreamBlocks::Trim(const StreamTrim& trim) {
   if (loose_ > 0 || !newest_.has_value()) return removed;
 
   uint64_t blocks = 0;
+  // All blocks before that of the last entry to remove go, so they need not be read.
+  if (most - removed > kBlockEntries) {
+    Tree& entries = stream_.tree();
+    blocks = older_.LowerBound(entries.KeyAt(most - 1));
+    const StreamId first = At(blocks).first;
+    if (blocks > 0) removed = entries.LowerBound(OrderedKey({first.ms, first.sequence}));
+    if (removed > most) FailAsDamaged();
+  }
   const auto take = [&](const Block& block) {
     const bool is_beyond =
         trim.id_min.has_value() ? block.last < *trim.id_min : removed < trim.excess;
@@ -160,10 +168,10 @@ uint64_t StreamBlocks::Trim(const StreamTrim& trim) {
     ++blocks;
     return true;
   };
-  older_.ScanWhile(0, older_.size(), Tree::Order::kAscending, [&](const Tree::Entry& entry) {
+  older_.ScanWhile(blocks, older_.size(), Tree::Order::kAscending, [&](const Tree::Entry& entry) {
     return take(Block::Decode(IdOfKey(entry.key), ByteReader(entry.value)));
   });
-  older_.Erase(0, blocks);
+  stream_.Trim(older_, 0, blocks);
   if (older_.empty() && take(*newest_)) newest_.reset();
   if (trim.is_approximate) return removed;
   if (removed < most && newest_.has_value()) Shrink(0, most - removed);

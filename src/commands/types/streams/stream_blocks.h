@@ -23,6 +23,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "collection/collection.h"
 #include "streams/stream_id.h"
 #include "tree/tree.h"
 
@@ -47,8 +48,8 @@ class StreamBlocks {
     uint64_t entries_added = 0;
   };
 
-  // Trees 6 and 7, which outlive it.
-  StreamBlocks(Tree& older, Tree& saved, Totals totals);
+  // The stream and its trees 6 and 7, which outlive it.
+  StreamBlocks(Collection& stream, Tree& older, Tree& saved, Totals totals);
 
   // Loose entries count as full blocks.
   uint64_t Count() const;
@@ -77,6 +78,7 @@ class StreamBlocks {
   Block At(uint64_t index) const;
   void Shrink(uint64_t index, uint64_t entries);
 
+  Collection& stream_;
   Tree& older_;
   Tree& saved_;
   uint64_t loose_;

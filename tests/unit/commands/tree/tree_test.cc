@@ -12,6 +12,7 @@
 
 #include "base/hash.h"
 #include "tests/fixtures/fake_pages.h"
+#include "tree/detached.h"
 #include "tree/dictionary.h"
 #include "tree/tree_stop.h"
 
@@ -24,14 +25,26 @@ using Entries = std::vector<std::pair<std::string, std::string>>;
 struct StoredTree {
   // One command. Returns how many runs it took.
   size_t Do(const std::function<void(Tree&)>& command) {
+    return DoDetaching([&](Tree& tree, PageSet&, std::string*) { command(tree); });
+  }
+  void Cut(uint64_t from, uint64_t to) {
+    DoDetaching([&](Tree& tree, PageSet&, std::string* list) { tree.Erase(from, to, list); });
+  }
+  void Prune(size_t most) {
+    DoDetaching(
+        [&](Tree&, PageSet& pages, std::string* list) { PruneDetached(pages, most, list); });
+  }
+  size_t DoDetaching(const std::function<void(Tree&, PageSet&, std::string*)>& command) {
     return source.RunLoading([&] {
       const size_t missed = source.missed();
       const PageChanges none;
       PageSet pages(source, "owner", 0, head, none);
       try {
         Tree tree(pages, root, is_queue);
-        command(tree);
+        std::string list = detached;
+        command(tree, pages, &list);
         root = tree.Finish();
+        detached = list;
       } catch (...) {
         if (source.missed() == missed) throw;
         return;
@@ -61,6 +74,7 @@ struct StoredTree {
   CollectionHead head = {};
   Tree::Root root = {};
   size_t changed_pages = 0;
+  std::string detached = {};
 };
 
 void ExpectNoPageLeaked(const StoredTree& stored) {
@@ -133,6 +147,57 @@ TEST_P(RandomTree, ReplacesRangesAsAVectorDoes) {
     ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
   }
   ExpectNoPageLeaked(stored_);
+}
+
+TEST_P(RandomTree, CutsRangesAsAVectorDoesAndLosesNoPage) {
+  Entries model;
+  for (int step = 0; step < 100; ++step) {
+    std::vector<Tree::OwnedEntry> entries(random_.Below(300));
+    for (Tree::OwnedEntry& entry : entries) model.emplace_back("", entry.value = AnyValue());
+    stored_.Do([&](Tree& tree) { tree.ReplaceRange(tree.size(), tree.size(), entries); });
+    const uint64_t from = AnyRank(model.size()), to = from + AnyRank(model.size() - from);
+    stored_.Cut(from, to);
+    model.erase(model.begin() + from, model.begin() + to);
+    stored_.Prune(random_.Below(30));
+    ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
+    ExpectNoPageLeaked(stored_);
+  }
+  stored_.Cut(0, model.size());
+  while (!stored_.detached.empty()) stored_.Prune(50);
+  EXPECT_TRUE(stored_.source.stored.empty());
+}
+
+TEST_P(RandomTree, ErasesRanksAsAVectorDoes) {
+  Entries model;
+  for (int step = 0; step < 30; ++step) {
+    std::vector<Tree::OwnedEntry> entries(random_.Below(120));
+    for (Tree::OwnedEntry& entry : entries) model.emplace_back("", entry.value = AnyValue());
+    stored_.Do([&](Tree& tree) {
+      tree.ReplaceRange(tree.size(), tree.size(), entries);
+      tree.Insert(0, {}, "first");
+    });
+    model.insert(model.begin(), {"", "first"});
+    std::vector<uint64_t> ranks;
+    for (uint64_t rank = model.size(); rank-- > 0;) {
+      if (random_.Below(1 + step % 6) != 0) continue;
+      ranks.push_back(rank);
+      model.erase(model.begin() + rank);
+    }
+    stored_.Do([&](Tree& tree) { tree.EraseRanks(ranks); });
+    ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
+    ExpectNoPageLeaked(stored_);
+  }
+}
+
+TEST(Tree, ACutNeedsOnlyThePagesAlongIt) {
+  StoredTree stored;
+  stored.Fill(100'000);
+  std::erase_if(stored.source.stored, [](const auto& page) {
+    return page.second.find("element 50000") != std::string::npos;
+  });
+  stored.Cut(1000, 99'000);
+  EXPECT_LE(stored.changed_pages, 8u);
+  EXPECT_EQ(stored.Range(999, 1001), (Entries{{"", "element 999"}, {"", "element 99000"}}));
 }
 
 TEST_P(RandomTree, FindsKeysAsAMultisetDoes) {

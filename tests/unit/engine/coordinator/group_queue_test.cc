@@ -70,12 +70,16 @@ TEST_F(PipelinedScriptsTest, ARefusalIsThatOfAll) {
   EXPECT_EQ(replies_, (Words{":0\r\n", "-MISCONF\r\n", "-MISCONF\r\n"}));
 }
 
-TEST_F(PipelinedScriptsTest, APrimaryWithoutAQuorumIsAskedAgainUntilTheDeadlineIsNear) {
+TEST_F(PipelinedScriptsTest, APrimaryWithoutAQuorumIsAskedAgainUntilTheCeiling) {
   Gather(2);
   ASSERT_EQ(Gone(), 2u);
   Ran("-NOQUORUM\r\n", Outcome::kRefused);
   ASSERT_EQ(Gone(), 2u);
   now_ms_ += 950;
+  Ran("-NOQUORUM\r\n", Outcome::kRefused);
+  node_->OnTick(now_ms_ += 5);
+  ASSERT_EQ(Gone(), 2u);
+  now_ms_ += 29'045;
   Ran("-NOQUORUM\r\n", Outcome::kRefused);
   EXPECT_EQ(Gone(), 0u);
   EXPECT_EQ(replies_, (Words{":0\r\n", "-NOQUORUM\r\n", "-NOQUORUM\r\n"}));

@@ -159,6 +159,9 @@ class PlausibleDrawer {
     std::visit(
         [this](auto& m) {
           Fields(*this, m);
+          if constexpr (requires { Extension(*this, m); }) {
+            if (random_.Chance(0.5)) Extension(*this, m);
+          }
           if constexpr (requires { m.of_epoch; }) m.of_epoch = topology_.dealt_epoch();
           if constexpr (requires { m.at_epoch; }) m.at_epoch = topology_.epoch();
         },

@@ -21,6 +21,12 @@ class FlushedWrites : public ThreeNodesWrites {
     for (const Outbox::Reply& each : ServeDisk().replies) bytes += each.bytes;
     return bytes;
   }
+  // It goes on only as a retry, which gets no answers here.
+  void ExpectUnknown() {
+    EXPECT_EQ(shared_->counters().retried_writes(), 1u);
+    node_->OnTick(now_ms_ += 1000);
+    EXPECT_NE(Reply().find("may still take effect"), std::string::npos);
+  }
 };
 
 TEST_F(FlushedWrites, AreDoneIfAMajorityOfTheOthersHadTakenThem) {
@@ -61,7 +67,7 @@ TEST_F(FlushedWrites, AreOfUnknownOutcomeIfAnotherPrimaryMayHaveMetThem) {
   Flush();
   Answer(1, Ack{id_});
   Refuse(2);
-  EXPECT_NE(Reply().find("may still take effect"), std::string::npos);
+  ExpectUnknown();
 }
 
 TEST_F(FlushedWrites, AreOfUnknownOutcomeAlsoIfThatIsOverAgain) {
@@ -71,7 +77,7 @@ TEST_F(FlushedWrites, AreOfUnknownOutcomeAlsoIfThatIsOverAgain) {
   Flush();
   Answer(1, Ack{id_});
   Refuse(2);
-  EXPECT_NE(Reply().find("may still take effect"), std::string::npos);
+  ExpectUnknown();
 }
 
 TEST_F(FlushedWrites, OfGroupsAreDoneIfAMajorityOfTheOthersHadTakenThem) {
@@ -98,7 +104,7 @@ TEST_F(FlushedWrites, OfGroupsAreOfUnknownOutcomeIfAnotherPrimaryMayHaveMetThem)
   Flush();
   Answer(1, Ack{id_});
   Refuse(2);
-  EXPECT_NE(Reply().find("may still take effect"), std::string::npos);
+  ExpectUnknown();
 }
 
 }  // namespace

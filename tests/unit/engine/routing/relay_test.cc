@@ -51,7 +51,8 @@ TEST_F(RelayTest, ACommandGoesThroughTheRelayAndNoGrantIsAskedFor) {
   EXPECT_TRUE(SentIn<Prepare>(out).empty());
 }
 
-TEST_F(RelayTest, ThePrimaryIsNotSentACommandAgainByAnotherWay) {
+TEST_F(RelayTest, DuringAnUpgradeThePrimaryIsNotSentACommandAgainByAnotherWay) {
+  shared_->cluster().OnPeerVersion(peer_ids_.back(), kRetriesVersion - 1);
   std::string reply;
   Submit({"incr", BreakLinksAndFindKeyOfPeerOne()}, &reply);
   ServeDisk();

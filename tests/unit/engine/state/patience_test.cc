@@ -50,5 +50,15 @@ TEST(Patience, GoesOnForWhoHasStoodStillMeanwhile) {
   EXPECT_EQ(patience.MoreMs(later_ms + more_ms + 100), 0u);
 }
 
+TEST(Patience, APauseOfThisProcessCountsOnceAndForAMoment) {
+  Patience patience;
+  patience.OnTurn(10'000, 10'050);
+  EXPECT_EQ(patience.MoreMs(10'050), 0u);
+  patience.OnTurn(10'050, 11'550);
+  patience.OnTurn(10'060, 11'550);  // by another loop
+  EXPECT_EQ(patience.MoreMs(11'550), 1500u);
+  EXPECT_EQ(patience.MoreMs(12'550), 0u);
+}
+
 }  // namespace
 }  // namespace kindred

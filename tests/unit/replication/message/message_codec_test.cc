@@ -34,7 +34,8 @@ bool DecodesCanonicallyOrNot(std::string_view bytes) {
 template <typename T>
 constexpr size_t MemberCount() {
   // clang-format off
-  if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 13;
+  if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 14;
+  else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 13;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 12;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 11;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 10;
@@ -80,6 +81,7 @@ template <typename T>
 void ExpectAllMembersNamed(const T& empty) {
   MemberCollector collector;
   Fields(collector, empty);
+  if constexpr (requires { Extension(collector, empty); }) Extension(collector, empty);
   EXPECT_EQ(collector.count(), std::is_empty_v<T> ? 0 : MemberCount<T>()) << __PRETTY_FUNCTION__;
 }
 
@@ -90,6 +92,7 @@ TEST(MessageCodec, EveryMemberOfEveryStructIsSent) {
   ExpectAllMembersNamed(Decided());
   ExpectAllMembersNamed(NodeInfo());
   ExpectAllMembersNamed(Once());
+  ExpectAllMembersNamed(Attempt());
   ExpectAllMembersNamed(BrokenLink());
   ExpectAllMembersNamed(LinkReport::SlowPeer());
   ExpectAllMembersNamed(Ask::Item());

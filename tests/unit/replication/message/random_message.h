@@ -107,7 +107,12 @@ inline Message EmptyMessage(size_t type) {
 inline Message DrawMessage(size_t type) {
   Message message = EmptyMessage(type);
   FieldDrawer drawer;
-  std::visit([&drawer](auto& alternative) { Fields(drawer, alternative); }, message);
+  std::visit(
+      [&drawer](auto& alternative) {
+        Fields(drawer, alternative);
+        if constexpr (requires { Extension(drawer, alternative); }) Extension(drawer, alternative);
+      },
+      message);
   return message;
 }
 

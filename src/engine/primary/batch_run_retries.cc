@@ -1,0 +1,131 @@
+// How a batch keeps a request from running twice (docs/internals/retries.md).
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "primary/batch_run.h"
+#include "request/error_reply.h"
+
+namespace kindred {
+namespace {
+
+constexpr std::string_view kOvertaken =
+    "NOQUORUM the command was lost on its way, and later ones have run; nothing was done";
+
+}  // namespace
+
+// What the writes that have led to a retry's keys say of it.
+struct BatchRun::Past {
+  std::optional<Outcome> outcome;  // of an earlier attempt
+  std::string reply;
+  bool is_overtaken = false;  // by a later request of its pipeline
+  std::optional<Dot> gap;
+
+  void Note(const Attempt& retry, const Completion& completion) {
+    if (completion.request == retry.request) {
+      outcome = completion.outcome;
+      reply = completion.reply;
+    } else if (retry.pipeline != 0 && completion.pipeline == retry.pipeline) {
+      is_overtaken = is_overtaken || (completion.request.actor == retry.request.actor &&
+                                      completion.request.time > retry.request.time &&
+                                      completion.outcome != Outcome::kRefused);
+    }
+  }
+};
+
+bool BatchRun::IsToRun(Operation& operation) {
+  if (operation.attempt.is_retry) return IsRetryToRun(operation);
+  if (!FollowsFailure(operation) && IsFirstRun(operation)) return true;
+  Return(operation, {});
+  return false;
+}
+
+bool BatchRun::FollowsFailure(const Operation& operation) const {
+  return parts_.replier.outdated().FollowsFailure(operation) &&
+         parts_.node.settings.rules.retry_in_order;
+}
+
+void BatchRun::Return(Operation& operation, std::string_view why) {
+  parts_.replier.Answer(operation, Outcome::kNotHere, std::string(why), operation.undone, turn_);
+}
+
+// Every run of it, at any node, leaves a dot on each key that it has declared. So this needs no
+// history, and what it lets through is nearly everything.
+bool BatchRun::IsFirstRun(const Operation& operation) {
+  const Attempt& attempt = operation.attempt;
+  if (operation.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
+  if (!attempt.empty()) {
+    if (operation.sender == kSelf) return true;  // it is retried only when it has ended
+    if (parts_.replier.outdated().MayFollowRetry(attempt)) return false;
+  }
+  const auto& keys = operation.commands->keys;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const size_t place = drafts_.PlaceOf(keys[i], i);
+    if (!work_.base.MayRun(place, operation.once.sent, parts_.node.clock.actor())) return false;
+    if (!attempt.empty() && parts_.stripe.ForgottenUpTo(keys[i]) > attempt.since) return false;
+  }
+  return true;
+}
+
+bool BatchRun::IsRetryToRun(Operation& operation) {
+  const Rules& rules = parts_.node.settings.rules;
+  if (turn_.view->peer_version() < kRetriesVersion) {
+    Return(operation, {});
+    return false;
+  }
+  parts_.replier.outdated().OnRetry(operation.attempt);
+  Past past = PastOf(operation);
+  if (past.outcome == Outcome::kUnknown) {
+    Return(operation, kLacksHistory);
+  } else if (past.outcome.has_value()) {
+    Commit(operation, *past.outcome, std::move(past.reply));
+    if (!rules.commit_replays) parts_.replier.AnswerDone(operation, 0, turn_);
+  } else if (past.gap.has_value() && rules.heed_horizon) {
+    AskForHistory({*past.gap, operation.attempt.since});
+    Return(operation, kLacksHistory);
+  } else if (FollowsFailure(operation)) {
+    Return(operation, {});
+  } else if (past.is_overtaken && rules.retry_in_order) {
+    Commit(operation, Outcome::kRefused, ErrorReply(kOvertaken, operation.commands->protocol));
+  } else {
+    return true;
+  }
+  return false;
+}
+
+BatchRun::Past BatchRun::PastOf(const Operation& retry) {
+  Past past;
+  for (const OperationPtr& earlier : work_.batch) {
+    if (earlier.get() == &retry) break;
+    if (earlier->is_recorded && !earlier->answered) past.Note(retry.attempt, earlier->completion());
+  }
+  const auto note = [&](const HistoryEntry& entry, std::string_view) {
+    for (const Completion& completion : entry.completions) past.Note(retry.attempt, completion);
+  };
+  const auto& keys = retry.commands->keys;
+  for (size_t i = 0; i < keys.size() && !past.outcome.has_value(); ++i) {
+    const Dot head = work_.base.HeadOf(drafts_.PlaceOf(keys[i], i), parts_.node.settings.rules);
+    const Dot end = parts_.node.stripes.history().Walk(head, retry.attempt.since, note);
+    const bool may_be_fetched = past.gap.has_value() && past.gap->actor != 0;
+    if (end.time > retry.attempt.since && !may_be_fetched) past.gap = end;
+  }
+  return past;
+}
+
+// The answers are there by the time that the coordinator sends it again.
+void BatchRun::AskForHistory(const HistoryAsk& ask) {
+  if (ask.version.actor == 0 || std::exchange(asked_for_, ask.version) == ask.version) return;
+  for (Peer peer : turn_.view->ReachableOf(work_.replicas)) {
+    if (peer != kSelf) turn_.out->sends.push_back({peer, turn_.loop, ask});
+  }
+}
+
+void BatchRun::Commit(Operation& operation, Outcome outcome, std::string reply) {
+  operation.outcome = outcome;
+  operation.reply = std::move(reply);
+  operation.events.clear();
+  operation.script.reset();
+  operation.is_recorded = has_retry_ = true;
+}
+
+}  // namespace kindred

@@ -1,0 +1,56 @@
+// A client's request times out when its replicas are silent, and not because they are busy. As long
+// as enough of them are heard from, its deadline is renewed, up to a ceiling. The deadline still
+// ends one attempt, whose messages may be lost.
+//
+// Owned by its loop.
+#ifndef KINDRED_ROUTING_REQUEST_TIMEOUTS_H_
+#define KINDRED_ROUTING_REQUEST_TIMEOUTS_H_
+
+#include <cstdint>
+
+#include "request/settings.h"
+#include "routing/job.h"
+#include "state/cluster_state.h"
+#include "state/patience.h"
+
+namespace kindred {
+
+class RequestTimeouts {
+ public:
+  // All of them outlive it.
+  RequestTimeouts(const Settings& settings, const ClusterState& cluster, const Patience& patience)
+      : settings_(settings), cluster_(cluster), patience_(patience) {}
+
+  // The option can be changed while the node runs.
+  void set_timeout_ms(uint64_t ms) { timeout_ms_ = ms; }
+  uint64_t timeout_ms() const { return timeout_ms_; }
+
+  uint64_t CeilingMs(uint64_t deadline_ms) const {
+    return deadline_ms +
+           (settings_.rules.time_silence ? (settings_.request_timeouts_max - 1) * timeout_ms_ : 0);
+  }
+  bool IsOver(uint64_t deadline_ms, const Turn& turn) const {
+    return deadline_ms <= turn.now_ms - patience_.MoreMs(turn.now_ms);
+  }
+  bool IsBelowCeiling(const Job& job, const Turn& turn) const;
+  // Whether the job is to go on beyond its first deadline.
+  bool MayGoOn(const Job& job, bool writes, const Turn& turn) const;
+  // If so it gets a new deadline, a longer one each time.
+  bool Renew(Job& job, bool writes, const Turn& turn) const;
+  // A renewed job has lost its replicas, or reached the ceiling.
+  bool IsToEnd(const Job& job, bool writes, const Turn& turn) const {
+    return job.first_deadline_ms != 0 && !MayGoOn(job, writes, turn);
+  }
+
+ private:
+  bool IsHeard(Peer peer, const Turn& turn) const;
+
+  const Settings& settings_;
+  const ClusterState& cluster_;
+  const Patience& patience_;
+  uint64_t timeout_ms_ = settings_.request_timeout_ms;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_REQUEST_TIMEOUTS_H_

@@ -1,0 +1,99 @@
+// Admission control: bounds the work that one loop's clients have in flight, so that an overload
+// waits at their sockets and the queues inside the cluster stay short.
+//
+// The limit follows the time that requests take: it shrinks with each slow one, and grows with each
+// quick one while it is in the way. Connections that find no room get turns, round robin.
+//
+// Pipelines and single commands each have the whole limit and a queue of their own, as sparse flows
+// do in FQ-CoDel (RFC 8290). A key gets only as much as is still free (the dynamic threshold of
+// Choudhury and Hahne, 1998), so a hot or stuck key leaves half of it to the others.
+//
+// Owned by its loop.
+#ifndef KINDRED_CLIENTS_ADMISSION_H_
+#define KINDRED_CLIENTS_ADMISSION_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+
+namespace kindred {
+
+class Admission {
+ public:
+  // In units of a small command.
+  static constexpr size_t kLimitMin = 64;
+  static constexpr size_t kLimitFirst = 256;
+  static constexpr size_t kLimitMax = 4096;
+  static constexpr size_t kTurnWeight = 32;  // that a connection may start in one turn
+
+  struct Ticket {
+    size_t weight = 1;  // 0: it needs no room
+    uint8_t key = 0;    // a hash of its first key
+    bool is_pipelined = false;
+    bool writes = false;
+  };
+  static size_t WeightOf(size_t arguments, size_t bytes) {
+    return 1 + arguments / 16 + bytes / 4096;
+  }
+
+  // Admit would say yes to anything.
+  bool IsOpen() const { return IsOpen(queues_[0]) && IsOpen(queues_[1]); }
+  // False: the connection has to wait for its turn, and then ask again.
+  bool Admit(uint64_t connection, const Ticket& ticket);
+  // Gives turns while there is room, and `run` returns true.
+  void Serve(absl::FunctionRef<bool(uint64_t connection)> run);
+
+  // Of a request that was not answered at once. Requests that have not begun are ignored.
+  void Begin(uint64_t request, Ticket ticket, uint64_t now_ms);
+  void End(uint64_t request, uint64_t now_ms);
+  void Abandon(uint64_t request);
+
+  // To the farthest site.
+  void set_round_trip_ms(uint64_t ms) { round_trip_ms_ = ms; }
+  size_t limit() const { return static_cast<size_t>(limit_); }
+
+ private:
+  struct Waiter {
+    uint64_t connection = 0;
+    uint8_t key = 0;
+  };
+  struct Queue {
+    size_t in_flight = 0;
+    std::array<size_t, 256> of_key{};
+    std::deque<Waiter> waiters;
+  };
+  struct Running {
+    Ticket ticket;
+    uint64_t begun_ms = 0;
+  };
+
+  Queue& QueueOf(const Ticket& ticket) { return queues_[ticket.is_pipelined ? 1 : 0]; }
+  bool IsOpen(const Queue& queue) const {
+    return queue.waiters.empty() && 2 * queue.in_flight < limit();
+  }
+  bool HasRoom(const Queue& queue, uint8_t key) const {
+    return queue.in_flight + queue.of_key[key] < limit();
+  }
+  void Release(const Ticket& ticket);
+  void NoteWrite(uint64_t took_ms, uint64_t now_ms);
+  uint64_t TargetMs() const;
+
+  std::array<Queue, 2> queues_;
+  absl::flat_hash_map<uint64_t, Running> running_;
+  double limit_ = kLimitFirst;
+  uint64_t served_ = 0;  // the connection whose turn it is
+  size_t turn_left_ = 0;
+  uint64_t round_trip_ms_ = 0;
+  // What a write takes without a queue; and the quickest since the limit has been at its minimum.
+  uint64_t floor_ms_ = 0;
+  uint64_t quickest_ms_ = UINT64_MAX;
+  uint64_t quickest_since_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_CLIENTS_ADMISSION_H_

@@ -1,0 +1,76 @@
+// How a session's commands wait for room (clients/admission.h).
+#include <algorithm>
+
+#include "base/hash.h"
+#include "session/server.h"
+#include "session/session.h"
+#include "session/transaction.h"
+
+namespace kindred {
+namespace {
+
+// With no more than this behind it, a command counts as one that its client waits for.
+constexpr size_t kShortPipelineBytes = 256;
+
+bool LacksMajority(const ClusterView& view, std::string_view key) {
+  if (view.are_all_alive()) return false;
+  const ReplicaSet& replicas =
+      view.ReplicasOf(view.topology().VnodeOf(view.topology().SlotOf(key)));
+  return !replicas.IsMajority(view.AliveOf(replicas));
+}
+
+}  // namespace
+
+// An operator's commands need no room. Nor do those that can only wait for their timeout.
+Admission::Ticket Session::TicketOf(const CommandRow& row, Args args) {
+  const KeyRange keys = KeysOf(row, args);
+  const std::string_view key = keys.count > 0 ? args[keys.first] : row.name;
+  const bool is_free = (row.flags & (kFlagAdmin | kFlagAllowBusy)) != 0 && keys.count == 0;
+  if (is_free || (keys.count > 0 && LacksMajority(node_.view(), key))) return {.weight = 0};
+  size_t bytes = 0;
+  for (std::string_view arg : args) bytes += arg.size();
+  return {.weight = Admission::WeightOf(args.size(), bytes),
+          .key = static_cast<uint8_t>(Hash64(key)),
+          .is_pipelined =
+              !flight_.empty() || pipeline_bytes_ > parser_.consumed() + kShortPipelineBytes,
+          .writes = (row.flags & kFlagWrite) != 0};
+}
+
+Admission::Ticket Session::TicketOfExec() {
+  Admission::Ticket all{.weight = 0};
+  for (const Transaction::Queued& queued : transaction_->queue) {
+    if (queued.command != nullptr) continue;  // the session runs it
+    const Admission::Ticket one = TicketOf(*queued.row, queued.args.args());
+    if (all.weight == 0) {
+      all = one;
+    } else {
+      all.weight += one.weight;
+    }
+  }
+  return all;
+}
+
+bool Session::Admit(const Admission::Ticket& ticket, uint64_t now_ms) {
+  if (admission_ == nullptr || admission_->Admit(connection_, ticket)) return true;
+  awaits_admission_since_ms_ = now_ms;
+  stalled_ = true;
+  return false;
+}
+
+void Session::OnAdmitted(uint64_t now_ms) {
+  statistics_.Add(Counter::kAdmissionWaits);
+  statistics_.Add(Counter::kAdmissionWaitMs, now_ms - awaits_admission_since_ms_);
+  awaits_admission_since_ms_ = 0;
+}
+
+void Session::Expect(uint64_t request, const Admission::Ticket& ticket, uint64_t now_ms) {
+  new_requests_.push_back(request);
+  if (admission_ != nullptr) admission_->Begin(request, ticket, now_ms);
+}
+
+void Session::Abandon(uint64_t request) {
+  node_.Abandon(request);
+  if (admission_ != nullptr) admission_->Abandon(request);
+}
+
+}  // namespace kindred

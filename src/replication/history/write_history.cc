@@ -1,0 +1,90 @@
+#include "history/write_history.h"
+
+#include <algorithm>
+
+namespace kindred {
+namespace {
+
+constexpr size_t kChunkBytes = (size_t{32} << 10) - 1;
+// Of one answer. The asker asks again from where it has ended.
+constexpr size_t kToldBytesMax = size_t{1} << 20;
+
+}  // namespace
+
+void WriteHistory::Add(std::string_view entry, uint64_t now_ms) {
+  HistoryEntry decoded;
+  if (entry.size() > bytes_max_ || !HistoryEntry::Decode(entry, &decoded)) return;
+  std::lock_guard lock(mutex_);
+  if (chunks_.empty() || chunks_.back().bytes.size() + entry.size() > kChunkBytes) {
+    chunks_.emplace_back().bytes.reserve(std::max(kChunkBytes, entry.size()));
+  } else {
+    bytes_ -= chunks_.back().MemoryBytes();
+  }
+  Chunk& chunk = chunks_.back();
+  for (const HistoryEntry::Link& link : decoded.links) {
+    chunk.places.push_back({link.version, static_cast<uint32_t>(chunk.bytes.size()),
+                            static_cast<uint32_t>(entry.size())});
+    chunk.first_time = std::min(chunk.first_time, link.version.time);
+    chunk.last_time = std::max(chunk.last_time, link.version.time);
+  }
+  chunk.bytes.append(entry);
+  chunk.added_ms = now_ms;
+  bytes_ += chunk.MemoryBytes();
+  while (bytes_ > bytes_max_) DropOldestLocked();
+}
+
+void WriteHistory::ForgetOld(uint64_t now_ms) {
+  std::lock_guard lock(mutex_);
+  while (!chunks_.empty() && chunks_.front().added_ms + kKeptMs < now_ms) DropOldestLocked();
+}
+
+void WriteHistory::DropOldestLocked() {
+  bytes_ -= chunks_.front().MemoryBytes();
+  chunks_.pop_front();
+}
+
+std::string_view WriteHistory::FindLocked(const Dot& version) const {
+  for (auto chunk = chunks_.rbegin(); chunk != chunks_.rend(); ++chunk) {
+    if (version.time < chunk->first_time || version.time > chunk->last_time) continue;
+    const auto place = std::ranges::find(chunk->places, version, &Chunk::Place::version);
+    if (place != chunk->places.end())
+      return std::string_view(chunk->bytes).substr(place->offset, place->size);
+  }
+  return {};
+}
+
+Dot WriteHistory::Walk(Dot head, uint64_t since, Visit visit) const {
+  std::lock_guard lock(mutex_);
+  HistoryEntry entry;
+  while (head.time > since) {
+    const std::string_view bytes = FindLocked(head);
+    if (!HistoryEntry::Decode(bytes, &entry)) break;
+    visit(entry, bytes);
+    head = std::ranges::find(entry.links, head, &HistoryEntry::Link::version)->parent;
+  }
+  return head;
+}
+
+HistoryTell WriteHistory::OnAsk(const HistoryAsk& ask) const {
+  HistoryTell tell;
+  size_t told = 0;
+  Walk(ask.version, ask.since, [&](const HistoryEntry&, std::string_view bytes) {
+    if (told < kToldBytesMax) told += tell.entries.emplace_back(bytes).size();
+  });
+  return tell;
+}
+
+// Several replicas answer, mostly with the same.
+void WriteHistory::OnTell(const HistoryTell& tell, uint64_t now_ms) {
+  const auto lacks = [this](const Dot& version) {
+    std::lock_guard lock(mutex_);
+    return FindLocked(version).empty();
+  };
+  HistoryEntry entry;
+  for (const std::string& bytes : tell.entries) {
+    if (HistoryEntry::Decode(bytes, &entry) && lacks(entry.links.front().version))
+      Add(bytes, now_ms);
+  }
+}
+
+}  // namespace kindred

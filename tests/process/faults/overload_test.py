@@ -1,0 +1,43 @@
+"""With default settings, load alone gives no error reply. tests/bench/overload.py has the speeds."""
+
+import resource
+
+from flood import LOADS, fifth_of_a_core, flood, probe
+from kindred import Cluster, info, run, wait_until
+
+
+def withstand(cluster, load, connections, pipeline, seconds):
+    with flood(cluster[0], load, connections, pipeline):
+        probe(cluster[0], seconds / 2)
+        probe(cluster[1], seconds / 2)
+    assert not info(cluster[0], "errorstats"), load
+
+
+def test_deep_pipelines_wait_for_admission(directory):
+    cluster = Cluster(directory).start()
+    assert int(info(cluster[0], "kindred")["admission_waits"]) == 0
+    withstand(cluster, "set", 500, 200, 3)
+    withstand(cluster, "lpush", 200, 200, 2)
+    withstand(cluster, "zadd", 200, 50, 2)
+    assert int(info(cluster[0], "kindred")["admission_wait_ms"]) > 0
+
+
+def test_every_load_on_a_fifth_of_a_core(directory):
+    cluster = Cluster(directory).start()
+    with fifth_of_a_core(cluster):
+        for load in LOADS:
+            withstand(cluster, load, 200, 50, 4)
+
+
+def test_as_many_connections_as_are_allowed(directory):
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    cluster = Cluster(directory).start()
+    for load in ("set", "hot-slots"):
+        withstand(cluster, load, int(info(cluster[0], "clients")["maxclients"]) - 10, 4, 8)
+        wait_until(lambda: int(info(cluster[0], "clients")["connected_clients"]) < 5, 60,
+                   "the clients are gone")
+
+
+if __name__ == "__main__":
+    run(globals())
