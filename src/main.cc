@@ -146,11 +146,11 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
     app->add_flag(name, value, text)->group(kLiveImportGroup);
   };
   flag("--follow", options->follow,
-       "Keep applying its writes; Ctrl-C switches over once they stop");
+       "Keep copying its new writes; stop its clients, then press Ctrl-C to finish");
   flag("--verify", options->verify,
        "Only compare both sides; with --follow, after the switch-over");
   flag("--replace", options->replace, "Let --follow delete all data in the cluster");
-  flag("--finish", options->finish, "End a paused --follow without asking the source");
+  flag("--finish", options->finish, "Finish an interrupted --follow whose source is gone, and keep what was copied");
   flag("--scan", options->scan, "Use SCAN and DUMP, and do not try PSYNC");
   app->get_option("--replace")->needs("--follow");
   TlsOptions& tls = options->source_tls;
@@ -237,7 +237,7 @@ Changes AddChanges(CLI::App* app, ConnectionOptions* connection) {
   changes.Add(app, "leave", "Move a node's data to the others, and remove it from the cluster",
               {node}, connection);
   changes.Add(app, "weight", "Change a node's share of the data",
-              {node, {"weight", "The new weight; a node's share is proportional to it"}},
+              {node, {"weight", "The new weight, 1 to 1000000; a node's share is proportional to it"}},
               connection);
   changes.Add(app, "zone", "Set a node's zone; the replicas of a key are spread over the zones",
               {node, {"zone", "The zone's name"}}, connection);

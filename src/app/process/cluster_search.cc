@@ -55,7 +55,7 @@ absl::Status ClusterSearch::Find() {
               kMovesMax);
   }
   gather_ = search_.nodes;
-  Log(LogLevel::kNotice, "{}: epoch {}, {} nodes{}", has_joined() ? "joined" : "founded a cluster",
+  Log(LogLevel::kNotice, "{}: epoch {}, {} nodes{}", has_joined() ? "joined" : "created a cluster",
       shared_.cluster().view()->epoch(), shared_.cluster().view()->members().size(),
       shared_.cluster().view()->IsFilling(kSelf) ? ", replacing a lost node" : "");
   return absl::OkStatus();

@@ -47,7 +47,7 @@ int64_t NumberIn(const redisReply& fields, std::string_view name) {
 
 // What KINDRED PLAN answers: a map for each node, whose id comes first.
 void TellPlan(const redisReply& nodes) {
-  fmt::print("{:<10}{:>12}{:>12}{:>14}\n", "node", "vnodes now", "then", "moved here");
+  fmt::print("{:<10}{:>12}{:>12}{:>14}\n", "node", "vnodes now", "after", "moving in");
   int64_t moved = 0, all = 0;
   for (size_t i = 0; i < nodes.elements; ++i) {
     const redisReply& node = *nodes.element[i];

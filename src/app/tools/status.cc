@@ -190,10 +190,15 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
   auto shards = face->Ask({"KINDRED", "PLACEMENT"});
+  const auto error_of = [](const redisReply& reply) {
+    return reply.type == REDIS_REPLY_ERROR ? std::string(reply.str, reply.len) : std::string();
+  };
   // Releases without that command list the replicas in their shards.
-  if (shards.ok() && (*shards)->type == REDIS_REPLY_ERROR)
+  if (shards.ok() && error_of(**shards).starts_with("ERR"))
     shards = face->Ask({"CLUSTER", "SHARDS"});
   if (!shards.ok()) return shards.status();
+  if (const std::string error = error_of(**shards); !error.empty())
+    return absl::FailedPreconditionError("the replicas cannot be listed: " + error);
   CountSlots(**shards, &status);
   return status;
 }

@@ -239,7 +239,7 @@ constexpr std::array kRows = {
     Text("dbfilename", "", kStorage,
          "The RDB file in dir that SAVE and BGSAVE write, with the keys of the whole cluster; empty means none."),
     Enum("appendfsync", "", "always", "always|everysec|no", kStorage, kAtStart,
-         "When writes are synced to disk: before the reply, every second, or when the operating system decides."),
+         "When writes are synced to disk: before the reply (always), every second (everysec), or when the operating system decides (no)."),
     OptionRow{"cache-bytes", "", OptionType::kShare, "33%", kMiB, kNoMax, "", kStorage, kAtStart,
               "Memory for the record cache, the block cache and the write buffers together: a size, or a percentage of the machine's or cgroup's memory (then at least 256mb)."},
     Bytes("collection-page-bytes", "", "2kb", {64, 65536}, kStorage, kAtStart,
@@ -263,7 +263,7 @@ constexpr std::array kRows = {
               "Writes are always logged; no only turns off syncing, like appendfsync no."},
 
     Enum("loglevel", "log-level", "notice", "debug|verbose|notice|warning|nothing", kLog, kRunTime,
-         "The lowest severity that is logged."),
+         "The lowest severity that is logged: debug, verbose, notice, warning or nothing."),
     Text("logfile", "", kLog, "The log file; empty means standard error."),
     OptionRow{"syslog-enabled", "", OptionType::kBool, "no", 0, 0, "", kLog, kAtStart,
               "Also send the log to syslog."},
@@ -283,7 +283,7 @@ constexpr std::array kRows = {
     Special("latency-tracking-info-percentiles", OptionType::kPercentiles, "50 99 99.9", kLog,
             "The latency percentiles that INFO shows for each command."),
     Enum("enable-debug-command", "", "local", "no|yes|local", kLog, kAtStart,
-         "Which clients may use DEBUG: none, all, or local ones. No DEBUG subcommand harms the data."),
+         "Which clients may use DEBUG: none (no), all (yes), or local ones (local). No DEBUG subcommand harms the data."),
 
     OptionRow{"daemonize", "", OptionType::kBool, "no", 0, 0, "", kProcess, kAtStart,
               "Run in the background; the command returns when the node is ready, or reports why it failed."},

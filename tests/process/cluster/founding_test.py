@@ -77,7 +77,7 @@ def test_nodes_that_come_later_find_the_others(directory):
     wait_until(lambda: "connection refused" in first.log_text(), what="it says whom it misses")
     wait_until(lambda: says(first).startswith("LOADING "), what="it tells clients to wait")
     second.start()
-    wait_until(lambda: "founded a cluster" in first.log_text() + second.log_text(), 30.0,
+    wait_until(lambda: "created a cluster" in first.log_text() + second.log_text(), 30.0,
                "most of them are enough")
     third.start()
     expect_one_cluster(cluster)

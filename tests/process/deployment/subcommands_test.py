@@ -35,6 +35,15 @@ def test_all_take_the_same_connection_flags(_):
         assert CONNECTION_FLAGS <= set(re.findall(r"--[\w-]+", output_of(name, "--help"))), name
 
 
+def test_status_names_a_missing_permission_and_reports_no_outage(directory):
+    server = start(directory, "a")
+    with server.client() as client:
+        client("acl", "setuser", "half", "on", ">secret", "+info", "+cluster|nodes")
+    with mock.patch.dict(os.environ, REDISCLI_AUTH="secret"):
+        code, out, err = run_binary("status", at(server), "--user", "half")
+    assert code == 1 and not out and "NOPERM" in err and "kindred|placement" in err, (out, err)
+
+
 def test_all_log_in_as_the_given_user(directory):
     first, second, third, fourth = (start(directory, name) for name in "abcd")
     address, first_id = at(first), info(first, "kindred")["node_id"]
