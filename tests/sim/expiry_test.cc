@@ -167,6 +167,7 @@ TEST(ExpiredEvents, ComeOnceWhileNodesJoin) { ExpectEachHeardOnce(Trouble::kJoin
 TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
   EXPECT_TRUE(IsMissed(&Rules::expire_by_write));
   EXPECT_TRUE(IsMissed(&Rules::tell_unknown));
+  EXPECT_TRUE(IsMissed(&Rules::expire_decided));
   EXPECT_TRUE(IsMissed(&Rules::resend_events));
   EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
 }

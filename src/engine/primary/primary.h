@@ -173,6 +173,8 @@ class Primary final : private HeldGrants::Owner {
   // `validated`: a majority had the same records after the work had begun.
   void Compute(Work& work, bool validated, const Turn& turn);
   bool RefuseDisplaced(Work& work, const Turn& turn);  // true: some were, and the work has ended
+  bool MayHaveRival(const Work& work, const Turn& turn) const;
+  void RewriteFirst(Work& work, const Turn& turn);
   void EndUnchanged(Work& work, bool validated, bool has_retry, const Turn& turn);
   void Requeue(Work& work);  // ends it
 

@@ -66,6 +66,7 @@ void Primary::Gather(Work& work, const Turn& turn) {
 }
 
 void Primary::Compute(Work& work, bool validated, const Turn& turn) {
+  if (work.batch.front()->is_guarded) work.confirming = false;
   if (work.confirming) {
     const bool unknown = unknown_.contains(work.key());
     const bool decided = !unknown && (validated || !work.base.AnyDiffers());
@@ -77,6 +78,8 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   }
   if (RefuseDisplaced(work, turn)) return;
   if (NeedsWorker(work, turn)) {
+    // The next base may leave out the replica that differs, and the result would never fit.
+    if (work.base.AnyDiffers()) return RewriteFirst(work, turn);
     EndRound(work);
     LookAt(turn.now_ms);
     return StartWorker(parts_, stripe_, work, turn);
@@ -100,9 +103,37 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
   // that no other primary has given the key more time.
   const bool is_heard = (parts_.channels.wished() & EventBit('x')) != 0;
-  if (is_heard && !work.has_asked && TellsExpiry(work.batch))
-    return AskOthers(work, State::kCheck, turn);
+  if (is_heard && TellsExpiry(work.batch)) {
+    if (MayHaveRival(work, turn)) return RewriteFirst(work, turn);
+    if (!work.has_asked) return AskOthers(work, State::kCheck, turn);
+  }
   Write(work, run.drafts().TakeChanges(), turn);
+}
+
+// Whether a minority may hold an undecided write that has given an expired key more time. It would
+// take effect if the write that deletes the key were lost.
+bool Primary::MayHaveRival(const Work& work, const Turn& turn) const {
+  if (work.replicas.size() == 1 || !parts_.settings.rules.expire_decided) return false;
+  for (size_t i = 0; i < work.base.size(); ++i) {
+    const Version* const newest = Newest(work.base[i]);
+    if (newest == nullptr || newest->kind == Kind::kTombstone || !newest->DeadAt(turn.time_ms))
+      continue;
+    const bool is_own = newest->dot.actor == parts_.clock.actor() &&
+                        newest->dot.time >= grants_.SinceOf(work.vnode);
+    if (!is_own || unknown_.contains(work.base.entries()[i]->key())) return true;
+  }
+  return false;
+}
+
+// Writes the keys as they are, which overtakes every undecided write. Then the operations run again.
+void Primary::RewriteFirst(Work& work, const Turn& turn) {
+  for (const OperationPtr& operation : work.batch) {
+    operation->is_recorded = false;
+    operation->events.clear();
+  }
+  work.confirming = true;
+  work.may_mark = false;
+  Write(work, {}, turn);
 }
 
 // The work may have begun before some of its keys were displaced. No replica would answer a write

@@ -58,7 +58,8 @@ struct PrimaryWork {
   std::optional<GuardedWrite> write;  // kWrite
   uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
-  // What the record holds is made decided, before an unguarded write that spreads it.
+  // What the records hold is made decided: before an unguarded write that spreads it, or before a
+  // guarded one that tells of its expiry.
   bool confirming = false;
 
   std::string_view key() const { return base.entries().front()->key(); }

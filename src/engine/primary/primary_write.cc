@@ -76,9 +76,10 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
     case GuardedWrite::Outcome::kNobodyTook:
       return RunAgain(work, turn);
     case GuardedWrite::Outcome::kUnknown:
-      // What only confirms has written nothing of the operation's.
-      if (work.confirming && !work.answered()) {
-        replier_.AnswerNoQuorum(*work.batch.front(), Outcome::kRefused, work.got(), turn);
+      // What only confirms has written nothing of the operations'.
+      for (const OperationPtr& operation : work.batch) {
+        if (work.confirming && !operation->answered)
+          replier_.AnswerNoQuorum(*operation, Outcome::kRefused, work.got(), turn);
       }
       GiveUpWrite(work, true);
       return EndWithoutQuorum(work, Outcome::kUnknown, turn);
@@ -89,7 +90,8 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
   if (!unknown_.empty()) {
     for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
   }
-  if (work.confirming) return WriteUnguarded(work, true, turn);
+  if (work.confirming)
+    return work.batch.front()->is_guarded ? Requeue(work) : WriteUnguarded(work, true, turn);
   if (!work.batch.front()->concludes.empty()) OnConcluded(work);
   AnswerWritten(work, turn);
   // More replicas may have been asked for than there are to be had.

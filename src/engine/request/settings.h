@@ -109,7 +109,8 @@ struct Rules {
   Rule share_time = true;          // keys expire by the cluster's time, not by each node's clock
   // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
   Rule expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
-  Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown
+  Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown,
+  Rule expire_decided = true;   // so no undecided write may be left that gives the key more time
   Rule resend_events = true;    // until the subscribers' node has answered,
   Rule drop_repeats = true;     // which delivers each once
   // Sites (primary/primary_local.cc, tests/sim/sites_test.cc).
