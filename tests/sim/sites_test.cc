@@ -183,7 +183,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
   bool ServesThroughACutInATransaction(uint64_t after_us, const Rules& rules) {
     Start(2, 6, 6, rules);
     Await(SendMulti(1, {{"incr", "{a}n"}, {"incr", "{b}n"}}));
-    SendMulti(1, {{"incr", "{a}n"}, {"incr", "{b}n"}, {"set", "{a}k", "old"}});
+    const auto reply = SendMulti(1, {{"incr", "{a}n"}, {"incr", "{b}n"}, {"set", "{a}k", "old"}});
     Pass(after_us);
     world_->SetSiteFault(0, {.drops = true});
     bool serves = true;
@@ -191,6 +191,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
       EXPECT_FALSE(Local(node, {"get", "{a}k"}).starts_with('-'));
       serves = Ask(node, Level::LocalQuorum(), {"set", "{a}k", "new"}) == "+OK\r\n" && serves;
     }
+    Await(reply);  // or it would go on after the cut, and rightly come last
     world_->SetSiteFault(0, {});
     Pass(6 * kOneSecondUs);
     EXPECT_EQ(Quorum(0, {"get", "{a}k"}), Bulk("new")) << after_us;

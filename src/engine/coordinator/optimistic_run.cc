@@ -166,8 +166,11 @@ void OptimisticRun::OnRead(size_t index, JobResult&& result, const Turn& turn) {
 // To read or hold keys writes nothing, so it does not matter whether a primary that is gone has.
 void OptimisticRun::OnUnread(std::span<const size_t> keys, const JobResult& result,
                              const Turn& turn) {
-  if (result.outcome != Outcome::kUnknown) return Refuse(keys, result, turn);
-  if (HasTime(turn)) return BeginAnew(turn);
+  const bool is_unknown = result.outcome == Outcome::kUnknown;
+  if (is_unknown && HasTime(turn)) return BeginAnew(turn);
+  // The error of a read does not say that nothing was done.
+  if (!is_unknown && !result.reply.ends_with("answered in time\r\n"))
+    return Refuse(keys, result, turn);
   const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
   Refuse(keys, terms_.Error(Outcome::kRefused, error), turn);
 }
@@ -401,7 +404,13 @@ void OptimisticRun::Decide(const Turn& turn) {
 void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   const Rules& rules = parts_.settings.rules;
   if (const std::optional<std::string> stands = result.Text()) {
-    if (*stands != "done" && rules.heed_decision) return BeginAnew(turn);
+    if (*stands != "done" && rules.heed_decision) {
+      // It takes longer than a decision may, and would again.
+      const bool is_late = turn.time_ms > DecideUntilMs(SplitRecordKey(decision_)->key);
+      if (!is_late || tries_ < parts_.settings.request_timeouts_max) return BeginAnew(turn);
+      const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
+      return End(terms_.Error(Outcome::kRefused, error), turn);
+    }
     TellVerdict(true, turn);
     return is_large_ ? AwaitPrimaries(turn) : AwaitSite(turn);
   }
