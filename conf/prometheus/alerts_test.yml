@@ -206,6 +206,42 @@ tests:
                 Check the disk's health and its I/O limits, and what else writes to it. Move the
                 data directory to a faster disk.
 
+  - name: short waits for admission are no overload
+    interval: 1m
+    input_series:
+      - series: kindred_admission_waits_total{job="kindred",instance="a"}
+        values: 0+100x20
+      - series: kindred_admission_wait_seconds_total{job="kindred",instance="a"}
+        values: 0+50x20
+      - series: kindred_admission_waits_total{job="kindred",instance="b"}
+        values: 0+100x20
+      - series: kindred_admission_wait_seconds_total{job="kindred",instance="b"}
+        values: 0+1x20
+    alert_rule_test:
+      - {alertname: KindredOverloaded, eval_time: 5m, exp_alerts: []}
+      - alertname: KindredOverloaded
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Connections at a wait more than 100 ms for admission."
+              action: Look for a hot key with `kindred hot`. Otherwise add CPU or nodes, or send less.
+
+  - name: one unknown outcome is reported for ten minutes
+    interval: 1m
+    input_series:
+      - series: kindred_unknown_outcomes_total{job="kindred",instance="a"}
+        values: 0 0 1x20
+    alert_rule_test:
+      - alertname: KindredUnknownOutcomes
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Clients of a were not told whether their writes took effect."
+              action: Run `kindred status`, and see the causes in docs/overload.md, Retries.
+      - {alertname: KindredUnknownOutcomes, eval_time: 15m, exp_alerts: []}
+
   - name: a disk is nearly full or fills quickly; one at 30% stays there
     interval: 1m
     input_series:
@@ -257,39 +293,3 @@ tests:
               action: >-
                 Read the node's log. Free some space, or replace the disk (docs/failures.md, Disk
                 errors).
-
-  - name: short waits for admission are no overload
-    interval: 1m
-    input_series:
-      - series: kindred_admission_waits_total{job="kindred",instance="a"}
-        values: 0+100x20
-      - series: kindred_admission_wait_seconds_total{job="kindred",instance="a"}
-        values: 0+50x20
-      - series: kindred_admission_waits_total{job="kindred",instance="b"}
-        values: 0+100x20
-      - series: kindred_admission_wait_seconds_total{job="kindred",instance="b"}
-        values: 0+1x20
-    alert_rule_test:
-      - {alertname: KindredOverloaded, eval_time: 5m, exp_alerts: []}
-      - alertname: KindredOverloaded
-        eval_time: 15m
-        exp_alerts:
-          - exp_labels: {job: kindred, instance: a, severity: warning}
-            exp_annotations:
-              summary: "Connections at a wait more than 100 ms for admission."
-              action: Look for a hot key with `kindred hot`. Otherwise add CPU or nodes, or send less.
-
-  - name: one unknown outcome is reported for ten minutes
-    interval: 1m
-    input_series:
-      - series: kindred_unknown_outcomes_total{job="kindred",instance="a"}
-        values: 0 0 1x20
-    alert_rule_test:
-      - alertname: KindredUnknownOutcomes
-        eval_time: 3m
-        exp_alerts:
-          - exp_labels: {job: kindred, instance: a, severity: warning}
-            exp_annotations:
-              summary: "Clients of a were not told whether their writes took effect."
-              action: Run `kindred status`, and see the causes in docs/overload.md, Retries.
-      - {alertname: KindredUnknownOutcomes, eval_time: 15m, exp_alerts: []}

@@ -81,7 +81,9 @@ template <typename T>
 void ExpectAllMembersNamed(const T& empty) {
   MemberCollector collector;
   Fields(collector, empty);
-  if constexpr (requires { Extension(collector, empty); }) Extension(collector, empty);
+  // A relayed message names the extension of the one that it holds.
+  if constexpr (requires { Extension(collector, empty); } && !std::is_same_v<T, Relayed<Forward>>)
+    Extension(collector, empty);
   EXPECT_EQ(collector.count(), std::is_empty_v<T> ? 0 : MemberCount<T>()) << __PRETTY_FUNCTION__;
 }
 
