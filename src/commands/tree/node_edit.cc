@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "tree/detached.h"
 #include "tree/node_walk.h"
+#include "tree/tree_stop.h"
 
 namespace kindred {
 namespace {
@@ -107,15 +109,88 @@ std::string EditEntries(PageSet& pages, std::string_view node, const NodeEdit& e
                             : EditInnerEntries(pages, node, edit);
 }
 
-}  // namespace
+std::string EraseEntries(PageSet& pages, std::string_view node, RankErasure erasure);
 
-std::string EditLeaf(PageSet& pages, std::string_view leaf, const NodeEdit& edit) {
-  return MakeNode(0, EditLeafEntries(pages, EntriesOf(leaf), edit));
+std::string EraseLeafEntries(PageSet& pages, std::string_view entries, RankErasure erasure) {
+  std::string kept;
+  kept.reserve(entries.size());
+  EntryReader in(entries);
+  uint64_t rank = erasure.begin;
+  for (uint64_t erased : erasure.ranks) {
+    for (; rank < erased; ++rank) kept += in.Next().bytes;
+    const NodeEntry entry = in.Next();
+    if (entry.is_link) pages.Free(entry.link().number, entry.link().size);
+    ++rank;
+  }
+  return std::move(kept.append(in.rest()));
 }
 
-std::string EditRoot(PageSet& pages, std::string_view root, const NodeEdit& edit) {
-  uint8_t level = LevelOf(root);
-  std::string entries = EditEntries(pages, root, edit);
+// Neighbouring children of a node: one that stays as it is, or the entries of some that are freed.
+struct ChildRun {
+  const NodeEntry* unchanged = nullptr;
+  std::string entries = {};
+  PageNumbers numbers = {};
+};
+
+ChildRun FreeChild(PageSet& pages, const NodeEntry& link, std::string entries) {
+  pages.Free(link.link().number, pages.Read(link.link()).size());
+  return {nullptr, std::move(entries), {link.link().number}};
+}
+
+// Adds a run behind the others, and joins it with the last if one of the two is too small.
+void AddChildRun(PageSet& pages, uint8_t level, ChildRun run, std::vector<ChildRun>* runs) {
+  const auto is_sparse = [&](const ChildRun& each) {
+    return each.unchanged == nullptr && each.entries.size() < pages.page_bytes() / kSparseParts;
+  };
+  if (run.unchanged == nullptr && run.entries.empty()) return;
+  if (runs->empty() || !(is_sparse(run) || is_sparse(runs->back())))
+    return runs->push_back(std::move(run));
+  for (ChildRun* each : {&runs->back(), &run}) {
+    if (const NodeEntry* link = each->unchanged)
+      *each = FreeChild(pages, *link, std::string(EntriesOf(ChildOf(pages, *link, level))));
+  }
+  runs->back().entries += run.entries;
+  runs->back().numbers.push_back(run.numbers.front());
+}
+
+// It goes on behind a missing page, so that all of them are loaded together.
+std::string EraseInnerEntries(PageSet& pages, std::string_view node, RankErasure erasure) {
+  const uint8_t level = LevelOf(node);
+  const NodeEntries links = ParseEntries(EntriesOf(node));
+  std::vector<ChildRun> runs;
+  bool has_missed = false;
+  for (const NodeEntry& link : links) {
+    const uint64_t end = erasure.begin + link.link().size;
+    const std::span ranks(erasure.ranks.begin(), std::ranges::lower_bound(erasure.ranks, end));
+    try {
+      ChildRun run{&link};
+      if (!ranks.empty()) {
+        run = FreeChild(pages, link,
+                        EraseEntries(pages, ChildOf(pages, link, level), {ranks, erasure.begin}));
+      }
+      AddChildRun(pages, level, std::move(run), &runs);
+    } catch (const PageMissing&) {
+      has_missed = true;
+      runs.clear();
+    }
+    erasure = {erasure.ranks.subspan(ranks.size()), end};
+  }
+  if (has_missed) throw PageMissing();
+  std::string edited;
+  for (const ChildRun& run : runs) {
+    if (run.unchanged != nullptr) edited += run.unchanged->bytes;
+    WritePieces(pages, level - 1, run.entries, run.numbers, &edited);
+  }
+  return edited;
+}
+
+std::string EraseEntries(PageSet& pages, std::string_view node, RankErasure erasure) {
+  return LevelOf(node) == 0 ? EraseLeafEntries(pages, EntriesOf(node), erasure)
+                            : EraseInnerEntries(pages, node, erasure);
+}
+
+// With fewer or more levels if there are too few or too many entries.
+std::string MakeRoot(PageSet& pages, uint8_t level, std::string entries) {
   while (level > 0 && !entries.empty()) {
     EntryReader in(entries);
     const NodeEntry only = in.Next();
@@ -131,6 +206,24 @@ std::string EditRoot(PageSet& pages, std::string_view root, const NodeEdit& edit
     entries = std::move(links);
   }
   return MakeNode(level, entries);
+}
+
+}  // namespace
+
+std::string EditLeaf(PageSet& pages, std::string_view leaf, const NodeEdit& edit) {
+  return MakeNode(0, EditLeafEntries(pages, EntriesOf(leaf), edit));
+}
+
+std::string EditRoot(PageSet& pages, std::string_view root, const NodeEdit& edit) {
+  return MakeRoot(pages, LevelOf(root), EditEntries(pages, root, edit));
+}
+
+std::string EraseFromLeaf(PageSet& pages, std::string_view leaf, RankErasure erasure) {
+  return MakeNode(0, EraseLeafEntries(pages, EntriesOf(leaf), erasure));
+}
+
+std::string EraseFromRoot(PageSet& pages, std::string_view root, RankErasure erasure) {
+  return MakeRoot(pages, LevelOf(root), EraseEntries(pages, root, erasure));
 }
 
 }  // namespace kindred

@@ -11,10 +11,6 @@
 namespace kindred {
 namespace {
 
-// Entries are erased together if they lie at most so far apart, and all within so many ranks.
-constexpr uint64_t kErasedGapMax = 64;
-constexpr uint64_t kErasedSpanMax = 4096;
-
 // A longer value gets a page of its own.
 size_t InlineBytesMax(const PageSet& pages) { return pages.page_bytes() / 2; }
 
@@ -171,55 +167,22 @@ void Tree::Erase(uint64_t from, uint64_t to, std::string* detached) {
 
 void Tree::EraseRanks(std::vector<uint64_t> ranks) {
   std::ranges::sort(ranks);
-  bool has_missed = false;
-  while (!ranks.empty()) {
-    try {
-      EraseLastRanks(&ranks);
-    } catch (const PageMissing&) {
-      has_missed = true;
-    }
-  }
-  if (has_missed) throw PageMissing();
-}
-
-// It stops at a gap of half a page, or it would rewrite pages in which nothing changes.
-void Tree::EraseLastRanks(std::vector<uint64_t>* ranks) {
-  const uint64_t to = ranks->back() + 1;
-  uint64_t from = to - 1;
-  ranks->pop_back();
-  const auto is_next_close = [&] {
-    return !ranks->empty() && from - ranks->back() <= kErasedGapMax && to - from < kErasedSpanMax;
+  if (!ranks.empty() && ranks.back() >= size()) FailAsDamaged();
+  const auto apply = [&](auto how, std::string& node, uint64_t begin, uint64_t& size) {
+    const std::span its(std::ranges::lower_bound(ranks, begin),
+                        std::ranges::lower_bound(ranks, begin + size));
+    if (its.empty()) return;
+    node = how(pages_, node, RankErasure{its, begin});
+    size -= its.size();
   };
-  if (!is_next_close()) return Erase(from);
-
-  std::vector<std::string_view> kept;  // the last one first
-  std::vector<PageLink> freed;
-  uint64_t rank = to, erased = 0, gap_bytes = 0;
-  Visit(0, to, Order::kDescending, [&](const NodeEntry& entry) {
-    if (--rank == ranks->back()) {
-      from = rank;
-      ranks->pop_back();
-    }
-    if (rank != from) {
-      kept.push_back(entry.bytes);
-      gap_bytes += entry.bytes.size();
-      return gap_bytes < pages_.page_bytes() / 2;
-    }
-    if (entry.is_link) freed.push_back(entry.link());
-    ++erased;
-    gap_bytes = 0;
-    return is_next_close();
-  });
-  const uint64_t count = to - from - erased;
-  if (count > kept.size()) FailAsDamaged();
-  std::string entries;
-  for (uint64_t i = count; i > 0; --i) entries += kept[i - 1];
-  Splice(from, to, entries, count, nullptr, /*frees_values=*/false);
-  for (const PageLink& value : freed) pages_.Free(value.number, value.size);
+  const uint64_t back_begin = front_size_ + body_size_;
+  apply(EraseFromRoot, root_.body, front_size_, body_size_);
+  apply(EraseFromLeaf, root_.front, 0, front_size_);
+  apply(EraseFromLeaf, root_.back, back_begin, back_size_);
 }
 
 void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
-                  std::string* detached, bool frees_values) {
+                  std::string* detached) {
   if (from > to || to > size()) FailAsDamaged();
   const uint64_t back_begin = front_size_ + body_size_;
   // An entry that goes between the body and an end of a queue joins the end.
@@ -229,7 +192,7 @@ void Tree::Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t
   const bool to_front = !to_back && (from < front_size_ || (from == front_size_ && joins_end));
   const auto edit_in = [&](uint64_t begin, uint64_t size, bool gets_entries) {
     return NodeEdit{RankIn(from, begin, size), RankIn(to, begin, size), gets_entries ? entries : "",
-                    frees_values, detached};
+                    true, detached};
   };
   const NodeEdit front = edit_in(0, front_size_, to_front);
   const NodeEdit body = edit_in(front_size_, body_size_, !to_front && !to_back);

@@ -100,9 +100,7 @@ class Tree {
   std::string Encoded(std::string_view key, std::string_view value);
   // Puts `count` encoded entries in the place of those in the range.
   void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
-              std::string* detached = nullptr, bool frees_values = true);
-  // Erases the last of these ascending ranks and those close to it, and takes them off.
-  void EraseLastRanks(std::vector<uint64_t>* ranks);
+              std::string* detached = nullptr);
   void RefillEnd(bool is_front);
   void SpillEnd(bool is_front, size_t kept_bytes_max);
 

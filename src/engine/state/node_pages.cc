@@ -53,8 +53,10 @@ void TakePage(const std::string* bytes, Draft& draft) {
     return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
   std::string splices;
   AddSplice(0, before->payload, *bytes, &splices);
-  // It would save little, and every node would hold both it and the page.
   constexpr size_t kLargeSpliceBytes = 512;
+  if (splices.size() > kLargeSpliceBytes && bytes->size() < before->payload.size())
+    splices = SplicesOfErasures(before->payload, *bytes);
+  // It would save little, and every node would hold both it and the page.
   if (splices.size() > std::max(kLargeSpliceBytes, bytes->size() * 2 / 3))
     return draft.Take(Change::Put({Kind::kPage, kNever, *bytes}));
   draft.Take(Change::Elements(*before, std::move(splices)));

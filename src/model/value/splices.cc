@@ -21,6 +21,31 @@ void AddSplice(size_t offset, std::string_view before, std::string_view after,
   out.Bytes(after.substr(0, after.size() - back));
 }
 
+// At each difference it looks for the place where `before` goes on as `after` does. A wrong guess
+// only makes the splices longer.
+std::string SplicesOfErasures(std::string_view before, std::string_view after) {
+  constexpr size_t kSoughtBytes = 24;
+  std::string splices;
+  size_t offset = 0;
+  while (true) {
+    const auto same =
+        static_cast<size_t>(std::ranges::mismatch(before, after).in1 - before.begin());
+    before.remove_prefix(same);
+    after.remove_prefix(same);
+    offset += same;
+    // The next erasure may come sooner than that many bytes.
+    size_t erased = std::string_view::npos;
+    for (size_t sought = kSoughtBytes; sought >= 3 && erased == std::string_view::npos; sought /= 2)
+      erased = before.substr(0, before.size() - std::min(before.size(), after.size()) + sought)
+                   .find(after.substr(0, sought));
+    if (after.empty() || erased == std::string_view::npos) break;
+    AddSplice(offset, before.substr(0, erased), {}, &splices);
+    before.remove_prefix(erased);
+  }
+  AddSplice(offset, before, after, &splices);
+  return splices;
+}
+
 bool ApplySplices(std::string_view splices, std::string* bytes) {
   for (ByteReader in(splices); !in.AtEnd();) {
     const uint64_t offset = in.Varint();

@@ -18,6 +18,9 @@ namespace kindred {
 void AddSplice(size_t offset, std::string_view before, std::string_view after,
                std::string* splices);
 
+// What makes `after` of `before`, and is short if they differ by scattered erasures.
+std::string SplicesOfErasures(std::string_view before, std::string_view after);
+
 // False: they do not fit, and `*bytes` is anything.
 bool ApplySplices(std::string_view splices, std::string* bytes);
 
