@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Job frameworks on three nodes while the primary of their queue is killed. The executable is in
-KINDRED_BINARY.
+"""Job frameworks on three nodes while the primary of their queue is frozen or killed, and while all
+nodes stand still. The executable is in KINDRED_BINARY.
 
 Each application is run as `APP work PORT`, once at each of the two other nodes, and as
 `APP produce PORT`. The producer enqueues a job for each number on its standard input, and answers
@@ -17,6 +17,7 @@ import pathlib
 import select
 import subprocess
 import sys
+import time
 
 sys.dont_write_bytecode = True
 FOLDER = pathlib.Path(__file__).resolve().parent
@@ -28,6 +29,7 @@ SECONDS = 60.0
 JOBS = 200  # more than a collection holds without pages
 FEW_JOBS = 40  # for the frameworks that send many commands for each
 JOBS_AFTER_KILL = 10
+FROZEN_SECONDS = 1.5  # longer than the request timeout
 
 
 class Process:
@@ -137,9 +139,23 @@ class Application(contextlib.ExitStack):
         self.primary.start()
         self.cluster.wait_ready()
 
-    def kill_while_jobs_run(self, jobs):
+    def start_jobs(self, jobs):
         numbers = self.enqueue(jobs)
         self.wait(lambda: len(numbers & self.noted("done")) >= jobs // 10, "jobs are being done")
+
+    def freeze_while_jobs_run(self, jobs):
+        for servers in ([self.primary], self.cluster):
+            self.start_jobs(jobs)
+            for server in servers:
+                server.pause()
+            time.sleep(FROZEN_SECONDS)
+            for server in servers:
+                server.resume()
+            self.wait_for_answers()
+            self.cluster.wait_ready()
+
+    def kill_while_jobs_run(self, jobs):
+        self.start_jobs(jobs)
         self.kill_primary()
         self.wait(lambda: not self.missing(), "each acknowledged job is done")
 
@@ -153,6 +169,7 @@ def test_bullmq(directory):
     command = ["node", FOLDER.parent / "node" / "queues" / "bullmq_app.js"]
     with Application(directory, command, "bull:jobs:wait") as app:
         app.expect("workers", 2)
+        app.freeze_while_jobs_run(JOBS)
         app.kill_while_jobs_run(JOBS)
         app.expect("workers", 2)
         app.expect("unfinished", 0)
@@ -161,6 +178,7 @@ def test_bullmq(directory):
 
 def test_laravel_queue_and_cache_tags(directory):
     with Application(directory, ["/usr/bin/php", FOLDER / "laravel_app.php"], "queues:jobs") as app:
+        app.freeze_while_jobs_run(JOBS)
         app.kill_while_jobs_run(JOBS)
         app.expect("unfinished", 0)
         assert app.ask("tagged") == len(app.noted("acknowledged"))
@@ -171,6 +189,7 @@ def test_sidekiq(directory):
     with Application(directory, ["/usr/bin/ruby", FOLDER / "sidekiq_app.rb"], "queue:jobs") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(JOBS)
+        app.freeze_while_jobs_run(JOBS)
         app.kill_while_jobs_run(JOBS)
         app.expect("unfinished", 0)
         app.expect_none_done_twice()
@@ -180,6 +199,7 @@ def test_rq(directory):
     with Application(directory, ["/usr/bin/python3", FOLDER / "rq_app.py"], "rq:queue:jobs") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(FEW_JOBS)
+        app.freeze_while_jobs_run(FEW_JOBS)
         app.kill_while_jobs_run(FEW_JOBS)
         assert app.ask("result") == -1
         app.expect_none_done_twice()
@@ -189,6 +209,7 @@ def test_celery(directory):
     with Application(directory, ["/usr/bin/python3", FOLDER / "celery_app.py"], "celery") as app:
         app.expect("workers", 2)
         app.kill_while_jobs_wait(FEW_JOBS)
+        app.freeze_while_jobs_run(FEW_JOBS)
         app.kill_while_jobs_run(FEW_JOBS)
         assert app.ask("result") == -1
 
