@@ -150,7 +150,8 @@ void AddLiveImportOptions(CLI::App* app, LiveImportOptions* options) {
   flag("--verify", options->verify,
        "Only compare both sides; with --follow, after the switch-over");
   flag("--replace", options->replace, "Let --follow delete all data in the cluster");
-  flag("--finish", options->finish, "Finish an interrupted --follow whose source is gone, and keep what was copied");
+  flag("--finish", options->finish,
+       "Finish an interrupted --follow whose source is gone, and keep what was copied");
   flag("--scan", options->scan, "Use SCAN and DUMP, and do not try PSYNC");
   app->get_option("--replace")->needs("--follow");
   TlsOptions& tls = options->source_tls;
@@ -236,9 +237,10 @@ Changes AddChanges(CLI::App* app, ConnectionOptions* connection) {
   Changes changes;
   changes.Add(app, "leave", "Move a node's data to the others, and remove it from the cluster",
               {node}, connection);
-  changes.Add(app, "weight", "Change a node's share of the data",
-              {node, {"weight", "The new weight, 1 to 1000000; a node's share is proportional to it"}},
-              connection);
+  changes.Add(
+      app, "weight", "Change a node's share of the data",
+      {node, {"weight", "The new weight, 1 to 1000000; a node's share is proportional to it"}},
+      connection);
   changes.Add(app, "zone", "Set a node's zone; the replicas of a key are spread over the zones",
               {node, {"zone", "The zone's name"}}, connection);
   changes.Add(app, "primary-zone", "Keep the primaries of all keys in one zone while it is up",

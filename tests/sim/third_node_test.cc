@@ -92,7 +92,7 @@ INSTANTIATE_TEST_SUITE_P(Broken, RestartedThirdNode, testing::ValuesIn(StatesOf(
                          NameOfState);
 
 TEST(ThirdNodeSabotage, ClientsAreUnservedUnlessNodesAnnounceTheirOwnLinks) {
-  for (const char* state : {"rwrr", "vvvv"})
+  for (const char* state : {"rwwr", "vvvv"})
     EXPECT_NE(Suffer(state, false, {.announce_links = false}), "") << state;
 }
 

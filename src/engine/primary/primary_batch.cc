@@ -125,7 +125,8 @@ bool Primary::MayHaveRival(const Work& work, const Turn& turn) const {
   return false;
 }
 
-// Writes the keys as they are, which overtakes every undecided write. Then the operations run again.
+// Writes the keys as they are, which overtakes every undecided write. Then the operations run
+// again.
 void Primary::RewriteFirst(Work& work, const Turn& turn) {
   for (const OperationPtr& operation : work.batch) {
     operation->is_recorded = false;

@@ -21,7 +21,9 @@ void Job::ExplainNoQuorum(const ClusterView& view) {
 void Job::FailAsRead() {
   then = [inner = std::move(then), level = consistency.write, protocol = commands->protocol](
              JobResult&& result, const Turn& turn) {
-    if (result.outcome != Outcome::kUnknown) return inner(std::move(result), turn);
+    const bool is_unanswered =
+        result.outcome == Outcome::kUnknown || result.reply.starts_with("-NOQUORUM");
+    if (!is_unanswered) return inner(std::move(result), turn);
     const uint32_t replicas = turn.view->replicas();
     const auto need = static_cast<int>(std::max(level.Of(replicas), replicas / 2 + 1));
     inner({Outcome::kRefused, 0, ErrorReply(NoQuorumRead(0, need), protocol)}, turn);

@@ -400,8 +400,7 @@ void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
         routed.job.Error(Outcome::kUnknown, NoQuorumUnknown(0, routed.job.WriteNeed(*turn.view)));
   }
   if (routed.if_unknown == IfUnknown::kRepeat && result.outcome == Outcome::kUnknown) {
-    result =
-        routed.job.Error(Outcome::kRefused, NoQuorumRead(0, routed.job.WriteNeed(*turn.view)));
+    result = routed.job.Error(Outcome::kRefused, NoQuorumRead(0, routed.job.WriteNeed(*turn.view)));
   }
   if (routed.how.when_durable && result.after > parts_.store.durable()) {
     routed.place = JobPlace::kSyncing;
