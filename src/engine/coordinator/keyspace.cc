@@ -117,7 +117,7 @@ void Keyspace::OnDeadline(Job& job, const Turn& turn) {
     return is_alive(peer) && (job.what != Job::What::kFlush || !turn.view->refuses_writes(peer));
   });
   const bool asks_others = !waits && job.what != Job::What::kFlush && job.timeouts == 0;
-  if (!job.is_of_client || !(waits || asks_others) ||
+  if (!job.is_of_client || parts_.disk.failed() || !(waits || asks_others) ||
       ++job.timeouts == parts_.settings.request_timeouts_max)
     return Fail(job, turn);
   job.deadline_ms = turn.now_ms + (waits ? job.step_ms : parts_.settings.hedge_ms_max);

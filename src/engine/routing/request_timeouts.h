@@ -11,6 +11,7 @@
 #include "request/settings.h"
 #include "routing/job.h"
 #include "state/cluster_state.h"
+#include "state/disk_health.h"
 #include "state/patience.h"
 
 namespace kindred {
@@ -18,16 +19,18 @@ namespace kindred {
 class RequestTimeouts {
  public:
   // All of them outlive it.
-  RequestTimeouts(const Settings& settings, const ClusterState& cluster, const Patience& patience)
-      : settings_(settings), cluster_(cluster), patience_(patience) {}
+  RequestTimeouts(const Settings& settings, const ClusterState& cluster, const Patience& patience,
+                  const DiskHealth& disk)
+      : settings_(settings), cluster_(cluster), patience_(patience), disk_(disk) {}
 
   // The option can be changed while the node runs.
   void set_timeout_ms(uint64_t ms) { timeout_ms_ = ms; }
   uint64_t timeout_ms() const { return timeout_ms_; }
 
+  // What waits for a disk that has failed would wait in vain.
   uint64_t CeilingMs(uint64_t deadline_ms) const {
-    return deadline_ms +
-           (settings_.rules.time_silence ? (settings_.request_timeouts_max - 1) * timeout_ms_ : 0);
+    const bool renews = settings_.rules.time_silence && !disk_.failed();
+    return deadline_ms + (renews ? (settings_.request_timeouts_max - 1) * timeout_ms_ : 0);
   }
   bool IsOver(uint64_t deadline_ms, const Turn& turn) const {
     return deadline_ms <= turn.now_ms - patience_.MoreMs(turn.now_ms);
@@ -48,6 +51,7 @@ class RequestTimeouts {
   const Settings& settings_;
   const ClusterState& cluster_;
   const Patience& patience_;
+  const DiskHealth& disk_;
   uint64_t timeout_ms_ = settings_.request_timeout_ms;
 };
 

@@ -45,7 +45,7 @@ bool MayBeDone(Outcome outcome) {
 
 Router::Router(const Parts& parts)
     : parts_(parts),
-      timeouts_(parts.settings, parts.cluster, parts.patience),
+      timeouts_(parts.settings, parts.cluster, parts.patience, parts.disk),
       routed_(parts.ids),
       returned_(parts.settings.rules.keep_order),
       site_barrier_(parts.stripes, parts.loader, parts.ids) {}

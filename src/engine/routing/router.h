@@ -63,6 +63,7 @@ class Router {
     DotClock& clock;
     ClusterState& cluster;
     const Patience& patience;
+    const DiskHealth& disk;
     InfoCounters& counters;
     JobIds& ids;
     Waits& waits;
