@@ -6,6 +6,9 @@ namespace kindred {
 namespace {
 
 constexpr size_t kChunkBytes = (size_t{32} << 10) - 1;
+// Beyond so many bytes, entries stay only about as long as a failover may take.
+constexpr size_t kLongKeptBytes = size_t{16} << 20;
+constexpr uint64_t kBusyKeptMs = 5000;
 // Of one answer. The asker asks again from where it has ended.
 constexpr size_t kToldBytesMax = size_t{1} << 20;
 
@@ -35,7 +38,8 @@ void WriteHistory::Add(std::string_view entry, uint64_t now_ms) {
 
 void WriteHistory::ForgetOld(uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  while (!chunks_.empty() && chunks_.front().added_ms + kKeptMs < now_ms) DropOldestLocked();
+  const auto kept_ms = [this] { return bytes_ > kLongKeptBytes ? kBusyKeptMs : kKeptMs; };
+  while (!chunks_.empty() && chunks_.front().added_ms + kept_ms() < now_ms) DropOldestLocked();
 }
 
 void WriteHistory::DropOldestLocked() {

@@ -47,6 +47,16 @@ TEST(WriteHistory, ForgetsBySizeAndByAge) {
   EXPECT_EQ(WalkFrom(history, 4, 0), "x3");
 }
 
+TEST(WriteHistory, ForgetsSoonerWhileItIsLarge) {
+  WriteHistory history(256 << 20);
+  for (uint64_t time = 1; time <= 20; ++time)
+    history.Add(EntryAt(time, time - 1, std::string(1'000'000, 'x')), 0);
+  history.ForgetOld(4000);
+  EXPECT_EQ(WalkFrom(history, 20, 0), std::string(20, 'x') + "0");
+  history.ForgetOld(6000);
+  EXPECT_EQ(WalkFrom(history, 20, 0), std::string(16, 'x') + "4");
+}
+
 TEST(HistoryEntry, AVersionIsNotItsOwnAncestor) {
   HistoryEntry entry;
   EXPECT_FALSE(HistoryEntry::Decode(EntryAt(2, 2, "a"), &entry));
