@@ -10,8 +10,9 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kFlushRoomMs = 10;   // so far ahead of the cluster's time a flush is at first;
-constexpr uint32_t kFlushTimesMax = 5;  // each further one has four times as much room
+constexpr uint64_t kFlushRoomMs = 10;    // so far ahead of the cluster's time a flush is at first;
+constexpr uint32_t kLateFlushesMax = 5;  // after each that has come too late, four times as far
+constexpr uint32_t kFlushTimesMax = 100;
 constexpr uint64_t kSuspendedAfterMs = 1000;
 // With sites, the first step of a flush may wait for long leases, and has a longer timeout.
 constexpr uint64_t kFarLeasesEndMs = 2 * Leases::kFarMsMax;
@@ -236,7 +237,7 @@ uint64_t Keyspace::FlushTime(const Job& job, const Turn& turn) {
   if (turn.view->members().size() == 1) return parts_.clock.Name(turn.now_ms);
   const uint64_t next = parts_.clock.Peek(turn.now_ms);
   const uint64_t away_ms = turn.view->longest_round_trip_ms();
-  if (job.times > 1) return next + TimeOfMs(away_ms + (kFlushRoomMs << (2 * (job.times - 1))));
+  if (job.late_times > 0) return next + TimeOfMs(away_ms + (kFlushRoomMs << (2 * job.late_times)));
   return std::max(next + TimeOfMs(1), TimeOfMs(turn.time_ms + away_ms + kFlushRoomMs));
 }
 
@@ -278,7 +279,10 @@ void Keyspace::GoOnWithFlush(Job& job, const Turn& turn) {
     job.Reply().Simple("OK");
     return Finish(job, turn);
   }
-  if (job.times == kFlushTimesMax) return Fail(job, turn);
+  // Under load a node often hears the flush's own time from a third node, before the flush. More
+  // room would not help against that.
+  if (job.times > 0 && job.latest > job.flush_time + TimeOfMs(1)) ++job.late_times;
+  if (job.times == kFlushTimesMax || job.late_times == kLateFlushesMax) return Fail(job, turn);
   ++job.times;
   Next(job, turn);
 }

@@ -118,6 +118,7 @@ class Keyspace {
     int64_t total = 0;
     uint16_t dbs = 0;
     uint32_t times = 0;       // how many the flush has named; 0: leases are being suspended
+    uint32_t late_times = 0;  // of them, those that some clock had left behind
     uint64_t flush_time = 0;  // the last of them
     std::set<Peer> answered;
     uint64_t latest = 0;  // of the clocks of those who heard it

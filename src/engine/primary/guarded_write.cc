@@ -162,8 +162,14 @@ bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
   const bool flushed = std::ranges::any_of(message_->items, [this](const Guarded::Item& item) {
     return item.dot.time <= stripe_.flushed(DbOf(item.key));
   });
-  return flushed && grants_.Has(vnode_, turn) &&
-         grants_.SinceOf(vnode_) <= message_->items.front().dot.time;
+  // The flush may have moved the clock beyond the end of the grant.
+  const uint64_t time = message_->items.front().dot.time;
+  PeerList granters = refused_;
+  granters.push_back(kSelf);
+  const bool is_unbroken = grants_.Has(vnode_, turn) ||
+                           (grants_.UntilOf(vnode_) > time && replicas_.IsMajority(granters) &&
+                            replicas_.IsSameAs(turn.view->ReplicasOf(vnode_)));
+  return flushed && is_unbroken && grants_.SinceOf(vnode_) <= time;
 }
 
 // Others may have more of its keys than this node shows.

@@ -42,7 +42,10 @@ class GuardedWrite {
   void Send(std::vector<Change> patches, const Turn& turn);
   void OnAck(Peer from) { tally_.AddAck(from); }
   void OnHeard(Peer from) { tally_.AddHeard(from); }
-  void OnNack(Peer from) { tally_.AddNack(from); }
+  void OnNack(Peer from) {
+    tally_.AddNack(from);
+    if (!refused_.Has(from)) refused_.push_back(from);
+  }
   // The replica has not got the value that a part or a marker was made for. True: it is sent the
   // whole.
   bool SendWhole(Peer to, const Turn& turn);
@@ -84,6 +87,7 @@ class GuardedWrite {
   std::vector<Change> patches_;
   WriteTally tally_;
   PeerList sent_whole_;
+  PeerList refused_;    // by a Nack, which would have told of another primary
   uint64_t since_ = 0;  // of the grant under which it was sent
   // What the own records were in step with. While the write is on its way others may all have it
   // that this node has not heard of.

@@ -22,6 +22,15 @@ def test_deep_pipelines_wait_for_admission(directory):
     assert int(info(cluster[0], "kindred")["admission_wait_ms"]) > 0
 
 
+def test_flushes_beside_writers(directory):
+    cluster = Cluster(directory).start()
+    with flood(cluster[0], "set", 10, 1), flood(cluster[1], "set", 10, 1), \
+            cluster[2].client() as client:
+        for _ in range(40):
+            probe(cluster[2], 0.05)
+            assert client("flushall") == "OK"
+
+
 def test_every_load_on_a_fifth_of_a_core(directory):
     cluster = Cluster(directory).start()
     with fifth_of_a_core(cluster):
