@@ -41,7 +41,9 @@ void BatchRun::Run() {
       if (has_met_long_) return;
     }
   }
-  if (missed_.empty() && !work_.answered()) TakePages();
+  if (!missed_.empty() || work_.answered()) return;
+  RecordOvertaken();
+  TakePages();
 }
 
 void BatchRun::RunOne(Operation& operation) {

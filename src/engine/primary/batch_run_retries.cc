@@ -112,6 +112,15 @@ BatchRun::Past BatchRun::PastOf(const Operation& retry) {
   return past;
 }
 
+// A command that has changed nothing is recorded if a later one of the batch writes its key. Its
+// retry would otherwise find only that one, and be refused.
+void BatchRun::RecordOvertaken() {
+  for (const OperationPtr& each : work_.batch) {
+    if (each->answered || each->is_recorded || each->attempt.pipeline == 0) continue;
+    each->is_recorded = drafts_[drafts_.PlaceOf(each->commands->keys.front(), 0)].changed();
+  }
+}
+
 // The answers are there by the time that the coordinator sends it again.
 void BatchRun::AskForHistory(const HistoryAsk& ask) {
   if (ask.version.actor == 0 || std::exchange(asked_for_, ask.version) == ask.version) return;

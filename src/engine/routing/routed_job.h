@@ -58,6 +58,8 @@ struct RoutedJob {
   IfUnknown if_unknown = IfUnknown::kSendToNext;
   Attempt recorded;                     // empty unless that is kRetry, or a peer has sent one
   uint64_t lacks_history_since_ms = 0;  // 0: no primary has said so
+  // Of an earlier attempt that has changed nothing. It counts if the retry is refused for good.
+  std::unique_ptr<JobResult> unrecorded;
 
   // The first of two nodes that have it.
   Peer first = kSelf;

@@ -274,6 +274,8 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
                         : OnRan(*routed, std::move(result), turn);
   } else if (routed->once.second && answers(routed->first_attempt)) {
     routed->first_answer = std::make_unique<JobResult>(std::move(result));
+  } else if (routed->recorded.is_retry && result.outcome == Outcome::kDone) {
+    routed->unrecorded = std::make_unique<JobResult>(std::move(result));
   }
 }
 
@@ -299,6 +301,10 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
       return;
     }
     result = std::move(*routed.first_answer);
+  }
+  if (result.is_recorded && result.outcome == Outcome::kRefused && routed.unrecorded != nullptr) {
+    result = std::move(*routed.unrecorded);
+    result.is_recorded = true;
   }
   if (MayFindQuorum(routed, result, turn)) {
     if (result.outcome == Outcome::kUnknown) NoteUnknown(routed);
