@@ -215,9 +215,11 @@ void Members::OnLinkDown(Peer peer, const Turn& turn) {
   }
   std::erase_if(passed_on_, [&](const auto& each) {
     const bool is_lost = each.second.passed_to == peer;
-    if (is_lost) {
-      AnswerJoin(each.second, "the member that runs joins could not be reached; try again", turn);
-    }
+    // A join can be repeated, but a second SWAPDB would undo the first.
+    const char* const error = each.second.is_own
+                                  ? "the member that runs it has not answered; it may still change"
+                                  : "the member that runs joins could not be reached; try again";
+    if (is_lost) AnswerJoin(each.second, error, turn);
     return is_lost;
   });
 }

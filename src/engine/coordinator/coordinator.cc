@@ -198,6 +198,8 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           request.caller,
           request.connection};
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
+  const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
+  if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
   job.ExplainNoQuorum(*turn.view);
   if (!request.multi && request.commands.size() == 1 && request.commands[0].row->name == "move") {
     const auto& [row, args, db] = request.commands.front();

@@ -3,6 +3,7 @@ error, and each of their writes is applied once."""
 
 import collections
 import concurrent.futures
+import contextlib
 import itertools
 import random
 import time
@@ -114,6 +115,27 @@ def check(cluster, writers):
 
 def test_a_kill_a_freeze_and_a_pause_of_all(directory):
     live_through(directory, [kill, freeze_one, kill, freeze_all])
+
+
+def test_errors_without_a_majority_say_what_may_still_happen(directory):
+    # The one with the lowest id runs a SWAPDB.
+    *others, server = sorted(Cluster(directory).start(), key=lambda s: info(s, "kindred")["node_id"])
+    reads = [command for n in range(KEYS) for command in (
+        ("watch", n), ("sinter", f"{{{n}}}a", f"{{{n}}}b"),
+        ("eval_ro", "return redis.call('get', KEYS[1])", 1, f"k{n}"))]
+    with contextlib.ExitStack() as stack:
+        swapper, *readers = [stack.enter_context(server.client()) for _ in range(len(reads) + 1)]
+        for other in others:
+            other.pause()
+        swapper.send("swapdb", 0, 1)
+        for reader, command in zip(readers, reads):
+            reader.send(*command)
+        for reader, command in zip(readers, reads):
+            error = str(reader.read())
+            assert error.startswith("NOQUORUM") and "may still" not in error, (command, error)
+        for other in others:
+            other.kill()
+        assert "may still" in str(swapper.read())
 
 
 def test_fifty_kills_and_freezes(directory):
