@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-5abf04f8}
+clean=${CLEAN:-f4dfef8a}
 build=build-lint
 skipped=77
 
