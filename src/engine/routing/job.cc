@@ -21,8 +21,10 @@ void Job::ExplainNoQuorum(const ClusterView& view) {
 void Job::FailAsRead() {
   then = [inner = std::move(then), level = consistency.write, protocol = commands->protocol](
              JobResult&& result, const Turn& turn) {
+    // A script's own error stays, and so does one that ExplainNoQuorum has extended.
     const bool is_unanswered =
-        result.outcome == Outcome::kUnknown || result.reply.starts_with("-NOQUORUM");
+        result.outcome == Outcome::kUnknown ||
+        (result.outcome == Outcome::kRefused && result.reply.starts_with("-NOQUORUM 0 "));
     if (!is_unanswered) return inner(std::move(result), turn);
     const uint32_t replicas = turn.view->replicas();
     const auto need = static_cast<int>(std::max(level.Of(replicas), replicas / 2 + 1));
