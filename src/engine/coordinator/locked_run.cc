@@ -5,6 +5,7 @@
 
 #include "primary/replier.h"
 #include "resp/errors.h"
+#include "store/keys.h"
 
 namespace kindred {
 
@@ -33,6 +34,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
     stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
   const StripeLocks locks(parts_.stripes, stripes);
+  if (group_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
@@ -52,6 +54,23 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
   }
   ComputeBeside(entries, turn);
   return {};
+}
+
+// A busy key would have other pages by the next run, so they are found under the same locks. Pages
+// are in the slot of their key, whose stripe is locked.
+bool LockedRun::AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn) {
+  const std::optional<HeldRecords> held = TakeAll(*stripes);
+  if (!held.has_value()) return false;
+  Computation trial(parts_, std::span(&group_, 1), keys_, turn);
+  trial.Run(held->entries());
+  const ScriptWants& wants = trial.wants(0);
+  const auto is_page = [](const ScriptWants::Key& key) { return IsPageDb(key.db); };
+  if (!std::ranges::all_of(wants.keys, is_page)) return true;
+  group_.needs->AddKeys(wants.keys);
+  for (const ScriptWants::Key& key : wants.keys) keys_.Add(key, turn.topology());
+  for (size_t i = stripes->size(); i < keys_.size(); ++i)
+    stripes->push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(keys_[i])));
+  return true;
 }
 
 std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripes) {

@@ -33,6 +33,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
 
   // Nothing: it goes on later.
   std::optional<JobResult> RunLocked(const Turn& turn);
+  bool AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn);  // false: it waits
   std::optional<HeldRecords> TakeAll(const StripeLocks::Indexes& stripes);
   bool Compute(const CachedRecords& entries, const Turn& turn);  // false: a worker has to
   void ComputeBeside(const CachedRecords& entries, const Turn& turn);
@@ -44,7 +45,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   const CoordinatorParts& parts_;
   GroupJob group_;
   Job& job_ = group_.job;
-  const GroupKeys keys_;
+  GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;
   bool has_tick_ = false;  // that is to come
   uint32_t tries_ = 0;
