@@ -15,6 +15,9 @@ namespace {
 constexpr uint64_t kIdleMs = 100;      // between two passes
 constexpr uint32_t kEntriesMax = 500;  // buried in one turn, so that no client waits long for it
 constexpr uint64_t kLateMs = 10'000;   // so much before the last pass the next one begins
+// After a look back that has taken some time, it rests so many times as long.
+constexpr uint64_t kLookBackRest = 40;
+constexpr uint64_t kQuickLookMs = 5;
 constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
@@ -75,7 +78,9 @@ void Sweeper::BeginExpired(const Turn& turn) {
     from_start_ms_ = turn.now_ms + kSweepFromStartMs;
     from_.clear();
   } else {
-    const uint64_t late_ms = std::max(std::min(pass_ms_, turn.time_ms), kLateMs) - kLateMs;
+    looks_back_ = turn.now_ms >= look_back_ms_;
+    const uint64_t back_ms = looks_back_ ? kLateMs : kIdleMs;
+    const uint64_t late_ms = std::max(std::min(pass_ms_, turn.time_ms), back_ms) - back_ms;
     from_ = ExpiryKey(std::min(late_ms, left_ms), {});
   }
   until_ms_ = pass_ms_ = turn.time_ms;
@@ -127,6 +132,9 @@ void Sweeper::NextPage(const Turn& turn) {
 }
 
 void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
+  const uint64_t took_ms = turn.now_ms - began_ms_;
+  if (std::exchange(looks_back_, false) && took_ms > kQuickLookMs)
+    look_back_ms_ = turn.now_ms + std::min(kLookBackRest * (took_ms - kQuickLookMs), kLateMs / 2);
   if (entries.empty()) {
     scanning_ = false;
     // The next pass may find all of it again, so it rests as long as this one took.

@@ -9,9 +9,10 @@
 // the primary if it is still there after a while. Without a majority the event waits. A key with a
 // live sibling is not deleted: each replica buries it when the primary has told.
 //
-// RocksDB passes over what was deleted one by one, so each pass begins where the last one ended,
-// and a bit earlier, for what has come in late. What comes later still waits for the pass from the
-// column's start that there is once a minute, and after a pause.
+// RocksDB passes over what was deleted one by one, so each pass begins where the last one ended.
+// It begins some seconds earlier, for what has come in late, as often as that costs little time.
+// What comes later still waits for the pass from the column's start that there is once a minute,
+// and after a pause.
 //
 // A hash with expired fields, and a key whose siblings are to be merged, have an entry too. The
 // primary then writes the key by `_trim`.
@@ -96,6 +97,8 @@ class Sweeper {
   uint64_t pass_ms_ = 0;              // the cluster's time when the last pass began
   uint64_t next_ms_ = 0;              // when the next one does,
   uint64_t from_start_ms_ = 0;        // and from when on that is one from the start
+  uint64_t look_back_ms_ = 0;         // or one that begins earlier
+  bool looks_back_ = false;           // the page that is read is the first of such a pass
   uint64_t decisions_ms_ = 0;         // when it is the decisions' turn
   uint64_t alone_ms_ = 0;             // when this node last was alone; 0: never
   uint64_t began_ms_ = 0;             // when this pass began
