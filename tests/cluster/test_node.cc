@@ -91,6 +91,12 @@ void TestNode::SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done do
   OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
 }
 
+void TestNode::Serve(const std::function<void()>& act, uint64_t now_ms) {
+  Arrive();
+  act();
+  Flush(now_ms);
+}
+
 void TestNode::ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
                            uint64_t timeout_ms, Done done) {
   Arrive();

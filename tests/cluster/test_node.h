@@ -64,6 +64,9 @@ class TestNode {
   // request's id, if it is in flight.
   uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
   void SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done);
+  // For a client that calls the node itself, in `act`. It has to Expect what stays in flight.
+  void Serve(const std::function<void()>& act, uint64_t now_ms);
+  void Expect(uint64_t request, Done done) { done_[request] = std::move(done); }
   // Replaces the users' text by what `edit` makes of it. The reply is the text as it was.
   void ChangeUsers(std::function<std::string(const std::string&)> edit, uint64_t now_ms,
                    uint64_t timeout_ms, Done done);

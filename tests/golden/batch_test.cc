@@ -217,6 +217,26 @@ TEST(Batch, ATransactionThatIsRefusedDoesNotTakeItsNeighboursAlong) {
   EXPECT_TRUE(cluster.Await(refused).ends_with("nothing was done\r\n")) << *refused;
 }
 
+// Each writes its key only if the other's is 0, and reads that from its own copy. Write skew would
+// let both.
+TEST(Batch, AKeyThatIsOnlyReadNeedsNoPartButIsCheckedWhenTheOthersAreKept) {
+  constexpr std::string_view kIfOtherIsZero =
+      "if redis.call('get', KEYS[2]) ~= '0' then return 0 end return redis.call('incr', KEYS[1])";
+  for (const bool has_rule : {true, false}) {
+    CommandCluster cluster({.lease_ms = 40, .rules = {.check_reads = has_rule}});
+    cluster.Run(kNodeA, {"mset", "k", "0", "color", "0"});
+    for (int round = 0; round < 10; ++round) {
+      cluster.nodes.Tick(10);
+      cluster.Run(kNodeA, {"get", "color"});
+      cluster.Run(kNodeC, {"get", "k"});
+    }
+    const auto first = cluster.Start(kNodeA, {"eval", kIfOtherIsZero, "2", "k", "color"});
+    const auto second = cluster.Start(kNodeC, {"eval", kIfOtherIsZero, "2", "color", "k"});
+    const bool have_both_written = cluster.Await(first) + cluster.Await(second) == ":1\r\n:1\r\n";
+    EXPECT_NE(have_both_written, has_rule) << *first << *second;
+  }
+}
+
 // B alone has taken "lost", and A's disk has not.
 TEST(Batch, ATransactionIsNotComputedFromAnUndecidedOwnCopy) {
   for (const bool has_rule : {true, false}) {

@@ -27,7 +27,6 @@ class CommandCluster {
     request.row = NodeCommands().Find(args[0]);
     request.args = args;
     request.consistency = &consistency_;
-    request.connection = connection;
     request.deadline_ms = nodes.now_ms() + timeout_ms;
     auto answer = std::make_shared<std::string>();
     nodes.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
@@ -60,7 +59,6 @@ class CommandCluster {
 
   std::vector<SmallCluster::Flying> arrived;
   SmallCluster nodes;
-  uint64_t connection = 0;  // of all commands; 0: none
 
  private:
   Consistency consistency_;

@@ -154,40 +154,6 @@ TEST(Retry, OutweighsALateAnswerThatWasNotRecorded) {
   EXPECT_EQ(tell({.ignore_unrecorded = false}), "0, k is new");
 }
 
-TEST(Retry, IsNotRunAfterALaterCommandOfItsConnection) {
-  const auto tell = [](const Rules& rules) {
-    RetryStory story(rules);
-    story.connection = 1;
-    const auto answer = story.Send({"append", "k", "a"});
-    story.nodes.Lose(RetryStory::kClient, RetryStory::kPrimary);
-    story.RunUnheard({"append", "k", "b"});
-    return story.EndByCrash(answer);
-  };
-  EXPECT_EQ(tell({}), "refused, k is 0b");
-  EXPECT_EQ(tell({.retry_in_order = false}), "3, k is 0ba");
-}
-
-TEST(Retry, ThatChangedNothingIsRecordedByALaterCommandOfItsBatch) {
-  RetryStory story({});
-  story.connection = 1;
-  story.Send({"append", "k", "a"});
-  const auto answer = story.Send({"setnx", "k", "new"});
-  story.RunUnheard({"append", "k", "b"});
-  EXPECT_EQ(story.EndByCrash(answer), "0, k is 0ab");
-}
-
-TEST(Retry, ThatWasOvertakenTakesTheLateAnswerOfItsFirstAttempt) {
-  RetryStory story({});
-  story.connection = 1;
-  const auto answer = story.RunUnheard({"setnx", "k", "new"});
-  const Forwarded late{story.Arrived<Forward>().back().id, Outcome::kDone, ":0\r\n"};
-  story.RunUnheard({"append", "k", "b"});
-  story.nodes.Crash(RetryStory::kPrimary);
-  story.nodes.node(RetryStory::kClient)
-      .OnAnswerMessage(RetryStory::kPrimary, late, story.nodes.now_ms());
-  EXPECT_EQ(story.End(answer), "0, k is 0b");
-}
-
 TEST(Retry, IsNotRunIfItsReplyWasTooLongToRecord) {
   const std::string value(kRecordedReplyBytesMax, 'v');
   RetryStory story({}, {"set", "k", value});

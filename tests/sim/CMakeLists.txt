@@ -1,5 +1,5 @@
 add_library(kindred_sim_world STATIC
-  run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc
+  run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc pipelined_client.cc key_pairs.cc
   batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
   world_partitions.cc local_keys.cc costs.cc exact_clients.cc)
@@ -84,7 +84,7 @@ foreach(options IN ITEMS
     "groups slots duels" "settling" "settling stand-ins" "clocks" "healing" "lost-disks"
     "stand-ins" "moves" "moves leases readers" "moves groups slots" "patterns"
     "patterns leases settling" "duels" "stand-ins moves lost-disks" "pieces leases readers"
-    "healing duels" "leases readers restarts" "pipelines scripts"
+    "healing duels" "leases readers restarts" "pipelines scripts" "pipelines leases" "groups slots leases"
     "batches groups" "batches groups slots" "batches groups duels" "batches pipelines scripts"
     "leases readers healing" "batches groups slots calm"
     "collections" "collections duels" "collections slots leases" "collections healing settling"

@@ -6,7 +6,6 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kIncrsMax = 8;  // on one connection
-constexpr uint64_t kGapMaxUs = 2000;
 
 std::string KeyOf(uint32_t client) { return "p" + std::to_string(client); }
 
@@ -25,53 +24,57 @@ std::vector<std::string> Pipelines::Keys(uint32_t clients) {
 }
 
 void Pipelines::Begin(uint32_t client, size_t node) {
-  Connection& connection = connections_[client];
-  if (connection.unsent > 0 || !connection.in_flight.empty()) return;
-  connection.node = node;
-  connection.unsent = 2 + world_.random().Below(kIncrsMax - 1);
-  Send(client, ++connection.number);
-}
-
-void Pipelines::Later(uint32_t client, uint64_t number) {
-  const bool at_once = world_.random().Chance(0.5);
-  world_.After(at_once ? 0 : world_.random().Below(kGapMaxUs),
-               [this, client, number] { Send(client, number); });
-}
-
-void Pipelines::Send(uint32_t client, uint64_t number) {
-  Connection& connection = connections_[client];
-  if (connection.number != number || connection.unsent == 0) return;
-  const std::string key = KeyOf(client);
-  KeysInFlight::Touch touch;
-  touch.write = true;
-  touch.is_script = world_.scripts() && world_.random().Chance(world_.batches() ? 0.3 : 0.9);
-  touch.keys = {{1, world_.node(connection.node).node().PathOf(key)}};
-  const bool blocked = connection.in_flight.BlockerOf(touch) != 0;
-  if (blocked || !world_.can_serve_clients(connection.node)) {
-    world_.After(kGapMaxUs, [this, client, number] { Send(client, number); });
+  std::shared_ptr<PipelinedClient>& connection = connections_[client];
+  const bool is_busy =
+      (connection != nullptr && connection->open() > 0) || open_of_protocol_27_[client] > 0;
+  if (is_busy || !world_.can_serve_clients(node)) return;
+  Random& random = world_.random();
+  if (random.Chance(0.5)) {
+    connection = pairs_.Begin(client, node);
     return;
   }
-  --connection.unsent;
+  std::deque<PipelinedClient::Command> incrs;
+  for (uint64_t left = 2 + random.Below(kIncrsMax - 1); left > 0; --left)
+    incrs.push_back(NextIncr(client));
+  if (world_.calm() && world_.batches() && !world_.scripts())
+    return SendAsProtocol27(client, node, std::move(incrs));
+  if (world_.batches()) Intrude(node, KeyOf(client));
+  connection = std::make_shared<PipelinedClient>(world_, node, client + 1, PipelineOrder::kSlot,
+                                                 timeout_ms_);
+  connection->Send(std::move(incrs));
+}
+
+PipelinedClient::Command Pipelines::NextIncr(uint32_t client) {
   Op op;
-  op.key = key;
+  op.key = KeyOf(client);
   op.kind = OpKind::kIncr;
   op.arg = "1";
   op.start = world_.now_us();
   op.outcome = OpOutcome::kUnknown;
   history_.push_back(op);
-  const uint64_t incr = history_.size();
+  const auto done = [this, client, incr = history_.size()](const std::string& reply) {
+    OnReply(client, incr, reply);
+  };
+  Random& random = world_.random();
+  if (!world_.scripts() || !random.Chance(world_.batches() ? 0.3 : 0.9))
+    return {{"incr", op.key}, done};
+  const std::string other = world_.batches() ? "far" : "{" + op.key + "}other";
+  return {IncrByScript(op.key, random.Chance(0.1) ? other : ""), done};
+}
 
-  connection.in_flight.Add(incr, touch);
-  if (world_.batches() && world_.random().Chance(0.3)) Intrude(connection.node, key);
-  world_.Command(
-      connection.node,
-      touch.is_script ? IncrByScript(key, world_.random().Chance(0.1)
-                                              ? (world_.batches() ? "far" : "{" + key + "}other")
-                                              : "")
-                      : std::vector<std::string>{"incr", key},
-      Consistency(), timeout_ms_,
-      [this, client, incr](const std::string& r) { OnReply(client, incr, r); }, 0, client + 1);
-  Later(client, number);
+// Such a node has all writes of a key on their way at once, and relies on the primary for their
+// order. What it does about faults is not simulated.
+void Pipelines::SendAsProtocol27(uint32_t client, size_t node,
+                                 std::deque<PipelinedClient::Command> incrs) {
+  open_of_protocol_27_[client] = incrs.size();
+  for (PipelinedClient::Command& incr : incrs) {
+    if (world_.random().Chance(0.3)) Intrude(node, KeyOf(client));
+    const auto done = [this, client, then = std::move(incr.done)](const std::string& reply) {
+      --open_of_protocol_27_[client];
+      then(reply);
+    };
+    world_.Command(node, std::move(incr.words), Consistency(), timeout_ms_, done);
+  }
 }
 
 // A script of another connection, which shares a batch with the INCRs and may make it void.
@@ -83,7 +86,6 @@ void Pipelines::Intrude(size_t node, const std::string& key) {
 
 void Pipelines::OnReply(uint32_t client, uint64_t incr, const std::string& reply) {
   world_.Trace("reply to " + KeyOf(client) + " " + std::to_string(incr) + " " + reply);
-  connections_[client].in_flight.Remove(incr);
   Op& op = history_[incr - 1];
   CHECK(op.end == 0);  // every request is answered once
   op.end = world_.now_us();
@@ -97,18 +99,11 @@ void Pipelines::OnReply(uint32_t client, uint64_t incr, const std::string& reply
   }
 }
 
-void Pipelines::OnCrash(size_t node) {
-  for (auto& [client, connection] : connections_) {
-    if (connection.node != node) continue;
-    connection.unsent = 0;
-    connection.in_flight = {};
-  }
-}
-
 size_t Pipelines::open() const {
   size_t open = 0;
   for (const auto& [client, connection] : connections_)
-    open += connection.in_flight.requests().size();
+    open += connection == nullptr ? 0 : connection->open();
+  for (const auto& [client, incrs] : open_of_protocol_27_) open += incrs;
   return open;
 }
 
@@ -124,7 +119,7 @@ std::string Pipelines::Wrong() const {
     }
     before = seen;
   }
-  return wrong_;
+  return wrong_.empty() ? pairs_.Wrong() : wrong_;
 }
 
 }  // namespace kindred

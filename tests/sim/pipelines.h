@@ -2,32 +2,34 @@
 // to take effect in the order in which they were sent.
 //
 // Each client has a counter of its own and sends a few INCRs of it one behind the other to one
-// node, held back as a session holds them (session/keys_in_flight.h). So the numbers that it is
-// answered only grow. An INCR of unknown outcome may take effect at any time. In worlds with
-// scripts most are done by one, and some of these read a key that they have not declared.
+// node. So the numbers that it is answered only grow. An INCR of unknown outcome may take effect at
+// any time. In worlds with scripts most are done by one, and some of these read a key that they
+// have not declared. Half of the pipelines are on two keys instead (key_pairs.h).
 #ifndef KINDRED_TESTS_SIM_PIPELINES_H_
 #define KINDRED_TESTS_SIM_PIPELINES_H_
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "session/keys_in_flight.h"
+#include "tests/sim/key_pairs.h"
 #include "tests/sim/lincheck.h"
+#include "tests/sim/pipelined_client.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
 
 class Pipelines {
  public:
-  Pipelines(World& world, uint64_t timeout_ms) : world_(world), timeout_ms_(timeout_ms) {}
+  Pipelines(World& world, uint64_t timeout_ms)
+      : world_(world), timeout_ms_(timeout_ms), pairs_(world, timeout_ms) {}
 
   static std::vector<std::string> Keys(uint32_t clients);
 
   // A client sends some INCRs to a node; nothing happens as long as earlier ones are in flight.
   void Begin(uint32_t client, size_t node);
-  void OnCrash(size_t node);
 
   // All INCRs in the order in which they were sent, for the check of linearizability.
   const std::vector<Op>& history() const { return history_; }
@@ -36,20 +38,16 @@ class Pipelines {
   std::string Wrong() const;
 
  private:
-  struct Connection {
-    uint64_t number = 0;  // how many there have been
-    size_t node = 0;
-    uint64_t unsent = 0;
-    KeysInFlight in_flight;
-  };
-  void Send(uint32_t client, uint64_t number);
+  PipelinedClient::Command NextIncr(uint32_t client);
+  void SendAsProtocol27(uint32_t client, size_t node, std::deque<PipelinedClient::Command> incrs);
   void Intrude(size_t node, const std::string& key);
-  void Later(uint32_t client, uint64_t number);
   void OnReply(uint32_t client, uint64_t incr, const std::string& reply);
 
   World& world_;
   const uint64_t timeout_ms_;
-  std::map<uint32_t, Connection> connections_;  // by client
+  std::map<uint32_t, std::shared_ptr<PipelinedClient>> connections_;  // by client
+  std::map<uint32_t, size_t> open_of_protocol_27_;                    // likewise
+  KeyPairs pairs_;
   std::vector<Op> history_;
   std::string wrong_;
 };

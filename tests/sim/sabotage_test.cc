@@ -40,6 +40,7 @@ TEST_P(Sabotage, IsCaught) {
 // node too rarely: see moving_test.cc. DiscoverFresh, ComputeFromDecided and DoubtEndsStep need
 // rare timings: batch_test.cc and vnode_step_test.cc tell their stories with and without them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
+// CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
 INSTANTIATE_TEST_SUITE_P(
@@ -54,7 +55,8 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"HeedDecision", false, 1000}, Variant{"DropBeforeAsked", false, 4000},
                     Variant{"AskDecisions", false, 2000}, Variant{"KeepDecisions", false, 4000},
                     Variant{"LookTwice", false, 2000}, Variant{"RunOnce", false, 1000},
-                    Variant{"KeepOrder", false, 2000}, Variant{"StepUnderGrant", false, 1000},
+                    Variant{"SlotsInOrder", false, 500}, Variant{"HandOverLast", false, 500},
+                    Variant{"PipelineBarriers", false, 500}, Variant{"StepUnderGrant", false, 1000},
                     Variant{"HeedChanges", false, 1000}, Variant{"HeedClosed", false, 4000},
                     Variant{"LeasesEnd", false, 1000}, Variant{"LeaseFromAsking", false, 4000},
                     Variant{"LeasesHoldWrites", false, 2000},
@@ -64,7 +66,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
                     Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
                     Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
-                    Variant{"EqualRoots", true, 2000}, Variant{"ScriptsWait", false, 100},
+                    Variant{"EqualRoots", true, 2000}, Variant{"TellLeased", false, 2000},
                     Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100},
                     Variant{"BatchInOrder", false, 500}, Variant{"BatchWatches", false, 500},
                     Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},

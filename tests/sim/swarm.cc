@@ -9,7 +9,7 @@ constexpr WorldFeature kFeatures[] = {
     {"duels", &WorldOptions::duels, "three nodes of which each runs what it is asked", 0.15},
     {"groups", &WorldOptions::groups, "clients mostly run groups of commands", 0.25},
     {"slots", &WorldOptions::slots, "the keys of these groups are of several slots", 0.4},
-    {"pipelines", &WorldOptions::pipelines, "clients mostly send INCRs without waiting", 0.25},
+    {"pipelines", &WorldOptions::pipelines, "clients mostly write without waiting", 0.25},
     {"readers", &WorldOptions::readers, "clients mostly read, and often", 0.25},
     {"leases", &WorldOptions::leases, "nodes give read leases", 0.4},
     {"healing", &WorldOptions::healing, "replicas mend themselves, and nobody reads in the end",

@@ -152,9 +152,9 @@ TEST(ClusterVersion, AReplacementHasItBehindABrokenLink) {
 
 TEST(ClusterVersion, PeersRaiseThatOfADeadMemberButNotWhatALinkHasTold) {
   World world(1, Servers(3, {}));
-  world.node(0).shared().cluster().OnPeerVersion(world.node(kThird).id(), kMarkersVersion);
+  world.node(0).shared().cluster().OnPeerVersion(world.node(kThird).id(), kProtocol27);
   world.RunUntil(kSecondUs);
-  EXPECT_EQ(LowestVersionOf(world, 0), kMarkersVersion);
+  EXPECT_EQ(LowestVersionOf(world, 0), kProtocol27);
   world.CrashNode(kThird);
   world.RunUntil(world.now_us() + kSecondUs);
   EXPECT_EQ(LowestVersionOf(world, 0), kMessageVersion);

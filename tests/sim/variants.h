@@ -25,7 +25,6 @@ inline constexpr RuleName kRuleNames[] = {
     {"CommitReplays", &Rules::commit_replays},
     {"RecordRetries", &Rules::record_retries},
     {"IgnoreUnrecorded", &Rules::ignore_unrecorded},
-    {"RetryInOrder", &Rules::retry_in_order},
     {"Grants", &Rules::grants},
     {"QuorumBase", &Rules::quorum_base},
     {"GrantersBase", &Rules::granters_base},
@@ -46,8 +45,11 @@ inline constexpr RuleName kRuleNames[] = {
     {"KeepDecisions", &Rules::keep_decisions},
     {"LookTwice", &Rules::look_twice},
     {"RunOnce", &Rules::run_once},
-    {"KeepOrder", &Rules::keep_order},
-    {"ScriptsWait", &Rules::scripts_wait},
+    {"CheckReads", &Rules::check_reads},
+    {"SlotsInOrder", &Rules::slots_in_order},
+    {"HandOverLast", &Rules::hand_over_last},
+    {"PipelineBarriers", &Rules::pipeline_barriers},
+    {"TellLeased", &Rules::tell_leased},
     {"StepUnderGrant", &Rules::step_under_grant},
     {"HeedChanges", &Rules::heed_changes},
     {"HeedClosed", &Rules::heed_closed},
@@ -133,9 +135,10 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->calm_duels = granters_only;
     // It takes clocks that differ, which the nodes see to.
     if (granters_only) options->rules.share_time = false;
-    if (!options->rules.keep_order || !options->rules.retry_in_order) options->pipelines = true;
-    if (!options->rules.scripts_wait) options->pipelines = options->scripts = true;
-    const bool of_order = !all.scripts_wait || !all.batch_in_order || !all.return_to_front;
+    if (!all.slots_in_order || !all.hand_over_last || !all.pipeline_barriers)
+      options->pipelines = true;
+    const bool of_order = !all.batch_in_order || !all.return_to_front;
+    if (of_order) options->calm = true;
     const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
                            !all.mark_reads || !all.mark_known_only || !all.compute_from_decided;
     options->batches = of_order || of_drafts || !all.ack_only_taken;
@@ -151,6 +154,11 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                       !rules.leases_hold_writes || !rules.leases_hold_grants ||
                       !rules.leases_hold_starts;
     options->readers = options->leases || granters_only;
+    if (!rules.check_reads) options->leases = options->groups = options->slots = true;
+    if (!rules.tell_leased) {
+      options->leases = options->readers = true;
+      options->nodes = 5;
+    }
     options->restarts = !rules.leases_hold_starts;
     options->links_repeat = !options->rules.links_once;
     options->stand_ins = !rules.hints_until_ack || !rules.hints_hold_floors;

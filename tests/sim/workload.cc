@@ -363,7 +363,6 @@ void Workload::Learn(Op* op, const std::string& reply) {
 // What a dead node had not answered nobody will answer: its outcome stays unknown.
 void Workload::OnCrash(size_t node) {
   std::erase_if(open_, [&](const auto& each) { return each.second.node == node; });
-  pipelines_.OnCrash(node);
   transactions_.OnCrash(node);
   batches_.OnCrash(node);
   collections_.OnCrash(node);

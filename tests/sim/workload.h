@@ -8,6 +8,7 @@
 //   m{g} groups of commands (groups.h)
 //   t{t} commands alone and in groups (transactions.h)
 //   p*   counters of one client each, who does not wait for answers (pipelines.h)
+//   o*   pairs of such counters, which others read (key_pairs.h)
 //   mj*, mw*  a job queue and a watched counter, in bursts (batches.h)
 //   k*, hc*  collections (collections.h)
 //   l*   locks that end by themselves (locks.h)

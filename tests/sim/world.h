@@ -46,7 +46,7 @@ struct WorldOptions {
   bool groups = false;
   // The keys of these groups are of several slots. Off, likewise.
   bool slots = false;
-  // Clients mostly send INCRs without waiting for answers (pipelines.h). Off, likewise.
+  // Clients mostly write without waiting for answers (pipelines.h). Off, likewise.
   bool pipelines = false;
   bool scripts = false;  // most of these by scripts
   // Clients send bursts, so that batches form (batches.h). Off, likewise.

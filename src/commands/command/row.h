@@ -133,7 +133,9 @@ enum CommandFlag : uint32_t {
   kFlagNoMandatoryKeys = 1u << 17,
   kFlagMayReplicate = 1u << 18,  // scripts and PUBLISH: others may see it; COMMAND does not tell
   kFlagNoTouch = 1u << 19,       // to ask for its keys is no use of them; likewise
-  kFlagNew = 1u << 20,           // members before peer protocol 26 do not know it; likewise
+  kFlagNew = 1u << 20,           // members before peer protocol 27 do not know it; likewise
+  // Clients pass work to others by it, so it waits for their earlier writes; likewise.
+  kFlagHandsOver = 1u << 21,
 };
 
 // Redis's ACL categories. A row names those that its flags do not imply (AclCategoriesOf).

@@ -1,5 +1,5 @@
 // Whether a script's text shows that it touches no key but those that its call declares. Only then
-// may other commands of a connection be on their way beside it (session/keys_in_flight.h): what a
+// may other commands of a connection be on their way beside it (pipeline/footprint.h): what a
 // script has touched so far says nothing of its next call.
 //
 // It shows so if each redis.call and redis.pcall names its command in quotes, and has for the

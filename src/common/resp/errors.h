@@ -20,6 +20,10 @@ inline constexpr std::string_view kTooManyWait =
 inline constexpr std::string_view kClusterChanges =
     "TRYAGAIN the cluster is being changed; nothing was done";
 
+// For a segment of a pipeline, whose commands then run in smaller parts. No client gets these.
+inline constexpr std::string_view kSegmentRefused = "SPLIT the segment was refused";
+inline constexpr std::string_view kSegmentWithoutQuorum = "SPLIT the segment had no quorum";
+
 // Arguments and values.
 inline constexpr std::string_view kWrongType =
     "WRONGTYPE Operation against a key holding the wrong kind of value";

@@ -7,11 +7,6 @@
 #include "topology/planner.h"
 
 namespace kindred {
-namespace {
-
-constexpr uint8_t kClusterVersionSince = 28;  // of the peer protocol
-
-}  // namespace
 
 // --- heartbeats
 
@@ -64,7 +59,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   Learn(from, message, turn);
   // Also to a node that is about to join.
   if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version &&
-      parts_.cluster.LinkedVersionOf(from) >= kClusterVersionSince) {
+      parts_.cluster.LinkedVersionOf(from) >= kProtocol29) {
     turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
   }
   turn.out->answers.push_back(

@@ -34,8 +34,6 @@ constexpr uint64_t kPausedMs = 300;         // who hears no more goes on by hims
 constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
 
-constexpr uint8_t kCleanAskVersion = 23;  // of the peer protocol
-
 // The other members that hold a vnode by `next` and do not hold it now.
 std::set<Peer> WhoGetsVnodes(const ClusterView& view, const Topology& next) {
   std::set<Peer> getting;
@@ -58,7 +56,7 @@ void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) 
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
-  if (turn.view->peer_version() >= kCleanAskVersion && parts_.settings.rules.clean_first) {
+  if (turn.view->peer_version() >= kProtocol27 && parts_.settings.rules.clean_first) {
     running_->unclean = WhoGetsVnodes(*turn.view, running_->next);
   }
   GoOnWithChange(turn);

@@ -173,7 +173,7 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   const auto target = PlanWanted(topology, words);
   if (!target.ok()) return AnswerJoin(asker, std::string(target.status().message()), turn);
   if (target->primary_zone() != topology.primary_zone() &&
-      turn.view->peer_version() < kSitesVersion) {
+      turn.view->peer_version() < kProtocol27) {
     return AnswerJoin(asker, "a primary zone can be set once all nodes are upgraded", turn);
   }
   Topology next = PlanMoves(topology, *target);

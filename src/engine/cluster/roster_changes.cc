@@ -12,7 +12,6 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kOrderedRosterVersion = 23;  // of the peer protocol
 constexpr uint64_t kNoRosterDeadline = UINT64_MAX;
 // A large roster has more time, as a large command has.
 constexpr size_t kRosterBytesPerMs = 4096;
@@ -40,7 +39,7 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
 }
 
 bool RosterChanges::IsOrdered(const ClusterView& view) const {
-  return !view.is_alone() && view.peer_version() >= kOrderedRosterVersion &&
+  return !view.is_alone() && view.peer_version() >= kProtocol27 &&
          parts_.settings.rules.roster_by_majority;
 }
 

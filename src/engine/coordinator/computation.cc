@@ -99,7 +99,7 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
     call.pages = &pages;
     if (!drafts.Run(*run->commands, call, {}, &run->reply) || pages.missed() > 0) is_void_ = true;
     if (pages.is_long()) {
-      if (run->commands->HasScripts()) {
+      if (run->commands->MayComeBack()) {
         run->script.wants.time = true;
       } else {
         run->needs->is_long = has_met_long_ = true;
@@ -144,7 +144,7 @@ NodePages::Lookup Computation::FindPage(SharedDrafts& drafts, const std::string&
     if (!is_locked) lock.lock();
     const CachedRecord* entry = stripe.FindToRead(record_key);
     if (entry == nullptr) return {};
-    own_page_ = entry->record;
+    own_page_ = parts_.own_copy.WithDoneParts(stripe, *entry).value_or(entry->record);
   }
   if (page_copies_ != nullptr) page_copies_->emplace(record_key, own_page_);
   return {&own_page_};

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/hash.h"
 #include "base/number.h"
 #include "command/run_command.h"
 #include "coordinator/group_run.h"
@@ -32,13 +31,25 @@ bool IsReadOfOneKey(const Commands& commands) {
 }
 
 bool IsTooNew(const CommandRow& row, const Turn& turn) {
-  return (row.flags & kFlagNew) != 0 && turn.view->peer_version() < kCollectionsVersion;
+  return (row.flags & kFlagNew) != 0 && turn.view->peer_version() < kProtocol27;
 }
 
 bool AddsData(const Commands& commands) {
   return std::ranges::any_of(commands.list, [](const Commands::Command& command) {
     return (command.row->flags & kFlagDenyOom) != 0;
   });
+}
+
+// The parts of an MSET have no order, so a key that stands twice keeps only its last value.
+std::vector<std::string_view> LastPairsOf(Args args) {
+  absl::flat_hash_map<std::string_view, size_t> places;
+  std::vector<std::string_view> last = {args.front()};
+  for (size_t i = 1; i + 1 < args.size(); i += 2) {
+    const auto [place, is_new] = places.try_emplace(args[i], last.size());
+    if (is_new) last.insert(last.end(), {args[i], {}});
+    last[place->second + 1] = args[i + 1];
+  }
+  return last;
 }
 
 // DEL answers how many keys it has changed. MSET changes all that it has `named`.
@@ -54,79 +65,90 @@ Coordinator::Coordinator(const CoordinatorParts& parts)
       transactions_(parts.settings.waiting_ops_max,
                     [this](std::vector<GroupJob> jobs, const Turn& turn) {
                       starter_.Start(std::move(jobs), turn);
-                    }),
-      scripts_(parts.settings.waiting_ops_max,
-               [this](std::vector<GroupJob> jobs, const Turn& turn) {
-                 GroupRun::RunInOrder(parts_, transactions_, std::move(jobs), turn);
-               }) {}
+                    }) {}
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
+  Submitted at_once{.done = true};
   if (IsTooNew(*request.row, turn)) {
     ReplyWriter(reply, request.protocol).Error(kNoCollectionsYet);
-    return {.done = true};
-  }
-  if (NeedsScript(*request.row, request.args)) return SubmitScript(request, reply, turn);
-  const KeyRange keys = KeysOf(*request.row, request.args);
-  const size_t before = reply->size();
-  Submitted at_once{.done = true};
-  const bool is_staged = StagedRun::IsLargeRestore(*request.row, request.args);
-  if (!is_staged && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
-  reply->resize(before);
-  const CommandRow& row = *request.row;
-  if (row.kind == RowKind::kScript) return SubmitScript(request, reply, turn);
-  const bool as_one = row.kind == RowKind::kManyKeys;
-  const bool many_slots = as_one && !InOneSlot(row, request.args, turn.view->topology());
-  if (many_slots && request.cluster_face) {
-    ReplyWriter(reply, request.protocol).Error(kCrossSlot);
     return at_once;
   }
+  const size_t before = reply->size();
+  const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args);
+  const KeyRange keys = KeysOf(*request.row, request.args);
+  if (is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
+  reply->resize(before);
+
+  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
   const uint64_t id = parts_.ids.Next();
-  const bool joined_as_one = row.join != Join::kOneKey && RunsAsOne(request, keys, *turn.view);
-  if (row.join != Join::kOneKey && !joined_as_one) {
-    RunSplit(request, id, turn);
-    return {.id = id};
+  const auto job = [&] { return NewJob(request, id, path, turn); };
+  switch (path) {
+    case Path::kReplicas:
+      parts_.reader.Read(job(), turn);
+      break;
+    case Path::kPrimary:
+      parts_.router.Send(job(), {}, turn);
+      break;
+    case Path::kKeyByKey:
+      RunSplit(request, id, turn);
+      break;
+    case Path::kTransaction:
+      RunTransaction(request, id, job(), turn);
+      break;
+    case Path::kScript:
+      return SubmitScript(request, reply, turn);
+    case Path::kSite:
+      std::make_shared<LocalReadRun>(parts_, transactions_, job(), turn)->Run(turn);
+      break;
+    case Path::kStaged: {
+      const Job staged = job();
+      std::make_shared<StagedRun>(parts_, transactions_, staged.commands, staged)->Begin(turn);
+      break;
+    }
+    case Path::kNone:
+      ReplyWriter(reply, request.protocol).Error(kCrossSlot);
+      return {.done = true};
   }
-  Job job{LocateCommand(turn.topology(), {&row, request.args, request.db}, request.protocol),
+  return {.id = id};
+}
+
+Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Turn& turn) {
+  const CommandRow& row = *request.row;
+  const GroupRequest::Command command{&row, request.args, request.db};
+  // A primary runs several keys of MSET and its like as one only in a MULTI.
+  const bool as_multi = path == Path::kPrimary && row.join != Join::kOneKey;
+  Job job{LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol),
           *request.consistency,
           request.deadline_ms,
           request.writer,
           ReplyToClient(id),
           {},
           request.connection};
-  if (as_one && (row.flags & kFlagWrite) == 0) {
-    job.FailAsRead();
-    if (ReadsInSite(job, turn)) {
-      std::make_shared<LocalReadRun>(parts_, transactions_, std::move(job), turn)->Run(turn);
-      return {.id = id};
-    }
-  }
-  if (is_staged) {
-    std::make_shared<StagedRun>(parts_, transactions_, job.commands, job)->Begin(turn);
-    return {.id = id};
-  }
+  const bool has_many_keys = row.kind == RowKind::kManyKeys;
+  if (has_many_keys && (row.flags & kFlagWrite) == 0) job.FailAsRead();
+  if (path == Path::kSite || path == Path::kStaged) return job;
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
-
-  // If this node is the primary, its client would not outlive it anyway.
-  const bool pops = IsDecidedPop(*job.commands, parts_.settings.rules) &&
-                    parts_.router.PrimaryOf(job.commands->vnode, *turn.view) != kSelf;
-  job.is_plain = !as_one && !joined_as_one && !pops;
-  if (as_one || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
-  if (many_slots || joined_as_one || pops) {
-    RunAsOne(request, id, std::move(job), turn);
-  } else if (as_one || row.kind == RowKind::kWrite) {
-    parts_.router.Send(std::move(job), {}, turn);
-  } else {
-    parts_.reader.Read(std::move(job), turn);
-  }
-  return {.id = id};
+  job.is_plain = !has_many_keys && row.join == Join::kOneKey;
+  if (has_many_keys || row.kind == RowKind::kWrite) job.ExplainNoQuorum(*turn.view);
+  if (!as_multi) return job;
+  job.then = [then = std::move(job.then)](JobResult&& result, const Turn& later) {
+    if (result.reply.starts_with('*'))
+      result.reply = std::string(ReplyElements(result.reply).front());
+    then(std::move(result), later);
+  };
+  return job;
 }
 
-bool Coordinator::ReadsInSite(const Job& job, const Turn& turn) const {
-  return job.consistency.read.IsLocalQuorum() && turn.view->has_sites() &&
-         parts_.settings.rules.local_many_keys;
+// What would be refused at once runs by itself, and gets its own error.
+bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
+  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
+  return FitsSegment(request, path, *turn.view) &&
+         (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
 }
 
 void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
+  std::vector<std::string_view> args;
+  if (request.row->join == Join::kAllOk) request.args = args = LastPairsOf(request.args);
   Job::Then then = ReplyToClient(id);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
@@ -144,24 +166,11 @@ void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
       ->GoOn(turn);
 }
 
-// A primary runs several keys of MSET and its like as one only in a MULTI.
-void Coordinator::RunAsOne(const Request& request, uint64_t id, Job job, const Turn& turn) {
-  const bool has_primary = request.row->join != Join::kOneKey && !turn.view->is_alone() &&
-                           turn.view->CommonVnode(job.commands->keys).has_value();
-  if (!has_primary) {
-    const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
-    if ((request.row->flags & kFlagBlocking) != 0)
-      run->set_is_abandoned([this, id] { return !clients_.contains(id); });
-    return run->RunHere(turn);
-  }
-  const GroupRequest::Command command{request.row, request.args, request.db};
-  job.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, request.protocol);
-  job.then = [then = std::move(job.then)](JobResult&& result, const Turn& later) {
-    if (result.reply.starts_with('*'))
-      result.reply = std::string(ReplyElements(result.reply).front());
-    then(std::move(result), later);
-  };
-  parts_.router.Send(std::move(job), {}, turn);
+void Coordinator::RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn) {
+  const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
+  if ((request.row->flags & kFlagBlocking) != 0)
+    run->set_is_abandoned([this, id] { return !clients_.contains(id); });
+  run->RunHere(turn);
 }
 
 Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, const Turn& turn) {
@@ -188,15 +197,14 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
 
 Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn) {
   const uint64_t id = parts_.ids.Next();
-  const std::optional<uint64_t> lock = LockOfScript(request);
-  const bool waits = lock.has_value() && !scripts_.IsFree(*lock);
-  Job job{LocateGroup(parts_, request, id, waits, turn),
+  Job job{LocateGroup(parts_, request, id, turn),
           *request.consistency,
           request.deadline_ms,
           request.writer,
           ReplyToClient(id),
           request.caller,
           request.connection};
+  if (request.is_segment) job.FailAsSegment();
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
   const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
@@ -211,22 +219,12 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
   if (std::ranges::any_of(request.commands,
                           [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
     job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);
-  } else if (lock.has_value()) {
-    scripts_.Add({std::move(job), nullptr}, {*lock}, turn);
   } else {
-    std::make_shared<GroupRun>(parts_, transactions_, std::move(job))->Run(turn);
+    const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
+    run->set_gives_way(request.gives_way);
+    run->Run(turn);
   }
   return {.id = id};
-}
-
-// A session lets only scripts on one key follow each other (session/keys_in_flight.h).
-std::optional<uint64_t> Coordinator::LockOfScript(const GroupRequest& request) const {
-  if (request.multi || request.commands.size() != 1 || !parts_.settings.rules.scripts_wait)
-    return {};
-  const auto& [row, args, db] = request.commands.front();
-  const KeyRange keys = KeysOf(*row, args);
-  if (row->kind != RowKind::kScript || keys.count != 1 || request.connection == 0) return {};
-  return Hash64(args[keys.first], request.connection << 8 | db);
 }
 
 Job::Then Coordinator::ReplyToClient(uint64_t id) {
@@ -318,6 +316,7 @@ bool Coordinator::HasJustLeft(Peer peer, const Turn& turn) const {
 }
 
 void Coordinator::OnTick(const Turn& turn) {
+  transactions_.OnTick(turn);
   for (; !for_room_.empty() && !WaitsForRoom(for_room_.front().first, turn);
        for_room_.pop_front()) {
     RunForward(std::move(for_room_.front().first), for_room_.front().second, turn);

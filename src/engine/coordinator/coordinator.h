@@ -1,13 +1,5 @@
 // Makes jobs (routing/job.h) of what the clients of one loop, and peers, want of keys,
-// and gives each to who runs it:
-//
-//   what needs no other node and no disk    OwnCopy
-//   a read of one key                       KeyReader
-//   a write of one key, or of one slot      Router, to the primary
-//   several keys, each for itself           SplitRun, with the three above
-//   a local read that combines keys         LocalReadRun
-//   MULTI, scripts, several slots as one    GroupRun
-//   a copy that is too large for these      StagedRun
+// and starts each on its path (coordinator/path.h).
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_COORDINATOR_COORDINATOR_H_
@@ -23,6 +15,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_queue.h"
+#include "coordinator/path.h"
 #include "coordinator/transaction_starter.h"
 #include "request/request.h"
 #include "routing/job.h"
@@ -38,6 +31,9 @@ class Coordinator {
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
   // See Node::SubmitGroup.
   Submitted SubmitGroup(const GroupRequest& request, const Turn& turn);
+  // See Node::MayJoinSegment.
+  bool MayJoinSegment(const Request& request, const Turn& turn);
+  size_t client_requests() const { return clients_.size(); }
   void Abandon(uint64_t id) { clients_.erase(id); }
 
   // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.
@@ -50,10 +46,9 @@ class Coordinator {
 
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
-  bool ReadsInSite(const Job& job, const Turn& turn) const;
+  Job NewJob(const Request& request, uint64_t id, Path path, const Turn& turn);
   void RunSplit(Request request, uint64_t id, const Turn& turn);
-  void RunAsOne(const Request& request, uint64_t id, Job job, const Turn& turn);
-  std::optional<uint64_t> LockOfScript(const GroupRequest& request) const;
+  void RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
   void Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn);
   bool WaitsForRoom(const Job& job, const Turn& turn);
@@ -63,12 +58,12 @@ class Coordinator {
   const CoordinatorParts parts_;
   TransactionStarter starter_{parts_};
   GroupQueue transactions_;
-  GroupQueue scripts_;  // of one connection on one key
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
   std::deque<std::pair<Job, Forward>> for_room_;
-  // Hashes of sender and Once::sent of the commands that this node has lately returned. The rest of
-  // their pipelines is returned as well: the node may be ready by then, and it would overtake them.
+  // Hashes of sender and Once::sent of the commands that this node has lately returned. Before
+  // protocol 29 a sender has a pipeline's later commands on their way with the same time. These are
+  // returned as well: the node may be ready by then, and they would overtake the others.
   absl::flat_hash_set<uint64_t> too_early_;
   absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving

@@ -13,10 +13,8 @@ std::string_view WithoutPlace(std::string_view record_key) {
 
 }  // namespace
 
-bool IsDecidedPop(const Commands& commands, const Rules& rules) {
-  const Commands::Command* const single = commands.single();
-  return single != nullptr && (single->row->flags & kFlagBlocking) != 0 &&
-         (single->row->key_use & kKeyDelete) != 0 && rules.decide_pops;
+bool IsDecidedPop(const CommandRow& row, const Rules& rules) {
+  return (row.flags & kFlagBlocking) != 0 && (row.key_use & kKeyDelete) != 0 && rules.decide_pops;
 }
 
 bool MayRunTogether(const Job& first, const Job& next) {

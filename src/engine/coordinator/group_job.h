@@ -27,6 +27,7 @@ struct ScriptNeeds {
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
   bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
+  bool gives_way = false;                  // see GroupRequest
   RunChoices choices;
 
   void AddKeys(std::span<const ScriptWants::Key> more) {
@@ -48,7 +49,7 @@ struct GroupJob {
 
 // A blocking pop. If its primary ran it and died, the element would be gone with the reply. So it
 // runs as a transaction with a decision: its coordinator has the reply, and learns the outcome.
-bool IsDecidedPop(const Commands& commands, const Rules& rules);
+bool IsDecidedPop(const CommandRow& row, const Rules& rules);
 
 // Whether `next` has the terms of `first`, and can run behind it on the same drafts.
 bool MayRunTogether(const Job& first, const Job& next);

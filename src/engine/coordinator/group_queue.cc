@@ -12,6 +12,9 @@ namespace {
 constexpr size_t kJobsTogetherMax = kScriptsTogetherMax;
 constexpr size_t kLocksTogetherMax = 256;
 constexpr size_t kBytesTogetherMax = size_t{1} << 20;  // of their arguments, but for the last
+// A gathering also takes no longer than the batch before it.
+constexpr uint64_t kGatheringMsMax = 5;
+constexpr size_t kGatheringsMax = 16;
 
 }  // namespace
 
@@ -25,7 +28,38 @@ void GroupQueue::Add(GroupJob job, Locks locks, const Turn& turn) {
     const Job& refused = waiting->group.job;
     return refused.then(refused.Error(Outcome::kRefused, kTooManyWait), turn);
   }
+  for (Gathering& each : gatherings_) {
+    const auto is_locked = [&](uint64_t lock) {
+      return std::ranges::binary_search(each.locks, lock);
+    };
+    if (each.awaited > 0 && std::ranges::any_of(waiting->locks, is_locked)) --each.awaited;
+  }
+  EndGatherings(turn);
+}
+
+void GroupQueue::EndGatherings(const Turn& turn) {
+  std::erase_if(gatherings_, [&](const Gathering& each) {
+    const bool ends = each.awaited == 0 || turn.now_ms >= each.until_ms;
+    if (ends) queues_.Release(each.locks);
+    return ends;
+  });
   Drain(true, turn);
+}
+
+void GroupQueue::End(Running& running, const Turn& turn) {
+  const auto is_awaited = [this](uint64_t lock) {
+    return queues_.AnyWaits(lock, [](const Waiting&) { return true; });
+  };
+  const uint64_t pause_ms = std::min(turn.now_ms - running.since_ms, kGatheringMsMax);
+  const bool gathers = running.has_succeeded && pause_ms > 0 &&
+                       running.size < kJobsTogetherMax / 2 && gatherings_.size() < kGatheringsMax &&
+                       (running.size > 1 || std::ranges::any_of(running.locks, is_awaited));
+  if (gathers) {
+    std::ranges::sort(running.locks);
+    return gatherings_.push_back({std::move(running.locks), running.size, turn.now_ms + pause_ms});
+  }
+  queues_.Release(running.locks);
+  Drain(running.has_succeeded, turn);
 }
 
 void GroupQueue::Drain(bool stops_time, const Turn& turn) {
@@ -48,7 +82,8 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
     return true;
   });
 
-  running->jobs = batch.size();
+  running->jobs = running->size = batch.size();
+  running->since_ms = turn.now_ms;
   std::vector<GroupJob> jobs;
   for (const auto& waiting : batch) {
     Job& job = waiting->group.job;
@@ -56,9 +91,7 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
       if (result.outcome == Outcome::kDone || result.outcome == Outcome::kWants)
         running->has_succeeded = true;
       then(std::move(result), later);
-      if (--running->jobs > 0) return;
-      queues_.Release(running->locks);
-      Drain(running->has_succeeded, later);
+      if (--running->jobs == 0) End(*running, later);
     };
     if (stops_time) job.deadline_ms += turn.now_ms - waiting->since_ms;
     if (stops_time || job.deadline_ms > turn.now_ms) {

@@ -1,9 +1,11 @@
-// Where groups of one coordinator wait for each other, in their order. Those that have gathered
-// behind the same *locks* start together, and keep the locks until all of them have ended.
+// Where the transactions of one coordinator wait for each other, in their order. They *lock* their
+// keys. Those that have gathered behind the same locks start together and share a decision, instead
+// of making each other begin anew (coordinator/optimistic_run.h). They keep the locks until all of
+// them have ended.
 //
-//   - Transactions that no primary can run lock their keys, so that they share a decision instead
-//     of making each other begin anew (coordinator/optimistic_run.h).
-//   - A connection's scripts on one key lock that pair (coordinator/group_run.h).
+// Clients of a busy key come back as soon as they are answered, and would go in two batches that
+// wait for each other. So after a batch that has had company its locks stay for a moment, until as
+// many jobs have come again.
 //
 // While those ahead of a job succeed its time stands still.
 //
@@ -35,7 +37,7 @@ class GroupQueue {
 
   // Without locks it starts at once, by itself.
   void Add(GroupJob job, Locks locks, const Turn& turn);
-  bool IsFree(uint64_t lock) const { return queues_.IsFree(lock); }
+  void OnTick(const Turn& turn) { EndGatherings(turn); }
 
  private:
   struct Waiting {
@@ -49,13 +51,23 @@ class GroupQueue {
     Locks locks;
     size_t jobs = 0;  // that have not ended
     bool has_succeeded = false;
+    size_t size = 0;
+    uint64_t since_ms = 0;
+  };
+  struct Gathering {
+    Locks locks;         // sorted
+    size_t awaited = 0;  // jobs
+    uint64_t until_ms = 0;
   };
 
+  void End(Running& running, const Turn& turn);
+  void EndGatherings(const Turn& turn);
   void Drain(bool stops_time, const Turn& turn);
   void Begin(const std::shared_ptr<Waiting>& first, bool stops_time, const Turn& turn);
 
   KeyQueues<Waiting, &Waiting::locks> queues_;
   const Start start_;
+  std::vector<Gathering> gatherings_;
   bool is_draining_ = false;
 };
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "base/check.h"
 #include "base/hash.h"
 #include "coordinator/key_discovery.h"
 #include "coordinator/locked_run.h"
@@ -56,22 +55,10 @@ std::shared_ptr<const Commands> WithCalls(
     const auto key = SplitRecordKey(before.keys[watch.key]);
     watches.push_back({key->key, key->db, watch.state});
   }
-  return LocateCommands(topology, commands, watches, before.multi, before.protocol);
-}
-
-// Each has the time that was left when they began.
-void RunOneByOne(const CoordinatorParts& parts, GroupQueue& transactions,
-                 const std::shared_ptr<std::vector<GroupJob>>& scripts, size_t next,
-                 uint64_t since_ms, const Turn& turn) {
-  if (next == scripts->size()) return;
-  Job job = std::move((*scripts)[next].job);
-  job.deadline_ms += turn.now_ms - since_ms;
-  job.then = [&parts, &transactions, scripts, next, since_ms, then = std::move(job.then)](
-                 JobResult&& result, const Turn& later) {
-    then(std::move(result), later);
-    RunOneByOne(parts, transactions, scripts, next + 1, since_ms, later);
-  };
-  std::make_shared<GroupRun>(parts, transactions, std::move(job))->Run(turn);
+  const std::shared_ptr<Commands> after =
+      LocateCommands(topology, commands, watches, before.multi, before.protocol);
+  after->is_segment = before.is_segment;
+  return after;
 }
 
 }  // namespace
@@ -79,37 +66,6 @@ void RunOneByOne(const CoordinatorParts& parts, GroupQueue& transactions,
 GroupRun::GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job)
     : parts_(parts), transactions_(transactions), job_(std::move(job)) {
   needs_->choices.seed = parts.ids.Next() ^ parts.clock.actor();
-}
-
-void GroupRun::RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
-                          std::vector<GroupJob> scripts, const Turn& turn) {
-  if (scripts.size() == 1)
-    return std::make_shared<GroupRun>(parts, transactions, std::move(scripts.front().job))
-        ->Run(turn);
-  const auto all = std::make_shared<std::vector<GroupJob>>(std::move(scripts));
-  std::vector<GroupRequest::Command> commands;
-  for (const GroupJob& each : *all) {
-    const Commands::Command& command = each.job.commands->list.front();
-    commands.push_back({command.row, command.args.args(), command.db});
-  }
-  const auto on_ran = [&parts, &transactions, all, since_ms = turn.now_ms](JobResult&& result,
-                                                                           const Turn& then) {
-    if (result.outcome == Outcome::kWants)
-      return RunOneByOne(parts, transactions, all, 0, since_ms, then);
-    // An error is that of all.
-    const auto replies = result.reply.starts_with('*')
-                             ? ReplyElements(result.reply)
-                             : std::vector<std::string_view>(all->size(), result.reply);
-    CHECK(replies.size() == all->size());
-    for (size_t i = 0; i < replies.size(); ++i) {
-      const Lookups lookups = i == 0 ? result.lookups : Lookups();
-      (*all)[i].job.then({result.outcome, result.after, std::string(replies[i]), lookups}, then);
-    }
-  };
-  const Job& first = all->front().job;
-  const int protocol = first.commands->protocol;
-  parts.router.Send(
-      first.Part(LocateCommands(turn.topology(), commands, {}, true, protocol), on_ran), {}, turn);
 }
 
 void GroupRun::Run(const Turn& turn) {
@@ -159,6 +115,8 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   if (++runs_ > kRunsMax || !ScriptWants::Decode(result.reply, &wants)) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
+  if (job_.commands->is_segment && (wants.time || wants.queries))
+    return Refuse(kSegmentRefused, turn);
   RenewDeadline(turn);
   // The first time its thread may just have lost the processor, and a slow script loses to all
   // others.
@@ -189,6 +147,7 @@ std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
 
 // If an earlier discovery has missed keys, the own copy may be behind.
 void GroupRun::Discover(const Turn& turn) {
+  if (job_.commands->is_segment) return Refuse(kSegmentRefused, turn);
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
   const std::shared_ptr<ScriptQueries> queries =
       needs_->queries != nullptr ? needs_->queries : NewQueries();
@@ -214,7 +173,8 @@ std::string_view GroupRun::AddKeys(std::span<const ScriptWants::Key> more) {
   return is_too_large ? kScriptTooLarge : std::string_view();
 }
 
-// The script has been removed, or the other node has not heard of it yet.
+// The script has been removed, or the other node has not heard of it yet. It may lack later
+// ones as well.
 std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
   const Commands& before = *job_.commands;
   ScriptCall call;
@@ -223,10 +183,13 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
   }
   if (call.is_function)
     return parts_.scripts.libraries()->Find(call.sha) == nullptr ? kNoFunction : kFunctionNotYet;
-  const std::shared_ptr<const Script> script = parts_.scripts.Find(call.sha);
-  if (script == nullptr) return kNoScript;
+  absl::flat_hash_map<std::string, std::shared_ptr<const Script>> sent;  // by digest
+  if (parts_.scripts.Find(call.sha) == nullptr) return kNoScript;
   job_.commands = WithCalls(before, turn.topology(), [&](size_t each, ScriptCall& its) {
-    if (each == command) its.source = script->source;
+    if (each < command || its.is_function) return;
+    const auto [script, is_first] = sent.try_emplace(std::string(its.sha));
+    if (is_first) script->second = parts_.scripts.Find(its.sha);
+    if (is_first && script->second != nullptr) its.source = script->second->source;
   });
   return {};
 }

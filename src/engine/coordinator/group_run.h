@@ -5,7 +5,7 @@
 // anything else the script comes back, with nothing done, and says what it wants
 // (script/script_context.h). With keys of other vnodes, queries (coordinator/query_run.h) or the
 // need for time it runs here. Otherwise it is sent again: with its text, or with the keys that were
-// too many for the primary to find, or that one before peer protocol 25 does not look for. If it
+// too many for the primary to find, or that one before peer protocol 27 does not look for. If it
 // keeps wanting more keys, dry runs find the rest (coordinator/key_discovery.h).
 //
 // Kept alive by what it waits for; of one loop.
@@ -33,16 +33,11 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   // `transactions` starts OptimisticRuns, and outlives it.
   GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job);
 
-  // Scripts of one connection on one key, in their order. They cannot follow each other to the
-  // primary as other writes do, since one that comes back would be overtaken. So they go like a
-  // MULTI; if that comes back, none has done anything, and they go one at a time.
-  static void RunInOrder(const CoordinatorParts& parts, GroupQueue& transactions,
-                         std::vector<GroupJob> scripts, const Turn& turn);
-
   // See GroupJob.
   void set_is_abandoned(std::function<bool()> is_abandoned) {
     is_abandoned_ = std::move(is_abandoned);
   }
+  void set_gives_way(bool gives_way) { needs_->gives_way = gives_way; }
 
   void Run(const Turn& turn);
   // Whether or not its keys have one primary.

@@ -8,7 +8,6 @@
 #include "coordinator/query_run.h"
 #include "request/locate.h"
 #include "resp/errors.h"
-#include "routing/fan_out.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -26,7 +25,7 @@ KeyDiscovery::KeyDiscovery(const CoordinatorParts& parts, const Job& job,
 void KeyDiscovery::Run(const Turn& turn) {
   if (running_ == nullptr) running_ = parts_.slow_scripts.Begin(turn.now_ms, true, {});
   view_ = parts_.cluster.view();
-  unchecked_ = std::make_shared<Commands>();
+  unchecked_.clear();
   auto run = [self = shared_from_this(), call = parts_.calls.Make(0, nullptr, turn)] {
     self->DryRun(call);
   };
@@ -79,7 +78,7 @@ const Record& KeyDiscovery::RecordOf(std::string_view key, uint8_t db) {
   const bool is_held = view_->IsReplica(vnode);
   if (is_held) record = OwnCopyOf(record_key, vnode);
   bytes_ += StoredBytesOf(record_key, record);
-  if (!is_held || checks_own_) unchecked_->keys.push_back(std::move(record_key));
+  if (!is_held || checks_own_) unchecked_.push_back(std::move(record_key));
   return record;
 }
 
@@ -103,7 +102,7 @@ void KeyDiscovery::OnDryRun(const Turn& turn) {
     return End(kScriptTooLarge, turn);
   }
   const bool asks = !queries_->open_ranges.empty() || !queries_->open_commands.empty();
-  if (!asks && unchecked_->keys.empty()) return End({}, turn);
+  if (!asks && unchecked_.empty()) return End({}, turn);
   const auto go_on = [self = shared_from_this()](std::string_view error, const Turn& then) {
     error.empty() ? self->ReadUnchecked(then) : self->End(error, then);
   };
@@ -111,39 +110,28 @@ void KeyDiscovery::OnDryRun(const Turn& turn) {
 }
 
 void KeyDiscovery::ReadUnchecked(const Turn& turn) {
-  if (unchecked_->keys.empty()) return Run(turn);
-  split_ = TransactionParts(unchecked_, turn.topology());
-  read_.assign(unchecked_->keys.size(), {});
-  open_ = split_.size();
-  const auto self = shared_from_this();
-  FanOut::Plan plan{
-      .jobs = open_,
-      .keys = read_.size(),
-      .job_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms(),
-      .commands_of = [self](size_t part,
-                            const Turn& then) { return self->split_.HoldOf(part, {}, then); },
-      .on_answer = [self](size_t part, JobResult&& result,
-                          const Turn& then) { return self->OnRead(part, result, then); }};
-  std::make_shared<FanOut>(parts_.router, job_, std::move(plan))->Start(turn);
+  const RecordFetch fetch{
+      .record_keys = unchecked_,
+      .read_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms(),
+      .bytes_max = checks_own_ ? SIZE_MAX : kScriptValueBytesMax - bytes_};
+  const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
+    self->OnRead(std::move(fetched), then);
+  };
+  FetchRecords(parts_, job_, fetch, hear, turn);
 }
 
-bool KeyDiscovery::OnRead(size_t part, const JobResult& result, const Turn& turn) {
-  if (result.outcome != Outcome::kDone || !split_.ReadHeld(part, result.reply, read_)) {
+void KeyDiscovery::OnRead(FetchedRecords&& fetched, const Turn& turn) {
+  if (fetched.failure.has_value()) {
     ReplyNode error;
     const bool is_error =
-        ParseReply(result.reply, &error).ok() && error.type == ReplyNode::Type::kError;
-    End(is_error ? error.text : NoQuorumRead(0, job_.ReadNeed(*turn.view)), turn);
-    return false;
+        ParseReply(fetched.failure->reply, &error).ok() && error.type == ReplyNode::Type::kError;
+    return End(is_error ? error.text : NoQuorumRead(0, job_.ReadNeed(*turn.view)), turn);
   }
-  if (!checks_own_) bytes_ += result.reply.size();
-  if (bytes_ > kScriptValueBytesMax) {
-    End(kScriptTooLarge, turn);
-    return false;
-  }
-  if (--open_ > 0) return true;
-  for (size_t i = 0; i < read_.size(); ++i) records_[unchecked_->keys[i]] = std::move(read_[i]);
+  if (!checks_own_) bytes_ += fetched.bytes;
+  if (bytes_ > kScriptValueBytesMax) return End(kScriptTooLarge, turn);
+  for (size_t i = 0; i < unchecked_.size(); ++i)
+    records_[unchecked_[i]] = std::move(fetched.records[i]);
   Run(turn);
-  return false;
 }
 
 void KeyDiscovery::End(std::string_view error, const Turn& turn) {

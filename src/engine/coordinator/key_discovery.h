@@ -22,7 +22,7 @@
 
 #include "absl/container/node_hash_map.h"
 #include "coordinator/coordinator_parts.h"
-#include "coordinator/transaction_parts.h"
+#include "coordinator/record_fetch.h"
 #include "routing/job.h"
 #include "routing/router.h"
 #include "script/script_context.h"
@@ -50,7 +50,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
 
   void OnDryRun(const Turn& turn);
   void ReadUnchecked(const Turn& turn);
-  bool OnRead(size_t part, const JobResult& result, const Turn& turn);
+  void OnRead(FetchedRecords&& fetched, const Turn& turn);
   void End(std::string_view error, const Turn& turn);
 
   const CoordinatorParts& parts_;
@@ -64,10 +64,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
   absl::node_hash_map<std::string, Record> records_;  // by record key
   size_t bytes_ = 0;                                  // of their values
   std::vector<ScriptWants> wants_;                    // of the last dry run
-  std::shared_ptr<Commands> unchecked_;               // has the keys that are to be read
-  TransactionParts split_;                            // of these
-  std::vector<Record> read_;
-  size_t open_ = 0;  // parts
+  std::vector<std::string> unchecked_;                // record keys that are to be read
 };
 
 }  // namespace kindred

@@ -6,14 +6,12 @@
 
 #include "coordinator/group_run.h"
 #include "replica/stored_entries.h"
-#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
 
 namespace kindred {
 namespace {
 
-constexpr size_t kLocalReadsAtOnceMax = 256;
 constexpr uint32_t kLocalTriesMax = 16;
 
 }  // namespace
@@ -26,45 +24,37 @@ LocalReadRun::LocalReadRun(const CoordinatorParts& parts, GroupQueue& transactio
       keys_({&group_, 1}, turn.topology()) {}
 
 void LocalReadRun::Run(const Turn& turn) {
-  to_read_.assign(keys_.record_keys().begin(), keys_.record_keys().end());
-  GoOn(turn);
-}
-
-void LocalReadRun::GoOn(const Turn& turn) {
-  if (std::exchange(is_starting_reads_, true)) return;
-  while (!failure_.has_value() && !to_read_.empty() && open_ < kLocalReadsAtOnceMax) ReadNext(turn);
-  is_starting_reads_ = false;
-  if (open_ > 0) return;
-  failure_.has_value() ? group_.job.then(*std::move(failure_), turn) : Compute(turn);
+  Read({keys_.record_keys().begin(), keys_.record_keys().end()}, turn);
 }
 
 // Each read has a request timeout of its own, as a large collection takes many.
-void LocalReadRun::ReadNext(const Turn& turn) {
-  const std::string key = std::move(to_read_.back());
-  to_read_.pop_back();
-  ++open_;
-  const auto hear = [self = shared_from_this(), key](JobResult&& result, const Turn& then) {
-    self->OnRead(key, std::move(result), then);
+void LocalReadRun::Read(std::vector<std::string> record_keys, const Turn& turn) {
+  const RecordFetch fetch{
+      .record_keys = record_keys,
+      .in_site = true,
+      .read_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms) - turn.now_ms,
+      .bytes_max = kScriptValueBytesMax - bytes_};
+  const auto hear = [self = shared_from_this(), keys = std::move(record_keys)](
+                        FetchedRecords&& fetched, const Turn& then) {
+    self->OnRead(keys, std::move(fetched), then);
   };
-  Job& whole = group_.job;
-  whole.deadline_ms =
-      std::max(whole.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
-  Job read = whole.Part(CommandOnRecord(turn.topology(), RecordRow(), key), hear);
-  read.is_plain = true;
-  parts_.reader.Read(std::move(read), turn);
+  FetchRecords(parts_, group_.job, fetch, hear, turn);
 }
 
-void LocalReadRun::OnRead(const std::string& key, JobResult&& result, const Turn& turn) {
-  --open_;
-  after_ = std::max(after_, result.after);
-  bytes_ += result.reply.size();
-  Record& record = records_.insert_or_assign(key, Record()).first->second;
-  if (result.outcome != Outcome::kDone || !RecordOfReply(result.reply, &record)) {
-    failure_ = std::move(result);
-  } else if (bytes_ > kScriptValueBytesMax) {
-    failure_ = group_.job.Error(Outcome::kRefused, "ERR the command reads more than 2 GiB");
-  }
-  GoOn(turn);
+void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched,
+                          const Turn& turn) {
+  Job& whole = group_.job;
+  if (fetched.failure.has_value()) return whole.then(*std::move(fetched.failure), turn);
+  after_ = std::max(after_, fetched.after);
+  bytes_ += fetched.bytes;
+  if (bytes_ > kScriptValueBytesMax)
+    return whole.then(whole.Error(Outcome::kRefused, "ERR the command reads more than 2 GiB"),
+                      turn);
+  whole.deadline_ms =
+      std::max(whole.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
+  for (size_t i = 0; i < record_keys.size(); ++i)
+    records_.insert_or_assign(record_keys[i], std::move(fetched.records[i]));
+  Compute(turn);
 }
 
 void LocalReadRun::Compute(const Turn& turn) {
@@ -88,12 +78,13 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
     parts_.events.TellEvents(computation.events(0), 0, turn.loop, turn.out);
     return group_.job.then(computation.End(0, after_, turn), turn);
   }
+  std::vector<std::string> pages;
   for (const ScriptWants::Key& page : computation.wants(0).keys) {
     std::string key;
     LocateKey(turn.topology(), page.name, page.db, &key);
-    if (fresh_pages_.insert(key).second) to_read_.push_back(std::move(key));
+    if (fresh_pages_.insert(key).second) pages.push_back(std::move(key));
   }
-  to_read_.empty() ? ReadOwnersAgain(computation.wants(0).keys, turn) : GoOn(turn);
+  pages.empty() ? ReadOwnersAgain(computation.wants(0).keys, turn) : Read(std::move(pages), turn);
 }
 
 // The other collections stay as they were read, or all would have to be quiet at the same time.
@@ -107,8 +98,7 @@ void LocalReadRun::ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, c
     owners.insert(std::move(key));
   }
   fresh_pages_.clear();
-  to_read_.assign(owners.begin(), owners.end());
-  GoOn(turn);
+  Read({owners.begin(), owners.end()}, turn);
 }
 
 }  // namespace kindred

@@ -14,7 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,6 +23,7 @@
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
 #include "coordinator/group_queue.h"
+#include "coordinator/record_fetch.h"
 
 namespace kindred {
 
@@ -34,9 +35,8 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   void Run(const Turn& turn);
 
  private:
-  void GoOn(const Turn& turn);
-  void ReadNext(const Turn& turn);
-  void OnRead(const std::string& key, JobResult&& result, const Turn& turn);
+  void Read(std::vector<std::string> record_keys, const Turn& turn);
+  void OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched, const Turn& turn);
   void Compute(const Turn& turn);
   void OnComputed(Computation& computation, const Turn& turn);
   void ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn);
@@ -47,13 +47,9 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
   const GroupKeys keys_;
   Computation::PageCopies records_;               // of the keys, too
   absl::flat_hash_set<std::string> fresh_pages_;  // that were read after the keys
-  std::vector<std::string> to_read_;
-  size_t open_ = 0;   // reads
-  size_t bytes_ = 0;  // that were read
+  size_t bytes_ = 0;                              // that were read
   uint64_t after_ = 0;
   uint32_t tries_ = 0;
-  bool is_starting_reads_ = false;  // one may end at once
-  std::optional<JobResult> failure_;
 };
 
 }  // namespace kindred

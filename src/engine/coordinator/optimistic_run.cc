@@ -1,6 +1,7 @@
 #include "coordinator/optimistic_run.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <numeric>
 #include <utility>
@@ -23,7 +24,6 @@ constexpr uint32_t kQueuesForAllAfter = 8;
 // A key is held for one request timeout more after every second try, up to so many: it may take
 // longer than one to queue for the others.
 constexpr uint32_t kHeldTimeoutsMax = 10;
-constexpr uint8_t kQueueVersion = 25;  // of the peer protocol
 
 // A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
 // runs (coordinator/key_discovery.h). One that has begun to write gets more: while it was away
@@ -44,6 +44,9 @@ constexpr uint64_t kPartsMsMax = 300'000;
 bool IsOvertaken(const JobResult& result) {
   return result.outcome == Outcome::kDone && (result.reply == "*-1\r\n" || result.reply == "_\r\n");
 }
+
+bool IsAbandoned(const GroupJob& job) { return job.is_abandoned != nullptr && job.is_abandoned(); }
+bool GivesWay(const GroupJob& job) { return job.needs->gives_way; }
 
 // Of a vnode whose primary is this node, if that is found soon.
 std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra_ms,
@@ -75,13 +78,20 @@ OptimisticRun::OptimisticRun(const CoordinatorParts& parts, ContendedKeys& conte
       keys_(jobs_, turn.topology()),
       is_heavy_(IsHeavy(jobs_.front())),
       is_large_(jobs_.front().keys() > TransactionParts::kKeysMax),
-      queues_(!is_heavy_ && turn.view->peer_version() >= kQueueVersion) {
+      queues_(!is_heavy_ && turn.view->peer_version() >= kProtocol27) {
   if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
   for (const GroupJob& each : jobs_)
     terms_.deadline_ms = std::max(terms_.deadline_ms, each.job.deadline_ms);
 }
 
-void OptimisticRun::Start(const Turn& turn) { Read(0, !is_heavy_, turn); }
+// A segment may queue for one key, such as that of a list. For more it would take a round each.
+void OptimisticRun::Start(const Turn& turn) {
+  const auto is_contended = [&](const std::string& key) {
+    return contended_.Has(key, turn.now_ms);
+  };
+  if (std::ranges::count_if(keys_.record_keys(), is_contended) > 1 && Drop(GivesWay, turn)) return;
+  Read(0, !is_heavy_, turn);
+}
 
 void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how,
                            OnAnswer on_answer, const Turn& turn) {
@@ -95,7 +105,7 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
   };
   // Keys are held until the deadline of the job that holds them; and with very many keys this turn
   // may itself have taken longer than a request timeout.
-  const uint64_t timeout_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms();
+  const uint64_t timeout_ms = TimeoutMs(turn);
   const uint64_t held_ms = timeout_ms * std::min(1 + tries_ / 2, kHeldTimeoutsMax);
   const bool is_queueing = on_answer == &OptimisticRun::OnQueued;
   FanOut::Plan plan{.jobs = count,
@@ -107,6 +117,10 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
                     .commands_of = std::move(commands_of),
                     .on_answer = std::move(hear)};
   std::make_shared<FanOut>(parts_.router, terms_, std::move(plan))->Start(turn);
+}
+
+uint64_t OptimisticRun::TimeoutMs(const Turn& turn) const {
+  return parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms();
 }
 
 uint64_t OptimisticRun::ExtraMs() const {
@@ -130,15 +144,8 @@ void OptimisticRun::Read(size_t from, bool may_use_own, const Turn& turn) {
   if (from == 0) is_unchecked_ = false;
   seen_.resize(keys_.size());
   is_queued_.resize(keys_.size());
-  if (is_large_) {
-    split_ = TransactionParts(keys_.all(), turn.topology());
-    const auto read = [this](size_t part, const Turn& then) {
-      return split_.HoldOf(part, {}, then);
-    };
-    return AskAll(split_.size(), read, {}, &OptimisticRun::OnRead, turn);
-  }
   asked_.clear();
-  for (size_t key = from; key < keys_.size(); ++key) {
+  for (size_t key = is_large_ ? 0 : from; key < keys_.size(); ++key) {
     is_queued_[key] =
         queues_ && (tries_ >= kQueuesForAllAfter || contended_.Has(keys_[key], turn.now_ms));
     if (is_queued_[key] && !has_given_way_) continue;
@@ -147,20 +154,24 @@ void OptimisticRun::Read(size_t from, bool may_use_own, const Turn& turn) {
     is_unchecked_ = is_unchecked_ || own.has_value();
     own.has_value() ? static_cast<void>(seen_[key] = *std::move(own)) : asked_.push_back(key);
   }
-  if (asked_.empty()) return OnAllRead(turn);
-  const auto read = [this](size_t index, const Turn& then) {
-    return CommandOnRecord(then.topology(), RecordRow(), keys_[asked_[index]]);
+  RecordFetch fetch;
+  for (const size_t key : asked_) fetch.record_keys.push_back(keys_[key]);
+  if (is_large_) fetch.read_ms = TimeoutMs(turn) + ExtraMs();
+  ++round_;
+  const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
+    self->OnRead(std::move(fetched), then);
   };
-  AskAll(asked_.size(), read, {}, &OptimisticRun::OnRead, turn);
+  FetchRecords(parts_, terms_, std::move(fetch), hear, turn);
 }
 
-void OptimisticRun::OnRead(size_t index, JobResult&& result, const Turn& turn) {
-  const bool is_read = result.outcome == Outcome::kDone &&
-                       (is_large_ ? split_.ReadHeld(index, result.reply, seen_)
-                                  : RecordOfReply(result.reply, &seen_[asked_[index]]));
-  if (!is_read)
-    return OnUnread(is_large_ ? split_.KeysOf(index) : std::span(&asked_[index], 1), result, turn);
-  if (--open_ == 0) OnAllRead(turn);
+void OptimisticRun::OnRead(FetchedRecords&& fetched, const Turn& turn) {
+  after_ = std::max(after_, fetched.after);
+  if (fetched.failure.has_value()) {
+    for (size_t& key : fetched.failed_keys) key = asked_[key];
+    return OnUnread(fetched.failed_keys, *fetched.failure, turn);
+  }
+  for (size_t i = 0; i < asked_.size(); ++i) seen_[asked_[i]] = std::move(fetched.records[i]);
+  OnAllRead(turn);
 }
 
 // To read or hold keys writes nothing, so it does not matter whether a primary that is gone has.
@@ -254,6 +265,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   }
   if (is_same && !is_unchecked_) return EndDone(turn);
   seen_before_.clear();
+  computed_ms_ = turn.time_ms;
   computation_ = std::make_shared<Computation>(parts_, jobs_, keys_, turn);
   if (!computation_->needs_worker()) {
     ComputeOnLoop(turn);
@@ -305,11 +317,35 @@ void OptimisticRun::OnComputed(const Turn& turn) {
   is_overtaken_ = false;
   kept_.clear();
   if (split_.size() > 1) terms_.writer = parts_.events.TagParts(writer_);
-  const auto write = [this](size_t part, const Turn& then) {
-    return split_.WriteOf(part, decision_, seen_, computation_->changes(), parts_.settings.rules,
-                          then);
+  KeepWritten(turn);
+}
+
+bool OptimisticRun::AreLeased(std::span<const size_t> keys, const Turn& turn) {
+  return !is_large_ && std::ranges::all_of(keys, [&](size_t key) {
+    return parts_.own_copy.IsLeasedAs(keys_[key], seen_[key], computed_ms_, turn);
+  });
+}
+
+void OptimisticRun::KeepWritten(const Turn& turn) {
+  const auto is_written = [this](size_t key) {
+    return computation_->changes()[key].what != Change::What::kNone;
   };
-  AskAll(split_.size(), write, {.when_durable = !decision_.empty()}, &OptimisticRun::OnKept, turn);
+  asked_.clear();
+  leased_.clear();
+  for (size_t part = 0; part < split_.size(); ++part) {
+    const std::span<const size_t> keys = split_.KeysOf(part);
+    const bool is_leased = std::ranges::none_of(keys, is_written) && AreLeased(keys, turn);
+    (is_leased ? leased_ : asked_).push_back(part);
+  }
+  KeepAsked(turn);
+}
+
+void OptimisticRun::KeepAsked(const Turn& turn) {
+  const auto write = [this](size_t index, const Turn& then) {
+    return split_.WriteOf(asked_[index], decision_, seen_, computation_->changes(),
+                          parts_.settings.rules, then);
+  };
+  AskAll(asked_.size(), write, {.when_durable = !decision_.empty()}, &OptimisticRun::OnKept, turn);
 }
 
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
@@ -360,6 +396,9 @@ void OptimisticRun::ReadAgain(const Turn& turn) {
   const bool is_one_moment = seen_.size() < 2 && !is_unchecked_;
   if (computation_->was_killed() || is_one_moment || !parts_.settings.rules.look_twice)
     return EndDone(turn);
+  asked_.resize(seen_.size());
+  std::iota(asked_.begin(), asked_.end(), 0);
+  if (AreLeased(asked_, turn)) return EndDone(turn);
   seen_before_ = seen_;
   const bool is_second = std::exchange(has_read_again_, true);
   if (!decision_.empty()) return Hold(0, turn);
@@ -367,7 +406,8 @@ void OptimisticRun::ReadAgain(const Turn& turn) {
 }
 
 // A part is kept; or, where it is the only one, written.
-void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
+void OptimisticRun::OnKept(size_t index, JobResult&& result, const Turn& turn) {
+  const size_t part = asked_[index];
   // The other parts wait for no transaction, so it hears them out to learn all contended keys.
   if (IsOvertaken(result)) {
     NoteContended(part, turn);
@@ -387,7 +427,15 @@ void OptimisticRun::OnKept(size_t part, JobResult&& result, const Turn& turn) {
   if (--open_ > 0) return;
   if (is_overtaken_) return OnOvertaken(turn);
   if (decision_.empty()) return EndDone(turn);
-  if (DropAbandoned(turn)) return;
+  // Those that are leased now are checked again when the others have been kept.
+  const auto is_leased = [&](size_t each) { return AreLeased(split_.KeysOf(each), turn); };
+  const auto unleased = std::stable_partition(leased_.begin(), leased_.end(), is_leased);
+  if (unleased != leased_.end() && parts_.settings.rules.check_reads) {
+    asked_.assign(unleased, leased_.end());
+    leased_.erase(unleased, leased_.end());
+    return KeepAsked(turn);
+  }
+  if (Drop(IsAbandoned, turn)) return;
   // However long it has waited: to run out of time now would leave the outcome unknown.
   RenewDeadline(turn);
   may_be_decided_ = false;
@@ -457,7 +505,8 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   if (since_.time == 0)
     since_ = {parts_.clock.actor(), queues_ ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
   const auto pops = [this](const GroupJob& each) {
-    return IsDecidedPop(*each.job.commands, parts_.settings.rules);
+    const Commands::Command* const single = each.job.commands->single();
+    return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
   if (holds || split_.size() > 1 || std::ranges::any_of(jobs_, pops)) {
     decision_ = NewDecision(parts_, since_, ExtraMs(), turn);
@@ -494,6 +543,7 @@ void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
 
 // Others have got on, so the cluster works, and to wait for them is no reason to fail.
 void OptimisticRun::OnOvertaken(const Turn& turn) {
+  if (Drop(GivesWay, turn)) return;
   if (tries_ < Computation::kTriesMax) RenewDeadline(turn);
   BeginAnew(turn);
 }
@@ -511,11 +561,8 @@ void OptimisticRun::DropFoundKeys(const Turn& turn) {
   seen_before_.clear();
 }
 
-bool OptimisticRun::DropAbandoned(const Turn& turn) {
-  const auto is_wanted = [](const GroupJob& job) {
-    return job.is_abandoned == nullptr || !job.is_abandoned();
-  };
-  const auto first = std::stable_partition(jobs_.begin(), jobs_.end(), is_wanted);
+bool OptimisticRun::Drop(bool (*leaves)(const GroupJob&), const Turn& turn) {
+  const auto first = std::stable_partition(jobs_.begin(), jobs_.end(), std::not_fn(leaves));
   if (first == jobs_.end()) return false;
   const std::vector<GroupJob> gone(std::make_move_iterator(first),
                                    std::make_move_iterator(jobs_.end()));
@@ -523,8 +570,11 @@ bool OptimisticRun::DropAbandoned(const Turn& turn) {
   ++round_;
   TellVerdict(false, turn);
   for (const GroupJob& each : gone)
-    each.job.then(each.job.Error(Outcome::kRefused, "ERR the client has gone"), turn);
-  if (!jobs_.empty()) OnOvertaken(turn);
+    each.job.then(each.job.Error(Outcome::kRefused, "TRYAGAIN it has given way"), turn);
+  if (jobs_.empty()) return true;
+  keys_ = GroupKeys(jobs_, turn.topology());
+  seen_before_.clear();
+  OnOvertaken(turn);
   return true;
 }
 

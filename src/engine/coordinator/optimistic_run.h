@@ -3,13 +3,17 @@
 // here, back to back, and what they want is written as one transaction if what was read is still so
 // (state/decisions.h); else all begins anew, and queues for the keys that have changed.
 //
-//   read -> hold? -> compute -> keep the parts -> decide
+//   read -> hold? -> compute -> keep the parts -> check -> decide
 //     ^                 |
 //     \---- missed keys /
 //
 // It reads this node's own copies where it has them: the parts check them anyway. So a key that a
-// job discovers, or a page that it changes, mostly joins the run at once. What writes nothing is
-// read again, from the primaries.
+// job discovers, or a page that it changes, mostly joins the run at once.
+//
+// A vnode in which it writes nothing needs no part if this node's lease covers its keys. They are
+// checked when the other parts are kept, as Silo validates its read set (Tu et al., SOSP 2013): at
+// that moment all keys are as they were read. Without a lease they get a part then. What writes
+// nothing at all is checked in the same way, or else read again from the primaries.
 //
 // Each job has its own reply. One whose key cannot be read or written is refused, and one whose
 // script wants more than a few keys ends as kWants; the others go on without it.
@@ -32,6 +36,7 @@
 #include "coordinator/contended_keys.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
+#include "coordinator/record_fetch.h"
 #include "coordinator/transaction_parts.h"
 #include "routing/fan_out.h"
 
@@ -54,13 +59,14 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // Begins a round of `count` jobs; answers to earlier rounds are not heard any more.
   void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
+  uint64_t TimeoutMs(const Turn& turn) const;
   uint64_t ExtraMs() const;
   bool HasTime(const Turn& turn) const;  // to ask once more
   void RenewDeadline(const Turn& turn);
 
   // The keys from the `from`-th on; likewise the parts.
   void Read(size_t from, bool may_use_own, const Turn& turn);
-  void OnRead(size_t index, JobResult&& result, const Turn& turn);
+  void OnRead(FetchedRecords&& fetched, const Turn& turn);
   void OnUnread(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void OnAllRead(const Turn& turn);
   void Queue(size_t from, const Turn& turn);
@@ -74,7 +80,10 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void Discover(const Turn& turn);
   void DropFoundKeys(const Turn& turn);
   void ReadAgain(const Turn& turn);
-  void OnKept(size_t part, JobResult&& result, const Turn& turn);
+  bool AreLeased(std::span<const size_t> keys, const Turn& turn);
+  void KeepWritten(const Turn& turn);
+  void KeepAsked(const Turn& turn);
+  void OnKept(size_t index, JobResult&& result, const Turn& turn);
   void Decide(const Turn& turn);
   void OnDecided(size_t index, JobResult&& result, const Turn& turn);
   void AwaitPrimaries(const Turn& turn);
@@ -86,7 +95,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
 
   // These drop what is held or kept.
   void OnOvertaken(const Turn& turn);
-  bool DropAbandoned(const Turn& turn);  // false: no job is, and nothing has changed
+  // Refuses the jobs that leave, and the others begin anew. False: none does.
+  bool Drop(bool (*leaves)(const GroupJob&), const Turn& turn);
   void BeginAnew(const Turn& turn);
   void Refuse(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void EndDone(const Turn& turn);
@@ -107,8 +117,10 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   std::vector<ScriptWants::Key> found_;        // and what they have found
   absl::btree_set<ScriptWants::Key> dropped_;  // of what earlier tries had
   uint64_t round_ = 0;
-  size_t open_ = 0;            // answers that the round waits for
-  std::vector<size_t> asked_;  // by job of a round of reads or holds: its key, or part
+  size_t open_ = 0;             // answers that the round waits for
+  std::vector<size_t> asked_;   // by job of a round: its key, or part
+  std::vector<size_t> leased_;  // parts that are only read, and have not been sent
+  uint64_t computed_ms_ = 0;    // by Turn::time_ms
   uint64_t after_ = 0;
   std::vector<Record> seen_;         // by key
   bool is_unchecked_ = false;        // no majority was asked about some of these

@@ -61,7 +61,7 @@ struct OwnedCall {
 };
 
 OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Command& command,
-                       const GroupRequest& request, uint64_t id, bool waits, const Turn& turn) {
+                       const GroupRequest& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
   ScriptCall call;
@@ -70,8 +70,7 @@ OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Comman
   const bool is_named = text.empty() && !IsEval(*command.row);
   owned.sha = std::make_unique<const std::string>(is_named ? std::string(args[1]) : Sha1Hex(text));
   call.sha = *owned.sha;
-  // While it waits for another its text may be forgotten.
-  if (waits || parts.scripts.Find(call.sha) == nullptr) call.source = text;
+  if (parts.scripts.Find(call.sha) == nullptr) call.source = text;
   call.read_only = IsReadOnly(*command.row);
   call.is_full = RoomNow(parts.eviction, parts.stripes) == Eviction::Room::kNone;
   call.lacks_replicas = parts.min_replicas.AreLacking(*turn.view, *command.row, args);
@@ -119,7 +118,7 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
 }
 
 std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const GroupRequest& request, uint64_t id, bool waits,
+                                            const GroupRequest& request, uint64_t id,
                                             const Turn& turn) {
   std::vector<GroupRequest::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
@@ -129,12 +128,15 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
       command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)),
                  command.db};
     if (command.row->kind != RowKind::kScript) continue;
-    calls.push_back(CallOfScript(parts, command, request, id, waits, turn));
+    const uint64_t own_id = id ^ (uint64_t{calls.size()} << 48);  // each draws other numbers
+    calls.push_back(CallOfScript(parts, command, request, own_id, turn));
     command.row = &ScriptRow();
     command.args = calls.back().words->args();
   }
-  return LocateCommands(turn.view->topology(), commands, request.watches, request.multi,
-                        request.protocol);
+  const std::shared_ptr<Commands> located =
+      LocateCommands(turn.topology(), commands, request.watches, request.multi, request.protocol);
+  located->is_segment = request.is_segment;
+  return located;
 }
 
 }  // namespace kindred

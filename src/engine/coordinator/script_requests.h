@@ -20,10 +20,9 @@ bool NeedsScript(const CommandRow& row, Args args);
 std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request, const Turn& turn);
 
 // `id`: of the request, by which its scripts have other random numbers than all others.
-// `waits`: behind another script, so that its text may be forgotten before it runs.
 // REQUIRES: the arguments have passed their rows' checks.
 std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const GroupRequest& request, uint64_t id, bool waits,
+                                            const GroupRequest& request, uint64_t id,
                                             const Turn& turn);
 
 }  // namespace kindred

@@ -242,33 +242,40 @@ void StagedRun::Ask(const std::shared_ptr<const Commands>& commands, const OnRep
   const auto hear = [self = shared_from_this(), commands, then, tries](JobResult&& result,
                                                                        const Turn& later) {
     if (!result.reply.starts_with('-')) return then(result.reply, later);
-    const bool lacks_quorum =
-        result.outcome == Outcome::kUnknown || IsError(result.reply, "NOQUORUM");
-    if (!lacks_quorum) return self->Refuse(result.reply, later);
-    if (tries + 1 < kAsksMax) return self->Ask(commands, then, later, tries + 1);
-    // Whatever has become of that step, the keys are as they were.
-    self->Refuse(ErrorReply(NoQuorumRefused(0, self->job_.WriteNeed(*later.view)), 2), later);
+    if (self->TriesAgain(result, tries, later)) self->Ask(commands, then, later, tries + 1);
   };
   parts_.router.Send(Part(commands, hear, turn), {.when_durable = true}, turn);
 }
 
 void StagedRun::ReadRecords(const std::vector<std::string_view>& names, uint8_t db,
                             const OnRecords& then, const Turn& turn) {
-  std::deque<std::array<std::string_view, 2>> args;
-  std::vector<GroupRequest::Command> reads;
-  for (std::string_view name : names) {
-    args.push_back({RecordRow().name, name});
-    reads.push_back({&RecordRow(), args.back(), db});
-  }
-  const auto take = [this, count = names.size(), then](std::string_view reply, const Turn& later) {
-    const std::vector<std::string_view> replies = ReplyElements(reply);
-    std::vector<Record> records(count);
-    for (size_t i = 0; i < count; ++i) {
-      if (i >= replies.size() || !RecordOfReply(replies[i], &records[i])) return BeginAnew(later);
-    }
-    then(std::move(records), later);
+  RecordFetch fetch{.record_keys = std::vector<std::string>(names.size()), .when_durable = true};
+  for (size_t i = 0; i < names.size(); ++i)
+    LocateKey(turn.topology(), names[i], db, &fetch.record_keys[i]);
+  TryFetch(fetch, then, turn, 0);
+}
+
+void StagedRun::TryFetch(const RecordFetch& fetch, const OnRecords& then, const Turn& turn,
+                         uint32_t tries) {
+  const auto hear = [self = shared_from_this(), fetch, then, tries](FetchedRecords&& fetched,
+                                                                    const Turn& later) {
+    if (!fetched.failure.has_value()) return then(std::move(fetched.records), later);
+    if (self->TriesAgain(*fetched.failure, tries, later))
+      self->TryFetch(fetch, then, later, tries + 1);
   };
-  Ask(LocateCommands(turn.topology(), reads, {}, true, 2), take, turn);
+  FetchRecords(parts_, Part(command_, nullptr, turn), fetch, hear, turn);
+}
+
+// If not, the command has been refused.
+bool StagedRun::TriesAgain(const JobResult& failure, uint32_t tries, const Turn& turn) {
+  const bool lacks_quorum =
+      failure.outcome == Outcome::kUnknown || IsError(failure.reply, "NOQUORUM");
+  if (lacks_quorum && tries + 1 < kAsksMax) return true;
+  // Whatever has become of that step, the keys are as they were.
+  Refuse(
+      lacks_quorum ? ErrorReply(NoQuorumRefused(0, job_.WriteNeed(*turn.view)), 2) : failure.reply,
+      turn);
+  return false;
 }
 
 std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,

@@ -26,6 +26,7 @@
 
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_queue.h"
+#include "coordinator/record_fetch.h"
 #include "coordinator/staged_pages.h"
 #include "routing/job.h"
 
@@ -81,6 +82,8 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
            uint32_t tries = 0);
   void ReadRecords(const std::vector<std::string_view>& names, uint8_t db, const OnRecords& then,
                    const Turn& turn);
+  void TryFetch(const RecordFetch& fetch, const OnRecords& then, const Turn& turn, uint32_t tries);
+  bool TriesAgain(const JobResult& failure, uint32_t tries, const Turn& turn);
   std::shared_ptr<const Commands> ChangeOfAnchor(const Change& change, const Turn& turn) const;
   Job Part(std::shared_ptr<const Commands> commands, Job::Then then, const Turn& turn) const;
 

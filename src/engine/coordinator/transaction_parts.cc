@@ -27,8 +27,9 @@ const std::string& EmptyPut() {
 
 }  // namespace
 
-TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology)
-    : whole_(std::move(whole)) {
+TransactionParts::TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology,
+                                   size_t keys_max)
+    : whole_(std::move(whole)), keys_max_(keys_max) {
   AddNewKeys(topology);
 }
 
@@ -39,7 +40,7 @@ void TransactionParts::AddNewKeys(const Topology& topology) {
   }
   for (const auto& [vnode, keys] : by_vnode) {
     for (size_t i = 0; i < keys.size(); ++i) {
-      if (i % kKeysMax == 0) parts_.emplace_back();
+      if (i % keys_max_ == 0) parts_.emplace_back();
       parts_.back().push_back(keys[i]);
     }
   }

@@ -23,7 +23,8 @@ class TransactionParts {
   static constexpr size_t kKeysMax = 256;
 
   TransactionParts() = default;
-  TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology);
+  TransactionParts(std::shared_ptr<const Commands> whole, const Topology& topology,
+                   size_t keys_max = kKeysMax);
 
   // The keys that have been added to the whole since get parts of their own.
   void AddNewKeys(const Topology& topology);
@@ -57,6 +58,7 @@ class TransactionParts {
                                          const std::string& decision, const Turn& turn) const;
 
   std::shared_ptr<const Commands> whole_;
+  size_t keys_max_ = kKeysMax;              // of a part
   size_t keys_ = 0;                         // that are in parts
   std::vector<std::vector<size_t>> parts_;  // which of its keys, in the order of their vnodes
 };

@@ -7,7 +7,6 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kCatchingUpVersion = 24;  // of the peer protocol
 // Fewer keys are mended before a comparison has read much.
 constexpr size_t kManyMissedKeys = 100;
 constexpr uint64_t kTellCatchingUpMs = 100;
@@ -88,7 +87,7 @@ void CatchUp::WantAllReplicas(uint32_t vnode, const ClusterView& view) {
 std::vector<std::string> CatchUp::TakeKeys(size_t most, const Turn& turn) {
   const ClusterView& view = *turn.view;
   MissedWrites& missed = changes_.missed_writes();
-  const bool tells = turn.now_ms >= tell_at_ms_ && view.peer_version() >= kCatchingUpVersion;
+  const bool tells = turn.now_ms >= tell_at_ms_ && view.peer_version() >= kProtocol27;
   std::vector<std::string> keys;
   for (Peer peer : missed.peers()) {
     if (!is_on() || !view.TakesCopies(peer)) continue;

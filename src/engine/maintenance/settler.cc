@@ -16,7 +16,7 @@ constexpr uint64_t kPollEveryMs = 250;
 
 // An older node would say that it has none of no items.
 bool PollsForHints(const ClusterView& view) {
-  return view.is_large() && view.peer_version() >= kSitesVersion;
+  return view.is_large() && view.peer_version() >= kProtocol27;
 }
 
 bool HasWatchedKeys(Stripes& stripes) {

@@ -139,7 +139,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
     }
     then.out->replies.push_back({id, 0, std::move(reply), {}});
   };
-  if (turn.view->peer_version() < kCollectionsVersion) {
+  if (turn.view->peer_version() < kProtocol27) {
     answer({}, turn);
   } else {
     broadcast_.Ask(std::move(question), request.deadline_ms, answer, turn);
@@ -168,6 +168,15 @@ Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t n
   return Settled(coordinator_.SubmitGroup(request, turn), reply, turn);
 }
 
+bool Node::MayJoinSegment(const Request& request, uint64_t now_ms) {
+  std::string unused;
+  ReplyWriter writer(&unused, request.protocol);
+  const CommandRow& row = *request.row;
+  return row.kind != RowKind::kKeyspace &&
+         (row.check == nullptr || row.check(request.args, writer)) &&
+         coordinator_.MayJoinSegment(request, TurnAt(now_ms));
+}
+
 Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Turn& turn) {
   if (submitted.done) return submitted;
   SettleHandovers(turn);
@@ -190,11 +199,6 @@ void Node::Abandon(uint64_t id) {
 Peer Node::RouteOf(std::string_view key) {
   const ClusterView& now = view();
   return router_.PrimaryOf(now.topology().VnodeOf(now.topology().SlotOf(key)), now);
-}
-
-uint32_t Node::PathOf(std::string_view key) {
-  const Peer primary = RouteOf(key);
-  return uint32_t{view().FirstHopTo(primary)} << 16 | primary;
 }
 
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {

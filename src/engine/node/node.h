@@ -60,9 +60,12 @@ class Node {
   // The same for these requests of a peer.
   void LookAhead(std::span<const Message> messages);
 
-  // Several commands as one. REQUIRES: they have keys, and all keys are in one slot if the node is
-  // not alone.
+  // Several commands as one.
   Submitted SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms);
+  // Whether the command may run in a group with `is_segment`, with the same result as by itself.
+  bool MayJoinSegment(const Request& request, uint64_t now_ms);
+  // A number that no request of this loop has or will have.
+  uint64_t NewRequestId() { return ids_.Next(); }
 
   // A client changes users, and is answered as by Submit; or the node's configuration does, which
   // is tried until it has taken effect.
@@ -74,11 +77,8 @@ class Node {
   // The session with this Request::connection has ended.
   void OnDisconnect(uint64_t connection) { snapshots_.OnDisconnect(connection); }
 
-  // Where a write to this key would run now. Writes of one connection to one key stay in order as
-  // long as it is the same peer.
+  // Where a write to this key would run now.
   Peer RouteOf(std::string_view key);
-  // The same with the relay, if there is one: it is the route that has to stay the same then.
-  uint32_t PathOf(std::string_view key);
 
   // No other node holds keys: commands on keys of several slots run as one here.
   bool is_alone() { return view().is_alone(); }
@@ -122,6 +122,8 @@ class Node {
   Shared& shared() { return shared_; }
   // Jobs that wait for replicas, or for a primary.
   size_t pending() const { return router_.size() + reader_.size(); }
+  // Commands and transactions of this loop's clients that are on their way.
+  size_t client_requests() const { return coordinator_.client_requests(); }
   bool delays_prepares() const { return !delayed_prepares_.empty(); }
   uint32_t loop() const { return loop_; }
 

@@ -37,8 +37,8 @@ bool HasExpiredValue(const Record& record, uint64_t now_ms) {
 }
 
 GroupFormats GroupFormatsOf(const ClusterView& view, const Rules& rules) {
-  return {.logs_parts = view.peer_version() >= kMarkersVersion,
-          .outlines = view.peer_version() >= kOutlinesVersion && rules.outline_groups};
+  return {.logs_parts = view.peer_version() >= kProtocol27,
+          .outlines = view.peer_version() >= kProtocol29 && rules.outline_groups};
 }
 
 // FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
@@ -72,8 +72,11 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   const auto keys = KeysOf(ask);
   const auto vnode = turn.view->CommonVnode(keys);
   if (!vnode.has_value()) return;
+  if (ask.takes_leased && keys.size() == 1) {
+    if (std::optional<Answered> leased = own_copy_.TellLeased(ask, *vnode, turn))
+      return AnswerLink(link, *std::move(leased), turn);
+  }
   Stripe& stripe = shared_.stripes().OfVnode(*vnode);
-
   std::lock_guard lock(stripe.mutex());
   const auto held = loader_.FindAllOrDefer(stripe, keys, [&] {
     return [this, from, link, ask](const Turn& t) { OnAskMessage(from, link, ask, t); };
@@ -220,7 +223,17 @@ void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
   const auto held = FindGroupInOrder(loader_, stripe, KeysOf(*group), later);
-  if (held.has_value()) stripe.ShowGroup(held->entries(), *group);
+  if (!held.has_value()) return;
+  absl::InlinedVector<bool, 8> were_settled;
+  for (const CachedRecord* entry : held->entries()) were_settled.push_back(entry->settled);
+  stripe.ShowGroup(held->entries(), *group);
+  for (size_t i = 0; i < group->items.size(); ++i) {
+    CachedRecord& entry = *held->entries()[i];
+    const Guarded::Item& item = group->items[i];
+    const Version* const newest = Newest(entry.record);
+    entry.settled =
+        item.is_marker() ? were_settled[i] : newest != nullptr && newest->dot == item.dot;
+  }
 }
 
 // The ack waits for whoever reads the record as it was, and has not got the change from its writer.

@@ -20,7 +20,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     shared.changes(), shared.steps()}),
       own_copy_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                  shared.disk(), shared.calls(), shared.events(), loader_, held_leases_,
-                 step_joiner_}),
+                 step_joiner_, shared.decisions()}),
       router_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.patience(), shared.disk(),
                shared.counters(), ids_, waits_, loader_, timings_}),

@@ -42,7 +42,6 @@ void BatchRun::Run() {
     }
   }
   if (!missed_.empty() || work_.answered()) return;
-  RecordOvertaken();
   TakePages();
 }
 
@@ -51,7 +50,7 @@ void BatchRun::RunOne(Operation& operation) {
   operation.is_recorded = false;
   if (!IsToRun(operation)) return;
   const SharedDrafts::How how{.may_undo = (work_.batch.size() > 1 || operation.attempt.is_retry) &&
-                                          operation.commands->HasScripts(),
+                                          operation.commands->MayComeBack(),
                               .is_replica_away = is_replica_away_,
                               .computed = operation.long_run.get()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
@@ -90,7 +89,7 @@ void BatchRun::OnRan(Operation& operation) {
                           (!operation.attempt.empty() && std::ranges::any_of(touched, is_changed));
 }
 
-// A slow script runs at its coordinator, where it can be killed.
+// A slow script runs at its coordinator, where it can be killed. A segment is split there.
 void BatchRun::OnLong(Operation& operation) {
   if (operation.script == nullptr) {
     operation.long_run = std::make_shared<LongRun>();

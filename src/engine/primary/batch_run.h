@@ -76,9 +76,7 @@ class BatchRun {
   bool IsToRun(Operation& operation);  // false: it has been returned, or has its reply
   bool IsFirstRun(const Operation& operation);
   bool IsRetryToRun(Operation& operation);
-  bool FollowsFailure(const Operation& operation) const;
   Past PastOf(const Operation& retry);
-  void RecordOvertaken();
   void AskForHistory(const HistoryAsk& ask);
   void Return(Operation& operation, std::string_view why);
   // A retry gets this answer when its keys have been written, changed or not.

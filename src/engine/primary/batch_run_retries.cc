@@ -4,45 +4,27 @@
 #include <string>
 
 #include "primary/batch_run.h"
-#include "request/error_reply.h"
 
 namespace kindred {
-namespace {
-
-constexpr std::string_view kOvertaken =
-    "NOQUORUM the command was lost on its way, and later ones have run; nothing was done";
-
-}  // namespace
 
 // What the writes that have led to a retry's keys say of it.
 struct BatchRun::Past {
   std::optional<Outcome> outcome;  // of an earlier attempt
   std::string reply;
-  bool is_overtaken = false;  // by a later request of its pipeline
   std::optional<Dot> gap;
 
   void Note(const Attempt& retry, const Completion& completion) {
-    if (completion.request == retry.request) {
-      outcome = completion.outcome;
-      reply = completion.reply;
-    } else if (retry.pipeline != 0 && completion.pipeline == retry.pipeline) {
-      is_overtaken = is_overtaken || (completion.request.actor == retry.request.actor &&
-                                      completion.request.time > retry.request.time &&
-                                      completion.outcome != Outcome::kRefused);
-    }
+    if (completion.request != retry.request) return;
+    outcome = completion.outcome;
+    reply = completion.reply;
   }
 };
 
 bool BatchRun::IsToRun(Operation& operation) {
   if (operation.attempt.is_retry) return IsRetryToRun(operation);
-  if (!FollowsFailure(operation) && IsFirstRun(operation)) return true;
+  if (IsFirstRun(operation)) return true;
   Return(operation, {});
   return false;
-}
-
-bool BatchRun::FollowsFailure(const Operation& operation) const {
-  return parts_.replier.outdated().FollowsFailure(operation) &&
-         parts_.node.settings.rules.retry_in_order;
 }
 
 void BatchRun::Return(Operation& operation, std::string_view why) {
@@ -56,7 +38,7 @@ bool BatchRun::IsFirstRun(const Operation& operation) {
   if (operation.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
   if (!attempt.empty()) {
     if (operation.sender == kSelf) return true;  // it is retried only when it has ended
-    if (parts_.replier.outdated().MayFollowRetry(attempt)) return false;
+    if (parts_.replier.MayFollowRetry(attempt)) return false;
   }
   const auto& keys = operation.commands->keys;
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -69,11 +51,11 @@ bool BatchRun::IsFirstRun(const Operation& operation) {
 
 bool BatchRun::IsRetryToRun(Operation& operation) {
   const Rules& rules = parts_.node.settings.rules;
-  if (turn_.view->peer_version() < kRetriesVersion) {
+  if (turn_.view->peer_version() < kProtocol29) {
     Return(operation, {});
     return false;
   }
-  parts_.replier.outdated().OnRetry(operation.attempt);
+  parts_.replier.OnRetry(operation.attempt);
   Past past = PastOf(operation);
   if (past.outcome == Outcome::kUnknown) {
     Return(operation, kLacksHistory);
@@ -83,10 +65,6 @@ bool BatchRun::IsRetryToRun(Operation& operation) {
   } else if (past.gap.has_value() && rules.heed_horizon) {
     AskForHistory({*past.gap, operation.attempt.since});
     Return(operation, kLacksHistory);
-  } else if (FollowsFailure(operation)) {
-    Return(operation, {});
-  } else if (past.is_overtaken && rules.retry_in_order) {
-    Commit(operation, Outcome::kRefused, ErrorReply(kOvertaken, operation.commands->protocol));
   } else {
     return true;
   }
@@ -110,15 +88,6 @@ BatchRun::Past BatchRun::PastOf(const Operation& retry) {
     if (end.time > retry.attempt.since && !may_be_fetched) past.gap = end;
   }
   return past;
-}
-
-// A command that has changed nothing is recorded if a later one of the batch writes its key. Its
-// retry would otherwise find only that one, and be refused.
-void BatchRun::RecordOvertaken() {
-  for (const OperationPtr& each : work_.batch) {
-    if (each->answered || each->is_recorded || each->attempt.pipeline == 0) continue;
-    each->is_recorded = drafts_[drafts_.PlaceOf(each->commands->keys.front(), 0)].changed();
-  }
 }
 
 // The answers are there by the time that the coordinator sends it again.

@@ -169,8 +169,8 @@ void Primary::NeedGrant(Work& work, const Turn& turn) {
   // Nor does a node compete for a vnode across a broken link.
   const bool defers = parts_.cluster.stands_down() ||
                       (!turn.view->cuts().empty() && parts_.settings.rules.first_alive_is_primary);
-  const bool is_anothers =
-      defers && turn.view->peer_version() >= 23 && turn.view->PrimaryOf(work.vnode) != kSelf;
+  const bool is_anothers = defers && turn.view->peer_version() >= kProtocol27 &&
+                           turn.view->PrimaryOf(work.vnode) != kSelf;
   if (is_anothers && !grants_.Has(work.vnode, turn)) return PassOn(work, turn);
   const bool is_free = work.replicas.size() == 1 || !parts_.settings.rules.grants;
   if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);

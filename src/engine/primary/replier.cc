@@ -64,7 +64,7 @@ bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::
   operation.events.clear();
   Call call = parts_.calls.Make(0, &operation.lookups, turn);
   call.events = parts_.events.ListenTo(&operation.events);
-  if (operation.commands->HasScripts()) {
+  if (operation.commands->MayComeBack()) {
     operation.script = std::make_unique<ScriptContext>();
     operation.script->scripts = &parts_.scripts;
     operation.script->guess = guess;
@@ -113,7 +113,6 @@ void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn)
 void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
                      const Turn& turn) {
   operation.is_recorded = false;
-  if (outcome != Outcome::kDone && outcome != Outcome::kWants) outdated_.OnFailed(operation);
   HandOver(operation, outcome, std::move(bytes), after, turn);
 }
 

@@ -5,11 +5,11 @@
 #ifndef KINDRED_PRIMARY_REPLIER_H_
 #define KINDRED_PRIMARY_REPLIER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "primary/outdated_attempts.h"
 #include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "request/operation.h"
@@ -25,7 +25,7 @@ std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& d
 class Replier {
  public:
   Replier(const PrimaryParts& parts, uint32_t stripe)
-      : parts_(parts), stripe_(stripe), outdated_(parts.clock.last()) {}
+      : parts_(parts), stripe_(stripe), retried_up_to_(parts.clock.last()) {}
 
   // False: it has been refused. A conclusion may start whenever a write may.
   bool MayStart(Operation& operation, const Turn& turn);
@@ -48,7 +48,9 @@ class Replier {
   void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
               const Turn& turn);
 
-  OutdatedAttempts& outdated() { return outdated_; }
+  // A first attempt has to go back if its retry may have come here before it.
+  void OnRetry(const Attempt& retry) { retried_up_to_ = std::max(retried_up_to_, retry.since); }
+  bool MayFollowRetry(const Attempt& first) const { return first.since <= retried_up_to_; }
 
  private:
   void HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
@@ -59,7 +61,7 @@ class Replier {
 
   const PrimaryParts& parts_;
   const uint32_t stripe_;
-  OutdatedAttempts outdated_;
+  uint64_t retried_up_to_;  // nothing is known of retries from before the start
 };
 
 }  // namespace kindred

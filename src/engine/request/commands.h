@@ -57,6 +57,9 @@ struct Commands {
   absl::InlinedVector<std::string, 1> keys;  // record keys, each once
   uint32_t vnode = 0;                        // of all of them
   bool multi = false;                        // the reply is an array of the commands' replies
+  // They are separate commands of a pipeline. If they take too long for a loop they come back, as
+  // a script does, and each gets the time and the limits that it has by itself.
+  bool is_segment = false;
   int protocol = 2;
   // Not empty: a part of a transaction, whose primary keeps it until it learns what becomes of all
   // (state/decisions.h). If it only reads records, the keys are held for the next part until then.
@@ -67,6 +70,8 @@ struct Commands {
   const Command* single() const { return list.size() == 1 && !multi ? &list.front() : nullptr; }
   bool Has(std::string_view record_key) const;
   bool HasScripts() const;
+  // They may end as Outcome::kWants.
+  bool MayComeBack() const { return is_segment || HasScripts(); }
 
   bool HoldsKeys() const;
   // It holds them, and waits for other transactions to get them.

@@ -34,10 +34,10 @@ uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
   return topology.VnodeOf(slot);
 }
 
-std::shared_ptr<const Commands> LocateCommands(const Topology& topology,
-                                               std::span<const GroupRequest::Command> commands,
-                                               std::span<const GroupRequest::Watch> watches,
-                                               bool multi, int protocol, std::string decision) {
+std::shared_ptr<Commands> LocateCommands(const Topology& topology,
+                                         std::span<const GroupRequest::Command> commands,
+                                         std::span<const GroupRequest::Watch> watches, bool multi,
+                                         int protocol, std::string decision) {
   auto made = std::make_shared<Commands>();
   made->decision = std::move(decision);
   made->multi = multi;

@@ -18,10 +18,10 @@ namespace kindred {
 uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
                    std::string* record_key);
 
-std::shared_ptr<const Commands> LocateCommands(const Topology& topology,
-                                               std::span<const GroupRequest::Command> commands,
-                                               std::span<const GroupRequest::Watch> watches,
-                                               bool multi, int protocol, std::string decision = {});
+std::shared_ptr<Commands> LocateCommands(const Topology& topology,
+                                         std::span<const GroupRequest::Command> commands,
+                                         std::span<const GroupRequest::Watch> watches, bool multi,
+                                         int protocol, std::string decision = {});
 // One that comes by itself.
 std::shared_ptr<const Commands> LocateCommand(const Topology& topology,
                                               const GroupRequest::Command& command,

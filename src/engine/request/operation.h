@@ -73,7 +73,7 @@ struct Operation {
   bool awaits_site = false;
   uint64_t group_time = 0;  // see JobResult
 
-  Completion completion() const { return {attempt.request, attempt.pipeline, outcome, reply}; }
+  Completion completion() const { return {attempt.request, outcome, reply}; }
 };
 // The reply of a local write that ends as kNotHere because it needs a majority of all replicas.
 inline constexpr std::string_view kNeedsAllSites = "all sites";

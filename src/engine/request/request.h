@@ -39,9 +39,7 @@ struct Request {
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
-  // The client's id. Writes of one connection to one key take effect in their order, also when
-  // they are retried (routing/returned_jobs.h).
-  uint64_t connection = 0;
+  uint64_t connection = 0;                          // the client's id; 0: the node's own work
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
 };
 
@@ -61,6 +59,10 @@ struct GroupRequest {
   std::vector<Command> commands;
   std::vector<Watch> watches;
   bool multi = false;  // the reply is an array of the commands' replies
+  // With `multi`: they need not be atomic (Commands::is_segment). If nothing was done the reply is
+  // kSegmentRefused or kSegmentWithoutQuorum.
+  bool is_segment = false;
+  bool gives_way = false;  // of a segment: it is refused if it would have to compete for its keys
   int protocol = 2;
   const Consistency* consistency = nullptr;
   uint64_t deadline_ms = 0;

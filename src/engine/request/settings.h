@@ -40,10 +40,13 @@ struct Rules {
   Rule keep_decisions = true;        // "done" stays until nobody keeps a part
   Rule look_twice = true;            // what is only read is read again, until nothing has changed
   Rule run_once = true;              // of two nodes that were sent a command one runs it
-  Rule keep_order = true;            // a command that was not run does not take its turn too late
-  Rule scripts_wait = true;          // for those before them (coordinator/group_queue.h)
   Rule compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
   Rule queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
+  Rule check_reads = true;           // keys that get no part are checked when all parts are kept
+  // Pipelines (pipeline/dependencies.h).
+  Rule slots_in_order = true;
+  Rule hand_over_last = true;
+  Rule pipeline_barriers = true;  // transactions and scripts, and everything in strict order
   // Retries (docs/internals/retries.md).
   Rule retry_writes = true;         // without it they are sent as during an upgrade
   Rule hear_requests = true;        // a primary names dots after the time of the request
@@ -53,7 +56,6 @@ struct Rules {
   Rule commit_replays = true;     // a recorded reply is given only after the keys are written again
   Rule record_retries = true;     // also one that changes nothing
   Rule ignore_unrecorded = true;  // after a retry only recorded answers count
-  Rule retry_in_order = true;     // of its pipeline
   Rule time_silence = true;       // deadlines are renewed (routing/request_timeouts.h)
   // Batches (primary/batch_run.h).
   Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused
@@ -87,6 +89,7 @@ struct Rules {
   Rule doubt_ends_step = true;     // and leaves when others may have more of it than its primary
   Rule heed_changes = true;        // a change at who has given the lease ends the step
   Rule heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
+  Rule tell_leased = true;         // one replica's word does for a read only if a lease covers it
   Rule leases_end = true;          // a reader uses a lease only as long as it lasts,
   Rule lease_from_asking = true;   // counted from when it was asked for
   Rule leases_hold_writes = true;  // a write waits for who may read what was before it

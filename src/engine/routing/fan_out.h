@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "routing/job.h"
+#include "routing/key_reader.h"
 #include "routing/router.h"
 
 namespace kindred {
@@ -23,7 +24,8 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
     size_t jobs = 0;
     size_t keys = 0;  // of all jobs together
     Router::How how = {};
-    uint64_t job_ms = 0;  // each job has at least so long from when it is sent
+    KeyReader* reader = nullptr;  // if set, it runs the jobs in place of the router, as plain reads
+    uint64_t job_ms = 0;          // each job has at least so long from when it is sent
     CommandsOf commands_of;
     // False: no further job is sent, and no further answer is passed on.
     std::function<bool(size_t index, JobResult&&, const Turn&)> on_answer;
@@ -36,12 +38,15 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
   void Start(const Turn& turn);
 
  private:
+  void SendMore(const Turn& turn);
   void SendNext(const Turn& turn);
 
   Router& router_;
   const Job terms_;
   const Plan plan_;
   size_t next_ = 0;
+  size_t room_ = 0;          // for so many more jobs
+  bool is_sending_ = false;  // a job may end at once
   bool is_over_ = false;
 };
 

@@ -15,7 +15,7 @@ namespace kindred {
 namespace {
 
 // WatchedState::written travels in the context, under an actor that no node has. Nodes before peer
-// protocol 25 ignore it there.
+// protocol 27 ignore it there.
 constexpr uint64_t kWrittenActor = 0;
 
 bool MayBeForwarded(const GroupRequest::Command& command) {
@@ -40,7 +40,7 @@ bool AreWantsOf(const Commands& commands, std::string_view bytes) {
   ScriptWants wants;
   if (!ScriptWants::Decode(bytes, &wants) || wants.command >= commands.list.size()) return false;
   const auto has_db = [](const ScriptWants::Key& key) { return key.db < kDatabases; };
-  return commands.list[wants.command].row->kind == RowKind::kScript &&
+  return (commands.is_segment || commands.list[wants.command].row->kind == RowKind::kScript) &&
          std::ranges::all_of(wants.keys, has_db);
 }
 
@@ -111,8 +111,10 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
     watches.push_back(
         {parts->key, parts->db, {watch.seen, watch.seen.TimeOf(kWrittenActor), watch.existed}});
   }
-  Job job{
-      LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision)};
+  const std::shared_ptr<Commands> commands =
+      LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision);
+  commands->is_segment = forward.is_segment && forward.multi;
+  Job job{commands};
   // Only a single key is ever written unguarded.
   const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();
   if (may_be_unguarded && (job.commands->keys.size() > 1 || job.commands->HasScripts())) return {};

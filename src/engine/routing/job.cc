@@ -32,4 +32,14 @@ void Job::FailAsRead() {
   };
 }
 
+void Job::FailAsSegment() {
+  then = [inner = std::move(then)](JobResult&& result, const Turn& turn) {
+    if (result.outcome == Outcome::kRefused) {
+      const bool lacks_quorum = result.reply.starts_with("-NOQUORUM");
+      result.reply = ErrorReply(lacks_quorum ? kSegmentWithoutQuorum : kSegmentRefused, 2);
+    }
+    inner(std::move(result), turn);
+  };
+}
+
 }  // namespace kindred

@@ -76,6 +76,8 @@ struct Job {
   void ExplainNoQuorum(const ClusterView& view);
   // It takes the path of a write but changes nothing, so its outcome is never said to be unknown.
   void FailAsRead();
+  // See GroupRequest::is_segment.
+  void FailAsSegment();
 
   // How many replicas are asked for.
   int ReadNeed(const ClusterView& view) const {

@@ -166,8 +166,13 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   } else {
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, false);
     if (site != nullptr) reading.read->set_local();
+    if (leased && turn.view->peer_version() >= kProtocol29) reading.read->set_takes_leased();
   }
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
+  if (can_suffice && reading.read->takes_leased() && turn.now_ms < asks_one_until_ms_) {
+    reading.awaits = Awaits::kQuorum;
+    return AskMore(reading, 1, turn);
+  }
   if (can_suffice || site != nullptr || !AskStandIns(reading, need, turn))
     AskQuorum(reading, need, turn);
 }
@@ -203,8 +208,16 @@ void KeyReader::OnTell(Peer from, Tell&& tell, const Turn& turn) {
     return EvaluateHints(*reading, turn);
   }
   parts_.timings.NoteLatency(from, turn.now_ms - reading->read->asked_ms());
-  reading->read->OnTell(from, std::move(tell));
-  if (reading->read->Enough()) OnEnough(*reading, turn);
+  QuorumRead& read = *reading->read;
+  if (tell.is_leased && read.takes_leased()) {
+    // By then the lease may have run out, if nobody uses it.
+    asks_one_until_ms_ = turn.now_ms + parts_.settings.lease_ms / 2;
+    const uint64_t flushed = parts_.flushes.flushed(reading->db());
+    return Answer(*reading, DropUpTo(std::move(tell.items.front().record), flushed), 0, turn);
+  }
+  read.OnTell(from, std::move(tell));
+  if (read.Enough()) return OnEnough(*reading, turn);
+  if (read.takes_leased() && !read.MayBeEnough()) AskQuorum(*reading, read.tally().need(), turn);
 }
 
 void KeyReader::OnEnough(Reading& reading, const Turn& turn) {

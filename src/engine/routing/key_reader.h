@@ -2,6 +2,9 @@
 // stand-ins (routing/hinted_read.h). What is not known to be decided it has the primary confirm,
 // and replicas that differ it makes equal (routing/read_repair.h).
 //
+// A node that is no replica of the key needs only one that holds a lease. It asks just one as long
+// as such answers come, and otherwise a majority at once.
+//
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_KEY_READER_H_
 #define KINDRED_ROUTING_KEY_READER_H_
@@ -67,6 +70,7 @@ class KeyReader {
 
   const ReadParts parts_;
   JobTable<Reading> readings_;
+  uint64_t asks_one_until_ms_ = 0;
 };
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include "merging/merge_siblings.h"
 #include "request/locate.h"
 #include "state/stripe_locks.h"
+#include "store/keys.h"
 
 namespace kindred {
 namespace {
@@ -218,18 +219,68 @@ bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint
   return turn.view->AliveOf(replicas).size() > need;
 }
 
+// A local write does not wait for leases. REQUIRES: the stripe's lock.
+const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, const std::string& record_key,
+                                        uint32_t vnode, const Turn& turn) {
+  const bool has_leases =
+      parts_.settings.lease_ms != 0 && !turn.view->has_sites() && !turn.topology().is_moving();
+  if (!has_leases || !turn.view->IsReplica(vnode) || parts_.loader.IsLoading(record_key))
+    return nullptr;
+  CachedRecord* entry = stripe.FindToRead(record_key);
+  if (entry == nullptr || !parts_.settings.rules.tell_leased) return entry;
+  return IsEnough(Covered::kByLease, stripe, *entry, vnode, turn) ? entry : nullptr;
+}
+
+std::optional<Answered> OwnCopy::TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn) {
+  const std::string& key = ask.items.front().key;
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  const CachedRecord* entry = FindLeased(stripe, key, vnode, turn);
+  if (entry == nullptr) return {};
+  Tell tell;
+  tell.id = ask.id;
+  tell.items.push_back({false, entry->record, DbOf(key), stripe.flushed(DbOf(key))});
+  tell.is_leased = true;
+  return Answered{std::move(tell), entry->sequence};
+}
+
+bool OwnCopy::IsLeasedAs(const std::string& record_key, const Record& seen, uint64_t seen_ms,
+                         const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
+  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  std::lock_guard lock(stripe.mutex());
+  const CachedRecord* entry = FindLeased(stripe, record_key, vnode, turn);
+  return entry != nullptr && entry->sequence <= parts_.store.durable() &&
+         std::ranges::equal(entry->record.versions, seen.versions, {}, &Version::dot,
+                            &Version::dot) &&
+         (NewestLive(seen, seen_ms) == nullptr || NewestLive(seen, turn.time_ms) != nullptr);
+}
+
 std::optional<Record> OwnCopy::DecidedRecord(const std::string& record_key, const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   if (!turn.view->IsReplica(vnode) || turn.view->HasToFill(vnode)) return {};
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   CachedRecord* entry = stripe.FindToRead(record_key);
-  if (entry == nullptr || entry->pins > 0 || !stripe.UndecidedOf(*entry).empty()) return {};
-  const auto& versions = entry->record.versions;
-  const bool is_guarded = versions.empty() || (versions.size() == 1 && versions.front().guarded);
-  const bool is_decided = is_guarded && parts_.held_leases.IsSettled(*entry);
-  if (!is_decided && parts_.settings.rules.compute_from_decided) return {};
-  return entry->record;
+  if (entry == nullptr || entry->pins > 0) return {};
+  std::optional<Record> record = WithDoneParts(stripe, *entry);
+  if (!record.has_value() || !parts_.settings.rules.compute_from_decided) return record;
+  const auto& versions = record->versions;
+  if (versions.empty()) return record;
+  if (versions.size() > 1 || !versions.front().guarded) return {};
+  const bool is_shown = entry->record.context.Covers(versions.front().dot);
+  return !is_shown || parts_.held_leases.IsSettled(*entry) ? record : std::nullopt;
+}
+
+// The next transaction on a busy key begins before its replicas have heard from its primary.
+std::optional<Record> OwnCopy::WithDoneParts(const Stripe& stripe,
+                                             const CachedRecord& entry) const {
+  const std::vector<UndecidedGroup> groups = stripe.UndecidedOf(entry);
+  if (groups.empty()) return entry.record;
+  const std::string& decision = groups.front()->decision;
+  const bool is_done =
+      groups.size() == 1 && !decision.empty() && parts_.decisions.Find(decision).value_or(false);
+  return is_done ? std::optional(stripe.Latest(entry)) : std::nullopt;
 }
 
 std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record& record,

@@ -13,11 +13,13 @@
 #include "loop/held_leases.h"
 #include "loop/record_loader.h"
 #include "primary/primaries.h"
+#include "replica/replica.h"
 #include "request/request.h"
 #include "request/settings.h"
 #include "routing/job.h"
 #include "routing/step_joiner.h"
 #include "state/call_maker.h"
+#include "state/decisions.h"
 #include "state/disk_health.h"
 #include "state/event_feed.h"
 #include "state/stripes.h"
@@ -42,6 +44,7 @@ class OwnCopy {
     RecordLoader& loader;
     HeldLeases& held_leases;
     StepJoiner& step_joiner;
+    const Decisions& decisions;
   };
   explicit OwnCopy(const Parts& parts) : parts_(parts) {}
 
@@ -62,8 +65,20 @@ class OwnCopy {
                       const Turn& turn) const;
 
   // The key's record, if it is in memory and was that of a majority at some time, and nothing is
-  // known to be about to change it. It may be out of date, but is never ahead of the primary's.
+  // known to be about to change it. It may be out of date, but is never ahead of what is decided.
   std::optional<Record> DecidedRecord(const std::string& record_key, const Turn& turn);
+
+  // The entry's record, with what a transaction has written that is known to be done but does not
+  // show yet. Nothing: it has another group. REQUIRES: the stripe's lock.
+  std::optional<Record> WithDoneParts(const Stripe& stripe, const CachedRecord& entry) const;
+
+  // What a node without a copy is told of the key, if a lease covers it.
+  std::optional<Answered> TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn);
+
+  // Whether a lease shows that the key still holds what was `seen` at the time `seen_ms`, and that
+  // no transaction keeps it. If not, it may or may not.
+  bool IsLeasedAs(const std::string& record_key, const Record& seen, uint64_t seen_ms,
+                  const Turn& turn);
 
   // Runs a read on a record that others have told, in place of this node's. The result is void if
   // it has `missed` pages, which are this node's. Nothing: it takes more than `steps_max`.
@@ -80,6 +95,8 @@ class OwnCopy {
                  ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
   bool IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                 const Turn& turn) const;
+  const CachedRecord* FindLeased(Stripe& stripe, const std::string& record_key, uint32_t vnode,
+                                 const Turn& turn);
   bool ReadTogether(const Request& request, KeyRange keys, Covered covered, std::string* reply,
                     Submitted* submitted, const Turn& turn);
   // `misses`: keys that are not there; they are told when the command has been answered, as it may

@@ -42,6 +42,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
   Ask ask;
   ask.id = question;
   ask.of_epoch = replicas_.epoch();
+  ask.takes_leased = takes_leased_;
   ask.items.push_back({std::string(key_), {}});
   if (tally_.Has(kSelf)) {
     ask.items.front().digest = tally_.first_digest();

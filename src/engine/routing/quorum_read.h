@@ -53,6 +53,9 @@ class QuorumRead {
   bool HasMetKeptGroup() const { return !undecided_.empty(); }
   // Its replicas are those of one site. REQUIRES: nothing has been added.
   void set_local() { is_local_ = true; }
+  // A replica whose lease covers the key may answer for a majority (Tell::is_leased).
+  void set_takes_leased() { takes_leased_ = true; }
+  bool takes_leased() const { return takes_leased_; }
   bool is_local() const { return is_local_; }
 
   ReadTally& tally() { return tally_; }
@@ -74,6 +77,7 @@ class QuorumRead {
   const ReplicaSet replicas_;
   const bool leased_;
   bool is_local_ = false;
+  bool takes_leased_ = false;
   ReadTally tally_;
   PeerList asked_;
   uint64_t asked_ms_ = 0;

@@ -26,7 +26,7 @@ enum class JobPlace : uint8_t {
   kLoading,    // its records come from the disk
   kHere,       // this node's primary runs it, and keeps its deadline
   kForwarded,  // another node runs it
-  kReturned,   // it has come back, or is behind such, and is sent again
+  kReturned,   // it has come back, and is sent again
   kSyncing,    // it is done; what came of it waits for the disk
 };
 
@@ -54,12 +54,11 @@ struct RoutedJob {
   uint64_t sent_ms = 0;
   Once once;  // also for kHere, as the second that has it
   uint32_t retries = 0;
-  uint64_t pipeline = 0;  // its key in pipelines_; 0: it is in none
+  uint64_t due_ms = 0;          // kReturned: it is not sent again before then,
+  uint64_t outdated_epoch = 0;  // nor as long as this node goes by that
   IfUnknown if_unknown = IfUnknown::kSendToNext;
   Attempt recorded;                     // empty unless that is kRetry, or a peer has sent one
   uint64_t lacks_history_since_ms = 0;  // 0: no primary has said so
-  // Of an earlier attempt that has changed nothing. It counts if the retry is refused for good.
-  std::unique_ptr<JobResult> unrecorded;
 
   // The first of two nodes that have it.
   Peer first = kSelf;

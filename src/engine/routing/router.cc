@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/hash.h"
 #include "base/number.h"
 #include "resp/errors.h"
 #include "routing/forward.h"
@@ -16,7 +15,8 @@ namespace {
 // The first retry is at once; each further one waits a step longer.
 constexpr uint64_t kRetryStepMs = 5;
 constexpr uint64_t kRetryPauseMsMax = 50;
-// Among more jobs than this a returned one waits for the next tick, as all are looked at each time.
+// Among more returned jobs than this a new one waits for the next tick, as all are looked at each
+// time.
 constexpr size_t kRetriedAtOnceMax = 128;
 
 constexpr std::string_view kOutcomeLost =
@@ -47,7 +47,6 @@ Router::Router(const Parts& parts)
     : parts_(parts),
       timeouts_(parts.settings, parts.cluster, parts.patience, parts.disk),
       routed_(parts.ids),
-      returned_(parts.settings.rules.keep_order),
       site_barrier_(parts.stripes, parts.loader, parts.ids) {}
 Router::~Router() = default;
 
@@ -92,10 +91,6 @@ Peer Router::PrimaryOf(uint32_t vnode, const ClusterView& view) const {
 
 void Router::Route(Routed& routed, const Turn& turn) {
   const Job& job = routed.job;
-  if (!returned_.empty() && returned_.IsAnyBefore(routed.id, job)) {
-    routed.place = JobPlace::kReturned;
-    return returned_.Add(routed.id, job);
-  }
   const bool is_short = turn.now_ms + parts_.settings.hedge_ms_max >= job.deadline_ms;
   if (is_short && !timeouts_.Renew(routed.job, routed.how.writes, turn) &&
       timeouts_.IsOver(job.deadline_ms, turn)) {
@@ -121,10 +116,7 @@ void Router::Route(Routed& routed, const Turn& turn) {
                                                                 : IfUnknown::kSendToNext;
   if (routed.if_unknown != IfUnknown::kRetry) routed.recorded = {};
   routed.once = {};
-  if (guarded && !NameOnce(routed, primary, turn)) {
-    routed.place = JobPlace::kReturned;
-    return returned_.Add(routed.id, job);
-  }
+  if (guarded) NameOnce(routed, primary, turn);
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = job.WriteNeed(*turn.view);
@@ -144,43 +136,19 @@ bool Router::IsGuarded(const Routed& routed, const ClusterView& view) const {
 }
 
 bool Router::RecordsCompletions(const ClusterView& view) const {
-  return view.peer_version() >= kRetriesVersion && !view.has_single_copies() &&
+  return view.peer_version() >= kProtocol29 && !view.has_single_copies() &&
          parts_.settings.rules.retry_writes;
 }
 
 // Any time from before the command is sent is safe. The first attempt at this node's own primary
-// needs none, unless it is recorded or follows a command that has one.
-bool Router::NameOnce(Routed& routed, Peer primary, const Turn& turn) {
+// needs none, unless it is recorded.
+void Router::NameOnce(Routed& routed, Peer primary, const Turn& turn) {
   const bool is_recorded = routed.if_unknown == IfUnknown::kRetry;
-  const bool needs_none = primary == kSelf && routed.retries == 0 && !is_recorded;
-  if (needs_none && pipelines_.empty()) return true;
-  const Job& job = routed.job;
-  const uint64_t time = parts_.clock.Name(turn.now_ms);
+  if (primary == kSelf && routed.retries == 0 && !is_recorded) return;
+  const uint64_t time = routed.once.sent = parts_.clock.Name(turn.now_ms);
   if (is_recorded && routed.recorded.empty())
     routed.recorded.request = {parts_.clock.actor(), time};
   if (is_recorded && !routed.recorded.is_retry) routed.recorded.since = time;
-  if (job.connection == 0) {
-    if (!needs_none) routed.once.sent = time;
-    return true;
-  }
-  const uint64_t hash = (Hash64(job.commands->keys.front(), 0) + 2 * job.connection) | 1;
-  if (needs_none && !pipelines_.contains(hash)) return true;
-  Pipeline& pipeline = pipelines_[hash];
-  const std::pair path(primary, turn.view->FirstHopTo(primary));
-  // A session knows only the way that its commands took first, and not that of a retry.
-  if (pipeline.jobs > 0 && pipeline.path != path && parts_.settings.rules.keep_order) return false;
-  if (pipeline.jobs++ == 0) pipeline.sent = time;
-  pipeline.path = path;
-  routed.once.sent = pipeline.sent;
-  routed.pipeline = hash;
-  if (is_recorded) routed.recorded.pipeline = hash;
-  return true;
-}
-
-void Router::LeavePipeline(Routed& routed) {
-  if (routed.pipeline == 0) return;
-  const auto found = pipelines_.find(std::exchange(routed.pipeline, 0));
-  if (--found->second.jobs == 0) pipelines_.erase(found);
 }
 
 void Router::RunHere(Routed& routed, const Turn& turn) {
@@ -233,6 +201,7 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   forward.once = routed.once;
   forward.attempt = routed.recorded;
   forward.confirm = routed.how.confirm;
+  forward.is_segment = routed.job.commands->is_segment && turn.view->peer_version() >= kProtocol29;
   // Older nodes do not know the level, and without a time the peer takes the write for a local one.
   if (routed.how.site_replica != kSelf) {
     forward.write_level = Level::LocalQuorum().ToString();
@@ -274,8 +243,6 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
                         : OnRan(*routed, std::move(result), turn);
   } else if (routed->once.second && answers(routed->first_attempt)) {
     routed->first_answer = std::make_unique<JobResult>(std::move(result));
-  } else if (routed->recorded.is_retry && result.outcome == Outcome::kDone) {
-    routed->unrecorded = std::make_unique<JobResult>(std::move(result));
   }
 }
 
@@ -302,15 +269,10 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
     }
     result = std::move(*routed.first_answer);
   }
-  if (result.is_recorded && result.outcome == Outcome::kRefused && routed.unrecorded != nullptr) {
-    result = std::move(*routed.unrecorded);
-    result.is_recorded = true;
-  }
   if (MayFindQuorum(routed, result, turn)) {
     if (result.outcome == Outcome::kUnknown) NoteUnknown(routed);
     return Retry(routed, 0, turn);
   }
-  if (!returned_.empty() && MayBeDone(result.outcome)) RefuseReturnedBefore(routed, turn);
   if (result.outcome != Outcome::kNotHere) return End(routed, std::move(result), turn);
   // Other replicas may have the history, or an earlier attempt may yet be answered.
   if (result.reply == kLacksHistory) {
@@ -349,36 +311,26 @@ bool Router::MayFindQuorum(const Routed& routed, const JobResult& result, const 
 // REQUIRES: each node that was sent it has said that it has not done it, and will not; or
 // a second run does no harm.
 void Router::Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn) {
-  LeavePipeline(routed);
   routed.place = JobPlace::kReturned;
   routed.once = {};
   routed.lost = false;
   routed.first_answer.reset();
-  const uint64_t pause_ms = std::min(kRetryStepMs * routed.retries++, kRetryPauseMsMax);
-  returned_.Add(routed.id, routed.job, outdated_epoch, turn.now_ms + pause_ms);
-  if (routed_.size() <= kRetriedAtOnceMax) SendReturned(turn);
+  routed.outdated_epoch = outdated_epoch;
+  routed.due_ms = turn.now_ms + std::min(kRetryStepMs * routed.retries++, kRetryPauseMsMax);
+  returned_.insert(routed.id);
+  if (returned_.size() <= kRetriedAtOnceMax) SendReturned(turn);
 }
 
 void Router::SendReturned(const Turn& turn) {
-  if (returned_.empty()) return;
-  std::vector<const Job*> on_their_way;
-  for (const auto& [id, routed] : routed_) {
-    const bool is_out = routed->place != JobPlace::kReturned && !routed->is_for_peer;
-    if (is_out && routed->how.writes) on_their_way.push_back(&routed->job);
-  }
   // A node that has left never installs the epoch without it.
   const uint64_t epoch = turn.view->dealt_epoch() + (parts_.cluster.has_left() ? 1 : 0);
-  for (uint64_t id : returned_.Ready(on_their_way, epoch, turn.now_ms)) {
-    if (returned_.Remove(id)) Route(routed_.At(id), turn);
+  std::vector<uint64_t> ready;
+  for (const uint64_t id : returned_) {
+    const Routed& routed = routed_.At(id);
+    if (routed.outdated_epoch != epoch && routed.due_ms <= turn.now_ms) ready.push_back(id);
   }
-}
-
-// It has been done, or may have been: what comes back before it on its keys is too late. Of a retry
-// only its primary can tell that.
-void Router::RefuseReturnedBefore(const Routed& done, const Turn& turn) {
-  for (uint64_t id : returned_.Before(done.id, done.job)) {
-    Routed* late = routed_.Find(id);
-    if (late != nullptr && !late->recorded.is_retry) Refuse(*late, turn);
+  for (const uint64_t id : ready) {
+    if (returned_.erase(id) != 0) Route(routed_.At(id), turn);
   }
 }
 
@@ -393,7 +345,6 @@ void Router::GiveUp(Routed& routed, const Turn& turn) {
   const bool is_out = (routed.place != JobPlace::kLoading && routed.place != JobPlace::kReturned) ||
                       (routed.once.second && !routed.is_for_peer);
   if (!routed.how.writes || !is_out) return Refuse(routed, turn);
-  RefuseReturnedBefore(routed, turn);
   const Job& job = routed.job;
   End(routed, job.Error(Outcome::kUnknown, NoQuorumUnknown(0, job.WriteNeed(*turn.view))), turn);
 }
@@ -408,6 +359,7 @@ void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
   if (routed.if_unknown == IfUnknown::kRepeat && result.outcome == Outcome::kUnknown) {
     result = routed.job.Error(Outcome::kRefused, NoQuorumRead(0, routed.job.WriteNeed(*turn.view)));
   }
+  if (routed.place == JobPlace::kReturned) returned_.erase(routed.id);
   if (routed.how.when_durable && result.after > parts_.store.durable()) {
     routed.place = JobPlace::kSyncing;
     const uint64_t after = std::exchange(result.after, 0);
@@ -416,8 +368,6 @@ void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
     };
     return parts_.waits.UntilDurable(after, end, turn);
   }
-  if (routed.place == JobPlace::kReturned) returned_.Remove(routed.id);
-  LeavePipeline(routed);
   const auto ended = routed_.Take(routed.id);
   if (result.group_time != 0 && !ended->is_for_peer && ended->job.commands->decision.empty())
     return EndWhenShown(std::move(ended->job), std::move(result), turn);

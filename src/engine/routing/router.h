@@ -14,11 +14,10 @@
 // A primary behind a broken link is sent the command through a relay, whose router passes it on
 // once, and the answer back (membership/broken_links.h).
 //
-// Retries. A command that is known not to have been done is sent again until its deadline, in the
-// order of its connection (routing/returned_jobs.h): when the node was not the one to run it, and
-// when it had no quorum though this node reaches one. Commands of a connection that are in flight
-// on one key carry the same `Once` time, so that a primary that returns one of them returns the
-// later ones, too.
+// Retries. A command that is known not to have been done is sent again until its deadline: when the
+// node was not the one to run it, and when it had no quorum though this node reaches one. Jobs have
+// no order among each other; a connection has only one on its way for each slot
+// (pipeline/scheduler.h).
 //
 // Owned by its loop.
 #ifndef KINDRED_ROUTING_ROUTER_H_
@@ -28,6 +27,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "loop/job_ids.h"
 #include "loop/peer_timings.h"
@@ -38,7 +38,6 @@
 #include "routing/job.h"
 #include "routing/job_table.h"
 #include "routing/request_timeouts.h"
-#include "routing/returned_jobs.h"
 #include "routing/routed_job.h"
 #include "routing/site_barrier.h"
 #include "state/cluster_state.h"
@@ -100,27 +99,18 @@ class Router {
 
  private:
   using Routed = RoutedJob;
-  // The guarded writes of one connection that are in flight on one key.
-  struct Pipeline {
-    uint64_t sent = 0;  // see Once
-    uint32_t jobs = 0;
-    std::pair<Peer, Peer> path;  // the primary that they were sent to, and the first hop
-  };
 
   Routed& AddForPeer(Job&& job, const Forward& forward);
   void Route(Routed& routed, const Turn& turn);
   bool IsGuarded(const Routed& routed, const ClusterView& view) const;
   bool RecordsCompletions(const ClusterView& view) const;
-  // False: earlier commands of its pipeline are on another way, and it has to wait for them.
-  bool NameOnce(Routed& routed, Peer primary, const Turn& turn);
-  void LeavePipeline(Routed& routed);
+  void NameOnce(Routed& routed, Peer primary, const Turn& turn);
   void RunHere(Routed& routed, const Turn& turn);
   void SendTo(Peer peer, Routed& routed, const Turn& turn);
   void OnRan(Routed& routed, JobResult&& result, const Turn& turn);
   bool MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const;
   void Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn);
   void SendReturned(const Turn& turn);
-  void RefuseReturnedBefore(const Routed& done, const Turn& turn);
   void Refuse(Routed& routed, const Turn& turn);
   void GiveUp(Routed& routed, const Turn& turn);  // its time is over, or who had it is gone
   void End(Routed& routed, JobResult&& result, const Turn& turn);
@@ -139,10 +129,9 @@ class Router {
   const Parts parts_;
   RequestTimeouts timeouts_;
   JobTable<Routed> routed_;
-  ReturnedJobs returned_;
+  absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again
   SiteBarrier site_barrier_;
-  absl::flat_hash_map<uint64_t, Pipeline> pipelines_;  // by a hash of connection and key
-  absl::flat_hash_map<Peer, uint64_t> silent_ms_;      // when a peer was found to be
+  absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when a peer was found to be
 };
 
 }  // namespace kindred

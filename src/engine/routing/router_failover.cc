@@ -139,18 +139,13 @@ void Router::OnTick(const Turn& turn) {
     const Job& job = routed->job;
     const bool is_at_first =
         routed->place == JobPlace::kForwarded && !routed->once.second && !routed->is_for_peer;
-    // Only the primary can refuse it together with the rest of its pipeline.
-    const bool is_for_primary = routed->is_for_peer && routed->place == JobPlace::kLoading &&
-                                routed->recorded.pipeline != 0;
-    const uint64_t deadline_ms =
-        is_for_primary ? timeouts_.CeilingMs(job.deadline_ms) : job.deadline_ms;
     // This node's primary has given it more time, for a long command.
     const bool is_extended = routed->place == JobPlace::kHere && job.connection != 0 &&
                              job.deadline_ms + parts_.settings.hedge_ms_max <= over_ms;
     if (is_extended ? !timeouts_.MayGoOn(job, routed->how.writes, turn)
                     : timeouts_.IsToEnd(job, routed->how.writes, turn)) {
       ended.push_back(id);
-    } else if (routed->place != JobPlace::kHere && deadline_ms <= over_ms) {
+    } else if (routed->place != JobPlace::kHere && job.deadline_ms <= over_ms) {
       late.push_back(id);
     } else if (is_at_first && HasFallenSilent(*routed, turn)) {
       silent.push_back(id);

@@ -1,7 +1,7 @@
-// Commands on several keys that run key by key, each for itself, like MGET and MSET of a cluster.
-// However many there are, only some are on their way at a time: that bounds their memory, lets
-// others have their turn while the disk takes what they write, and keeps them from filling a key's
-// queue if all are on the same.
+// Commands on several keys that run key by key, each for itself, like MGET and MSET of a cluster,
+// in no order. However many there are, only some are on their way at a time: that bounds their
+// memory, lets others have their turn while the disk takes what they write, and keeps them from
+// filling a key's queue if all are on the same.
 //
 // Kept alive by its parts; of one loop.
 #ifndef KINDRED_ROUTING_SPLIT_RUN_H_

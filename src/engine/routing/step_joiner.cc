@@ -8,8 +8,6 @@
 namespace kindred {
 namespace {
 
-constexpr uint8_t kStepAskVersion = 25;  // of the peer protocol
-
 // Roots differ while a write is on its way, and a busy vnode may need many tries.
 constexpr uint64_t kAskAgainStepMs = 20;
 constexpr uint64_t kAskAgainMsMax = 1000;
@@ -48,7 +46,7 @@ std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
 
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
-  const bool may_ask = turn.view->peer_version() >= kStepAskVersion && vouchers.size() == 1 &&
+  const bool may_ask = turn.view->peer_version() >= kProtocol27 && vouchers.size() == 1 &&
                        turn.view->link_up(vouchers.front());
   if (!may_ask || parts_.steps.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];

@@ -87,7 +87,7 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
 }
 
 void ClientSnapshots::Begin(uint64_t connection, uint64_t request, const Turn& turn) {
-  if (turn.view->peer_version() < kSnapshotsVersion)
+  if (turn.view->peer_version() < kProtocol27)
     return RefuseSnapshot(request, kSnapshotOldMembers, turn);
   End(connection, turn);
   const uint64_t name =

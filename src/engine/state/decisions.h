@@ -7,7 +7,7 @@
 //      which it has lately lost to others it has *held* first (coordinator/transaction_parts.h).
 //      Transactions must not wait for each other in a circle. So one *queues* for such keys vnode
 //      by vnode, in their order, and any other part of it gives way at once: it lets go of all, and
-//      begins anew. Large and slow ones, and all before peer protocol 25, instead have all keys
+//      begins anew. Large and slow ones, and all before peer protocol 27, instead have all keys
 //      held at once, and give way to those that have begun earlier. A part that does not queue
 //      goes ahead of waiting commands, since they may wait for another part of its transaction.
 //   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.

@@ -43,7 +43,7 @@ class EventFeed {
   EventDelivery& delivery() { return delivery_; }
   // The same; null if no event can be told twice, or if some member would not drop the repeat.
   EventDelivery* DeliveryIn(const ClusterView& view) {
-    return view.is_alone() || view.peer_version() < 23 ? nullptr : &delivery_;
+    return view.is_alone() || view.peer_version() < kProtocol27 ? nullptr : &delivery_;
   }
   // Whatever clients of this node keep may be out of date.
   void ForgetCopies(const Turn& turn);

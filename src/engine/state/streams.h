@@ -1,7 +1,7 @@
 // Which requests on a link have to arrive in their order (message/pieces.h):
 //
 //   - all about one stripe's writes and grants (rule 5 in primary/primary.h),
-//   - commands for the primary of one vnode, as those of a pipeline do not wait for each other,
+//   - commands for the primary of one vnode, as a transaction's parts follow each other,
 //   - what is published.
 //
 // Between these there is no order, as there is none between the links of several loops. Reads

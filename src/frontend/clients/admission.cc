@@ -49,6 +49,11 @@ void Admission::Begin(uint64_t request, Ticket ticket, uint64_t now_ms) {
   running_.emplace(request, Running{ticket, now_ms});
 }
 
+void Admission::Restart(uint64_t request, uint64_t now_ms) {
+  const auto found = running_.find(request);
+  if (found != running_.end()) found->second.begun_ms = now_ms;
+}
+
 // In one round trip the limit halves at most, or grows by a quarter.
 void Admission::End(uint64_t request, uint64_t now_ms) {
   const auto ended = running_.extract(request);

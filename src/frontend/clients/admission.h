@@ -49,6 +49,8 @@ class Admission {
 
   // Of a request that was not answered at once. Requests that have not begun are ignored.
   void Begin(uint64_t request, Ticket ticket, uint64_t now_ms);
+  // It has waited for others of its connection, which is no sign of an overload.
+  void Restart(uint64_t request, uint64_t now_ms);
   void End(uint64_t request, uint64_t now_ms);
   void Abandon(uint64_t request);
 

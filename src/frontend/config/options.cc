@@ -205,6 +205,9 @@ constexpr std::array kRows = {
     OptionRow{"atomic-multi-key", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
               "MSET, MGET, DEL and the other commands that run key by key in a cluster run as one "
               "transaction, up to 1000 keys. That is slower, and needs a majority for each key."},
+    Enum("pipeline-order", "", "slot", "slot|strict", kCluster, kRunTime,
+         "Which pipelined commands of a connection take effect in their order: those on one slot, "
+         "transactions, scripts and pushes (slot), or all of them, which is slower (strict)."),
     Integer("request-timeout-ms", "1000", {10, 600000}, kCluster, kRunTime,
             "A request fails with NOQUORUM when its replicas are silent for this long. While they respond, it may take 30 times as long."),
     OptionRow{"busy-reply-threshold", "lua-time-limit", OptionType::kInteger, "5000", 0,

@@ -12,6 +12,7 @@ namespace {
 
 // Memory that a connection keeps for its next replies.
 constexpr size_t kOutputBytesKept = size_t{64} << 10;
+constexpr uint32_t kGatheredTurnsMax = 8;
 
 // The client has closed its end, which the loop may not have read yet.
 bool HasHungUp(int socket) {
@@ -125,8 +126,21 @@ void Connection::OnEnd(int error) {
 
 void Connection::OnSent() { loop_.Touch(*this); }
 
+// A pipeline that is still being read gathers more for its segments.
+void Connection::StartWaiting(uint64_t durable) {
+  const bool reads_on = session_->WaitsForTurn() && !broken_ && !loop_.draining();
+  if (session_->Killed() || (reads_on && ++gathered_turns_ < kGatheredTurnsMax)) return;
+  gathered_turns_ = 0;
+  if (session_->has_waiting()) loop_.OnArrival();
+  if (!session_->StartWaiting(durable, loop_.now_ms())) return;
+  TakeNewRequests();
+  loop_.OnInput();
+}
+
+// Commands that wait are run even if their client has gone, since later ones may have been.
 bool Connection::IsOver() const {
-  if (broken_ || stream_.broken() || session_->Killed()) return true;
+  if (session_->Killed()) return true;
+  if (broken_ || stream_.broken()) return !session_->has_waiting();
   if (stream_.unsent_bytes() > 0 || session_->WaitsFor() > 0) return false;
   // Also while a try is in flight, which is then not committed (coordinator/group_job.h).
   if (ended_ && session_->is_blocked()) return true;
@@ -144,6 +158,7 @@ bool Connection::Flush(uint64_t durable) {
     OnTick();
     loop_.OnInput();
   }
+  StartWaiting(durable);
   const uint64_t unsent = stream_.unsent_bytes();
   const bool held = IsHeld(unsent);
   paced_ = !held && IsPaced(unsent);
@@ -160,16 +175,17 @@ bool Connection::Flush(uint64_t durable) {
     session_->OnBytes({}, loop_.now_ms());
     TakeNewRequests();
     loop_.OnInput();
+    StartWaiting(durable);
   }
   const bool has_more = session_->WaitsForTurn() || (session_->WantsToRun() && !waits);
-  if (has_more && !loop_.draining()) loop_.RunNextTurn(*this);
+  if (has_more && !broken_ && !loop_.draining()) loop_.RunNextTurn(*this);
   session_->BeginTurn();
   if (output_.capacity() > kOutputBytesKept) output_ = std::string();
   NoteUnsent(unsent);
   if (IsEvicted() || TakesTooLittle(loop_.now_ms()) || IsOver()) return false;
   // What else the session waits for comes without the client's help, so that it never waits for a
   // client that waits to be read.
-  if (ended_ || loop_.draining() || (session_->ReadingPaused() && !held)) {
+  if (ended_ || broken_ || loop_.draining() || (session_->ReadingPaused() && !held)) {
     stream_.StopReading();
   } else {
     stream_.StartReading();

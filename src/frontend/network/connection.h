@@ -103,6 +103,7 @@ class Connection final : private TcpStream::Owner {
   void OnSent() override;
 
   void TakeNewRequests();
+  void StartWaiting(uint64_t durable);
   bool IsOver() const;
   bool IsEvicted();
   bool IsHeld(uint64_t unsent);
@@ -121,6 +122,7 @@ class Connection final : private TcpStream::Owner {
   const Face face_;
   const bool is_internal_;  // see Client
   TcpStream stream_;
+  uint32_t gathered_turns_ = 0;       // in which its waiting commands were not started
   std::optional<Session> session_;    // from Open on
   std::unique_ptr<Gateway> gateway_;  // null: the client speaks RESP
   std::string output_;                // of the turn; kept for its memory

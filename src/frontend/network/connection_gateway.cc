@@ -20,6 +20,7 @@ void Connection::FeedGateway(std::string_view bytes) {
 bool Connection::AdvanceGateway(uint64_t durable) {
   Gateway::Step step{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0,
                      stream_.lacks_certificate()};
+  StartWaiting(durable);
   session_->TakeOutput(durable, &step.replies);
   const bool has_more = gateway_->Advance(step);
   stream_.Send(&step.output);

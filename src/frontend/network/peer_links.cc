@@ -205,7 +205,7 @@ std::string PeerLinks::WhyRefused(const PeerEvent& event, Peer peer) {
                        event.peer.node.id, target.host, target.port);
   }
   Shared& shared = loop_.shared();
-  const bool is_older = MessageVersionOfNonce(event.peer.nonce) < kCollectionsVersion;
+  const bool is_older = MessageVersionOfNonce(event.peer.nonce) < kProtocol27;
   if (!is_older || shared.cluster().view()->IsMember(peer)) return {};
   for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
     std::lock_guard lock(shared.stripes()[i].mutex());
@@ -317,7 +317,7 @@ void PeerLinks::Send(Peer to, Message&& message) {
   Touch(touched_peers_, to);
   WriteBundle& bundle = dialed->bundle;
   const bool may_bundle = dialed->link->up() && !dialed->link->has_pieces() &&
-                          loop_.node().view().peer_version() >= WriteBundle::kVersion;
+                          loop_.node().view().peer_version() >= kProtocol27;
   const bool is_bundled = may_bundle && bundle.Add(message);
   const bool ends_bundle = is_bundled ? bundle.is_full() : !WriteBundle::MayPass(message);
   if (ends_bundle && !bundle.empty()) SendNow(*dialed, bundle.Take());

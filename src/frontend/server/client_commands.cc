@@ -59,7 +59,7 @@ const CommandRow* ClientListAtNode(Session& session, Args args) {
   if ((args.size() != 2 && !is_by_type) || is_in_multi || session.face() != Face::kPlain)
     return nullptr;
   const ClusterView& view = session.node().view();
-  return view.is_alone() || view.peer_version() < kCollectionsVersion ? nullptr : &kClusterWideList;
+  return view.is_alone() || view.peer_version() < kProtocol27 ? nullptr : &kClusterWideList;
 }
 
 void GetName(Session& session, Args, ReplyWriter& reply, uint64_t) {
@@ -114,6 +114,14 @@ void NoEvict(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 // It shows in CLIENT LIST, and no more: what is read is used all the same.
 void NoTouch(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   SetSwitch(args[2], &session.client().no_touch, reply);
+}
+
+void ChangePipelineOrder(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (args.size() == 2) return reply.Bulk(session.has_strict_order() ? "strict" : "slot");
+  const bool is_strict = SameWord(args[2], "strict");
+  if (args.size() > 3 || (!is_strict && !SameWord(args[2], "slot"))) return reply.Error(kSyntax);
+  session.set_order(is_strict ? PipelineOrder::kStrict : PipelineOrder::kSlot);
+  reply.Simple("OK");
 }
 
 constexpr uint32_t kAnyTime = kFlagNoScript | kFlagLoading | kFlagStale;
@@ -209,6 +217,16 @@ constexpr SessionCommand kClientCommands[] = {
              .complexity = "O(1)",
              .arguments = "enabled=ON|OFF"},
      .run = NoTouch},
+    {.row = {.name = "client|pipeline-order",
+             .arity = -2,
+             .flags = kAnyTime,
+             .acl = kAclConnection,
+             .summary = "Sets or tells which of the caller's pipelined commands keep their order.",
+             .since = "0.2.0",
+             .group = "connection",
+             .complexity = "O(1)",
+             .arguments = "[order=SLOT|STRICT]"},
+     .run = ChangePipelineOrder},
 };
 
 }  // namespace

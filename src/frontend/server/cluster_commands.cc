@@ -318,6 +318,7 @@ constexpr SessionCommand kClusterCommands[] = {
              .group = "cluster",
              .complexity = "O(1)"},
      .run = Ok,
+     .may_overtake = true,
      .cluster_only = true},
 };
 

@@ -40,6 +40,7 @@ constexpr SessionCommand kTransactionCommands[] = {
              .group = "transactions",
              .complexity = "O(1)"},
      .run = Multi,
+     .may_overtake = true,
      .not_queued = true},
     {.row = {.name = "exec",
              .arity = 1,
@@ -49,7 +50,7 @@ constexpr SessionCommand kTransactionCommands[] = {
              .since = "1.2.0",
              .group = "transactions",
              .complexity = "The sum of the queued commands"},
-     .after_all = true,
+     .may_overtake = true,
      .not_queued = true},
     {.row = {.name = "discard",
              .arity = 1,
@@ -60,6 +61,7 @@ constexpr SessionCommand kTransactionCommands[] = {
              .group = "transactions",
              .complexity = "O(N) for N queued commands"},
      .run = Discard,
+     .may_overtake = true,
      .not_queued = true},
     {.row = {.name = "watch",
              .arity = -2,
@@ -82,7 +84,8 @@ constexpr SessionCommand kTransactionCommands[] = {
              .since = "2.2.0",
              .group = "transactions",
              .complexity = "O(1)"},
-     .run = Unwatch},
+     .run = Unwatch,
+     .may_overtake = true},
 };
 
 }  // namespace

@@ -46,6 +46,11 @@ void CommandTimer::Pending(uint64_t request) {
                    Running{row_, begun_ns_, CommandOutcome::kOk, 0, PackArgs(*row_, args_)});
 }
 
+uint64_t CommandTimer::Restart(uint64_t request) {
+  if (last_ns_ == 0) last_ns_ = server_.host().SteadyNs();
+  return pending_.at(request).begun_ns = last_ns_;
+}
+
 void CommandTimer::OnReply(uint64_t request, std::string_view reply, uint64_t after) {
   const auto found = pending_.find(request);
   if (found == pending_.end()) return;

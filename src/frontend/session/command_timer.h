@@ -41,6 +41,8 @@ class CommandTimer {
   void Answered(std::string_view reply, uint64_t after);
   // Its answer comes later, as that of `request`.
   void Pending(uint64_t request);
+  // It has waited for earlier commands, and begins only now. Returns when that is.
+  uint64_t Restart(uint64_t request);
   void OnReply(uint64_t request, std::string_view reply, uint64_t after);
   // The whole of a command that ran within another one. What is known of that stays as it is.
   void Ran(const CommandRow& row, Args args, Span span, std::string_view reply, uint64_t after);

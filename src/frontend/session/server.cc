@@ -351,6 +351,8 @@ void Server::PublishConfigLocked() {
   };
   publish("request-timeout-ms", &request_timeout_ms_);
   publish("atomic-multi-key", &atomic_multi_key_);
+  has_strict_order_.store(config_.GetText("pipeline-order") == "strict" ? 1 : 0,
+                          std::memory_order_relaxed);
   publish("client-query-buffer-limit", &query_buffer_bytes_max_);
   publish("timeout", &idle_timeout_s_);
   publish("tcp-keepalive", &tcp_keepalive_s_);

@@ -123,6 +123,7 @@ class Server {
   // Of the configuration, without its lock.
   uint64_t request_timeout_ms() const { return Load(request_timeout_ms_); }
   bool atomic_multi_key() const { return Load(atomic_multi_key_) != 0; }
+  bool has_strict_order() const { return Load(has_strict_order_) != 0; }
   size_t query_buffer_bytes_max() const { return Load(query_buffer_bytes_max_); }
   size_t value_bytes_max() const { return value_bytes_max_; }
   uint64_t idle_timeout_s() const { return Load(idle_timeout_s_); }  // 0: clients may be silent.
@@ -243,6 +244,7 @@ class Server {
   std::atomic<uint64_t> evicted_keys_base_{0};  // Likewise.
   std::atomic<uint64_t> request_timeout_ms_{0};
   std::atomic<uint64_t> atomic_multi_key_{0};
+  std::atomic<uint64_t> has_strict_order_{0};
   std::atomic<uint64_t> query_buffer_bytes_max_{0};
   std::atomic<uint64_t> idle_timeout_s_{0};
   std::atomic<uint64_t> tcp_keepalive_s_{0};

@@ -40,6 +40,7 @@ Session::Session(Server& server, Node& node, Face face, Peername names, uint64_t
       admission_(names.is_internal ? nullptr : names.admission),
       connection_(names.connection),
       parser_(LimitsOf(server)),
+      pipeline_(node, *this),
       consistency_(server.DefaultConsistency()),
       transaction_(std::make_unique<Transaction>()) {
   client_.face = face;
@@ -71,7 +72,9 @@ Session::~Session() {
   UnsubscribeFromAll();
   if (piped_reply_ != nullptr) piped_reply_->Close(BytePipe::State::kBroken);
   node_.OnDisconnect(client_.id);
-  for (uint64_t request : flight_.requests()) Abandon(request);
+  for (const uint64_t id : pipeline_.Abandon()) {
+    if (admission_ != nullptr) admission_->Abandon(id);
+  }
   if (transaction_->request != 0) Abandon(transaction_->request);
 }
 
@@ -103,29 +106,19 @@ void Session::MakeRoom() {
 }
 
 void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
-  if (admission_ != nullptr) admission_->End(reply.request, now_ms);
   CountLookups(reply.lookups);
   if (reply.request == roster_request_) EndRosterChange();
-  if (blocked_ != nullptr && blocked_->request == reply.request) {
+  const bool is_try = blocked_ != nullptr && blocked_->request == reply.request;
+  const bool is_step = transaction_->request != 0 && transaction_->request == reply.request;
+  if (admission_ != nullptr && (is_try || is_step)) admission_->End(reply.request, now_ms);
+  if (is_try) {
     OnTried(reply.bytes, reply.after, now_ms);
-    return RunInput(now_ms);
-  }
-  if (transaction_->request != 0 && transaction_->request == reply.request) {
+  } else if (is_step) {
     TakeStep(reply.bytes, reply.after, now_ms);
     RunSteps(now_ms);
-    return RunInput(now_ms);
+  } else {
+    pipeline_.OnReply(reply, now_ms);
   }
-  flight_.Remove(reply.request);
-  std::string_view bytes = reply.bytes;
-  if (const auto follow_up = follow_ups_.extract(reply.request)) {
-    bytes = follow_up.mapped()->OnReply(bytes);
-    follow_up.mapped()->Run(client_);
-  }
-  timer_.OnReply(reply.request, bytes, reply.after);
-  window_.OnReply(bytes.size());
-  if (!chain_.OnReply(reply.request, reply.after, bytes)) return;
-  CountReply(bytes);
-  if (waits_for_ == reply.request) waits_for_ = 0;
   RunInput(now_ms);
 }
 
@@ -149,6 +142,7 @@ void Session::GiveUpOnDisk(uint64_t durable) {
   std::string error;
   ReplyWriter(&error, protocol_).Error(kDiskLate);
   chain_.GiveUp(durable, error);
+  pipeline_.OnDurable(UINT64_MAX);
 }
 
 bool Session::ReadingPaused() const {
@@ -165,7 +159,8 @@ void Session::OnTick(uint64_t now_ms) {
   if (sleeps_until_ms_ == 0) return RunInput(now_ms);
   if (now_ms < sleeps_until_ms_) return;
   sleeps_until_ms_ = 0;
-  OnReply({kSleepRequest, 0, "+OK\r\n"}, now_ms);
+  OnAnswered(kSleepRequest, "+OK\r\n", 0, now_ms);
+  RunInput(now_ms);
 }
 
 void Session::TakePipedReply() {
@@ -241,6 +236,7 @@ void Session::ResetState() {
   UnsubscribeFromAll();
   if (tracking_.on) SetTracking({});
   consistency_ = server_.DefaultConsistency();
+  order_.reset();
   EndTransaction();
   if (cluster_client_ != nullptr) cluster_client_->set_readonly(false);
   user_.Reset();
@@ -254,8 +250,9 @@ void Session::ResetState() {
 bool Session::CanRun() const {
   return commands_left_ > 0 && !closing_ && waits_for_ == 0 && sleeps_until_ms_ == 0 &&
          blocked_ == nullptr && piped_reply_ == nullptr && !transaction_->running &&
-         awaits_admission_since_ms_ == 0 && !client_.is_held &&
-         chain_.pending() < window_.replies() && chain_.bytes() < kOutputWaitingBytesMax;
+         awaits_admission_since_ms_ == 0 && !client_.is_held && !IsAwaited(awaits_) &&
+         pipeline_.bytes() < kPipelineBytesMax && chain_.pending() < window_.replies() &&
+         chain_.bytes() < kOutputWaitingBytesMax;
 }
 
 void Session::RunInput(uint64_t now_ms) {
@@ -313,6 +310,7 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
       stalled_ = true;
       break;
     }
+    awaits_ = Awaits::kNothing;
     parser_.set_stranger(user_.IsStranger());
     const std::string_view rest = input.substr(used);
     ParseStatus status = parser_.Parse(rest);

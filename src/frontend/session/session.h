@@ -5,10 +5,8 @@
 // what needs no keys itself, submits the rest to the loop's Node, and keeps the replies of commands
 // that finish out of order until their turn has come (session/reply_chain.h).
 //
-// Commands of one connection take effect in their order: a command waits (and with it those behind
-// it) while an earlier one in flight touches one of its keys and either of them writes, except that
-// writes to one key on the same route follow each other at once. Commands over the whole keyspace
-// wait for all before them (session/keys_in_flight.h). What waits stays in the input, unparsed.
+// Commands on keys that depend on earlier ones wait in its pipeline (pipeline/pipeline.h). Others
+// that have to wait stay in the input, unparsed, and with them all that is behind.
 //
 // Owned by the loop that owns the connection. No sockets in it: network/connection feeds it and
 // takes its output.
@@ -28,9 +26,9 @@
 #include "clients/tracking.h"
 #include "clients/waiters.h"
 #include "node/node.h"
+#include "pipeline/pipeline.h"
 #include "resp/command_parser.h"
 #include "session/command_timer.h"
-#include "session/keys_in_flight.h"
 #include "session/reply_chain.h"
 #include "session/reply_window.h"
 #include "session/session_user.h"
@@ -53,10 +51,12 @@ struct SessionCommand;
 // second, reading pauses until the command that waits has run.
 inline constexpr size_t kOutputWaitingBytesMax = size_t{1} << 20;
 inline constexpr size_t kInputWaitingBytesMax = size_t{1} << 20;
+// So much of its commands may wait in the pipeline.
+inline constexpr size_t kPipelineBytesMax = size_t{2} << 20;
 // So many commands are run in one turn of the loop; then it is the turn of others.
 inline constexpr size_t kCommandsPerTurn = 128;
 
-class Session {
+class Session final : private Pipeline::Owner {
  public:
   struct Peername {
     std::string client;  // "127.0.0.1:50312"
@@ -80,13 +80,18 @@ class Session {
   // The reply of a request of this session (one of TakeNewRequests).
   void OnReply(const Outbox::Reply& reply, uint64_t now_ms);
 
+  // Starts the commands of the pipeline that may when `durable` is durable. False: there are none.
+  bool StartWaiting(uint64_t durable, uint64_t now_ms);
+  // Commands have been read that would not take effect without the session. Later ones may have.
+  bool has_waiting() const { return pipeline_.keeps_any(); }
+
   // Ids of requests that became pending since the last call: the loop routes their replies here.
   std::vector<uint64_t> TakeNewRequests();
 
   // Appends to `out` all reply bytes that may leave when `durable` is durable.
   void TakeOutput(uint64_t durable, std::string* out);
-  // The sequence that the first reply held back waits for; 0 when nothing waits for the disk.
-  uint64_t WaitsFor() const { return chain_.WaitsFor(); }
+  // The first sequence that a reply or a command waits for; 0 when nothing waits for the disk.
+  uint64_t WaitsFor() const;
 
   // The disk has not moved for as long as a request may take: what waits for it is unknown.
   void GiveUpOnDisk(uint64_t durable);
@@ -146,6 +151,9 @@ class Session {
   uint8_t db() const { return db_; }
   void set_db(uint8_t db);
   Consistency& consistency() { return consistency_; }
+  // As CLIENT PIPELINE-ORDER has said, or else the option.
+  bool has_strict_order() const;
+  void set_order(PipelineOrder order) { order_ = order; }
   Transaction& transaction() { return *transaction_; }
   void OpenTransaction();  // MULTI
   void EndTransaction();   // However it ends; also what is watched is forgotten.
@@ -217,7 +225,12 @@ class Session {
   // Whether a command has run, or waits for a reply and is to be tried again.
   enum class Ran { kYes, kWaits };
 
+  // What the next command waits for: until the pipeline's commands have all started, and its
+  // transactions have ended; or until it is empty.
+  enum class Awaits : uint8_t { kNothing, kStarts, kEnds };
+
   bool CanRun() const;
+  bool IsAwaited(Awaits what) const;
   size_t Run(std::string_view input, uint64_t now_ms);
   void LookAhead(std::string_view input);
   void MakeRoom();
@@ -241,13 +254,27 @@ class Session {
   // same.
   Ran Submit(const CommandRow& called, const CommandRow& row, Args args,
              const Consistency& consistency, uint64_t now_ms);
-
+  void SubmitNow(const Request& request, std::optional<Footprint> footprint,
+                 std::unique_ptr<FollowUp> follow_up, uint64_t now_ms);
   Request RequestOf(const CommandRow& row, Args args, const Consistency& consistency,
                     uint64_t now_ms);
+
+  // The pipeline (session_pipeline.cc).
+  Footprint FootprintOf(const CommandRow& row, Args args);
+  bool MayWaitInPipeline(const CommandRow& row, const Footprint& footprint) const;
+  bool HasToWait(Awaits what);
+  void Pend(uint64_t id, const Admission::Ticket& ticket, uint64_t now_ms);
+  bool MayExecInPipeline();
+  void ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms);
+  std::string EndExec(Transaction& transaction, std::string_view reply, uint64_t after);
+  void OnStarted(uint64_t id, uint64_t now_ms) override;
+  void OnSubmitted(uint64_t request) override { new_requests_.push_back(request); }
+  void OnAnswered(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms) override;
 
   // Admission control (session_admission.cc).
   Admission::Ticket TicketOf(const CommandRow& row, Args args);
   Admission::Ticket TicketOfExec();
+  Admission::Ticket AsWaiting(Admission::Ticket ticket) const;
   bool Admit(const Admission::Ticket& ticket, uint64_t now_ms);  // False: the command waits.
   void Expect(uint64_t request, const Admission::Ticket& ticket, uint64_t now_ms);
   void Abandon(uint64_t request);
@@ -285,13 +312,13 @@ class Session {
   Submitted SubmitStep(std::string* reply, uint64_t now_ms);
   void TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms);
   void CountStep(uint64_t after);
+  void CountQueued(const CommandRow& row, Args args, uint8_t db, std::string_view reply,
+                   CommandTimer::Span span, uint64_t after);
   void EndSteps();
-  void TellExec();
+  void TellExec(const Transaction& transaction);
   void NoteTransaction();
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
 
-  KeysInFlight::Touch TouchOf(const CommandRow& row, Args args, const Consistency& consistency);
-  bool MayTouchAnyKey(const CommandRow& row, Args args);
   // Whose permissions a script has; empty: all.
   std::string_view ScriptUser() {
     return user_.MayDoAnything() ? std::string_view() : user_.user().name;
@@ -299,7 +326,6 @@ class Session {
   // By which a script has this session answer INFO and its like (session_script.cc).
   std::shared_ptr<const ScriptCaller> AsScriptCaller();
   void RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms);
-  bool HasToWait(const KeysInFlight::Touch& touch);
   bool IsPaused(const CommandRow& row, uint64_t now_ms);
   bool is_paused() const { return client_.blocked.load(std::memory_order_relaxed); }
   void BeginCommand(const CommandRow& row, Args args);
@@ -327,6 +353,7 @@ class Session {
   // The rules may have changed since the command at `index` was queued: whether `user` may not run
   // it any more. Then its reply says so, and LogDenials will.
   bool IsDeniedAtExec(SessionUser& user, size_t index, uint64_t now_ms);
+  bool MayRunAllQueued();
   // That for all of a transaction that runs in groups.
   void CheckGroups(uint64_t now_ms);
   AclLogEntry Denial(const AclVerdict& verdict, const AclUser& user, const CommandRow& row,
@@ -337,7 +364,7 @@ class Session {
   void LogDenials(uint64_t now_ms);  // those of the transaction
   void Answered(std::string_view reply, uint64_t after);
   void CountReply(std::string_view reply);
-  void CountLookups(const Lookups& lookups);
+  void CountLookups(const Lookups& lookups) override;
 
   Server& server_;
   Node& node_;
@@ -356,7 +383,10 @@ class Session {
   std::string input_;       // What has arrived; whole commands that wait may be in it.
   size_t input_begin_ = 0;  // Before it, everything has been run.
   ReplyChain chain_;
-  KeysInFlight flight_;
+  Pipeline pipeline_;
+  absl::flat_hash_map<uint64_t, std::unique_ptr<Transaction>> execs_;  // In it, by their ids.
+  Awaits awaits_ = Awaits::kNothing;
+  std::optional<PipelineOrder> order_;
   std::vector<uint64_t> new_requests_;
   size_t looked_ahead_ = 0;                   // So many of the next commands' keys are at hand.
   std::vector<std::string_view> keys_ahead_;  // LookAhead's; kept for their memory.

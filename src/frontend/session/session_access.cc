@@ -54,6 +54,14 @@ bool Session::IsDeniedAtExec(SessionUser& user, size_t index, uint64_t now_ms) {
   return true;
 }
 
+bool Session::MayRunAllQueued() {
+  if (user_.MayDoAnything()) return true;
+  const auto is_allowed = [this](const Transaction::Queued& queued) {
+    return CheckAcl(user_.user(), *queued.called, queued.args.args()).denied == AclDenied::kNothing;
+  };
+  return user_.Refresh() && std::ranges::all_of(transaction_->queue, is_allowed);
+}
+
 // A group runs before what the session answers. So who each of its commands belongs to has to be
 // known beforehand, which depends on nothing but names and passwords; and whether a SELECT is
 // denied, as what follows it then stays where it is.

@@ -32,7 +32,7 @@ Admission::Ticket Session::TicketOf(const CommandRow& row, Args args) {
   return {.weight = Admission::WeightOf(args.size(), bytes),
           .key = static_cast<uint8_t>(Hash64(key)),
           .is_pipelined =
-              !flight_.empty() || pipeline_bytes_ > parser_.consumed() + kShortPipelineBytes,
+              !pipeline_.empty() || pipeline_bytes_ > parser_.consumed() + kShortPipelineBytes,
           .writes = (row.flags & kFlagWrite) != 0};
 }
 
@@ -48,6 +48,13 @@ Admission::Ticket Session::TicketOfExec() {
     }
   }
   return all;
+}
+
+// A connection's waiting commands count as those of one key, so that they leave room for others if
+// they are stuck behind one.
+Admission::Ticket Session::AsWaiting(Admission::Ticket ticket) const {
+  ticket.key = static_cast<uint8_t>(client_.id);
+  return ticket;
 }
 
 bool Session::Admit(const Admission::Ticket& ticket, uint64_t now_ms) {

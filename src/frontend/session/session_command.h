@@ -26,6 +26,7 @@ struct SessionCommand {
   SessionHandler run = nullptr;
   bool has_subcommands = false;
   bool after_all = false;     // Waits for all commands before it, whose effect it shows.
+  bool may_overtake = false;  // Commands before it that have not started do not notice it.
   bool cluster_only = false;  // On the plain face it says that cluster support is disabled.
   bool not_queued = false;    // Runs at once also between MULTI and EXEC.
   // The row by which the node runs these arguments; null: `run` does it.

@@ -8,8 +8,6 @@
 #include "command/handler_tools.h"
 #include "command/with.h"
 #include "resp/errors.h"
-#include "script/declared_keys.h"
-#include "script/eval_commands.h"
 #include "session/follow_up.h"
 #include "session/server.h"
 #include "session/session.h"
@@ -20,17 +18,6 @@ namespace {
 
 // A large command has more time: its bytes go over links and to several disks.
 constexpr size_t kBytesPerMillisecond = 4096;
-
-// A large message counts as a write, so that the next one waits until it has arrived: they would
-// pile up on the way to a node that takes them more slowly than clients say them.
-constexpr size_t kLargeMessageBytes = size_t{16} << 10;
-KeysInFlight::Touch TouchOfPublish(Args args, uint8_t db) {
-  KeysInFlight::Touch touch{.after_writes = true, .keys = {}};
-  if (args[2].size() < kLargeMessageBytes) return touch;
-  touch.write = true;
-  touch.keys.push_back({KeysInFlight::HashOf(args[1], db), kSelf});
-  return touch;
-}
 
 // What HTTP says at once that is no command. A web page can have its visitor's browser send
 // requests to ports of his machine, with commands in their bodies.
@@ -146,9 +133,8 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   if (IsDisabled(*command)) return Fail(command->row, args, kClusterDisabled);
   if (at_node != nullptr) return Submit(command->row, *at_node, args, consistency_, now_ms);
   if (IsPaused(command->row, now_ms)) return Ran::kWaits;
-  if (command->after_all && HasToWait({.everything = true, .write = true, .keys = {}})) {
+  if (!command->may_overtake && HasToWait(command->after_all ? Awaits::kEnds : Awaits::kStarts))
     return Ran::kWaits;
-  }
   if (command->run == nullptr) return BeginSteps(command->row, args, now_ms);
   BeginUntold(command->row, args);
   reply_after_ = 0;
@@ -168,7 +154,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
     if (!submitted.done) {
       timer_.Pending(submitted.id);
       chain_.Pending(submitted.id);
-      flight_.Add(submitted.id, {});
+      pipeline_.AddStarted(submitted.id, {});
       new_requests_.push_back(submitted.id);
       waits_for_ = submitted.id;
       return Ran::kYes;
@@ -192,7 +178,7 @@ std::optional<Session::Ran> Session::HoldBack(const CommandRow& row, Args args, 
     const bool kills_another = row.name == (is_function ? "script|kill" : "function|kill");
     if ((row.flags & kFlagAllowBusy) == 0 || kills_another) {
       // The script may be this client's own.
-      if (HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+      if (HasToWait(Awaits::kEnds)) return Ran::kWaits;
       return Reject(row, args, is_function ? kBusyFunction : kBusyScript);
     }
   }
@@ -207,7 +193,7 @@ std::optional<Session::Ran> Session::HoldBackWrite(const CommandRow& writes, Arg
   Shared& shared = server_.shared();
   if (adds && RoomNow(shared.eviction(), shared.stripes()) == Eviction::Room::kNone) {
     // What this client has sent before may make room.
-    if (HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+    if (HasToWait(Awaits::kEnds)) return Ran::kWaits;
     const bool waits =
         room_wait_.Waits(shared.eviction(), shared.stripes(), node_.is_alone(), now_ms);
     client_.blocked.store(waits, std::memory_order_relaxed);
@@ -234,7 +220,7 @@ void Session::AnswerWhenHeard(size_t before, std::string* out, uint64_t now_ms) 
     out->resize(before);
     timer_.Pending(request);
     chain_.Pending(request, reply_after_);
-    flight_.Add(request, {});
+    pipeline_.AddStarted(request, {});
     new_requests_.push_back(request);
     if (tracking_.on) waits_for_ = request;  // Until then a read would not be invalidated.
   }
@@ -269,18 +255,20 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
     return Submit(called, row, args, stronger, now_ms);
   }
   if (IsPaused(called, now_ms)) return Ran::kWaits;
-  // Alone in flight, as most are, a command needs to know its keys only if it does not finish.
-  bool alone = flight_.empty();
-  KeysInFlight::Touch touch;
-  if (!alone) {
-    touch = TouchOf(row, args, consistency);
-    if (HasToWait(touch)) return Ran::kWaits;
-  }
+  // Most commands come alone, and need their footprint only if they do not end at once.
+  std::optional<Footprint> footprint;
+  const bool may_begin_segment =
+      input_follows_ && !node_.is_alone() && (row.flags & kFlagReadonly) == 0;
+  if (!pipeline_.empty() || may_begin_segment) footprint = FootprintOf(row, args);
+  const bool is_free = !footprint.has_value() || pipeline_.IsFree(*footprint);
   std::unique_ptr<FollowUp> follow_up = PlanFollowUp(called, args);
   const bool runs_alone = follow_up != nullptr && follow_up->runs_alone();
-  if (runs_alone && HasToWait({.everything = true, .write = true, .keys = {}})) return Ran::kWaits;
+  const bool waits = (!is_free || (may_begin_segment && footprint->is_ordered)) && !runs_alone &&
+                     MayWaitInPipeline(row, *footprint);
+  if (!waits && (runs_alone || !is_free) && HasToWait(Awaits::kEnds)) return Ran::kWaits;
+  const auto ticket = [&] { return waits ? AsWaiting(TicketOf(row, args)) : TicketOf(row, args); };
   const bool may_lack_room = admission_ != nullptr && !admission_->IsOpen();
-  if (may_lack_room && !Admit(TicketOf(row, args), now_ms)) return Ran::kWaits;
+  if (may_lack_room && !Admit(ticket(), now_ms)) return Ran::kWaits;
   BeginCommand(called, args);
   if ((row.flags & kFlagBlocking) != 0) {
     BeginBlocking(row, args, consistency, now_ms);
@@ -290,10 +278,27 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
   if (tracks_reads()) RememberReads(called, args);
   Request request = RequestOf(row, args, consistency, now_ms);
   if (follow_up != nullptr) request.traced = follow_up->traced();
-  request.deadline_ms += parser_.consumed() / kBytesPerMillisecond;
+  if (!waits) {
+    request.deadline_ms += parser_.consumed() / kBytesPerMillisecond;
+    SubmitNow(request, std::move(footprint), std::move(follow_up), now_ms);
+    return Ran::kYes;
+  }
+  const Admission::Ticket its_ticket = ticket();
+  const uint64_t id = pipeline_.AddWaiting(request, *std::move(footprint), now_ms);
+  if (follow_up != nullptr) follow_ups_[id] = std::move(follow_up);
+  Pend(id, its_ticket, now_ms);
+  return Ran::kYes;
+}
+
+void Session::SubmitNow(const Request& request, std::optional<Footprint> footprint,
+                        std::unique_ptr<FollowUp> follow_up, uint64_t now_ms) {
+  const CommandRow& row = *request.row;
+  const auto take_footprint = [&] {
+    return footprint.has_value() ? *std::move(footprint) : FootprintOf(row, request.args);
+  };
   std::string* out = chain_.Open();
-  size_t before = out->size();
-  Submitted submitted = node_.Submit(request, out, now_ms);
+  const size_t before = out->size();
+  const Submitted submitted = node_.Submit(request, out, now_ms);
   if (submitted.done) {
     CountLookups(submitted.lookups);
     if (follow_up != nullptr) {
@@ -302,16 +307,16 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
       follow_up->Run(client_);
     }
     Answered(std::string_view(*out).substr(before), submitted.after);
-    return Ran::kYes;
+    if ((row.flags & kFlagReadonly) == 0 && submitted.after != 0 && !node_.is_alone())
+      pipeline_.AddUnsynced(take_footprint(), submitted.after);
+    return;
   }
   CHECK(submitted.id != 0);
+  if (follow_up != nullptr && follow_up->runs_alone()) waits_for_ = submitted.id;
   if (follow_up != nullptr) follow_ups_[submitted.id] = std::move(follow_up);
-  if (runs_alone) waits_for_ = submitted.id;
-  timer_.Pending(submitted.id);
-  chain_.Pending(submitted.id);
-  Expect(submitted.id, TicketOf(row, args), now_ms);
-  flight_.Add(submitted.id, alone ? TouchOf(row, args, consistency) : touch);
-  return Ran::kYes;
+  new_requests_.push_back(submitted.id);
+  Pend(submitted.id, TicketOf(row, request.args), now_ms);
+  pipeline_.AddStarted(submitted.id, take_footprint());
 }
 
 Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& consistency,
@@ -327,53 +332,10 @@ Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& 
   request.user = ScriptUser();
   if (row.kind == RowKind::kScript) request.caller = AsScriptCaller();
   request.connection = client_.id;
-  request.is_atomic = server_.atomic_multi_key();
+  request.is_atomic = server_.atomic_multi_key() || has_strict_order();
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms = now_ms + server_.request_timeout_ms();
   return request;
-}
-
-KeysInFlight::Touch Session::TouchOf(const CommandRow& row, Args args,
-                                     const Consistency& consistency) {
-  if (row.channel_use != 0) return TouchOfPublish(args, db_);
-  KeyRange keys = KeysOf(row, args);
-  const bool is_script = row.kind == RowKind::kScript;
-  if (is_script && (keys.count != 1 || !ScriptOf(row).empty())) keys.count = SIZE_MAX;
-  // What runs on several keys as one could overtake, or be overtaken, where a record is loaded.
-  const bool writes_as_one = row.kind == RowKind::kWrite && keys.count > 1 && node_.is_alone();
-  if (row.kind == RowKind::kKeyspace || row.kind == RowKind::kManyKeys || writes_as_one ||
-      keys.count > kOrderedKeysMax) {
-    return {.everything = true, .write = true, .keys = {}};
-  }
-  KeysInFlight::Touch touch;
-  touch.write = row.kind == RowKind::kWrite || is_script;
-  touch.is_script = is_script;
-  const bool is_atomic = keys.count > 1 && server_.atomic_multi_key();
-  // A write may go to the site's primary, or to the vnode's.
-  const bool has_two_ways = consistency.write.IsLocalQuorum() && node_.view().has_sites();
-  touch.any_key = is_script && MayTouchAnyKey(row, args);
-  for (size_t i = 0; i < keys.count; ++i) {
-    std::string_view key = args[keys.At(i)];
-    // What makes a collection may be staged.
-    const bool has_route = touch.write && !is_atomic && !has_two_ways && !MakesCollection(row);
-    const uint32_t route = !has_route ? KeysInFlight::kNoRoute : node_.PathOf(key);
-    touch.keys.push_back({KeysInFlight::HashOf(key, db_), route});
-  }
-  return touch;
-}
-
-// Of a script. So may one whose text has not been seen yet.
-bool Session::MayTouchAnyKey(const CommandRow& row, Args args) {
-  const Scripts& scripts = server_.shared().scripts();
-  const auto script = row.name.starts_with("fcall")     ? scripts.libraries()->Find(args[1])
-                      : row.name.starts_with("evalsha") ? scripts.Find(args[1])
-                                                        : scripts.Find(Sha1Hex(args[1]));
-  return script == nullptr || !KeepsToDeclaredKeys(*script, server_.commands());
-}
-
-bool Session::HasToWait(const KeysInFlight::Touch& touch) {
-  waits_for_ = flight_.BlockerOf(touch);
-  return waits_for_ != 0;
 }
 
 void Session::BeginCommand(const CommandRow& row, Args args) {

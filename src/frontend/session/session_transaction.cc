@@ -1,5 +1,5 @@
 // How a session queues commands, and runs what takes several steps: WATCH, which reads the keys,
-// and EXEC. While it does, nothing else of the connection runs.
+// and an EXEC that the pipeline cannot take. While it does, nothing else of the connection runs.
 #include <algorithm>
 #include <utility>
 
@@ -84,14 +84,20 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
       EndTransaction();
       return Fail(row, args, error);
     }
-    steps_ticket_ = TicketOfExec();
+    const bool is_pipelined = MayExecInPipeline();
+    if (!is_pipelined && HasToWait(Awaits::kEnds)) return Ran::kWaits;
+    steps_ticket_ = pipeline_.empty() ? TicketOfExec() : AsWaiting(TicketOfExec());
     if (!Admit(steps_ticket_, now_ms)) return Ran::kWaits;
     BeginUntold(row, args);
     transaction.is_exec = true;
     transaction.word = args[0];
-    CheckGroups(now_ms);
+    if (!is_pipelined) CheckGroups(now_ms);
     transaction.PlanGroups(db_, face() == Face::kPlain);
     PlanFollowUpsOfExec();
+    if (is_pipelined) {
+      ExecInPipeline(row, args, now_ms);
+      return Ran::kYes;
+    }
     if (transaction.WasAbsentKeyWritten()) ReplyWriter(&transaction.outcome, protocol_).NilArray();
   }
   transaction.running = true;
@@ -241,9 +247,7 @@ void Session::CountStep(uint64_t after) {
   const Transaction::Step& step = transaction.steps[transaction.done];
   const CommandTimer::Span span{transaction.begun_ns, server_.host().SteadyNs()};
   const auto count = [&](const Transaction::Queued& queued) {
-    CountCommand(*queued.called, queued.args.args(), queued.db);
-    CountReply(queued.reply);
-    timer_.Ran(*queued.called, queued.args.args(), span, queued.reply, after);
+    CountQueued(*queued.called, queued.args.args(), queued.db, queued.reply, span, after);
   };
   switch (step.what) {
     case Transaction::Step::What::kRecords:
@@ -258,12 +262,19 @@ void Session::CountStep(uint64_t after) {
   }
 }
 
+void Session::CountQueued(const CommandRow& row, Args args, uint8_t db, std::string_view reply,
+                          CommandTimer::Span span, uint64_t after) {
+  CountCommand(row, args, db);
+  CountReply(reply);
+  timer_.Ran(row, args, span, reply, after);
+}
+
 void Session::EndSteps() {
   Transaction& transaction = *transaction_;
   const std::string reply = transaction.Reply(protocol_);
   const uint64_t first = transaction.first_request, after = transaction.after;
   if (transaction.is_exec) {
-    TellExec();
+    TellExec(transaction);
     cached_commands_ = 0;
   }
   // Of a WATCH that failed nothing is known, so nothing is watched.
@@ -284,8 +295,7 @@ void Session::EndSteps() {
 
 // EXEC has ended: MONITOR is told of the commands that ran, in the order of the queue, and then of
 // EXEC. Those that were denied are errors, and no more.
-void Session::TellExec() {
-  const Transaction& transaction = *transaction_;
+void Session::TellExec(const Transaction& transaction) {
   if (transaction.outcome.empty()) {
     for (const Transaction::Queued& queued : transaction.queue) {
       if (queued.denied) {

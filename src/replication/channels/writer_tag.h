@@ -12,7 +12,7 @@
 //
 // `client` is odd for a client with NOLOOP. Otherwise it is even, and tells nodes apart.
 //
-// Nodes before peer protocol 28 pass any tag on, and compare it only with those of their clients.
+// Nodes before peer protocol 29 pass any tag on, and compare it only with those of their clients.
 #ifndef KINDRED_CHANNELS_WRITER_TAG_H_
 #define KINDRED_CHANNELS_WRITER_TAG_H_
 

@@ -28,7 +28,6 @@ std::string HistoryEntry::Encode() const {
   for (const Completion& completion : completions) {
     const bool fits = completion.reply.size() <= kRecordedReplyBytesMax;
     WriteDot(completion.request, out);
-    out.U64(completion.pipeline);
     out.U8(static_cast<uint8_t>(fits ? completion.outcome : Outcome::kUnknown));
     out.Bytes(fits ? completion.reply : std::string_view());
   }
@@ -45,7 +44,7 @@ bool HistoryEntry::Decode(std::string_view bytes, HistoryEntry* entry) {
     entry->links.push_back(link);
   }
   while (in.ok() && !in.AtEnd()) {
-    const Completion completion{ReadDot(in), in.U64(), static_cast<Outcome>(in.U8()), in.Bytes()};
+    const Completion completion{ReadDot(in), static_cast<Outcome>(in.U8()), in.Bytes()};
     if (completion.outcome > Outcome::kWants) return false;
     entry->completions.push_back(completion);
   }

@@ -17,7 +17,6 @@ inline constexpr size_t kRecordedReplyBytesMax = size_t{1} << 20;
 
 struct Completion {
   Dot request;
-  uint64_t pipeline = 0;  // see Attempt
   Outcome outcome = Outcome::kDone;
   std::string_view reply;
 
@@ -35,7 +34,7 @@ struct HistoryEntry {
   OfKeys<Completion> completions;
 
   //   entry      := count:varint (version:dot parent:dot)* completion*
-  //   completion := request:dot pipeline:u64 outcome:u8 reply:bytes
+  //   completion := request:dot outcome:u8 reply:bytes
   //   dot        := actor:u64 time:u64
   std::string Encode() const;
   // The replies point into `bytes`. False also if a parent is not older than its version.

@@ -65,7 +65,7 @@ struct Guarded {
   //
   // Without a change it is a *marker* of a key that was only read: the dot joins the key's context,
   // and its versions stay. A replica takes it only if it has exactly `base`. Markers are only in
-  // what is kept aside; since version 25.
+  // what is kept aside; since version 27.
   struct Item {
     std::string key;
     Context base;
@@ -109,6 +109,7 @@ struct Ask {
   std::optional<uint64_t> primary = {};  // the actor who asks, as the keys' primary
   bool hints = false;                    // whom it asks may be none, and is to tell its hints, too
   uint64_t of_epoch = 0;
+  bool takes_leased = false;  // extension: the asker has no copy of the only key
 };
 // What makes a record that is the same here and there stay in step.
 struct Step {
@@ -132,6 +133,7 @@ struct Tell {
   // Groups that write one of the keys, each once, and that the replica keeps without knowing
   // whether they are decided. Large ones are outlines (replica/undecided_groups.h), as in Nack.
   std::vector<Guarded> undecided = {};
+  bool is_leased = false;  // extension: the teller's lease covers it, so nobody else need be asked
 };
 
 // Asks another replica for a lease: the right to answer records that are in step with it.
@@ -222,7 +224,7 @@ struct GroupDecided {
   std::vector<Dot> concluded;
 };
 
-// Fetches the whole of a group that a replica has outlined; since version 28.
+// Fetches the whole of a group that a replica has outlined; since version 29.
 struct GroupAsk {
   uint64_t id = 0;
   std::string key;
@@ -273,6 +275,7 @@ struct Forward {
   uint64_t writer = 0;        // a client that does not want to hear of its own changes; 0: another
   std::string decision = {};  // see Guarded
   Attempt attempt = {};       // extension
+  bool is_segment = false;    // extension: see Commands
 };
 enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
@@ -571,7 +574,7 @@ struct Installed {
 };
 
 // Before a change by which the node gets vnodes: whether it has freed those that it gave up earlier
-// (maintenance/cleaner.h). Since version 23.
+// (maintenance/cleaner.h). Since version 27.
 struct CleanAsk {
   uint64_t id = 0;
 };
@@ -656,7 +659,7 @@ struct KeysChanged {
   std::vector<std::string> keys = {};
 };
 
-// --- partial partitions (membership/broken_links.h); since version 24
+// --- partial partitions (membership/broken_links.h); since version 27
 
 // The link that `from` dials to `to` is down, or far slower than the way through a third node.
 // Nodes are named by NumberOfNode.
@@ -693,7 +696,7 @@ struct Relayed {
   Inner message;
 };
 
-// --- repair and removal; since version 24
+// --- repair and removal; since version 27
 
 // The sender has many keys left that the receiver has missed, and is mending them. A comparison
 // would only find the same keys, at the cost of reading their slots (maintenance/catch_up.h).
@@ -705,7 +708,7 @@ struct RemovalVote {
   uint64_t epoch = 0;
 };
 
-// --- whole vnodes in step (routing/step_joiner.h); since version 25
+// --- whole vnodes in step (routing/step_joiner.h); since version 27
 
 // Whether the replica holds the same of a vnode (Stripe::RootOf).
 struct StepAsk {
@@ -721,7 +724,7 @@ struct StepTell {
   std::optional<Step> step = {};  // if it does
 };
 
-// --- the writes of a turn (message/write_bundle.h); since version 25
+// --- the writes of a turn (message/write_bundle.h); since version 27
 
 // Each is taken or refused by itself, as if they had come one after the other.
 struct Writes {
@@ -735,7 +738,7 @@ struct Acks {
   bool heard = false;
 };
 
-// --- CLIENT LIST and KINDRED REPORT (cluster/news_broadcast.h); since version 26
+// --- CLIENT LIST and KINDRED REPORT (cluster/news_broadcast.h); since version 27
 
 struct ReportAsk {
   uint64_t id = 0;
@@ -748,7 +751,7 @@ struct ReportTell {
 };
 
 // All members speak at least this version of the peer protocol (membership/peer_versions.h). It
-// goes with the answer to a heartbeat; since version 28.
+// goes with the answer to a heartbeat; since version 29.
 struct ClusterVersion {
   uint8_t version = 0;
 };

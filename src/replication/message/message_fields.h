@@ -240,7 +240,6 @@ void Fields(auto& io, Is<Forwarded> auto& forwarded) {
 void Fields(auto& io, Is<Attempt> auto& attempt) {
   io.Group("request", attempt.request);
   io.Time("since", attempt.since);
-  io.Word("pipeline", attempt.pipeline);
   io.Flag("retry", attempt.is_retry);
 }
 
@@ -257,6 +256,12 @@ void Fields(auto& io, Is<HistoryTell> auto& tell) {
 
 bool HasExtension(const auto&) { return false; }
 
+inline bool HasExtension(const Ask& ask) { return ask.takes_leased; }
+void Extension(auto& io, Is<Ask> auto& ask) { io.Flag("takes-leased", ask.takes_leased); }
+
+inline bool HasExtension(const Tell& tell) { return tell.is_leased; }
+void Extension(auto& io, Is<Tell> auto& tell) { io.Flag("leased", tell.is_leased); }
+
 inline bool HasExtension(const Guarded& guarded) { return !guarded.history.empty(); }
 void Extension(auto& io, Is<Guarded> auto& guarded) { io.Blob("history", guarded.history); }
 
@@ -267,8 +272,13 @@ void Extension(auto& io, Is<Writes> auto& bundle) {
   for (auto& each : bundle.writes) Extension(io, each);
 }
 
-inline bool HasExtension(const Forward& forward) { return !forward.attempt.empty(); }
-void Extension(auto& io, Is<Forward> auto& forward) { io.Group("", forward.attempt); }
+inline bool HasExtension(const Forward& forward) {
+  return !forward.attempt.empty() || forward.is_segment;
+}
+void Extension(auto& io, Is<Forward> auto& forward) {
+  io.Group("", forward.attempt);
+  io.Flag("segment", forward.is_segment);
+}
 
 inline bool HasExtension(const Relayed<Forward>& relayed) { return HasExtension(relayed.message); }
 void Extension(auto& io, Is<Relayed<Forward>> auto& relayed) { Extension(io, relayed.message); }

@@ -5,19 +5,15 @@
 // bytes of what exists never change. A node sends what is new only when all members have that
 // version (ClusterView::peer_version).
 //
+// A release has one number. Those between are taken for the one before.
+//
 //   22  the oldest that is still spoken
-//   23  nodes tell their version when a link is opened; the commands _roster and _expire; CleanAsk
-//       and CleanTell
-//   24  LinkReport, Relayed, CatchingUp and RemovalVote
-//   25  markers in groups (Guarded::Item); StepAsk, StepTell, Writes and Acks; the command
-//       _queue
-//   26  collections and their pages; their commands, _trim and _reap; ReportAsk and ReportTell
-//   27  SnapshotFreeze, SnapshotRead, SnapshotTell and SnapshotKeep;
-//       LOCAL_QUORUM in Forward; the primary zone in the topology; longer leases between sites
-//   28  ClusterVersion, which is sent to each node that has this version;
-//       outlines of groups in Tell and Nack; GroupAsk and GroupTell
-//   29  the extensions of Guarded, Forward and Forwarded; HistoryAsk and HistoryTell;
-//       lists and streams with detached subtrees
+//   27  nodes tell their version when a link is opened; all messages from CleanAsk to SnapshotKeep;
+//       the commands _roster, _expire, _queue, _trim and _reap; markers in groups; collections and
+//       their pages; LOCAL_QUORUM in Forward; the primary zone; longer leases between sites
+//   29  ClusterVersion, which is sent to each node that has this version; outlines of groups in
+//       Tell and Nack; GroupAsk and GroupTell; HistoryAsk and HistoryTell; the extensions of Ask,
+//       Tell, Guarded, Forward and Forwarded; lists and streams with detached subtrees
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 
@@ -25,18 +21,13 @@
 
 namespace kindred {
 
-inline constexpr uint8_t kMessageVersion = 29;
-// At most that of the last release.
-inline constexpr uint8_t kOldestMessageVersion = 22;
+inline constexpr uint8_t kProtocol22 = 22;
+inline constexpr uint8_t kProtocol27 = 27;
+inline constexpr uint8_t kProtocol29 = 29;
 
-// From it on groups have markers, and are logged with their parts (replica/stored_group.h).
-inline constexpr uint8_t kMarkersVersion = 25;
-inline constexpr uint8_t kCollectionsVersion = 26;
-inline constexpr uint8_t kSnapshotsVersion = 27;
-inline constexpr uint8_t kSitesVersion = 27;
-inline constexpr uint8_t kOutlinesVersion = 28;
-inline constexpr uint8_t kRetriesVersion = 29;
-inline constexpr uint8_t kDetachedVersion = 29;  // tree/detached.h
+inline constexpr uint8_t kMessageVersion = kProtocol29;
+// At most that of the last release.
+inline constexpr uint8_t kOldestMessageVersion = kProtocol22;
 
 }  // namespace kindred
 

@@ -15,7 +15,6 @@ namespace kindred {
 struct Attempt {
   Dot request;            // named by its coordinator's clock
   uint64_t since = 0;     // whatever any attempt writes has a later dot
-  uint64_t pipeline = 0;  // a hash of its connection and its first key; 0: it has no connection
   bool is_retry = false;  // an earlier attempt may have run, or may still run
 
   bool empty() const { return request.time == 0; }

@@ -7,11 +7,12 @@ namespace kindred {
 
 bool WriteBundle::Add(Message& message) {
   auto* write = std::get_if<Guarded>(&message);
-  if (write == nullptr || write->IsKeptAside()) return false;
-  const Guarded::Item& item = write->items.front();
-  if (!item.kept.empty() ||
-      item.key.size() + item.change.bytes.size() + write->history.size() > kWriteBytesMax)
-    return false;
+  if (write == nullptr || !write->concluded.empty()) return false;
+  size_t bytes = write->history.size() + write->decision.size();
+  for (const Guarded::Item& item : write->items) {
+    bytes += item.key.size() + item.change.bytes.size();
+    if (!item.kept.empty() || bytes > kWriteBytesMax) return false;
+  }
   writes_.push_back(std::move(*write));
   return true;
 }

@@ -1,6 +1,6 @@
-// The small writes of single keys that one turn has for one link. They travel as one message, and
-// those that the replica takes are answered by one ack, so both ends handle a message for each turn
-// instead of one for each key. A plain value of whoever owns the link.
+// The small writes that one turn has for one link, such as the parts of a transaction. They travel
+// as one message, and those that the replica takes are answered by one ack, so both ends handle a
+// message for each turn instead of one for each key. A plain value of whoever owns the link.
 #ifndef KINDRED_MESSAGE_WRITE_BUNDLE_H_
 #define KINDRED_MESSAGE_WRITE_BUNDLE_H_
 
@@ -15,8 +15,6 @@ namespace kindred {
 
 class WriteBundle {
  public:
-  static constexpr uint8_t kVersion = 25;  // of the peer protocol
-
   // Moves the message in if it is such a write. False: the bundle has to be sent before it, unless
   // it MayPass.
   bool Add(Message& message);

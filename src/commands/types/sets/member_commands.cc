@@ -108,7 +108,7 @@ void Sscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kSetMemberRows[] = {
     SetTypeRow({.name = "sadd",
                 .arity = -3,
-                .flags = kFlagWrite | kFlagDenyOom | kFlagFast,
+                .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagHandsOver,
                 .key_use = kKeyReadWrite | kKeyInsert,
                 .run = Run<Sadd>,
                 .blind = WithAnyArguments,

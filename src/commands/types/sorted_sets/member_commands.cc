@@ -84,7 +84,7 @@ void Zrank(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kMemberRows[] = {
     {.name = "zadd",
      .arity = -4,
-     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagNew | kFlagHandsOver,
      .acl = kAclSortedSet,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,

@@ -162,7 +162,7 @@ void Xtrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamAddRows[] = {
     {.name = "xadd",
      .arity = -5,
-     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagNew | kFlagHandsOver,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,

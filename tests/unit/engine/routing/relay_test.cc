@@ -52,7 +52,7 @@ TEST_F(RelayTest, ACommandGoesThroughTheRelayAndNoGrantIsAskedFor) {
 }
 
 TEST_F(RelayTest, DuringAnUpgradeThePrimaryIsNotSentACommandAgainByAnotherWay) {
-  shared_->cluster().OnPeerVersion(peer_ids_.back(), kRetriesVersion - 1);
+  shared_->cluster().OnPeerVersion(peer_ids_.back(), kProtocol27);
   std::string reply;
   Submit({"incr", BreakLinksAndFindKeyOfPeerOne()}, &reply);
   ServeDisk();

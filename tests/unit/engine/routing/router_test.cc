@@ -1,5 +1,5 @@
 // Commands that go to another node, their keys' primary, and come back, as they have not been run
-// there: they are sent once more, and those on one key in their order.
+// there: they are sent once more.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -39,30 +39,17 @@ class ForwardedTwoOnOneKey : public ThreeNodesGroups {
     return what;
   }
   std::vector<uint64_t> sent_;  // questions
-  const std::string refused_ = "-NOQUORUM 0 of 2 replicas answered; nothing was done\r\n";
 };
 
-TEST_F(ForwardedTwoOnOneKey, BothGoAgainOnceBothAreBack) {
-  EXPECT_EQ(NotHere(sent_[0]), "") << "the other one may have been run";
-  EXPECT_EQ(NotHere(sent_[1]), "INCR DECR ");
+TEST_F(ForwardedTwoOnOneKey, EachGoesAgainWhenItIsBack) {
+  EXPECT_EQ(NotHere(sent_[1]), "DECR ");
+  EXPECT_EQ(NotHere(sent_[0]), "INCR ");
 }
 
-TEST_F(ForwardedTwoOnOneKey, TheyKeepTheirOrderWhicheverIsBackFirst) {
-  EXPECT_EQ(NotHere(sent_[1]), "");
-  EXPECT_EQ(NotHere(sent_[0]), "INCR DECR ");
-}
-
-TEST_F(ForwardedTwoOnOneKey, TheFirstComesTooLateIfTheOtherOneHasBeenRun) {
-  EXPECT_EQ(NotHere(sent_[0]), "");
-  EXPECT_EQ(After(sent_[1], Outcome::kDone, ":-1\r\n"), refused_ + ":-1\r\n");
-}
-
-TEST_F(ForwardedTwoOnOneKey, WhatIsNewGoesBehindThem) {
-  EXPECT_EQ(NotHere(sent_[0]), "");
-  std::string reply;
-  Submit({"APPEND", tag_ + "a", "0"}, &reply);
-  EXPECT_EQ(Sent<Forward>().size(), 0u);
-  EXPECT_EQ(NotHere(sent_[1]), "INCR DECR APPEND ");
+TEST_F(ForwardedTwoOnOneKey, OneThatNamesALaterEpochWaitsForThat) {
+  const uint64_t later = node_->view().dealt_epoch() + 1;
+  EXPECT_EQ(After(sent_[0], Outcome::kNotHere, std::to_string(later)), "");
+  EXPECT_EQ(After(sent_[1], Outcome::kDone, ":-1\r\n"), ":-1\r\n");
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace kindred {
 namespace {
 
 std::string EntryAt(uint64_t time, uint64_t parent, std::string_view reply) {
-  return HistoryEntry{{{{1, time}, {1, parent}}}, {{{2, time}, 3, Outcome::kDone, reply}}}.Encode();
+  return HistoryEntry{{{{1, time}, {1, parent}}}, {{{2, time}, Outcome::kDone, reply}}}.Encode();
 }
 
 // The replies on the way, and where it ends.

@@ -1,0 +1,69 @@
+#include "coordinator/path.h"
+
+#include <algorithm>
+
+#include "coordinator/group_job.h"
+#include "coordinator/script_requests.h"
+#include "coordinator/staged_run.h"
+#include "routing/own_copy.h"
+
+namespace kindred {
+namespace {
+
+uint32_t VnodeOfKey(std::string_view key, const ClusterView& view) {
+  return view.topology().VnodeOf(view.topology().SlotOf(key));
+}
+
+bool HasOneVnode(Args args, KeyRange keys, const ClusterView& view) {
+  const uint32_t first = VnodeOfKey(args[keys.At(0)], view);
+  for (size_t i = 1; i < keys.count; ++i) {
+    if (VnodeOfKey(args[keys.At(i)], view) != first) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+Path PathOf(const Request& request, const ClusterView& view, bool has_left, const Rules& rules) {
+  const CommandRow& row = *request.row;
+  if (row.kind == RowKind::kScript || NeedsScript(row, request.args)) return Path::kScript;
+  if (StagedRun::IsLargeRestore(row, request.args)) return Path::kStaged;
+  const KeyRange keys = KeysOf(row, request.args);
+  if (row.join != Join::kOneKey) {
+    if (!RunsAsOne(request, keys, view)) return Path::kKeyByKey;
+    return !view.is_alone() && HasOneVnode(request.args, keys, view) ? Path::kPrimary
+                                                                     : Path::kTransaction;
+  }
+  if (row.kind != RowKind::kManyKeys)
+    return row.kind == RowKind::kWrite ? Path::kPrimary : Path::kReplicas;
+  const bool is_one_slot = InOneSlot(row, request.args, view.topology());
+  if (!is_one_slot && request.cluster_face) return Path::kNone;
+  const bool is_local = request.consistency->read.IsLocalQuorum() && view.has_sites();
+  if ((row.flags & kFlagWrite) == 0 && is_local && rules.local_many_keys) return Path::kSite;
+  if (!is_one_slot) return Path::kTransaction;
+  if (!IsDecidedPop(row, rules)) return Path::kPrimary;
+  // If this node is the primary, its client would not outlive it anyway.
+  const bool is_primary = view.PrimaryOf(VnodeOfKey(request.args[keys.At(0)], view)) == kSelf;
+  return is_primary && !has_left ? Path::kPrimary : Path::kTransaction;
+}
+
+bool FitsSegment(const Request& request, Path path, const ClusterView& view) {
+  const CommandRow& row = *request.row;
+  const Consistency& consistency = *request.consistency;
+  if (path == Path::kSite || path == Path::kStaged || path == Path::kNone) return false;
+  // These look at what is stored, or at how this node has used it.
+  if (row.kind == RowKind::kRecordRead || row.name.starts_with("object|")) return false;
+  if (consistency.context.has_value()) return false;
+  // An older primary would not send the segment back for a large copy to be staged.
+  if (MakesCollection(row) && view.peer_version() < kProtocol29) return false;
+  const bool is_read = row.kind == RowKind::kRead;
+  if (!is_read && (row.blind == nullptr || !row.blind(request.args))) return true;
+  const Level& level = is_read ? consistency.read : consistency.write;
+  const uint32_t need = level.Of(view.replicas()), majority = view.replicas() / 2 + 1;
+  if (level.IsLocal() || (is_read && need > majority)) return false;
+  if (view.has_sites() && (level.IsLocalQuorum() || need < majority)) return false;
+  const auto responds = [&view](Peer peer) { return peer == kSelf || view.responds(peer); };
+  return need >= majority || std::ranges::all_of(view.members(), responds);
+}
+
+}  // namespace kindred

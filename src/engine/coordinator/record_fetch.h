@@ -1,0 +1,43 @@
+// How a coordinator gets the records of keys and pages that it is to compute with. Those of one
+// vnode are asked for together, and a bounded number are under way at a time (routing/fan_out.h).
+// Each is what a majority holds, but they are not of one moment, and nothing is held.
+//
+// Of one loop.
+#ifndef KINDRED_COORDINATOR_RECORD_FETCH_H_
+#define KINDRED_COORDINATOR_RECORD_FETCH_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "coordinator/coordinator_parts.h"
+#include "routing/job.h"
+
+namespace kindred {
+
+struct RecordFetch {
+  std::vector<std::string> record_keys;  // each once
+  bool in_site = false;       // from a majority of this site, and not from the keys' primaries
+  bool when_durable = false;  // see RouteOptions
+  uint64_t read_ms = 0;       // each read has at least so long from when it is sent
+  size_t bytes_max = SIZE_MAX;
+};
+
+struct FetchedRecords {
+  std::vector<Record> records;  // in the order of the keys; good only without `failure`
+  uint64_t after = 0;           // see JobResult
+  size_t bytes = 0;             // above `bytes_max` not all were read
+  std::optional<JobResult> failure;
+  std::vector<size_t> failed_keys;  // of the read that has failed
+};
+
+// Reads on the terms of `whole`, and calls `then` once, maybe at once. `parts` outlives it.
+void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch fetch,
+                  std::function<void(FetchedRecords&&, const Turn&)> then, const Turn& turn);
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_RECORD_FETCH_H_
