@@ -60,7 +60,8 @@ def full_load(group, work, seconds, rate):
     if work.tool == "latency":
         return _one_at_a_time(group, work)
     if work.tool == "bullmq":
-        return _bullmq(group, max(JOBS_MIN, round((rate or JOBS_PER_SECOND) * seconds)))
+        jobs = max(JOBS_MIN, round((rate or JOBS_PER_SECOND) * seconds))
+        return _bullmq(group, jobs, *work.words[1:])
     _grow(group, work, work.data.elements + round(POPS_PER_SECOND_MAX * seconds))
     return load.full_load(group, work, seconds, rate)
 
@@ -70,7 +71,7 @@ def command_lines(group, work):
         words = " ".join(work.words).replace(work.data.value, "VALUE")
         return [f"{words}  # on one connection"]
     if work.tool == "bullmq":
-        return [f"node {COMPAT_TESTS.name}/{BULLMQ} PORT JOBS"]
+        return [" ".join([f"node {COMPAT_TESTS.name}/{BULLMQ} PORT JOBS", *work.words[1:]])]
     return load.command_lines(group, work)
 
 
@@ -124,13 +125,14 @@ def _one_at_a_time(group, work):
                         (group.cpu_seconds() - cpu_before) / len(times_ms) * 1e6)
 
 
-def _bullmq(group, jobs):
+def _bullmq(group, jobs, *mode):
     """It tells no latencies. The servers' CPU time includes that for adding the jobs."""
     problem = install_node_modules()
     if problem:
         raise load.LoadError(problem)
     cpu_before = group.cpu_seconds()
-    done = subprocess.run(["node", COMPAT_TESTS / BULLMQ, str(group.endpoints[0][0]), str(jobs)],
+    port = group.endpoints[0][0]
+    done = subprocess.run(["node", COMPAT_TESTS / BULLMQ, str(port), str(jobs), *mode],
                           capture_output=True, text=True, check=False, timeout=600)
     if done.returncode != 0:
         raise load.LoadError(f"{done.stderr.strip()}\n{BULLMQ}")

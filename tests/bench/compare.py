@@ -19,9 +19,11 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-import collection_load  # noqa: E402  (the path has to be set first)
+import cache_load  # noqa: E402  (the path has to be set first)
+import collection_load  # noqa: E402
 import load  # noqa: E402
 import page  # noqa: E402
+import pipeline_load  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
@@ -87,17 +89,22 @@ def measure(rows, rounds, options, results):
                 results.add_group(server, data, groups[server].end(), groups[server].command_line)
 
 
+def _tool_of(work):
+    tools = (cache_load, collection_load, pipeline_load)
+    return next((tool for tool in tools if tool.runs(work)), load)
+
+
 def _measure_step(cells, groups, options, results):
     def run(cell, rate):
-        tool = collection_load if collection_load.runs(cell[1]) else load
-        return tool.full_load(groups[cell[0]], cell[1], options.seconds / options.turns, rate)
+        server, work = cell
+        return _tool_of(work).full_load(groups[server], work, options.seconds / options.turns, rate)
 
     for cell, full in take_turns(cells, run, results.failures, options.turns).items():
         server, work = cell
         with _noting_failure(cell, results.failures):
             paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
-            tool = collection_load if collection_load.runs(work) else load
-            results.add(server, work, full, paced, tool.command_lines(groups[server], work))
+            lines = _tool_of(work).command_lines(groups[server], work)
+            results.add(server, work, full, paced, lines)
             half = f", p99 {paced.p99_ms:.2f} ms at half of it" if paced else ""
             _tell(f"  {server}, {work.command}, pipeline {work.pipeline}: {full.rate:,.0f}/s{half}")
 
@@ -140,8 +147,8 @@ def _logs_when_it_fails(folder):
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=5, help="default: 5")
-    parser.add_argument("--seconds", type=float, default=3.0,
-                        help="of each load, of which there are two for each cell (default: 3)")
+    parser.add_argument("--seconds", type=float, default=5.0,
+                        help="of each load, of which there are two for each cell (default: 5)")
     parser.add_argument("--large", action="store_true",
                         help="many keys instead: in memory, and ten times the cache")
     parser.add_argument("--keys", type=int,
@@ -163,8 +170,8 @@ def parse_options():
     if options.write and (options.quick or options.only):
         parser.error("--write goes with neither --quick nor --only: keep whole runs")
     if options.write:
-        for marks in page.marks(options):
-            report.check_marks(options.write, marks)
+        for path, marks in page.marks(options.write, options):
+            report.check_marks(path, marks)
     return options
 
 
@@ -177,7 +184,9 @@ def chosen_rows(options):
     else:
         wait = "waitaof" if servers.peer_has_waitaof() else "wait"
         rows = [*all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS)),
-                *all_rows.collections(options.keys, options.elements, wait, options.quick)]
+                *all_rows.collections(options.keys, options.elements, wait, options.quick),
+                *all_rows.pipelines(options.keys, options.quick),
+                *all_rows.beside_itself(options.keys, options.quick)]
     rows = [row for row in rows if options.only in row.name]
     if not rows:
         sys.exit(f"no row has '{options.only}' in its name")

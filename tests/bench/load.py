@@ -66,7 +66,7 @@ class Work:
     command: str
     pipeline: int
     data: Data
-    tool: str = "redis-benchmark"  # or kindred_load, or one of collection_load.TOOLS
+    tool: str = "redis-benchmark"  # or kindred_load, pipeline, cache, or one of collection_load.TOOLS
     wait: str = None  # wait or waitaof after each pipeline that writes; needs kindred_load
     absent: bool = False  # the keys are not those of the data
     words: tuple = ()  # any command; redis-benchmark sends it to the first server only
@@ -92,7 +92,7 @@ def settle(group):
 
 def full_load(group, work, seconds, rate=None):
     """As much as the group can take. `rate` is what to expect, if that is known."""
-    run = _redis_benchmark if work.tool == "redis-benchmark" else _generate_for
+    run = _redis_benchmark if work.tool == "redis-benchmark" else generate_for
     warm, _ = run(group, work, seconds * WARM_UP_SHARE, rate)
     before = group.cpu_seconds()
     figures, operations = run(group, work, seconds * (1 - WARM_UP_SHARE), warm.rate)
@@ -157,7 +157,7 @@ def _generator_command(group, work, options, endpoints=None):
             *(f"{port}={_prefix(prefix, work)}" for port, prefix in endpoints or group.endpoints)]
 
 
-def _generate_for(group, work, seconds, _rate):
+def generate_for(group, work, seconds, _rate=None):
     return _generate(group, work, ["--seconds", str(seconds)])
 
 

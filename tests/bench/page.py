@@ -11,6 +11,9 @@ import servers
 from load import Data, Figures
 
 COLLECTION_MARKS = ("<!-- collections: begin -->", "<!-- collections: end -->")
+OWN_MARKS = ("<!-- beside itself: begin -->", "<!-- beside itself: end -->")
+PIPELINE_MARKS = ("<!-- pipelines: begin -->", "<!-- pipelines: end -->")
+PIPELINE_PAGE = "pipelines.md"  # beside the page that is written
 
 
 @dataclasses.dataclass
@@ -23,8 +26,12 @@ class Line:
     baseline: str = None  # what the peer is, if it is Kindred, too
 
 
-def marks(options):
-    return [report.LARGE_MARKS] if options.large else [report.MARKS, COLLECTION_MARKS]
+def marks(path, options):
+    """(file, marks) of each place that is written."""
+    if options.large:
+        return [(path, report.LARGE_MARKS)]
+    return [(path, report.MARKS), (path, COLLECTION_MARKS), (path, OWN_MARKS),
+            (path.with_name(PIPELINE_PAGE), PIPELINE_MARKS)]
 
 
 def write(path, rows, results, options, machine):
@@ -36,12 +43,20 @@ def write(path, rows, results, options, machine):
     if options.large:
         report.write(path, _blocks(rates(lines), peaks(memory), source), report.LARGE_MARKS)
         return
-    plain = [line for line in lines if not line.name.startswith("collections")]
-    collections = [dataclasses.replace(line, name=line.name.split(", ", 1)[1].split(";")[0])
-                   for line in lines if line not in plain and not line.baseline]
+    sections = ("collections", "pipelines", "beside itself")
+    plain = [line for line in lines if not line.name.startswith(sections)]
+    collections, pipelines, own = (_section(lines, name) for name in sections)
+    collections = [line for line in collections if not line.baseline]
+    report.write(path.with_name(PIPELINE_PAGE), _blocks(rates(pipelines), source), PIPELINE_MARKS)
+    report.write(path, _blocks(costs(own), source), OWN_MARKS)
     report.write(path, _blocks(main_tables(plain, memory), source), report.MARKS)
     report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)
     path.with_suffix(".svg").write_text(chart(plain), encoding="utf-8")
+
+
+def _section(lines, name):
+    return [dataclasses.replace(line, name=line.name.split(", ", 1)[1].split(";")[0])
+            for line in lines if line.name.startswith(name)]
 
 
 def _line(row, results, usual):
@@ -82,6 +97,13 @@ def rates(lines):
     rate = _once(_rate)
     return _table(("load", "Kindred, op/s", "peer, op/s", "ratio (range)"),
                   [(line.name, rate(line.ours), rate(line.peer), _ratio(line)) for line in lines])
+
+
+def costs(lines):
+    return _table(("load", "op/s", "ratio (range)", "CPU time for each, ratio"),
+                  [(line.name, _rate(line.ours), _ratio(line),
+                    f"{line.ours.cpu_s_per_million / line.peer.cpu_s_per_million:.1f}")
+                   for line in lines])
 
 
 def _latencies(lines):

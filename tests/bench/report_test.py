@@ -202,16 +202,19 @@ def test_only_what_is_between_the_marks_is_replaced(directory):
 
 def test_the_manual_gets_narrow_tables_with_each_rate_once_and_a_chart(directory):
     manual = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance.md"
-    usual = [*ROWS, *all_rows.collections(DATA.keys, 5000, "wait")]
+    usual = [*ROWS, *all_rows.collections(DATA.keys, 5000, "wait"),
+             *all_rows.pipelines(DATA.keys), *all_rows.beside_itself(DATA.keys)]
+    pipelines = pathlib.Path(shutil.copy(manual.with_name(page.PIPELINE_PAGE), directory))
     for large, rows in ((False, usual), (True, list(all_rows.large(DATA.keys)))):
         document = pathlib.Path(shutil.copy(manual, directory))
         results = report.Results()
         for rate, (server, work) in enumerate(sum(compared(rows), []), 9_000_000):
-            results.add(server, work, Figures(rate, 1, 2), None, [])
+            results.add(server, work, Figures(rate, 1, 2, 3), None, [])
             results.add_group(server, work.data, 100, "server")
         options = types.SimpleNamespace(rounds=1, seconds=1, keys=DATA.keys, large=large)
         page.write(document, rows, results, options, {"machine": "a test"})
         text = document.read_text(encoding="utf-8")
+        text += "" if large else pipelines.read_text(encoding="utf-8")
         for row in rows:
             assert text.count(f"| {results.full(row.ours, row.work).rate:,.0f} |") == 1, row
         assert max(line.count(" | ") for line in text.splitlines()) <= 4

@@ -2,8 +2,10 @@
 
 import dataclasses
 
+from cache_load import TTL_SECONDS
 from collection_load import key_of
 from load import Data, Work
+from pipeline_load import UNITS
 
 PIPELINES = (1, 16)
 STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
@@ -79,9 +81,8 @@ def collections(keys, elements, wait, quick=False):
                   target)
     if not quick:  # it needs packages from npm
         jobs = Work("BullMQ with 10 workers", 1, data, "bullmq", words=("bullmq",))
-        for ours, how in (("kindred_three", ""), ("kindred_three_colocated", ", with colocate")):
-            yield Row(f"collections, jobs of {jobs.command}{how}", ours, jobs, "redis_always", jobs,
-                      0.5)
+        yield Row(f"collections, jobs of {jobs.command}, with colocate", "kindred_three_colocated",
+                  jobs, "redis_always", jobs, 0.5)
     if quick:  # one of each sort
         kinds = {kind[1]: kind for kind in kinds}.values()
     for ours, plain, _ in kinds:
@@ -91,6 +92,45 @@ def collections(keys, elements, wait, quick=False):
         else:
             yield Row(f"collections beside Redis, {ours.command}; the cluster's with {wait.upper()}",
                       "kindred_three", ours, "redis_cluster", dataclasses.replace(ours, wait=wait))
+
+
+def pipelines(keys, quick=False):
+    """What programs send on one connection, and BullMQ with default settings."""
+    data = Data(keys)
+    for unit in list(UNITS)[-2 if quick else 0:]:
+        work = Work(unit, 1, data, "pipeline", words=(unit,))
+        yield Row(f"pipelines, {unit}", "kindred_three", work, "redis_always", work, 0.1)
+    if quick:  # it needs packages from npm
+        return
+    for name, mode, target in (("BullMQ's addBulk of 1,000 jobs", ("add",), 0.25),
+                               ("jobs of BullMQ with 10 workers", (), 0.4)):
+        work = Work(name, 1, data, "bullmq", words=("bullmq", *mode))
+        yield Row(f"pipelines, {name}", "kindred_three", work, "redis_always", work, target)
+
+
+def beside_itself(keys, quick=False):
+    """What it costs to have strict order, more nodes than replicas, or keys that go."""
+    data = Data(keys)
+
+    def row(name, ours, work, target=None, plain=None):
+        return Row(f"beside itself, {name}", ours, work, "kindred_three", plain or work, target)
+
+    yield row("strict order, SET on one connection", "kindred_three_strict",
+              Work("SET", 1, data, "pipeline", words=("SET",)), 0.7)
+    if quick:
+        return
+    yield row("strict order, SET", "kindred_three_strict", Work("set", 16, data, "kindred_load"), 0.7)
+    for pipeline in PIPELINES:
+        yield row("GET on six nodes", "kindred_six", Work("get", pipeline, data))
+
+    def new_keys(tool, *options):
+        return Work(" ".join(["SET of new keys", *options]), 16, data, tool, absent=True,
+                    words=("SET", "__prefix____rand_int__", data.value, *options))
+
+    yield row("new keys at maxmemory", "kindred_three_full", new_keys("cache"), 0.7,
+              new_keys("kindred_load"))
+    yield row(f"new keys with EX {TTL_SECONDS}", "kindred_three",
+              new_keys("cache", "EX", str(TTL_SECONDS)), 0.7, new_keys("kindred_load", "EX", "86400"))
 
 
 def _small_collections(data):

@@ -230,6 +230,20 @@ def kindred_three(folder, _keys, *arguments):
     return Group(kindred.Cluster(folder, 3, ("--threads", threads, *arguments)).start())
 
 
+def kindred_six(folder, _keys):
+    threads = max(1, (os.cpu_count() or 1) // 6)
+    return Group(kindred.Cluster(folder, 6, ("--threads", threads)).start())
+
+
+def kindred_three_strict(folder, keys):
+    return kindred_three(folder, keys, "--pipeline-order", "strict")
+
+
+def kindred_three_full(folder, keys):
+    return kindred_three(folder, keys, "--maxmemory", keys * (KEY_BYTES + VALUE_BYTES),
+                         "--maxmemory-policy", "allkeys-lru")
+
+
 def kindred_three_read_one(folder, keys):
     return kindred_three(folder, keys, "--read-quorum", "1")
 
@@ -257,6 +271,9 @@ SERVERS = {
     "kindred_little": (kindred_little, "Kindred, one node, cache of a tenth"),
     "kindred_cold": (kindred_cold, "Kindred, one node, 64 MB of cache"),
     "kindred_three": (kindred_three, "Kindred, three nodes"),
+    "kindred_six": (kindred_six, "Kindred, six nodes"),
+    "kindred_three_strict": (kindred_three_strict, "Kindred, three nodes, pipeline-order strict"),
+    "kindred_three_full": (kindred_three_full, "Kindred, three nodes, at maxmemory"),
     "kindred_three_read_one": (kindred_three_read_one, "Kindred, three nodes, read-quorum 1"),
     "kindred_three_colocated": (kindred_three_colocated, "Kindred, three nodes, colocate bull:*:"),
     "kindred_three_atomic": (kindred_three_atomic, "Kindred, three nodes, atomic-multi-key yes"),
