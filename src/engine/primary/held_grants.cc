@@ -1,6 +1,7 @@
 #include "primary/held_grants.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <utility>
 
@@ -14,11 +15,16 @@ namespace {
 constexpr uint32_t kAskedAgainMax = 4;  // a question whose answer nobody waits for
 constexpr uint64_t kInUseMs = 30000;    // grants that were wanted so recently are renewed
 constexpr uint64_t kMoments = 4;        // at which stripes renew, in half a grant's time
-// Two nodes that ask for a vnode at the same moment refuse each other. Each asks again up to so
-// much later, so that it is seldom the same moment again.
-constexpr uint64_t kApartMs = 61;
 // So long after this node has stood aside others may still be writing in its place.
 constexpr uint64_t kHandOverMs = 1000;
+
+// Two nodes that ask for a vnode at the same moment refuse each other. Each asks again so much
+// later. It differs from try to try, or two nodes with the same delay would meet for ever.
+uint64_t ApartMs(uint64_t actor, uint32_t asked_again) {
+  constexpr uint64_t kApartMsMax = 61;
+  constexpr uint32_t kBitsPerTry = 7;
+  return std::rotr(actor, static_cast<int>(asked_again * kBitsPerTry % 64)) % kApartMsMax;
+}
 
 // Grants reach no further than this, but for a millisecond at a time.
 uint64_t HorizonOf(const PrimaryParts& parts, const Turn& turn) {
@@ -374,7 +380,7 @@ void HeldGrants::OnTick(const Turn& turn) {
     if (!MayCompete(parts_.settings.rules, vnode, *turn.view)) {
       if (held.round != 0 || !held.waiting.empty()) failed.push_back(vnode);
     } else if (held.round != 0) {
-      const uint64_t apart_ms = parts_.clock.actor() % kApartMs;
+      const uint64_t apart_ms = ApartMs(parts_.clock.actor(), held.asked_again);
       const uint64_t again_ms = held.asked_ms + AskAgainMs(held.asked_again, *turn.view) + apart_ms;
       due_ms_ = std::min(due_ms_, again_ms);
       if (turn.now_ms < again_ms) continue;
