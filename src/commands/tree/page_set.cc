@@ -74,6 +74,8 @@ void PageSet::Free(uint64_t number, size_t bytes) {
 
 void PageSet::CheckChanged(size_t pages) const {
   if (pages <= changed_max_) return;
+  // It counts as long, so that it leaves a pipeline's segment. By itself it can be staged.
+  source_.Spend(pages * kStepsToWritePage);
   Fail(std::string(kTooManyPagesChanged) + std::to_string(changed_max_) +
        " pages of a collection; nothing was done");
 }
