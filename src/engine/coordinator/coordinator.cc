@@ -74,7 +74,8 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
     return at_once;
   }
   const size_t before = reply->size();
-  const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args);
+  const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args) &&
+                        !NeedsScript(*request.row, request.args);
   const KeyRange keys = KeysOf(*request.row, request.args);
   if (is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
   reply->resize(before);
