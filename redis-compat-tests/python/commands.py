@@ -41,10 +41,8 @@ EXPECTED = {
 EXPECTED_KEYS = re.compile(r"GETKEYSANDFLAGS (pfcount|sinterstore|XREADGROUP) .*|\w+ pfmerge w0|"
                            r"\w+ (z(rev)?rank|z(diff|inter|union)store) w0 w1 w2.*")
 COLLECTIONS = {"hash", "list", "set", "sorted-set", "stream", "geo", "hyperloglog"}
-# Subcommands that only one of them has: Redis 7.2 has some more, and Kindred has no client-side
-# caching.
-ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid",
-                "client|caching", "client|tracking"}
+# Subcommands that only one of them has: Redis 7.2 has some more, and one is Kindred's own.
+ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid", "client|pipeline-order"}
 
 
 def names(client):

@@ -13,6 +13,7 @@ constexpr uint32_t kExactClients = 12;
 
 ExactClients::ExactClients(World& world, size_t nodes)
     : world_(world), nodes_(nodes), pipelines_(world, kExactTimeoutMs) {
+  pipelines_.Avoid(nodes);
   for (uint32_t client = 0; client < kExactClients; ++client) Next(client);
 }
 

@@ -57,7 +57,7 @@ void KeyPairs::AddWrites(Pair& pair, std::deque<PipelinedClient::Command>* comma
 // Where the order of reads is promised as well, the reader does not wait either.
 void KeyPairs::Read(Pair& pair) {
   const size_t node = world_.random().Below(world_.size());
-  if (!world_.can_serve_clients(node)) return;
+  if (node == avoided_ || !world_.can_serve_clients(node)) return;
   Counts& counts = pair.read.emplace_back();
   const std::vector<std::string> read_first = {"get", pair.first};
   const std::vector<std::string> read_second = {pair.way == Way::kHandOver ? "llen" : "get",

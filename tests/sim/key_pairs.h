@@ -22,6 +22,8 @@ class KeyPairs {
 
   // Sends a pipeline, and starts its readers. REQUIRES: the client's last one has ended.
   std::shared_ptr<PipelinedClient> Begin(uint32_t client, size_t node);
+  // No further reader goes to this node.
+  void Avoid(size_t node) { avoided_ = node; }
 
   // Empty: nothing is.
   std::string Wrong() const;
@@ -49,6 +51,7 @@ class KeyPairs {
   static std::string WrongOf(const Pair& pair);
 
   World& world_;
+  size_t avoided_ = SIZE_MAX;
   const uint64_t timeout_ms_;
   std::map<std::pair<uint32_t, Way>, Pair> pairs_;
   std::string wrong_;

@@ -30,6 +30,7 @@ class Pipelines {
 
   // A client sends some INCRs to a node; nothing happens as long as earlier ones are in flight.
   void Begin(uint32_t client, size_t node);
+  void Avoid(size_t node) { pairs_.Avoid(node); }
 
   // All INCRs in the order in which they were sent, for the check of linearizability.
   const std::vector<Op>& history() const { return history_; }

@@ -23,6 +23,7 @@ class RollingClients {
   // The clients of this node go to others, and finish what they have begun.
   void Avoid(size_t node) {
     avoided_ = node;
+    pipelines_.Avoid(node);
     world_.RunUntil(world_.now_us() + 300'000);
   }
   void Stop() {

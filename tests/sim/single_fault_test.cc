@@ -25,6 +25,7 @@ WorldOptions HealthyServers(size_t nodes, const Rules& rules) {
   options.calm = options.as_server = true;
   options.nodes = nodes;
   options.rules = rules;
+  options.trace = std::getenv("KINDRED_TRACE") != nullptr;
   return options;
 }
 

@@ -35,8 +35,8 @@ COMMANDS = ["blpop a b {s}", "brpop a b {s}", "blmove a b left left {s}", "brpop
             "xread block {ms} streams a b $ $", "xreadgroup group g me block {ms} streams s t > >"]
 
 
-def start(directory):
-    return Cluster(directory, options=OPTIONS).start()
+def start(directory, *options):
+    return Cluster(directory, options=[*OPTIONS, *options]).start()
 
 
 def reset(client):
@@ -263,8 +263,9 @@ def bytes_written(server):
 
 
 def test_a_push_does_not_cost_a_round_for_every_waiter(directory):
-    """A second key with a long name makes each try show in what its node sends to the primary."""
-    primary, server, _ = primary_first(start(directory), "{q}")
+    """A second key with a long name makes each try show in what its node sends to the primary.
+    Under a lease a try would send nothing."""
+    primary, server, _ = primary_first(start(directory, "--read-lease-ms", "0"), "{q}")
     name_bytes, waiters, pushes = 8000, 200, 20
     clients = [server.client(timeout=30) for _ in range(waiters)]
     before = bytes_written(server)
