@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-f4dfef8a}
+clean=${CLEAN:-9e9bcf2d}
 build=build-lint
 skipped=77
 
