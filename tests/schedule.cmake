@@ -38,7 +38,7 @@ set(KINDRED_LONG
   long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
-  overload:*fifth*,*as_many*
+  overload:*fifth*,*as_many*,*strict_order
   package:*until_a_purge
   partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node

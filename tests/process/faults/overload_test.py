@@ -1,9 +1,10 @@
 """With default settings, load alone gives no error reply. tests/bench/overload.py has the speeds."""
 
+import concurrent.futures
 import resource
 
 from flood import LOADS, fifth_of_a_core, flood, probe
-from kindred import Cluster, info, run, wait_until
+from kindred import Cluster, ReplyError, info, run, wait_until
 
 
 def withstand(cluster, load, connections, pipeline, seconds):
@@ -29,6 +30,25 @@ def test_flushes_beside_writers(directory):
         for _ in range(40):
             probe(cluster[2], 0.05)
             assert client("flushall") == "OK"
+
+
+def test_pipelines_of_transactions_and_in_strict_order(directory):
+    cluster = Cluster(directory).start()
+    connections, units = 150, 200
+
+    def send(number):
+        commands = [("CLIENT", "PIPELINE-ORDER", "strict" if number % 2 else "slot")]
+        for n in range(units):
+            commands += [("MULTI",), ("SADD", "queues", "q"), ("LPUSH", "q", n), ("EXEC",),
+                         ("INCR", f"count:{n % 20}"), ("SET", f"own:{number}:{n}", n)]
+        with cluster[number % 3].client(timeout=120) as client:
+            return [reply for reply in client.pipeline(commands) if isinstance(reply, ReplyError)]
+
+    with concurrent.futures.ThreadPoolExecutor(connections) as pool:
+        assert not sum(pool.map(send, range(connections)), [])
+    with cluster[0].client() as client:
+        assert client("LLEN", "q") == connections * units
+        assert sum(int(client("GET", f"count:{n}")) for n in range(20)) == connections * units
 
 
 def test_every_load_on_a_fifth_of_a_core(directory):
