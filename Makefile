@@ -94,6 +94,7 @@ bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and
 	$(configure_tests)
 	$(build) --target kindred kindred_load plain_store
 	PEER="$(PEER)" KVROCKS="$(KVROCKS)" tests/bench/compare.py $(BENCH)
+	$(if $(BENCH),,PEER="$(PEER)" tests/bench/transfers.py)
 
 asan tsan: deps-build-package-test
 	cmake --preset $@

@@ -410,6 +410,9 @@ int Main(int argc, char** argv) {
       ->option_text("HOST:PORT")
       ->type_name("HOST:PORT")
       ->required();
+  bool is_deep = false;
+  repair->add_flag("--deep", is_deep,
+                   "First read all files and records of the node, to find damage");
   AddConnectionOptions(repair, &connection.user, &connection.tls);
 
   std::string damaged_dir;
@@ -443,7 +446,7 @@ int Main(int argc, char** argv) {
   if (*backups.rdb) return RunExport(backup_options, connection.tls);
   if (*status) return RunStatus(address, as_json, connection);
   if (*hot) return RunHot(address, hot_keys, connection);
-  if (*repair) return RunRepair(address, connection);
+  if (*repair) return RunRepair(address, is_deep, connection);
   if (*imports) return Import(*imports, import_options);
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, connection);

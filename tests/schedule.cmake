@@ -15,7 +15,7 @@ set(KINDRED_SIDE_BY_SIDE
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
-  bench_quick bench_quick_large large_cluster memory service
+  bench_quick bench_quick_large bench_quick_transfers large_cluster memory service
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
@@ -42,6 +42,7 @@ set(KINDRED_LONG
   package:*until_a_purge
   partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node
+  range_stream:*over_tls,*missed_much*,*own_site
   remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
   repair:*who_interrupts*
   restart:*expire_together*
@@ -49,5 +50,5 @@ set(KINDRED_LONG
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*survives_the_death*,*keeps_changing*
-  succession:*while_clients_write,*not_a_second_one,*another_node_is_away
+  succession:*a_scrub*,*while_clients_write,*not_a_second_one,*another_node_is_away
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

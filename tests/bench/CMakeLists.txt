@@ -31,5 +31,7 @@ kindred_test(bench_quick bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/compare.py --quick)
 kindred_test(bench_quick_large bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/compare.py --quick --large)
-set_property(TEST bench_quick bench_quick_large APPEND PROPERTY ENVIRONMENT
+kindred_test(bench_quick_transfers bench 300
+  ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/transfers.py --keys 20000 --seconds 0.3 --rounds 1)
+set_property(TEST bench_quick bench_quick_large bench_quick_transfers APPEND PROPERTY ENVIRONMENT
   "KINDRED_LOAD=$<TARGET_FILE:kindred_load>" "KINDRED_PLAIN_STORE=$<TARGET_FILE:plain_store>")

@@ -27,8 +27,10 @@ class SnapshotContents final : public PageSource {
  public:
   void AddPage(std::string_view page) {
     for (ByteReader in(page); !in.AtEnd();) {
-      const std::string key(in.Bytes().substr(kRecordKeyPrefixBytes));
-      const Record record = DecodeStoredRecord(in.Bytes()).value();
+      const std::string_view record_key = in.Bytes(), bytes = in.Bytes();
+      by_slot[SplitRecordKey(record_key)->slot].append(record_key).append(bytes);
+      const std::string key(record_key.substr(kRecordKeyPrefixBytes));
+      const Record record = DecodeStoredRecord(bytes).value();
       if (const Version* newest = NewestLive(record, 0)) versions_[key] = *newest;
     }
   }
@@ -48,6 +50,8 @@ class SnapshotContents final : public PageSource {
               [&](std::string_view each) { elements.emplace(each); });
     return elements;
   }
+
+  std::map<uint16_t, std::string> by_slot;  // all bytes
 
  private:
   Found Read(const PageName& name, uint8_t, uint64_t hash, SharedBytes* bytes) override {
@@ -74,6 +78,7 @@ class SnapshotStory {
 
   std::string wrong;
   int checked = 0;
+  int unchanged_slots = 0;
 
  private:
   struct Reading {
@@ -81,6 +86,7 @@ class SnapshotStory {
     uint64_t connection = 0;
     std::set<std::string> acknowledged;  // when it began
     SnapshotContents contents;
+    std::string digests;
   };
   struct Payment {
     std::string from, to;
@@ -137,8 +143,9 @@ class SnapshotStory {
           ReplyNode reply;
           ASSERT_TRUE(ParseReply(bytes, &reply).ok());
           if (reply.items.empty() && !bytes.starts_with("-TRYAGAIN")) return;
-          if (reply.items.size() == 2) reading->contents.AddPage(reply.items[1].text);
-          if (bytes.starts_with("*2\r\n:" + std::to_string(kSlots))) return Check(*reading);
+          if (reply.items.size() == 4) reading->digests = reply.items[3].text;
+          if (reply.items.size() == 3) reading->contents.AddPage(reply.items[1].text);
+          if (bytes.starts_with("*3\r\n:" + std::to_string(kSlots))) return Check(*reading);
           world_.After(1000, [this, reading] {
             Ask(reading, {"kindred", "snapshot", "next", "20"});
           });
@@ -147,6 +154,7 @@ class SnapshotStory {
 
   void Check(Reading& reading) {
     ++checked;
+    CheckDigests(reading);
     std::set<std::string> journal;
     try {
       for (uint64_t i = 0; i < kJournals; ++i)
@@ -171,6 +179,19 @@ class SnapshotStory {
     }
   }
 
+  // An incremental backup keeps what it has of a slot with the same digest.
+  void CheckDigests(Reading& reading) {
+    ByteReader in(reading.digests);
+    for (uint16_t slot = 0; slot < kSlots; ++slot) {
+      const uint64_t digest = in.U64();
+      if (digest == 0) continue;
+      const std::string& bytes = reading.contents.by_slot[slot];
+      const auto [known, is_new] = by_digest_.try_emplace({slot, digest}, bytes);
+      unchanged_slots += is_new ? 0 : 1;
+      if (known->second != bytes) wrong = "a slot has changed, and its digest has not";
+    }
+  }
+
   // A sloppy quorum need not meet the nodes of the snapshot.
   bool MayBeOutOfReach(const std::string& id) const {
     return id.starts_with('h') && world_.stand_ins();
@@ -183,6 +204,7 @@ class SnapshotStory {
   uint64_t last_number_ = 0;
   std::map<std::string, Payment> payments_;
   std::set<std::string> acknowledged_;
+  std::map<std::pair<uint16_t, uint64_t>, std::string> by_digest_;
 };
 
 WorldOptions SnapshotWorld(uint64_t seed) {
@@ -195,12 +217,14 @@ WorldOptions SnapshotWorld(uint64_t seed) {
 TEST(Snapshots, HoldWholeTransactionsAndAllAcknowledgedWrites) {
   const char* asked = std::getenv("SNAPSHOT_SEEDS");
   const int seeds = asked != nullptr ? std::stoi(asked) : 150;
-  int checked = 0;
+  int checked = 0, unchanged_slots = 0;
   for (int seed = 1; seed <= seeds; ++seed) {
     const SnapshotStory story(seed, SnapshotWorld(seed));
     EXPECT_EQ(story.wrong, "") << "seed " << seed << Describe(SnapshotWorld(seed));
     checked += story.checked;
+    unchanged_slots += story.unchanged_slots;
   }
+  EXPECT_GT(unchanged_slots, seeds);
   EXPECT_GT(checked, 3 * seeds);
 }
 
@@ -215,6 +239,8 @@ bool SnapshotsFailWithout(Rule Rules::*rule) {
 
 TEST(SnapshotSabotage, FreezeStores) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::freeze_stores)); }
 TEST(SnapshotSabotage, Majority) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_majority)); }
+TEST(SnapshotSabotage, Digests) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_digests)); }
+TEST(SnapshotSabotage, InFlight) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_in_flight)); }
 TEST(SnapshotSabotage, Groups) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_groups)); }
 TEST(SnapshotSabotage, Decisions) { EXPECT_TRUE(SnapshotsFailWithout(&Rules::snapshot_decisions)); }
 

@@ -155,7 +155,10 @@ World::World(uint64_t seed, const WorldOptions& options)
       settings.pruned_pages_max = OneOf<size_t>(pages, {2, 5});
     }
   }
+  settings.frame_entries_max = std::array<uint32_t, 3>{1, 3, 512}[seed % 3];
+  settings.streamed_keys_min = seed % 4 == 0 ? 32 : 1;
   if (options.healing) settings.anti_entropy_ms = 300;
+  if (options.healing && seed % 2 == 0) settings.scrub_ms = 1000;
   if (options.settling) {
     settings.settle_after_ms = settings.request_timeout_ms + 10;
     settings.settle_rest_ms = OneOf<uint64_t>(leases, {0, 5, 100});

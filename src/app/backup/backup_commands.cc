@@ -38,6 +38,7 @@ class BackupCommand {
     HeedInterrupts();
     control_.bytes_per_s = options.bytes_per_s;
     control_.on_progress = [this](auto... progress) { return ShowProgress(progress...); };
+    control_.on_bytes = [this](uint64_t bytes) { bytes_ = bytes; };
     control_.on_warning = [this](std::string_view sentence) { Warn(sentence); };
   }
 
@@ -186,7 +187,7 @@ class BackupCommand {
   }
 
   // Each call begins with the node behind the last one.
-  ImportTarget::Connect ToAnyNode() {
+  RetryingClient::Connect ToAnyNode() {
     return [this] {
       absl::StatusOr<RedisClient> client;
       for (size_t i = 0; i < nodes_.size() && !client.ok(); ++i)
@@ -200,13 +201,15 @@ class BackupCommand {
     if (IsInterrupted()) return absl::CancelledError();
     const Clock::time_point now = Clock::now();
     if (stage != stage_ || done < done_) begun_ = now;
+    if (stage != stage_) bytes_ = 0;
+    if (stage == JobControl::Stage::kChecksums) bytes_ = done;
     stage_ = stage;
     done_ = done;
     if (now < next_shown_) return absl::OkStatus();
     next_shown_ = now + std::chrono::milliseconds(100);
     line_.Show({static_cast<int64_t>(done), static_cast<int64_t>(all),
                 std::chrono::round<std::chrono::seconds>(now - begun_).count(),
-                kNotes[static_cast<size_t>(stage)]});
+                kNotes[static_cast<size_t>(stage)], static_cast<int64_t>(bytes_)});
     return absl::OkStatus();
   }
 
@@ -231,6 +234,7 @@ class BackupCommand {
   ProgressLine line_;
   std::optional<JobControl::Stage> stage_;
   uint64_t done_ = 0;
+  uint64_t bytes_ = 0;
   Clock::time_point begun_, next_shown_;
 };
 

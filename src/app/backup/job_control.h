@@ -17,6 +17,8 @@ struct JobControl {
   // Called often. An error ends the job, and is its result.
   std::function<absl::Status(Stage stage, uint64_t done, uint64_t all)> on_progress =
       [](Stage, uint64_t, uint64_t) { return absl::OkStatus(); };
+  // So many bytes have been moved in the stage.
+  std::function<void(uint64_t bytes)> on_bytes = [](uint64_t) {};
   std::function<void(std::string_view sentence)> on_warning = [](std::string_view) {};
 };
 

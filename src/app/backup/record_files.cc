@@ -150,6 +150,15 @@ absl::Status RecordFileWriter::Add(std::string_view key, std::string_view value)
   return status();
 }
 
+absl::Status RecordFileWriter::Keep(
+    std::string_view from, std::string_view until,
+    absl::FunctionRef<bool(std::string_view key, std::string_view value)> keeps) {
+  for (; base_.valid() && base_.key() < until; base_.Next()) {
+    if (base_.key() < from || !keeps(base_.key(), base_.value())) Put(base_.key(), "");
+  }
+  return status();
+}
+
 absl::Status RecordFileWriter::Finish() {
   for (; base_.valid(); base_.Next()) Put(base_.key(), "");
   if (table_->status.ok()) table_->status = table_->writer.Finish();

@@ -2,6 +2,7 @@
 // it. An empty value is a deletion.
 //
 //   record key            -> record                        snapshot/client_snapshots.h
+//   0xff "digest" slot:u16 -> digest:u64                   where the slot has one
 //   0xff "functions"      -> the payload of FUNCTION DUMP
 //   0xff "summary"        -> time_ms:u64 epoch_ms:u64 keys:u64 used_dbs:u16 databases
 //   0xff "users"          -> the lines of ACL LIST
@@ -17,11 +18,13 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "topology/database_map.h"
 
 namespace kindred {
 
+inline constexpr std::string_view kDigestEntry = "\377digest";
 inline constexpr std::string_view kFunctionsEntry = "\377functions";
 inline constexpr std::string_view kSummaryEntry = "\377summary";
 inline constexpr std::string_view kUsersEntry = "\377users";
@@ -73,6 +76,9 @@ class RecordFileWriter {
 
   // The keys must ascend.
   absl::Status Add(std::string_view key, std::string_view value);
+  // The base's entries of a range stay, as far as `keeps` says so. It counts as adding them.
+  absl::Status Keep(std::string_view from, std::string_view until,
+                    absl::FunctionRef<bool(std::string_view key, std::string_view value)> keeps);
   absl::Status Finish();
 
  private:

@@ -56,7 +56,7 @@ absl::Status CheckRestoreTarget(RedisClient& client, const SnapshotSummary& snap
 
 // The backup becomes an RDB stream, which is imported. Returns the keys with siblings, too.
 absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
-                                                             ImportTarget& target,
+                                                             RetryingClient& target,
                                                              const LoadOptions& options) {
   BytePipe pipe;
   absl::StatusOr<ExportSummary> written;
@@ -78,7 +78,7 @@ absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
 
 // A write with an empty context replaces nothing. The newest version is written last.
 absl::Status RestoreSiblings(std::string_view key, const Record& record, uint64_t epoch_ms,
-                             ImportTarget& target) {
+                             RetryingClient& target) {
   std::vector<const Version*> versions;
   for (auto it = record.versions.rbegin(); it != record.versions.rend(); ++it) {
     if (&*it != Newest(record) && it->kind == Kind::kString) versions.push_back(&*it);
@@ -96,7 +96,7 @@ absl::Status RestoreSiblings(std::string_view key, const Record& record, uint64_
 }
 
 absl::Status RestoreAllSiblings(RecordFiles& files, const SnapshotSummary& snapshot,
-                                ImportTarget& target, const JobControl& control) {
+                                RetryingClient& target, const JobControl& control) {
   const auto restore = [&](const RecordKeyParts& key, uint8_t db, const Record& record) {
     if (!HasConflict(record)) return absl::OkStatus();
     if (std::ranges::any_of(record.versions, IsCollection, &Version::kind)) {
@@ -155,7 +155,7 @@ absl::Status RestoreUsersAndEnd(const std::string& users, std::string_view own_u
 }  // namespace
 
 absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string& name,
-                                          const ImportTarget::Connect& connect,
+                                          const RetryingClient::Connect& connect,
                                           std::string_view user, const JobControl& control) {
   const auto snapshot = files.Summary();
   const auto users = snapshot.ok() ? files.Get(kUsersEntry) : snapshot.status();
@@ -168,15 +168,17 @@ absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string&
   LoadOptions options;
   options.bytes_per_s = control.bytes_per_s;
   options.on_warning = control.on_warning;
-  options.on_progress = [&keys](const LoadSummary& so_far) {
+  options.on_progress = [&keys, &control](const LoadSummary& so_far) {
+    control.on_bytes(so_far.bytes);
     keys = so_far.keys + so_far.expired_keys;
   };
   options.is_cancelled = [&] {
     return !control.on_progress(JobControl::Stage::kKeys, keys, snapshot->keys).ok();
   };
-  ImportTarget target(connect, options.is_cancelled);
+  RetryingClient target(connect, options.is_cancelled);
   if (const auto reply = target.Ask({"SET", kRestoringKey, name}); !reply.ok())
     return reply.status();
+  if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
   const auto restored = RestoreKeys(files, target, options);
   absl::Status status = restored.status();
   if (status.ok() && restored->second > 0)

@@ -18,7 +18,7 @@ namespace kindred {
 
 // `name` tells this backup from all others. `connect` logs in as `user`.
 absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string& name,
-                                          const ImportTarget::Connect& connect,
+                                          const RetryingClient::Connect& connect,
                                           std::string_view user, const JobControl& control);
 
 }  // namespace kindred

@@ -20,12 +20,32 @@ using std::chrono::steady_clock;
 constexpr int kDownloadsMax = 3;
 constexpr milliseconds kRetryFor(10'000);
 constexpr milliseconds kRetryAfter(500);
-// A page occupies an event loop, so it is short, unless the round trip is what takes the time.
-constexpr int kNearPageEntries = 200;
+// A page occupies an event loop, so it is short while clients are harmed, unless the round trip is
+// what takes the time.
+constexpr int kShortPageEntries = 200;
+constexpr int kNearPageEntries = 1000;
 constexpr int kFarPageEntries = 10'000;
 constexpr milliseconds kFarFrom(10);
-constexpr int kRestPerWork = 3;
+constexpr int64_t kFullPace = 100;
+constexpr int64_t kPaceOfOldNodes = 25;  // which tell none
 constexpr milliseconds kRestMax(250);
+
+// By slot; 0: it has none.
+using DigestsOfSlots = std::vector<uint64_t>;
+
+std::string KeyOfSlot(uint64_t slot) {
+  return RecordKeyOf({static_cast<uint16_t>(slot), 0, 0, {}});
+}
+
+DigestsOfSlots DigestsIn(RecordFiles& files) {
+  DigestsOfSlots digests(kSlots);
+  for (files.Seek(kDigestEntry); files.valid() && files.key().starts_with(kDigestEntry);
+       files.Next()) {
+    const uint16_t slot = ByteReader(files.key().substr(kDigestEntry.size())).U16();
+    if (slot < kSlots) digests[slot] = ByteReader(files.value()).U64();
+  }
+  return digests;
+}
 
 std::string_view TextOfReply(const redisReply& reply) {
   return reply.str == nullptr ? std::string_view() : std::string_view(reply.str, reply.len);
@@ -33,8 +53,13 @@ std::string_view TextOfReply(const redisReply& reply) {
 
 class Download {
  public:
-  Download(RedisClient& client, RecordFileWriter& file, const JobControl& control)
-      : client_(client), file_(file), control_(control), limiter_(control.bytes_per_s) {}
+  Download(RedisClient& client, RecordFileWriter& file, const DigestsOfSlots& of_base,
+           const JobControl& control)
+      : client_(client),
+        file_(file),
+        of_base_(of_base),
+        control_(control),
+        limiter_(control.bytes_per_s) {}
 
   absl::StatusOr<SnapshotSummary> Run(const SnapshotSource& source) {
     const auto functions = client_.AskText({"FUNCTION", "DUMP"});
@@ -42,7 +67,9 @@ class Download {
     const auto users = source.with_users ? AskForUsers() : std::string();
     absl::Status status = users.status();
     if (status.ok() && source.with_keys) status = Begin();
-    while (status.ok() && source.with_keys && slot_ < kSlots) status = CopyPage();
+    while (status.ok() && source.with_keys && slot_ < kSlots)
+      status = IsUnchanged(slot_) ? KeepSlot() : CopyPage();
+    if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
     if (status.ok()) status = file_.Add(kSummaryEntry, summary_.Encode());
     if (status.ok()) status = file_.Add(kUsersEntry, *users);
@@ -92,27 +119,71 @@ class Download {
     if ((*reply)->elements < 3) return Malformed();
     summary_.time_ms = (*reply)->element[0]->integer;
     summary_.epoch_ms = (*reply)->element[1]->integer;
+    ByteReader digests((*reply)->elements > 3 ? TextOfReply(*(*reply)->element[3]) : "");
+    for (uint64_t& digest : digests_) digest = digests.U64();
     ByteReader in(TextOfReply(*(*reply)->element[2]));
     return DatabaseMap::Decode(in, &summary_.databases) ? absl::OkStatus() : Malformed();
   }
 
+  bool IsUnchanged(uint64_t slot) const {
+    return digests_[slot] != 0 && digests_[slot] == of_base_[slot];
+  }
+
+  // A digest does not change when a key expires.
+  absl::Status KeepSlot() {
+    const auto is_dead = [this](const Version& version) {
+      return version.DeadAt(summary_.time_ms);
+    };
+    const auto keeps = [&](std::string_view key, std::string_view bytes) {
+      const std::optional<Record> record = DecodeStoredRecord(bytes);
+      if (record.has_value() && std::ranges::all_of(record->versions, is_dead)) return false;
+      Count(key);
+      return true;
+    };
+    absl::Status status = file_.Keep(KeyOfSlot(slot_), KeyOfSlot(slot_ + 1), keeps);
+    ++slot_;
+    return status.ok() ? Progress() : status;
+  }
+
+  absl::Status AddDigests() {
+    absl::Status status;
+    for (uint16_t slot = 0; slot < kSlots && status.ok(); ++slot) {
+      std::string key(kDigestEntry), digest;
+      ByteWriter(&key).U16(slot);
+      ByteWriter(&digest).U64(digests_[slot]);
+      if (digests_[slot] != 0) status = file_.Add(key, digest);
+    }
+    return status;
+  }
+
   absl::Status CopyPage() {
     const auto begun = steady_clock::now();
-    const bool is_far = slot_ > 0 && quickest_ > kFarFrom;
-    const int entries = is_far ? kFarPageEntries : kNearPageEntries;
-    const auto reply = Ask({"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)}, "TRYAGAIN");
+    const bool is_far = bytes_ > 0 && quickest_ > kFarFrom;
+    const int entries = is_far              ? kFarPageEntries
+                        : pace_ < kFullPace ? kShortPageEntries
+                                            : kNearPageEntries;
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)};
+    for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsUnchanged(until_);) ++until_;
+    // Older nodes know no range, and tell no digests.
+    if (until_ < kSlots || (slot_ > 0 && IsUnchanged(slot_ - 1)))
+      words.insert(words.end(), {std::to_string(slot_), std::to_string(until_)});
+    const auto reply = Ask(words, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
     if ((*reply)->elements < 2) return Malformed();
     const auto took = steady_clock::now() - begun;
     quickest_ = std::min(quickest_, took);
     slot_ = (*reply)->element[0]->integer;
+    pace_ = (*reply)->elements > 2
+                ? std::clamp<int64_t>((*reply)->element[2]->integer, 1, kFullPace)
+                : kPaceOfOldNodes;
     const std::string_view page = TextOfReply(*(*reply)->element[1]);
     if (absl::Status status = AddPage(page); !status.ok()) return status;
+    control_.on_bytes(bytes_ += page.size());
     limiter_.Wait(page.size(), [this] { return !Progress().ok(); });
     const auto worked = is_far ? took - quickest_ : took;
     if (control_.bytes_per_s == 0)
       std::this_thread::sleep_for(
-          std::min<steady_clock::duration>(kRestPerWork * worked, kRestMax));
+          std::min<steady_clock::duration>(worked * (kFullPace - pace_) / pace_, kRestMax));
     return absl::OkStatus();
   }
 
@@ -121,12 +192,16 @@ class Download {
       const std::string_view key = in.Bytes(), record = in.Bytes();
       if (!in.ok() || !IsRecordKey(key)) return Malformed();
       if (absl::Status status = file_.Add(key, record); !status.ok()) return status;
-      if (IsPageKey(key)) continue;
-      WarnIfUnfinished(key.substr(kRecordKeyPrefixBytes));
-      ++summary_.keys;
-      summary_.used_dbs |= 1u << DbOf(key);
+      Count(key);
     }
     return absl::OkStatus();
+  }
+
+  void Count(std::string_view record_key) {
+    if (!IsRecordKey(record_key) || IsPageKey(record_key)) return;
+    WarnIfUnfinished(record_key.substr(kRecordKeyPrefixBytes));
+    ++summary_.keys;
+    summary_.used_dbs |= 1u << DbOf(record_key);
   }
 
   void WarnIfUnfinished(std::string_view key) const {
@@ -140,10 +215,15 @@ class Download {
 
   RedisClient& client_;
   RecordFileWriter& file_;
+  const DigestsOfSlots& of_base_;
   const JobControl& control_;
   RateLimiter limiter_;
   SnapshotSummary summary_;
+  DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
   uint64_t slot_ = 0;
+  uint64_t until_ = 0;  // the next slot that is unchanged
+  uint64_t bytes_ = 0;
+  int64_t pace_ = kPaceOfOldNodes;
   steady_clock::duration quickest_ = steady_clock::duration::max();  // page
 };
 
@@ -152,11 +232,12 @@ class Download {
 absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
                                                  const std::string& path, RecordFiles& base,
                                                  const JobControl& control) {
+  const DigestsOfSlots of_base = DigestsIn(base);
   for (int downloads = 1;; ++downloads) {
     auto client = source.connect();
     if (!client.ok()) return client.status();
     RecordFileWriter file(path, base);
-    Download download(*client, file, control);
+    Download download(*client, file, of_base, control);
     auto summary = download.Run(source);
     const bool is_lost = absl::IsUnavailable(summary.status()) && download.has_begun();
     if (!is_lost || downloads == kDownloadsMax) return summary;

@@ -72,19 +72,19 @@ absl::StatusOr<std::vector<std::string>> ReadCheckpointIds(RetryingClient& targe
   return ids;
 }
 
-absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db,
-                             const RetryingClient::OnKeys& on_keys) {
+absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db, const OnScannedKeys& on_keys) {
   const CommandWords questions[] = {{"DBSIZE"}, {"EXISTS", kStateKey, kSourceIdsKey}};
   const auto counts = target.Run(db, questions);
   if (!counts.ok()) return counts.status();
   const int64_t own_keys = db == kStateDatabase ? (*counts)[1]->integer : 0;
-  return db != 0 && (*counts)[0]->integer == own_keys ? absl::OkStatus() : target.Scan(db, on_keys);
+  return db != 0 && (*counts)[0]->integer == own_keys ? absl::OkStatus()
+                                                      : ScanDatabase(target, db, on_keys);
 }
 
 absl::StatusOr<bool> AreSlotsEmpty(RetryingClient& target, const SlotSet& slots) {
   // DBSIZE may ask a replica that is behind, and SCAN reads a majority.
   for (int64_t db = 0; db < kTargetDatabases; ++db) {
-    absl::Status status = target.Scan(db, [&](const std::vector<std::string>& keys) {
+    absl::Status status = ScanDatabase(target, db, [&](const std::vector<std::string>& keys) {
       const auto counts = [&](const std::string& key) {
         return slots[KeySlot(key)] && !IsStateKey(db, key);
       };

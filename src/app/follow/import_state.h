@@ -44,8 +44,7 @@ absl::StatusOr<std::vector<std::string>> ReadCheckpointIds(RetryingClient& targe
 
 // A SCAN costs as much in an empty database as in a full one. So this leaves out any but the first
 // that DBSIZE calls empty, although a replica that is catching up may be wrong about that.
-absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db,
-                             const RetryingClient::OnKeys& on_keys);
+absl::Status ScanUnlessEmpty(RetryingClient& target, int64_t db, const OnScannedKeys& on_keys);
 
 absl::StatusOr<bool> AreSlotsEmpty(RetryingClient& target, const SlotSet& slots);
 // Of keys and functions.

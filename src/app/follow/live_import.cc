@@ -67,7 +67,7 @@ class LiveImport {
         source_(source),
         reporter_(reporter),
         is_interrupted_([this] { return stop_requests > heeded_requests_; }),
-        target_(connect_target, is_interrupted_) {
+        target_(connect_target, is_interrupted_, kPatient) {
     settings_.scans = options.scan;
     settings_.skip_unknown = options.skip_unknown;
     settings_.bytes_per_s = options.bytes_per_s;

@@ -1,6 +1,5 @@
 #include "follow/pipeline.h"
 
-#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -14,18 +13,6 @@ constexpr std::chrono::seconds kRetryTimeMax(60);
 constexpr std::chrono::milliseconds kRetryPause(200);
 constexpr std::chrono::milliseconds kCancelCheckEvery(20);
 constexpr size_t kErrorBytesShown = 300;
-
-constexpr std::string_view kPassingErrors[] = {"NOQUORUM",
-                                               "TRYAGAIN",
-                                               "LOADING",
-                                               "BUSY ",
-                                               "CLUSTERDOWN",
-                                               "MASTERDOWN",
-                                               "NOMASTERLINK",
-                                               "NOREPLICAS",
-                                               "MISCONF",
-                                               "OOM",
-                                               "ERR max number of clients"};
 
 const redisReply& NilReply() {
   static const redisReply nil = [] {
@@ -56,8 +43,7 @@ const redisReply& FieldIn(const redisReply& reply, std::string_view name) {
 absl::Status ErrorFrom(std::string_view server, std::string_view error) {
   constexpr std::string_view kAborted = "EXECABORT Transaction discarded because of: ";
   if (error.starts_with(kAborted)) error.remove_prefix(kAborted.size());
-  const bool passes = std::ranges::any_of(
-      kPassingErrors, [error](std::string_view code) { return error.starts_with(code); });
+  const bool passes = IsTransientError(error, kPatient);
   const std::string text =
       fmt::format("{} answers {}", server, Quoted(error.substr(0, kErrorBytesShown)));
   return passes ? absl::UnavailableError(text) : absl::FailedPreconditionError(text);
@@ -98,52 +84,10 @@ absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
   return absl::CancelledError("interrupted");
 }
 
-absl::Status RetryingClient::Select(int64_t db) {
-  if (!client_) {
-    auto client = connect_();
-    if (!client.ok()) return client.status();
-    client_ = *std::move(client);
-    db_ = 0;
-  }
-  if (std::exchange(db_, db) == db) return absl::OkStatus();
-  const auto reply = client_->Ask({"SELECT", std::to_string(db)});
-  return reply.ok() ? ErrorFrom(client_->name(), **reply) : reply.status();
-}
-
-absl::StatusOr<ReplyList> RetryingClient::Run(int64_t db, std::span<const CommandWords> commands,
-                                              std::optional<std::string_view> tolerated) {
-  absl::StatusOr<ReplyList> replies;
-  absl::Status outcome = RetryWhileUnavailable(is_cancelled_, [&] {
-    absl::Status status = Select(db);
-    if (status.ok()) {
-      replies = AskAll(*client_, commands);
-      status = replies.status();
-    }
-    for (size_t i = 0; status.ok() && i < commands.size(); ++i) {
-      const redisReply& reply = *(*replies)[i];
-      status = ErrorFrom(client_->name(), reply);
-      if (absl::IsFailedPrecondition(status) && tolerated &&
-          StringIn(reply).starts_with(*tolerated))
-        status = absl::OkStatus();
-    }
-    if (!status.ok()) client_.reset();
-    return status;
-  });
-  if (!outcome.ok()) return outcome;
-  return replies;
-}
-
-absl::StatusOr<RedisClient::Reply> RetryingClient::Ask(int64_t db, const CommandWords& command,
-                                                       std::optional<std::string_view> tolerated) {
-  auto replies = Run(db, {&command, 1}, tolerated);
-  if (!replies.ok()) return replies.status();
-  return std::move(replies->front());
-}
-
-absl::Status RetryingClient::Scan(int64_t db, const OnKeys& on_keys) {
+absl::Status ScanDatabase(RetryingClient& client, int64_t db, const OnScannedKeys& on_keys) {
   std::string cursor = "0";
   do {
-    const auto page = Ask(db, {"SCAN", cursor, "COUNT", "500"});
+    const auto page = client.Ask(db, {"SCAN", cursor, "COUNT", "500"});
     if (!page.ok()) return page.status();
     cursor = StringIn(ElementAt(**page, 0));
     if (cursor.empty()) return absl::DataLossError("a reply to SCAN has no cursor");

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "import/retrying_client.h"
 #include "tools/redis_client.h"
 
 namespace kindred {
@@ -45,31 +46,11 @@ bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_
 absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
                                    const std::function<absl::Status()>& attempt);
 
-// For commands that may run twice. It connects on first use, and retries.
-class RetryingClient {
- public:
-  using OnKeys = std::function<absl::Status(std::vector<std::string>& keys)>;
+inline constexpr auto kPatient = RetryingClient::Patience::kPatient;
 
-  RetryingClient(Connector connect, IsCancelled is_cancelled)
-      : connect_(std::move(connect)), is_cancelled_(std::move(is_cancelled)) {}
-
-  // An error reply fails all, unless it begins with `tolerated`.
-  absl::StatusOr<ReplyList> Run(int64_t db, std::span<const CommandWords> commands,
-                                std::optional<std::string_view> tolerated = {});
-  absl::StatusOr<RedisClient::Reply> Ask(int64_t db, const CommandWords& command,
-                                         std::optional<std::string_view> tolerated = {});
-
-  // All keys of a database, a page at a time. `on_keys` may use this client.
-  absl::Status Scan(int64_t db, const OnKeys& on_keys);
-
- private:
-  absl::Status Select(int64_t db);
-
-  Connector connect_;
-  IsCancelled is_cancelled_;
-  std::optional<RedisClient> client_;
-  int64_t db_ = 0;  // of client_
-};
+// All keys of a database, a page at a time. `on_keys` may use the client.
+using OnScannedKeys = std::function<absl::Status(std::vector<std::string>& keys)>;
+absl::Status ScanDatabase(RetryingClient& client, int64_t db, const OnScannedKeys& on_keys);
 
 }  // namespace kindred
 

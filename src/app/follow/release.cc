@@ -19,7 +19,7 @@ constexpr const char* kReleaseFieldScript =
     "redis.call('hpexpireat', KEYS[1], ARGV[2], 'fields', 1, ARGV[3]) end";
 
 // Does nothing unless `time` is a held one.
-absl::Status SendRelease(ImportTarget& writer, const char* script, const redisReply& time,
+absl::Status SendRelease(RetryingClient& writer, const char* script, const redisReply& time,
                          std::string_view key, std::string_view field = "") {
   const auto held_ms = static_cast<uint64_t>(std::max<int64_t>(time.integer, 0));
   const uint64_t true_ms = held_ms - HeldExpiry(0);
@@ -33,7 +33,7 @@ CommandWords ScanOfFields(const std::string& key, std::string_view cursor) {
 }
 
 // Releases one page of each hash, and leaves in `scans` those of the next pages.
-absl::Status ReleaseFieldPages(RetryingClient& reader, ImportTarget& writer, int64_t db,
+absl::Status ReleaseFieldPages(RetryingClient& reader, RetryingClient& writer, int64_t db,
                                std::vector<CommandWords>* scans) {
   constexpr size_t kFirstField = 4;
   const std::vector<CommandWords> asked = std::exchange(*scans, {});
@@ -59,7 +59,7 @@ absl::Status ReleaseFieldPages(RetryingClient& reader, ImportTarget& writer, int
   return status;
 }
 
-absl::Status ReleasePage(RetryingClient& reader, ImportTarget& writer, int64_t db,
+absl::Status ReleasePage(RetryingClient& reader, RetryingClient& writer, int64_t db,
                          const std::vector<std::string>& keys) {
   std::vector<CommandWords> questions, scans;
   for (const std::string& key : keys) {
@@ -79,8 +79,8 @@ absl::Status ReleasePage(RetryingClient& reader, ImportTarget& writer, int64_t d
 
 absl::Status ReleaseExpiries(const SourceMasters& masters, const ShardSettings& settings,
                              Reporter& reporter) {
-  RetryingClient reader(settings.connect_target, settings.is_cancelled);
-  ImportTarget writer(settings.connect_target, settings.is_cancelled);
+  RetryingClient reader(settings.connect_target, settings.is_cancelled, kPatient);
+  RetryingClient writer(settings.connect_target, settings.is_cancelled);
   int64_t done = 0, all = 0;
   for (int64_t db = 0; db < kTargetDatabases; ++db) {
     const auto size = reader.Ask(db, {"DBSIZE"});
@@ -98,7 +98,8 @@ absl::Status ReleaseExpiries(const SourceMasters& masters, const ShardSettings& 
       return !master.offset || std::ranges::count(master.databases, db) > 0;
     };
     const bool is_used = masters.empty() || std::ranges::any_of(masters, may_use);
-    absl::Status status = is_used ? reader.Scan(db, release) : ScanUnlessEmpty(reader, db, release);
+    absl::Status status =
+        is_used ? ScanDatabase(reader, db, release) : ScanUnlessEmpty(reader, db, release);
     if (!status.ok()) return status;
   }
   return writer.Flush();

@@ -28,7 +28,7 @@ class ScanPass {
   ScanPass(Shard& shard, RetryingClient& target)
       : shard_(shard),
         settings_(shard.settings()),
-        master_([this] { return Connect(); }, settings_.is_cancelled),
+        master_([this] { return Connect(); }, settings_.is_cancelled, kPatient),
         target_(target),
         limiter_(settings_.bytes_per_s) {}
 
@@ -38,7 +38,7 @@ class ScanPass {
     absl::Status status = CopyFunctions();
     for (const int64_t db : *databases) {
       if (status.ok())
-        status = master_.Scan(db, [&](const auto& keys) { return CopyPage(db, keys); });
+        status = ScanDatabase(master_, db, [&](const auto& keys) { return CopyPage(db, keys); });
     }
     for (int64_t db = 0; status.ok() && settings_.follows && db < kTargetDatabases; ++db) {
       status =

@@ -33,7 +33,7 @@ class ShardImport {
   explicit ShardImport(Shard& shard)
       : shard_(shard),
         settings_(shard.settings()),
-        target_(settings_.connect_target, settings_.is_cancelled),
+        target_(settings_.connect_target, settings_.is_cancelled, kPatient),
         writer_(settings_.connect_target, CheckpointKey(settings_.index), settings_.is_cancelled) {}
 
   absl::Status Run() {
@@ -103,8 +103,9 @@ class ShardImport {
     const auto bytes = link.BeginSnapshot();
     if (!bytes.ok()) return bytes.status();
     if (absl::Status status = DropOldCopy(); !status.ok()) return status;
-    ImportTarget target(settings_.connect_target, settings_.is_cancelled);
+    RetryingClient target(settings_.connect_target, settings_.is_cancelled);
     const LoadOptions options = OptionsFor(*bytes);
+    if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
     const auto summary = LoadRdb(link, target, options);
     if (!summary.ok()) return summary.status();
     options.on_progress(*summary);

@@ -48,11 +48,11 @@ class SideBySide {
       : masters_(masters),
         settings_(settings),
         reporter_(reporter),
-        target_(settings.connect_target, settings.is_cancelled),
+        target_(settings.connect_target, settings.is_cancelled, kPatient),
         limiter_(settings.bytes_per_s) {
     for (const SourceMaster& master : masters) {
       clients_.emplace_back([&source, &master] { return source.Connect(master.address); },
-                            settings.is_cancelled);
+                            settings.is_cancelled, kPatient);
       source_keys_ += master.keys;
     }
   }
@@ -102,7 +102,7 @@ class SideBySide {
     const auto databases = DatabasesInUse(master);
     if (!databases.ok()) return databases.status();
     for (const int64_t db : *databases) {
-      absl::Status status = master.Scan(db, [&](std::vector<std::string>& keys) {
+      absl::Status status = ScanDatabase(master, db, [&](std::vector<std::string>& keys) {
         compared_ += std::ssize(keys);
         ShowProgress();
         return CompareKeys(master, db, std::move(keys), *detail);

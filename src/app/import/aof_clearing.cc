@@ -12,7 +12,7 @@ constexpr size_t kGatheredKeyBytesMax = size_t{4} << 20;
 // Gathers keys, since an AOF names the same ones over and over, and changes the database often.
 class KeyClearer final : public RdbVisitor {
  public:
-  KeyClearer(const AofSurvey& survey, ImportTarget& target) : survey_(survey), target_(target) {}
+  KeyClearer(const AofSurvey& survey, RetryingClient& target) : survey_(survey), target_(target) {}
 
   // The other keys of the snapshot are simply replaced.
   absl::Status OnValue(const RdbKey& key, RdbObject&, RawObject) override {
@@ -51,13 +51,13 @@ class KeyClearer final : public RdbVisitor {
   }
 
   const AofSurvey& survey_;
-  ImportTarget& target_;
+  RetryingClient& target_;
   std::map<uint64_t, absl::flat_hash_set<std::string>> keys_;
   size_t bytes_ = 0;
 };
 
 // AlreadyExists: one of these databases has a key that is not `is_own`.
-absl::Status FindOtherKey(const std::set<uint64_t>& databases, ImportTarget& target,
+absl::Status FindOtherKey(const std::set<uint64_t>& databases, RetryingClient& target,
                           const LoadOptions& options,
                           absl::FunctionRef<bool(std::string_view)> is_own) {
   for (const uint64_t database : databases) {
@@ -77,7 +77,7 @@ absl::Status FindOtherKey(const std::set<uint64_t>& databases, ImportTarget& tar
 
 }  // namespace
 
-absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, ImportTarget& target,
+absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, RetryingClient& target,
                             const LoadOptions& options) {
   const auto none = [](std::string_view) { return false; };
   absl::Status status = FindOtherKey(survey.databases, target, options, none);

@@ -5,11 +5,11 @@
 #define KINDRED_IMPORT_AOF_CLEARING_H_
 
 #include "import/aof_survey.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
-absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, ImportTarget& target,
+absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, RetryingClient& target,
                             const LoadOptions& options);
 
 }  // namespace kindred

@@ -20,7 +20,7 @@ constexpr int kReplaysMax = 10;
 // One attempt.
 class AofReplay {
  public:
-  AofReplay(const AofSurvey& survey, ImportTarget& target, const LoadOptions& options,
+  AofReplay(const AofSurvey& survey, RetryingClient& target, const LoadOptions& options,
             LoadSummary& summary)
       : survey_(survey),
         target_(target),
@@ -96,7 +96,7 @@ class AofReplay {
   }
 
   const AofSurvey& survey_;
-  ImportTarget& target_;
+  RetryingClient& target_;
   const LoadOptions& options_;
   LoadSummary& summary_;
   RdbLoader loader_;
@@ -105,8 +105,8 @@ class AofReplay {
 
 }  // namespace
 
-absl::Status LoadAof(std::vector<InputFile> files, ImportTarget& target, const LoadOptions& options,
-                     LoadSummary& summary) {
+absl::Status LoadAof(std::vector<InputFile> files, RetryingClient& target,
+                     const LoadOptions& options, LoadSummary& summary) {
   const auto warn = [&](const absl::Status& why, std::string_view consequence) {
     if (options.on_warning)
       options.on_warning(fmt::format("{}; {}", std::string(why.message()), consequence));

@@ -8,12 +8,12 @@
 
 #include "import/input_file.h"
 #include "import/load_options.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
-absl::Status LoadAof(std::vector<InputFile> files, ImportTarget& target, const LoadOptions& options,
-                     LoadSummary& summary);
+absl::Status LoadAof(std::vector<InputFile> files, RetryingClient& target,
+                     const LoadOptions& options, LoadSummary& summary);
 
 }  // namespace kindred
 

@@ -66,7 +66,7 @@ end)lua",
   return true;
 }
 
-absl::Status ReleaseFields(ImportTarget& target, std::string_view key) {
+absl::Status ReleaseFields(RetryingClient& target, std::string_view key) {
   return ScanTargetFields(target, key, [&](const std::vector<std::string_view>& fields) {
     const std::string count = std::to_string(fields.size());
     std::vector<std::string_view> words = {"HPEXPIRETIME", key, "FIELDS", count};
@@ -81,7 +81,7 @@ absl::Status ReleaseFields(ImportTarget& target, std::string_view key) {
   });
 }
 
-auto AskOfEachKey(ImportTarget& target, std::string_view command, ImportTarget::Words keys) {
+auto AskOfEachKey(RetryingClient& target, std::string_view command, RetryingClient::Words keys) {
   std::vector<std::vector<std::string_view>> commands(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) commands[i] = {command, keys[i]};
   return target.AskAll(commands);
@@ -126,7 +126,7 @@ void HoldExpiryInPayload(std::string& payload) {
   }
 }
 
-absl::Status ReleaseExpiry(ImportTarget& target, ImportTarget::Words keys, bool has_fields) {
+absl::Status ReleaseExpiry(RetryingClient& target, RetryingClient::Words keys, bool has_fields) {
   const auto times = AskOfEachKey(target, "PEXPIRETIME", keys);
   absl::Status status = times.status();
   for (size_t i = 0; i < keys.size() && status.ok(); ++i) {

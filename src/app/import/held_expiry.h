@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "import/target.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
@@ -29,7 +29,7 @@ bool HoldExpiryIn(std::vector<std::string_view>& words, std::string* text);
 void HoldExpiryInPayload(std::string& payload);
 
 // Gives keys of the selected database their real times, and with `has_fields` also their fields.
-absl::Status ReleaseExpiry(ImportTarget& target, ImportTarget::Words keys, bool has_fields);
+absl::Status ReleaseExpiry(RetryingClient& target, RetryingClient::Words keys, bool has_fields);
 
 }  // namespace kindred
 

@@ -22,7 +22,8 @@ class LoadProgress {
     shown_ms_ = now_ms;
     line_.Show({static_cast<int64_t>(summary.bytes), static_cast<int64_t>(summary.total_bytes),
                 static_cast<int64_t>((now_ms - began_ms_ + 500) / 1000),
-                step_.empty() ? LoadedText(summary) : std::string(step_)});
+                step_.empty() ? LoadedText(summary) : std::string(step_),
+                step_.empty() ? static_cast<int64_t>(summary.bytes) : 0});
   }
 
   void Warn(std::string_view sentence) {
@@ -52,7 +53,7 @@ absl::StatusOr<RedisClient> ConnectToStandalonePort(const HostAndPort& address,
       fmt::format("{} is a cluster port; name the node's standalone port", client->name()));
 }
 
-bool HasUnfinishedImport(ImportTarget& target) {
+bool HasUnfinishedImport(RetryingClient& target) {
   if (!target.Select(kStateDatabase).ok()) return false;
   const auto exists = target.Ask({"EXISTS", kStateKey});
   return exists.ok() && (*exists)->integer != 0;
@@ -61,11 +62,9 @@ bool HasUnfinishedImport(ImportTarget& target) {
 absl::StatusOr<LoadSummary> ImportFile(const ImportOptions& options, const TlsOptions& tls) {
   const auto address = ParseHostAndPort(options.address);
   if (!address.ok()) return address.status();
-  ImportTarget target([&] { return ConnectToStandalonePort(*address, options.user, tls); },
-                      IsInterrupted);
-  const auto info = target.Ask({"INFO", "kindred"});
-  if (!info.ok()) return info.status();
-  if (NumberOf({(*info)->str, (*info)->len}, "nodes_alive") == 1) target.MergeSets();
+  RetryingClient target([&] { return ConnectToStandalonePort(*address, options.user, tls); },
+                        IsInterrupted);
+  if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
   LoadProgress progress;
   if (HasUnfinishedImport(target)) {
     progress.Warn(

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
+#include <utility>
 
 #include "fmt/format.h"
 #include "import/held_expiry.h"
@@ -16,12 +18,14 @@ namespace {
 
 // Each of them may change another page, and a command has to end within the request timeout.
 constexpr size_t kUnorderedElementsMax = 1000;
+constexpr size_t kGatheredBytesMax = size_t{16} << 20;
+constexpr size_t kSortedBytesMax = size_t{8} << 20;
 constexpr std::string_view kEntryIsThere = "ERR The ID specified in XADD is equal or smaller";
 
 }  // namespace
 
 template <typename Request>
-absl::Status LargeValue::SendInOrder(const Request& request, std::string_view harmless) {
+absl::Status LargeValue::SendInOrder(const Request& request, RetryingClient::Harmless harmless) {
   absl::Status status = has_written_ ? target_.Flush() : target_.Ask({"DEL", key_}).status();
   has_written_ = true;
   return status.ok() ? target_.Send(request, harmless) : status;
@@ -36,9 +40,10 @@ absl::Status LargeValue::Add(const RdbObject& part) {
     status = AddToList(part);
   } else if (part.kind == Kind::kStream) {
     status = SpoolEntries(part);
+  } else if (hash_order_.has_value()) {
+    status = hash_order_->Add(part);
   } else {
-    for (size_t i = 0; i < count && status.ok(); i += kUnorderedElementsMax)
-      status = AddUnordered(part, i, std::min(count, i + kUnorderedElementsMax));
+    status = has_written_ ? AddUnordered(part) : Gather(part);
   }
   size_ += count + part.string.size();
   return status;
@@ -47,6 +52,7 @@ absl::Status LargeValue::Add(const RdbObject& part) {
 absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms) {
   absl::Status status = Add(last_part);
   if (status.ok() && last_part.kind == Kind::kStream) status = FinishStream(last_part);
+  if (status.ok()) status = FinishUnordered();
   if (status.ok()) status = CheckSize(last_part.kind);
   if (!status.ok() || expires_ms == kNever) return status;
   return SendInOrder({"PEXPIREAT", key_, std::to_string(expires_ms)});
@@ -58,7 +64,7 @@ absl::Status LargeValue::Abandon() {
 
 // The first command removes what an earlier attempt has pushed.
 absl::Status LargeValue::AddToList(const RdbObject& part) {
-  ImportTarget::Transaction transaction;
+  RetryingClient::Transaction transaction;
   size_ == 0 ? transaction.Add({"DEL", key_})
              : transaction.Add({"LTRIM", key_, "0", std::to_string(size_ - 1)});
   std::vector<std::string_view> words = {"RPUSH", key_};
@@ -67,11 +73,61 @@ absl::Status LargeValue::AddToList(const RdbObject& part) {
   return SendInOrder(transaction);
 }
 
+absl::Status LargeValue::Gather(const RdbObject& part) {
+  gathered_.kind = part.kind;
+  gathered_bytes_ += BytesOfPart(part);
+  if (gathered_bytes_ <= std::min(kGatheredBytesMax, target_.argument_bytes_max())) {
+    std::ranges::copy(part.elements, std::back_inserter(gathered_.elements));
+    std::ranges::copy(part.fields, std::back_inserter(gathered_.fields));
+    std::ranges::copy(part.members, std::back_inserter(gathered_.members));
+    return absl::OkStatus();
+  }
+  if (part.kind == Kind::kSortedSet) {
+    absl::Status status = RestoreGathered();
+    return status.ok() ? AddUnordered(part) : status;
+  }
+  absl::Status status = hash_order_.emplace().Add(std::exchange(gathered_, {}));
+  return status.ok() ? hash_order_->Add(part) : status;
+}
+
+// All fields of a hash may have expired.
+absl::Status LargeValue::RestoreGathered() {
+  if (gathered_.ElementCount() == 0) return SendInOrder({"DEL", key_});
+  const std::string payload = UnorderedPayload(std::exchange(gathered_, {}));
+  return SendInOrder({"RESTORE", key_, "0", payload, "REPLACE"});
+}
+
+absl::Status LargeValue::FinishUnordered() {
+  if (!hash_order_.has_value()) return has_written_ ? absl::OkStatus() : RestoreGathered();
+  RateLimiter limiter(options_.bytes_per_s);
+  return hash_order_->Drain(kSortedBytesMax, [&](const RdbObject& piece) {
+    limiter.Wait(BytesOfPart(piece), options_.is_cancelled);
+    return AddUnordered(piece);
+  });
+}
+
+absl::Status LargeValue::AddUnordered(const RdbObject& part) {
+  const size_t count = part.ElementCount();
+  absl::Status status;
+  for (size_t begin = 0, end = 0; begin < count && status.ok(); begin = end) {
+    for (size_t bytes = 0; end < std::min(count, begin + kUnorderedElementsMax) &&
+                           bytes < ObjectBuilder::kCollectionPartBytes;
+         ++end) {
+      if (part.kind == Kind::kHash)
+        bytes += part.fields[end].name.size() + part.fields[end].value.size();
+      if (part.kind == Kind::kSet) bytes += part.elements[end].size();
+    }
+    status = CheckCancelled(options_);
+    if (status.ok()) status = AddUnordered(part, begin, end);
+  }
+  return status;
+}
+
 absl::Status LargeValue::AddUnordered(const RdbObject& part, size_t begin, size_t end) {
   const bool is_set = part.kind == Kind::kSet, is_hash = part.kind == Kind::kHash;
   std::vector<std::string_view> words = {is_set ? "SADD" : is_hash ? "HSET" : "ZADD", key_};
   std::deque<std::string> scores;
-  ImportTarget::Transaction transaction;
+  RetryingClient::Transaction transaction;
   for (size_t i = begin; i < end; ++i) {
     if (is_set) {
       words.emplace_back(part.elements[i]);
@@ -97,7 +153,7 @@ absl::Status LargeValue::SpoolEntries(const RdbObject& part) {
     if (!file.ok()) return file.status();
     spool_.emplace(*std::move(file));
   }
-  ImportTarget::Transaction transaction;
+  RetryingClient::Transaction transaction;
   for (const DumpedEntry& entry : part.entries) {
     const std::string id = entry.id.ToString();
     std::vector<std::string_view> words = {"XADD", key_, id};
@@ -117,7 +173,7 @@ absl::Status LargeValue::SendSpooledEntries() {
   try {
     RateLimiter limiter(options_.bytes_per_s);
     for (RdbReader in(*spool_); status.ok() && !in.AtEnd();) {
-      const ImportTarget::Transaction transaction = {in.Length(), in.String()};
+      const RetryingClient::Transaction transaction = {in.Length(), in.String()};
       limiter.Wait(transaction.bytes.size(), options_.is_cancelled);
       status = CheckCancelled(options_);
       if (status.ok()) status = SendInOrder(transaction, kEntryIsThere);

@@ -1,6 +1,11 @@
 // Writes a value part by part. Each request waits for the one before it, and has the same effect if
 // it is run twice. The key is visible meanwhile, and gets its expiry time last.
 //
+// A set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is written by
+// one RESTORE, which builds its trees bottom-up. Beyond the limit, a set or hash is added in the
+// order of its pages (import/hash_order.h). A sorted set has two orders, so the rest of it is added
+// as it comes.
+//
 // A stream's groups follow its entries in RDB, but only RESTORE can create them exactly: no command
 // sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary
 // file until a stream without entries is restored.
@@ -14,16 +19,17 @@
 #include <string>
 #include <vector>
 
+#include "import/hash_order.h"
 #include "import/input_file.h"
 #include "import/load_options.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 #include "rdb/object.h"
 
 namespace kindred {
 
 class LargeValue {
  public:
-  LargeValue(ImportTarget& target, const LoadOptions& options, std::string key)
+  LargeValue(RetryingClient& target, const LoadOptions& options, std::string key)
       : target_(target), options_(options), key_(std::move(key)) {}
 
   absl::Status Add(const RdbObject& part);
@@ -32,20 +38,27 @@ class LargeValue {
   absl::Status Abandon();
 
  private:
-  template <typename Request = ImportTarget::Words>
-  absl::Status SendInOrder(const Request& request, std::string_view harmless = {});
+  template <typename Request = RetryingClient::Words>
+  absl::Status SendInOrder(const Request& request, RetryingClient::Harmless harmless = {});
   absl::Status AddToList(const RdbObject& part);
+  absl::Status Gather(const RdbObject& part);
+  absl::Status RestoreGathered();
+  absl::Status FinishUnordered();
+  absl::Status AddUnordered(const RdbObject& part);
   absl::Status AddUnordered(const RdbObject& part, size_t begin, size_t end);
   absl::Status SpoolEntries(const RdbObject& part);
   absl::Status SendSpooledEntries();
   absl::Status FinishStream(const RdbObject& last_part);
   absl::Status CheckSize(Kind kind);
 
-  ImportTarget& target_;
+  RetryingClient& target_;
   const LoadOptions& options_;
   const std::string key_;
   bool has_written_ = false;
-  uint64_t size_ = 0;               // elements, or bytes of a string
+  uint64_t size_ = 0;  // elements, or bytes of a string
+  RdbObject gathered_;
+  size_t gathered_bytes_ = 0;
+  std::optional<HashOrder> hash_order_;
   std::optional<InputFile> spool_;  // (commands:length bytes:string)*, as in rdb/encoding.h
 };
 

@@ -31,7 +31,7 @@ absl::Status ImportedLibraries::Add(std::string_view code) {
   return absl::OkStatus();
 }
 
-absl::Status ImportedLibraries::Apply(ImportTarget::Words command) {
+absl::Status ImportedLibraries::Apply(RetryingClient::Words command) {
   const auto has = [&](size_t i, std::string_view word) {
     return i < command.size() && SameWord(command[i], word);
   };
@@ -47,7 +47,7 @@ absl::Status ImportedLibraries::Apply(ImportTarget::Words command) {
   return status;
 }
 
-absl::Status ImportedLibraries::SendTo(ImportTarget& target) const {
+absl::Status ImportedLibraries::SendTo(RetryingClient& target) const {
   for (const auto& [name, code] : code_by_name_) {
     const auto reply = target.Ask({"FUNCTION", "LOAD", "REPLACE", code});
     if (!reply.ok()) return reply.status();

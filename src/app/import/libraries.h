@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "import/target.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
@@ -17,9 +17,9 @@ class ImportedLibraries {
   // Fails beyond 64 MiB, which is more than a cluster takes.
   absl::Status Add(std::string_view code);
   // A FUNCTION command that has succeeded in Redis.
-  absl::Status Apply(ImportTarget::Words command);
+  absl::Status Apply(RetryingClient::Words command);
   // They replace those of the same names.
-  absl::Status SendTo(ImportTarget& target) const;
+  absl::Status SendTo(RetryingClient& target) const;
 
   size_t size() const { return code_by_name_.size(); }
 

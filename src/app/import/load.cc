@@ -24,7 +24,7 @@ absl::StatusOr<LoadSummary> WithWhatWasLoaded(const absl::Status& status, LoadSu
                                                  why, summary.bytes, loaded));
 }
 
-absl::Status LoadSnapshot(ByteSource& source, ImportTarget& target, const LoadOptions& options,
+absl::Status LoadSnapshot(ByteSource& source, RetryingClient& target, const LoadOptions& options,
                           LoadSummary& summary) {
   MeteredSource metered(source, options, summary);
   RdbLoader loader(target, options, summary, [&](std::string_view, uint64_t expires_ms) {
@@ -72,7 +72,7 @@ absl::Status ReplaceByCopy(InputFile& pipe, const LoadOptions& options) {
   return status;
 }
 
-absl::Status LoadFiles(std::vector<InputFile> files, ImportTarget& target,
+absl::Status LoadFiles(std::vector<InputFile> files, RetryingClient& target,
                        const LoadOptions& options, LoadSummary& summary) {
   if (files.size() > 1) return LoadAof(std::move(files), target, options, summary);
   InputFile& file = files.front();
@@ -98,14 +98,14 @@ absl::Status LoadFiles(std::vector<InputFile> files, ImportTarget& target,
 
 }  // namespace
 
-absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, ImportTarget& target,
+absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, RetryingClient& target,
                                     const LoadOptions& options) {
   LoadSummary summary;
   const absl::Status status = LoadSnapshot(source, target, options, summary);
   return WithWhatWasLoaded(status, std::move(summary));
 }
 
-absl::StatusOr<LoadSummary> LoadPath(const std::string& path, ImportTarget& target,
+absl::StatusOr<LoadSummary> LoadPath(const std::string& path, RetryingClient& target,
                                      const LoadOptions& options) {
   auto files = OpenImportFiles(path);
   if (!files.ok()) return files.status();

@@ -13,20 +13,20 @@
 
 #include "absl/status/statusor.h"
 #include "import/load_options.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 #include "rdb/byte_source.h"
 
 namespace kindred {
 
 // Consumes exactly one RDB, from its signature to its checksum. All writes are acknowledged when it
 // returns, and the target may have any database selected.
-absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, ImportTarget& target,
+absl::StatusOr<LoadSummary> LoadRdb(ByteSource& source, RetryingClient& target,
                                     const LoadOptions& options);
 
 // `path` is an RDB file, an AOF with or without an RDB preamble, the manifest of a multi-part AOF,
 // or the folder that holds that manifest. A file may be compressed with gzip. "-" is standard
 // input.
-absl::StatusOr<LoadSummary> LoadPath(const std::string& path, ImportTarget& target,
+absl::StatusOr<LoadSummary> LoadPath(const std::string& path, RetryingClient& target,
                                      const LoadOptions& options);
 
 // "12 keys, 1 function library and 30 commands"

@@ -12,7 +12,7 @@ constexpr size_t kAuxBytesMax = size_t{32} << 20;
 
 }  // namespace
 
-RdbLoader::RdbLoader(ImportTarget& target, const LoadOptions& options, LoadSummary& summary,
+RdbLoader::RdbLoader(RetryingClient& target, const LoadOptions& options, LoadSummary& summary,
                      MapExpiry map_expiry)
     : target_(target),
       options_(options),

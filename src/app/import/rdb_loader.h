@@ -10,7 +10,7 @@
 #include "import/large_value.h"
 #include "import/libraries.h"
 #include "import/load_options.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 #include "rdb/file_parser.h"
 
 namespace kindred {
@@ -21,7 +21,7 @@ class RdbLoader final : public RdbVisitor {
   using MapExpiry = std::function<uint64_t(std::string_view key, uint64_t expires_ms)>;
 
   // The first three outlive it.
-  RdbLoader(ImportTarget& target, const LoadOptions& options, LoadSummary& summary,
+  RdbLoader(RetryingClient& target, const LoadOptions& options, LoadSummary& summary,
             MapExpiry map_expiry);
 
   void OnAux(std::string_view name, std::string_view value) override;
@@ -46,7 +46,7 @@ class RdbLoader final : public RdbVisitor {
                           RawObject raw, bool has_field_expiry);
   LargeValue& Large(const RdbKey& key);
 
-  ImportTarget& target_;
+  RetryingClient& target_;
   const LoadOptions& options_;
   LoadSummary& summary_;
   const MapExpiry map_expiry_;

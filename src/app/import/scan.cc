@@ -5,8 +5,8 @@ namespace {
 
 constexpr std::string_view kScanPageSize = "1000";
 
-absl::Status ScanPages(ImportTarget& target, std::vector<std::string_view> words, size_t cursor_at,
-                       OnScannedNames on_page) {
+absl::Status ScanPages(RetryingClient& target, std::vector<std::string_view> words,
+                       size_t cursor_at, OnScannedNames on_page) {
   std::string cursor = "0";
   do {
     words[cursor_at] = cursor;
@@ -26,11 +26,12 @@ absl::Status ScanPages(ImportTarget& target, std::vector<std::string_view> words
 
 }  // namespace
 
-absl::Status ScanTargetKeys(ImportTarget& target, OnScannedNames on_page) {
+absl::Status ScanTargetKeys(RetryingClient& target, OnScannedNames on_page) {
   return ScanPages(target, {"SCAN", "", "COUNT", kScanPageSize}, 1, on_page);
 }
 
-absl::Status ScanTargetFields(ImportTarget& target, std::string_view key, OnScannedNames on_page) {
+absl::Status ScanTargetFields(RetryingClient& target, std::string_view key,
+                              OnScannedNames on_page) {
   return ScanPages(target, {"HSCAN", key, "", "COUNT", kScanPageSize, "NOVALUES"}, 2, on_page);
 }
 

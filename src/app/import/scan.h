@@ -7,15 +7,15 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "import/target.h"
+#include "import/retrying_client.h"
 
 namespace kindred {
 
 using OnScannedNames = absl::FunctionRef<absl::Status(std::vector<std::string_view> names)>;
 
 // Of the selected database. An error of `on_page` ends the scan.
-absl::Status ScanTargetKeys(ImportTarget& target, OnScannedNames on_page);
-absl::Status ScanTargetFields(ImportTarget& target, std::string_view key, OnScannedNames on_page);
+absl::Status ScanTargetKeys(RetryingClient& target, OnScannedNames on_page);
+absl::Status ScanTargetFields(RetryingClient& target, std::string_view key, OnScannedNames on_page);
 
 }  // namespace kindred
 

@@ -40,6 +40,7 @@ void NodeWatch::Look() {
   LookAtHints();
   LookAtDisk();
   LookAtDamage();
+  LookAtDigests();
   LookAtSpace();
   LookAtClock();
 }
@@ -62,6 +63,16 @@ void NodeWatch::LookAtFilling() {
   tell_filling_at_ = now + kTellEvery;
   Log(LogLevel::kNotice, "filling: {} vnodes left to compare with the other nodes, {} keys copied",
       shared_.counters().vnodes_to_compare(), keys);
+}
+
+void NodeWatch::LookAtDigests() {
+  const uint64_t wrong = shared_.counters().wrong_digests();
+  const uint64_t before = std::exchange(wrong_digests_, wrong);
+  if (wrong == before) return;
+  Log(LogLevel::kWarning,
+      "scrubbing: the records of {} slots did not match their stored digests; they are compared "
+      "with the other replicas",
+      wrong - before);
 }
 
 void NodeWatch::LookAtLinks() {

@@ -39,6 +39,7 @@ class NodeWatch {
   void LookAtHints();
   void LookAtDisk();
   void LookAtDamage();
+  void LookAtDigests();
   void LookAtSpace();
   void LookAtClock();
   // Nothing is written before the disk knows of this life, as its actor has to be a new one.
@@ -53,6 +54,7 @@ class NodeWatch {
   uint64_t epoch_ = 0;
   bool is_filling_ = false;
   Clock::time_point tell_filling_at_;
+  uint64_t wrong_digests_ = 0;
   uint64_t hints_refused_ = 0, hints_given_up_ = 0;
   Clock::time_point tell_hints_at_;
   ClusterClock::State clock_state_ = ClusterClock::State::kRight;

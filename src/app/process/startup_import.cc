@@ -85,7 +85,7 @@ std::map<std::string, std::string> OriginalCommandNames(const Config& config) {
   return names;
 }
 
-absl::Status LoadRedisFiles(const Config& config, ImportTarget& target,
+absl::Status LoadRedisFiles(const Config& config, RetryingClient& target,
                             const LoadOptions& options) {
   const std::string path = FindRedisData(config);
   if (path.empty()) {
@@ -136,7 +136,7 @@ absl::Status RunStartupImport(const Config& config, Loop& loop, RocksStore& stor
         fmt::format("this node is a member of a cluster, so it imports nothing: delete {}",
                     ImportMarker(config)));
   }
-  ImportTarget target([&loop] { return ConnectInternally(loop); }, is_cancelled);
+  RetryingClient target([&loop] { return ConnectInternally(loop); }, is_cancelled);
   LoadOptions options;
   options.accepts_truncated_aof = config.GetBool("aof-load-truncated");
   options.original_names = OriginalCommandNames(config);
@@ -147,6 +147,7 @@ absl::Status RunStartupImport(const Config& config, Loop& loop, RocksStore& stor
   const std::string files = ListRedisFiles(config);
   absl::Status status = target.Ask({"FLUSHALL"}).status();
   if (status.ok()) status = target.Ask({"FUNCTION", "FLUSH"}).status();
+  if (status.ok()) status = target.LoadInBulk();
   if (status.ok()) status = LoadRedisFiles(config, target, options);
   if (status.ok()) status = SyncImport(config, store);
   if (status.ok()) status = RecordRedisFiles(config, files);

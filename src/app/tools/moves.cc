@@ -38,6 +38,7 @@ Progress MovesOf(std::string_view info) {
   if (NumberOf(info, "filling") == 0) return {};
   Progress progress{NumberOf(info, "filling_keys"), NumberOf(info, "filling_keys_total"),
                     NumberOf(info, "filling_sec")};
+  progress.bytes = NumberOf(info, "filling_bytes");
   if (progress.all > 0)
     progress.note = fmt::format("{} of about {} keys", progress.done, progress.all);
   return progress;
@@ -58,6 +59,7 @@ Progress Moves::Sum() const {
   for (const auto& [node, each] : nodes_) {
     sum.done += each.done;
     sum.all += each.all;
+    sum.bytes += each.bytes;
     sum.took_s = std::max(sum.took_s, each.took_s);
   }
   if (sum.all > 0) sum.note = fmt::format("{} of about {} keys", sum.done, sum.all);

@@ -1,5 +1,6 @@
 #include "tools/progress.h"
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,11 +27,22 @@ std::string DurationText(int64_t s) {
   return minutes < 90 ? fmt::format("{} min", minutes) : fmt::format("{} h", (minutes + 30) / 60);
 }
 
+std::string SizeText(int64_t bytes) {
+  if (bytes < 1024) return fmt::format("{} B", bytes);
+  auto size = static_cast<double>(bytes) / 1024;
+  std::string_view units = "KMGT";
+  for (; size >= 1024 && units.size() > 1; units.remove_prefix(1)) size /= 1024;
+  return fmt::format("{:.1f} {}iB", size, units.front());
+}
+
 }  // namespace
 
 std::string ProgressText(const Progress& progress) {
   std::string text = fmt::format("{} %", PercentOf(progress));
   if (!progress.note.empty()) text += ", " + progress.note;
+  if (progress.bytes > 0) text += ", " + SizeText(progress.bytes);
+  if (progress.bytes > 0 && progress.took_s > 0)
+    text += fmt::format(" at {}/s", SizeText(progress.bytes / progress.took_s));
   if (progress.done <= 0 || progress.all <= 0 || progress.took_s <= 0) return text;
   const int64_t left = std::max<int64_t>(progress.all - progress.done, 0);
   return fmt::format("{}, about {} left", text,
@@ -49,7 +61,12 @@ ProgressLine::ProgressLine()
 void ProgressLine::Show(const Progress& progress) {
   if (progress.all <= 0) return;
   if (is_terminal_) {
-    fmt::print("\r{}\x1b[K", ProgressBar(progress));
+    // A line that wraps could not be drawn anew.
+    winsize window{};
+    ioctl(STDOUT_FILENO, TIOCGWINSZ, &window);
+    const size_t width = window.ws_col > 0 ? window.ws_col - 1 : SIZE_MAX;
+    const std::string bar = ProgressBar(progress);
+    fmt::print("\r{}\x1b[K", bar.size() <= width ? bar : ProgressText(progress).substr(0, width));
     is_shown_ = true;
   } else if (Clock::now() >= next_line_) {
     next_line_ = Clock::now() + kLineEvery;

@@ -15,9 +15,10 @@ struct Progress {
   int64_t all = 0;     // 0: not known yet
   int64_t took_s = 0;  // so long it took to get here; the rate so far says how much is left
   std::string note = {};
+  int64_t bytes = 0;  // that were moved in that time; 0: they are not shown
 };
 
-// "25 %, 12 keys healed, about 30 s left". What is under way is never at 100 %.
+// "25 %, 12 keys, 3.0 MiB at 307.2 KiB/s, about 30 s left". What is under way is never at 100 %.
 std::string ProgressText(const Progress& progress);
 // The same behind a bar of 40 places.
 std::string ProgressBar(const Progress& progress);

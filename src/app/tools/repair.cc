@@ -1,5 +1,6 @@
 #include "tools/repair.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <string_view>
@@ -22,16 +23,25 @@ constexpr std::chrono::milliseconds kRepairAskEvery(100);
 struct Report {
   int64_t number = 0, running = 0, nodes = 0, nodes_away = 0, vnodes = 0, vnodes_left = 0;
   int64_t keys = 0, differing = 0, healed = 0;
+  int64_t deep = 0, vnodes_to_scrub = 0, wrong_digests = 0, disk_fails = 0;
 };
 
 Report ReportOf(const redisReply& fields) {
   Report report;
   const std::pair<std::string_view, int64_t*> places[] = {
-      {"number", &report.number},      {"running", &report.running},
-      {"nodes", &report.nodes},        {"nodes-away", &report.nodes_away},
-      {"vnodes", &report.vnodes},      {"vnodes-left", &report.vnodes_left},
-      {"keys", &report.keys},          {"keys-differing", &report.differing},
+      {"number", &report.number},
+      {"running", &report.running},
+      {"nodes", &report.nodes},
+      {"nodes-away", &report.nodes_away},
+      {"vnodes", &report.vnodes},
+      {"vnodes-left", &report.vnodes_left},
+      {"keys", &report.keys},
+      {"keys-differing", &report.differing},
       {"keys-healed", &report.healed},
+      {"deep", &report.deep},
+      {"vnodes-to-scrub", &report.vnodes_to_scrub},
+      {"wrong-digests", &report.wrong_digests},
+      {"disk-fails", &report.disk_fails},
   };
   for (size_t i = 0; i + 1 < fields.elements; i += 2) {
     const redisReply& name = *fields.element[i];
@@ -63,16 +73,29 @@ std::string Counted(int64_t count, std::string_view one, std::string_view many) 
   return fmt::format("{} {}", count, count == 1 ? one : many);
 }
 
-Progress ProgressOf(const Report& report, std::chrono::steady_clock::time_point begun) {
-  const auto took = std::chrono::steady_clock::now() - begun;
-  return {report.vnodes - report.vnodes_left, report.vnodes,
-          std::chrono::duration_cast<std::chrono::seconds>(took).count(),
+// `to_scrub`: the most that was left of that.
+Progress ProgressOf(const Report& report, int64_t to_scrub,
+                    std::chrono::steady_clock::time_point begun) {
+  const int64_t took_s =
+      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now() - begun)
+          .count();
+  if (report.vnodes_to_scrub > 0)
+    return {to_scrub - report.vnodes_to_scrub, to_scrub, took_s, "reading all data"};
+  return {report.vnodes - report.vnodes_left, report.vnodes, took_s,
           Counted(report.healed, "key", "keys") + " repaired"};
 }
 
 // What has come of it, as a sentence; returns the exit code.
 int Tell(const std::string& name, const Report& report) {
   const std::string away = Counted(report.nodes_away, "other node", "other nodes");
+  if (report.deep != 0) {
+    fmt::print("{} has read all its files and records: {}\n", name,
+               report.wrong_digests == 0
+                   ? "no damage"
+                   : Counted(report.wrong_digests, "wrong digest was", "wrong digests were") +
+                         " corrected");
+    if (report.nodes + report.nodes_away == 0) return 0;
+  }
   if (report.nodes == 0) {
     fmt::print(stderr, "kindred: {} cannot reach {}: nothing was compared\n", name, away);
     return 1;
@@ -98,10 +121,20 @@ int FailRepair(const absl::Status& status) {
 }
 
 int WatchRepair(RedisClient& client, const std::string& name, Report report) {
-  const auto begun = std::chrono::steady_clock::now();
+  auto begun = std::chrono::steady_clock::now();
+  int64_t to_scrub = 0;
   ProgressLine line;
   while (report.running != 0) {
-    line.Show(ProgressOf(report, begun));
+    if (report.deep != 0 && report.disk_fails != 0) {
+      line.Clear();
+      return FailRepair(absl::DataLossError(
+          name +
+          " has a damaged file, or its disk fails; its log says which, and what happens next"));
+    }
+    if (report.vnodes_to_scrub == 0 && std::exchange(to_scrub, 0) > 0)
+      begun = std::chrono::steady_clock::now();
+    to_scrub = std::max(to_scrub, report.vnodes_to_scrub);
+    line.Show(ProgressOf(report, to_scrub, begun));
     std::this_thread::sleep_for(kRepairAskEvery);
     const auto next = IsInterrupted() ? absl::StatusOr<Report>(report)
                                       : Ask(client, name, {"KINDRED", "REPAIR", "STATUS"});
@@ -124,7 +157,7 @@ int WatchRepair(RedisClient& client, const std::string& name, Report report) {
 
 }  // namespace
 
-int RunRepair(const std::string& address, const ConnectionOptions& connection) {
+int RunRepair(const std::string& address, bool is_deep, const ConnectionOptions& connection) {
   HeedInterrupts();
   const auto where = ParseHostAndPort(address);
   if (!where.ok()) return FailRepair(where.status());
@@ -135,7 +168,13 @@ int RunRepair(const std::string& address, const ConnectionOptions& connection) {
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
     return FailRepair(greeting.status());
   }
-  const auto report = Ask(*client, name, {"KINDRED", "REPAIR"});
+  std::vector<std::string> command = {"KINDRED", "REPAIR"};
+  if (is_deep) command.emplace_back("DEEP");
+  const auto report = Ask(*client, name, command);
+  if (report.ok() && is_deep && report->deep == 0) {
+    return FailRepair(absl::UnavailableError(
+        name + " is running a repair without --deep; run this again when that has ended"));
+  }
   return report.ok() ? WatchRepair(*client, name, *report) : FailRepair(report.status());
 }
 

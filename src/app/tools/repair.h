@@ -12,8 +12,8 @@
 namespace kindred {
 
 // Returns the exit code: 0 if all replicas were compared and nothing differs any more, 130 if it
-// was interrupted, else 1.
-int RunRepair(const std::string& address, const ConnectionOptions& connection);
+// was interrupted, else 1. `is_deep`: the node first reads all its data.
+int RunRepair(const std::string& address, bool is_deep, const ConnectionOptions& connection);
 
 }  // namespace kindred
 

@@ -1,5 +1,8 @@
 #include "rdb/object_payloads.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "rdb/encoding.h"
 #include "rdb/payload.h"
 #include "rdb/stream_nodes.h"
@@ -46,6 +49,27 @@ std::string ExpiringHashPayload(const std::vector<DumpedField>& fields) {
     out.Length(field.expires_ms);
     out.String(field.name);
     out.String(field.value);
+  }
+  return WithPayloadFooter(std::move(object));
+}
+
+std::string UnorderedPayload(const RdbObject& value) {
+  const auto expires = [](const DumpedField& field) { return field.expires_ms != kNever; };
+  if (std::ranges::any_of(value.fields, expires)) return ExpiringHashPayload(value.fields);
+  std::string object;
+  RdbWriter out(&object);
+  out.Type(value.kind == Kind::kSet    ? RdbType::kSet
+           : value.kind == Kind::kHash ? RdbType::kHash
+                                       : RdbType::kSortedSet);
+  out.Length(value.ElementCount());
+  for (const std::string& element : value.elements) out.String(element);
+  for (const DumpedField& field : value.fields) {
+    out.String(field.name);
+    out.String(field.value);
+  }
+  for (const ScoredMember& scored : value.members) {
+    out.String(scored.member);
+    out.Fixed64(std::bit_cast<uint64_t>(scored.score));
   }
   return WithPayloadFooter(std::move(object));
 }

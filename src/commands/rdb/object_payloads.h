@@ -11,6 +11,8 @@
 namespace kindred {
 
 std::string ExpiringHashPayload(const std::vector<DumpedField>& fields);
+// Of a set, hash or sorted set.
+std::string UnorderedPayload(const RdbObject& value);
 // A stream that has never had an entry, so that any can be added.
 std::string EmptyStreamPayload(const std::vector<DumpedGroup>& groups);
 

@@ -14,7 +14,6 @@ namespace {
 // Writes that have begun have so long to end, if their clients wait for as long.
 constexpr uint64_t kWritesEndMsMax = 3000;
 constexpr uint32_t kDisplacedPageEntries = 2000;
-constexpr PacedWalk::Pace kDisplacedPace{.bytes_per_ms = 64u << 10, .entries_per_ms = 1000};
 
 bool HasLiveVersion(const Record& record, uint64_t now_ms) {
   return std::ranges::any_of(record.versions,
@@ -24,7 +23,7 @@ bool HasLiveVersion(const Record& record, uint64_t now_ms) {
 }  // namespace
 
 DisplacedKeys::DisplacedKeys(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, kDisplacedPace, [this](Page&& page, const Turn& turn) {
+    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 

@@ -40,6 +40,7 @@ class DisplacedKeys {
     const DiskHealth& disk;
     Hints& hints;
     FlushWatermarks& flushes;
+    Pacer& pacer;
     Waits& waits;
     RecordLoader& loader;
   };

@@ -1,7 +1,5 @@
 #include "loop/paced_walk.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 
 namespace kindred {
@@ -18,8 +16,8 @@ void PacedWalk::OnPage(Page&& page, const Turn& turn) {
   if (std::exchange(is_discarded_, false)) return;
   size_t bytes = 0;
   for (const Entry& entry : page) bytes += entry.key.size() + entry.value.size();
-  read_at_ms_ =
-      turn.now_ms + std::max(bytes / pace_.bytes_per_ms, page.size() / pace_.entries_per_ms);
+  const bool rests = pacer_ != nullptr && !page.empty();
+  read_at_ms_ = turn.now_ms + (rests ? pacer_->RestMs(page.size(), bytes) : 0);
   on_page_(std::move(page), turn);
 }
 

@@ -1,27 +1,23 @@
-// Reads the store in the background, one page at a time. After each page it rests in proportion to
-// the page, so that clients have the disk and the loop, too. Its owner says where each page begins.
+// Reads the store in the background, one page at a time. After each page it rests as the pacer says
+// (state/pacer.h). Its owner says where each page begins.
 //
 // Owned by a part of one loop.
 #ifndef KINDRED_LOOP_PACED_WALK_H_
 #define KINDRED_LOOP_PACED_WALK_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <utility>
 
 #include "loop/waits.h"
+#include "state/pacer.h"
 
 namespace kindred {
 
 class PacedWalk {
  public:
-  struct Pace {
-    size_t bytes_per_ms = SIZE_MAX;    // that are read of the disk
-    size_t entries_per_ms = SIZE_MAX;  // that the loop looks at
-  };
-
-  PacedWalk(Waits& waits, Pace pace, Waits::ThenWithPage on_page)
-      : waits_(waits), pace_(pace), on_page_(std::move(on_page)) {}
+  // Both outlive it. Without a pacer it does not rest: for work that has to keep up with clients.
+  PacedWalk(Waits& waits, Pacer* pacer, Waits::ThenWithPage on_page)
+      : waits_(waits), pacer_(pacer), on_page_(std::move(on_page)) {}
   PacedWalk(const PacedWalk&) = delete;
 
   bool is_reading() const { return is_reading_; }
@@ -37,7 +33,7 @@ class PacedWalk {
   void OnPage(Page&& page, const Turn& turn);
 
   Waits& waits_;
-  const Pace pace_;
+  Pacer* const pacer_;
   const Waits::ThenWithPage on_page_;
   bool is_reading_ = false;
   bool is_discarded_ = false;

@@ -9,6 +9,7 @@ namespace {
 
 // Fewer keys are mended before a comparison has read much.
 constexpr size_t kManyMissedKeys = 100;
+constexpr size_t kStreamedMissedKeys = 10'000;
 constexpr uint64_t kTellCatchingUpMs = 100;
 constexpr uint32_t kPauseDoublingsMax = 8;  // of a heartbeat's interval
 
@@ -84,13 +85,20 @@ void CatchUp::WantAllReplicas(uint32_t vnode, const ClusterView& view) {
   }
 }
 
-std::vector<std::string> CatchUp::TakeKeys(size_t most, const Turn& turn) {
+std::vector<std::string> CatchUp::TakeKeys(size_t most, absl::FunctionRef<uint64_t()> stored,
+                                           const Turn& turn) {
   const ClusterView& view = *turn.view;
   MissedWrites& missed = changes_.missed_writes();
   const bool tells = turn.now_ms >= tell_at_ms_ && view.peer_version() >= kProtocol27;
   std::vector<std::string> keys;
   for (Peer peer : missed.peers()) {
     if (!is_on() || !view.TakesCopies(peer)) continue;
+    // Each primary knows only of its own writes.
+    if (tells && view.peer_version() >= kProtocol29 &&
+        missed.keys_of(peer) >= kStreamedMissedKeys &&
+        IsWorthStreaming(missed.keys_of(peer) * (view.replicas() - 1), stored())) {
+      for (uint32_t vnode : missed.TakeVnodes(peer)) Want(peer, vnode);
+    }
     if (MayBeMended(view, peer)) {
       std::ranges::move(missed.TakeKeys(peer, most - keys.size()), std::back_inserter(keys));
     }

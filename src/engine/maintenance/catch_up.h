@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "repair/anti_entropy.h"
 #include "replica/changes.h"
 #include "request/settings.h"
@@ -46,8 +47,10 @@ class CatchUp {
 
   // Collects the reasons.
   void OnTick(const Turn& turn);
-  // Up to so many record keys that are to be mended now.
-  std::vector<std::string> TakeKeys(size_t most, const Turn& turn);
+  // Up to so many record keys that are to be mended now. A peer that has missed a good share of the
+  // `stored` keys is left to stream them.
+  std::vector<std::string> TakeKeys(size_t most, absl::FunctionRef<uint64_t()> stored,
+                                    const Turn& turn);
   // Asks for the comparisons that are due.
   void StartComparisons(AntiEntropy& anti_entropy, const Turn& turn);
 

@@ -13,12 +13,11 @@ namespace {
 constexpr uint64_t kCleanerRestMs = 200;  // then no loop goes by an older view any more
 constexpr uint64_t kCleanerAgainMs = 50;  // before what was left is looked at again
 constexpr uint32_t kCleanerPageEntries = 1000;
-constexpr PacedWalk::Pace kCleanerPace{.entries_per_ms = 50};  // a part of the loop's time
 
 }  // namespace
 
 Cleaner::Cleaner(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, kCleanerPace, [this](Page&& page, const Turn& turn) {
+    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 

@@ -27,6 +27,7 @@ class Cleaner {
     Stripes& stripes;
     ClusterState& cluster;
     const DiskHealth& disk;
+    Pacer& pacer;
     Waits& waits;
   };
   explicit Cleaner(const Parts& parts);

@@ -33,7 +33,7 @@ constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, ab
 
 Evictor::Evictor(const Parts& parts)
     : parts_(parts),
-      counter_({parts.store, parts.stripes, parts.flushes, parts.waits}),
+      counter_({parts.store, parts.stripes, parts.flushes, parts.pacer, parts.waits}),
       victims_({parts.store, parts.stripes, parts.flushes, parts.waits},
                [this](const Turn& turn) { OnVictimsFound(turn); }) {}
 

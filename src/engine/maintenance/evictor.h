@@ -48,6 +48,7 @@ class Evictor {
     const DiskHealth& disk;
     FlushWatermarks& flushes;
     Eviction& eviction;
+    Pacer& pacer;
     Waits& waits;
     OwnCopy& own_copy;
     Router& router;

@@ -10,8 +10,7 @@ constexpr uint64_t kFillerAgainMs = 50;
 
 }  // namespace
 
-void Filler::OnMended(const std::string& key, bool is_filled, uint64_t now_ms) {
-  if (is_filled) return parts_.counters.NoteFilled();
+void Filler::ReadAgain(const std::string& key, uint64_t now_ms) {
   // Each further walk finds it again.
   if (waiting_.insert(key).second) again_.emplace_back(now_ms + kFillerAgainMs, key);
 }
@@ -22,11 +21,6 @@ void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
     keys->push_back(std::move(again_.front().second));
     again_.pop_front();
   }
-}
-
-void Filler::Charge(size_t bytes, uint64_t now_ms) {
-  charged_until_us_ = std::max(charged_until_us_, now_ms * 1000) +
-                      bytes * 1'000'000 / parts_.settings.move_rate_bytes;
 }
 
 void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {

@@ -4,8 +4,9 @@
 // have acknowledged before they knew of it may be on any majority of them, so two things have to
 // come from one at least of each.
 //
-// The records: this node compares what it holds with each of them (repair/anti_entropy.h), reads
-// each key that differs at all that can be reached, and takes what they tell. What is not known to
+// The records: this node compares what it holds with each of them (repair/anti_entropy.h), and
+// streams what it lacks (maintenance/range_stream.h). It reads each key that still differs at all
+// that can be reached, and takes what they tell. What is not known to
 // be decided, and groups that are kept aside, the primary brings to an end first; then the key is
 // read again.
 //
@@ -29,11 +30,9 @@
 #include <utility>
 
 #include "repair/anti_entropy.h"
-#include "repair/move_pace.h"
 #include "request/operation.h"
 #include "request/settings.h"
 #include "state/cluster_state.h"
-#include "state/info_counters.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -45,7 +44,6 @@ class Filler {
     const Settings& settings;
     Store& store;
     ClusterState& cluster;
-    InfoCounters& counters;
   };
   explicit Filler(const Parts& parts) : parts_(parts) {}
 
@@ -53,14 +51,10 @@ class Filler {
   void OnCompared(Peer peer) { compared_.insert(peer); }
   // What was found with the peer may not have been read there.
   void OnLinkDown(Peer peer) { compared_.erase(peer); }
-  MovePace& pace() { return pace_; }
-  // `is_filled`: this node has all that was told of the key. Else it is looked at again.
-  void OnMended(const std::string& key, bool is_filled, uint64_t now_ms);
+  // This node does not have all that was told of the key.
+  void ReadAgain(const std::string& key, uint64_t now_ms);
   void TakeDue(uint64_t now_ms, std::deque<std::string>* keys);
   bool IsIdle() const { return again_.empty(); }
-  // So much was taken over; and whether there may be more of it now.
-  void Charge(size_t bytes, uint64_t now_ms);
-  bool MayGoOn(uint64_t now_ms) const { return now_ms * 1000 >= charged_until_us_; }
 
   // `is_idle`: no key is left to be read. REQUIRES: this node has to be filled.
   void OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn);
@@ -69,9 +63,7 @@ class Filler {
   bool HasEnough(const ClusterView& view) const;
 
   const Parts parts_;
-  MovePace pace_;
-  uint64_t charged_until_us_ = 0;  // what was taken over takes so long at the rate that is allowed
-  uint64_t epoch_ = 0;             // by which it is filled
+  uint64_t epoch_ = 0;  // by which it is filled
   std::set<Peer> compared_;
   std::set<Peer> filled_from_;
   std::deque<std::pair<uint64_t, std::string>> again_;  // keys, and when

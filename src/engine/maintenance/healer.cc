@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <mutex>
+#include <numeric>
 #include <utility>
 
 #include "replica/stored_entries.h"
@@ -14,8 +15,6 @@ namespace {
 constexpr uint32_t kHealerPageEntries = 1000;
 // Who is asked about a page, and holds some more, is to answer with one.
 constexpr uint32_t kAnswerEntries = 1500;
-// A tenth of the loop's time.
-constexpr PacedWalk::Pace kHealerPace{.bytes_per_ms = 64u << 10, .entries_per_ms = 100};
 constexpr size_t kMendedMax = 128;    // keys at a time
 constexpr size_t kCountedAhead = 64;  // vnodes, beside what is asked for
 constexpr size_t kToMendMax = 1000;   // that wait for it
@@ -41,10 +40,15 @@ void ForgetSlotsWithDead(Stripes& stripes) {
 Healer::Healer(const Parts& parts, uint32_t loop)
     : parts_(parts),
       loop_(loop),
-      anti_entropy_(*this),
-      filler_({parts.settings, parts.store, parts.cluster, parts.counters}),
+      anti_entropy_(*this, parts.settings.streamed_keys_min),
+      filler_({parts.settings, parts.store, parts.cluster}),
       catch_up_(parts.settings, parts.patience, parts.changes),
-      pages_(parts.waits, kHealerPace,
+      stream_({parts.settings, parts.store, parts.stripes, parts.clock, parts.cluster, parts.disk,
+               parts.patience, parts.pacer, parts.lease_keeper, parts.counters, parts.waits},
+              std::bind_front(&Healer::OnStreamed, this)),
+      scrubber_(
+          {parts.settings, parts.store, parts.clock, parts.pacer, parts.counters, parts.waits}),
+      pages_(parts.waits, &parts.pacer,
              [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
 void Healer::OnLinkUp(Peer peer) {
@@ -95,7 +99,8 @@ void Healer::TickComparisons(const Turn& turn) {
   NoteReturns(*turn.view, turn.now_ms);
 
   const size_t room = kMendedMax - std::min(kMendedMax, to_mend_.size());
-  for (std::string& key : catch_up_.TakeKeys(room, turn)) {
+  const auto stored = [&] { return StoredKeys(turn.topology()); };
+  for (std::string& key : catch_up_.TakeKeys(room, stored, turn)) {
     if (parts_.settings.rules.mend_differences) to_mend_.push_back(std::move(key));
   }
   if (IsFilling(*turn.view)) return;
@@ -109,9 +114,19 @@ void Healer::TickComparisons(const Turn& turn) {
   compare_at_ms_ = turn.now_ms + every_ms;
 }
 
+uint64_t Healer::StoredKeys(const Topology& topology) {
+  std::vector<uint32_t> vnodes(topology.vnode_count());
+  std::iota(vnodes.begin(), vnodes.end(), 0);
+  uint64_t keys = 0;
+  for (const Counts::Number& number : parts_.stripes.CountKeys(topology, vnodes))
+    keys += static_cast<uint64_t>(number.keys);
+  return keys;
+}
+
 void Healer::OnTick(const Turn& turn) {
   if (loop_ == 0 && walks_.empty()) CountUntimed();
   if (loop_ == 0 && walks_.empty()) CountFlushed();
+  if (loop_ == 0) Scrub(turn);
   ReadPage(turn);
   if (loop_ != 0) return;
   TickComparisons(turn);
@@ -120,24 +135,34 @@ void Healer::OnTick(const Turn& turn) {
   filler_.TakeDue(turn.now_ms, &to_mend_);
   if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle(), turn);
   anti_entropy_.OnTick(turn.now_ms);
+  stream_.OnTick(turn);
   parts_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
   // A comparison may also end with its link, without OnCompared.
   std::erase_if(returned_, [&](Peer peer) {
     return !turn.view->IsMember(peer) || anti_entropy_.vnodes_left() == 0;
   });
   parts_.counters.set_returned_peers(returned_.size());
-  const uint64_t away_ms = turn.view->longest_round_trip_ms();
-  filler_.pace().set_round_trip_ms(away_ms);
-  const bool may_go_on = !fills || filler_.MayGoOn(turn.now_ms);
-  while (may_go_on && !to_mend_.empty() &&
-         mending_ < (fills ? filler_.pace().at_once() : kMendedMax * WindowFactor(away_ms))) {
+  MendKeys(fills, turn);
+  TickRequested(turn);
+}
+
+void Healer::MendKeys(bool fills, const Turn& turn) {
+  if (to_mend_.empty() || (fills && !stream_.MayGoOn(turn.now_ms))) return;
+  const size_t at_once = kMendedMax * WindowFactor(turn.view->longest_round_trip_ms());
+  while (!to_mend_.empty() && mending_ < at_once) {
     const std::string key = std::move(to_mend_.front());
     to_mend_.pop_front();
-    filler_.pace().OnBegun(key, turn.steady_us);
     ++mending_;
     parts_.reader.Mend(key, std::bind_front(&Healer::OnMended, this), turn);
   }
-  TickRequested(turn);
+}
+
+void Healer::Scrub(const Turn& turn) {
+  if (const auto vnode = IsCounting() ? std::nullopt : scrubber_.TakeVnode()) {
+    std::lock_guard lock(parts_.stripes.OfVnode(*vnode).mutex());
+    BeginCounts(*vnode, /*verifies=*/true);
+  }
+  scrubber_.OnTick(turn);
 }
 
 // --- what clients ask for
@@ -146,6 +171,12 @@ void Healer::TickRequested(const Turn& turn) {
   if (const auto report = parts_.requested_repair.TakeNew()) BeginRequested(*report, turn);
   if (!requested_.has_value()) return;
   RepairReport& report = requested_->report;
+  report.vnodes_to_scrub = requested_->is_comparing ? 0 : scrubber_.vnodes_left();
+  report.wrong_digests = parts_.counters.wrong_digests() - requested_->wrong_digests_before;
+  if (!requested_->is_comparing) {
+    if (scrubber_.vnodes_left() > 0 || IsCounting()) return parts_.requested_repair.Tell(report);
+    CompareForRequested(turn);
+  }
   report.vnodes_left = anti_entropy_.vnodes_left();
   report.vnodes = std::max(report.vnodes, report.vnodes_left);
   report.healed =
@@ -159,6 +190,13 @@ void Healer::BeginRequested(const RepairReport& report, const Turn& turn) {
   requested_ = Requested{};
   requested_->report = report;
   requested_->healed_before = parts_.counters.healed_keys();
+  requested_->wrong_digests_before = parts_.counters.wrong_digests();
+  if (!report.is_deep) return CompareForRequested(turn);
+  scrubber_.WantAll(turn.topology().vnode_count());
+}
+
+void Healer::CompareForRequested(const Turn& turn) {
+  requested_->is_comparing = true;
   for (Peer peer : turn.view->members()) {
     if (peer == kSelf || VnodesSharedWith(peer).empty()) continue;
     requested_->open.insert(peer);
@@ -215,10 +253,17 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   if (auto sums = stripe.digests().Of(first, last)) return VnodeDigests{first, *std::move(sums)};
-  // One walk for each run of slots that are not known, so that the others are not read.
+  BeginCounts(vnode, /*verifies=*/false);
+  return std::nullopt;
+}
+
+// One walk for each run of slots, so that the others are not read. REQUIRES: the stripe's lock.
+void Healer::BeginCounts(uint32_t vnode, bool verifies) {
+  const auto [first, last] = parts_.cluster.view()->topology().SlotsOf(vnode);
+  SlotDigests& digests = parts_.stripes.OfVnode(vnode).digests();
   std::vector<Walk> walks;
   for (uint32_t slot = first; slot <= last; ++slot) {
-    const uint64_t count = stripe.digests().BeginCount(static_cast<uint16_t>(slot));
+    const uint64_t count = digests.BeginCount(static_cast<uint16_t>(slot), verifies);
     if (count == 0) continue;
     const bool goes_on = !walks.empty() && walks.back().counts.back().first + 1u == slot;
     if (!goes_on) walks.push_back({SlotStart(slot), {}, 0, {}, 0, {}});
@@ -226,7 +271,10 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
     walks.back().counts.emplace_back(static_cast<uint16_t>(slot), count);
   }
   for (Walk& walk : walks) Start(std::move(walk));
-  return std::nullopt;
+}
+
+bool Healer::IsCounting() const {
+  return std::ranges::any_of(walks_, [](const Walk& walk) { return !walk.counts.empty(); });
 }
 
 // What an older version has written lacks the times at which keys expire. Where that is so a vnode
@@ -265,6 +313,32 @@ void Healer::Read(uint64_t id, const std::string& from, const std::string& until
   Start({from, until, 0, {}, 0, {}, id});
 }
 
+// While it is filled, a node reads its own site first.
+bool Healer::IsNear(Peer peer) const {
+  const auto view = parts_.cluster.view();
+  return IsFilling(*view) && view->has_sites() && !view->IsInOtherSite(peer);
+}
+
+bool Healer::Stream(uint64_t id, uint32_t vnode, const std::string& from,
+                    const std::string& until) {
+  const auto view = parts_.cluster.view();
+  if (view->peer_version() < kProtocol29 || !parts_.settings.rules.mend_differences) return false;
+  Peer source = anti_entropy_.peer();
+  const ReplicaSet& replicas = view->ReplicasOf(vnode);
+  for (Peer peer : replicas) {
+    const bool may_be_source = peer != kSelf && replicas.Counts(peer) && view->alive(peer);
+    if (may_be_source && !IsNear(source) && IsNear(peer)) source = peer;
+  }
+  stream_.Add(id, {source, vnode, from, until});
+  return true;
+}
+
+void Healer::OnStreamed(uint64_t id, const std::string& next, uint64_t healed, const Turn& turn) {
+  if (requested_.has_value()) requested_->report.differing += healed;
+  anti_entropy_.OnStreamed(id, next, turn.now_ms);
+  ReadPage(turn);
+}
+
 // If it has been written since the page was read it is in memory, and looked at again. What the
 // peer lacks it finds itself, if it compares as well; if it has not, the next look mends it.
 void Healer::Mend(const RangeTell::Item& theirs) {
@@ -301,15 +375,15 @@ void Healer::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
 void Healer::OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn) {
   --mending_;
   if (mended.is_done) parts_.counters.NoteHealed();
-  filler_.pace().OnEnded(key, turn.steady_us);
   const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
   if (!turn.view->HasToFill(vnode)) return;
-  filler_.OnMended(key, mended.is_filled, turn.now_ms);
-  if (!mended.is_filled) return;
+  if (!mended.is_filled) return filler_.ReadAgain(key, turn.now_ms);
   Stripe& stripe = parts_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Borrow(key);
-  if (entry != nullptr) filler_.Charge(key.size() + entry->record.MemoryBytes(), turn.now_ms);
+  const size_t bytes = entry == nullptr ? 0 : StoredBytesOf(key, entry->record);
+  parts_.counters.NoteFilled(1, bytes);
+  stream_.Charge(bytes, turn.now_ms);
 }
 
 void Healer::Send(Peer to, Message message) {
@@ -327,7 +401,8 @@ void Healer::Send(Peer to, Message message) {
 
 void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
   if (ask.vnode >= turn.view->topology().vnode_count()) return;
-  const bool waits = catch_up_.is_being_mended() && !ask.fills;
+  // The peer would mend key by key what is on its way here.
+  const bool waits = (catch_up_.is_being_mended() || stream_.IsActive(turn.now_ms)) && !ask.fills;
   const auto digests = waits ? std::nullopt : DigestsOf(ask.vnode);
   DigestTell tell{ask.id, !digests.has_value(), {}, {}};
   if (digests.has_value() && digests->Sum() != ask.digest) tell.slots = digests->slots;
@@ -354,7 +429,13 @@ void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
     parts_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
   }
   anti_entropy_.OnDigestTell(from, tell, turn.now_ms);
+  GoOn(turn);
+}
+
+// With what the comparison has asked for.
+void Healer::GoOn(const Turn& turn) {
   ReadPage(turn);
+  stream_.AskForFrames(turn);
 }
 
 // --- reading
@@ -421,7 +502,12 @@ void Healer::Count(Walk& walk, const Page& page) {
   }
   stripe.DropFlushed(walk.after, flushed);
   for (const auto& [slot, count] : walk.counts) {
-    page.next.empty() ? stripe.EndCount(count, slot) : stripe.CountedUpTo(count, slot, page.next);
+    if (!page.next.empty()) {
+      stripe.CountedUpTo(count, slot, page.next);
+    } else if (!stripe.EndCount(count, slot)) {
+      parts_.counters.NoteWrongDigest();
+      parts_.changes.missed_writes().Add(kSelf, vnode);
+    }
   }
   walk.from = page.next;
   walk.after = parts_.store.last_sequence();

@@ -23,6 +23,8 @@
 #include "loop/waits.h"
 #include "maintenance/catch_up.h"
 #include "maintenance/filler.h"
+#include "maintenance/range_stream.h"
+#include "maintenance/scrubber.h"
 #include "message/outbox.h"
 #include "repair/anti_entropy.h"
 #include "repair/requested_repair.h"
@@ -47,7 +49,10 @@ class Healer : private AntiEntropy::Host {
     Stripes& stripes;
     DotClock& clock;
     ClusterState& cluster;
+    const DiskHealth& disk;
     const Patience& patience;
+    Pacer& pacer;
+    LeaseKeeper& lease_keeper;
     Changes& changes;
     FlushWatermarks& flushes;
     InfoCounters& counters;
@@ -62,6 +67,7 @@ class Healer : private AntiEntropy::Host {
   void OnLinkDown(Peer peer) {
     anti_entropy_.OnLinkDown(peer);
     filler_.OnLinkDown(peer);
+    stream_.OnLinkDown(peer);
     if (loop_ == 0) catch_up_.OnLinkDown(peer);
   }
   void OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn);
@@ -69,7 +75,10 @@ class Healer : private AntiEntropy::Host {
   void OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn);
   void OnRangeTell(Peer from, const RangeTell& tell, const Turn& turn) {
     anti_entropy_.OnRangeTell(from, tell, turn.now_ms);
-    ReadPage(turn);
+    GoOn(turn);
+  }
+  void OnRangeFrame(Peer from, RangeFrame&& frame, const Turn& turn) {
+    stream_.OnFrame(from, std::move(frame), turn);
   }
   void OnCatchingUp(const Turn& turn) {
     if (loop_ == 0) catch_up_.OnCatchingUp(turn.now_ms);
@@ -94,6 +103,8 @@ class Healer : private AntiEntropy::Host {
     std::set<Peer> open;        // with whom all is still to be compared
     std::set<uint32_t> vnodes;  // that were compared
     uint64_t healed_before = 0;
+    uint64_t wrong_digests_before = 0;
+    bool is_comparing = false;  // else it scrubs
   };
 
   bool IsReachable(Peer peer) const override;
@@ -103,6 +114,11 @@ class Healer : private AntiEntropy::Host {
   std::vector<uint32_t> VnodesSharedWith(Peer peer) override;
   std::optional<VnodeDigests> DigestsOf(uint32_t vnode) override;
   void Read(uint64_t id, const std::string& from, const std::string& until) override;
+  bool IsNear(Peer peer) const override;
+  bool HasToFill(uint32_t vnode) const override { return parts_.cluster.view()->HasToFill(vnode); }
+  bool Stream(uint64_t id, uint32_t vnode, const std::string& from,
+              const std::string& until) override;
+  void EndStreams() override { stream_.Clear(); }
   void Mend(const RangeTell::Item& theirs) override;
   void Heed(uint32_t vnode, const DigestTell::Promises& promises) override;
   bool IsBusy() const override;
@@ -111,11 +127,19 @@ class Healer : private AntiEntropy::Host {
   void Send(Peer to, Message message) override;
 
   void OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn);
+  void OnStreamed(uint64_t id, const std::string& next, uint64_t healed, const Turn& turn);
+  void MendKeys(bool fills, const Turn& turn);
+  uint64_t StoredKeys(const Topology& topology);
   bool IsFilling(const ClusterView& view) const;
   void TickComparisons(const Turn& turn);
   void TickRequested(const Turn& turn);
   void BeginRequested(const RepairReport& report, const Turn& turn);
+  void CompareForRequested(const Turn& turn);
   void EndRequested();
+  // Those of its slots whose digests are not known; or all, to verify them.
+  void BeginCounts(uint32_t vnode, bool verifies);
+  bool IsCounting() const;
+  void Scrub(const Turn& turn);
   void CountUntimed();
   void CountFlushed();
   KeyHashes HashesOf(const Page& page) const;
@@ -123,6 +147,7 @@ class Healer : private AntiEntropy::Host {
   void NoteReturns(const ClusterView& view, uint64_t now_ms);
   void CompareWithReturned(Peer peer);
   void Start(Walk walk);
+  void GoOn(const Turn& turn);
   void ReadPage(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
 
@@ -131,6 +156,8 @@ class Healer : private AntiEntropy::Host {
   AntiEntropy anti_entropy_;
   Filler filler_;
   CatchUp catch_up_;
+  RangeStream stream_;
+  Scrubber scrubber_;
   std::deque<Walk> walks_;  // the first one is under way
   PacedWalk pages_;
   std::deque<std::string> to_mend_;  // record keys

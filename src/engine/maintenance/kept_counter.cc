@@ -12,8 +12,6 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kCountPageEntries = 1000;
-// A fifth of the loop's time.
-constexpr PacedWalk::Pace kCountPace{.bytes_per_ms = 256u << 10, .entries_per_ms = 300};
 
 size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
   Record record = RecordOfEntry(entry);
@@ -23,7 +21,7 @@ size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
 }  // namespace
 
 KeptCounter::KeptCounter(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, kCountPace, [this](Page&& page, const Turn& turn) {
+    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 

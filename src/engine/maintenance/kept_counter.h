@@ -25,6 +25,7 @@ class KeptCounter {
     Store& store;
     Stripes& stripes;
     FlushWatermarks& flushes;
+    Pacer& pacer;
     Waits& waits;
   };
   explicit KeptCounter(const Parts& parts);

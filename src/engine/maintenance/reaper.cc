@@ -47,7 +47,7 @@ Level LevelOfDeletions(const ClusterView& view, uint32_t vnode) {
 }  // namespace
 
 Reaper::Reaper(const Parts& parts)
-    : parts_(parts), walk_(parts.waits, {}, [this](Page&& page, const Turn& turn) {
+    : parts_(parts), walk_(parts.waits, nullptr, [this](Page&& page, const Turn& turn) {
         slot_.has_value() ? OnPage(page, turn) : OnProbed(page);
       }) {}
 

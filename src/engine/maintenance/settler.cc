@@ -302,7 +302,12 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
           OnSettle(one, t);
         };
       });
-      if (entry == nullptr || stripe.DigestToSettle(*entry) != item->digest) continue;
+      if (entry == nullptr) continue;
+      if (stripe.DigestToSettle(*entry) != item->digest) {
+        // A read may hold it just now. The others have let go, and will be repaired from here.
+        if (Stripe::HoldsTooMuch(entry->record)) Wait({item->key}, 0, turn);
+        continue;
+      }
       ++entry->pins;  // as the next one may take its place in the cache
       entries.push_back(entry);
     }

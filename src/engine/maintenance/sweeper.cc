@@ -33,8 +33,9 @@ bool MayBeEditedElsewhere(const Record& record, const Turn& turn) {
 }  // namespace
 
 Sweeper::Sweeper(const Parts& parts)
-    : parts_(parts),
-      pages_(parts.waits, {}, [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
+    : parts_(parts), pages_(parts.waits, nullptr, [this](Page&& page, const Turn& turn) {
+        OnScanned(page, turn);
+      }) {}
 
 // A node that starts or stops may not reach the subscribers. One that has just joined does not know
 // yet whether anybody wants events, nor that the members' version delivers them. What it buried

@@ -41,10 +41,11 @@ KeyUses::By CountedBy(EvictionSettings::By by) {
 
 Victims::Victims(const Parts& parts, Waits::Then on_page)
     : parts_(parts),
-      pages_(parts.waits, {}, [this, on_page = std::move(on_page)](Page&& page, const Turn& turn) {
-        OnScanned(page, turn);
-        on_page(turn);
-      }) {}
+      pages_(parts.waits, nullptr,
+             [this, on_page = std::move(on_page)](Page&& page, const Turn& turn) {
+               OnScanned(page, turn);
+               on_page(turn);
+             }) {}
 
 void Victims::Set(const EvictionSettings& settings) {
   settings_ = settings;

@@ -68,6 +68,7 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
   if (Members::Runs(*request.row)) {
     return Settled(members_.SubmitChange(request, reply, turn), reply, turn);
   }
+  has_clients_ = true;
   const Submitted submitted = request.row->kind == RowKind::kKeyspace
                                   ? keyspace_.Submit(request, turn)
                                   : coordinator_.Submit(request, reply, turn);
@@ -327,6 +328,10 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
           [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
           [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
           [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
+          [&](RangeRead& m) {
+            if (link != 0) range_source_.OnRangeRead(link, m, turn);
+          },
+          [&](RangeFrame& m) { healer_.OnRangeFrame(from, std::move(m), turn); },
           [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
           [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
           [&](ReportAsk& m) {

@@ -32,6 +32,7 @@
 #include "maintenance/evictor.h"
 #include "maintenance/healer.h"
 #include "maintenance/hint_keeper.h"
+#include "maintenance/range_source.h"
 #include "maintenance/reaper.h"
 #include "maintenance/settler.h"
 #include "maintenance/sweeper.h"
@@ -124,6 +125,8 @@ class Node {
   size_t pending() const { return router_.size() + reader_.size(); }
   // Commands and transactions of this loop's clients that are on their way.
   size_t client_requests() const { return coordinator_.client_requests(); }
+  // Whether clients have sent commands on keys since the last call.
+  bool TakeHasClients() { return std::exchange(has_clients_, false); }
   bool delays_prepares() const { return !delayed_prepares_.empty(); }
   uint32_t loop() const { return loop_; }
 
@@ -193,6 +196,7 @@ class Node {
   Reaper reaper_;
   Evictor evictor_;
   Healer healer_;
+  RangeSource range_source_;
   Settler settler_;
   HintKeeper hint_keeper_;
   Cleaner cleaner_;
@@ -226,6 +230,7 @@ class Node {
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
   DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;
+  bool has_clients_ = false;
   std::vector<DelayedPrepare> delayed_prepares_;  // at most kDelayedPreparesMax
   std::vector<DelayedWrite> delayed_writes_;      // in the order in which they came
   std::string key_ahead_;                         // LookAhead's record key

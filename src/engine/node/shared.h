@@ -38,6 +38,7 @@
 #include "state/known_nodes.h"
 #include "state/lease_keeper.h"
 #include "state/min_replicas.h"
+#include "state/pacer.h"
 #include "state/patience.h"
 #include "state/requested_change.h"
 #include "state/steps.h"
@@ -62,6 +63,7 @@ class Shared {
   Leases& leases() { return leases_; }
   Hints& hints() { return hints_; }
   Patience& patience() { return patience_; }
+  Pacer& pacer() { return pacer_; }
   Eviction& eviction() { return eviction_; }
   MinReplicas& min_replicas() { return min_replicas_; }
   Floors& floors() { return floors_; }
@@ -101,6 +103,7 @@ class Shared {
   Leases leases_;
   Hints hints_;
   Patience patience_;
+  Pacer pacer_;
   Eviction eviction_;
   MinReplicas min_replicas_;
   Floors floors_;

@@ -83,6 +83,13 @@ struct Rules {
   Rule snapshot_majority = true;   // each vnode is read from a majority
   Rule snapshot_groups = true;     // undecided groups are concluded,
   Rule snapshot_decisions = true;  // the parts of transactions as their decisions say
+  Rule snapshot_digests = true;    // one replica is read for another only if their digests agree
+  Rule snapshot_in_flight = true;  // a slot whose records recovery changes has no digest
+  // Range streams (maintenance/range_stream.h).
+  Rule stream_witnesses = true;  // what is not known to be decided needs a majority,
+  Rule stream_shown = true;      // without a primary's own copy that it may take back
+  Rule stream_fences = true;     // a frame that was read before the fence is refused
+  Rule stream_merges = true;     // with the records that are only on the disk, too
   // Leases (state/steps.h, replica/leases.h).
   Rule step_under_grant = true;    // records join a step only where all have granted to the primary
   Rule step_by_roots = true;       // a whole vnode joins only where the roots are equal,
@@ -169,8 +176,12 @@ struct Settings {
   uint64_t hint_bytes_max = 0;
   uint64_t hint_window_ms = uint64_t{3} * 3600 * 1000;
   uint64_t hint_rate_bytes = 10u << 20;
-  uint64_t move_rate_bytes =
-      50u << 20;  // that a node takes over in a second (maintenance/filler.h)
+  // Range streams (maintenance/range_stream.h): what a node takes over in a second, and the size of
+  // a frame. A comparison begins one for a page that lacks at least so many keys.
+  uint64_t move_rate_bytes = 50u << 20;
+  uint32_t frame_entries_max = 512;
+  uint32_t streamed_keys_min = 32;
+  uint64_t scrub_ms = 0;  // in which all data is read once (maintenance/scrubber.h); 0: never
   uint64_t max_clock_drift_ms = 60000;
   size_t page_bytes = 2048;                   // of collections (tree/tree.h)
   uint64_t loop_steps_max = 65'536;           // of a command on collections (request/long_run.h)

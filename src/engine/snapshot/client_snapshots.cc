@@ -71,17 +71,17 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
   const Args args = request.args;
   const uint64_t id = parts_.ids.Next();
   const auto found = open_.find(request.connection);
-  const int64_t count = args.size() == 4 ? ParseInt64(args[3]).value_or(0) : 0;
   if (found != open_.end() && found->second.is_busy) {
     RefuseSnapshot(id, kSnapshotBusy, turn);
   } else if (args.size() == 3 && SameWord(args[2], "begin")) {
     Begin(request.connection, id, turn);
-  } else if (count <= 0 || !SameWord(args[2], "next")) {
+  } else if ((args.size() != 4 && args.size() != 6) || ParseInt64(args[3]).value_or(0) <= 0 ||
+             !SameWord(args[2], "next")) {
     RefuseSnapshot(id, kSyntax, turn);
   } else if (found == open_.end()) {
     RefuseSnapshot(id, kSnapshotNone, turn);
   } else {
-    Next(request.connection, id, static_cast<uint32_t>(std::min(count, kSnapshotCountMax)), turn);
+    Next(request.connection, id, args.subspan(3), turn);
   }
   return {.id = id};
 }
@@ -107,18 +107,26 @@ void ClientSnapshots::Begin(uint64_t connection, uint64_t request, const Turn& t
     ByteWriter out(&databases);
     open.snapshot->topology().databases().Encode(out);
     ReplyWriter writer(&reply, 2);
-    writer.Array(3);
+    writer.Array(4);
     writer.Integer(static_cast<int64_t>(open.time_ms));
     writer.Integer(static_cast<int64_t>(parts_.time.set_back_ms()));
     writer.Bulk(databases);
+    std::string digests;
+    for (const uint64_t digest : open.snapshot->SlotDigests()) ByteWriter(&digests).U64(digest);
+    writer.Bulk(digests);
     then.out->replies.push_back({request, 0, std::move(reply)});
   };
   snapshot->Take(answer, turn);
 }
 
-void ClientSnapshots::Next(uint64_t connection, uint64_t request, uint32_t count,
-                           const Turn& turn) {
+void ClientSnapshots::Next(uint64_t connection, uint64_t request, Args numbers, const Turn& turn) {
   Open& open = open_.at(connection);
+  const auto count = static_cast<uint32_t>(std::min(*ParseInt64(numbers[0]), kSnapshotCountMax));
+  const int64_t from = numbers.size() == 1 ? 0 : ParseInt64(numbers[1]).value_or(-1);
+  const int64_t until = numbers.size() == 1 ? kSlots : ParseInt64(numbers[2]).value_or(-1);
+  if (from < 0 || until <= std::max<int64_t>(from, open.snapshot->slot()) || until > kSlots)
+    return RefuseSnapshot(request, kSyntax, turn);
+  open.snapshot->SkipTo(static_cast<uint16_t>(from));
   open.is_busy = true;
   open.ends_ms = turn.now_ms + kSnapshotIdleMs;
   const auto answer = [this, connection, request, &open](absl::StatusOr<RecordsByKey> page,
@@ -130,13 +138,14 @@ void ClientSnapshots::Next(uint64_t connection, uint64_t request, uint32_t count
     }
     std::string reply;
     ReplyWriter writer(&reply, 2);
-    writer.Array(2);
+    writer.Array(3);
     writer.Integer(open.snapshot->slot());
     writer.Bulk(EncodeSnapshotPage(*std::move(page), open.time_ms));
+    writer.Integer(open.snapshot->pace());
     then.out->replies.push_back({request, 0, std::move(reply)});
     if (open.snapshot->slot() == kSlots) End(connection, then);
   };
-  open.snapshot->ReadPage(count, answer, turn);
+  open.snapshot->ReadPage(count, static_cast<uint32_t>(until), answer, turn);
 }
 
 void ClientSnapshots::End(uint64_t connection, const Turn& turn) {

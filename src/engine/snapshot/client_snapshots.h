@@ -1,9 +1,14 @@
 // KINDRED SNAPSHOT, by which backups and exports read the cluster. A connection has at most one
 // snapshot. It ends with its last page, with the connection, or after an hour without a command.
 //
-//   BEGIN      -> [time_ms, epoch_ms, databases]     the times of Call; DatabaseMap::Encode
-//   NEXT count -> [slot, page]                       where the next page begins; 16384: at the end
+//   BEGIN                   -> [time_ms, epoch_ms, databases, digests]
+//   NEXT count [from until] -> [slot, page, pace]
 //
+// The times are those of Call, and `databases` is DatabaseMap::Encode. A page has at most `count`
+// records of the slots from `from` up to, but without, `until`; a snapshot is only read forwards.
+// The next page begins in `slot`, which is 16384 at the end. `pace` is in percent (state/pacer.h).
+//
+//   digests := u64*                                  ClusterSnapshot::SlotDigests
 //   page := (record_key:bytes record:bytes)*         ascending; without dead and internal keys
 //
 // A record without siblings has a constant dot, so its bytes change only with its value.
@@ -53,7 +58,7 @@ class ClientSnapshots {
   };
 
   void Begin(uint64_t connection, uint64_t request, const Turn& turn);
-  void Next(uint64_t connection, uint64_t request, uint32_t count, const Turn& turn);
+  void Next(uint64_t connection, uint64_t request, Args numbers, const Turn& turn);
   void End(uint64_t connection, const Turn& turn);
 
   const Parts parts_;

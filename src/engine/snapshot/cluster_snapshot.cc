@@ -14,7 +14,7 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kGatheredEntries = 1000;  // in one page
-constexpr uint32_t kPageVnodesMax = 32;
+constexpr uint32_t kPageSlotsMax = 512;
 
 std::string StartOfSlot(uint32_t slot) {
   return RecordKeyOf({static_cast<uint16_t>(slot), 0, 0, {}});
@@ -116,7 +116,31 @@ void ClusterSnapshot::ReadTheirKeys(const Turn& turn) {
       reads.push_back(ReadOfPrefix(name_, Column::kRecords, ""));
     reads.back().keys.push_back(key);
   }
-  Gather(reads, &ClusterSnapshot::Recover, turn);
+  Gather(reads, &ClusterSnapshot::ReadDigests, turn);
+}
+
+// A node that is alone does not keep its digests up to date.
+void ClusterSnapshot::ReadDigests(const Turn& turn) {
+  if (view_.peer_version() < kProtocol29 || view_.is_alone() || nodes_.empty())
+    return Recover(turn);
+  auto on_answers = [this, self = shared_from_this()](Answers&& answers, const Turn& then) {
+    for (Peer peer : view_.members()) {
+      const SnapshotTell& tell = answers[peer];
+      StoredDigests digests;
+      if (!tell.ok || tell.items.size() != 1 ||
+          !StoredDigests::Decode(tell.items.front().value, &digests)) {
+        Drop(peer, then);
+        continue;
+      }
+      for (const DigestChange& known : digests.Known()) {
+        if (known.slot < kSlots && view_.ReplicasOf(topology().VnodeOf(known.slot)).Counts(peer))
+          digests_[peer][known.slot] = known.sum;
+      }
+    }
+    Recover(then);
+  };
+  rounds_.Ask(nodes_, SnapshotRead{.snapshot = name_, .wants_digests = true}, std::move(on_answers),
+              turn);
 }
 
 void ClusterSnapshot::Gather(const std::vector<SnapshotRead>& reads, Step next, const Turn& turn) {
@@ -159,55 +183,113 @@ void ClusterSnapshot::Recover(const Turn& turn) {
 
 // --- reading it
 
-std::set<Peer> ClusterSnapshot::SourcesOf(uint32_t vnode) const {
+PeerList ClusterSnapshot::SourcesOf(uint32_t vnode) const {
   const ReplicaSet& replicas = view_.ReplicasOf(vnode);
-  std::set<Peer> sources;
-  for (Peer peer : replicas) {
-    if (replicas.Counts(peer) && nodes_.contains(peer)) sources.insert(peer);
+  PeerList sources;
+  const auto add = [&](Peer peer) {
+    if (replicas.Counts(peer) && nodes_.contains(peer) && !sources.Has(peer))
+      sources.push_back(peer);
+  };
+  add(kSelf);
+  std::ranges::for_each(view_.AskedFor(vnode), add);
+  const size_t need = rules_.snapshot_majority ? replicas.Majority() : 1;
+  PeerList answering;
+  std::ranges::copy_if(sources, std::back_inserter(answering),
+                       [this](Peer peer) { return !silent_.contains(peer); });
+  if (answering.size() >= need) return answering;
+  return sources.size() >= need ? sources : PeerList();
+}
+
+std::optional<uint64_t> ClusterSnapshot::DigestAt(Peer peer, uint16_t slot) const {
+  const auto of_peer = digests_.find(peer);
+  if (of_peer == digests_.end()) return {};
+  const auto found = of_peer->second.find(slot);
+  if (found == of_peer->second.end()) return {};
+  return found->second;
+}
+
+PeerList ClusterSnapshot::DistinctOf(const PeerList& sources, uint16_t slot) const {
+  PeerList distinct;
+  for (Peer peer : sources) {
+    const std::optional<uint64_t> digest = DigestAt(peer, slot);
+    const auto has_same = [&](Peer other) {
+      return digest.has_value() && (DigestAt(other, slot) == digest || !rules_.snapshot_digests);
+    };
+    if (std::ranges::none_of(distinct, has_same)) distinct.push_back(peer);
   }
-  return sources;
+  return distinct;
 }
 
-bool ClusterSnapshot::Suffice(const std::set<Peer>& sources, uint32_t vnode) const {
-  return sources.size() >= (rules_.snapshot_majority ? view_.ReplicasOf(vnode).Majority() : 1);
+std::vector<uint64_t> ClusterSnapshot::SlotDigests() const {
+  std::vector<uint64_t> digests(kSlots);
+  const uint64_t of_flushes = recovery_->DigestOfFlushes();
+  for (uint32_t vnode = 0; !digests_.empty() && vnode < topology().vnode_count(); ++vnode) {
+    const PeerList sources = SourcesOf(vnode);
+    const auto [first, last] = topology().SlotsOf(vnode);
+    for (uint16_t slot = first; slot <= last; ++slot) {
+      const PeerList distinct = DistinctOf(sources, slot);
+      const uint64_t digest =
+          distinct.size() == 1 ? DigestAt(distinct.front(), slot).value_or(0) : 0;
+      if (digest != 0 && !(rules_.snapshot_in_flight &&
+                           recovery_->AddsTo(StartOfSlot(slot), StartOfSlot(slot + 1u))))
+        digests[slot] = digest + of_flushes;
+    }
+  }
+  return digests;
 }
 
-void ClusterSnapshot::ReadPage(uint32_t entries_max, OnPage then, const Turn& turn) {
-  uint32_t vnode = topology().VnodeOf(static_cast<uint16_t>(slot()));
-  const std::set<Peer> sources = SourcesOf(vnode);
-  if (!Suffice(sources, vnode)) return then(absl::DataLossError(""), turn);
-  const uint32_t end = std::min(vnode + kPageVnodesMax, topology().vnode_count());
-  while (vnode + 1 < end && SourcesOf(vnode + 1) == sources) ++vnode;
-  const std::string until = StartOfSlot(topology().SlotsOf(vnode).second + 1u);
-  auto on_pages = [self = shared_from_this(), until, then = std::move(then)](Answers&& answers,
-                                                                             const Turn& later) {
-    then(self->MergePages(answers, until, later), later);
+void ClusterSnapshot::SkipTo(uint16_t slot) { position_ = std::max(position_, StartOfSlot(slot)); }
+
+// A page reaches as far as the same nodes have to be read.
+void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then,
+                               const Turn& turn) {
+  auto end = static_cast<uint16_t>(slot());
+  uint32_t vnode = topology().VnodeOf(end);
+  PeerList sources = SourcesOf(vnode);
+  const PeerList asked = DistinctOf(sources, end);
+  if (asked.empty()) return then(absl::DataLossError(""), turn);
+  for (const uint32_t limit = std::min(end + kPageSlotsMax, until_slot); ++end < limit;) {
+    if (topology().VnodeOf(end) != vnode) sources = SourcesOf(++vnode);
+    if (!std::ranges::is_permutation(DistinctOf(sources, end), asked)) break;
+  }
+  const std::string until = StartOfSlot(end);
+  auto on_pages = [self = shared_from_this(), asked, until, then = std::move(then)](
+                      Answers&& answers, const Turn& later) {
+    then(self->MergePages(asked, answers, until, later), later);
   };
   rounds_.Ask(
-      sources,
+      {asked.begin(), asked.end()},
       SnapshotRead{0, name_, static_cast<uint8_t>(Column::kRecords), position_, until, entries_max},
       std::move(on_pages), turn);
 }
 
-// As far as the shortest page reaches.
-absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const Answers& answers, std::string until,
-                                                         const Turn& turn) {
+// As far as the shortest page reaches. Without one of them the page is read again, from others.
+absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, Answers& answers,
+                                                         std::string until, const Turn& turn) {
   RecordsByKey records;
-  std::set<Peer> sources;
   const SnapshotTell* last = nullptr;
-  for (const auto& [peer, page] : answers) {
+  bool is_whole = true;
+  pace_ = rounds_.pacer().NoteWork();
+  for (Peer peer : asked) {
+    if (!answers.contains(peer)) {
+      silent_.insert(peer);
+      is_whole = false;
+      continue;
+    }
+    const SnapshotTell& page = answers[peer];
     const bool goes_on =
         page.next.empty() || (page.next > position_ && page.next.size() >= kRecordKeyPrefixBytes);
     if (!page.ok || !goes_on || !MergeInto(page, last, &records)) {
       Drop(peer, turn);
+      is_whole = false;
       continue;
     }
-    sources.insert(peer);
     last = &page;
+    silent_.erase(peer);
+    pace_ = std::clamp(page.pace, Pacer::kFloor, pace_);
     if (!page.next.empty()) until = std::min(until, page.next);
   }
-  if (!Suffice(sources, topology().VnodeOf(static_cast<uint16_t>(slot()))))
-    return absl::UnavailableError("");
+  if (!is_whole) return absl::UnavailableError("");
   records.erase(records.lower_bound(until), records.end());
   recovery_->ApplyTo(position_, until, &records);
   position_ = std::move(until);

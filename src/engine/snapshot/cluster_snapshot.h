@@ -6,7 +6,8 @@
 //   3. Recover. In between there was a moment at which each of these snapshots was its node's disk.
 //      So they are what a power failure would have left, and the rules that survive one make them
 //      consistent (recovery.h). That takes a majority of each vnode's replicas.
-//   4. Read. Page by page, the records of all replicas that still answer are merged.
+//   4. Read. Page by page, the records of the replicas that still answer are merged. Of those that
+//      have the same digest of a slot, only the nearest is read.
 //
 // Writes wait for one round trip. Nothing is stored, and the write path knows nothing of it.
 //
@@ -16,12 +17,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "snapshot/recovery.h"
 #include "snapshot/snapshot_rounds.h"
@@ -38,14 +41,22 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name, const Turn& turn);
 
   void Take(OnTaken then, const Turn& turn);
-  // A page may be empty. REQUIRES: it is taken, not at its end, and no page is being read
-  void ReadPage(uint32_t entries_max, OnPage then, const Turn& turn);
+  // A page may be empty. It ends before `until_slot` at the latest.
+  // REQUIRES: it is taken, slot() < until_slot <= kSlots, and no page is being read
+  void ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage then, const Turn& turn);
+  // The slots before this one are not wanted any more.
+  void SkipTo(uint16_t slot);
+  // Two snapshots with the same digest of a slot have the same records there. 0: it has none, or is
+  // empty. REQUIRES: it is taken
+  std::vector<uint64_t> SlotDigests() const;
   // The nodes keep their snapshots for another while, or release them.
   void Keep(bool keeps, const Turn& turn);
 
   const Topology& topology() const { return view_.topology(); }
   // Where the next page begins; kSlots at the end.
   uint32_t slot() const;
+  // The lowest Pacer::percent of the nodes that have worked on the last page.
+  uint32_t pace() const { return pace_; }
 
  private:
   using Answers = SnapshotRounds::Answers;
@@ -55,26 +66,33 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   void Thaw(const Turn& turn);
   void ReadInFlight(const Turn& turn);
   void ReadTheirKeys(const Turn& turn);
+  void ReadDigests(const Turn& turn);
   void Recover(const Turn& turn);
   // Reads all pages into the inputs of all nodes.
   void Gather(const std::vector<SnapshotRead>& reads, Step next, const Turn& turn);
   void GatherFrom(Peer peer, SnapshotRead read, Step next, const Turn& turn);
   void Drop(Peer peer, const Turn& turn);
 
-  std::set<Peer> SourcesOf(uint32_t vnode) const;
-  bool Suffice(const std::set<Peer>& sources, uint32_t vnode) const;
-  absl::StatusOr<RecordsByKey> MergePages(const Answers& answers, std::string until,
-                                          const Turn& turn);
+  // The replicas that take part, the nearest first. Empty: they are too few.
+  PeerList SourcesOf(uint32_t vnode) const;
+  // Those of them that have to be read.
+  PeerList DistinctOf(const PeerList& sources, uint16_t slot) const;
+  std::optional<uint64_t> DigestAt(Peer peer, uint16_t slot) const;
+  absl::StatusOr<RecordsByKey> MergePages(const PeerList& asked, Answers& answers,
+                                          std::string until, const Turn& turn);
 
   SnapshotRounds& rounds_;
   const Rules& rules_;
   const uint64_t name_;
   const ClusterView view_;  // when it began
   std::set<Peer> nodes_;    // that take part
+  std::set<Peer> silent_;   // have left a page unanswered, and are read only if others are too few
   OnTaken on_taken_;
   size_t open_reads_ = 0;  // of Gather
   Recovery::Inputs inputs_;
   std::optional<Recovery> recovery_;
+  std::map<Peer, absl::flat_hash_map<uint16_t, uint64_t>> digests_;  // of the slots that each holds
+  uint32_t pace_ = Pacer::kFloor;
   std::string position_;  // a record key
 };
 

@@ -67,6 +67,11 @@ void HeldSnapshots::OnTick(uint64_t now_ms) {
 }
 
 SnapshotTell HeldSnapshots::Read(const SnapshotRead& read) const {
+  if (read.wants_digests) {
+    const std::optional<StoredDigests> digests = store_.DigestsOfSnapshot(read.snapshot);
+    if (!digests.has_value()) return {read.id, false};
+    return {read.id, true, {{"", digests->Encode()}}};
+  }
   const ScanRequest range{static_cast<Column>(read.column), read.from, read.until,
                           std::max(read.entries_max, 1u), kSnapshotPageBytes};
   std::optional<Page> page = read.keys.empty() ? store_.ScanSnapshot(read.snapshot, range)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "primary/conclusion.h"
 #include "replica/hints.h"
 #include "replica/stored_entries.h"
@@ -111,6 +113,19 @@ void Recovery::ApplyTo(std::string_view from, std::string_view until, RecordsByK
     record = Merge(record, it->second);
   }
   for (auto& [key, record] : *records) record = DropUpTo(std::move(record), flushed_[DbOf(key)]);
+}
+
+bool Recovery::AddsTo(std::string_view from, std::string_view until) const {
+  const auto has_any = [&](const RecordsByKey& records) {
+    return records.lower_bound(from) != records.lower_bound(until);
+  };
+  return has_any(concluded_) || has_any(hinted_);
+}
+
+uint64_t Recovery::DigestOfFlushes() const {
+  std::string times;
+  for (const uint64_t time : flushed_) ByteWriter(&times).U64(time);
+  return Hash64(times);
 }
 
 }  // namespace kindred

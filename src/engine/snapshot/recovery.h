@@ -44,6 +44,10 @@ class Recovery {
   // `records`: what the replicas have stored in the range, merged.
   void ApplyTo(std::string_view from, std::string_view until, RecordsByKey* records) const;
 
+  // Whether that depends on more than those records and the flushes.
+  bool AddsTo(std::string_view from, std::string_view until) const;
+  uint64_t DigestOfFlushes() const;
+
  private:
   void ConcludeGroups(const Inputs& inputs, const ClusterView& view, const Rules& rules);
 

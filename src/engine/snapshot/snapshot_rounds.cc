@@ -53,9 +53,13 @@ void SnapshotRounds::OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn
 
 void SnapshotRounds::OnAsk(LinkId link, const SnapshotRead& read, const Turn& turn) {
   const auto tell = std::make_shared<SnapshotTell>();
-  parts_.waits.UntilComputed(
-      [&held = parts_.held, read, tell] { *tell = held.Read(read); },
-      [this, link, tell](const Turn& then) { Answer(link, std::move(*tell), then); }, turn);
+  parts_.waits.UntilComputed([&held = parts_.held, read, tell] { *tell = held.Read(read); },
+                             [this, link, tell](const Turn& then) {
+                               const uint32_t pace = parts_.pacer.NoteWork();
+                               if (then.view->peer_version() >= kProtocol29) tell->pace = pace;
+                               Answer(link, std::move(*tell), then);
+                             },
+                             turn);
 }
 
 void SnapshotRounds::Answer(LinkId link, SnapshotTell&& tell, const Turn& turn) {

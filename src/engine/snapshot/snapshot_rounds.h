@@ -13,6 +13,7 @@
 #include "loop/job_ids.h"
 #include "loop/waits.h"
 #include "snapshot/held_snapshots.h"
+#include "state/pacer.h"
 #include "state/patience.h"
 
 namespace kindred {
@@ -26,6 +27,7 @@ class SnapshotRounds {
   struct Parts {
     HeldSnapshots& held;
     const Patience& patience;
+    Pacer& pacer;
     JobIds& ids;
     Waits& waits;
   };
@@ -35,6 +37,8 @@ class SnapshotRounds {
   void Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then, const Turn& turn);
   void Ask(const std::set<Peer>& peers, SnapshotRead read, Then then, const Turn& turn);
   void Tell(const std::set<Peer>& peers, const SnapshotKeep& keep, const Turn& turn);
+
+  Pacer& pacer() { return parts_.pacer; }
 
   // Link 0: this node asks itself.
   void OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn& turn);

@@ -22,7 +22,7 @@ class InfoCounters {
   uint64_t expired_keys() const { return expired_keys_.load(std::memory_order_relaxed); }
   // Keys that this node has found to differ between replicas, and mended; and how many vnodes it
   // has still to compare (maintenance/healer.h).
-  void NoteHealed() { healed_keys_.fetch_add(1, std::memory_order_relaxed); }
+  void NoteHealed(uint64_t keys = 1) { healed_keys_.fetch_add(keys, std::memory_order_relaxed); }
   // Records that were read to be counted or compared.
   void NoteCompared(uint64_t keys) { compared_keys_.fetch_add(keys, std::memory_order_relaxed); }
   uint64_t compared_keys() const { return compared_keys_.load(std::memory_order_relaxed); }
@@ -30,14 +30,25 @@ class InfoCounters {
   void set_vnodes_to_compare(size_t n) { to_compare_.store(n, std::memory_order_relaxed); }
   size_t vnodes_to_compare() const { return to_compare_.load(std::memory_order_relaxed); }
   // Keys that a comparison has found to differ, but for those that this node is being filled with.
-  void NoteDiffering() { differing_keys_.fetch_add(1, std::memory_order_relaxed); }
+  void NoteDiffering(uint64_t keys = 1) {
+    differing_keys_.fetch_add(keys, std::memory_order_relaxed);
+  }
   uint64_t differing_keys() const { return differing_keys_.load(std::memory_order_relaxed); }
   // Members that were away, or that this node was away from, and that it has not compared with yet.
   void set_returned_peers(size_t n) { returned_peers_.store(n, std::memory_order_relaxed); }
   size_t returned_peers() const { return returned_peers_.load(std::memory_order_relaxed); }
   // Keys that were taken over from other nodes (maintenance/filler.h).
-  void NoteFilled() { filled_keys_.fetch_add(1, std::memory_order_relaxed); }
+  void NoteFilled(uint64_t keys, uint64_t bytes) {
+    filled_keys_.fetch_add(keys, std::memory_order_relaxed);
+    filled_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+  }
+  uint64_t filled_bytes() const { return filled_bytes_.load(std::memory_order_relaxed); }
   uint64_t filled_keys() const { return filled_keys_.load(std::memory_order_relaxed); }
+  // Files whose checksums were right (maintenance/scrubber.h), and slots whose digests were not.
+  void NoteScrubbed(uint64_t bytes) { scrubbed_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
+  uint64_t scrubbed_bytes() const { return scrubbed_bytes_.load(std::memory_order_relaxed); }
+  void NoteWrongDigest() { wrong_digests_.fetch_add(1, std::memory_order_relaxed); }
+  uint64_t wrong_digests() const { return wrong_digests_.load(std::memory_order_relaxed); }
   // Keys that were let go of here (maintenance/settler.h).
   void NoteSettled(size_t n) { settled_keys_.fetch_add(n, std::memory_order_relaxed); }
   uint64_t settled_keys() const { return settled_keys_.load(std::memory_order_relaxed); }
@@ -68,6 +79,9 @@ class InfoCounters {
   std::atomic<uint64_t> healed_keys_{0};
   std::atomic<uint64_t> compared_keys_{0};
   std::atomic<uint64_t> filled_keys_{0};
+  std::atomic<uint64_t> filled_bytes_{0};
+  std::atomic<uint64_t> scrubbed_bytes_{0};
+  std::atomic<uint64_t> wrong_digests_{0};
   std::atomic<uint64_t> settled_keys_{0};
   std::atomic<uint64_t> staged_pages_{0};
   std::atomic<uint64_t> reaped_pages_{0};

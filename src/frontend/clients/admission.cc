@@ -65,6 +65,8 @@ void Admission::End(uint64_t request, uint64_t now_ms) {
   } else if (!IsOpen(QueueOf(ticket))) {
     limit_ = std::min<double>(limit_ + weight / 4, kLimitMax);
   }
+  ++waits_.count;
+  waits_.sum_ms += now_ms - begun_ms;
   if (ticket.writes) NoteWrite(now_ms - begun_ms, now_ms);
   Release(ticket);
 }

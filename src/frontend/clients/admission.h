@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -54,6 +55,13 @@ class Admission {
   void End(uint64_t request, uint64_t now_ms);
   void Abandon(uint64_t request);
 
+  // Of the requests that have ended since the last call.
+  struct Waits {
+    uint64_t count = 0;
+    uint64_t sum_ms = 0;
+  };
+  Waits TakeWaits() { return std::exchange(waits_, {}); }
+
   // To the farthest site.
   void set_round_trip_ms(uint64_t ms) { round_trip_ms_ = ms; }
   size_t limit() const { return static_cast<size_t>(limit_); }
@@ -86,6 +94,7 @@ class Admission {
 
   std::array<Queue, 2> queues_;
   absl::flat_hash_map<uint64_t, Running> running_;
+  Waits waits_;
   double limit_ = kLimitFirst;
   uint64_t served_ = 0;  // the connection whose turn it is
   size_t turn_left_ = 0;

@@ -359,6 +359,7 @@ Settings Config::settings(uint32_t loops) const {
   settings.hint_window_ms = 1000 * number("hint-window");
   settings.hint_rate_bytes = number("hint-rate-bytes");
   settings.move_rate_bytes = number("move-rate-bytes");
+  settings.scrub_ms = 1000 * number("scrub-interval");
   settings.suspect_after_ms = number("suspect-after-ms");
   settings.grant_ms = number("grant-ms");
   settings.lease_ms = number("read-lease-ms");

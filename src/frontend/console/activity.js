@@ -2,7 +2,7 @@
 
 import { cluster, nodeById, numbered } from "./cluster.js";
 import { $, el, update } from "./dom.js";
-import { count, counted, duration } from "./text.js";
+import { count, counted, duration, size } from "./text.js";
 
 const nameOf = (id) => nodeById(id)?.address ?? id.slice(0, 8);
 
@@ -15,8 +15,12 @@ function* rebalancing() {
 
 function* filling(node) {
   const [done, all] = [Number(node.info.filling_keys), Number(node.info.filling_keys_total)];
-  yield { tone: "info", title: `${node.address} is receiving data`, done, all,
-          text: all > 0 ? `${count(done)} of about ${counted(all, "key")}` : `${counted(done, "key")} so far` };
+  const [bytes, seconds] = [Number(node.info.filling_bytes), Number(node.info.filling_sec)];
+  const parts = [all > 0 ? `${count(done)} of about ${counted(all, "key")}` : `${counted(done, "key")} so far`];
+  if (bytes > 0 && seconds > 0) parts.push(`${size(bytes)} at ${size(bytes / seconds)}/s`);
+  if (done > 0 && all > 0 && seconds > 0)
+    parts.push(`about ${duration(Math.max(1, Math.round(seconds * (all - done) / done)))} left`);
+  yield { tone: "info", title: `${node.address} is receiving data`, done, all, text: parts.join(", ") };
 }
 
 function* repairing(node) {

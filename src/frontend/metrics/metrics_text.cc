@@ -178,6 +178,8 @@ void AddClusterMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(info.is_filling);
   metrics.Counter("filled_keys_total", "Keys received in moves, or after a lost disk.")
       .Add(info.filled_keys);
+  metrics.Counter("filled_bytes_total", "Bytes received in moves, or after a lost disk.")
+      .Add(info.filled_bytes);
 }
 
 void AddRepairMetrics(const MetricFacts& facts, Metrics& metrics) {
@@ -187,6 +189,12 @@ void AddRepairMetrics(const MetricFacts& facts, Metrics& metrics) {
   metrics.Counter("differing_keys_total", "Keys that a comparison of replicas has found to differ.")
       .Add(facts.differing_keys);
   metrics.Counter("healed_keys_total", "Keys that this node has repaired.").Add(info.healed_keys);
+  metrics.Counter("scrubbed_bytes_total", "Bytes of files whose checksums a scrub has verified.")
+      .Add(info.scrubbed_bytes);
+  metrics.Counter("wrong_digests_total", "Slots whose stored digest a scrub has corrected.")
+      .Add(info.wrong_digests);
+  metrics.Gauge("background_pace_percent", "Pace of background work; low while it delays clients.")
+      .Add(uint64_t{info.background_pace});
   metrics.Counter("siblings_total", "Times that a key has got a further concurrent version here.")
       .Add(facts.siblings_added);
   InfoFacts::HintedNode all;

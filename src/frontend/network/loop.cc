@@ -141,7 +141,9 @@ void Loop::OnInput() {
 
 void Loop::NoteBusy() {
   busy_until_ms_ = now_ms() + kBusyMs;
-  if (tick_ms_ != kTickMs) SetTick(kTickMs);
+  if (tick_ms_ == kTickMs) return;
+  busy_since_ms_ = now_ms();
+  SetTick(kTickMs);
 }
 
 void Loop::OnClientBytes(Connection& connection, std::string_view bytes) {
@@ -200,6 +202,7 @@ void Loop::SetTick(uint64_t period_ms) {
 
 void Loop::OnTick() {
   OnArrival();
+  TellPacer();
   parts_.shared.patience().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
   node_.SetRequestTimeout(parts_.server.request_timeout_ms());
   node_.OnTick(now_ms());
@@ -222,6 +225,16 @@ void Loop::OnTick() {
   if (!ticking_.empty()) TickConnections();
   if (now_ms() >= next_second_ms_) OnSecond();
   if (tick_ms_ == kTickMs && now_ms() > busy_until_ms_ && requests_.empty()) SetTick(kIdleTickMs);
+}
+
+// A command that is answered at once has waited for the loop, about as long as the tick has.
+void Loop::TellPacer() {
+  Admission::Waits waits = admission_.TakeWaits();
+  if (node_.TakeHasClients()) {
+    ++waits.count;
+    waits.sum_ms += now_ms() - std::min(now_ms(), std::max(ticked_ms_, busy_since_ms_) + kTickMs);
+  }
+  parts_.shared.pacer().NoteWaits(waits.count, waits.sum_ms, now_ms());
 }
 
 // A reply that waits for a disk that fails is an error after the request timeout. One that does not

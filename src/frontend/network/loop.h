@@ -158,6 +158,7 @@ class Loop final : public LoopHost {
   void RunAdmitted();
   void RunShortInputs();
   void TouchById(uint64_t connection);
+  void TellPacer();
   void WatchDisk();
   void SetTick(uint64_t period_ms);
 
@@ -236,6 +237,7 @@ class Loop final : public LoopHost {
   uint64_t now_ms_ = 0;   // 0: not read in this turn
   uint64_t tick_ms_ = 0;  // the period of the tick
   uint64_t ticked_ms_ = 0;
+  uint64_t busy_since_ms_ = 0;
   uint64_t turn_ms_ = 0;  // when the last turn began
   uint64_t busy_until_ms_ = 0;
   uint64_t next_second_ms_ = 0;

@@ -12,13 +12,21 @@
 namespace kindred {
 namespace {
 
-void TellRepair(const RepairReport& report, ReplyWriter& reply) {
+void TellRepair(const RepairReport& report, bool disk_fails, ReplyWriter& reply) {
   const std::pair<std::string_view, uint64_t> fields[] = {
-      {"number", report.number},      {"running", report.is_running ? 1 : 0},
-      {"nodes", report.nodes},        {"nodes-away", report.nodes_away},
-      {"vnodes", report.vnodes},      {"vnodes-left", report.vnodes_left},
-      {"keys", report.keys},          {"keys-differing", report.differing},
+      {"number", report.number},
+      {"running", report.is_running ? 1 : 0},
+      {"nodes", report.nodes},
+      {"nodes-away", report.nodes_away},
+      {"vnodes", report.vnodes},
+      {"vnodes-left", report.vnodes_left},
+      {"keys", report.keys},
+      {"keys-differing", report.differing},
       {"keys-healed", report.healed},
+      {"deep", report.is_deep ? 1 : 0},
+      {"vnodes-to-scrub", report.vnodes_to_scrub},
+      {"wrong-digests", report.wrong_digests},
+      {"disk-fails", disk_fails ? 1 : 0},
   };
   reply.Map(std::size(fields));
   for (const auto& [name, value] : fields) {
@@ -29,21 +37,25 @@ void TellRepair(const RepairReport& report, ReplyWriter& reply) {
 
 void Repair(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   RequestedRepair& repair = session.server().shared().requested_repair();
+  const bool disk_fails = session.server().shared().disk().failed();
   if (args.size() == 3 && SameWord(args[2], "status")) {
-    TellRepair(repair.report(), reply);
+    TellRepair(repair.report(), disk_fails, reply);
+  } else if (args.size() == 3 && SameWord(args[2], "deep")) {
+    TellRepair(repair.Request(/*is_deep=*/true), disk_fails, reply);
   } else if (args.size() > 2) {
     reply.Error(SubcommandSyntax(args[1], "KINDRED"));
   } else if (session.node().view().has_single_copies()) {
     reply.Error(kNobodyToCompareWith);
   } else {
-    TellRepair(repair.Request(), reply);
+    TellRepair(repair.Request(), disk_fails, reply);
   }
 }
 
 constexpr std::string_view kRepairHelp[] = {
-    "REPAIR [STATUS]",
+    "REPAIR [STATUS|DEEP]",
     "    Compare this node's data with the other replicas, and repair differences.",
     "    Returns at once; STATUS only reports the progress of the last repair.",
+    "    DEEP first reads all files and records of this node, to find damage.",
     "HOT [<count>]",
     "    Return the keys that this node's clients use most (default: 10).",
     "REPORT LOAD|SLOWLOG|HOT <count>",
@@ -81,11 +93,12 @@ constexpr SessionCommand kRepairCommands[] = {
              .arity = -2,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,
              .summary = "Starts comparing the node's data with the other replicas and repairing "
-                        "differences, and returns the progress; STATUS only returns the progress.",
+                        "differences, and returns the progress; STATUS only returns the progress, "
+                        "and DEEP first scrubs all data.",
              .since = "0.1.0",
              .group = "server",
              .complexity = "O(1); the repair then reads the ranges in which replicas differ",
-             .arguments = "[STATUS]"},
+             .arguments = "[mode=STATUS|DEEP]"},
      .run = Repair},
     {.row = HelpRow("kindred|help", "0.1.0", "server"), .run = RepairHelp},
 };

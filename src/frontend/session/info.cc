@@ -365,6 +365,9 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   }
   lines("filling_sec", facts.filling_s)("filling_keys", facts.filling_keys)(
       "filling_keys_total", facts.filling_keys_total);
+  lines("filling_bytes", facts.filling_bytes)("filled_bytes", facts.filled_bytes);
+  lines("scrubbed_bytes", facts.scrubbed_bytes)("wrong_digests", facts.wrong_digests);
+  lines("background_pace_percent", uint64_t{facts.background_pace});
   lines("join_trouble", facts.join_trouble);
   if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);

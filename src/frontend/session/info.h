@@ -90,6 +90,11 @@ struct InfoFacts {
   bool is_moving = false;   // data is on its way to other nodes
   bool is_filling = false;  // it gets what others have, and does not count yet
   uint64_t filled_keys = 0;
+  uint64_t filled_bytes = 0;
+  uint64_t scrubbed_bytes = 0;
+  uint64_t wrong_digests = 0;
+  uint32_t background_pace = 0;
+  uint64_t filling_bytes = 0;       // that it has received for this move
   uint64_t filling_s = 0;           // so long it has been at it;
   uint64_t filling_keys = 0;        // so many keys it has of what it gets,
   uint64_t filling_keys_total = 0;  // of about so many; 0: that is not known yet

@@ -478,6 +478,7 @@ void Server::OnSecond(uint64_t now_ms) {
   slot_maps_.Update(*shared_.cluster().view());  // Clients may read it at other nodes.
   const bool was_filling = Load(filling_since_ms_) != 0, is_filling = IsFilling(shared_);
   if (is_filling != was_filling) filling_since_ms_ = is_filling ? now_ms : 0;
+  if (!is_filling) filled_bytes_before_ = shared_.counters().filled_bytes();
   acl_.Now();  // Connections of users that were deleted elsewhere are to end, also silent ones.
   Measure();
 }
@@ -566,6 +567,10 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->is_moving = view->topology().is_moving();
   facts->is_filling = IsFilling(shared_);
   facts->filled_keys = shared_.counters().filled_keys();
+  facts->filled_bytes = shared_.counters().filled_bytes();
+  facts->scrubbed_bytes = shared_.counters().scrubbed_bytes();
+  facts->wrong_digests = shared_.counters().wrong_digests();
+  facts->background_pace = shared_.pacer().percent();
   if (facts->is_filling) FillFilling(*view, facts);
   facts->below_majority = QuorumsBelowMajority();
   facts->join_trouble = host_.JoinTrouble();
@@ -602,6 +607,8 @@ void Server::FillFilling(const ClusterView& view, InfoFacts* facts) {
   }
   const uint64_t since_ms = Load(filling_since_ms_);
   facts->filling_s = since_ms == 0 ? 0 : (std::max(facts->now_ms, since_ms) - since_ms) / 1000;
+  facts->filling_bytes =
+      facts->filled_bytes - std::min(facts->filled_bytes, Load(filled_bytes_before_));
   facts->filling_keys =
       SumOfKeys(shared_.stripes().CountKeys(shared_.cluster().view()->topology(), gets));
   const uint64_t far_keys = SumOfKeys(shared_.counters().far_keys());

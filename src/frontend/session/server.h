@@ -238,7 +238,8 @@ class Server {
 
   const uint64_t memory_limit_bytes_;
   std::atomic<uint64_t> used_memory_peak_bytes_{0};
-  std::atomic<uint64_t> filling_since_ms_{0};  // 0: this node has what it is to hold
+  std::atomic<uint64_t> filling_since_ms_{0};     // 0: this node has what it is to hold
+  std::atomic<uint64_t> filled_bytes_before_{0};  // that time
   const uint64_t startup_memory_bytes_;
   std::atomic<uint64_t> expired_keys_base_{0};  // At the last reset of statistics.
   std::atomic<uint64_t> evicted_keys_base_{0};  // Likewise.

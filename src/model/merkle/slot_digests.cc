@@ -27,7 +27,7 @@ SlotDigests::State SlotDigests::StateOf(uint16_t slot) const {
 
 void SlotDigests::OnChange(uint16_t slot, std::string_view key, const Item& before,
                            const Item& after) {
-  if (counting_ != 0 && StateOf(slot) == State::kCounting) {
+  if (counting_ != 0 && HasCount(StateOf(slot))) {
     Counting& counting = countings_[slot];
     if (key >= counting.next) {
       counting.items.insert_or_assign(std::string(key), after);
@@ -35,7 +35,6 @@ void SlotDigests::OnChange(uint16_t slot, std::string_view key, const Item& befo
       counting.totals.Add(before, -1);
       counting.totals.Add(after, 1);
     }
-    return;
   }
   gathered_.push_back(
       {after.hash - before.hash,
@@ -57,7 +56,7 @@ void SlotDigests::AddGathered() {
 
 std::optional<uint64_t> SlotDigests::Of(uint16_t slot) {
   AddGathered();
-  if (StateOf(slot) != State::kCounted) return std::nullopt;
+  if (!IsKnown(StateOf(slot))) return std::nullopt;
   return runs_[slot / kRunSlots]->sums[slot % kRunSlots];
 }
 
@@ -69,8 +68,7 @@ std::optional<std::vector<uint64_t>> SlotDigests::Of(uint16_t first, uint16_t la
     const Run* run = runs_[slot / kRunSlots].get();
     if (run == nullptr) return std::nullopt;
     const size_t at = slot % kRunSlots, count = std::min(kRunSlots - at, last + 1u - slot);
-    const auto is_counted = [](State state) { return state == State::kCounted; };
-    if (!std::all_of(&run->states[at], &run->states[at] + count, is_counted)) return std::nullopt;
+    if (!std::all_of(&run->states[at], &run->states[at] + count, IsKnown)) return std::nullopt;
     sums.insert(sums.end(), &run->sums[at], &run->sums[at] + count);
   }
   return sums;
@@ -88,10 +86,11 @@ void SlotDigests::Restore(uint16_t slot, uint64_t digest, uint32_t dead) {
   RunOf(slot).states[slot % kRunSlots] = State::kCounted;
 }
 
-uint64_t SlotDigests::BeginCount(uint16_t slot) {
-  if (StateOf(slot) != State::kUnknown) return 0;
+uint64_t SlotDigests::BeginCount(uint16_t slot, bool verifies) {
+  const State state = StateOf(slot);
+  if (HasCount(state) || (IsKnown(state) && !verifies)) return 0;
   follows_ = true;
-  RunOf(slot).states[slot % kRunSlots] = State::kCounting;
+  RunOf(slot).states[slot % kRunSlots] = IsKnown(state) ? State::kVerifying : State::kCounting;
   RunOf(slot).counts[slot % kRunSlots] = ++last_count_;
   ++counting_;
   return last_count_;
@@ -99,8 +98,7 @@ uint64_t SlotDigests::BeginCount(uint16_t slot) {
 
 // False: that count is over, or much has changed since.
 bool SlotDigests::IsCounting(uint64_t number, uint16_t slot) const {
-  return StateOf(slot) == State::kCounting &&
-         runs_[slot / kRunSlots]->counts[slot % kRunSlots] == number;
+  return HasCount(StateOf(slot)) && runs_[slot / kRunSlots]->counts[slot % kRunSlots] == number;
 }
 
 void SlotDigests::Count(uint64_t number, uint16_t slot, std::string_view key, const Item& item) {
@@ -131,6 +129,7 @@ std::optional<SlotDigests::Totals> SlotDigests::EndCount(uint64_t number, uint16
   --counting_;
   Run& run = RunOf(slot);
   const size_t at = slot % kRunSlots;
+  totals.corrects = IsKnown(run.states[at]) && run.sums[at] != totals.sum;
   run.states[at] = State::kCounted;
   run.sums[at] = totals.sum;
   run.dead[at] = totals.dead;
@@ -147,18 +146,18 @@ void SlotDigests::Forget() {
 
 void SlotDigests::Forget(uint16_t slot) {
   State& state = RunOf(slot).states[slot % kRunSlots];
-  if (std::exchange(state, State::kUnknown) != State::kCounting) return;
+  if (!HasCount(std::exchange(state, State::kUnknown))) return;
   --counting_;
   countings_.erase(slot);
 }
 
 void SlotDigests::ForgetDead() {
   AddGathered();
-  for (const std::unique_ptr<Run>& run : runs_) {
-    for (size_t at = 0; run != nullptr && at < kRunSlots; ++at) {
-      const bool is_known = run->states[at] == State::kCounted && run->dead[at] != 0;
-      if (is_known) run->states[at] = State::kUnknown;
-    }
+  for (size_t slot = 0; slot < kSlots; ++slot) {
+    const Run* run = runs_[slot / kRunSlots].get();
+    if (run != nullptr && IsKnown(run->states[slot % kRunSlots]) &&
+        run->dead[slot % kRunSlots] != 0)
+      Forget(static_cast<uint16_t>(slot));
   }
 }
 

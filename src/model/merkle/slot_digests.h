@@ -51,6 +51,7 @@ class SlotDigests {
     uint64_t sum = 0;
     uint32_t dead = 0;
     std::map<uint8_t, Live> live;  // by database
+    bool corrects = false;         // the slot had another sum
   };
 
   // Whether changes are to be told.
@@ -68,8 +69,9 @@ class SlotDigests {
   bool MayHaveDead(uint16_t slot);
 
   // A count of all records that were there when it began, each once. Returns its number; 0: the
-  // slot has been counted, or somebody is about it.
-  uint64_t BeginCount(uint16_t slot);
+  // slot has been counted, or somebody is about it. With `verifies` a slot that has been counted is
+  // counted again, and stays known meanwhile.
+  uint64_t BeginCount(uint16_t slot, bool verifies = false);
   void Count(uint64_t number, uint16_t slot, std::string_view key, const Item& item);
   // All keys before `next` have been counted; empty: all. Returns those that were found dead since
   // the last call. REQUIRES: the others are read after the changes that were told so far.
@@ -86,12 +88,16 @@ class SlotDigests {
  private:
   static constexpr size_t kSlots = 16384;
   static constexpr size_t kRunSlots = 16;  // most often a vnode
-  enum class State : uint8_t { kUnknown, kCounting, kCounted };
+  enum class State : uint8_t { kUnknown, kCounting, kCounted, kVerifying };
+  static bool IsKnown(State state) { return state >= State::kCounted; }
+  static bool HasCount(State state) {
+    return state == State::kCounting || state == State::kVerifying;
+  }
   struct Run {
     std::array<uint64_t, kRunSlots> sums{};
     std::array<uint32_t, kRunSlots> dead{};
     std::array<State, kRunSlots> states{};
-    std::array<uint64_t, kRunSlots> counts{};  // kCounting: the number of that
+    std::array<uint64_t, kRunSlots> counts{};  // HasCount: the number of that
   };
   struct Change {  // of a sum
     uint64_t hash = 0;
@@ -110,7 +116,7 @@ class SlotDigests {
   bool IsCounting(uint64_t number, uint16_t slot) const;
 
   bool follows_ = false;
-  std::vector<Change> gathered_;  // of slots that are not being counted
+  std::vector<Change> gathered_;  // to the sums
   std::array<std::unique_ptr<Run>, kSlots / kRunSlots> runs_;
   size_t counting_ = 0;                     // slots
   std::map<uint16_t, Counting> countings_;  // but for those that have nothing to keep

@@ -24,6 +24,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/record.h"
+#include "message/range_messages.h"
 #include "message/retry_messages.h"
 #include "message/snapshot_messages.h"
 #include "topology/topology.h"
@@ -767,7 +768,7 @@ using AnyMessage =
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
                  SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion, GroupAsk,
-                 GroupTell, HistoryAsk, HistoryTell>;
+                 GroupTell, HistoryAsk, HistoryTell, RangeRead, RangeFrame>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

@@ -99,7 +99,9 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "GroupAsk",
                                                                                   "GroupTell",
                                                                                   "HistoryAsk",
-                                                                                  "HistoryTell"};
+                                                                                  "HistoryTell",
+                                                                                  "RangeRead",
+                                                                                  "RangeFrame"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

@@ -288,6 +288,12 @@ void Extension(auto& io, Is<Forwarded> auto& forwarded) {
   io.Flag("recorded", forwarded.is_recorded);
 }
 
+inline bool HasExtension(const SnapshotRead& read) { return read.wants_digests; }
+void Extension(auto& io, Is<SnapshotRead> auto& read) { io.Flag("digests", read.wants_digests); }
+
+inline bool HasExtension(const SnapshotTell& tell) { return tell.pace != 0; }
+void Extension(auto& io, Is<SnapshotTell> auto& tell) { io.Number("pace", tell.pace); }
+
 // --- many keys
 
 void Fields(auto& io, Is<ScanAsk> auto& ask) {
@@ -391,6 +397,33 @@ void Fields(auto& io, Is<RangeTell> auto& tell) {
   io.Key("from", tell.from);
   io.List("", tell.ranges, kAsFields);
   io.Key("next", tell.next);
+}
+
+void Fields(auto& io, Is<RangeRead> auto& read) {
+  io.Id(read.id);
+  io.Number("vnode", read.vnode);
+  io.Key("from", read.from);
+  io.Key("until", read.until);
+  io.Number("entries", read.entries_max);
+  io.Number("bytes", read.bytes_max);
+  io.Flag("hashes", read.wants_hashes);
+  io.Id(read.at_epoch);
+}
+
+void Fields(auto& io, Is<RangeFrame::Item> auto& item) {
+  io.Key("", item.key);
+  io.Object("", item.record);
+  io.Flag("decided", item.is_decided);
+}
+
+void Fields(auto& io, Is<RangeFrame> auto& frame) {
+  io.Id(frame.id);
+  io.List("", frame.items, kAsFields);
+  io.List("hashes", frame.hashes, kAsWord);
+  io.Key("next", frame.next);
+  io.Id(frame.as_of);
+  io.Number("pace", frame.pace);
+  io.Id(frame.at_epoch);
 }
 
 // --- letting go

@@ -12,8 +12,9 @@
 //       the commands _roster, _expire, _queue, _trim and _reap; markers in groups; collections and
 //       their pages; LOCAL_QUORUM in Forward; the primary zone; longer leases between sites
 //   29  ClusterVersion, which is sent to each node that has this version; outlines of groups in
-//       Tell and Nack; GroupAsk and GroupTell; HistoryAsk and HistoryTell; the extensions of Ask,
-//       Tell, Guarded, Forward and Forwarded; lists and streams with detached subtrees
+//       Tell and Nack; GroupAsk and GroupTell; HistoryAsk and HistoryTell; RangeRead and
+//       RangeFrame; the extensions of Ask, Tell, Guarded, Forward, Forwarded, SnapshotRead and
+//       SnapshotTell; lists and streams with detached subtrees
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

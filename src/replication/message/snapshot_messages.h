@@ -26,6 +26,7 @@ struct SnapshotRead {
   std::string until = {};
   uint32_t entries_max = 0;
   std::vector<std::string> keys = {};  // ascending
+  bool wants_digests = false;  // extension: in their place, one item with StoredDigests::Encode
 };
 
 // The answer to both.
@@ -39,6 +40,7 @@ struct SnapshotTell {
   bool ok = false;  // else the teller has no part in the snapshot any more
   std::vector<Item> items = {};
   std::string next = {};  // where to go on; empty: that was all
+  uint32_t pace = 0;      // extension: Pacer::percent of the teller
 };
 
 // Whether the snapshot is still needed.

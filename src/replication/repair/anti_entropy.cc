@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "repair/move_pace.h"
 #include "topology/slot.h"
 
 namespace kindred {
@@ -52,10 +51,14 @@ void AntiEntropy::EndWalk() {
   peer_.reset();
   vnodes_.clear();
   steps_.clear();
+  host_.EndStreams();
 }
 
 // In turn: the first ones may be wanted again before the last one has been compared with.
 std::optional<Peer> AntiEntropy::NextPeer() const {
+  for (const auto& [peer, wanted] : wanted_) {
+    if (host_.IsReachable(peer) && host_.IsNear(peer) && peer != last_peer_) return peer;
+  }
   std::optional<Peer> first;
   for (const auto& [peer, wanted] : wanted_) {
     if (!host_.IsReachable(peer)) continue;
@@ -109,10 +112,29 @@ void AntiEntropy::Ask(uint64_t id, Step& step, uint64_t now_ms) {
 
 void AntiEntropy::Read(uint64_t id, Step& step) {
   if (host_.IsBusy()) return;
-  const auto [first, last] = step.runs.back();
-  if (step.from.empty()) step.from = SlotStart(first);
   step.ask_at_ms = UINT64_MAX;  // OnRead goes on
-  host_.Read(id, step.from, SlotStart(last + 1u));
+  host_.Read(id, step.from, SlotStart(step.runs.back().second + 1u));
+}
+
+bool AntiEntropy::Stream(uint64_t id, Step& step, const std::string& at_least_until) {
+  if (step.from < step.streamed_until ||
+      !host_.Stream(id, step.vnode, step.from, SlotStart(step.runs.front().second + 1u)))
+    return false;
+  step.streamed_until = at_least_until;
+  step.ask.reset();
+  step.ours.clear();
+  step.ask_at_ms = UINT64_MAX;  // OnStreamed goes on
+  return true;
+}
+
+void AntiEntropy::OnStreamed(uint64_t id, const std::string& next, uint64_t now_ms) {
+  const auto found = steps_.find(id);
+  if (found == steps_.end()) return;
+  Step& step = found->second;
+  step.streamed_until = std::max(step.streamed_until, next);
+  step.runs.clear();
+  step.ask_at_ms = 0;
+  OnTick(now_ms);
 }
 
 void AntiEntropy::OnRead(uint64_t id, KeyHashes ours, const std::string& next, uint64_t now_ms) {
@@ -142,28 +164,42 @@ void AntiEntropy::OnDigestTell(Peer from, const DigestTell& tell, uint64_t now_m
   if (tell.promises.has_value()) host_.Heed(step->vnode, *tell.promises);
   const auto ours = host_.DigestsOf(step->vnode);
   for (size_t i = 0; ours.has_value() && i < tell.slots.size() && i < ours->slots.size(); ++i) {
-    if (tell.slots[i] == ours->slots[i]) continue;
     const auto slot = static_cast<uint16_t>(ours->first_slot + i);
+    if (tell.slots[i] == ours->slots[i] || SlotStart(slot + 1u) <= step->from) continue;
     if (step->runs.empty() || step->runs.back().second + 1 != slot)
       step->runs.emplace_back(slot, slot);
     step->runs.back().second = slot;
   }
+  std::ranges::reverse(step->runs);
   step->ask_at_ms = 0;
-  if (step->runs.empty()) steps_.erase(tell.id);
+  if (step->runs.empty()) {
+    steps_.erase(tell.id);
+  } else {
+    step->from = std::max(step->from, SlotStart(step->runs.back().first));
+    if (step->streamed_until.empty() && host_.HasToFill(step->vnode))
+      Stream(tell.id, *step, step->from);
+  }
   OnTick(now_ms);
 }
 
 void AntiEntropy::OnRangeTell(Peer from, const RangeTell& tell, uint64_t now_ms) {
   Step* step = StepOf(from, tell.id);
   if (step == nullptr || !step->ask.has_value() || tell.from != step->from) return;
-  for (const auto& differing : DifferencesOf(*step->ask, step->ours, tell)) host_.Mend(differing);
-  step->from = tell.next.empty() ? step->ask->until : tell.next;
+  const KeyHashes differing = DifferencesOf(*step->ask, step->ours, tell);
+  const std::string until = tell.next.empty() ? step->ask->until : tell.next;
+  const auto theirs = static_cast<size_t>(
+      std::ranges::count_if(differing, [](const RangeTell::Item& item) { return item.hash != 0; }));
+  if (theirs >= streamed_keys_min_ && IsWorthStreaming(theirs, step->ours.size()) &&
+      Stream(tell.id, *step, until))
+    return;
+  for (const RangeTell::Item& item : differing) host_.Mend(item);
+  step->from = until;
   step->ask.reset();
   step->ours.clear();
   step->ask_at_ms = 0;
   if (step->from == SlotStart(step->runs.back().second + 1u)) {
     step->runs.pop_back();
-    step->from.clear();
+    if (!step->runs.empty()) step->from = SlotStart(step->runs.back().first);
   }
   if (step->runs.empty()) steps_.erase(tell.id);
   OnTick(now_ms);

@@ -9,6 +9,10 @@
 //       |--- RangeAsk ranges, digests ---->|   of its slots that differ, page by page
 //       |<-- RangeTell keys, hashes -------|   of ranges that differ (repair/key_ranges.h)
 //
+// Where this node lacks much, it has a range streamed instead (maintenance/range_stream.h): a vnode
+// that it has to fill, and what follows a page that differs in many keys. Then it compares the
+// slots again, from where it was.
+//
 // A walk compares with one peer, a few vnodes at a time, and the next one begins when what it has
 // found is mended, so that it does not find that again. Questions that are lost are asked again; a
 // peer that cannot be reached has to wait until the others have had their turn.
@@ -17,6 +21,7 @@
 #ifndef KINDRED_REPAIR_ANTI_ENTROPY_H_
 #define KINDRED_REPAIR_ANTI_ENTROPY_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -34,6 +39,15 @@ namespace kindred {
 
 // Where the record keys of a slot begin; behind the last slot: where they end.
 std::string SlotStart(uint32_t slot);
+
+// So many times as much is kept in flight to another site, so that a repair or a move is not bound
+// by the round trip.
+constexpr size_t WindowFactor(uint64_t round_trip_ms) {
+  return std::min<size_t>(1 + round_trip_ms / 5, 8);
+}
+
+// Whether it costs less to stream all keys of a range than to mend those that differ one by one.
+constexpr bool IsWorthStreaming(uint64_t differing, uint64_t all) { return 16 * differing >= all; }
 
 // Of a vnode's slots, from the first one on.
 struct VnodeDigests {
@@ -56,6 +70,15 @@ class AntiEntropy {
     virtual uint64_t RoundTripMs(Peer /*peer*/) const { return 0; }  // to another site
     // Reads a page of what this node holds of a range of record keys: OnRead.
     virtual void Read(uint64_t id, const std::string& from, const std::string& until) = 0;
+    // It is compared with before the others.
+    virtual bool IsNear(Peer /*peer*/) const { return false; }
+    virtual bool HasToFill(uint32_t /*vnode*/) const { return false; }
+    // Copies a range, as far as that pays: OnStreamed. False: it cannot.
+    virtual bool Stream(uint64_t /*id*/, uint32_t /*vnode*/, const std::string& /*from*/,
+                        const std::string& /*until*/) {
+      return false;
+    }
+    virtual void EndStreams() {}
     // A key of which the peer has this record, and this node another one.
     virtual void Mend(const RangeTell::Item& theirs) = 0;
     // What the peer keeps to in a vnode that it has told of; only who has lost its disk is told.
@@ -70,7 +93,9 @@ class AntiEntropy {
    protected:
     ~Host() = default;
   };
-  explicit AntiEntropy(Host& host) : host_(host) {}
+  // A page has to lack so many keys to be streamed.
+  explicit AntiEntropy(Host& host, size_t streamed_keys_min = 1)
+      : host_(host), streamed_keys_min_(streamed_keys_min) {}
 
   // All vnodes that both hold, or only these of them. Only the former ends in Host::OnCompared.
   void CompareWith(Peer peer) { wanted_[peer].all = host_.VnodesSharedWith(peer).size(); }
@@ -82,6 +107,8 @@ class AntiEntropy {
   void OnRangeTell(Peer from, const RangeTell& tell, uint64_t now_ms);
   // The page ends before `next`; empty: it has all of the range.
   void OnRead(uint64_t id, KeyHashes ours, const std::string& next, uint64_t now_ms);
+  // The stream has got as far as `next`.
+  void OnStreamed(uint64_t id, const std::string& next, uint64_t now_ms);
   void OnTick(uint64_t now_ms);
 
   // How many vnodes it has still to look at, once for each peer. 0: all is compared.
@@ -95,12 +122,13 @@ class AntiEntropy {
  private:
   struct Step {
     uint32_t vnode = 0;
-    // The slots that differ: the first and the last one of each run of them. The last run is looked
-    // at. None: not known yet.
+    // The slots that differ: the first and the last one of each run of them. The last run, which is
+    // the lowest, is looked at. None: not known yet.
     std::vector<std::pair<uint16_t, uint16_t>> runs;
-    std::string from;             // where its next page begins; empty: at its start
+    std::string from;             // all before it has been compared
     KeyHashes ours;               // that page,
     std::optional<RangeAsk> ask;  // and what is asked about it; nothing: it has to be read
+    std::string streamed_until;   // nothing before it is streamed again
     uint64_t ask_at_ms = 0;       // it is asked, or asked again
   };
   struct Wanted {
@@ -110,12 +138,14 @@ class AntiEntropy {
   using Steps = std::map<uint64_t, Step>;
   void Ask(uint64_t id, Step& step, uint64_t now_ms);
   void Read(uint64_t id, Step& step);
+  bool Stream(uint64_t id, Step& step, const std::string& at_least_until);
   Step* StepOf(Peer from, uint64_t id);
   std::optional<Peer> NextPeer() const;
   void BeginWalk(Peer peer);
   void EndWalk();
 
   Host& host_;
+  const size_t streamed_keys_min_;
   std::map<Peer, Wanted> wanted_;
   Wanted walk_;                   // what the walk is for
   std::optional<Peer> peer_;      // of the walk

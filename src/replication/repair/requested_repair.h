@@ -22,15 +22,20 @@ struct RepairReport {
   uint64_t keys = 0;  // in the vnodes that were compared; known at the end
   uint64_t differing = 0;
   uint64_t healed = 0;  // of the differing
+  // All is scrubbed first (maintenance/scrubber.h).
+  bool is_deep = false;
+  uint64_t vnodes_to_scrub = 0;
+  uint64_t wrong_digests = 0;
 };
 
 class RequestedRepair {
  public:
   // Begins one, unless it is running.
-  RepairReport Request() {
+  RepairReport Request(bool is_deep = false) {
     std::lock_guard lock(mutex_);
     if (!report_.is_running) {
       report_ = {report_.number + 1, true};
+      report_.is_deep = is_deep;
       is_new_ = true;
     }
     return report_;

@@ -15,6 +15,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.from = scan.from;
   request.until = scan.until;
   request.entries_max = scan.entries_max;
+  request.bytes_max = scan.bytes_max;
   Page page = store.Scan(request);
   if (!scan.expiry) {
     // What is left of patches whose record a damaged log has lost.

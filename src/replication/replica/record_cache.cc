@@ -251,6 +251,18 @@ bool RecordCache::MayGo(size_t place, bool is_last, const CachedRecord* keep) {
   return !is_spared && &entry != keep && entry.Evictable(durable_) && !awaited_.Has(entry.key());
 }
 
+void RecordCache::Drop(std::string_view key, uint64_t sequence) {
+  PutBack();
+  const size_t place = PlaceOf(key);
+  if (place == EntryTable::kNone || awaited_.Has(key)) return;
+  const PackedRecord* packed = PackedAt(table_.At(place));
+  if (packed != nullptr ? packed->sequence() > sequence
+                        : !OpenAt(table_.At(place))->Evictable(sequence))
+    return;
+  Evict(place);
+  ChargeTable();
+}
+
 void RecordCache::Evict(size_t place) {
   if (PackedRecord* packed = PackedAt(table_.At(place))) {
     evicted_ = std::max(evicted_, packed->sequence());

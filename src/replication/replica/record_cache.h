@@ -110,6 +110,9 @@ class RecordCache {
   // them; never `keep`, which the caller is working with.
   void Trim(uint64_t durable, const CachedRecord* keep);
 
+  // Drops one, if it could be dropped when only `sequence` was durable.
+  void Drop(std::string_view key, uint64_t sequence);
+
   // Calls `act` with every entry, in the order of hashes. It may change the record and tell
   // Resized; it calls no other method.
   template <typename Act>

@@ -588,10 +588,10 @@ void Stripe::CountedUpTo(uint64_t number, uint16_t slot, const std::string& next
   if (!is_alone_) std::ranges::move(dead, std::back_inserter(to_settle_));
 }
 
-void Stripe::EndCount(uint64_t number, uint16_t slot) {
+bool Stripe::EndCount(uint64_t number, uint16_t slot) {
   CountedUpTo(number, slot, {});
   const auto totals = digests_.EndCount(number, slot);
-  if (!totals.has_value()) return;
+  if (!totals.has_value()) return true;
   if (is_alone_) digests_.Forget(slot);  // nobody compares
   std::array<Counts::Number, kDatabases> by_db{};
   for (const auto& [db, live] : totals->live) {
@@ -608,6 +608,7 @@ void Stripe::EndCount(uint64_t number, uint16_t slot) {
     counts_.Apply(batch.counts.back());
   }
   if (!batch.counts.empty() || !batch.digests.empty()) store_.Commit(std::move(batch));
+  return !totals->corrects;
 }
 
 size_t StoredBytesOf(std::string_view record_key, const Record& record) {

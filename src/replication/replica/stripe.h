@@ -172,8 +172,9 @@ class Stripe {
   std::optional<uint64_t> RootOf(std::pair<uint16_t, uint16_t> slots);
   // As SlotDigests::CountedUpTo. What is dead is to be settled.
   void CountedUpTo(uint64_t number, uint16_t slot, const std::string& next);
-  // Ends such a count, which also sets the slot's numbers of live keys right.
-  void EndCount(uint64_t number, uint16_t slot);
+  // Ends such a count, which also sets the slot's numbers of live keys right. False: the slot
+  // had a digest, and that was wrong.
+  bool EndCount(uint64_t number, uint16_t slot);
 
   // Those of the store, which has a primary's own copies before they are committed.
   const Counts& counts() const { return counts_; }
@@ -193,6 +194,9 @@ class Stripe {
   uint64_t siblings_added() const { return siblings_added_; }
   // Gives way to other stripes, a little; where nothing is read or written nothing else does.
   void TrimCache() { cache_.Trim(store_.durable(), nullptr); }
+  // Takes a record out of the cache, unless it is in use or was written after `sequence`.
+  // REQUIRES: that is durable
+  void Uncache(std::string_view key, uint64_t sequence) { cache_.Drop(key, sequence); }
   Store& store() { return store_; }
 
  private:

@@ -98,6 +98,7 @@ bool HasValidFields(const Filled& m) { return IsRecordKeyOrEmpty(m.displaced); }
 
 bool HasValidFields(const Ask& m) { return HaveRecordKeys(m.items); }
 bool HasValidFields(const ScanTell& m) { return HaveRecordKeys(m.items); }
+bool HasValidFields(const RangeFrame& m) { return HaveRecordKeys(m.items); }
 bool HasValidFields(const SettleAsk& m) { return HaveRecordKeys(m.items); }
 bool HasValidFields(const Replicate& m) { return IsRecordKey(m.key); }
 bool HasValidFields(const Hint& m) { return IsRecordKey(m.key); }

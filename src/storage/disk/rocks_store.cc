@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <rocksdb/cache.h>
+#include <rocksdb/convenience.h>
 #include <rocksdb/version.h>
 #if ROCKSDB_MAJOR >= 8
 #include <rocksdb/advanced_cache.h>
@@ -260,6 +261,44 @@ std::optional<Page> RocksStore::ScanSnapshot(uint64_t snapshot, const ScanReques
   if (status.IsCorruption()) NoteUnreadable(status);
   if (!status.ok()) return std::nullopt;
   return page;
+}
+
+std::optional<StoredDigests> RocksStore::DigestsOfSnapshot(uint64_t snapshot) {
+  DigestLog log;
+  const auto read = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    const auto found = database_->FindSnapshot(snapshot);
+    if (found == nullptr) return rocksdb::Status::Expired();
+    rocksdb::ReadOptions options;
+    options.snapshot = found->snapshot();
+    return log.Load(&db, handle, options).ok() ? rocksdb::Status::OK() : rocksdb::Status::Aborted();
+  };
+  if (!database_->Read(Column::kMeta, read).ok()) return std::nullopt;
+  return log.summary();
+}
+
+// A compaction may delete the file meanwhile. Then the next attempt does not list it.
+std::optional<VerifiedFile> RocksStore::VerifyFile(uint32_t share, uint32_t shares,
+                                                   uint64_t after) {
+  VerifiedFile next;
+  const auto verify = [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle*) {
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db.GetLiveFilesMetaData(&files);
+    std::erase_if(files, [&](const rocksdb::LiveFileMetaData& file) {
+      return file.file_number <= after || file.file_number % shares != share;
+    });
+    next = {};
+    if (files.empty()) return rocksdb::Status::OK();
+    const auto& file =
+        *std::ranges::min_element(files, {}, &rocksdb::LiveFileMetaData::file_number);
+    next = {file.file_number, file.size};
+    return rocksdb::VerifySstFileChecksum({}, {}, file.db_path + file.name);
+  };
+  rocksdb::Status status = database_->Read(Column::kRecords, verify);
+  for (int reads = 1; !status.ok() && reads < kReadsAtOnce; ++reads)
+    status = database_->Read(Column::kRecords, verify);
+  if (status.ok()) return next;
+  if (status.IsCorruption()) NoteUnreadable(status);
+  return std::nullopt;
 }
 
 void RocksStore::ReleaseSnapshot(uint64_t snapshot) {

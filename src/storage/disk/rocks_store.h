@@ -65,7 +65,9 @@ class RocksStore : public Store {
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
   bool Thaw(uint64_t snapshot) override { return commit_thread_->freezes().End(snapshot); }
   std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) override;
+  std::optional<StoredDigests> DigestsOfSnapshot(uint64_t snapshot) override;
   void ReleaseSnapshot(uint64_t snapshot) override;
+  std::optional<VerifiedFile> VerifyFile(uint32_t share, uint32_t shares, uint64_t after) override;
   void FreeDeleted() override;
   // As they were when the store was opened.
   Counts LoadCounts() override { return counts_at_open_; }

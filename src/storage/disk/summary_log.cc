@@ -47,10 +47,11 @@ absl::Status Damaged(std::string_view what) {
 }  // namespace
 
 template <typename Format>
-absl::Status SummaryLog<Format>::Load(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* meta) {
+absl::Status SummaryLog<Format>::Load(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* meta,
+                                      rocksdb::ReadOptions options) {
   std::string snapshot;
   rocksdb::Slice snapshot_key(Format::kName.data(), Format::kName.size());
-  rocksdb::Status status = db->Get(rocksdb::ReadOptions(), meta, snapshot_key, &snapshot);
+  rocksdb::Status status = db->Get(options, meta, snapshot_key, &snapshot);
   if (!status.ok() && !status.IsNotFound()) return absl::DataLossError(status.ToString());
   std::string_view content;
   if (status.ok() &&
@@ -58,7 +59,6 @@ absl::Status SummaryLog<Format>::Load(rocksdb::DB* db, rocksdb::ColumnFamilyHand
     return Damaged(Format::kMeaning);
   }
 
-  rocksdb::ReadOptions options;
   const std::string log_end = std::string(Format::kName) + "-log0";  // '0' follows '/'
   rocksdb::Slice end(log_end);
   options.iterate_upper_bound = &end;

@@ -52,7 +52,8 @@ class SummaryLog {
 
   // Reads the summary as of the last durable group. `meta` is the column of that name, here and
   // below.
-  absl::Status Load(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* meta);
+  absl::Status Load(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* meta,
+                    rocksdb::ReadOptions options = {});
 
   // Takes part in the group that `batch` will write. Nothing if there are no changes.
   void Append(const std::vector<Change>& changes, rocksdb::ColumnFamilyHandle* meta,

@@ -36,7 +36,7 @@ std::vector<std::string> MemoryStore::LoadAll(Column column,
 }
 
 bool MemoryStore::Freeze(uint64_t snapshot, uint64_t) {
-  snapshots_[snapshot] = columns_;
+  snapshots_[snapshot] = {columns_, digests_};
   frozen_for_.insert(snapshot);
   return true;
 }
@@ -44,7 +44,13 @@ bool MemoryStore::Freeze(uint64_t snapshot, uint64_t) {
 std::optional<Page> MemoryStore::ScanSnapshot(uint64_t snapshot, const ScanRequest& request) {
   const auto found = snapshots_.find(snapshot);
   if (found == snapshots_.end()) return std::nullopt;
-  return ScanColumns(found->second, request);
+  return ScanColumns(found->second.first, request);
+}
+
+std::optional<StoredDigests> MemoryStore::DigestsOfSnapshot(uint64_t snapshot) {
+  const auto found = snapshots_.find(snapshot);
+  if (found == snapshots_.end()) return std::nullopt;
+  return found->second.second;
 }
 
 void MemoryStore::ReleaseSnapshot(uint64_t snapshot) {

@@ -33,6 +33,7 @@ class MemoryStore : public Store {
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
   bool Thaw(uint64_t snapshot) override { return frozen_for_.erase(snapshot) > 0; }
   std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) override;
+  std::optional<StoredDigests> DigestsOfSnapshot(uint64_t snapshot) override;
   void ReleaseSnapshot(uint64_t snapshot) override;
   Counts LoadCounts() override { return counts_; }
   std::vector<DigestChange> LoadDigests() override { return digests_.Known(); }
@@ -72,7 +73,7 @@ class MemoryStore : public Store {
   std::deque<Queued> queue_;
   uint64_t queued_ = 0;
 
-  std::map<uint64_t, Columns> snapshots_;
+  std::map<uint64_t, std::pair<Columns, StoredDigests>> snapshots_;
   std::set<uint64_t> frozen_for_;  // nothing is synced meanwhile
 
   Random random_;

@@ -74,6 +74,11 @@ struct Page : std::vector<Entry> {
   std::string next;
 };
 
+struct VerifiedFile {
+  uint64_t number = 0;  // 0: none was left
+  uint64_t bytes = 0;
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -113,11 +118,20 @@ class Store {
   virtual bool Thaw(uint64_t snapshot) = 0;
   // As Scan. Nothing: the snapshot is gone, or cannot be read.
   virtual std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) = 0;
+  // Its digests, likewise.
+  virtual std::optional<StoredDigests> DigestsOfSnapshot(uint64_t snapshot) = 0;
   // It thaws, too.
   virtual void ReleaseSnapshot(uint64_t snapshot) = 0;
 
   // Much has been deleted: its space is to be free soon. Does not wait for that.
   virtual void FreeDeleted() {}
+
+  // Checks all checksums of the next file whose number is above `after`, and is `share` modulo
+  // `shares`; with I/O. Nothing: that has failed, and is reported like any read that does.
+  virtual std::optional<VerifiedFile> VerifyFile(uint32_t /*share*/, uint32_t /*shares*/,
+                                                 uint64_t /*after*/) {
+    return VerifiedFile();
+  }
 
   // The numbers of live keys as of the last durable batch, read at the start.
   virtual Counts LoadCounts() = 0;

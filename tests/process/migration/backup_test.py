@@ -8,7 +8,7 @@ import signal
 import subprocess
 import threading
 
-from kindred import BINARY, Cluster, ReplyError, run, run_binary, wait_until
+from kindred import BINARY, Cluster, ReplyError, info, run, run_binary, wait_until
 from live_import import Import, writing
 from snapshots import address, digest, fill_all_types, fill_strings, redis_in, succeeds
 
@@ -158,6 +158,30 @@ def test_an_increment_holds_only_the_changes_and_damage_is_found(directory):
     for old in folder.glob("00000[123].*"):
         old.unlink()
     succeeds("backup", folder, "--verify")
+
+
+def test_an_increment_of_a_cluster_reads_only_the_slots_that_have_changed(directory):
+    cluster, folder = cluster_in(directory, "a", 3), f"{directory}/b"
+    client = cluster[0].client()
+    client("consistency", "w", "all")
+    fill_strings(cluster[0], 10_000)
+    client("rpush", "list", *(random.randbytes(100) for _ in range(1000)))
+    client("set", "expires", "v", "px", 60_000)
+    succeeds("repair", address(cluster[0]))
+    assert "10002 keys, full" in succeeds("backup", address(cluster[0]), folder)
+    client.pipeline([("set", "key:1", "new"), ("del", "key:2"), ("lset", "list", 500, "new"),
+                     ("set", "added", "new")])
+    sent = int(info(cluster[1], "stats")["total_net_output_bytes"])
+    assert "10002 keys, incremental" in succeeds("backup", address(cluster[1]), folder)
+    assert int(info(cluster[1], "stats")["total_net_output_bytes"]) - sent < 400_000
+    values = client("mget", *(f"key:{i}" for i in range(10_000)))
+    client("flushall")
+    client("set", "key:3", "after")
+    assert "1 key, incremental" in succeeds("backup", address(cluster[2]), folder)
+    client("flushall")
+    succeeds("restore", folder, address(cluster[0]), "--backup", 2)
+    assert client("mget", *(f"key:{i}" for i in range(10_000))) == values
+    assert [client("get", "added"), client("lindex", "list", 500)] == [b"new", b"new"]
 
 
 def test_interrupted_commands_spoil_nothing_and_run_again(directory):

@@ -127,6 +127,27 @@ def test_the_memory_does_not_grow_with_a_key(directory):
     assert 0 < peak_kib < 64 * 1024 * SLOWNESS ** 2, peak_kib
 
 
+def test_collections_that_are_too_large_for_one_restore(directory):
+    redis = start_redis(directory)
+    node = Server(os.path.join(directory, "node"), free_port(), "--proto-max-bulk-len", "1mb")
+    for first in range(0, 40_000, 1000):
+        names = [f"member:{n}" for n in range(first, first + 1000)]
+        ask(redis, ("sadd", "set", *names), ("hset", "hash", *(w for n in names for w in (n, n))),
+            ("zadd", "sorted", *(w for n in names for w in (len(n), n))))
+    ask(redis, f"pexpireat set {LATER_MS}")
+    ask(node.start().wait_ready(), "sadd set old", "set hash old")
+    imported(saved(redis), node.port)
+    check_same_contents(node, redis)
+
+
+def test_a_user_without_transactions_imports_key_by_key(directory):
+    redis, node = start_redis(directory), start_node(directory)
+    ask(redis, *(("set", f"key:{n}", n) for n in range(2000)))
+    ask(node, "acl setuser default -multi -config")
+    imported(saved(redis), node.port)
+    check_same_contents(node, redis)
+
+
 def test_fields_keep_their_expiry_in_small_and_large_hashes(directory):
     node = start_node(directory)
     for size in (3, 12_000):

@@ -12,6 +12,12 @@ TEST(Progress, WhatIsLeftFollowsFromTheRateSoFar) {
   EXPECT_EQ(ProgressText({99, 100, 10, "12 keys healed"}), "99 %, 12 keys healed, about 1 s left");
 }
 
+TEST(Progress, BytesComeWithTheirRate) {
+  EXPECT_EQ(ProgressText({25, 100, 10, "", 3 << 20}),
+            "25 %, 3.0 MiB at 307.2 KiB/s, about 30 s left");
+  EXPECT_EQ(ProgressText({25, 100, 0, "", 100}), "25 %, 100 B");
+}
+
 TEST(Progress, NobodyGuessesBeforeThereIsARate) {
   EXPECT_EQ(ProgressText({0, 100, 10}), "0 %");
   EXPECT_EQ(ProgressText({50, 100, 0}), "50 %");

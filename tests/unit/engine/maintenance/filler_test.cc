@@ -41,6 +41,8 @@ class FillerTest : public NodeFixture {
         EXPECT_TRUE(ask.fills);
         if (answering.contains(peer)) TellDigest(peer, ask);
       }
+      for (const auto& [peer, read] : SentIn<RangeRead>(out))  // a stream may leave out anything
+        Answer(peer, RangeFrame{.id = read.id, .at_epoch = read.at_epoch});
       for (const auto& [peer, ask] : SentIn<RangeAsk>(out)) {
         RangeTell tell{ask.id, ask.ranges.front().from, {{0, {}}}, ""};
         for (const auto& [key, record] : records_[peer]) {

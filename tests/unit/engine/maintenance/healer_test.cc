@@ -4,6 +4,7 @@
 #include <string>
 
 #include "request/locate.h"
+#include "store/keys.h"
 #include "tests/fixtures/node_fixture.h"
 
 namespace kindred {
@@ -54,6 +55,25 @@ TEST_F(HealerTest, WhenKeysExpireIsFoundOutWhereAnOlderVersionHasNotKeptIt) {
   EXPECT_EQ(Total().keys, 51);
   EXPECT_EQ(Total().untimed, 0);
   EXPECT_EQ(Total().MeanExpiryMs(), kStartMs + 92'000);
+}
+
+TEST_F(HealerTest, AScrubFindsARecordThatItsDigestLacks) {
+  settings_.scrub_ms = 800;
+  Start(3);
+  Pass(1000);
+  std::string key;
+  const uint32_t vnode = LocateKey(node_->view().topology(), "k", 0, &key);
+  Stripe& stripe = shared_->stripes().OfVnode(vnode);
+  const Record record = Put({}, {}, {.dot = {7, 1}, .kind = Kind::kString, .payload = "v"});
+  stripe.Write(*stripe.Find(key), record);
+  Pass(1000);
+  EXPECT_EQ(shared_->counters().wrong_digests(), 0u);
+  Batch lose;
+  lose.Delete(Column::kRecords, key);
+  store_.Commit(std::move(lose));
+  Pass(2000);
+  EXPECT_EQ(shared_->counters().wrong_digests(), 1u);
+  EXPECT_EQ(stripe.digests().Of(SplitRecordKey(key)->slot), 0u);
 }
 
 // The test is the peers, who hold what this node does, but for one key that they lack.

@@ -1,14 +1,15 @@
-// The cluster that an import writes to, through the standalone port of one node. Commands are
-// pipelined, with a bounded number of them in flight. A command that fails with a transient error
-// such as NOQUORUM, or whose connection breaks, is sent again for up to a minute.
+// A client of an import's target or source. Commands are pipelined, with a bounded number of them
+// in flight. A command that fails with a transient error such as NOQUORUM, or whose connection
+// breaks, is sent again for up to a minute.
 //
-// A node runs a connection on one thread, with at most 1024 commands in flight. So a long run of
-// commands is spread over several connections, and sorted by slot, which saves the nodes CPU time.
+// A long run of commands is sorted by slot, and spread over several connections. In a bulk load the
+// commands on one vnode are a transaction, which the cluster replicates as one write. If that
+// fails, they are sent again one by one.
 //
 // An error may be that of an earlier command, which it names. Nothing is in flight after an error,
-// and the target can be used again. One thread.
-#ifndef KINDRED_IMPORT_TARGET_H_
-#define KINDRED_IMPORT_TARGET_H_
+// and the client can be used again. One thread.
+#ifndef KINDRED_IMPORT_RETRYING_CLIENT_H_
+#define KINDRED_IMPORT_RETRYING_CLIENT_H_
 
 #include <array>
 #include <chrono>
@@ -16,6 +17,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,10 +28,18 @@
 
 namespace kindred {
 
-class ImportTarget {
+class RetryingClient {
  public:
   using Connect = std::function<absl::StatusOr<RedisClient>()>;
   using Words = absl::Span<const std::string_view>;
+  using Command = std::vector<std::string>;
+  using Replies = std::vector<RedisClient::Reply>;
+  // Errors that begin with it count as success, unless they are transient. It is a constant.
+  using Harmless = std::optional<std::string_view>;
+
+  // A patient client also waits for a server that has not answered yet, is out of memory or
+  // cannot save.
+  enum class Patience : uint8_t { kUsual, kPatient };
 
   struct Transaction {
     size_t commands = 0;
@@ -42,39 +52,48 @@ class ImportTarget {
   };
 
   // It connects on first use. `is_cancelled` ends the retries with a Cancelled error.
-  explicit ImportTarget(Connect connect, std::function<bool()> is_cancelled = nullptr);
+  explicit RetryingClient(Connect connect, std::function<bool()> is_cancelled = nullptr,
+                          Patience patience = Patience::kUsual);
 
   // The database of the following commands; 0 at first.
   absl::Status Select(uint64_t database);
   // Queues a command that may be run twice, and in any order with the others since Flush().
-  // Errors that begin with `harmless`, which is a constant, count as success.
-  absl::Status Send(Words words, std::string_view harmless = {});
-  absl::Status Send(const Transaction& transaction, std::string_view harmless = {});
+  absl::Status Send(Words words, Harmless harmless = {});
+  absl::Status Send(const Transaction& transaction, Harmless harmless = {});
   // Waits until all commands have succeeded.
   absl::Status Flush();
   // Flushes, and runs a command that may be run twice. An error reply is a FailedPrecondition.
   absl::StatusOr<RedisClient::Reply> Ask(Words words);
-  absl::StatusOr<std::vector<RedisClient::Reply>> AskAll(
-      const std::vector<std::vector<std::string_view>>& commands);
+  // The same for several, in their order. If one fails, all are repeated.
+  absl::StatusOr<Replies> AskAll(const std::vector<std::vector<std::string_view>>& commands,
+                                 Harmless harmless = {});
+  // These two select the database first, and fail at once if the client is cancelled.
+  absl::StatusOr<RedisClient::Reply> Ask(int64_t db, const Command& command,
+                                         Harmless harmless = {});
+  absl::StatusOr<Replies> Run(int64_t db, std::span<const Command> commands,
+                              Harmless harmless = {});
 
   // Flushes. Without retries, commands run in order and at most once, and a transient error is
   // Aborted; later commands may have run by then.
   absl::Status SetRetries(bool retries);
-  // Sends small strings by MSET. That saves a single node CPU time, but costs a cluster more.
-  void MergeSets() { merges_sets_ = true; }
+  // Asks a Kindred server how it keeps its keys. From then on SET and RESTORE are sent in bulk.
+  absl::Status LoadInBulk();
+  // Of one argument.
+  size_t argument_bytes_max() const { return argument_bytes_max_; }
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr size_t kConnections = 4;
+  static constexpr size_t kConnections = 16;
 
   // A command or a transaction, in the bytes of its batch.
   struct Request {
     size_t begin = 0;
     size_t size = 0;
     size_t replies = 1;
-    std::string_view harmless;
+    Harmless harmless;
     RedisClient::Reply* reply = nullptr;  // where to keep it
     uint16_t slot = 0;
+    bool may_join = false;  // a transaction
   };
   struct Connection {
     std::optional<RedisClient> client;
@@ -84,29 +103,34 @@ class ImportTarget {
     std::string bytes;
     std::vector<Request> requests;
     size_t connection = 0;
+    bool is_ordered = false;  // it is sent, and repeated, as a whole
+    bool is_transaction = false;
 
     void Add(Request request, const Batch& from);
-    // Runs of plain SETs become MSETs.
-    void AddMerged(absl::Span<const Request> more, const Batch& from);
   };
 
   absl::Status Queue(const Request& request);
   void Prepare(size_t index);
   void Disconnect(Connection& connection, const absl::Status& why);
   void Dispatch(Batch batch);
+  size_t NextPartSize(absl::Span<const Request> requests) const;
   void Transmit(Batch batch);
   void ReceiveBatch();
   // False: it has failed.
+  bool ReceiveTransaction(const Batch& batch);
   bool Receive(const Request& request, const Batch& batch);
   // Receives all replies, and repeats what has failed.
   absl::Status Settle();
 
   Connect connect_;
   std::function<bool()> is_cancelled_;
+  const Patience patience_;
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool has_aborted_ = false;
-  bool merges_sets_ = false;
+  uint32_t vnodes_ = 0;  // of a bulk load; 0: it is none
+  size_t argument_bytes_max_ = size_t{8} << 20;
+  size_t next_connection_ = 0;
   bool retries_ = true;
   uint64_t database_ = 0;
   uint64_t greatest_database_ = 0;  // that is known to exist
@@ -119,6 +143,9 @@ class ImportTarget {
   absl::Status refusal_;  // the first error that is not transient
 };
 
+// Whether an error reply of Redis or Kindred may pass.
+bool IsTransientError(std::string_view error, RetryingClient::Patience patience);
+
 }  // namespace kindred
 
-#endif  // KINDRED_IMPORT_TARGET_H_
+#endif  // KINDRED_IMPORT_RETRYING_CLIENT_H_

@@ -1,0 +1,62 @@
+// Reads all that this node stores, so that damage is found while the other copies are whole. A step
+// checks the checksums of a share of the store's files, and counts one vnode's digests anew, which
+// decodes its records. The store reports damage as it does for any other read.
+//
+// The steps are spread over `scrub_ms` by the cluster's time, so a restart loses no place. An
+// operator can have all of them run at once.
+//
+// Part of loop 0's Healer.
+#ifndef KINDRED_MAINTENANCE_SCRUBBER_H_
+#define KINDRED_MAINTENANCE_SCRUBBER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "loop/waits.h"
+#include "request/settings.h"
+#include "state/dot_clock.h"
+#include "state/info_counters.h"
+#include "state/pacer.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class Scrubber {
+ public:
+  // All of them outlive it.
+  struct Parts {
+    const Settings& settings;
+    Store& store;
+    const DotClock& clock;
+    Pacer& pacer;
+    InfoCounters& counters;
+    Waits& waits;
+  };
+  explicit Scrubber(const Parts& parts) : parts_(parts) {}
+
+  void WantAll(uint32_t vnodes);
+  size_t vnodes_left() const { return wanted_.size(); }
+
+  void OnTick(const Turn& turn);
+  // A vnode whose files have been checked. The owner counts its records.
+  std::optional<uint32_t> TakeVnode();
+
+ private:
+  void WantWhatIsDue(const Turn& turn);
+  void VerifyNextFile(const Turn& turn);
+
+  const Parts parts_;
+  std::set<uint32_t> wanted_;
+  std::optional<uint32_t> due_;    // the last one
+  std::optional<uint32_t> vnode_;  // of the step that runs
+  uint64_t file_ = 0;              // the last one that it has checked
+  bool is_verifying_ = false;
+  bool has_verified_ = false;  // all files of the step
+  uint64_t rest_until_ms_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_MAINTENANCE_SCRUBBER_H_

@@ -1,0 +1,61 @@
+// The pace of this node's background work: moves, repairs, scrubbing, backups and the other walks
+// over its data. It is full while clients are unharmed, and falls to a floor while they are not.
+//
+// Clients are harmed if they wait longer on average than they do without background work. Then the
+// pace is halved. After a second without harm it grows again, slowly. While there are clients, work
+// begins at the floor.
+//
+// The edge tells how long clients wait. Threads: any.
+#ifndef KINDRED_STATE_PACER_H_
+#define KINDRED_STATE_PACER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+
+namespace kindred {
+
+class Pacer {
+ public:
+  // In percent.
+  static constexpr uint32_t kFull = 100;
+  static constexpr uint32_t kFloor = 30;
+  static constexpr uint64_t kWindowMs = 100;  // after each the pace is set
+
+  // About how long a node works on a page of records.
+  static uint64_t WorkUs(size_t entries, size_t bytes) { return 3 * entries + bytes / 256; }
+
+  uint32_t percent() const { return percent_.load(std::memory_order_relaxed); }
+  // A step of background work has been done here. Returns the pace for the next one.
+  uint32_t NoteWork() {
+    has_worked_.store(true, std::memory_order_relaxed);
+    return percent();
+  }
+  // The same for a page of a walk. Returns how long the walk rests.
+  uint64_t RestMs(size_t entries, size_t bytes) {
+    const uint32_t pace = NoteWork();
+    return WorkUs(entries, bytes) * (kFull - pace) / pace / 1000;
+  }
+  // With each tick of a loop, also if there were no clients.
+  void NoteWaits(uint64_t count, uint64_t sum_ms, uint64_t now_ms);
+
+ private:
+  // Learns the usual wait from it, too.
+  bool IsHarmless(double mean_ms, bool has_worked);
+
+  std::atomic<uint32_t> percent_{kFull};
+  std::atomic<bool> has_worked_{false};  // in this window
+  std::mutex mutex_;                     // guards the rest
+  uint64_t window_end_ms_ = 0;
+  uint64_t clients_ms_ = 0;  // when there last were some
+  uint64_t harmed_ms_ = 0;
+  uint64_t count_ = 0;
+  uint64_t sum_ms_ = 0;
+  std::optional<double> usual_ms_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STATE_PACER_H_
