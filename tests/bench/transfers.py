@@ -26,6 +26,7 @@ from leases import load  # noqa: E402
 from servers import Group, Peer, kindred  # noqa: E402
 
 SECONDS_MAX = 3600.0
+FULL_PACE_SECONDS = 2  # after the last client
 PARTS = ("set", "import", "backup", "refill", "clients")
 
 
@@ -134,7 +135,8 @@ def timed_in_background(action: Callable[[], object], seconds: list[float]) -> I
     thread.join()
 
 
-def measure_clients(cluster: kindred.Cluster, folder: str, options: argparse.Namespace) -> None:
+def measure_clients(cluster: kindred.Cluster, folder: str,
+                    options: argparse.Namespace) -> list[tuple[str, ...]]:
     """Clients of two nodes send 90 % GET at half of their full rate. Each p99 is the median of
     those of turns. Every turn fails if there is an error."""
     def turn(seconds: float, *more: object) -> dict:
@@ -143,11 +145,12 @@ def measure_clients(cluster: kindred.Cluster, folder: str, options: argparse.Nam
 
     turn(2 * options.seconds)
     rate = int(turn(options.seconds)["rate"] / 2)
-    head(f"with clients at {rate:,} op/s", "p99 without, ms", "with", "ratio",
-         "speed beside that without clients")
+    rows = [(f"with clients at {rate:,} op/s", "p99 without, ms", "with", "ratio",
+             "speed beside that without clients")]
     jobs = {"backup": (lambda: None, lambda: backup(cluster, folder, "--full")),
             "refill": (lambda: begin_refill(cluster), lambda: await_refill(cluster))}
     for name, (begin, finish) in jobs.items():
+        time.sleep(FULL_PACE_SECONDS)
         begin()
         idle_s = seconds_of(finish)
         cluster.wait_ready()
@@ -161,8 +164,9 @@ def measure_clients(cluster: kindred.Cluster, folder: str, options: argparse.Nam
                     busy.append(turn(options.seconds, "--rate", rate)["p99_ms"])
             cluster.wait_ready()
         without, with_it = statistics.median(quiet), statistics.median(busy)
-        row(name, f"{without:.1f}", f"{with_it:.1f}", f"{with_it / without:.1f}",
-            f"{idle_s / statistics.median(took):.2f}")
+        rows.append((name, f"{without:.1f}", f"{with_it:.1f}", f"{with_it / without:.1f}",
+                     f"{idle_s / statistics.median(took):.2f}"))
+    return rows
 
 
 def measure(folder: str, options: argparse.Namespace) -> None:
@@ -178,17 +182,23 @@ def measure(folder: str, options: argparse.Namespace) -> None:
     cluster = kindred.Cluster(folder, 3, ("--threads", threads, *cache)).start()
     compare("import", seconds_of(lambda: tool("import", file, address(cluster[0]))), load_s, "load")
     if "backup" in options.only:
+        time.sleep(FULL_PACE_SECONDS)
         compare("backup", seconds_of(lambda: backup(cluster, folder)), sync_s, "full sync")
         load(cluster.servers, "set", 16, options.keys // 1000, "--fill", "--random-values")
+        time.sleep(FULL_PACE_SECONDS)
         compare("incremental backup, 0.1 % changed", seconds_of(lambda: backup(cluster, folder)),
                 sync_s, "full sync")
+    client_rows = measure_clients(cluster, folder, options) if "clients" in options.only else []
     if "refill" in options.only:
+        time.sleep(FULL_PACE_SECONDS)
         compare("refill of a node", refill_seconds(cluster), sync_s, "full sync")
         cluster.stop()
         cluster.restart()
         compare("the same after a restart of all", refill_seconds(cluster), sync_s, "full sync")
-    if "clients" in options.only:
-        measure_clients(cluster, folder, options)
+    if client_rows:
+        head(*client_rows[0])
+        for cells in client_rows[1:]:
+            row(*cells)
     peaks = ", ".join(f"{Group([each]).end():.0f}" for each in cluster)
     print(f"\nPeak memory of the nodes since their last start, MiB: {peaks}")
 

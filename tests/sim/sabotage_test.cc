@@ -40,6 +40,7 @@ TEST_P(Sabotage, IsCaught) {
 // node too rarely: see moving_test.cc. DiscoverFresh, ComputeFromDecided and DoubtEndsStep need
 // rare timings: batch_test.cc and vnode_step_test.cc tell their stories with and without them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
+// The rules of range streams have their stories in range_stream_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
@@ -78,7 +79,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
                     Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
                     Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
-                    Variant{"LocalPlainOnly", false, 500}),
+                    Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -174,6 +174,9 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     options->lost_disks = !rules.fill_first;
     if (!rules.hints_for_all) options->stand_ins = options->moves = options->lost_disks = true;
     options->healing = !rules.mend_differences || of_vnodes || !rules.equal_roots;
+    if (!rules.stream_witnesses || !rules.stream_shown || !rules.stream_fences ||
+        !rules.stream_merges)
+      options->lost_disks = options->moves = options->healing = options->settling = true;
     options->clocks = !rules.share_time && !granters_only;
     options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
                            !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||

@@ -2,7 +2,7 @@
 // snapshot is lost meanwhile, it starts again.
 //
 // Slots that have the same digest as in the base are not read. Without a rate limit it goes at the
-// pace that the nodes tell (state/pacer.h).
+// pace that the nodes tell (repair/pacer.h).
 //
 // Errors are sentences for the user. Runs on the calling thread.
 #ifndef KINDRED_BACKUP_SNAPSHOT_DOWNLOAD_H_

@@ -199,8 +199,14 @@ void RetryingClient::Prepare(size_t index) {
     connection.database = 0;
   }
   if (std::exchange(connection.database, database_) == database_) return;
-  const auto reply = connection.client->AskText({"SELECT", std::to_string(database_)});
-  if (!reply.ok()) Disconnect(connection, reply.status());
+  const auto reply = connection.client->Ask({"SELECT", std::to_string(database_)});
+  if (!reply.ok()) return Disconnect(connection, reply.status());
+  const std::string_view error = ErrorIn(**reply, {}, patience_);
+  if (error.empty()) return;
+  const std::string why =
+      fmt::format("{} answers SELECT with: {}", connection.client->name(), error);
+  Disconnect(connection, IsTransientError(error, patience_) ? absl::UnavailableError(why)
+                                                            : absl::FailedPreconditionError(why));
 }
 
 // A node that has never answered is more likely a wrong address than one that restarts.

@@ -1,5 +1,5 @@
 // Reads the store in the background, one page at a time. After each page it rests as the pacer says
-// (state/pacer.h). Its owner says where each page begins.
+// (repair/pacer.h). Its owner says where each page begins.
 //
 // Owned by a part of one loop.
 #ifndef KINDRED_LOOP_PACED_WALK_H_
@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "loop/waits.h"
-#include "state/pacer.h"
+#include "repair/pacer.h"
 
 namespace kindred {
 

@@ -16,6 +16,7 @@ constexpr uint32_t kHealerPageEntries = 1000;
 // Who is asked about a page, and holds some more, is to answer with one.
 constexpr uint32_t kAnswerEntries = 1500;
 constexpr size_t kMendedMax = 128;    // keys at a time
+constexpr size_t kFilledMax = 32;     // the same where nothing is urgent, and it may take hours
 constexpr size_t kCountedAhead = 64;  // vnodes, beside what is asked for
 constexpr size_t kToMendMax = 1000;   // that wait for it
 
@@ -148,7 +149,8 @@ void Healer::OnTick(const Turn& turn) {
 
 void Healer::MendKeys(bool fills, const Turn& turn) {
   if (to_mend_.empty() || (fills && !stream_.MayGoOn(turn.now_ms))) return;
-  const size_t at_once = kMendedMax * WindowFactor(turn.view->longest_round_trip_ms());
+  const size_t at_once =
+      (fills ? kFilledMax : kMendedMax) * WindowFactor(turn.view->longest_round_trip_ms());
   while (!to_mend_.empty() && mending_ < at_once) {
     const std::string key = std::move(to_mend_.front());
     to_mend_.pop_front();
@@ -158,7 +160,8 @@ void Healer::MendKeys(bool fills, const Turn& turn) {
 }
 
 void Healer::Scrub(const Turn& turn) {
-  if (const auto vnode = IsCounting() ? std::nullopt : scrubber_.TakeVnode()) {
+  const auto vnode = IsCounting() ? std::nullopt : scrubber_.TakeVnode();
+  if (vnode.has_value() && *vnode < turn.topology().vnode_count()) {
     std::lock_guard lock(parts_.stripes.OfVnode(*vnode).mutex());
     BeginCounts(*vnode, /*verifies=*/true);
   }

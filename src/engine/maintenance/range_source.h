@@ -9,10 +9,10 @@
 #include <string>
 
 #include "loop/waits.h"
+#include "repair/pacer.h"
 #include "request/settings.h"
 #include "state/dot_clock.h"
 #include "state/flush_watermarks.h"
-#include "state/pacer.h"
 #include "state/stripes.h"
 #include "store/store.h"
 

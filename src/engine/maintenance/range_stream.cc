@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <optional>
 
 #include "absl/container/flat_hash_set.h"
 #include "repair/anti_entropy.h"
@@ -44,6 +45,24 @@ bool FitsRead(const RangeFrame& frame, const RangeRead& read) {
 bool IsFlushed(const Record& record, uint64_t flushed) {
   return std::ranges::any_of(record.versions,
                              [flushed](const Version& each) { return each.dot.time <= flushed; });
+}
+
+// With the source they are a majority of those that hold the vnode. Nothing: too few are alive. Of
+// two replicas, one of which has lost its disk, the other is in every quorum.
+std::optional<std::set<Peer>> WitnessesFor(const RangeStream::Range& range,
+                                           const ClusterView& view) {
+  const ReplicaSet& replicas = view.ReplicasOf(range.vnode);
+  const auto counts = [&replicas](Peer peer) { return replicas.Counts(peer); };
+  const bool is_only_other =
+      replicas.n() == 2 && view.IsFilling(kSelf) && std::ranges::count_if(replicas, counts) == 1;
+  const size_t need = is_only_other ? 0 : replicas.Majority() - 1;
+  std::set<Peer> witnesses;
+  for (Peer peer : view.AskedFor(range.vnode)) {
+    if (witnesses.size() < need && peer != range.source && counts(peer) && view.alive(peer))
+      witnesses.insert(peer);
+  }
+  if (witnesses.size() < need) return {};
+  return witnesses;
 }
 
 }  // namespace
@@ -162,37 +181,17 @@ void RangeStream::OnRecords(Streams::iterator found, RangeFrame&& frame, const T
   if (std::ranges::all_of(items, &RangeFrame::Item::is_decided) ||
       !parts_.settings.rules.stream_witnesses)
     return ReadOwn(found, turn);
-  bool suffice = false;
-  const std::set<Peer> witnesses = WitnessesFor(stream.range, *turn.view, &suffice);
-  if (!suffice) std::erase_if(items, [](const RangeFrame::Item& item) { return !item.is_decided; });
-  if (!suffice || witnesses.empty()) return ReadOwn(found, turn);
+  const auto witnesses = WitnessesFor(stream.range, *turn.view);
+  if (!witnesses.has_value())
+    std::erase_if(items, [](const RangeFrame::Item& item) { return !item.is_decided; });
+  if (!witnesses.has_value() || witnesses->empty()) return ReadOwn(found, turn);
   RangeRead read = stream.read;
   read.until = stream.frame.next;
   read.entries_max *= kOtherPageFactor;
   read.bytes_max *= kOtherPageFactor;
   read.wants_hashes = true;
   stream.awaits = Awaits::kWitnesses;
-  Ask(stream, witnesses, read, turn);
-}
-
-// With the source they are a majority of those that hold the vnode. Of two replicas, one of which
-// has lost its disk, the other is in every quorum.
-std::set<Peer> RangeStream::WitnessesFor(const Range& range, const ClusterView& view,
-                                         bool* suffice) const {
-  const ReplicaSet& replicas = view.ReplicasOf(range.vnode);
-  const bool is_only_other = replicas.n() == 2 && view.IsFilling(kSelf) &&
-                             std::ranges::count_if(replicas, [&replicas](Peer peer) {
-                               return replicas.Counts(peer);
-                             }) == 1;
-  const size_t need = is_only_other ? 0 : replicas.Majority() - 1;
-  std::set<Peer> witnesses;
-  for (Peer peer : view.AskedFor(range.vnode)) {
-    if (witnesses.size() < need && peer != range.source && replicas.Counts(peer) &&
-        view.alive(peer))
-      witnesses.insert(peer);
-  }
-  *suffice = witnesses.size() == need;
-  return witnesses;
+  Ask(stream, *witnesses, read, turn);
 }
 
 // --- taking it
@@ -229,7 +228,7 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
         stream.frame.items, [&own](const RangeFrame::Item& item) { return item.key >= own.next; });
   }
   const size_t bytes = BytesOfFrame(stream.frame);
-  const size_t changed = Merge(stream, own, turn);
+  const size_t changed = MergeFrame(stream, own, turn);
   stream.awaits = Awaits::kTurn;
   Uncache();
   if (turn.view->HasToFill(vnode)) {
@@ -244,7 +243,7 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
     End(found, turn);
 }
 
-size_t RangeStream::Merge(Stream& stream, const Page& own, const Turn& turn) {
+size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn) {
   const Rules& rules = parts_.settings.rules;
   std::erase_if(stream.frame.items, [&](const RangeFrame::Item& item) {
     return !parts_.clock.HearRecord(item.record, turn.now_ms);
@@ -267,7 +266,7 @@ size_t RangeStream::Merge(Stream& stream, const Page& own, const Turn& turn) {
         stripe.FindAsOf(stream.sequence, item.key, is_stored ? stored->value : std::string_view());
     if (entry == nullptr) continue;
     Record merged =
-        entry->record.empty() ? std::move(item.record) : kindred::Merge(entry->record, item.record);
+        entry->record.empty() ? std::move(item.record) : Merge(entry->record, item.record);
     if (!is_cached) added.keys.push_back(std::move(item.key));
     if (merged == entry->record) continue;
     ++entry->pins;

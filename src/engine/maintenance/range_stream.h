@@ -33,13 +33,13 @@
 #include <vector>
 
 #include "loop/waits.h"
+#include "repair/pacer.h"
 #include "request/settings.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
 #include "state/dot_clock.h"
 #include "state/info_counters.h"
 #include "state/lease_keeper.h"
-#include "state/pacer.h"
 #include "state/patience.h"
 #include "state/stripes.h"
 #include "store/store.h"
@@ -117,11 +117,10 @@ class RangeStream {
   void AskSource(Stream& stream, const Turn& turn);
   void Ask(Stream& stream, const std::set<Peer>& peers, const RangeRead& read, const Turn& turn);
   void OnRecords(Streams::iterator stream, RangeFrame&& frame, const Turn& turn);
-  std::set<Peer> WitnessesFor(const Range& range, const ClusterView& view, bool* suffice) const;
   void ReadOwn(Streams::iterator stream, const Turn& turn);
   void OnOwn(Streams::iterator stream, const Page& own, const Turn& turn);
   // Returns how many records have changed.
-  size_t Merge(Stream& stream, const Page& own, const Turn& turn);
+  size_t MergeFrame(Stream& stream, const Page& own, const Turn& turn);
   void Uncache();
   void End(Streams::iterator stream, const Turn& turn);
   Streams::iterator FindRead(uint64_t id);

@@ -15,10 +15,10 @@
 #include <set>
 
 #include "loop/waits.h"
+#include "repair/pacer.h"
 #include "request/settings.h"
 #include "state/dot_clock.h"
 #include "state/info_counters.h"
-#include "state/pacer.h"
 #include "store/store.h"
 
 namespace kindred {

@@ -13,6 +13,7 @@
 
 #include "channels/channel_directory.h"
 #include "primary/primaries.h"
+#include "repair/pacer.h"
 #include "repair/requested_repair.h"
 #include "replica/changes.h"
 #include "replica/hints.h"
@@ -38,7 +39,6 @@
 #include "state/known_nodes.h"
 #include "state/lease_keeper.h"
 #include "state/min_replicas.h"
-#include "state/pacer.h"
 #include "state/patience.h"
 #include "state/requested_change.h"
 #include "state/steps.h"

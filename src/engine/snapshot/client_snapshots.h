@@ -6,7 +6,7 @@
 //
 // The times are those of Call, and `databases` is DatabaseMap::Encode. A page has at most `count`
 // records of the slots from `from` up to, but without, `until`; a snapshot is only read forwards.
-// The next page begins in `slot`, which is 16384 at the end. `pace` is in percent (state/pacer.h).
+// The next page begins in `slot`, which is 16384 at the end. `pace` is in percent (repair/pacer.h).
 //
 //   digests := u64*                                  ClusterSnapshot::SlotDigests
 //   page := (record_key:bytes record:bytes)*         ascending; without dead and internal keys

@@ -12,8 +12,8 @@
 
 #include "loop/job_ids.h"
 #include "loop/waits.h"
+#include "repair/pacer.h"
 #include "snapshot/held_snapshots.h"
-#include "state/pacer.h"
 #include "state/patience.h"
 
 namespace kindred {

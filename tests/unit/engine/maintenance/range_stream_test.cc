@@ -227,8 +227,10 @@ class RangeSourceTest : public RangeStreamTest {
     read.entries_max = 10;
     read.bytes_max = 1000;
     Receive(1, read);
-    for (const Outbox::Answer& answer : ServeDisk().answers) {
-      if (const auto* frame = std::get_if<RangeFrame>(&answer.message)) return *frame;
+    for (int turns = 0; turns < 2; ++turns) {  // the scan, and its answer
+      for (const Outbox::Answer& answer : ServeDisk().answers) {
+        if (const auto* frame = std::get_if<RangeFrame>(&answer.message)) return *frame;
+      }
     }
     ADD_FAILURE() << "no answer";
     return {};

@@ -1,4 +1,4 @@
-#include "state/pacer.h"
+#include "repair/pacer.h"
 
 #include <gtest/gtest.h>
 

@@ -6,8 +6,8 @@
 // begins at the floor.
 //
 // The edge tells how long clients wait. Threads: any.
-#ifndef KINDRED_STATE_PACER_H_
-#define KINDRED_STATE_PACER_H_
+#ifndef KINDRED_REPAIR_PACER_H_
+#define KINDRED_REPAIR_PACER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -58,4 +58,4 @@ class Pacer {
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATE_PACER_H_
+#endif  // KINDRED_REPAIR_PACER_H_
