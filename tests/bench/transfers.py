@@ -45,6 +45,11 @@ def address(server: kindred.Server) -> str:
     return f"127.0.0.1:{server.port}"
 
 
+def peak_mib(server: kindred.Server) -> int:
+    with open(f"/proc/{server.pid}/status", encoding="ascii") as status:
+        return next(int(line.split()[1]) for line in status if line.startswith("VmHWM:")) // 1024
+
+
 def start_peer(folder: str, name: str, *options: object) -> Peer:
     peer = Peer(os.path.join(folder, name), kindred.free_port(), "--repl-diskless-sync-delay", 0,
                 *options)
@@ -137,14 +142,14 @@ def timed_in_background(action: Callable[[], object], seconds: list[float]) -> I
 
 def measure_clients(cluster: kindred.Cluster, folder: str,
                     options: argparse.Namespace) -> list[tuple[str, ...]]:
-    """Clients of two nodes send 90 % GET at half of their full rate. Each p99 is the median of
+    """Clients of two nodes send 90 % GET at a share of their full rate. Each p99 is the median of
     those of turns. Every turn fails if there is an error."""
     def turn(seconds: float, *more: object) -> dict:
         return load(cluster.servers[:2], "mixed", 1, options.keys, "--random-values",
                     "--value-bytes", options.value_bytes, "--seconds", seconds, *more)
 
     turn(2 * options.seconds)
-    rate = int(turn(options.seconds)["rate"] / 2)
+    rate = int(turn(options.seconds)["rate"] * options.load)
     rows = [(f"with clients at {rate:,} op/s", "p99 without, ms", "with", "ratio",
              "speed beside that without clients")]
     jobs = {"backup": (lambda: None, lambda: backup(cluster, folder, "--full")),
@@ -188,10 +193,12 @@ def measure(folder: str, options: argparse.Namespace) -> None:
         time.sleep(FULL_PACE_SECONDS)
         compare("incremental backup, 0.1 % changed", seconds_of(lambda: backup(cluster, folder)),
                 sync_s, "full sync")
+    peaks = []
     client_rows = measure_clients(cluster, folder, options) if "clients" in options.only else []
     if "refill" in options.only:
         time.sleep(FULL_PACE_SECONDS)
         compare("refill of a node", refill_seconds(cluster), sync_s, "full sync")
+        peaks = [peak_mib(each) for each in cluster]
         cluster.stop()
         cluster.restart()
         compare("the same after a restart of all", refill_seconds(cluster), sync_s, "full sync")
@@ -199,8 +206,8 @@ def measure(folder: str, options: argparse.Namespace) -> None:
         head(*client_rows[0])
         for cells in client_rows[1:]:
             row(*cells)
-    peaks = ", ".join(f"{Group([each]).end():.0f}" for each in cluster)
-    print(f"\nPeak memory of the nodes since their last start, MiB: {peaks}")
+    if peaks:
+        print(f"\nPeak memory, MiB: {max(peaks[:2])} of the others, {peaks[2]} of the refilled node")
 
 
 def main() -> None:
@@ -211,6 +218,7 @@ def main() -> None:
     parser.add_argument("--value-bytes", type=int, default=100, help="of each")
     parser.add_argument("--cache-bytes", help="of each node, as in 256mb")
     parser.add_argument("--seconds", type=float, default=2.0, help="of a turn of clients")
+    parser.add_argument("--load", type=float, default=0.5, help="share of their full rate")
     parser.add_argument("--rounds", type=int, default=3, help="of each job beside clients")
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS,
                         help="the import always runs")

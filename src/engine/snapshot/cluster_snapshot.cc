@@ -286,7 +286,7 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
     }
     last = &page;
     silent_.erase(peer);
-    pace_ = std::clamp(page.pace, Pacer::kFloor, pace_);
+    pace_ = std::min(pace_, page.pace != 0 ? page.pace : Pacer::kMildFloor);  // 0: an older node
     if (!page.next.empty()) until = std::min(until, page.next);
   }
   if (!is_whole) return absl::UnavailableError("");

@@ -2,8 +2,8 @@
 // over its data. It is full while clients are unharmed, and falls to a floor while they are not.
 //
 // Clients are harmed if they wait longer on average than they do without background work. Then the
-// pace is halved. After a second without harm it grows again, slowly. While there are clients, work
-// begins at the floor.
+// pace is halved: down to kMildFloor, and further only if they wait more than twice as long.
+// Otherwise it grows slowly. While there are clients, work begins slowly, too.
 //
 // The edge tells how long clients wait. Threads: any.
 #ifndef KINDRED_REPAIR_PACER_H_
@@ -21,7 +21,8 @@ class Pacer {
  public:
   // In percent.
   static constexpr uint32_t kFull = 100;
-  static constexpr uint32_t kFloor = 30;
+  static constexpr uint32_t kMildFloor = 30;
+  static constexpr uint32_t kFloor = 4;
   static constexpr uint64_t kWindowMs = 100;  // after each the pace is set
 
   // About how long a node works on a page of records.
@@ -43,13 +44,14 @@ class Pacer {
 
  private:
   // Learns the usual wait from it, too.
-  bool IsHarmless(double mean_ms, bool has_worked);
+  uint32_t NextPercent(double mean_ms, uint64_t now_ms);
 
   std::atomic<uint32_t> percent_{kFull};
   std::atomic<bool> has_worked_{false};  // in this window
   std::mutex mutex_;                     // guards the rest
   uint64_t window_end_ms_ = 0;
   uint64_t clients_ms_ = 0;  // when there last were some
+  uint64_t worked_ms_ = 0;
   uint64_t harmed_ms_ = 0;
   uint64_t count_ = 0;
   uint64_t sum_ms_ = 0;

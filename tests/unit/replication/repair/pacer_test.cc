@@ -27,18 +27,18 @@ TEST_F(PacerTest, WithoutClientsNothingRests) {
   EXPECT_EQ(pacer_.RestMs(1000, 100'000), 0u);
 }
 
-TEST_F(PacerTest, BesideClientsWorkBeginsAtTheFloorAndSpeedsUpWhileTheyAreUnharmed) {
+TEST_F(PacerTest, BesideClientsWorkBeginsSlowlyAndSpeedsUpWhileTheyAreUnharmed) {
   Pass(1000, 2, false);
-  EXPECT_EQ(pacer_.percent(), Pacer::kFloor);
+  EXPECT_LT(pacer_.percent(), Pacer::kMildFloor);
   Pass(6000, 2, true);
   EXPECT_EQ(pacer_.percent(), Pacer::kFull);
 }
 
-TEST_F(PacerTest, HarmBringsItToTheFloorAndNoLower) {
+TEST_F(PacerTest, HowFarItFallsDependsOnTheHarm) {
   Pass(1000, 2, false);
   Pass(6000, 2, true);
   Pass(200, 4, true);
-  EXPECT_EQ(pacer_.percent(), Pacer::kFloor);
+  EXPECT_EQ(pacer_.percent(), Pacer::kMildFloor);
   Pass(5000, 50, true);
   EXPECT_EQ(pacer_.percent(), Pacer::kFloor);
 }
@@ -47,12 +47,12 @@ TEST_F(PacerTest, OneStallDoesNotMakeHarmUsual) {
   Pass(1000, 2, false);
   Pass(100, 500, false);
   Pass(5000, 4, true);
-  EXPECT_EQ(pacer_.percent(), Pacer::kFloor);
+  EXPECT_EQ(pacer_.percent(), Pacer::kMildFloor);
 }
 
 TEST_F(PacerTest, ALoadThatHasChangedBecomesUsual) {
   Pass(1000, 2, false);
-  Pass(120'000, 4, true);
+  Pass(240'000, 20, true);
   EXPECT_EQ(pacer_.percent(), Pacer::kFull);
 }
 
