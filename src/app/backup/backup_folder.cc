@@ -73,6 +73,10 @@ absl::StatusOr<std::vector<uint64_t>> BackupFolder::List() const {
 absl::StatusOr<std::vector<BackupManifest>> BackupFolder::ChainOf(uint64_t number) const {
   const auto numbers = List();
   if (!numbers.ok()) return numbers.status();
+  if (number > numbers->back()) {
+    return absl::NotFoundError(
+        fmt::format("{} has no backup {}; the last one is {}", dir_, number, numbers->back()));
+  }
   std::vector<BackupManifest> chain;
   for (uint64_t next = number != 0 ? number : numbers->back(); next != 0;
        next = chain.back().parent) {

@@ -240,7 +240,11 @@ absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
     Download download(*client, file, of_base, control);
     auto summary = download.Run(source);
     const bool is_lost = absl::IsUnavailable(summary.status()) && download.has_begun();
-    if (!is_lost || downloads == kDownloadsMax) return summary;
+    if (!is_lost) return summary;
+    if (downloads == kDownloadsMax) {
+      return absl::UnavailableError(std::string(summary.status().message()) +
+                                    "; look for restarts or damaged files in the nodes' logs");
+    }
     control.on_warning(std::string(summary.status().message()) + "; starting again");
   }
 }

@@ -143,6 +143,7 @@ def test_an_increment_holds_only_the_changes_and_damage_is_found(directory):
     assert second.stat().st_size < first.stat().st_size / 50
     client("flushall")
     assert "0 keys, incremental" in succeeds("backup", address(node), folder)
+    fails("has no backup 99", "restore", folder, address(node), "--backup", 99)
     succeeds("restore", folder, address(node), "--backup", 2)
     assert client("mget", "key:99", "key:100") == [b"new", None]
     assert client("lindex", "list", 5000) == b"new" and client("dbsize") == 10_000
