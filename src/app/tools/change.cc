@@ -95,7 +95,7 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   }
   fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n", name);
   std::fflush(stdout);
-  const int code = AwaitMoves(*where, connection);
+  const int code = AwaitMoves(*where, connection, /*may_leave=*/true);
   if (words.front() == "replicas") WarnOfQuorums(*where, connection);
   return code;
 }

@@ -66,7 +66,7 @@ Progress Moves::Sum() const {
   return sum;
 }
 
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection) {
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave) {
   auto client = connection.Open(address, kMovesTimeoutMs);
   Moves moves;
   ProgressLine line;
@@ -78,11 +78,11 @@ int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection) 
       if (absl::IsFailedPrecondition(info.status())) {  // one that has joined has other users
         fmt::print("the change continues in the background; {}\n",
                    std::string(info.status().message()));
-      } else {  // it may be the one that leaves
-        fmt::print("{}:{} no longer answers; ask another node for the progress\n", address.host,
-                   address.port);
+        return 0;
       }
-      return 0;
+      fmt::print("{}:{} no longer answers; ask another node for the progress\n", address.host,
+                 address.port);
+      return may_leave ? 0 : 1;
     }
     if (NumberOf(*info, "moving") == 0 && NumberOf(*info, "filling") == 0) {
       line.Clear();

@@ -27,8 +27,8 @@ class Moves {
 };
 
 // Waits until nothing moves any more, and shows how far it is. `address`: any client port of a
-// node, which may be the one that leaves. Returns the exit code.
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection);
+// node, which may end meanwhile if it `may_leave`. Returns the exit code.
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave);
 
 }  // namespace kindred
 

@@ -1,7 +1,10 @@
 """Nodes that run alone join a cluster, or take the place of one that is gone, without a restart. What
 they were alone, and have forgotten, does no harm there."""
 
-from kindred import (Client, Cluster, Server, free_port, info, nodes_alive, run, run_binary,
+import os
+import subprocess
+
+from kindred import (BINARY, Client, Cluster, Server, free_port, info, nodes_alive, run, run_binary,
                      wait_until)
 
 KEYS = 500
@@ -90,6 +93,17 @@ def test_a_running_node_takes_the_place_of_one_that_is_gone(directory):
     check(spare)
     code, out, err = run_binary(*replace)
     assert code == 0 and "already" in out, out + err
+
+
+def test_the_command_fails_if_the_node_dies_before_it_has_its_share(directory):
+    first = start_alone(directory, "a")
+    with first.client() as client:
+        client.pipeline([("set", f"key:{n}", os.urandom(1000)) for n in range(KEYS)])
+    second = Server(f"{directory}/b", free_port(), *OPTIONS, "--move-rate-bytes", 1024).start().wait_ready()
+    with subprocess.Popen([BINARY, "join", at(second), at(first)], stdout=subprocess.PIPE, text=True) as join:
+        assert any("has joined" in line for line in join.stdout)
+        second.kill()
+        assert "no longer answers" in join.stdout.read() and join.wait() == 1
 
 
 def test_tools_of_redis_cluster_have_it_join(directory):
