@@ -15,11 +15,13 @@ set(KINDRED_SIDE_BY_SIDE
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
-  bench_quick bench_quick_large bench_quick_transfers large_cluster memory service
+  bench_quick bench_quick_large bench_quick_transfers large_cluster memory service sim_large_cluster
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
   backup:*under_load*,*under_writes
+  batches:*contention_is*
+  clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
@@ -42,6 +44,7 @@ set(KINDRED_LONG
   package:*until_a_purge
   partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node
+  prometheus:*the_dashboard*
   range_stream:*over_tls,*missed_much*,*own_site
   remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
   repair:*who_interrupts*
@@ -51,4 +54,5 @@ set(KINDRED_LONG
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*survives_the_death*,*keeps_changing*
   succession:*a_scrub*,*while_clients_write,*not_a_second_one,*another_node_is_away
+  tools:*cli_measures,*inserts_masses,*benchmark_runs*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)
