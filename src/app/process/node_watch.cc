@@ -61,7 +61,7 @@ void NodeWatch::LookAtFilling() {
   const auto now = Clock::now();
   if (std::exchange(is_filling_, true) && now < tell_filling_at_) return;
   tell_filling_at_ = now + kTellEvery;
-  Log(LogLevel::kNotice, "filling: {} vnodes left to compare with the other nodes, {} keys copied",
+  Log(LogLevel::kNotice, "filling: {} comparisons of a vnode with a replica left, {} keys copied",
       shared_.counters().vnodes_to_compare(), keys);
 }
 

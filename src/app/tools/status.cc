@@ -254,7 +254,7 @@ void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
 void PrintFilling(const NodeRow& node) {
   fmt::print(
       "\nNode {} is receiving its share of the data, and does not count towards quorums yet: {} "
-      "vnodes are left to compare.\n",
+      "comparisons of a vnode with another replica are left.\n",
       node.id.substr(0, 8), node.to_compare);
   if (node.moves.all > 0) fmt::print("{}\n", ProgressBar(node.moves));
 }
