@@ -109,7 +109,8 @@ def test_a_joining_node_shows_its_progress(directory):
         console.wait_for(STATES, ["Alive", "Filling"])
         assert console.texts("#activity b")[0] == "Rebalancing"
         console.wait_for("#activity span", lambda texts: any(
-            re.fullmatch(r"[1-9][\d,]* of about 3,000 keys", text) for text in texts))
+            re.fullmatch(r"[1-9][\d,]* of about 3,000 keys, [\d.]+ .iB at [\d.]+ KiB/s, about .+ left", text)
+            for text in texts))
         assert 0 < console.evaluate("document.querySelector('#activity progress[max=\"3000\"]').position") < 1
 
 

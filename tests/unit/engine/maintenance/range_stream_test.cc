@@ -182,7 +182,7 @@ TEST_F(RangeStreamTest, KeepsToItsRateAndToThePaceOfItsSource) {
     pace_ = pace;
     GiveBoth(100, RecordAt(10, std::string(1000, 'v')));
     Pass(500);
-    EXPECT_NEAR(filled(), pace / 2, 6);
+    EXPECT_NEAR(filled(), pace / 2.0, 6);
   }
 }
 

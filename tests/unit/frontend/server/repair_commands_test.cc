@@ -19,7 +19,7 @@ TEST_F(RepairCommandsTest, StatusTellsHowFarTheLastOneIs) {
   report.vnodes_left = 1000;
   shared_.requested_repair().Tell(report);
   const std::string reply = Say("kindred repair Status\r\n");
-  EXPECT_TRUE(reply.starts_with("*18\r\n$6\r\nnumber\r\n:1\r\n$7\r\nrunning\r\n:1\r\n")) << reply;
+  EXPECT_TRUE(reply.starts_with("*26\r\n$6\r\nnumber\r\n:1\r\n$7\r\nrunning\r\n:1\r\n")) << reply;
   EXPECT_NE(reply.find("$11\r\nvnodes-left\r\n:1000\r\n"), std::string::npos) << reply;
 }
 
