@@ -6,6 +6,7 @@
 
 #include "causal/collection_head.h"
 #include "hashes/hash_families.h"
+#include "history/write_history.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
@@ -201,6 +202,9 @@ bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const
   const Version* newest = Newest(entry->record);
   const bool ends =
       newest != nullptr && newest->expires_ms != kNever && newest->DeadAt(turn.time_ms);
+  // The primary's majority may lack it, and yet a retry may find it here and acknowledge the write.
+  // Buried, it would never be told. So it is left to a repair for as long as a retry can come.
+  if (by_write && has_it && ends && turn.time_ms < ms + WriteHistory::kKeptMs) return true;
   const uint64_t version = ends ? newest->WrittenAt() : 0;
   if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms)) {
     stripe.DropExpiryEntry(expired.key);
