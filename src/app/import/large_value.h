@@ -3,8 +3,8 @@
 //
 // A set, hash or sorted set is gathered in memory up to a limit. If it ends there, it is written by
 // one RESTORE, which builds its trees bottom-up. Beyond the limit, a set or hash is added in the
-// order of its pages (import/hash_order.h). A sorted set has two orders, so the rest of it is added
-// as it comes.
+// order of its pages (import/hash_order.h), so its tree still grows page by page. A sorted set has
+// two orders: the rest of it is added as it comes, which Redis makes that of the scores.
 //
 // A stream's groups follow its entries in RDB, but only RESTORE can create them exactly: no command
 // sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary

@@ -11,6 +11,8 @@
 namespace kindred {
 namespace {
 
+constexpr uint64_t kSingleInsertsMax = 16;
+
 // A longer value gets a page of its own.
 size_t InlineBytesMax(const PageSet& pages) { return pages.page_bytes() / 2; }
 
@@ -135,17 +137,23 @@ std::string Tree::Encoded(std::string_view key, std::string_view value) {
   return entry;
 }
 
+// Entries that come in order, as in an import, are gathered at their end of the tree. So each page
+// is written once, and not once for every entry.
 void Tree::Insert(uint64_t rank, std::string_view key, std::string_view value) {
+  const bool is_at_end = !is_queue_ && (rank == 0 || rank == size());
+  if (is_at_end && ++inserts_at_ends_ > kSingleInsertsMax) return Gather(rank == 0, key, value);
   Splice(rank, rank, Encoded(key, value), 1);
 }
 
-// Any tree gathers them in its last leaf.
-void Tree::Append(std::string_view key, std::string_view value) {
+void Tree::Append(std::string_view key, std::string_view value) { Gather(false, key, value); }
+
+void Tree::Gather(bool is_front, std::string_view key, std::string_view value) {
   const std::string entry = Encoded(key, value);
-  if (root_.back.empty()) root_.back.push_back(0);
-  root_.back += entry;
-  ++back_size_;
-  if (root_.back.size() > pages_.page_bytes()) SpillEnd(false, pages_.page_bytes() / 4);
+  std::string& end = is_front ? root_.front : root_.back;
+  if (end.empty()) end.push_back(0);
+  end.insert(is_front ? 1 : end.size(), entry);
+  ++(is_front ? front_size_ : back_size_);
+  if (end.size() > pages_.page_bytes()) SpillEnd(is_front, pages_.page_bytes() / 4);
 }
 
 void Tree::Replace(uint64_t rank, std::string_view value) {
@@ -256,6 +264,7 @@ void Tree::SpillEnd(bool is_front, size_t kept_bytes_max) {
 }
 
 const Tree::Root& Tree::Finish() {
+  if (!is_queue_ && front_size_ > 0) SpillEnd(true, 0);
   if (!is_queue_ && back_size_ > 0) SpillEnd(false, 0);
   return root_;
 }

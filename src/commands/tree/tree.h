@@ -101,6 +101,7 @@ class Tree {
   // Puts `count` encoded entries in the place of those in the range.
   void Splice(uint64_t from, uint64_t to, std::string_view entries, uint64_t count,
               std::string* detached = nullptr);
+  void Gather(bool is_front, std::string_view key, std::string_view value);
   void RefillEnd(bool is_front);
   void SpillEnd(bool is_front, size_t kept_bytes_max);
 
@@ -108,6 +109,7 @@ class Tree {
   Root root_;
   const bool is_queue_;
   uint64_t front_size_, body_size_, back_size_;
+  uint64_t inserts_at_ends_ = 0;
 };
 
 }  // namespace kindred

@@ -132,6 +132,24 @@ TEST_P(RandomTree, IsTheSameSequenceAsAVector) {
   EXPECT_TRUE(stored_.source.stored.empty());
 }
 
+TEST_P(RandomTree, TakesManyEntriesInOneCommandAsAVectorDoes) {
+  Entries model;
+  for (int step = 0; step < 12; ++step) {
+    std::vector<std::pair<uint64_t, std::string>> inserts(random_.Below(200));
+    for (auto& [rank, value] : inserts) {
+      rank = AnyRank(model.size());
+      value = AnyValue();
+      model.insert(model.begin() + static_cast<ptrdiff_t>(rank), {"", value});
+    }
+    stored_.Do([&](Tree& tree) {
+      for (const auto& [rank, value] : inserts) tree.Insert(rank, {}, value);
+    });
+    ASSERT_EQ(stored_.Range(0, UINT64_MAX), model) << step;
+    ASSERT_TRUE(stored_.is_queue || (stored_.root.front.empty() && stored_.root.back.empty()));
+  }
+  ExpectNoPageLeaked(stored_);
+}
+
 TEST_P(RandomTree, ReplacesRangesAsAVectorDoes) {
   Entries model;
   for (int step = 0; step < 100; ++step) {
