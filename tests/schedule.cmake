@@ -46,7 +46,7 @@ set(KINDRED_LONG
   partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node
   prometheus:*the_dashboard*
-  range_stream:*over_tls,*missed_much*,*own_site
+  range_stream:*over_tls,*missed_much*,*own_site,*zone_or_replicas*,*under_overload
   remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
   repair:*who_interrupts*
   restart:*expire_together*

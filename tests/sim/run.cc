@@ -92,6 +92,8 @@ std::string WrongDigest(World& world) {
   for (size_t i = 0; i < world.size(); ++i) {
     TestNode& node = world.node(i);
     if (!node.up()) continue;
+    if (node.shared().counters().wrong_digests() > 0)
+      return "scrubbing has found a wrong digest at node " + std::to_string(i);
     node.store().Sync();
     std::map<uint16_t, uint64_t> sums;
     for (const Entry& entry : node.store().Scan({Column::kRecords, {}, {}, SIZE_MAX, SIZE_MAX})) {

@@ -30,6 +30,7 @@ struct NodeRow : Member {
   bool is_filling = false;                     // it was lost, and the node does not count yet
   int64_t to_compare = 0;                      // vnodes: so far it is from that,
   Progress moves;                              // and what it has got of its part
+  Progress catch_up;                           // of writes that it has missed, in vnodes
   std::string clock = "right";                 // or "off", or "waits"
   int64_t first_slots = 0;                     // of which it is the first replica
   int64_t replica_slots = 0;                   // of which it is any
@@ -152,6 +153,9 @@ void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* 
   node->is_filling = NumberOf(*info, "filling") == 1;
   node->to_compare = NumberOf(*info, "vnodes_to_compare");
   node->moves = MovesOf(*info);
+  node->catch_up = {NumberOf(*info, "catch_up_vnodes"), NumberOf(*info, "vnodes_held"),
+                    NumberOf(*info, "catch_up_sec")};
+  node->catch_up.bytes = NumberOf(*info, "catch_up_bytes");
   node->floor_age_s = NumberOf(*info, "oldest_floor_age_sec");
   node->floor_held_by = FieldOf(*info, "oldest_floor_held_by");
   for (int i = 0;; ++i) {
@@ -299,6 +303,9 @@ void Print(const ClusterStatus& status) {
   }
   for (const NodeRow& node : status.nodes) {
     if (node.is_filling) PrintFilling(node);
+    if (node.is_filling || node.catch_up.done == 0) continue;
+    fmt::print("\nNode {} is receiving writes that it has missed.\n{}\n", node.id.substr(0, 8),
+               ProgressBar(node.catch_up));
   }
   std::vector<std::string> hints;
   for (const NodeRow& node : status.nodes) {

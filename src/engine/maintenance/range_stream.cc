@@ -68,6 +68,10 @@ std::optional<std::set<Peer>> WitnessesFor(const RangeStream::Range& range,
 }  // namespace
 
 void RangeStream::OnTick(const Turn& turn) {
+  if (!caught_up_.empty() && !IsActive(turn.now_ms)) {
+    caught_up_.clear();
+    parts_.counters.set_catching_up({});
+  }
   Uncache();
   const auto is_late = [&](const Streams::value_type& each) {
     const Stream& stream = each.second;
@@ -237,6 +241,7 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
     stream.healed += changed;
     parts_.counters.NoteDiffering(changed);
     parts_.counters.NoteHealed(changed);
+    if (changed > 0) NoteCaughtUp(vnode, bytes, turn.now_ms);
   }
   stream.range.from = std::exchange(stream.frame, {}).next;
   if (stream.range.from == stream.range.until || !IsWorthStreaming(changed, stream.sent))
@@ -282,6 +287,13 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
   for (CachedRecord* entry : pinned) --entry->pins;
   uncommitted_.push_back(std::move(added));
   return pinned.size();
+}
+
+void RangeStream::NoteCaughtUp(uint32_t vnode, size_t bytes, uint64_t now_ms) {
+  const InfoCounters::CatchingUp before = parts_.counters.catching_up();
+  const uint64_t since_ms = caught_up_.empty() ? now_ms : before.since_ms;
+  caught_up_.insert(vnode);
+  parts_.counters.set_catching_up({since_ms, caught_up_.size(), before.bytes + bytes});
 }
 
 // Copies must not take the place of what clients use. But a record that leaves the cache voids the

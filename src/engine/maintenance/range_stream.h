@@ -121,6 +121,7 @@ class RangeStream {
   void OnOwn(Streams::iterator stream, const Page& own, const Turn& turn);
   // Returns how many records have changed.
   size_t MergeFrame(Stream& stream, const Page& own, const Turn& turn);
+  void NoteCaughtUp(uint32_t vnode, size_t bytes, uint64_t now_ms);
   void Uncache();
   void End(Streams::iterator stream, const Turn& turn);
   Streams::iterator FindRead(uint64_t id);
@@ -138,6 +139,7 @@ class RangeStream {
   uint64_t frame_cost_us_ = 0;     // of the last one
   uint64_t active_until_ms_ = 0;
   std::deque<Uncommitted> uncommitted_;
+  std::set<uint32_t> caught_up_;  // vnodes that have brought news, since streams were last at rest
 };
 
 }  // namespace kindred

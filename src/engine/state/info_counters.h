@@ -44,6 +44,20 @@ class InfoCounters {
   }
   uint64_t filled_bytes() const { return filled_bytes_.load(std::memory_order_relaxed); }
   uint64_t filled_keys() const { return filled_keys_.load(std::memory_order_relaxed); }
+  // What a node that has missed many writes has streamed so far (maintenance/range_stream.h).
+  struct CatchingUp {
+    uint64_t since_ms = 0;  // 0: it is not
+    uint64_t vnodes = 0;    // of which it has received something
+    uint64_t bytes = 0;
+  };
+  void set_catching_up(const CatchingUp& progress) {
+    std::lock_guard lock(mutex_);
+    catching_up_ = progress;
+  }
+  CatchingUp catching_up() const {
+    std::lock_guard lock(mutex_);
+    return catching_up_;
+  }
   // Files whose checksums were right (maintenance/scrubber.h), and slots whose digests were not.
   void NoteScrubbed(uint64_t bytes) { scrubbed_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
   uint64_t scrubbed_bytes() const { return scrubbed_bytes_.load(std::memory_order_relaxed); }
@@ -88,7 +102,8 @@ class InfoCounters {
   std::atomic<uint64_t> differing_keys_{0};
   std::atomic<size_t> to_compare_{0};
   std::atomic<size_t> returned_peers_{0};
-  mutable std::mutex mutex_;  // guards far_keys_
+  mutable std::mutex mutex_;  // guards the members below
+  CatchingUp catching_up_;
   std::vector<Counts::Number> far_keys_ = std::vector<Counts::Number>(Stripe::kDatabases);
 };
 

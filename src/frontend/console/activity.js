@@ -13,14 +13,22 @@ function* rebalancing() {
   yield { tone: "info", title: "Rebalancing", text: `${counted(moving, "vnode replica")} moving to other nodes` };
 }
 
-function* filling(node) {
-  const [done, all] = [Number(node.info.filling_keys), Number(node.info.filling_keys_total)];
-  const [bytes, seconds] = [Number(node.info.filling_bytes), Number(node.info.filling_sec)];
-  const parts = [all > 0 ? `${count(done)} of about ${counted(all, "key")}` : `${counted(done, "key")} so far`];
+function* receiving(title, what, [done, all, bytes, seconds]) {
+  const parts = [all > 0 ? `${count(done)} of about ${counted(all, what)}` : `${counted(done, what)} so far`];
   if (bytes > 0 && seconds > 0) parts.push(`${size(bytes)} at ${size(bytes / seconds)}/s`);
   if (done > 0 && all > 0 && seconds > 0)
     parts.push(`about ${duration(Math.max(1, Math.round(seconds * (all - done) / done)))} left`);
-  yield { tone: "info", title: `${node.address} is receiving data`, done, all, text: parts.join(", ") };
+  yield { tone: "info", title, done, all, text: parts.join(", ") };
+}
+
+function* filling({ address, info }) {
+  yield* receiving(`${address} is receiving data`, "key",
+                   [info.filling_keys, info.filling_keys_total, info.filling_bytes, info.filling_sec].map(Number));
+}
+
+function* catchingUp({ address, info }) {
+  yield* receiving(`${address} is receiving writes that it has missed`, "vnode",
+                   [info.catch_up_vnodes, info.vnodes_held, info.catch_up_bytes, info.catch_up_sec].map(Number));
 }
 
 function* repairing(node) {
@@ -91,6 +99,7 @@ function* activities() {
   for (const node of cluster.nodes.filter((each) => each.info)) {
     if (node.info.filling === "1") yield* filling(node);
     else if (node.repair.length > 0) yield* repairing(node);
+    else if (Number(node.info.catch_up_vnodes) > 0) yield* catchingUp(node);
     else yield* comparing(node);
     yield* owed(node);
   }

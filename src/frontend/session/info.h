@@ -98,6 +98,9 @@ struct InfoFacts {
   uint64_t filling_s = 0;           // so long it has been at it;
   uint64_t filling_keys = 0;        // so many keys it has of what it gets,
   uint64_t filling_keys_total = 0;  // of about so many; 0: that is not known yet
+  uint64_t catch_up_s = 0;          // so long it has streamed writes that it had missed,
+  uint64_t catch_up_vnodes = 0;     // of so many vnodes
+  uint64_t catch_up_bytes = 0;
   std::string join_trouble;         // see Host
   std::string below_majority;       // see Server::QuorumsBelowMajority
   uint64_t evicted_keys = 0;

@@ -572,6 +572,11 @@ void Server::FillCluster(InfoFacts* facts) {
   facts->wrong_digests = shared_.counters().wrong_digests();
   facts->background_pace = shared_.pacer().percent();
   if (facts->is_filling) FillFilling(*view, facts);
+  if (const auto progress = shared_.counters().catching_up(); progress.since_ms != 0) {
+    facts->catch_up_s = (std::max(facts->now_ms, progress.since_ms) - progress.since_ms) / 1000;
+    facts->catch_up_vnodes = progress.vnodes;
+    facts->catch_up_bytes = progress.bytes;
+  }
   facts->below_majority = QuorumsBelowMajority();
   facts->join_trouble = host_.JoinTrouble();
   facts->vnodes_to_compare = shared_.counters().vnodes_to_compare();

@@ -1,10 +1,12 @@
 """Data that moves as ranges: nothing is lost and no deleted key returns, whatever happens during the
 stream. tests/bench/transfers.py has the speeds."""
 
+import re
 import shutil
 
 from connections.tls_test import Authority, tls_cluster
 from faulty_network import SitesCluster
+from flood import flood, probe
 from kindred import Cluster, info, run, run_binary, wait_until
 from large_collections import fill, is_whole
 from load import Load
@@ -106,12 +108,49 @@ def test_a_node_that_has_missed_much_streams_it(directory):
     cluster[2].kill()
     fill_strings(cluster[0], count)
     write_all(cluster[0], [("del", f"key:{n}") for n in range(0, count, 100)])
-    cluster[2].start()
+    cluster[2].start("--move-rate-bytes", "1mb")
     cluster.wait_ready()
+    wait_until(lambda: re.search(r"it has missed.\n\[#+\.+\] \d+ %, .*iB/s, about \d+ s left",
+                                 run_binary("status", address(cluster[0]))[1]), 20.0,
+               "status shows the rate")
     wait_until(lambda: number(cluster[2], "healed_keys") > count * 0.9, 60.0, "it has fetched them")
     check_same_copies(cluster, [f"key:{n}" for n in range(count)])
     assert number(cluster[2], "compared_keys") > 0
+    wait_until(lambda: number(cluster[2], "catch_up_bytes") == 0, 10.0, "the progress is cleared")
     assert number(cluster[0], "healed_keys") + number(cluster[1], "healed_keys") < count // 10
+
+
+def test_a_change_of_weight_zone_or_replicas_streams(directory):
+    cluster = Cluster(directory, 4, (*SMALL, "--replicas", 2)).start()
+    fill_strings(cluster[0], KEYS)
+    first, second = (info(each, "kindred")["node_id"] for each in cluster.servers[:2])
+
+    def total(field):
+        return sum(number(each, field) for each in cluster)
+
+    for change, *words in (("weight", first, 3), ("zone", second, "apart"), ("replicas", 3)):
+        filled, healed = total("filled_keys"), total("healed_keys")
+        code, _, error = run_binary(change, address(cluster[0]), *words, seconds=60.0)
+        assert code == 0, error
+        cluster.wait_ready()
+        assert total("filled_keys") - filled > KEYS // 10, change
+        assert total("healed_keys") - healed < KEYS // 50, f"{change}: they came one by one"
+        with cluster[3].client(timeout=60) as client:
+            assert None not in client("mget", *(f"key:{n}" for n in range(KEYS))), change
+
+
+def test_a_refill_and_a_backup_end_under_overload(directory):
+    cluster = Cluster(directory).start()
+    fill_strings(cluster[0], 5 * KEYS)
+    with flood(cluster[0], "set", 200, 16):
+        probe(cluster[1], 2.0)
+        node = lose_disk(cluster, 2)
+        wait_filled(node)
+        code, _, error = run_binary("backup", address(cluster[1]), f"{directory}/backup",
+                                    seconds=300.0)
+        assert code == 0, error
+        probe(cluster[1], 1.0)
+    assert None not in own_copies(node, [f"key:{n}" for n in range(5 * KEYS)])
 
 
 def test_the_source_is_in_the_own_site(directory):
