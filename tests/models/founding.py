@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Executable model of how nodes that know only each other's addresses found one cluster (src/replication/membership/founding.h).
+"""Executable model of how nodes that know only each other's addresses found one cluster (src/replication/membership/topology_paxos.h).
 
 Three to five empty nodes have the same list of addresses, their own among them. They start at any time, are killed and started again; messages are delayed, lost, repeated
 and reordered, and for a while some nodes do not reach some others, in one direction or both. It must never come to two clusters, and when all is well again to one with all nodes.
