@@ -20,7 +20,8 @@
 #include "import/import_file.h"
 #include "process/build_commit.h"
 #include "process/run_server.h"
-#include "process/salvage.h"
+#include "recover/recover.h"
+#include "recover/salvage.h"
 #include "system/hidden_arguments.h"
 #include "system/resource_limits.h"
 #include "tools/bash_completion.h"
@@ -249,7 +250,32 @@ Changes AddChanges(CLI::App* app, ConnectionOptions* connection) {
               connection);
   changes.Add(app, "rebalance", "Redistribute the data according to the nodes' weights", {},
               connection);
+  changes.Add(app, "cancel", "Undo the join, leave or other change whose data is moving", {},
+              connection);
   return changes;
+}
+
+CLI::App* AddRecover(CLI::App* app, RecoverOptions* options, ConnectionOptions* connection) {
+  CLI::App* recover = app->add_subcommand(
+      "recover", "Show what is lost with a majority; with --force, go on without the lost nodes");
+  recover->add_option("address", options->address, "Any client port of a surviving node")
+      ->option_text("HOST:PORT")
+      ->type_name("HOST:PORT")
+      ->required();
+  CLI::Option* force =
+      recover->add_flag("--force", options->forces, "Give up the unreachable nodes for good");
+  recover
+      ->add_option("nodes", options->nodes,
+                   "With --force: do nothing unless just these nodes are unreachable")
+      ->option_text("NODE ...")
+      ->type_name("NODE")
+      ->needs(force);
+  recover
+      ->add_flag("--keep-old", options->keeps_old,
+                 "Accept nodes whose data has gone back in time; deleted keys may return")
+      ->excludes(force);
+  AddConnectionOptions(recover, &connection->user, &connection->tls);
+  return recover;
 }
 
 // The subcommands that bring a node into a cluster.
@@ -322,6 +348,10 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
         ->check(CLI::Range(1, 999'999).description(""))
         ->option_text("NUMBER")
         ->type_name("NUMBER");
+  }
+  for (CLI::App* takes : {backup, rdb}) {
+    takes->add_flag("--partial", options->is_partial,
+                    "Take what can be reached, also without a majority, and say what it may lack");
   }
   for (CLI::App* each : {backup, restore, rdb}) {
     AddRateOption(each, &options->bytes_per_s);
@@ -431,6 +461,8 @@ int Main(int argc, char** argv) {
   JoinOptions join_options;
   const Joins joins = AddJoins(&app, &join_options, &connection);
   const Changes changes = AddChanges(&app, &connection);
+  RecoverOptions recover_options;
+  CLI::App* recover = AddRecover(&app, &recover_options, &connection);
   const Described described = AddDescribed(&app);
 
   CLI11_PARSE(app, argc, argv);
@@ -447,6 +479,7 @@ int Main(int argc, char** argv) {
   if (*status) return RunStatus(address, as_json, connection);
   if (*hot) return RunHot(address, hot_keys, connection);
   if (*repair) return RunRepair(address, is_deep, connection);
+  if (*recover) return RunRecover(recover_options, connection);
   if (*imports) return Import(*imports, import_options);
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, connection);

@@ -30,7 +30,23 @@ groups:
           summary: "Some vnodes of {{ $labels.job }} have no majority, so requests for their keys fail."
           action: >-
             Run `kindred status`, and restart the nodes that are down or repair the network
-            between them.
+            between them. If they are lost for good, run `kindred recover`.
+
+      - alert: KindredMoveStuck
+        expr: max by (job) (kindred_vnodes_moving) > 0 and min by (job) (kindred_peer_up) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Data of {{ $labels.job }} is moving while a node is unreachable."
+          action: If the move does not end, start that node, or run `kindred cancel`.
+
+      - alert: KindredNodeOutdated
+        expr: kindred_outdated == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The data of {{ $labels.instance }} has gone back in time, and it is not refilled."
+          action: Start all other nodes. If several went back, run `kindred recover`.
 
       - alert: KindredRedundancyLost
         expr: max by (job) (kindred_vnodes_under_replicated) > 0

@@ -60,7 +60,39 @@ tests:
               summary: "Some vnodes of kindred have no majority, so requests for their keys fail."
               action: >-
                 Run `kindred status`, and restart the nodes that are down or repair the network
-                between them.
+                between them. If they are lost for good, run `kindred recover`.
+
+  - name: a move with a node down
+    interval: 1m
+    input_series:
+      - series: kindred_vnodes_moving{job="kindred",instance="a"}
+        values: 700x40
+      - series: kindred_peer_up{job="kindred",instance="a",peer="b"}
+        values: 1x15 0x24
+    alert_rule_test:
+      - {alertname: KindredMoveStuck, eval_time: 20m, exp_alerts: []}
+      - alertname: KindredMoveStuck
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: kindred, severity: warning}
+            exp_annotations:
+              summary: "Data of kindred is moving while a node is unreachable."
+              action: If the move does not end, start that node, or run `kindred cancel`.
+
+  - name: an outdated node that is not refilled
+    interval: 1m
+    input_series:
+      - series: kindred_outdated{job="kindred",instance="a"}
+        values: 0 0 1x8
+    alert_rule_test:
+      - {alertname: KindredNodeOutdated, eval_time: 1m, exp_alerts: []}
+      - alertname: KindredNodeOutdated
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: critical}
+            exp_annotations:
+              summary: "The data of a has gone back in time, and it is not refilled."
+              action: Start all other nodes. If several went back, run `kindred recover`.
 
   - name: a restart of a few minutes does not count
     interval: 1m

@@ -30,6 +30,7 @@ void TestNode::Start(uint64_t now_ms) {
   options.self = info_;
   options.replicas = outside_.replicas;
   options.vnodes = outside_.vnodes;
+  options.timeline = Hash64("timeline", life_);
   options.new_actor_after_crash = settings_.rules.new_actor_after_crash;
   auto booted = Boot(store_, options, now_ms, random_);
   CHECK(booted.ok());
@@ -68,6 +69,17 @@ void TestNode::LoseDisk(uint64_t seed) {
   CHECK(!up());
   random_ = Random(seed);
   store_ = MemoryStore(seed + 1);
+}
+
+MemoryStore TestNode::DiskImage() {
+  MemoryStore image = store_;
+  image.Crash(random_);
+  return image;
+}
+
+void TestNode::RestoreDisk(const MemoryStore& image) {
+  CHECK(!up());
+  store_ = image;
 }
 
 void TestNode::Join(size_t seed, uint64_t now_ms) {

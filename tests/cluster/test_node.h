@@ -51,6 +51,9 @@ class TestNode {
   void StopCleanly();
   // It has died, and its disk is lost: the next start is that of another node, at the same address.
   void LoseDisk(uint64_t seed);
+  // Its disk as a snapshot of the machine would have it now; and the same in the place of its own.
+  MemoryStore DiskImage();
+  void RestoreDisk(const MemoryStore& image);
   // Asks a member whether it may join, or asks again.
   void Join(size_t seed, uint64_t now_ms);
   bool up() const { return node_ != nullptr; }

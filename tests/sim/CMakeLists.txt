@@ -2,7 +2,7 @@ add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc pipelined_client.cc key_pairs.cc
   batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
-  world_partitions.cc local_keys.cc costs.cc exact_clients.cc)
+  world_partitions.cc local_keys.cc costs.cc exact_clients.cc operator.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
 if(NOT KINDRED_SANITIZER)
@@ -53,6 +53,12 @@ if(NOT KINDRED_SANITIZER)
   kindred_test(sim_third_node sim 1200 third_node_test)
 endif()
 
+add_executable(disaster_test disaster_test.cc)
+target_link_libraries(disaster_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
+kindred_test(sim_disasters sim 1200 disaster_test)
+kindred_test(soak_disasters soak 2400 ${CMAKE_COMMAND} -E env DISASTER_SEEDS=2000
+  $<TARGET_FILE:disaster_test> --gtest_filter=Runbook.*)
+
 # SNAPSHOT_SEEDS in the environment runs more seeds.
 add_executable(snapshot_test snapshot_test.cc)
 target_link_libraries(snapshot_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
@@ -93,7 +99,7 @@ foreach(options IN ITEMS
     "collections healing stand-ins" "collections healing moves lost-disks"
     "collections long-commands healing" "collections long-commands swarm"
     "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
-    "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
+    "moves cancels marks settling" "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")
   string(REPLACE " " ";--" flags "--${options}")
   kindred_test(${name} sim 600 kindred_sim --seeds ${KINDRED_SIM_FEWER_SEEDS} ${flags})

@@ -228,18 +228,26 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
     }
   }
   for (const std::string& wrong :
-       {workload.wrong(), workload.collections().Wrong(), world.refused(),
+       {workload.wrong(),
+        workload.collections().Wrong(),
+        world.refused(),
         CheckCounter(by_key["c0"], stored["c0"]),
         workload.siblings().OnEnd("s0", LiveValues(stored["s0"])),
-        workload.siblings().OnEnd("s1", LiveValues(stored["s1"])), workload.flushes().Wrong(),
-        WhatGoesOn(world, differs), workload.hinted_writes().Wrong([&](const std::string& key) {
-          return ValueOf(stored[key]);
-        }),
+        workload.siblings().OnEnd("s1", LiveValues(stored["s1"])),
+        workload.flushes().Wrong(),
+        WhatGoesOn(world, differs),
+        workload.hinted_writes().Wrong(
+            [&](const std::string& key) { return ValueOf(stored[key]); }),
         world.has_nodes_aside() ? std::string() : KeptTombstone(world, stored),
-        workload.groups().Wrong(), workload.pipelines().Wrong(), workload.batches().Wrong(),
+        workload.groups().Wrong(),
+        workload.pipelines().Wrong(),
+        workload.batches().Wrong(),
         workload.locks().Wrong(),
         workload.local_keys().Wrong(LiveValues(stored[LocalKeys::Keys().front()])),
-        workload.user_changes().Wrong(), WrongDigest(world),
+        workload.user_changes().Wrong(),
+        WrongDigest(world),
+        world.refused_link(),
+        world.split_epoch(),
         workload.open() == 0 ? std::string() : "a request was never answered"}) {
     if (!wrong.empty() && result.violation.empty()) result.violation = wrong;
   }

@@ -41,6 +41,8 @@ constexpr WorldFeature kFeatures[] = {
      0},
     {"long-commands", &WorldOptions::long_commands,
      "commands on collections run on workers, and trims detach pages", 0},
+    {"marks", &WorldOptions::marks, "nodes look for disks that have gone back, and find none", 0.5},
+    {"cancels", &WorldOptions::cancels, "moves are cancelled, too", 0.5},
 };
 
 }  // namespace

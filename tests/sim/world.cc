@@ -174,6 +174,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     lease_ms_ = settings.lease_ms;
     grant_ms_ = settings.grant_ms;
   }
+  if (options.marks) settings.mark_ms = options.as_server ? options.mark_ms : 20 + seed % 5 * 50;
   if (options.sites && lease_ms_ != 0) lease_ms_ = Leases::kFarMsMax;  // as a server waits
   if (options.versions) settings.unknown_peer_version = kOldestMessageVersion;
   links_.resize(size * size);
@@ -256,6 +257,7 @@ void World::BootCluster() {
   if (options_.moves) {
     After(moves_.Below(kMoveUs), [this] { DrawMove(); });
     After(kLookForLeftUs, [this] { EndLeft(); });
+    if (options_.cancels) DrawCancel();
   }
   if (options_.as_server) After(kLookForLeftUs, [this] { EndLeft(); });
   if (options_.full_disks) After(full_disks_.Below(kOutageUs), [this] { DrawFullDisk(); });
@@ -423,6 +425,8 @@ void World::WhenRunning(size_t index, std::function<void()> what) {
 
 void World::TickNode(size_t index) {
   if (can_serve(index)) nodes_[index]->OnTick(NowMs(index));
+  if (can_serve(index) && options_.marks) EndRefusedLinks(index);
+  if (can_serve(index) && options_.cancels) NoteTopology(index);
   After(kTickUs, [this, index] { TickNode(index); });
 }
 
@@ -527,7 +531,7 @@ void World::TakePlace(size_t index) {
   }
   ids_[index] = nodes_[index]->id();
   for (auto& node : nodes_) node->SetIds(ids_);
-  TryToJoin(index);
+  if (!options_.is_by_hand) TryToJoin(index);
 }
 
 void World::TryToJoin(size_t index) {
@@ -564,6 +568,27 @@ void World::DrawMove() {
   if (change[0] == "leave" && nodes.size() - static_cast<size_t>(leaving) <= members_min_) return;
   Trace(change[0] + " " + std::to_string(index));
   nodes_[by]->shared().requested_change().Request(change);
+}
+
+void World::DrawCancel() {
+  if (healed_) return;
+  After(1 + moves_.Below(kMoveUs), [this] { DrawCancel(); });
+  const size_t by = moves_.Below(nodes_.size());
+  if (!can_serve_clients(by) || !nodes_[by]->node().view().topology().is_moving()) return;
+  Trace("cancel at " + std::to_string(by));
+  nodes_[by]->shared().requested_change().Request({"cancel"});
+}
+
+void World::NoteTopology(size_t index) {
+  const ClusterView& view = nodes_[index]->node().view();
+  if (view.is_alone() || std::exchange(noted_epoch_[index], view.epoch()) == view.epoch()) return;
+  std::string dealt;
+  for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
+    for (uint16_t node : view.topology().NextReplicasOf(vnode))
+      dealt += view.topology().nodes()[node].id;
+  }
+  if (dealt_in_.try_emplace(view.epoch(), dealt).first->second != dealt)
+    split_epoch_ = "epoch " + std::to_string(view.epoch()) + " has two topologies";
 }
 
 // As a process that has left does before it ends. Its last answers need a while to arrive.

@@ -112,6 +112,13 @@ struct WorldOptions {
   // The nodes are in sites, which are cut off or die as a whole; clients mostly use LOCAL_QUORUM
   // (local_keys.h). Off, a seed's world is what it was without.
   bool sites = false;
+  // Nodes mark their disks, and vet each other's when they link. Off, likewise.
+  bool marks = false;
+  uint64_t mark_ms = 250;  // with `as_server`
+  // With `moves`: changes are also cancelled. Off, likewise.
+  bool cancels = false;
+  // An empty node does not join by itself (operator.h).
+  bool is_by_hand = false;
   SiteLayout layout;            // with `sites`; one site: as the seed draws it
   size_t nodes = 0;             // 0: as the seed draws it
   uint32_t server_vnodes = 64;  // with `as_server`
@@ -228,6 +235,12 @@ class World {
   void TryToJoin(size_t index);
   void LoseDisk(size_t index);  // an empty node takes its place
 
+  bool IsLinked(size_t from, size_t to) { return LinkOf(from, to).up; }
+  // Why the first link was refused for the history of a disk; empty: none was.
+  const std::string& refused_link() const { return refused_link_; }
+  // Two nodes have gone by different topologies in one epoch; empty: none have.
+  const std::string& split_epoch() const { return split_epoch_; }
+
   // Faults go on until this is called; then all of them end.
   void Heal();
 
@@ -262,6 +275,10 @@ class World {
   uint64_t InPieces(Link& link, size_t from, bool answer, const Message& message, uint64_t at_us);
   void WhenRunning(size_t index, std::function<void()> what);
   void BringUp(size_t from, size_t to);
+  bool Vet(size_t from, size_t to);
+  void EndRefusedLinks(size_t index);
+  void NoteTopology(size_t index);
+  void DrawCancel();
   void BreakLink(size_t from, size_t to, uint64_t noticed_within_us);
   void NoticeBroken(size_t from, size_t to);
   void BootCluster();
@@ -330,6 +347,10 @@ class World {
   bool healed_ = false;
   uint64_t trace_hash_ = 0;
   std::string refused_;
+  std::string refused_link_;
+  std::string split_epoch_;
+  std::map<uint64_t, std::string> dealt_in_;  // by epoch
+  std::map<size_t, uint64_t> noted_epoch_;    // by node
 
   // What this seed's world is like.
   double loss_ = 0;

@@ -20,6 +20,8 @@ void World::BringUp(size_t from, size_t to) {
   if (link.fault.refuses || link.fault.drops || LinkOf(to, from).fault.drops) return;
   if (link.fault.silences_link()) return;
   NoticeBroken(from, to);
+  if (options_.marks && !Vet(from, to))
+    return After(kDialAgainUs / 2, [this, from, to] { BringUp(from, to); });
   if (options_.versions) {
     nodes_[from]->shared().cluster().OnPeerVersion(ids_[to], kMessageVersion);
     nodes_[to]->shared().cluster().OnPeerVersion(ids_[from], kMessageVersion);
@@ -28,6 +30,24 @@ void World::BringUp(size_t from, size_t to) {
   link.up = true;
   link.last_request_us = link.last_answer_us = now_us_;
   nodes_[from]->OnLinkUp(to, NowMs(from));
+}
+
+// As the handshake does.
+bool World::Vet(size_t from, size_t to) {
+  RollbackGuard &dialer = nodes_[from]->shared().guard(), &accepter = nodes_[to]->shared().guard();
+  std::string refusal = accepter.Admit(ids_[from], dialer.Tell(ids_[to]));
+  refusal += dialer.Admit(ids_[to], accepter.Tell(ids_[from]));
+  if (refused_link_.empty()) refused_link_ = refusal;
+  return refusal.empty();
+}
+
+void World::EndRefusedLinks(size_t index) {
+  const RollbackGuard& guard = nodes_[index]->shared().guard();
+  for (size_t other = 0; guard.refusals() > 0 && other < nodes_.size(); ++other) {
+    if (other == index || !guard.Refuses(ids_[other])) continue;
+    BreakLink(index, other, 0);
+    BreakLink(other, index, 0);
+  }
 }
 
 void World::BreakLink(size_t from, size_t to, uint64_t noticed_within_us) {

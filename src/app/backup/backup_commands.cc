@@ -53,10 +53,17 @@ class BackupCommand {
     const BackupFolder folder(options_.path, control_);
     if (!options_.address.empty()) {
       if (absl::Status status = FindNodes(); !status.ok()) return status;
-      const auto backup =
-          folder.Add({.connect = ToAnyNode(), .with_users = true}, options_.is_full);
-      if (!backup.ok()) return backup.status();
+      if (options_.is_partial && folder.List().ok()) {
+        return absl::FailedPreconditionError(
+            "a partial backup needs a folder of its own, or it would be restored in the place of "
+            "the earlier ones");
+      }
+      const auto backup = folder.Add(
+          {.connect = ToAnyNode(), .with_users = true, .is_partial = options_.is_partial},
+          options_.is_full);
+      if (!backup.ok()) return WithHint(backup.status());
       Say(DescribeBackup(*backup));
+      if (options_.is_partial && !options_.verifies) return ReadLatest();
     } else if (!options_.verifies) {
       return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; see --help");
     }
@@ -85,7 +92,8 @@ class BackupCommand {
     if (!file.ok()) return file.status();
     const auto written = ExportTo(*file);
     if (absl::Status status = written.ok() ? file->Commit() : written.status(); !status.ok())
-      return status;
+      return WithHint(status);
+    for (const std::string& gap : written->Gaps()) Warn(gap);
     Say(fmt::format("exported {} {} to {}: {} bytes", written->keys,
                     written->keys == 1 ? "key" : "keys", options_.path, written->bytes));
     if (const std::string omitted = written->Omitted(); !omitted.empty()) {
@@ -106,7 +114,8 @@ class BackupCommand {
     if (options_.number != 0)
       return absl::InvalidArgumentError("--backup needs a backup folder as the source");
     if (absl::Status status = FindNodes(); !status.ok()) return status;
-    return ExportCluster({ToAnyNode()}, file.dir(), version, append, control_);
+    return ExportCluster({.connect = ToAnyNode(), .is_partial = options_.is_partial}, file.dir(),
+                         version, append, control_);
   }
 
   absl::StatusOr<ExportSummary> ExportBackup(const std::string& dir, RdbVersion version,
@@ -130,6 +139,21 @@ class BackupCommand {
     return folder.Open(*chain);
   }
 
+  // Every value of it; and tells what a partial one lacks.
+  absl::Status ReadLatest() {
+    const auto read = ExportBackup(options_.path, RdbVersion::kRedis74,
+                                   [](std::string_view) { return absl::OkStatus(); });
+    for (const std::string& gap : read.value_or(ExportSummary()).Gaps()) Warn(gap);
+    return read.status();
+  }
+
+  absl::Status WithHint(const absl::Status& status) const {
+    const std::string why(status.message());
+    if (options_.is_partial || why.find("a snapshot needs a majority") == std::string::npos)
+      return status;
+    return {status.code(), why + "; --partial takes what can be reached"};
+  }
+
   // The checksums of all backups, and every value of the latest.
   absl::Status Verify(const BackupFolder& folder) {
     const auto numbers = folder.List();
@@ -140,11 +164,7 @@ class BackupCommand {
       absl::Status status = chain.ok() ? folder.Check(chain->back()) : chain.status();
       if (status.ok() && unusable.contains(chain->back().parent))
         status = absl::DataLossError("it builds on a damaged backup");
-      if (status.ok() && number == numbers->back()) {
-        status = ExportBackup(options_.path, RdbVersion::kRedis74, [](std::string_view) {
-                   return absl::OkStatus();
-                 }).status();
-      }
+      if (status.ok() && number == numbers->back()) status = ReadLatest();
       if (absl::IsCancelled(status)) return status;
       if (status.ok()) {
         Say("verified " + DescribeBackup(chain->back()));

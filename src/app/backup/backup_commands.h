@@ -17,6 +17,7 @@ struct BackupOptions {
   uint64_t bytes_per_s = 0;
   bool is_full = false;
   bool verifies = false;
+  bool is_partial = false;
   std::string redis_version = "7.0";
 };
 

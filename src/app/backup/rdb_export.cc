@@ -36,6 +36,9 @@ class RdbExport {
             const ByteSink& sink, const JobControl& control)
       : files_(files), snapshot_(snapshot), version_(version), sink_(sink), control_(control) {}
 
+  // Damaged keys are then left out, and do not end it.
+  void Tolerate(const std::string& lack) { summary_.lack = lack; }
+
   absl::StatusOr<ExportSummary> Run() {
     const auto functions = files_.Get(kFunctionsEntry);
     if (!functions.ok()) return functions.status();
@@ -71,19 +74,32 @@ class RdbExport {
       out_.Raw(kSelectOpcode);
       out_.Length(db);
     }
-    const auto damaged = [&] {
-      return absl::DataLossError(
-          fmt::format("the key {} of database {} is damaged", Quoted(key.key), db));
-    };
-    try {
-      WriteKey(key, record);
-    } catch (const CommandError&) {
-      status_.Update(damaged());
-    } catch (const PageMissing&) {
-      status_.Update(damaged());
+    // What has been flushed of a key cannot be taken back.
+    const bool is_left_out = !summary_.lack.empty() && !IsWhole(key, record);
+    if (is_left_out || !TryToWrite(key, record)) {
+      const std::string name = fmt::format("the key {} of database {}", Quoted(key.key), db);
+      if (!is_left_out) status_.Update(absl::DataLossError(name + " is damaged"));
+      summary_.damaged.push_back(name);
     }
     if (buffer_.size() >= kExportSliceBytes) Flush();
     return status_;
+  }
+
+  bool IsWhole(const RecordKeyParts& key, const Record& record) {
+    if (std::ranges::none_of(record.versions, IsCollection, &Version::kind)) return true;
+    const ByteSink discard = [](std::string_view) { return absl::OkStatus(); };
+    return RdbExport(files_, snapshot_, version_, discard, {}).TryToWrite(key, record);
+  }
+
+  bool TryToWrite(const RecordKeyParts& key, const Record& record) {
+    try {
+      WriteKey(key, record);
+    } catch (const CommandError&) {
+      return false;
+    } catch (const PageMissing&) {
+      return false;
+    }
+    return true;
   }
 
   void WriteKey(const RecordKeyParts& key, const Record& record) {
@@ -143,6 +159,14 @@ class RdbExport {
 
 }  // namespace
 
+std::vector<std::string> ExportSummary::Gaps() const {
+  std::vector<std::string> sentences;
+  if (!lack.empty()) sentences.push_back("this is a partial copy: " + lack);
+  for (const std::string& name : damaged)
+    sentences.push_back(name + " lacks pages, and is left out");
+  return sentences;
+}
+
 std::string ExportSummary::Omitted() const {
   std::vector<std::string> parts;
   const auto add = [&](std::string_view what, uint64_t count, const char* one, const char* many) {
@@ -159,7 +183,11 @@ absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, c
                                        const JobControl& control) {
   const auto snapshot = files.Summary();
   if (!snapshot.ok()) return snapshot.status();
-  return RdbExport(files, *snapshot, version, sink, control).Run();
+  const auto lack = files.Get(kPartialEntry);
+  if (!lack.ok()) return lack.status();
+  RdbExport rdb(files, *snapshot, version, sink, control);
+  rdb.Tolerate(*lack);
+  return rdb.Run();
 }
 
 absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,
@@ -173,6 +201,16 @@ absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const 
   auto files = RecordFiles::Open({temporary->path()});
   if (!files.ok()) return files.status();
   return WriteRdb(*files, version, sink, control);
+}
+
+absl::StatusOr<std::vector<std::string>> FindDamagedKeys(
+    const std::function<absl::StatusOr<RedisClient>()>& connect, const std::string& dir,
+    const JobControl& control) {
+  const auto discard = [](std::string_view) { return absl::OkStatus(); };
+  auto read = ExportCluster({.connect = connect, .is_partial = true, .only_collections = true}, dir,
+                            RdbVersion::kRedis74, discard, control);
+  if (!read.ok()) return read.status();
+  return std::move(read->damaged);
 }
 
 }  // namespace kindred

@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "backup/snapshot_download.h"
 
@@ -25,9 +26,14 @@ struct ExportSummary {
   uint64_t with_field_expiry = 0;
   uint64_t with_active_times = 0;
   uint64_t with_siblings = 0;
+  // Of a partial snapshot: what it may lack, and the keys that were left out as they lack pages.
+  std::string lack = {};
+  std::vector<std::string> damaged = {};
 
   // "the field expiry of 2 hashes, the older siblings of 1 key"; empty: nothing.
   std::string Omitted() const;
+  // The same for a partial snapshot, in sentences.
+  std::vector<std::string> Gaps() const;
 };
 
 using ByteSink = std::function<absl::Status(std::string_view bytes)>;
@@ -40,6 +46,11 @@ absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, c
 absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,
                                             RdbVersion version, const ByteSink& sink,
                                             const JobControl& control);
+
+// The cluster's collections that lack pages, as in ExportSummary.
+absl::StatusOr<std::vector<std::string>> FindDamagedKeys(
+    const std::function<absl::StatusOr<RedisClient>()>& connect, const std::string& dir,
+    const JobControl& control);
 
 }  // namespace kindred
 

@@ -57,7 +57,8 @@ absl::Status CheckRestoreTarget(RedisClient& client, const SnapshotSummary& snap
 // The backup becomes an RDB stream, which is imported. Returns the keys with siblings, too.
 absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
                                                              RetryingClient& target,
-                                                             const LoadOptions& options) {
+                                                             const LoadOptions& options,
+                                                             const JobControl& control) {
   BytePipe pipe;
   absl::StatusOr<ExportSummary> written;
   std::thread writer = StartThread([&] {
@@ -73,6 +74,7 @@ absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
   writer.join();
   if (!written.ok() && !absl::IsCancelled(written.status())) return written.status();
   if (!loaded.ok()) return loaded.status();
+  std::ranges::for_each(written->Gaps(), control.on_warning);
   return std::pair(*loaded, written->with_siblings);
 }
 
@@ -179,7 +181,7 @@ absl::StatusOr<LoadSummary> RestoreBackup(RecordFiles& files, const std::string&
   if (const auto reply = target.Ask({"SET", kRestoringKey, name}); !reply.ok())
     return reply.status();
   if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
-  const auto restored = RestoreKeys(files, target, options);
+  const auto restored = RestoreKeys(files, target, options, control);
   absl::Status status = restored.status();
   if (status.ok() && restored->second > 0)
     status = RestoreAllSiblings(files, *snapshot, target, control);

@@ -51,6 +51,29 @@ std::string_view TextOfReply(const redisReply& reply) {
   return reply.str == nullptr ? std::string_view() : std::string_view(reply.str, reply.len);
 }
 
+// Of a partial snapshot, from its numbers of vnodes.
+std::string LackOf(const redisReply& numbers) {
+  const int64_t all = numbers.element[0]->integer, without_copy = numbers.element[2]->integer;
+  const int64_t below_majority = numbers.element[1]->integer - without_copy;
+  std::vector<std::string> parts;
+  if (without_copy > 0)
+    parts.push_back(fmt::format("the keys of {} of {} vnodes are missing", without_copy, all));
+  if (below_majority > 0) {
+    parts.push_back(fmt::format(
+        "{} of {} vnodes were read without a majority, so their keys may be out of date",
+        below_majority, all));
+  }
+  // Then collections that lack pages are left out all the same.
+  if (parts.empty()) return "it was read with all majorities";
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+bool HoldsCollection(std::string_view record_key, std::string_view bytes) {
+  if (IsPageKey(record_key)) return true;
+  const Record record = DecodeStoredRecord(bytes).value_or(Record());
+  return std::ranges::any_of(record.versions, IsCollection, &Version::kind);
+}
+
 class Download {
  public:
   Download(RedisClient& client, RecordFileWriter& file, const DigestsOfSlots& of_base,
@@ -66,11 +89,13 @@ class Download {
     if (!functions.ok()) return functions.status();
     const auto users = source.with_users ? AskForUsers() : std::string();
     absl::Status status = users.status();
-    if (status.ok() && source.with_keys) status = Begin();
+    only_collections_ = source.only_collections;
+    if (status.ok() && source.with_keys) status = Begin(source.is_partial);
     while (status.ok() && source.with_keys && slot_ < kSlots)
       status = IsUnchanged(slot_) ? KeepSlot() : CopyPage();
     if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
+    if (status.ok() && !lack_.empty()) status = file_.Add(kPartialEntry, lack_);
     if (status.ok()) status = file_.Add(kSummaryEntry, summary_.Encode());
     if (status.ok()) status = file_.Add(kUsersEntry, *users);
     if (status.ok()) status = file_.Finish();
@@ -113,14 +138,20 @@ class Download {
     return lines;
   }
 
-  absl::Status Begin() {
-    const auto reply = Ask({"KINDRED", "SNAPSHOT", "BEGIN"}, "NOQUORUM");
+  absl::Status Begin(bool is_partial) {
+    std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "BEGIN"};
+    if (is_partial) words.emplace_back("PARTIAL");
+    const auto reply = Ask(words, "NOQUORUM");
     if (!reply.ok()) return reply.status();
     if ((*reply)->elements < 3) return Malformed();
+    if (is_partial) {
+      if ((*reply)->elements < 5 || (*reply)->element[4]->elements < 3) return Malformed();
+      lack_ = LackOf(*(*reply)->element[4]);
+    }
     summary_.time_ms = (*reply)->element[0]->integer;
     summary_.epoch_ms = (*reply)->element[1]->integer;
     ByteReader digests((*reply)->elements > 3 ? TextOfReply(*(*reply)->element[3]) : "");
-    for (uint64_t& digest : digests_) digest = digests.U64();
+    for (uint64_t& digest : digests_) digest = lack_.empty() ? digests.U64() : 0;
     ByteReader in(TextOfReply(*(*reply)->element[2]));
     return DatabaseMap::Decode(in, &summary_.databases) ? absl::OkStatus() : Malformed();
   }
@@ -191,6 +222,7 @@ class Download {
     for (ByteReader in(page); !in.AtEnd();) {
       const std::string_view key = in.Bytes(), record = in.Bytes();
       if (!in.ok() || !IsRecordKey(key)) return Malformed();
+      if (only_collections_ && !HoldsCollection(key, record)) continue;
       if (absl::Status status = file_.Add(key, record); !status.ok()) return status;
       Count(key);
     }
@@ -220,6 +252,8 @@ class Download {
   RateLimiter limiter_;
   SnapshotSummary summary_;
   DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
+  bool only_collections_ = false;
+  std::string lack_;  // see kPartialEntry
   uint64_t slot_ = 0;
   uint64_t until_ = 0;  // the next slot that is unchanged
   uint64_t bytes_ = 0;

@@ -26,6 +26,8 @@ struct SnapshotSource {
   std::function<absl::StatusOr<RedisClient>()> connect;
   bool with_keys = true;
   bool with_users = false;
+  bool is_partial = false;        // it takes what can be reached
+  bool only_collections = false;  // and their pages
 };
 
 absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,

@@ -39,7 +39,9 @@ BootOptions BootOptionsOf(const Config& config) {
 }
 
 absl::StatusOr<Booted> ReadIdentity(const Config& config, RocksStore& store, Random& random) {
-  auto booted = Boot(store, BootOptionsOf(config), SteadyTimeMs(), random);
+  BootOptions options = BootOptionsOf(config);
+  options.timeline = random.Next();
+  auto booted = Boot(store, options, SteadyTimeMs(), random);
   if (booted.ok()) return booted;
   return absl::Status(booted.status().code(),
                       fmt::format("the data directory {} is not usable: {}", config.data_dir(),
@@ -92,13 +94,20 @@ void LogIdentity(const Config& config, const Booted& booted) {
 
 }  // namespace
 
+bool SeeksCluster(const Config& config, const Identity& identity, bool is_told_to_join) {
+  const bool has_survived = !identity.witness.given_up.empty();
+  return !config.join()->empty() && identity.topology.nodes().size() == 1 &&
+         (is_told_to_join || !has_survived);
+}
+
 absl::StatusOr<Booted> BootNode(const Config& config, RocksStore& store, CommitListeners listeners,
-                                Random& random) {
+                                bool is_told_to_join, Random& random) {
   auto booted = ReadIdentity(config, store, random);
   if (!booted.ok()) return booted;
   store.Start(std::move(listeners));
   absl::Status written = AwaitDurable(config, store, booted->sequence);
-  const bool joins = written.ok() && store.healthy() && !config.join()->empty();
+  const bool joins =
+      written.ok() && store.healthy() && SeeksCluster(config, booted->identity, is_told_to_join);
   if (joins && ForgetOwnCluster(store, booted->identity)) {
     written = AwaitDurable(config, store, store.last_sequence());
     if (!written.ok()) return written;

@@ -17,7 +17,11 @@ namespace kindred {
 // Starts the store, with these listeners. Returns when the start's batch is durable, or the disk
 // fails and can only be read. An error is one sentence for the user.
 absl::StatusOr<Booted> BootNode(const Config& config, RocksStore& store, CommitListeners listeners,
-                                Random& random);
+                                bool is_told_to_join, Random& random);
+
+// Whether a node that is alone looks for others. The only survivor of a forced recovery is a
+// cluster, whatever its option `join` says, unless a client has told it to join another.
+bool SeeksCluster(const Config& config, const Identity& identity, bool is_told_to_join);
 
 }  // namespace kindred
 

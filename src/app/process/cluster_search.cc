@@ -101,7 +101,8 @@ absl::Status ClusterSearch::WhyNoCluster() const {
 }
 
 void ClusterSearch::WaitForPeers() {
-  WaitUntil([this] { return HasFoundPeers(); }, kFindLookEvery, kFindPeersMax);
+  WaitUntil([this] { return HasFoundPeers() || shared_.guard().refusal().has_value(); },
+            kFindLookEvery, kFindPeersMax);
   if (!shared_.cluster().stands_down() || !HasFoundPeers()) return;
   WaitUntil([this] { return IsLinkedBothWays(); }, kFindLookEvery, kFindAllMax);
   signals_.Wait(kOtherLoopsDial);

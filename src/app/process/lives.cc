@@ -25,6 +25,11 @@ std::optional<absl::Status> Lives::RunNode() {
     Log(LogLevel::kWarning, "data is damaged: {}", std::string(status.message()));
     config_ = life.config();
     role_ = Role::kSuccessor;
+  } else if (life.refill().has_value()) {
+    Log(LogLevel::kWarning, "{}; this node is refilled", std::string(status.message()));
+    config_ = life.config();
+    refill_ = life.refill();
+    role_ = Role::kSuccessor;
   } else if (life.wish().has_value()) {
     config_ = life.config();
     wish_ = *life.wish();
@@ -41,7 +46,7 @@ std::optional<absl::Status> Lives::RunNode() {
 
 std::optional<absl::Status> Lives::RunSuccessor() {
   const std::string dir = config_.data_dir();
-  const auto wish = WishOfSuccessor(dir);
+  const auto wish = refill_.has_value() ? *refill_ : WishOfSuccessor(dir);
   absl::Status status = wish.status();
   if (wish.ok()) {
     ServerProcess life(ConfigToJoin(config_, *wish), identity_, store_files_, background_, joins_,
@@ -49,6 +54,13 @@ std::optional<absl::Status> Lives::RunSuccessor() {
     status = life.Run();
     if (life.told_to_end()) return status;
     if (life.has_failed_to_join() && life.may_be_member()) return {};
+  }
+  const bool is_outdated = std::exchange(refill_, std::nullopt).has_value();
+  if (!status.ok() && is_outdated) {
+    Log(LogLevel::kWarning, "this node was not refilled: {}", std::string(status.message()));
+    DiscardSuccessor(dir);
+    role_ = Role::kNode;
+    return {};
   }
   if (!status.ok()) {
     LogNoSuccessor(status);
@@ -59,8 +71,8 @@ std::optional<absl::Status> Lives::RunSuccessor() {
   Log(LogLevel::kWarning,
       "all data will be copied from the other nodes; the old files are in {}, which can be deleted "
       "when the copy is complete",
-      DamagedDir(dir));
-  ++identity_.damaged_stores;
+      is_outdated ? KeepAsOutdated(dir) : DamagedDir(dir));
+  if (!is_outdated) ++identity_.damaged_stores;
   role_ = Role::kNode;
   return {};
 }

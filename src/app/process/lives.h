@@ -1,5 +1,6 @@
 // The lives of a process's node, one after the other. Most often there is one. A node begins anew
-// to join others (process/join_request.h), and to get over damaged files (process/succession.h).
+// to join others (process/join_request.h), and to get over damaged or outdated files
+// (process/succession.h).
 //
 // The main thread.
 #ifndef KINDRED_PROCESS_LIVES_H_
@@ -38,7 +39,8 @@ class Lives {
   Background& background_;
   JoinRequest joins_;
   Role role_ = Role::kNode;
-  JoinRequest::Wish wish_;  // kJoiner
+  JoinRequest::Wish wish_;                   // kJoiner
+  std::optional<JoinRequest::Wish> refill_;  // kSuccessor, if the old files are outdated
 };
 
 }  // namespace kindred

@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "process/succession.h"
+#include "request/redundancy.h"
 #include "system/log.h"
 #include "system/wall_clock.h"
+#include "topology/moves.h"
+#include "topology/recovery_plan.h"
 
 namespace kindred {
 namespace {
@@ -37,6 +40,7 @@ void NodeWatch::Look() {
   LookAtFilling();
   LookAtLinks();
   LookAtDead();
+  LookAtChange();
   LookAtHints();
   LookAtDisk();
   LookAtDamage();
@@ -103,6 +107,20 @@ void NodeWatch::LookAtDead() {
     Log(LogLevel::kWarning,
         "node {} is dead and is being removed: its keys are copied from the other replicas",
         node.id.substr(0, 8));
+  }
+}
+
+void NodeWatch::LookAtChange() {
+  const auto view = shared_.cluster().view();
+  const auto before = std::exchange(last_view_, view);
+  if (before == nullptr || before->epoch() == view->epoch()) return;
+  const Topology &was = before->topology(), &is = view->topology();
+  if (is.epoch() >= was.epoch() + kRecoverySkippedEpochs) {
+    Log(LogLevel::kWarning, "a forced recovery has left {} nodes", is.nodes().size());
+  } else if (const auto undone = PlanCancel(was); undone.ok() && IsSameButEpoch(is, *undone)) {
+    Log(LogLevel::kWarning, "the change of epoch {} was cancelled{}", was.epoch(),
+        RedundancyOf(*before).blocked_by_move > 0 ? ", as it left some vnodes without a majority"
+                                                  : "");
   }
 }
 

@@ -3,13 +3,14 @@
 
 // Looks, several times a second, at what changes without a call: whether the disk takes writes and
 // has room, which the node has to know; what the wall clock says, which may be set at any time; how
-// far the node is filled, which links are broken, who is removed, and which hints were refused.
-// What has changed is told to the log.
+// far the node is filled, which links are broken, who is removed, what is cancelled, and which
+// hints were refused. What has changed is told to the log.
 //
 // The main thread.
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <set>
 
 #include "disk/rocks_store.h"
@@ -36,6 +37,7 @@ class NodeWatch {
   void LookAtFilling();
   void LookAtLinks();
   void LookAtDead();
+  void LookAtChange();
   void LookAtHints();
   void LookAtDisk();
   void LookAtDamage();
@@ -52,6 +54,7 @@ class NodeWatch {
   // As the log knows, and when it is told next:
   std::set<Peer> relayed_;
   uint64_t epoch_ = 0;
+  std::shared_ptr<const ClusterView> last_view_;
   bool is_filling_ = false;
   Clock::time_point tell_filling_at_;
   uint64_t wrong_digests_ = 0;

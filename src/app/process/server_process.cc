@@ -177,7 +177,7 @@ absl::Status ServerProcess::OpenStore() {
 
 absl::Status ServerProcess::BootNode() {
   Random random(RandomSeed());
-  auto booted = kindred::BootNode(config_, *store_, ListenersOfStore(), random);
+  auto booted = kindred::BootNode(config_, *store_, ListenersOfStore(), is_try(), random);
   if (role_ == Role::kNode && absl::IsDataLoss(booted.status())) {
     store_->Close();
     wants_successor_ = HasReplicas(config_.data_dir());
@@ -225,6 +225,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   Settings settings = config_.settings(loops);
   settings.cache_bytes = memory_.record_bytes;
   shared_ = std::make_unique<Shared>(settings, *store_, identity_);
+  handshake_.vetter = &shared_->guard();
   LuaMeter::SetClock(SteadyClockUs);
   shared_->scripts().set_log(
       [](int level, std::string_view text) { Log(static_cast<LogLevel>(level), "{}", text); });
@@ -269,7 +270,7 @@ void ServerProcess::StartLoops() {
   loops_[0]->BeginSearch(
       {*config_.join(), identity_.self.host, HostsOf(peers), config_.ports().peer,
        static_cast<size_t>(config_.GetNumber("join-nodes"))},
-      /*seeks=*/!config_.join()->empty() && identity_.topology.nodes().size() == 1);
+      SeeksCluster(config_, identity_, is_try()));
   loops_[0]->ListenForPeers(peers, /*loopback_only=*/handshake_.secret.empty());
   for (auto& loop : loops_) loop->Start(loops_);
 }
@@ -288,6 +289,7 @@ absl::Status ServerProcess::EnterCluster() {
   }
   has_cluster_ = true;
   search.WaitForPeers();
+  if (absl::Status status = refused_.Look(*shared_); !status.ok()) return status;
   if (!signals_.told_to_end()) shared_->cluster().SetStandsDown(false);
   if (!signals_.told_to_end()) {
     absl::Status settled = SettleUsers(search.has_joined());
@@ -359,10 +361,11 @@ absl::Status ServerProcess::WaitForTheEnd() {
     }
     if (shared_->cluster().is_replaced()) {
       return absl::FailedPreconditionError(
-          fmt::format("this node was removed or replaced, and its data in {} is obsolete: to join "
-                      "again it needs an empty directory",
+          fmt::format("this node was removed or replaced, or its join was cancelled, and its data "
+                      "in {} is obsolete: to join again it needs an empty directory",
                       config_.GetText("dir")));
     }
+    if (absl::Status status = refused_.Look(*shared_); !status.ok()) return status;
     wish_ = TakeWish(joins_, *server_);
     if (wish_.has_value()) return absl::OkStatus();
     watch_->Look();

@@ -29,6 +29,7 @@
 #include "process/memory_plan.h"
 #include "process/node_watch.h"
 #include "process/process_host.h"
+#include "process/refused_node.h"
 #include "process/signals.h"
 #include "save/background_saver.h"
 #include "session/server.h"
@@ -61,6 +62,8 @@ class ServerProcess {
   bool may_be_member() const { return may_be_member_; }
   // Or its files are damaged.
   bool wants_successor() const { return wants_successor_; }
+  // Or they are outdated; then this is whom its successor asks.
+  const std::optional<JoinRequest::Wish>& refill() const { return refused_.successor(); }
   bool told_to_end() const { return signals_.told_to_end(); }
   // With what was changed while it ran.
   Config config() const { return server_ == nullptr ? config_ : server_->config(); }
@@ -96,6 +99,7 @@ class ServerProcess {
   Signals signals_;
   const uint64_t began_us_;
 
+  RefusedNode refused_{config_.data_dir()};
   std::optional<JoinRequest::Wish> wish_;
   bool has_cluster_ = false;  // or is one by itself
   bool may_be_member_ = false;

@@ -63,7 +63,34 @@ void TellPlan(const redisReply& nodes) {
              moved, all, all == 0 ? 0 : (100 * moved + all / 2) / all);
 }
 
+// After a change has ended, asking for it again would move nothing, or name a node that is gone.
+bool IsUndone(RedisClient& client, const std::vector<std::string>& words) {
+  std::vector<std::string> command = {"KINDRED", "PLAN"};
+  command.insert(command.end(), words.begin(), words.end());
+  const auto plan = client.Ask(command);
+  if (!plan.ok() || (*plan)->type != REDIS_REPLY_ARRAY) return false;
+  bool moves = words.front() == "leave";
+  for (size_t i = 0; i < (*plan)->elements; ++i) {
+    const redisReply& node = *(*plan)->element[i];
+    moves = moves || NumberIn(node, "replicas-before") != NumberIn(node, "replicas-after");
+  }
+  return moves;
+}
+
 }  // namespace
+
+absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
+                                                const std::vector<std::string>& command) {
+  auto reply = client.Ask(command);
+  for (int tries = 0; tries < kTriesMax && IsToBeTriedAgain(reply) && !IsInterrupted(); ++tries) {
+    if (tries == 0)
+      fmt::print(stderr, "kindred: retrying, as {}\n", ErrorOf(client.name(), **reply));
+    std::this_thread::sleep_for(kChangeAskEvery);
+    reply = client.Ask(command);
+  }
+  if (!reply.ok() || (*reply)->type != REDIS_REPLY_ERROR) return reply;
+  return absl::FailedPreconditionError(ErrorOf(client.name(), **reply));
+}
 
 int RunChange(const std::string& address, const std::vector<std::string>& words, bool only_plans,
               const ConnectionOptions& connection) {
@@ -80,22 +107,22 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   std::vector<std::string> command = {"KINDRED"};
   if (only_plans) command.emplace_back("PLAN");
   command.insert(command.end(), words.begin(), words.end());
-  // Another change may be under way.
-  auto reply = client->Ask(command);
-  for (int tries = 0; tries < kTriesMax && IsToBeTriedAgain(reply); ++tries) {
-    if (tries == 0) fmt::print(stderr, "kindred: retrying, as {}\n", ErrorOf(name, **reply));
-    std::this_thread::sleep_for(kChangeAskEvery);
-    reply = client->Ask(command);
-  }
+  const auto reply = AskForChange(*client, command);
   if (!reply.ok()) return FailChange(std::string(reply.status().message()));
-  if ((*reply)->type == REDIS_REPLY_ERROR) return FailChange(ErrorOf(name, **reply));
   if (only_plans) {
     TellPlan(**reply);
     return 0;
   }
+  if (words.front() == "cancel") {
+    fmt::print("cancelled; the cluster is as it was before the change\n");
+    return 0;
+  }
   fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n", name);
   std::fflush(stdout);
-  const int code = AwaitMoves(*where, connection, /*may_leave=*/true);
+  const int code = AwaitMoves(*where, connection, /*may_leave=*/true, [&] {
+    auto again = connection.Open(*where, kChangeTimeoutMs);
+    return again.ok() && IsUndone(*again, words);
+  });
   if (words.front() == "replicas") WarnOfQuorums(*where, connection);
   return code;
 }

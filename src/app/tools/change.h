@@ -14,6 +14,11 @@ namespace kindred {
 int RunChange(const std::string& address, const std::vector<std::string>& words, bool only_plans,
               const ConnectionOptions& connection);
 
+// Asks again for a while if another change is under way. An error reply is an error, in one
+// sentence.
+absl::StatusOr<RedisClient::Reply> AskForChange(RedisClient& client,
+                                                const std::vector<std::string>& command);
+
 }  // namespace kindred
 
 #endif  // KINDRED_TOOLS_CHANGE_H_

@@ -78,6 +78,44 @@ std::string DeadNodeText(const DeadNodeFacts& facts) {
       facts.id.substr(0, kShortIdDigits), facts.dead_s, RemovalText(facts));
 }
 
+std::string NextStepText(const OutageFacts& facts) {
+  std::string text;
+  for (const std::string& id : facts.outdated) {
+    text += fmt::format(
+        "\nThe data of node {} has gone back in time, so the node does not count. It is refilled "
+        "when all\nothers are well and keys have at least 3 replicas. Otherwise see `kindred "
+        "recover`.\n",
+        id.substr(0, kShortIdDigits));
+  }
+  if (facts.is_recovering) text += "\nA forced recovery is under way.\n";
+  if (facts.without_majority > 0) {
+    text += fmt::format("\n{} vnodes have no majority of their replicas alive.\n",
+                        facts.without_majority);
+  }
+  const bool are_all_outdated = std::cmp_greater_equal(facts.outdated.size(), facts.nodes_down);
+  if (facts.without_majority > facts.blocked_by_move && !facts.outdated.empty() &&
+      are_all_outdated) {
+    text += "Run `kindred recover` at a node that is not outdated.\n";
+  } else if (facts.without_majority > facts.blocked_by_move) {
+    text += facts.nodes_down == 0
+                ? "Wait until the nodes are filled. If no copy is left, see `kindred recover`.\n"
+                : "Start the nodes that are down. If they are lost for good, see `kindred "
+                  "recover`.\n";
+  }
+  if (!facts.is_moving || facts.nodes_down == 0) return text;
+  if (facts.is_recovering)
+    return text + "It waits for the nodes that are down: start them, or recover again.\n";
+  if (facts.blocked_by_move == 0) {
+    return text +
+           "\nData is moving while a node is down. If the move does not end, start that node, or "
+           "run `kindred cancel`.\n";
+  }
+  return text + fmt::format(
+                    "{} of them lack it only because of the change in progress. That is cancelled "
+                    "within seconds,\nor at once by `kindred cancel`.\n",
+                    facts.blocked_by_move);
+}
+
 std::string BrokenLinksText(const std::set<std::string>& told) {
   std::set<std::pair<std::string, std::string>> links;
   for (const std::string& field : told) {

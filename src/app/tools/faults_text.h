@@ -24,6 +24,18 @@ struct DeadNodeFacts {
 
 std::string DeadNodeText(const DeadNodeFacts& facts);
 
+struct OutageFacts {
+  int64_t without_majority = 0;  // vnodes
+  int64_t blocked_by_move = 0;   // of these
+  int64_t nodes_down = 0;
+  bool is_moving = false;
+  bool is_recovering = false;
+  std::vector<std::string> outdated = {};  // ids
+};
+
+// Paragraphs on what needs an operator, each with the next step; empty: nothing does.
+std::string NextStepText(const OutageFacts& facts);
+
 // A line for each pair of nodes. `told` are `broken_link` fields of INFO: "from=ID,to=ID".
 std::string BrokenLinksText(const std::set<std::string>& told);
 

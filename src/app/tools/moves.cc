@@ -66,7 +66,8 @@ Progress Moves::Sum() const {
   return sum;
 }
 
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave) {
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave,
+               const std::function<bool()>& is_undone) {
   auto client = connection.Open(address, kMovesTimeoutMs);
   Moves moves;
   ProgressLine line;
@@ -82,10 +83,16 @@ int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, 
       }
       fmt::print("{}:{} no longer answers; ask another node for the progress\n", address.host,
                  address.port);
+      if (!may_leave)
+        fmt::print("it was stopped, or the change was cancelled; its log says which\n");
       return may_leave ? 0 : 1;
     }
     if (NumberOf(*info, "moving") == 0 && NumberOf(*info, "filling") == 0) {
       line.Clear();
+      if (is_undone != nullptr && is_undone()) {
+        fmt::print(stderr, "kindred: the change was cancelled, or undone by a later one\n");
+        return 1;
+      }
       fmt::print("done\n");
       return 0;
     }

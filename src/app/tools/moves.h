@@ -4,6 +4,7 @@
 // Data that moves to other nodes: how far it is, as those tell that get it. One thread.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -27,8 +28,10 @@ class Moves {
 };
 
 // Waits until nothing moves any more, and shows how far it is. `address`: any client port of a
-// node, which may end meanwhile if it `may_leave`. Returns the exit code.
-int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave);
+// node, which may end meanwhile if it `may_leave`. Returns the exit code, which is 1 if
+// the change `is_undone` by then.
+int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, bool may_leave,
+               const std::function<bool()>& is_undone = nullptr);
 
 }  // namespace kindred
 

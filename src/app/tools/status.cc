@@ -45,7 +45,8 @@ struct NodeRow : Member {
   std::optional<int64_t> remove_dead_after_s;  // its setting, if it has answered
   std::string version;                         // empty if it has not answered
   std::string commit;                          // also empty before 0.2.0
-  bool is_dead = false;                        // in the view of the asked node
+  bool is_outdated = false;
+  bool is_dead = false;  // in the view of the asked node
 };
 
 struct ClusterStatus {
@@ -55,6 +56,8 @@ struct ClusterStatus {
   int64_t slots_without_majority = kSlots;
   int64_t replicas = 0;  // of a key
   bool is_moving = false;
+  bool is_recovering = false;
+  int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
   std::vector<std::string> sites;      // likewise
 };
@@ -134,6 +137,14 @@ void NoteBrokenLinks(std::string_view info, ClusterStatus* status) {
   }
 }
 
+void NoteOutdated(std::string_view info, const std::string& teller, ClusterStatus* status) {
+  const std::string ids = FieldOf(info, "outdated_nodes");
+  for (NodeRow& node : status->nodes) {
+    const bool says_so = node.id == teller && NumberOf(info, "outdated") == 1;
+    node.is_outdated = node.is_outdated || says_so || ids.find(node.id) != std::string::npos;
+  }
+}
+
 void NoteSites(std::string_view info, ClusterStatus* status) {
   for (int i = 0;; ++i) {
     std::string site = FieldOf(info, fmt::format("site{}", i));
@@ -169,6 +180,7 @@ void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* 
   node->version = FieldOf(*info, "kindred_version");
   node->commit = FieldOf(*info, "kindred_commit");
   node->remove_dead_after_s = NumberOf(*info, "remove_dead_after_sec");
+  NoteOutdated(*info, node->id, status);
   NoteBrokenLinks(*info, status);
   NoteSites(*info, status);
   NoteNodes(*info, &status->nodes);
@@ -184,12 +196,15 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   status.epoch = NumberOf(*info, "epoch");
   status.vnodes = NumberOf(*info, "vnodes");
   status.is_moving = NumberOf(*info, "moving") != 0;
+  status.is_recovering = NumberOf(*info, "recovering") != 0;
+  status.blocked_by_move = NumberOf(*info, "vnodes_blocked_by_move");
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
   for (const Member& member : *members) {
     static_cast<Member&>(status.nodes.emplace_back()) = member;
   }
   NoteNodes(*info, &status.nodes);
+  NoteOutdated(*info, FieldOf(*info, "node_id"), &status);
   NoteBrokenLinks(*info, &status);
   NoteSites(*info, &status);
   for (NodeRow& node : status.nodes) AskNode(connection, &node, &status);
@@ -204,10 +219,16 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   if (const std::string error = error_of(**shards); !error.empty())
     return absl::FailedPreconditionError("the replicas cannot be listed: " + error);
   CountSlots(**shards, &status);
+  // The placement does not show the majorities that a move needs.
+  if (status.is_moving && !FieldOf(*info, "vnodes_without_majority").empty() && status.vnodes > 0) {
+    status.slots_without_majority =
+        NumberOf(*info, "vnodes_without_majority") * kSlots / status.vnodes;
+  }
   return status;
 }
 
 std::string_view StateOf(const NodeRow& node) {
+  if (node.is_outdated) return "outdated";
   if (node.clock == "off") return "clock off";
   if (node.clock == "waits") return "waits";
   if (!node.alive) return node.is_dead ? "dead" : "suspect";
@@ -275,6 +296,18 @@ void PrintQuorumWarnings(const std::vector<NodeRow>& nodes) {
   }
 }
 
+OutageFacts OutageOf(const ClusterStatus& status) {
+  OutageFacts facts{.without_majority = VnodesOf(status.slots_without_majority, status),
+                    .blocked_by_move = status.blocked_by_move,
+                    .is_moving = status.is_moving,
+                    .is_recovering = status.is_recovering};
+  for (const NodeRow& node : status.nodes) {
+    if (node.is_outdated) facts.outdated.push_back(node.id);
+    if (!IsUp(node, status)) ++facts.nodes_down;
+  }
+  return facts;
+}
+
 void Print(const ClusterStatus& status) {
   fmt::print("epoch {}, {} nodes, {} vnodes\n\n", status.epoch, status.nodes.size(), status.vnodes);
   constexpr const char* kRow = "{:<10}{:<24}{:<9}{:<10}{:>14}{:>10}{:>12}{}\n";
@@ -290,7 +323,7 @@ void Print(const ClusterStatus& status) {
   }
   if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
   for (const NodeRow& node : status.nodes) {
-    if (node.dead_s >= kDeadMinS) PrintDead(node, status);
+    if (node.dead_s >= kDeadMinS && !node.is_outdated) PrintDead(node, status);
   }
   if (!status.broken_links.empty()) fmt::print("\n{}", BrokenLinksText(status.broken_links));
   if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.writes; })) {
@@ -312,13 +345,10 @@ void Print(const ClusterStatus& status) {
     hints.insert(hints.end(), node.hints_for.begin(), node.hints_for.end());
   }
   if (!hints.empty()) fmt::print("\n{}", KeptHintsText(hints));
-  PrintKeptKeys(status.nodes);
+  if (std::ranges::none_of(status.nodes, &NodeRow::is_outdated)) PrintKeptKeys(status.nodes);
   PrintQuorumWarnings(status.nodes);
-  if (status.slots_without_majority > 0) {
-    fmt::print("\n{} vnodes have no majority of their replicas alive.\n",
-               VnodesOf(status.slots_without_majority, status));
-    fmt::print("{}", LocalServiceText(status.sites));
-  }
+  fmt::print("{}", NextStepText(OutageOf(status)));
+  if (status.slots_without_majority > 0) fmt::print("{}", LocalServiceText(status.sites));
 }
 
 // The fields are documented in docs/monitoring.md.

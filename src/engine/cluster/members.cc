@@ -57,6 +57,7 @@ void Members::SendHeartbeat(Peer peer, const Turn& turn) {
 
 void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn) {
   Learn(from, message, turn);
+  if (turn.view->IsMember(from)) heartbeat_ms_[from] = turn.now_ms;
   // Also to a node that is about to join.
   if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version &&
       parts_.cluster.LinkedVersionOf(from) >= kProtocol29) {
@@ -105,8 +106,12 @@ void Members::OnTick(const Turn& turn) {
     }
   }
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
-    EndJoin("the members did not answer in time; nothing was changed; try again", turn);
+    EndJoin(running_->from_epoch == 0
+                ? "the members did not answer in time; nothing was changed; try again"
+                : "the members did not answer in time; it may still change; try again",
+            turn);
   }
+  vote_.OnTick(turn);
   if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
   TickRequested(turn);
   TickPause(turn);
@@ -123,6 +128,9 @@ void Members::OnMessage(Peer, LinkId link, TopologyAsk message, const Turn& turn
 void Members::OnMessage(Peer from, LinkId, TopologyTell message, const Turn& turn) {
   const auto topology = Topology::Decode(message.topology);
   if (!topology.ok()) return;
+  // The nodes that were given up may have gone on, and have taken in others.
+  const bool may_be_theirs = !turn.view->IsMember(from) && parts_.guard.has_given_up_any();
+  if (may_be_theirs && join_state_ != JoinState::kAsking) return;
   if (topology->IndexOf(parts_.cluster.self_id()).has_value()) {
     parts_.cluster.Install(*topology);
   } else if (turn.view->IsMember(from) && topology->epoch() > turn.view->epoch()) {
@@ -178,8 +186,11 @@ void Members::AskToJoin(Peer seed, const Turn& turn) {
   if (join_state_ != JoinState::kAsking) return;
   const Topology& topology = turn.view->topology();
   const auto index = topology.IndexOf(parts_.cluster.self_id());
-  turn.out->sends.push_back(
-      {seed, turn.loop, JoinAsk{++last_id_, topology.nodes()[*index], parts_.cluster.replaces()}});
+  JoinAsk ask{++last_id_, topology.nodes()[*index], parts_.cluster.replaces()};
+  const uint8_t linked = parts_.cluster.LinkedVersionOf(seed);
+  if ((linked != 0 ? linked : parts_.settings.unknown_peer_version) >= kProtocol29)
+    ask.version = kMessageVersion;
+  turn.out->sends.push_back({seed, turn.loop, std::move(ask)});
 }
 
 void Members::OnLinkUp(Peer peer, const Turn& turn) {

@@ -12,7 +12,8 @@
 // reach that one, and that its leases have ended, and the next epoch has the new node for it. It is
 // filled afterwards (maintenance/filler.h).
 //
-// Which keys share a slot changes while no key is in the way (members_colocation.cc).
+// Which keys share a slot changes while no key is in the way (members_colocation.cc). A move can be
+// cancelled, and an operator can give up a lost majority (members_recovery.cc).
 //
 // Owned by its loop's Node; joins are run by loop 0's alone.
 #ifndef KINDRED_CLUSTER_MEMBERS_H_
@@ -22,16 +23,19 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "cluster/displaced_keys.h"
+#include "cluster/successor_vote.h"
 #include "primary/primaries.h"
 #include "replica/hints.h"
 #include "replica/leases.h"
 #include "request/operation.h"
 #include "request/request.h"
 #include "request/settings.h"
+#include "rollback/rollback_guard.h"
 #include "routing/router.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
@@ -64,10 +68,13 @@ class Members {
     Decisions& decisions;
     CurrentRoster& roster;
     RequestedChange& requested_change;
+    RollbackGuard& guard;
     Router& router;
   };
-  Members(const Parts& parts, DisplacedKeys& displaced_keys)
-      : parts_(parts), displaced_keys_(displaced_keys) {}
+  Members(const Parts& parts, DisplacedKeys& displaced_keys, std::string_view stored_vote)
+      : parts_(parts),
+        displaced_keys_(displaced_keys),
+        vote_(parts.store, parts.cluster, stored_vote) {}
 
   // Asks the member when the link to it is up.
   void Join(Peer seed, const Turn& turn);
@@ -97,6 +104,14 @@ class Members {
   void OnMessage(Peer from, LinkId link, CleanTell message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Filled message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, const SuccessorAsk& message, const Turn& turn) {
+    vote_.OnAsk(from, link, message, turn);
+  }
+  void OnMessage(Peer from, LinkId, const SuccessorTell& message, const Turn& turn) {
+    vote_.OnTell(from, message, turn);
+  }
+  void OnMessage(Peer from, LinkId link, const GiveUpAsk& message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, const GiveUpTell& message, const Turn& turn);
   void OnLinkUp(Peer peer, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);
@@ -134,12 +149,17 @@ class Members {
     std::set<Peer> open = {};    // members that have not answered the present step
     bool installed = false;      // it is the second one
     // There are keys, and they move (members_change.cc).
-    enum class Step : uint8_t { kNone, kAgrees, kPauses, kInstalls };
+    enum class Step : uint8_t { kNone, kChecks, kGivesUp, kAgrees, kPauses, kInstalls };
     Step step = Step::kNone;
     std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
     bool takes_all = false;       // each member has to answer
     // Clients see the difference: who asked is answered when all members have it, or is told.
     bool is_for_all = false;
+    // Not 0: members vote on it as the successor of this epoch (cluster/successor_vote.h).
+    uint64_t from_epoch = 0;
+    // Of a forced recovery, which begins with kChecks.
+    std::vector<std::string> lost = {};
+    std::set<Peer> survivors = {};
   };
 
   template <typename AnyHeartbeat>
@@ -163,16 +183,20 @@ class Members {
   void EndOwnChange(std::string error);
   void StartWanted(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
   void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
+  // Why no data can begin to move, in one sentence; empty: it can.
+  static std::string WhyNothingMoves(const ClusterView& view);
   // Why no change can begin that takes all members, in one sentence; empty: it can.
   std::string WhyNotWithAll(const ClusterView& view) const;
 
   // --- while there are keys (members_change.cc)
   void StartChange(const Joiner& asker, Topology next, const Turn& turn);
+  void BeginAgreeing(const Turn& turn);
   void GoOnWithChange(const Turn& turn);
   bool AskWhetherClean(const Turn& turn);  // true: somebody has to answer first
   // Has all nodes agree on the successor of their topology. OnAgreed hears which one stands, maybe
   // at once. The empty topology only asks, and OnToldAgreed hears of it.
   void AgreeOn(const Topology& next, const Turn& turn);
+  void VoteOn(const Topology& next, const Turn& turn);
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
   void OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn);
   void BeginPause(const Turn& turn);
@@ -184,6 +208,17 @@ class Members {
   void TickMoves(const Turn& turn);
   void StartWhenLeasesHaveEnded(Topology next, const Turn& turn);
   void StartByItself(Topology next, const Turn& turn);
+
+  // --- cancelling and forced recovery (members_recovery.cc)
+  // REQUIRES, for these two: the topology has an origin.
+  static SuccessorVote::Voters VotersOf(const ClusterView& view);
+  static bool HasVoters(const ClusterView& view);
+  void StartCancel(const Joiner& asker, Topology before, const Turn& turn);
+  bool CancelIfBlocking(const Turn& turn);
+  // `named`: beginnings of the ids of the lost members; none: whoever is unreachable.
+  void StartRecovery(const Joiner& asker, std::span<const std::string> named, const Turn& turn);
+  void AskToGiveUp(Running::Step step, const Turn& turn);
+  GiveUpTell GiveUp(const GiveUpAsk& ask, const Turn& turn);
 
   // --- which keys share a slot (members_colocation.cc)
   void StartColocation(const Joiner& asker, Colocation colocation, const Turn& turn);
@@ -198,6 +233,13 @@ class Members {
 
   const Parts parts_;
   DisplacedKeys& displaced_keys_;
+  SuccessorVote vote_;
+  std::map<Peer, uint64_t> heartbeat_ms_;  // when each has last sent one
+  struct Blocked {
+    uint64_t epoch = 0;
+    uint64_t since_ms = 0;
+  };
+  std::optional<Blocked> blocked_;  // a move costs some vnode its majority
   bool takes_joiners_ = true;
   uint64_t last_id_ = 0;
   uint64_t next_heartbeat_ms_ = 0;

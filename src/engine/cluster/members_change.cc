@@ -5,7 +5,8 @@
 //      before (maintenance/cleaner.h), and would take no writes meanwhile. So these are waited for.
 //   1. The nodes agree on the successor of their topology: a key of the own database has the latest
 //      one, and takes none but a later one (request/internal_commands.h). If two try it at the same
-//      time one wins, and the other installs that.
+//      time one wins, and the other installs that. While data moves they vote instead
+//      (cluster/successor_vote.h).
 //   2. Writes wait at all members, and those that have begun come to their end, so that none is
 //      refused for the epoch that it names. Nothing depends on that, or on a member that does not
 //      answer: what is written by one epoch is not taken by who goes by another.
@@ -52,6 +53,12 @@ std::set<Peer> WhoGetsVnodes(const ClusterView& view, const Topology& next) {
 
 void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
   running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs};
+  if (turn.topology().origin().has_value()) running_->from_epoch = turn.view->epoch();
+  BeginAgreeing(turn);
+  GoOnWithChange(turn);
+}
+
+void Members::BeginAgreeing(const Turn& turn) {
   running_->step = Running::Step::kAgrees;
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
@@ -59,7 +66,6 @@ void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) 
   if (turn.view->peer_version() >= kProtocol27 && parts_.settings.rules.clean_first) {
     running_->unclean = WhoGetsVnodes(*turn.view, running_->next);
   }
-  GoOnWithChange(turn);
 }
 
 bool Members::AskWhetherClean(const Turn& turn) {
@@ -85,6 +91,7 @@ void Members::OnMessage(Peer from, LinkId, CleanTell message, const Turn& turn) 
 
 void Members::GoOnWithChange(const Turn& turn) {
   Running& change = *running_;
+  if (change.step < Running::Step::kAgrees) return;
   if (change.step == Running::Step::kAgrees) {
     if (turn.now_ms < change.install_at_ms) return;
     // Nor could this node install it (ClusterState::Install).
@@ -136,16 +143,32 @@ void Members::GoOnWithChange(const Turn& turn) {
 }
 
 void Members::AgreeOn(const Topology& next, const Turn& turn) {
+  if (running_.has_value() && running_->from_epoch != 0) return VoteOn(next, turn);
   const std::string bytes = next.Encode();
   const std::string_view args[] = {SucceedRow().name, kTopologyKey, bytes};
   const bool only_asks = next.epoch() == 0;
   const auto hear = [this, only_asks](JobResult&& result, const Turn& then) {
     const auto stands = Topology::Decode(result.Text().value_or(""));
     const auto known = stands.ok() ? std::optional(*stands) : std::nullopt;
+    if (running_.has_value() && running_->from_epoch != 0) return;  // it was given up meanwhile
     only_asks ? OnToldAgreed(known, then) : OnAgreed(known, then);
   };
   parts_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
                         {.confirm = only_asks, .when_durable = true}, hear, turn);
+}
+
+void Members::VoteOn(const Topology& next, const Turn& turn) {
+  if (turn.view->epoch() != running_->from_epoch) return OnAgreed(turn.topology(), turn);
+  const std::set<Peer>& survivors = running_->survivors;
+  const bool cancels = survivors.empty() && !next.is_moving() && PlanMoved(turn.topology()) != next;
+  if (cancels && !parts_.settings.rules.vote_on_cancel) return OnAgreed(next, turn);
+  const auto hear = [this, id = running_->id](const auto& chosen, const Turn& then) {
+    if (running_.has_value() && running_->id == id) OnAgreed(chosen, then);
+  };
+  vote_.Propose(
+      next,
+      survivors.empty() ? VotersOf(*turn.view) : SuccessorVote::Voters{survivors, survivors.size()},
+      hear, turn);
 }
 
 // `stands`: what the nodes have agreed on; nothing: that is not known.
@@ -163,7 +186,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   if (!stands.has_value()) {
     // Where nothing can be written, as the nodes' clocks differ, it takes all of them.
     const ClusterView& view = *turn.view;
-    change.takes_all = !change.is_for_all &&
+    change.takes_all = !change.is_for_all && change.from_epoch == 0 &&
                        std::ranges::all_of(view.members(), [&](Peer p) { return view.link_up(p); });
     change.install_at_ms = turn.now_ms + kAskAgainMs;
     if (change.takes_all) BeginPause(turn);
@@ -246,7 +269,9 @@ bool Members::AreAllFilled(const ClusterView& view) const {
     if (view.IsLeaving(peer) && !view.gone(peer) && !HasLooked(peer, view)) return false;
   }
   const auto lacks = [&](uint32_t vnode, Peer peer) {
-    return view.ReplicasOf(vnode).HasToFill(peer) && !HasLooked(peer, view);
+    // A replacement may die before it is filled, and then be told to leave.
+    const bool is_dropped = view.gone(peer) && view.IsLeaving(peer);
+    return view.ReplicasOf(vnode).HasToFill(peer) && !is_dropped && !HasLooked(peer, view);
   };
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
     for (Peer peer : view.ReplicasOf(vnode)) {
@@ -271,7 +296,11 @@ void Members::TickMoves(const Turn& turn) {
     turn.out->sends.push_back({runner, turn.loop, Filled{view.epoch()}});
   }
   if (is_filled) filled_[kSelf] = {view.epoch()};
-  if (runner != kSelf || !AreAllFilled(view)) {
+  if (runner != kSelf) blocked_.reset();
+  if (runner == kSelf && CancelIfBlocking(turn)) return;
+  // A vote that cannot end would keep the runner from a recovery.
+  const bool lacks_voters = view.topology().origin().has_value() && !HasVoters(view);
+  if (runner != kSelf || lacks_voters || !AreAllFilled(view)) {
     moved_ms_ = 0;
     return;
   }

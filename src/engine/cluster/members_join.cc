@@ -89,6 +89,7 @@ void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& tur
   if (turn.view->IsMember(from)) {
     return AnswerJoin(joiner, "the member that runs joins could not be reached; try again", turn);
   }
+  if (turn.view->peer_version() < kProtocol29) message.version = 0;
   message.id = ++last_id_;
   passed_on_[message.id] = joiner;
   turn.out->sends.push_back({runner, turn.loop, std::move(message)});
@@ -100,6 +101,9 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const auto refuse = [&](std::string why) { AnswerJoin(joiner, std::move(why), turn); };
   if (node.id.size() != 40) return refuse("the joining node did not identify itself");
   if (running_.has_value()) return refuse("another node is joining at this moment; try again");
+  const bool knows_origins = ask.version >= kProtocol29 && view.peer_version() >= kProtocol29;
+  if (view.topology().origin().has_value() && !knows_origins)
+    return refuse("a node of an older release can join only when no data moves; try again");
   const auto replaced = FindReplaced(ask, view);
   if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
   const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
@@ -107,9 +111,11 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
     if (view.topology().colocation_change().has_value()) {
       return refuse("colocate is being changed; try again");
     }
+    if (const std::string why = WhyNothingMoves(view); !why.empty())
+      return refuse(why + "; try again");
     const auto target = PlanJoin(view.topology(), node);
     if (!target.ok()) return refuse(std::string(target.status().message()));
-    return StartChange(joiner, PlanMoves(view.topology(), *target), turn);
+    return StartChange(joiner, PlanMoves(view.topology(), *target, knows_origins), turn);
   }
   for (size_t i = 0; i < view.members().size(); ++i) {
     if (view.link_up(view.PeerOfNode(i)) || i == *replaced) continue;
@@ -120,6 +126,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const auto next = PlanReplace(view.topology(), gone, node);
   if (!next.ok()) return refuse(std::string(next.status().message()));
   running_ = {joiner, *next, ++last_id_, turn.now_ms + ReplaceMs(turn.topology()), gone};
+  if (view.topology().origin().has_value()) running_->from_epoch = view.epoch();
   SuspendLeases(turn);
   running_->open = TellMembers(Freeze{running_->id, gone}, turn);
   GoOn(turn);
@@ -177,7 +184,13 @@ void Members::GoOn(const Turn& turn) {
   if (turn.now_ms < running_->install_at_ms) return;
   if (!running_->is_agreed) {
     // Two replicas are no majority without the one that is gone: nobody else can agree on anything.
-    if (turn.view->replicas() <= 2) return OnAgreedToReplace(true, turn);
+    const auto& origin = turn.topology().origin();
+    const bool is_needed =
+        origin.has_value()
+            ? origin->members.size() <= 2 &&
+                  std::ranges::count(origin->members, running_->gone, &MoveOrigin::Member::id) > 0
+            : turn.view->replicas() <= 2;
+    if (is_needed) return OnAgreedToReplace(true, turn);
     running_->install_at_ms = UINT64_MAX;  // OnAgreed goes on
     return AgreeOn(running_->next, turn);
   }
@@ -204,7 +217,9 @@ void Members::EndJoin(std::string error, const Turn& turn) {
 
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
   const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
-  if (moves) {
+  if (moves && running_->survivors.contains(peer) && running_->step < Running::Step::kPauses) {
+    EndJoin("a survivor could not be reached; try again", turn);
+  } else if (moves) {
     const bool is_asked_for = running_->takes_all && running_->step == Running::Step::kPauses;
     if (!running_->is_for_all && !is_asked_for) running_->open.erase(peer);
   } else if (running_.has_value() && running_->open.contains(peer)) {

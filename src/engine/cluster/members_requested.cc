@@ -1,6 +1,7 @@
 // What clients want to be otherwise in the whole cluster: CONFIG SET colocate, SWAPDB, and KINDRED
-// LEAVE, WEIGHT, ZONE, REPLICAS and REBALANCE. Whoever runs joins does it, one change at a time,
-// and the client is answered when it stands; data may move for long after that.
+// LEAVE, WEIGHT, ZONE, REPLICAS, REBALANCE, CANCEL and RECOVER FORCE. Whoever runs joins does it,
+// one change at a time, and the client is answered when it stands; data may move for long after
+// that.
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "fmt/format.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/redundancy.h"
 #include "store/keys.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
@@ -41,6 +43,7 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
   }
   std::vector<std::string> words = {std::string(request.row->name.substr(kOwnCommand.size()))};
   for (size_t i = 2; i < request.args.size(); ++i) words.emplace_back(request.args[i]);
+  if (words.front() == "recover") return words;
   const auto wanted = PlanWanted(topology, words);
   if (!wanted.ok()) return wanted.status();
   return words;
@@ -61,6 +64,7 @@ bool LosesMajority(const ClusterView& view, const Topology& next) {
 
 // Whether too many replicas of the key that holds the topology have been down for a while.
 bool CannotAgree(const ClusterView& view) {
+  if (view.topology().origin().has_value()) return false;  // members vote
   std::string record_key;
   const ReplicaSet& replicas =
       view.ReplicasOf(LocateKey(view.topology(), kTopologyKey, kOwnDatabase, &record_key));
@@ -162,6 +166,8 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
                           const Turn& turn) {
   const Topology& topology = turn.view->topology();
   if (words.size() == 3 && words[0] == "swapdb") return StartSwap(asker, words, turn);
+  if (words.size() >= 2 && words[0] == "recover")
+    return StartRecovery(asker, std::span(words).subspan(2), turn);
   if (words.size() == 2 && words[0] == "colocate") {
     auto colocation = Colocation::Parse(words[1]);
     if (colocation.ok()) return StartColocation(asker, *std::move(colocation), turn);
@@ -172,11 +178,14 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   }
   const auto target = PlanWanted(topology, words);
   if (!target.ok()) return AnswerJoin(asker, std::string(target.status().message()), turn);
+  if (words[0] == "cancel") return StartCancel(asker, *target, turn);
+  if (std::string why = WhyNothingMoves(*turn.view); !why.empty())
+    return AnswerJoin(asker, std::move(why), turn);
   if (target->primary_zone() != topology.primary_zone() &&
       turn.view->peer_version() < kProtocol27) {
     return AnswerJoin(asker, "a primary zone can be set once all nodes are upgraded", turn);
   }
-  Topology next = PlanMoves(topology, *target);
+  Topology next = PlanMoves(topology, *target, turn.view->peer_version() >= kProtocol29);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
   if (CannotAgree(*turn.view)) {
     return AnswerJoin(asker,
@@ -211,6 +220,21 @@ void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& wor
       asker,
       PlanSwap(turn.view->topology(), static_cast<uint8_t>(one), static_cast<uint8_t>(other)),
       turn);
+}
+
+// Such a vnode could not be copied, so the move would never end.
+std::string Members::WhyNothingMoves(const ClusterView& view) {
+  if (view.topology().is_recovering())
+    return "a forced recovery is under way, and kindred status shows how far it is";
+  const Redundancy redundancy = LastingRedundancyOf(view);
+  const uint32_t lost = redundancy.without_majority - redundancy.blocked_by_move;
+  const bool lacks_voters = view.topology().origin().has_value() && !HasVoters(view);
+  if (lost == 0 && !lacks_voters) return {};
+  return fmt::format(
+      "{}, and nothing was changed: start the nodes that are down, or see kindred recover if they "
+      "are lost for good",
+      lost == 0 ? "most members are down"
+                : fmt::format("{} vnodes have no majority of their replicas", lost));
 }
 
 std::string Members::WhyNotWithAll(const ClusterView& view) const {

@@ -40,9 +40,9 @@ void Seeker::Begin(bool seeks) {
   if (!seeks) return;
   state_ = State::kSeeking;
   std::string bytes;
-  Founding::Vote vote;
+  TopologyPaxos::Vote vote;
   if (parts_.store.Load(Column::kMeta, kVoteKey, &bytes) == Found::kFound) {
-    Founding::Vote::Decode(bytes, &vote);
+    TopologyPaxos::Vote::Decode(bytes, &vote);
   }
   const Topology& alone = parts_.cluster.view()->topology();
   founding_.emplace(alone.nodes()[*alone.IndexOf(parts_.cluster.self_id())], alone,
@@ -56,7 +56,7 @@ bool Seeker::MayVote(const Turn& turn) const {
          parts_.cluster.replaces().empty();
 }
 
-void Seeker::KeepVote(const Founding::Vote& before) {
+void Seeker::KeepVote(const TopologyPaxos::Vote& before) {
   if (founding_->vote() == before) return;
   Batch batch;
   batch.Put(Column::kMeta, kVoteKey, founding_->vote().Encode());
@@ -67,10 +67,11 @@ void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn)
   const bool is_member = state_ != State::kSeeking || turn.view->members().size() > 1;
   if (is_member) {
     std::string topology = turn.view->topology().Encode();
+    const uint64_t has_survived = parts_.guard.has_given_up_any() ? 1 : 0;
     turn.out->answers.push_back(
-        {link, 0, FoundTell{ask.ballot, true, 0, 0, std::move(topology), {}}});
+        {link, 0, FoundTell{ask.ballot, true, 0, has_survived, std::move(topology), {}}});
   } else if (MayVote(turn)) {
-    const Founding::Vote before = founding_->vote();
+    const TopologyPaxos::Vote before = founding_->vote();
     FoundTell tell = founding_->OnAsk(ask);
     KeepVote(before);
     turn.out->answers.push_back({link, parts_.store.last_sequence(), std::move(tell)});
@@ -95,7 +96,7 @@ void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
 bool Seeker::IsToWaitFor(const FoundTell& member, const Turn& turn) {
   const auto topology = Topology::Decode(member.topology);
   if (nodes_ == 0 || !topology.ok() || topology->nodes().empty()) return true;
-  if (nodes_ == 2 || topology->nodes().size() > 1) return false;
+  if (nodes_ == 2 || topology->nodes().size() > 1 || member.accepted != 0) return false;
   const NodeInfo& node = topology->nodes().front();
   trouble_ = fmt::format("the node at {}:{} serves alone: start it with the same join, too",
                          node.host, node.peer_port);
@@ -126,7 +127,7 @@ void Seeker::OnLinkDown(Peer peer) {
 
 // Asks this node itself first.
 void Seeker::Ask(const FoundAsk& ask) {
-  const Founding::Vote before = founding_->vote();
+  const TopologyPaxos::Vote before = founding_->vote();
   FoundTell tell = founding_->OnAsk(ask);
   KeepVote(before);
   own_ = {parts_.store.last_sequence(), ask, std::move(tell)};
@@ -137,7 +138,7 @@ void Seeker::Count(const FoundTell& tell, const Turn& turn) {
   const bool waits = voters_.size() + 1 < nodes_ && turn.now_ms < found_at_ms_;
   const size_t nodes = nodes_ == 0 || waits ? kNobodyFounds : nodes_;
   if (const auto next = founding_->OnTell(tell, nodes)) Ask(*next);
-  const std::optional<Topology>& founded = founding_->founded();
+  const std::optional<Topology>& founded = founding_->chosen();
   // The others who are in it ask this node, and are told. One who is not in it is taken in later.
   if (!founded.has_value() || !founded->IndexOf(parts_.cluster.self_id()).has_value()) return;
   parts_.cluster.Install(*founded);

@@ -1,11 +1,12 @@
 // A node that looks for its cluster, through the addresses of the option join. Now and then it asks
 // every node that is linked there: one that is in a cluster is asked to take this node in; if there
-// is none, those who look for one as well found it (membership/founding.h). What others are busy
-// with passes, and they are asked again.
+// is none, those who look for one as well found it (membership/topology_paxos.h). What others are
+// busy with passes, and they are asked again.
 //
 // One that was started without the option, and serves alone, is joined by who names nobody else. If
 // there are more in the list it is waited for until it is started with that list, too: or some
-// would join one such node, and some another.
+// would join one such node, and some another. The only survivor of a forced recovery is a
+// cluster, though.
 //
 // Until the edge has settled the users of a node that has started, it takes nobody in: a joiner
 // would get a roster that lets everybody in.
@@ -22,7 +23,7 @@
 
 #include "base/random.h"
 #include "cluster/members.h"
-#include "membership/founding.h"
+#include "membership/topology_paxos.h"
 #include "request/operation.h"
 #include "state/cluster_state.h"
 #include "store/store.h"
@@ -43,6 +44,7 @@ class Seeker {
   struct Parts {
     Store& store;
     ClusterState& cluster;
+    const RollbackGuard& guard;
     Members& members;
   };
   Seeker(const Parts& parts, uint64_t seed);
@@ -80,7 +82,7 @@ class Seeker {
   };
 
   bool MayVote(const Turn& turn) const;
-  void KeepVote(const Founding::Vote& before);
+  void KeepVote(const TopologyPaxos::Vote& before);
   void Ask(const FoundAsk& ask);
   bool IsToWaitFor(const FoundTell& member, const Turn& turn);
   void Count(const FoundTell& tell, const Turn& turn);
@@ -91,7 +93,7 @@ class Seeker {
   Random random_;
   State state_ = State::kNone;
   std::string trouble_;
-  std::optional<Founding> founding_;  // of a node that seeks
+  std::optional<TopologyPaxos> founding_;  // of a node that seeks
   size_t nodes_ = 0;
   std::set<Peer> seeds_;   // that are linked,
   std::set<Peer> voters_;  // and of them those that look for a cluster as well

@@ -7,7 +7,7 @@
 // A scan reads each range of slots at a majority of its replicas and merges what they tell, so that
 // a replica that has missed something hides no key and revives none. Its cursor is a place,
 // [slot][place hash], and may be taken to another node. At LOCAL_QUORUM only the replicas of this
-// site count.
+// site count. At a level below a majority it reads only so many.
 //
 // A flush raises a database's watermark: versions named up to that time are dead everywhere. It is
 // above all that any quorum has acknowledged: a node whose clock was further already when it heard
@@ -112,7 +112,8 @@ class Keyspace {
     uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
     bool wrapped = false;            // RANDOMKEY came to the end and began again
     bool is_local = false;           // at LOCAL_QUORUM
-    uint32_t need = 0;               // replicas that this step has to read
+    Level level = Level::Quorum();
+    uint32_t need = 0;  // replicas that this step has to read
 
     // Counts and flushes.
     int64_t total = 0;

@@ -70,6 +70,8 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   job->end = PositionOf(CursorAt(kSlots));
   job->is_local = request.consistency != nullptr && request.consistency->read.IsLocalQuorum() &&
                   parts_.settings.rules.local_many_keys;
+  if (request.consistency != nullptr && !request.consistency->read.IsLocalQuorum())
+    job->level = request.consistency->read;
   ScanOptions options;
   if (name == "scan") {
     ReplyWriter reply = job->Reply();
@@ -117,21 +119,24 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
   if (vnode == vnodes) return true;  // nothing is left
   const ReplicaSet& replicas = ReplicasToScan(view, vnode, job.is_local);
-  job.need = replicas.Majority();
+  const auto need_of = [&job](const ReplicaSet& set) {
+    return job.level.IsLocal() ? 1 : std::min(job.level.Of(set.n()), set.Majority());
+  };
+  job.need = need_of(replicas);
   for (const bool alive : {true, false}) {
     for (Peer peer : replicas) {
       const bool fits = replicas.Counts(peer) && view.link_up(peer) && view.alive(peer) == alive;
-      if (fits && job.open.size() < replicas.Majority()) job.open.insert(peer);
+      if (fits && job.open.size() < job.need) job.open.insert(peer);
     }
   }
   const auto all_hold = [&](uint32_t other) {
     const ReplicaSet& its = ReplicasToScan(view, other, job.is_local);
-    return its.Majority() == job.need &&
+    return need_of(its) == job.need &&
            std::ranges::all_of(job.open, [&](Peer peer) { return its.Counts(peer); });
   };
   while (vnode + 1 < vnodes && ours(vnode + 1) && all_hold(vnode + 1)) ++vnode;
   job.until = std::min(end_of(vnode), job.end);
-  return job.open.size() == replicas.Majority();
+  return job.open.size() == job.need;
 }
 
 void Keyspace::Scan(Job& job, const Turn& turn) {

@@ -414,6 +414,8 @@ void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
     std::lock_guard lock(stripe.mutex());
     tell.promises = stripe.PromisesOf(ask.vnode, turn.view->topology());
   }
+  if (tell.promises && parts_.guard.is_on(*turn.view) && parts_.settings.rules.inherit_marks)
+    tell.marks = parts_.guard.MarksOf(turn.view->ReplicasOf(ask.vnode), *turn.view);
   turn.out->answers.push_back({link, 0, std::move(tell)});
 }
 
@@ -431,6 +433,7 @@ void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
   for (size_t db = 0; db < std::min(dbs, Stripe::kDatabases); ++db) {
     parts_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
   }
+  parts_.guard.Witness(tell.marks);
   anti_entropy_.OnDigestTell(from, tell, turn.now_ms);
   GoOn(turn);
 }

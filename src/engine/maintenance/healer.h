@@ -30,6 +30,7 @@
 #include "repair/requested_repair.h"
 #include "request/operation.h"
 #include "request/settings.h"
+#include "rollback/rollback_guard.h"
 #include "routing/key_reader.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
@@ -57,6 +58,7 @@ class Healer : private AntiEntropy::Host {
     FlushWatermarks& flushes;
     InfoCounters& counters;
     RequestedRepair& requested_repair;
+    RollbackGuard& guard;
     Outbox& out;
     Waits& waits;
     KeyReader& reader;

@@ -84,7 +84,8 @@ void Settler::OnTick(const Turn& turn) {
     Begin(waiting, turn);
   }
   for (auto each = rounds_.begin(); each != rounds_.end();) {
-    const bool is_over = turn.now_ms >= each->second.until_ms;
+    const bool is_over = turn.now_ms >= each->second.until_ms &&
+                         parts_.store.durable() >= each->second.own_mark_after;
     if (is_over) End(each->second, turn);
     each = is_over ? rounds_.erase(each) : std::next(each);
   }
@@ -154,10 +155,18 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
   if (!rounds.empty()) AskForRounds(std::move(rounds), turn);
 }
 
+RollbackGuard::OwnMark Settler::OwnMark(const Turn& turn) {
+  const bool marks = parts_.guard.is_on(*turn.view) && parts_.settings.rules.mark_tombstones;
+  return marks ? parts_.guard.MarkNow() : RollbackGuard::OwnMark();
+}
+
 void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
+  const RollbackGuard::OwnMark own = OwnMark(turn);
   const uint64_t poll = PollsForHints(*turn.view) ? ++last_id_ : 0;
   for (Round& round : rounds) {
     round.poll = poll;
+    if (own.mark.position != 0) round.marks.push_back(own.mark);
+    round.own_mark_after = own.after;
     round.fence = parts_.clock.Name(turn.now_ms) + 1;
     round.until_ms = turn.now_ms + kSettleAnswerMs;
     const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
@@ -229,7 +238,10 @@ void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
 void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
   if (--answer.open > 0) return;
   answer.tell.clock = parts_.clock.Name(turn.now_ms);
-  turn.out->answers.push_back({answer.link, parts_.hints.sequence(), std::move(answer.tell)});
+  const RollbackGuard::OwnMark own = OwnMark(turn);
+  answer.tell.mark = own.mark;
+  turn.out->answers.push_back(
+      {answer.link, std::max(parts_.hints.sequence(), own.after), std::move(answer.tell)});
 }
 
 bool Settler::HasAll(const Round& round) const {
@@ -255,6 +267,8 @@ void Settler::OnSettleTell(Peer from, const SettleTell& tell, const Turn& turn) 
   OnRefused(std::move(again), from, round.tries, turn);
   const bool is_other = std::erase(round.silent, from) > 0;
   if (!is_other) round.told.push_back(from);
+  if (tell.mark.position != 0 && (!is_other || !turn.view->is_large()))
+    round.marks.push_back(tell.mark);
   round.fence = std::max(round.fence, tell.clock + 1);
   // Copies that are under way now are not to be refused, so the fence stays behind.
   if (HasAll(round)) round.until_ms = turn.now_ms + parts_.settings.settle_rest_ms;
@@ -273,7 +287,8 @@ void Settler::End(Round& round, const Turn& turn) {
     if (silent == round.replicas.end()) return Wait(std::move(again), round.tries + 1, turn);
     return OnRefused(std::move(again), *silent, round.tries, turn);
   }
-  const Settle settle{std::move(round.items), round.fence, round.replicas.epoch()};
+  const Settle settle{std::move(round.items), round.fence, round.replicas.epoch(),
+                      std::move(round.marks)};
   for (Peer peer : round.replicas) {
     if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, settle});
   }
@@ -282,7 +297,8 @@ void Settler::End(Round& round, const Turn& turn) {
 
 void Settler::OnSettle(const Settle& settle, const Turn& turn) {
   if (settle.of_epoch != turn.view->dealt_epoch()) return;  // it has waited for a record
-  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms)) {
+  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms) ||
+      !parts_.guard.Witness(settle.marks)) {
     for (const SettleAsk::Item& item : settle.items) {
       parts_.missed_writes.Add(kSelf, turn.view->VnodeOfRecordKey(item.key));
     }

@@ -15,6 +15,9 @@
 //      A large cluster asks them for many rounds at once whether they keep any hints: a *poll*,
 //      which is a SettleAsk without items. Only a node that does is asked about the keys, and one
 //      whose clients watch absent keys (session/absence_watch.h).
+//   7. With the fence each keeps the marks of their disks (rollback/rollback_guard.h). A disk that
+//   goes
+//      back to before the tombstone is refused then.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|
@@ -43,6 +46,7 @@
 #include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/settings.h"
+#include "rollback/rollback_guard.h"
 #include "state/disk_health.h"
 #include "state/dot_clock.h"
 #include "state/floors.h"
@@ -63,6 +67,8 @@ class Settler {
     Hints& hints;
     Floors& floors;
     InfoCounters& counters;
+    Store& store;
+    RollbackGuard& guard;
     RecordLoader& loader;
   };
   explicit Settler(const Parts& parts) : parts_(parts) {}
@@ -90,6 +96,8 @@ class Settler {
     uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
     uint32_t tries = 0;
     uint64_t poll = 0;  // its id; 0: none
+    std::vector<TimelineMark> marks = {};
+    uint64_t own_mark_after = 0;  // sequence
   };
   // To another's round.
   struct Answer {
@@ -103,6 +111,7 @@ class Settler {
   void AskForRounds(std::vector<Round> rounds, const Turn& turn);
   void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
   void End(Round& round, const Turn& turn);
+  RollbackGuard::OwnMark OwnMark(const Turn& turn);  // none where there are no marks
   bool HasAll(const Round& round) const;
   std::vector<Peer> OthersThan(const ReplicaSet& replicas, const ClusterView& view) const;
   uint64_t NoticedMs(uint32_t tries, const Turn& turn) const;

@@ -314,6 +314,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             link_watcher_.OnHeartbeatSeen(from, m, turn);
             members_.OnMessage(from, link, std::move(m), turn);
           },
+          [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
           [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
           [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
           [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
@@ -541,6 +542,7 @@ void Node::OnTick(uint64_t now_ms) {
   broadcast_.OnTick(turn);
   roster_changes_.OnTick(turn);
   members_.OnTick(turn);
+  if (loop_ == 0) shared_.guard().OnTick(turn);
   if (loop_ == 0) seeker_.OnTick(turn);
   if (loop_ == 0) link_watcher_.OnTick(turn);
   // With a clock that is ahead it would bury what is still alive, for all.

@@ -20,6 +20,7 @@
 #include "replica/leases.h"
 #include "request/internal_commands.h"
 #include "request/settings.h"
+#include "rollback/rollback_guard.h"
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
 #include "snapshot/held_snapshots.h"
@@ -80,6 +81,9 @@ class Shared {
   Stripes& stripes() { return stripes_; }
   ClusterTime& time() { return time_; }
   ClusterState& cluster() { return cluster_; }
+  RollbackGuard& guard() { return guard_; }
+  // As it was at the start (cluster/successor_vote.h).
+  const std::string& stored_vote() const { return stored_vote_; }
   LeaseKeeper& lease_keeper() { return lease_keeper_; }
   EventFeed& events() { return events_; }
   FlushWatermarks& flushes() { return flushes_; }
@@ -120,6 +124,8 @@ class Shared {
   Stripes stripes_;
   ClusterTime time_;
   ClusterState cluster_;
+  RollbackGuard guard_;
+  const std::string stored_vote_;
   LeaseKeeper lease_keeper_;
   EventFeed events_;
   FlushWatermarks flushes_;

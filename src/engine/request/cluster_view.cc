@@ -41,7 +41,9 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
     if (topology_->is_moving()) {
       for (uint16_t node : topology_->NextReplicasOf(number)) next.push_back(members_[node]);
     }
-    vnode.replicas = ReplicaSet(dealt_epoch(), replicas, filling_, next);
+    vnode.replicas =
+        ReplicaSet(dealt_epoch(), replicas, filling_, next, topology_->SeatsOf(number));
+    replicas_ = std::max(replicas_, vnode.replicas.n());
     if (nodes.empty()) continue;
     has_single_copies_ = has_single_copies_ && vnode.replicas.size() == 1;
     has_to_fill_ = has_to_fill_ || vnode.replicas.HasToFill(kSelf);

@@ -99,7 +99,8 @@ class ClusterView {
   std::optional<uint32_t> CommonVnode(std::span<const std::string> record_keys) const;
 
   const ReplicaSet& ReplicasOf(uint32_t vnode) const { return vnodes_[vnode].replicas; }
-  uint32_t replicas() const { return vnodes_.front().replicas.n(); }  // of each vnode
+  // Of each vnode; in a forced recovery, of those that have most.
+  uint32_t replicas() const { return replicas_; }
   // Each vnode has one replica, and is to have no other.
   bool has_single_copies() const { return has_single_copies_; }
   // This node gets what others hold of a vnode, or of some, before it counts there.
@@ -183,6 +184,7 @@ class ClusterView {
   std::vector<std::optional<std::string_view>> zones_;  // by Peer, of members; into topology_
   std::vector<std::optional<ReplicaSet>> local_;        // by vnode
   uint64_t longest_round_trip_ms_ = 0;
+  uint32_t replicas_ = 0;
   bool has_sites_ = false;
   const uint64_t version_;
   const uint8_t peer_version_;

@@ -117,6 +117,16 @@ struct Rules {
   Rule roster_by_majority = true;  // changes of users and functions are ordered by a majority
   Rule roster_told_first = true;   // and answered when the nodes that can be reached have them
   Rule share_time = true;          // keys expire by the cluster's time, not by each node's clock
+  // Disasters (rollback/rollback_guard.h, cluster/members_recovery.cc).
+  Rule refuse_rollbacks = true;  // no link to a disk that lacks what it has told
+  Rule new_timelines = true;     // each start has its own
+  Rule sync_marks = true;        // a mark is told when it is durable
+  Rule mark_tombstones = true;   // marks are stored before a tombstone is collected
+  Rule inherit_marks = true;     // a node that is filled takes them over
+  Rule vote_on_cancel = true;    // so a move is either finished or cancelled
+  Rule cancel_blocking = true;   // a move that costs a vnode its majority is cancelled
+  Rule recover_from_all = true;  // all surviving replicas are asked, not a majority of them
+  Rule refuse_given_up = true;
   // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
   Rule expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
   Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown,
@@ -182,6 +192,7 @@ struct Settings {
   uint32_t frame_entries_max = 512;
   uint32_t streamed_keys_min = 32;
   uint64_t scrub_ms = 0;  // in which all data is read once (maintenance/scrubber.h); 0: never
+  uint64_t mark_ms = 0;   // how often the disk is marked (rollback/rollback_guard.h); 0: never
   uint64_t max_clock_drift_ms = 60000;
   size_t page_bytes = 2048;                   // of collections (tree/tree.h)
   uint64_t loop_steps_max = 65'536;           // of a command on collections (request/long_run.h)

@@ -82,11 +82,14 @@ struct Job {
   // How many replicas are asked for.
   int ReadNeed(const ClusterView& view) const {
     if (const ReplicaSet* site = SiteToRead(view)) return static_cast<int>(site->Majority());
-    return static_cast<int>(consistency.read.Of(view.replicas()));
+    return static_cast<int>(consistency.read.Of(ReplicaCount(view)));
   }
   int WriteNeed(const ClusterView& view) const {
     if (const ReplicaSet* site = SiteToWrite(view)) return static_cast<int>(site->Majority());
-    return static_cast<int>(consistency.write.Of(view.replicas()));
+    return static_cast<int>(consistency.write.Of(ReplicaCount(view)));
+  }
+  uint32_t ReplicaCount(const ClusterView& view) const {
+    return commands != nullptr ? view.ReplicasOf(commands->vnode).n() : view.replicas();
   }
 };
 

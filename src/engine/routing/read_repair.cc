@@ -41,7 +41,7 @@ bool ReadRepair::HasAllThatWasTold() const {
 // What is not known to be decided, and not the same at all, is first confirmed by the primary.
 bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
   const ReadTally& tally = read_.tally();
-  const bool is_all = tally.answers() + 1 == turn.view->replicas();
+  const bool is_all = tally.answers() + 1 == turn.view->ReplicasOf(vnode_).n();
   const bool may_spread = (tally.Agree() && (tally.IsQuorum() || is_all)) || MaySpread(merged);
   if (!may_spread) return false;
   std::lock_guard lock(stripe_.mutex());

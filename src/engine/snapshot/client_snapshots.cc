@@ -71,10 +71,11 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
   const Args args = request.args;
   const uint64_t id = parts_.ids.Next();
   const auto found = open_.find(request.connection);
+  const bool is_partial = args.size() == 4 && SameWord(args[3], "partial");
   if (found != open_.end() && found->second.is_busy) {
     RefuseSnapshot(id, kSnapshotBusy, turn);
-  } else if (args.size() == 3 && SameWord(args[2], "begin")) {
-    Begin(request.connection, id, turn);
+  } else if ((args.size() == 3 || is_partial) && SameWord(args[2], "begin")) {
+    Begin(request.connection, id, is_partial, turn);
   } else if ((args.size() != 4 && args.size() != 6) || ParseInt64(args[3]).value_or(0) <= 0 ||
              !SameWord(args[2], "next")) {
     RefuseSnapshot(id, kSyntax, turn);
@@ -86,17 +87,18 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
   return {.id = id};
 }
 
-void ClientSnapshots::Begin(uint64_t connection, uint64_t request, const Turn& turn) {
+void ClientSnapshots::Begin(uint64_t connection, uint64_t request, bool is_partial,
+                            const Turn& turn) {
   if (turn.view->peer_version() < kProtocol27)
     return RefuseSnapshot(request, kSnapshotOldMembers, turn);
   End(connection, turn);
   const uint64_t name =
       Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor());
-  const auto snapshot =
-      std::make_shared<ClusterSnapshot>(parts_.rounds, parts_.settings.rules, name, turn);
+  const auto snapshot = std::make_shared<ClusterSnapshot>(parts_.rounds, parts_.settings.rules,
+                                                          name, turn, is_partial);
   open_[connection] = {snapshot, turn.time_ms, turn.now_ms + kSnapshotIdleMs,
                        turn.now_ms + kSnapshotRenewMs};
-  const auto answer = [this, connection, request](bool is_taken, const Turn& then) {
+  const auto answer = [this, connection, request, is_partial](bool is_taken, const Turn& then) {
     if (!is_taken) {
       End(connection, then);
       return RefuseSnapshot(request, kSnapshotNotTaken, then);
@@ -107,13 +109,20 @@ void ClientSnapshots::Begin(uint64_t connection, uint64_t request, const Turn& t
     ByteWriter out(&databases);
     open.snapshot->topology().databases().Encode(out);
     ReplyWriter writer(&reply, 2);
-    writer.Array(4);
+    writer.Array(is_partial ? 5 : 4);
     writer.Integer(static_cast<int64_t>(open.time_ms));
     writer.Integer(static_cast<int64_t>(parts_.time.set_back_ms()));
     writer.Bulk(databases);
     std::string digests;
     for (const uint64_t digest : open.snapshot->SlotDigests()) ByteWriter(&digests).U64(digest);
     writer.Bulk(digests);
+    if (is_partial) {
+      const ClusterSnapshot::Shortfall shortfall = open.snapshot->shortfall();
+      writer.Array(3);
+      writer.Integer(open.snapshot->topology().vnode_count());
+      writer.Integer(shortfall.below_majority);
+      writer.Integer(shortfall.without_copy);
+    }
     then.out->replies.push_back({request, 0, std::move(reply)});
   };
   snapshot->Take(answer, turn);

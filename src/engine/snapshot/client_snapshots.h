@@ -2,6 +2,7 @@
 // snapshot. It ends with its last page, with the connection, or after an hour without a command.
 //
 //   BEGIN                   -> [time_ms, epoch_ms, databases, digests]
+//   BEGIN PARTIAL           -> the same, and [vnodes, below majority, without copy]
 //   NEXT count [from until] -> [slot, page, pace]
 //
 // The times are those of Call, and `databases` is DatabaseMap::Encode. A page has at most `count`
@@ -57,7 +58,7 @@ class ClientSnapshots {
     bool is_busy = true;  // with a command; it stays until that is answered
   };
 
-  void Begin(uint64_t connection, uint64_t request, const Turn& turn);
+  void Begin(uint64_t connection, uint64_t request, bool is_partial, const Turn& turn);
   void Next(uint64_t connection, uint64_t request, Args numbers, const Turn& turn);
   void End(uint64_t connection, const Turn& turn);
 

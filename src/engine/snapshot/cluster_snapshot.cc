@@ -62,10 +62,11 @@ bool MergeInto(const SnapshotTell& page, const SnapshotTell* merged_before, Reco
 }  // namespace
 
 ClusterSnapshot::ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name,
-                                 const Turn& turn)
+                                 const Turn& turn, bool is_partial)
     : rounds_(rounds),
       rules_(rules),
       name_(name),
+      is_partial_(is_partial),
       view_(*turn.view),
       nodes_(view_.members().begin(), view_.members().end()),
       position_(StartOfSlot(0)) {}
@@ -172,8 +173,14 @@ void ClusterSnapshot::GatherFrom(Peer peer, SnapshotRead read, Step next, const 
 void ClusterSnapshot::Recover(const Turn& turn) {
   const std::vector<Peer> nodes(nodes_.begin(), nodes_.end());
   bool is_taken = true;
-  for (uint32_t vnode = 0; rules_.snapshot_majority && vnode < topology().vnode_count(); ++vnode) {
-    is_taken = is_taken && view_.ReplicasOf(vnode).IsMajority(nodes);
+  for (uint32_t vnode = 0; vnode < topology().vnode_count(); ++vnode) {
+    const ReplicaSet& replicas = view_.ReplicasOf(vnode);
+    const auto copies = static_cast<uint32_t>(
+        std::ranges::count_if(nodes, [&](Peer peer) { return replicas.Counts(peer); }));
+    const uint32_t need = rules_.snapshot_majority ? replicas.Majority() : 1;
+    needs_.push_back(is_partial_ ? std::min(copies, need) : need);
+    is_taken = is_taken && (is_partial_ ? !nodes.empty()
+                                        : replicas.IsMajority(nodes) || !rules_.snapshot_majority);
   }
   std::erase_if(inputs_, [this](const auto& each) { return !nodes_.contains(each.first); });
   if (is_taken) recovery_.emplace(inputs_, view_, rules_);
@@ -192,7 +199,7 @@ PeerList ClusterSnapshot::SourcesOf(uint32_t vnode) const {
   };
   add(kSelf);
   std::ranges::for_each(view_.AskedFor(vnode), add);
-  const size_t need = rules_.snapshot_majority ? replicas.Majority() : 1;
+  const size_t need = needs_[vnode];
   PeerList answering;
   std::ranges::copy_if(sources, std::back_inserter(answering),
                        [this](Peer peer) { return !silent_.contains(peer); });
@@ -238,6 +245,15 @@ std::vector<uint64_t> ClusterSnapshot::SlotDigests() const {
   return digests;
 }
 
+ClusterSnapshot::Shortfall ClusterSnapshot::shortfall() const {
+  Shortfall shortfall;
+  for (uint32_t vnode = 0; is_partial_ && vnode < topology().vnode_count(); ++vnode) {
+    shortfall.below_majority += needs_[vnode] < view_.ReplicasOf(vnode).Majority() ? 1 : 0;
+    shortfall.without_copy += needs_[vnode] == 0 ? 1 : 0;
+  }
+  return shortfall;
+}
+
 void ClusterSnapshot::SkipTo(uint16_t slot) { position_ = std::max(position_, StartOfSlot(slot)); }
 
 // A page reaches as far as the same nodes have to be read.
@@ -247,6 +263,11 @@ void ClusterSnapshot::ReadPage(uint32_t entries_max, uint32_t until_slot, OnPage
   uint32_t vnode = topology().VnodeOf(end);
   PeerList sources = SourcesOf(vnode);
   const PeerList asked = DistinctOf(sources, end);
+  if (needs_[vnode] == 0) {  // only hints are left of it
+    const uint32_t behind = std::min(topology().SlotsOf(vnode).second + 1u, until_slot);
+    Answers none;
+    return then(MergePages({}, none, StartOfSlot(behind), turn), turn);
+  }
   if (asked.empty()) return then(absl::DataLossError(""), turn);
   for (const uint32_t limit = std::min(end + kPageSlotsMax, until_slot); ++end < limit;) {
     if (topology().VnodeOf(end) != vnode) sources = SourcesOf(++vnode);

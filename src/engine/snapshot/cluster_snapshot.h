@@ -9,6 +9,8 @@
 //   4. Read. Page by page, the records of the replicas that still answer are merged. Of those that
 //      have the same digest of a slot, only the nearest is read.
 //
+// A *partial* snapshot makes do with fewer replicas, and leaves out vnodes that have none.
+//
 // Writes wait for one round trip. Nothing is stored, and the write path knows nothing of it.
 //
 // Kept alive by what it waits for; of one loop.
@@ -38,7 +40,8 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   using OnPage = std::function<void(absl::StatusOr<RecordsByKey>, const Turn&)>;
 
   // `rounds` and `rules` outlive it. No other snapshot has this name.
-  ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name, const Turn& turn);
+  ClusterSnapshot(SnapshotRounds& rounds, const Rules& rules, uint64_t name, const Turn& turn,
+                  bool is_partial = false);
 
   void Take(OnTaken then, const Turn& turn);
   // A page may be empty. It ends before `until_slot` at the latest.
@@ -49,6 +52,12 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   // Two snapshots with the same digest of a slot have the same records there. 0: it has none, or is
   // empty. REQUIRES: it is taken
   std::vector<uint64_t> SlotDigests() const;
+  // Of a partial one: how many vnodes are read from less than a majority, and from nobody.
+  struct Shortfall {
+    uint32_t below_majority = 0;
+    uint32_t without_copy = 0;
+  };
+  Shortfall shortfall() const;
   // The nodes keep their snapshots for another while, or release them.
   void Keep(bool keeps, const Turn& turn);
 
@@ -84,9 +93,11 @@ class ClusterSnapshot : public std::enable_shared_from_this<ClusterSnapshot> {
   SnapshotRounds& rounds_;
   const Rules& rules_;
   const uint64_t name_;
-  const ClusterView view_;  // when it began
-  std::set<Peer> nodes_;    // that take part
-  std::set<Peer> silent_;   // have left a page unanswered, and are read only if others are too few
+  const bool is_partial_;
+  std::vector<uint32_t> needs_;  // by vnode: replicas that have to be read
+  const ClusterView view_;       // when it began
+  std::set<Peer> nodes_;         // that take part
+  std::set<Peer> silent_;  // have left a page unanswered, and are read only if others are too few
   OnTaken on_taken_;
   size_t open_reads_ = 0;  // of Gather
   Recovery::Inputs inputs_;

@@ -23,6 +23,7 @@ constexpr char kTimeKey[] = "time";
 constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsLifeKey[] = "digests-life";
+constexpr char kSuccessorVoteKey[] = "successor-vote";
 constexpr char kOldDigestsKey[] = "digests";  // older releases wrote it at a clean shutdown
 
 Batch MetaBatch(std::string key, std::string value) {
@@ -82,6 +83,8 @@ bool ReadEntry(const Entry& entry, Booted* booted) {
     identity.peer_versions = PeerVersions::Decode(value);
     return true;
   }
+  if (key == kSuccessorVoteKey) identity.successor_vote = value;
+  if (!identity.witness.Read(key, value)) return false;
   if (key == kLifeKey) return ReadTime(value, &identity.life);
   if (key == kTimeKey) return ReadTime(value, &booted->set_back_at);
   if (key.starts_with(kFlushedPrefix)) {
@@ -159,9 +162,9 @@ absl::StatusOr<Topology> Readdressed(const Topology& topology, uint64_t now_ms, 
 
 // Of what a cluster has agreed on.
 bool IsOfCluster(std::string_view meta_key) {
-  return meta_key == kCleanKey || meta_key.starts_with(kFlushedPrefix) ||
-         meta_key.starts_with(Stripe::kFencePrefix) || meta_key.starts_with(Grants::kMetaPrefix) ||
-         meta_key.starts_with(kUndecidedGroupPrefix);
+  return meta_key == kCleanKey || meta_key == kSuccessorVoteKey ||
+         meta_key.starts_with(kFlushedPrefix) || meta_key.starts_with(Stripe::kFencePrefix) ||
+         meta_key.starts_with(Grants::kMetaPrefix) || meta_key.starts_with(kUndecidedGroupPrefix);
 }
 
 // Page by page, as a flush may have left much that is dead.
@@ -221,6 +224,12 @@ Batch PeerVersionsBatch(const PeerVersions& versions, const Topology& topology) 
   return MetaBatch(kPeerVersionsKey, versions.Encode(topology));
 }
 
+Batch SuccessorVoteBatch(uint64_t epoch, std::string_view vote) {
+  std::string bytes;
+  ByteWriter(&bytes).U64(epoch);
+  return MetaBatch(kSuccessorVoteKey, bytes.append(vote));
+}
+
 Batch TimeBatch(uint64_t time) { return MetaBatch(kTimeKey, TimeEntry(time)); }
 
 Batch CleanShutdownBatch(uint64_t clock) { return MetaBatch(kCleanKey, TimeEntry(clock)); }
@@ -230,6 +239,7 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
   Booted booted;
   Identity& identity = booted.identity;
   identity.self = options.self;
+  identity.timeline = options.timeline;
   if (auto status = ReadMeta(store, &booted); !status.ok()) return status;
   if (!AreOfKnownSlots(store.LoadCounts())) {
     return absl::DataLossError("the numbers of live keys are damaged");

@@ -13,6 +13,7 @@
 //         group/[dot]   -> Guarded (replica/undecided_groups.h)
 //         roster        -> Roster::Encode
 //         peer-versions -> PeerVersions::Encode
+//         successor-vote -> cluster/successor_vote.h; timelines/witness_state.h has further entries
 //         digests-life  -> [1][life u64]: the last life that has kept the digests of slots. A
 //         release
 //                          that does not keep them begins a life without it.
@@ -39,6 +40,7 @@ struct BootOptions {
   uint32_t replicas = 3;
   uint32_t vnodes = 1024;
   Colocation colocation;              // of a cluster that this node founds, as the two before
+  uint64_t timeline = 0;              // random
   Rule new_actor_after_crash = true;  // left out by the simulator alone
 };
 
@@ -70,6 +72,7 @@ bool ForgetOwnCluster(Store& store, const Identity& identity);
 Batch CleanShutdownBatch(uint64_t clock);
 
 Batch TopologyBatch(const Topology& topology);
+Batch SuccessorVoteBatch(uint64_t epoch, std::string_view vote);
 Batch TimeBatch(uint64_t time);
 Batch FlushedBatch(uint8_t db, uint64_t time);
 Batch RosterBatch(const Roster& roster);

@@ -12,6 +12,7 @@
 #include "membership/roster.h"
 #include "replica/stripe.h"
 #include "store/stored_digests.h"
+#include "timelines/witness_state.h"
 #include "topology/topology.h"
 
 namespace kindred {
@@ -30,6 +31,9 @@ struct Identity {
   std::vector<UndecidedGroup> groups;
   Roster roster;
   PeerVersions peer_versions;
+  uint64_t timeline = 0;  // of this start
+  WitnessState witness;
+  std::string successor_vote;         // as it is stored
   std::vector<DigestChange> digests;  // of the slots that are known
 };
 

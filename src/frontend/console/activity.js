@@ -1,6 +1,6 @@
 // What is moving or healing, and what keeps it from doing so; and what is overloaded.
 
-import { cluster, nodeById, numbered } from "./cluster.js";
+import { cluster, isOutdated, nodeById, numbered, ownInfo, redundancy } from "./cluster.js";
 import { $, el, update } from "./dom.js";
 import { count, counted, duration, size } from "./text.js";
 
@@ -81,20 +81,41 @@ function* overload(node) {
   }
 }
 
+// What may need an operator, with the next step.
+function* disasters() {
+  for (const node of cluster.nodes.filter(isOutdated)) {
+    yield { tone: "bad", title: `The data of ${node.address} has gone back in time`,
+            text: "it is refilled when all other nodes are well; otherwise see kindred recover" };
+  }
+  const [{ unavailable }, blocked] = [redundancy(), Number(ownInfo().vnodes_blocked_by_move ?? 0)];
+  if (unavailable > blocked) {
+    yield { tone: "bad", title: `${counted(unavailable - blocked, "vnode")} without a majority`,
+            text: "start the nodes that are down; if they are lost for good, see kindred recover" };
+  }
+  if (blocked > 0) {
+    yield { tone: "bad", title: `${counted(blocked, "vnode")} blocked by the change in progress`,
+            text: "it is cancelled within seconds, or at once by kindred cancel" };
+  } else if (cluster.ring.next.length > 0 && ownInfo().recovering !== "1" && cluster.nodes.some((node) => !node.up)) {
+    yield { tone: "warn", title: "Data is moving while a node is down",
+            text: "if the move does not end, start that node, or run kindred cancel" };
+  }
+}
+
 function* outages() {
-  for (const node of cluster.nodes.filter((each) => !each.up)) {
+  for (const node of cluster.nodes.filter((each) => !each.up && !isOutdated(each))) {
     const heard = node.gossip && `last heard ${duration(node.gossip.heard_sec)} ago; `;
     yield { tone: "bad", title: `${node.address} is unavailable`, text: `${heard ?? ""}it catches up when it is back` };
   }
   const missed = cluster.nodes.reduce((sum, node) => sum + Number(node.info?.missed_keys ?? 0), 0);
   if (missed > 0) yield { tone: "warn", title: "Missed writes", text: `${counted(missed, "key")} to be sent to a replica` };
-  for (const { from, to } of numbered(cluster.nodes.find((node) => node.self)?.info ?? {}, "broken_link")) {
+  for (const { from, to } of numbered(ownInfo(), "broken_link")) {
     yield { tone: "warn", title: "Broken link", text: `from ${nameOf(from)} to ${nameOf(to)}` };
   }
 }
 
 function* activities() {
   yield* outages();
+  yield* disasters();
   yield* rebalancing();
   for (const node of cluster.nodes.filter((each) => each.info)) {
     if (node.info.filling === "1") yield* filling(node);

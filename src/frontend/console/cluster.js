@@ -31,7 +31,13 @@ function addSamples(node, samples, now) {
   node.samples = node.samples.filter((sample) => sample.at > now - HISTORY_S * 1000);
 }
 
+export const ownInfo = () => cluster.nodes.find((node) => node.self)?.info ?? {};
+
+// Its disk has gone back in time.
+export const isOutdated = (node) => node.info?.outdated === "1" || (ownInfo().outdated_nodes ?? "").includes(node.id);
+
 function stateOf(node) {
+  if (isOutdated(node)) return ["bad", "Outdated"];
   if (node.info?.clock === "off") return ["warn", "Clock off"];
   if (!node.up) return node.gossip?.state === "dead" ? ["bad", "Dead"] : ["warn", "Suspect"];
   if (node.info?.aof_last_write_status === "err") return ["bad", "No writes"];
@@ -68,7 +74,7 @@ export async function refreshCluster() {
     addSamples(node, report?.samples ?? [], now);
     node.load = report && node.samples.at(-1);
   }
-  const gossip = numbered(cluster.nodes.find((node) => node.self)?.info ?? {}, "node");
+  const gossip = numbered(ownInfo(), "node");
   for (const node of cluster.nodes) {
     node.gossip = gossip.find((each) => each.id === node.id);
     node.state = stateOf(node);
@@ -83,5 +89,7 @@ export function redundancy() {
     if (2 * counting <= replicas.length) result.unavailable++;
     else if (counting < replicas.length) result.short++;
   }
+  // The ring does not show the majorities that a move needs.
+  if (cluster.ring.next.length > 0) result.unavailable = Number(ownInfo().vnodes_without_majority ?? 0);
   return result;
 }

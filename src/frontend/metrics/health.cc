@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "fmt/format.h"
-#include "metrics/redundancy.h"
+#include "request/redundancy.h"
 
 namespace kindred {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/duration_histogram.h"
-#include "metrics/redundancy.h"
+#include "request/redundancy.h"
 #include "session/info.h"
 #include "session/server.h"
 

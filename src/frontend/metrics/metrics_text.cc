@@ -170,6 +170,11 @@ void AddClusterMetrics(const MetricFacts& facts, Metrics& metrics) {
   metrics.Gauge("vnodes_without_majority", "Vnodes with no majority of their replicas up.")
       .Add(facts.redundancy.without_majority);
   metrics
+      .Gauge("vnodes_blocked_by_move", "Those of them that lack it only among their new replicas.")
+      .Add(facts.redundancy.blocked_by_move);
+  metrics.Gauge("outdated", "Whether the other nodes refuse this node, as its disk has gone back.")
+      .Add(facts.info.is_outdated ? 1 : 0);
+  metrics
       .Gauge("vnodes_under_replicated", "Vnodes with a replica that is down or has lost its disk.")
       .Add(facts.redundancy.short_of_copy);
   metrics.Gauge("vnodes_moving", "Vnodes that are moving to other nodes.")

@@ -119,13 +119,14 @@ void DialedLink::OnBytes(std::string_view bytes) {
 }
 
 void DialedLink::OnHandshakeBytes(std::string_view bytes) {
+  // First, as what the peer says of this node's disk has consequences.
+  peer_user_ = host_.trust().UserOf(stream_->descriptor());
+  if (FailIfDistrusted()) return;
   std::string out;
   const HandshakeState state = handshake_->OnBytes(bytes, &out);
   stream_->Send(&out);
   if (state == HandshakeState::kOpening) return;
   if (state == HandshakeState::kRefused) return Fail(handshake_->refusal(), /*refused=*/true);
-  peer_user_ = host_.trust().UserOf(stream_->descriptor());
-  if (FailIfDistrusted()) return;
   peer_id_ = handshake_->peer_id();
   peer_version_ = handshake_->peer_version();
   const std::string rest = handshake_->TakeRest();

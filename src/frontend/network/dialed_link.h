@@ -91,6 +91,8 @@ class DialedLink final : private TcpStream::Owner {
   void Flush();
   // At once, before what waits for the end of the turn.
   void SayBusy(size_t bytes);
+  // It is dialed again.
+  void End(std::string why) { Fail(std::move(why)); }
 
  private:
   struct Lookup;

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -211,10 +212,9 @@ class Loop final : public LoopHost {
   std::vector<std::unique_ptr<Acceptor>> peer_acceptors_;
   std::vector<std::unique_ptr<IncomingLink>> incoming_;
   std::vector<std::unique_ptr<TurnedAway>> turned_away_;
-  std::deque<uint64_t> surplus_;  // connections, oldest first; some may be gone
-  std::string last_refusal_;      // of a link, and when the log was told
-  uint64_t last_refusal_ms_ = 0;
-  uint64_t tls_trouble_ms_ = 0;  // when the log was told
+  std::deque<uint64_t> surplus_;                   // connections, oldest first; some may be gone
+  std::map<std::string, uint64_t> told_refusals_;  // to the log, and until when that lasts
+  uint64_t tls_trouble_ms_ = 0;                    // when the log was told
   uint64_t tls_troubles_untold_ = 0;
   uint64_t http_told_ms_ = 0;
 

@@ -14,6 +14,7 @@ namespace {
 
 // The log is told again of a link that is refused for the same reason.
 constexpr uint64_t kRefusalTellMs = 60000;
+constexpr size_t kRefusalsToldMax = 100;  // different ones in that time
 constexpr uint64_t kTlsTroubleTellMs = 1000;
 constexpr uint64_t kHttpTellMs = 60000;
 // A member that comes back finds the others where they were, most often.
@@ -145,9 +146,9 @@ void Loop::DropOldArrivals() {
 
 // Whoever is refused dials again and again: the same is said once in a while.
 void Loop::TellRefusal(const IncomingLink& link) {
-  if (link.why() == last_refusal_ && now_ms() < last_refusal_ms_ + kRefusalTellMs) return;
-  last_refusal_ = link.why();
-  last_refusal_ms_ = now_ms();
+  std::erase_if(told_refusals_, [this](const auto& each) { return now_ms() >= each.second; });
+  if (told_refusals_.size() == kRefusalsToldMax) return;
+  if (!told_refusals_.emplace(link.why(), now_ms() + kRefusalTellMs).second) return;
   Log(LogLevel::kWarning, "a link from {} was refused: {}", link.name(), link.why());
 }
 

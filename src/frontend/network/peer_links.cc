@@ -17,6 +17,7 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kSayBusyEveryMs = 100;
+constexpr std::string_view kRunsOnCopy = "so this one runs on a copy of its directory";
 
 // What passes between nodes that have nothing to do: heartbeats, gossip, and grants that are
 // renewed.
@@ -24,7 +25,7 @@ bool IsRoutine(const Message& message) {
   return std::holds_alternative<Heartbeat>(message) ||
          std::holds_alternative<HeartbeatSeen>(message) ||
          std::holds_alternative<ClusterVersion>(message) ||
-         std::holds_alternative<GossipAsk>(message) ||
+         std::holds_alternative<MarkNews>(message) || std::holds_alternative<GossipAsk>(message) ||
          std::holds_alternative<GossipTell>(message) || std::holds_alternative<Prepare>(message) ||
          std::holds_alternative<Prepared>(message);
 }
@@ -127,6 +128,7 @@ void PeerLinks::OnLinkUp(DialedLink& link) {
   const Peer peer = loop_.shared().cluster().PeerOf(link.peer_id());
   loop_.shared().cluster().OnPeerVersion(link.peer_id(), link.peer_version());
   DropOthersTo(peer, link);
+  twin_since_ms_ = 0;
   for (Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link) continue;
     dialed.peer = peer;
@@ -141,6 +143,7 @@ void PeerLinks::OnLinkUp(DialedLink& link) {
 
 void PeerLinks::OnLinkDown(DialedLink& link, const std::string& why, bool refused) {
   const bool is_told = loop_.OnSeedDown(link.target(), why, refused);
+  if (refused && why.ends_with(kRunsOnCopy) && !link.target().node_id.empty()) OnTwin(link);
   for (Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link) continue;
     // Once, and not for each attempt.
@@ -151,6 +154,28 @@ void PeerLinks::OnLinkDown(DialedLink& link, const std::string& why, bool refuse
     dialed.counts_as_up = false;
     dialed.demand.OnDialed();
     if (dialed.peer != kSelf) loop_.OnLinkDown(dialed.peer);
+  }
+}
+
+// A node that has just moved may be refused once or twice, until its old link is noticed dead.
+void PeerLinks::OnTwin(const DialedLink& link) {
+  const uint64_t now_ms = loop_.now_ms();
+  if (twin_since_ms_ == 0) twin_since_ms_ = now_ms;
+  if (now_ms < twin_since_ms_ + 3 * loop_.shared().settings().suspect_after_ms) return;
+  loop_.shared().guard().NoteTwin(fmt::format("{}:{}", link.target().host, link.target().port));
+}
+
+void PeerLinks::EndRefused() {
+  Shared& shared = loop_.shared();
+  const uint64_t refusals = shared.guard().refusals();
+  if (std::exchange(refusals_, refusals) == refusals) return;
+  const auto is_refused = [&](Peer peer) {
+    return shared.guard().Refuses(shared.cluster().IdOf(peer).value_or(""));
+  };
+  std::erase_if(accepted_, [&](const auto& entry) { return is_refused(entry.second->peer()); });
+  for (Dialed& dialed : dialed_) {
+    if (dialed.link->up() && is_refused(dialed.peer))
+      dialed.link->End("one of the nodes was given up, or is outdated");
   }
 }
 
@@ -201,8 +226,8 @@ bool PeerLinks::IsElsewhere(Peer peer, const NodeInfo& node) {
 std::string PeerLinks::WhyRefused(const PeerEvent& event, Peer peer) {
   if (IsElsewhere(peer, event.peer.node)) {
     const DialedLink::Target& target = LinkTo(peer)->target();
-    return fmt::format("node {} is alive at {}:{}, so this one runs on a copy of its directory",
-                       event.peer.node.id, target.host, target.port);
+    return fmt::format("node {} is alive at {}:{}, {}", event.peer.node.id, target.host,
+                       target.port, kRunsOnCopy);
   }
   Shared& shared = loop_.shared();
   const bool is_older = MessageVersionOfNonce(event.peer.nonce) < kProtocol27;
@@ -301,6 +326,7 @@ void PeerLinks::Tick(Dialed& dialed, uint64_t steady_ms) {
 }
 
 void PeerLinks::OnTick(uint64_t steady_ms) {
+  EndRefused();
   for (Dialed& dialed : dialed_) Tick(dialed, steady_ms);
   std::erase_if(accepted_, [this](const auto& entry) {
     return !trust().WhyRefused(entry.second->user()).empty();

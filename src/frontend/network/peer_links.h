@@ -88,6 +88,8 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   bool IsElsewhere(Peer peer, const NodeInfo& node);
   std::string WhyRefused(const PeerEvent& event, Peer peer);
   void Refuse(PeerEvent event, Peer peer, const std::string& why);
+  void OnTwin(const DialedLink& link);
+  void EndRefused();
   void EndOlder(Peer peer, uint32_t lane);
   void FlushAccepted(LinkId id);
 
@@ -119,6 +121,8 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   std::vector<LinkId> flushing_links_;
   LinkId last_link_ = 0;
   uint64_t say_busy_at_ms_ = 0;  // not before
+  uint64_t twin_since_ms_ = 0;   // this node is said to run elsewhere, too; 0: it is not
+  uint64_t refusals_ = 0;        // as the RollbackGuard has counted them
 };
 
 }  // namespace kindred

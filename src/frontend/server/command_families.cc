@@ -3,16 +3,15 @@
 namespace kindred {
 
 SessionFamilies SessionCommandFamilies() {
-  return {ConnectionCommands(),     ClientCommands(),      ClientControlCommands(),
-          ClientTrackingCommands(), ConfigCommands(),      ServerCommands(),
-          DurabilityCommands(),     ReplicationCommands(), ModuleCommands(),
-          MemoryCommands(),         DebugCommands(),       SlowLogCommands(),
-          LatencyCommands(),        CommandCommands(),     ClusterCommands(),
-          ClusterAdminCommands(),   ConsistencyCommands(), AclCommands(),
-          TransactionCommands(),    AclLogCommands(),      ObjectSessionCommands(),
-          RepairCommands(),         PubsubCommands(),      ScriptCommands(),
-          MemberCommands(),         FunctionCommands(),    HotKeyCommands(),
-          SentinelCommands(),       ReportCommands(),      SnapshotCommands()};
+  return {
+      ConnectionCommands(),    ClientCommands(),  ClientControlCommands(), ClientTrackingCommands(),
+      ConfigCommands(),        ServerCommands(),  DurabilityCommands(),    ReplicationCommands(),
+      ModuleCommands(),        MemoryCommands(),  DebugCommands(),         SlowLogCommands(),
+      LatencyCommands(),       CommandCommands(), ClusterCommands(),       ClusterAdminCommands(),
+      ConsistencyCommands(),   AclCommands(),     TransactionCommands(),   AclLogCommands(),
+      ObjectSessionCommands(), RepairCommands(),  RecoveryCommands(),      PubsubCommands(),
+      ScriptCommands(),        MemberCommands(),  FunctionCommands(),      HotKeyCommands(),
+      SentinelCommands(),      ReportCommands(),  SnapshotCommands()};
 }
 
 }  // namespace kindred

@@ -1,6 +1,6 @@
-// KINDRED LEAVE, WEIGHT, ZONE, REPLICAS and REBALANCE: what an administrator wants the cluster to
-// be. The nodes agree on it (cluster/members_requested.cc); KINDRED PLAN tells what it would move.
-// KINDRED JOIN and REPLACE, and CLUSTER MEET, have this node join one.
+// KINDRED LEAVE, WEIGHT, ZONE, REPLICAS, REBALANCE and CANCEL: what an administrator wants the
+// cluster to be. The nodes agree on it (cluster/members_requested.cc); KINDRED PLAN tells what it
+// would move. KINDRED JOIN and REPLACE, and CLUSTER MEET, have this node join one.
 #include <arpa/inet.h>
 
 #include <string>
@@ -137,6 +137,7 @@ constexpr SessionCommand kMemberCommands[] = {
         "zone"),
     Wanted("kindred|replicas", 3, "Sets the number of replicas of each key.", "replicas:integer"),
     Wanted("kindred|rebalance", 2, "Redistributes the data according to the nodes' weights.", {}),
+    Wanted("kindred|cancel", 2, "Undoes the change whose data is moving.", {}),
     {.row = {.name = "kindred|plan",
              .arity = -3,
              .flags = kFlagAdmin | kFlagNoScript | kFlagStale,

@@ -71,8 +71,13 @@ constexpr std::string_view kRepairHelp[] = {
     "    Redistribute the data. A node is named by a prefix of its id.",
     "PRIMARY-ZONE <zone>",
     "    Keep the primaries of all keys in that zone while it is up. An empty name ends it.",
+    "CANCEL",
+    "    Undo the change whose data is moving.",
     "PLAN <change>",
     "    Tell what one of these would move, and change nothing.",
+    "RECOVER [FORCE [<node> ...] | KEEP-OLD]",
+    "    Tell what is lost with the unreachable nodes. FORCE gives them up for good.",
+    "    KEEP-OLD accepts nodes whose data has gone back in time.",
     "PLACEMENT",
     "    List the replicas of all slots.",
 };

@@ -83,7 +83,8 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments = "action=BEGIN|NEXT [count:integer] [slots={from:integer until:integer}]",
+             .arguments =
+                 "action=BEGIN|NEXT [PARTIAL] [count:integer] [slots={from:integer until:integer}]",
              .tips = "nondeterministic_output"},
      .run = RefuseSnapshotToUser,
      .at_node = SnapshotAtNode},

@@ -370,6 +370,10 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("catch_up_bytes", facts.catch_up_bytes);
   lines("scrubbed_bytes", facts.scrubbed_bytes)("wrong_digests", facts.wrong_digests);
   lines("background_pace_percent", uint64_t{facts.background_pace});
+  lines("vnodes_without_majority", facts.vnodes_without_majority);
+  lines("vnodes_blocked_by_move", facts.vnodes_blocked_by_move);
+  lines("recovering", facts.is_recovering ? 1 : 0)("outdated", facts.is_outdated ? 1 : 0);
+  lines("outdated_nodes", fmt::format("{}", fmt::join(facts.outdated_nodes, ",")));
   lines("join_trouble", facts.join_trouble);
   if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);

@@ -101,8 +101,13 @@ struct InfoFacts {
   uint64_t catch_up_s = 0;          // so long it has streamed writes that it had missed,
   uint64_t catch_up_vnodes = 0;     // of so many vnodes
   uint64_t catch_up_bytes = 0;
-  std::string join_trouble;         // see Host
-  std::string below_majority;       // see Server::QuorumsBelowMajority
+  uint64_t vnodes_without_majority = 0;
+  uint64_t vnodes_blocked_by_move = 0;
+  bool is_recovering = false;
+  bool is_outdated = false;                 // other members refuse this node's data
+  std::vector<std::string> outdated_nodes;  // ids of members whose data this node refuses
+  std::string join_trouble;                 // see Host
+  std::string below_majority;               // see Server::QuorumsBelowMajority
   uint64_t evicted_keys = 0;
   uint64_t kept_bytes = 0;  // of data; known only where it is bounded by
   uint64_t maxmemory = 0;   // this

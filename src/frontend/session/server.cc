@@ -14,6 +14,7 @@
 #include "families/families.h"
 #include "fmt/format.h"
 #include "node/node.h"
+#include "request/redundancy.h"
 #include "script/eval_commands.h"
 
 namespace kindred {
@@ -165,6 +166,12 @@ void FillMembers(Shared& shared, const ClusterView& view, InfoFacts* facts) {
 
 void FillFaults(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   facts->remove_dead_after_s = shared.known_nodes().remove_after_ms() / 1000;
+  const Redundancy redundancy = RedundancyOf(view);
+  facts->vnodes_without_majority = redundancy.without_majority;
+  facts->vnodes_blocked_by_move = redundancy.blocked_by_move;
+  facts->is_recovering = view.topology().is_recovering();
+  facts->is_outdated = shared.guard().refusal().has_value();
+  facts->outdated_nodes = shared.guard().outdated();
   facts->compared_keys = shared.counters().compared_keys();
   const MissedWrites& missed = shared.changes().missed_writes();
   for (Peer peer : missed.peers()) facts->missed_keys += missed.keys_of(peer);

@@ -50,7 +50,9 @@ absl::StatusOr<uint32_t> NumberOf(const std::string& text) {
 
 }  // namespace
 
-Topology PlanMoves(const Topology& topology, const Topology& target) {
+Topology PlanMoves(const Topology& topology, const Topology& target, bool may_cancel) {
+  std::optional<MoveOrigin> origin = topology.origin();
+  if (may_cancel && !topology.is_moving()) origin = OriginOf(topology);
   std::vector<NodeInfo> nodes = target.nodes();
   for (const NodeInfo& node : topology.nodes()) {
     if (target.IndexOf(node.id).has_value()) continue;
@@ -61,7 +63,7 @@ Topology PlanMoves(const Topology& topology, const Topology& target) {
   std::vector<uint16_t> next = Replicas(target, Of::kNow, nodes);
   return Topology(topology.epoch() + 1, target.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(now), 0, topology.colocation(), std::move(next), {},
-                  topology.databases(), target.primary_zone());
+                  topology.databases(), target.primary_zone(), std::move(origin));
 }
 
 bool IsSameButEpoch(const Topology& topology, const Topology& next) {
@@ -88,11 +90,38 @@ Topology PlanMoved(const Topology& topology) {
                   topology.databases(), topology.primary_zone());
 }
 
+absl::StatusOr<Topology> PlanCancel(const Topology& topology) {
+  const auto refusal = [](const char* why) { return absl::FailedPreconditionError(why); };
+  if (!topology.is_moving()) {
+    return refusal(std::ranges::any_of(topology.nodes(), &NodeInfo::is_filling)
+                       ? "a replacement cannot be cancelled; let it fill, or replace it again"
+                       : "no change is in progress");
+  }
+  if (topology.is_recovering()) return refusal("a forced recovery cannot be cancelled");
+  if (!topology.origin().has_value()) {
+    return refusal(
+        "this change began before all nodes were upgraded; undo it with the opposite change");
+  }
+  const MoveOrigin& origin = *topology.origin();
+  std::vector<NodeInfo> nodes;
+  for (const MoveOrigin::Member& member : origin.members) {
+    NodeInfo& node = nodes.emplace_back(topology.nodes()[*topology.IndexOf(member.id)]);
+    node.zone = member.zone;
+    node.weight = member.weight;
+    node.is_leaving = false;
+  }
+  std::vector<uint16_t> replicas = Replicas(topology, Of::kNow, nodes);
+  return Topology(topology.epoch() + 1, origin.replicas_wanted, topology.vnode_count(),
+                  std::move(nodes), std::move(replicas), 0, topology.colocation(), {}, {},
+                  topology.databases(), origin.primary_zone);
+}
+
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words) {
   const std::string_view what = words.empty() ? std::string_view() : words[0];
   const auto is = [&](std::string_view name, size_t count) {
     return what == name && words.size() == count;
   };
+  if (is("cancel", 1)) return PlanCancel(topology);
   if (is("rebalance", 1)) return PlanRebalance(topology);
   if (is("primary-zone", 2)) return PlanPrimaryZone(topology, words[1]);
   if (is("replicas", 2)) {

@@ -22,15 +22,18 @@
 
 namespace kindred {
 
-// The first epoch on the way from a topology to another one of topology/planner.h.
-Topology PlanMoves(const Topology& topology, const Topology& target);
+// The first epoch on the way from a topology to another one of topology/planner.h. A move
+// that begins with it gets an origin if `may_cancel`. REQUIRES: !topology.is_recovering()
+Topology PlanMoves(const Topology& topology, const Topology& target, bool may_cancel = false);
 // Whether a next epoch would be as this one is.
 bool IsSameButEpoch(const Topology& topology, const Topology& next);
 // The second one. REQUIRES: topology.is_moving()
 Topology PlanMoved(const Topology& topology);
+// Or instead the cluster as it was before the move. Errors are one sentence for the user.
+absl::StatusOr<Topology> PlanCancel(const Topology& topology);
 
 // What an administrator wants, in words:
-//   leave NODE | weight NODE NUMBER | zone NODE ZONE | replicas NUMBER | rebalance
+//   leave NODE | weight NODE NUMBER | zone NODE ZONE | replicas NUMBER | rebalance | cancel
 // where a node is named by its id, or by the beginning of it. Errors are one sentence for him.
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words);
 

@@ -156,6 +156,7 @@ std::vector<uint16_t> AllReplicas(const Topology& topology) {
   std::vector<uint16_t> replicas;
   for (uint32_t vnode = 0; vnode < topology.vnode_count(); ++vnode) {
     std::ranges::copy(topology.ReplicasOf(vnode), std::back_inserter(replicas));
+    replicas.resize(size_t{vnode + 1} * topology.replicas_per_vnode(), kNoNode);
   }
   return replicas;
 }
@@ -174,7 +175,7 @@ Topology WithNodes(const Topology& topology, std::vector<NodeInfo> nodes) {
   return Topology(topology.epoch(), topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), AllReplicas(topology), topology.dealt_epoch(),
                   topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
-                  topology.databases(), topology.primary_zone());
+                  topology.databases(), topology.primary_zone(), topology.origin());
 }
 
 // The next epoch, where other keys may share a slot.
@@ -270,6 +271,10 @@ absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::st
   return Plan(topology, std::move(nodes), topology.replicas_wanted(), zone);
 }
 
+Topology PlanNodes(const Topology& topology, std::vector<NodeInfo> nodes) {
+  return Plan(topology, std::move(nodes), topology.replicas_wanted());
+}
+
 Topology PlanRebalance(const Topology& topology) {
   return Plan(topology, NodesThatStay(topology), topology.replicas_wanted());
 }
@@ -281,6 +286,8 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   if (topology.IndexOf(node.id)) {
     return absl::AlreadyExistsError(absl::StrCat("node ", node.id, " is a member already"));
   }
+  if (topology.is_recovering())
+    return absl::FailedPreconditionError("a forced recovery is under way; try again");
   for (const NodeInfo& other : topology.nodes()) {
     if (!other.is_filling || other.id == gone) continue;
     return absl::FailedPreconditionError(
@@ -292,6 +299,13 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   node.weight = nodes[*index].weight;
   node.is_leaving = nodes[*index].is_leaving;  // what moves is dealt without it
   node.is_filling = true;
+  std::optional<MoveOrigin> origin = topology.origin();
+  if (origin.has_value()) {
+    for (MoveOrigin::Member& member : origin->members) {
+      if (member.id == gone) member.id = node.id;
+    }
+    std::ranges::sort(origin->members, {}, &MoveOrigin::Member::id);
+  }
   nodes.erase(nodes.begin() + static_cast<ptrdiff_t>(*index));
   const size_t place = PlaceOf(nodes, node.id);
   nodes.insert(nodes.begin() + static_cast<ptrdiff_t>(place), std::move(node));
@@ -305,7 +319,7 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   std::move(nodes), std::move(replicas), topology.dealt_epoch(),
                   topology.colocation(), std::move(next), topology.colocation_change(),
-                  topology.databases(), topology.primary_zone());
+                  topology.databases(), topology.primary_zone(), std::move(origin));
 }
 
 Topology PlanFilled(const Topology& topology, std::string_view id) {
@@ -344,7 +358,7 @@ Topology PlanSwap(const Topology& topology, uint8_t one, uint8_t other) {
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
                   topology.nodes(), AllReplicas(topology), topology.dealt_epoch(),
                   topology.colocation(), AllNextReplicas(topology), topology.colocation_change(),
-                  databases, topology.primary_zone());
+                  databases, topology.primary_zone(), topology.origin());
 }
 
 }  // namespace kindred

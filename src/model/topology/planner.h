@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "topology/topology.h"
@@ -39,6 +40,8 @@ absl::StatusOr<Topology> PlanWeight(const Topology& topology, std::string_view i
 absl::StatusOr<Topology> PlanZone(const Topology& topology, std::string_view id, std::string zone);
 absl::StatusOr<Topology> PlanReplicas(const Topology& topology, uint32_t replicas);
 Topology PlanRebalance(const Topology& topology);
+// With just these nodes. REQUIRES: there are some, sorted by id; none is leaving
+Topology PlanNodes(const Topology& topology, std::vector<NodeInfo> nodes);
 // Refuses a zone without a node. Empty: no zone is preferred.
 absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::string& zone);
 

@@ -19,6 +19,7 @@ constexpr uint8_t kFormatWithMoves = 6;
 constexpr uint8_t kFormatWithColocationChange = 7;
 constexpr uint8_t kDatabasesFollow = 8;     // and behind them any of these
 constexpr uint8_t kPrimaryZoneFollows = 9;  // likewise
+constexpr uint8_t kOriginFollows = 10;      // likewise
 constexpr uint8_t kIsFilling = 1, kIsLeaving = 2;
 
 bool IsFilling(const NodeInfo& node) { return node.is_filling; }
@@ -84,6 +85,32 @@ NodeInfo ReadNode(uint8_t version, ByteReader* reader) {
   return node;
 }
 
+void WriteOrigin(const MoveOrigin& origin, ByteWriter* writer) {
+  writer->Varint(origin.replicas_wanted);
+  writer->Bytes(origin.primary_zone);
+  writer->Varint(origin.members.size());
+  for (const MoveOrigin::Member& member : origin.members) {
+    writer->Bytes(member.id);
+    writer->Bytes(member.zone);
+    writer->Varint(member.weight);
+  }
+  writer->Bytes(std::string(origin.seats.begin(), origin.seats.end()));
+}
+
+MoveOrigin ReadOrigin(ByteReader* reader) {
+  MoveOrigin origin;
+  origin.replicas_wanted = ReadVarint32(reader);
+  origin.primary_zone = reader->Bytes();
+  const uint32_t count = ReadVarint32(reader);
+  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
+    origin.members.push_back(
+        {std::string(reader->Bytes()), std::string(reader->Bytes()), ReadVarint32(reader)});
+  }
+  const std::string_view seats = reader->Bytes();
+  origin.seats.assign(seats.begin(), seats.end());
+  return origin;
+}
+
 Colocation ReadColocation(ByteReader* reader) {
   const std::string_view patterns = reader->Bytes();
   auto colocation = Colocation::Parse(patterns);
@@ -111,6 +138,13 @@ bool AllDifferent(std::span<const uint16_t> indexes) {
 
 }  // namespace
 
+MoveOrigin OriginOf(const Topology& topology) {
+  MoveOrigin origin{topology.replicas_wanted(), topology.primary_zone(), {}, {}};
+  for (const NodeInfo& node : topology.nodes())
+    origin.members.push_back({node.id, node.zone, node.weight});
+  return origin;
+}
+
 bool HasSameAddress(const NodeInfo& a, const NodeInfo& b) {
   return a.host == b.host && a.port == b.port && a.cluster_port == b.cluster_port &&
          a.peer_port == b.peer_port && a.http_port == b.http_port && a.tls_port == b.tls_port &&
@@ -121,7 +155,7 @@ Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_coun
                    std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas,
                    uint64_t dealt_epoch, Colocation colocation, std::vector<uint16_t> next,
                    std::optional<ColocationChange> colocation_change, DatabaseMap databases,
-                   std::string primary_zone)
+                   std::string primary_zone, std::optional<MoveOrigin> origin)
     : epoch_(epoch),
       dealt_epoch_(dealt_epoch == 0 ? epoch : dealt_epoch),
       replicas_wanted_(replicas_wanted),
@@ -132,7 +166,8 @@ Topology::Topology(uint64_t epoch, uint32_t replicas_wanted, uint32_t vnode_coun
       colocation_(std::move(colocation)),
       colocation_change_(std::move(colocation_change)),
       databases_(databases),
-      primary_zone_(std::move(primary_zone)) {
+      primary_zone_(std::move(primary_zone)),
+      origin_(std::move(origin)) {
   CHECK(Valid());
 }
 
@@ -147,9 +182,39 @@ bool Topology::Valid() const {
   }
   const auto leaving = static_cast<size_t>(std::ranges::count_if(nodes_, &NodeInfo::is_leaving));
   const size_t dealt = std::min<size_t>(replicas_wanted_, nodes_.size() - leaving);
-  if (!is_moving()) return leaving == 0 && AreDealt(replicas_, dealt);
+  if (!is_moving()) return leaving == 0 && !origin_.has_value() && AreDealt(replicas_, dealt);
   return dealt > 0 && AreDealt(next_, dealt) && replicas_per_vnode() > 0 &&
-         AreDealt(replicas_, replicas_per_vnode());
+         (is_recovering() ? AreSeated() : AreDealt(replicas_, replicas_per_vnode())) &&
+         (!origin_.has_value() || HasValidOrigin());
+}
+
+// The move could be cancelled: what would be left is a topology.
+bool Topology::HasValidOrigin() const {
+  const std::vector<MoveOrigin::Member>& members = origin_->members;
+  if (members.empty() || origin_->replicas_wanted > kReplicasMax) return false;
+  std::vector<bool> was_member(nodes_.size());
+  for (size_t i = 0; i < members.size(); ++i) {
+    const auto index = IndexOf(members[i].id);
+    if (!index.has_value() || (i > 0 && members[i - 1].id >= members[i].id)) return false;
+    if (members[i].weight < 1 || members[i].weight > kWeightMax) return false;
+    was_member[*index] = true;
+  }
+  if (is_recovering()) return true;
+  return replicas_per_vnode() == std::min<size_t>(origin_->replicas_wanted, members.size()) &&
+         std::ranges::all_of(replicas_, [&](uint16_t index) { return was_member[index]; });
+}
+
+// Each vnode has replicas, and they are a majority of its seats.
+bool Topology::AreSeated() const {
+  if (origin_->seats.size() != vnode_count_ || replicas_.size() != vnode_count_ * kReplicasMax)
+    return false;
+  const auto is_node = [this](uint16_t index) { return index < nodes_.size(); };
+  for (uint32_t vnode = 0; vnode < vnode_count_; ++vnode) {
+    const auto replicas = ReplicasOf(vnode);
+    if (!std::ranges::all_of(replicas, is_node) || !AllDifferent(replicas)) return false;
+    if (SeatsOf(vnode) < replicas.size() || SeatsOf(vnode) >= 2 * replicas.size()) return false;
+  }
+  return true;
 }
 
 bool Topology::AreDealt(const std::vector<uint16_t>& replicas, size_t per_vnode) const {
@@ -188,7 +253,9 @@ std::pair<uint16_t, uint16_t> Topology::SlotsOf(uint32_t vnode) const {
 std::span<const uint16_t> Topology::ReplicasOf(uint32_t vnode) const {
   CHECK(vnode < vnode_count_);
   size_t count = replicas_per_vnode();
-  return std::span(replicas_).subspan(vnode * count, count);
+  const auto replicas = std::span(replicas_).subspan(vnode * count, count);
+  if (!is_recovering()) return replicas;
+  return {replicas.begin(), std::ranges::find(replicas, kNoNode)};
 }
 
 std::span<const uint16_t> Topology::NextReplicasOf(uint32_t vnode) const {
@@ -230,6 +297,10 @@ std::string Topology::Encode() const {
   std::string bytes;
   ByteWriter writer(&bytes);
   const uint8_t version = FormatFor(*this);
+  if (origin_.has_value()) {
+    writer.U8(kOriginFollows);
+    WriteOrigin(*origin_, &writer);
+  }
   if (!primary_zone_.empty()) {
     writer.U8(kPrimaryZoneFollows);
     writer.Bytes(primary_zone_);
@@ -260,6 +331,10 @@ absl::StatusOr<Topology> Topology::Decode(std::string_view bytes) {
   ByteReader reader(bytes);
   Topology topology;
   uint8_t version = reader.U8();
+  if (version == kOriginFollows) {
+    topology.origin_ = ReadOrigin(&reader);
+    version = reader.U8();
+  }
   if (version == kPrimaryZoneFollows) {
     topology.primary_zone_ = reader.Bytes();
     if (!topology.primary_zone_.empty()) version = reader.U8();

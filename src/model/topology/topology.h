@@ -7,7 +7,8 @@
 // later one of two holds. Nodes are named by their index in nodes(), which holds for one epoch
 // only: what outlives an epoch names them by id.
 //
-//   topology := [u8(9) bytes(primary zone)]      if there is one
+//   topology := [u8(10) origin]                  if it has one
+//               [u8(9) bytes(primary zone)]      if there is one
 //               [u8(8) databases]                if some are swapped (topology/database_map.h)
 //               u8(version) varint(epoch) varint(replicas wanted) varint(vnodes)
 //               [varint(dealt epoch)] [bytes(colocation)]
@@ -16,6 +17,8 @@
 //   node     := bytes(id) bytes(host) u16(port) u16(cluster port) u16(peer port) u16(http port)
 //               bytes(zone) varint(weight) [u16(tls port) u16(tls cluster port) [varint(address
 //               ms) [u8(1: is filling, 2: is leaving)]]]
+//   origin   := varint(replicas wanted) bytes(primary zone) varint(members)
+//               members*(bytes(id) bytes(zone) varint(weight)) bytes(seats)
 //
 // where the replicas of a vnode are as many as wanted, or all nodes if there are fewer. Version 7
 // is written while patterns of keys change, and has no next replicas; version 6 while data moves,
@@ -40,7 +43,8 @@ namespace kindred {
 
 inline constexpr size_t kNodesMax = 1000;
 inline constexpr uint32_t kWeightMax = 1'000'000;
-inline constexpr uint32_t kReplicasMax = 7;  // of a key
+inline constexpr uint32_t kReplicasMax = 7;      // of a key
+inline constexpr uint16_t kNoNode = UINT16_MAX;  // behind the replicas of a vnode in a recovery
 
 struct NodeInfo {
   std::string id;  // 40 hex digits
@@ -72,6 +76,25 @@ struct ColocationChange {
   bool operator==(const ColocationChange&) const = default;
 };
 
+// The cluster as it was when the present move began. Its members vote on the next topology, and can
+// cancel the move. A move has none if some node was too old for that.
+struct MoveOrigin {
+  struct Member {
+    std::string id;
+    std::string zone;
+    uint32_t weight = 1;
+
+    bool operator==(const Member&) const = default;
+  };
+  uint32_t replicas_wanted = 0;
+  std::string primary_zone;
+  std::vector<Member> members;  // sorted by id
+  // By vnode, in a forced recovery (topology/recovery_plan.h); else empty.
+  std::vector<uint8_t> seats;
+
+  bool operator==(const MoveOrigin&) const = default;
+};
+
 // Whether two are told the same host and ports.
 bool HasSameAddress(const NodeInfo& a, const NodeInfo& b);
 
@@ -89,7 +112,7 @@ class Topology {
            std::vector<NodeInfo> nodes, std::vector<uint16_t> replicas, uint64_t dealt_epoch = 0,
            Colocation colocation = {}, std::vector<uint16_t> next = {},
            std::optional<ColocationChange> colocation_change = {}, DatabaseMap databases = {},
-           std::string primary_zone = {});
+           std::string primary_zone = {}, std::optional<MoveOrigin> origin = {});
 
   uint64_t epoch() const { return epoch_; }
   // When the vnodes were last dealt anew. Later epochs have only put a node into another's place: a
@@ -138,6 +161,15 @@ class Topology {
   // Those that it will have; the same if nothing moves.
   std::span<const uint16_t> NextReplicasOf(uint32_t vnode) const;
 
+  const std::optional<MoveOrigin>& origin() const { return origin_; }
+  // The move is a forced recovery. Then vnodes differ in the number of their replicas, and
+  // replicas_per_vnode() is only a bound.
+  bool is_recovering() const { return origin_.has_value() && !origin_->seats.empty(); }
+  // Of how many its quorums are counted: its replicas, and in a recovery some that are lost.
+  uint32_t SeatsOf(uint32_t vnode) const {
+    return is_recovering() ? origin_->seats[vnode] : replicas_per_vnode();
+  }
+
   // All nodes: the replicas, then the others in the order in which they appear among the replicas
   // of the following vnodes.
   std::vector<uint16_t> PreferenceList(uint32_t vnode) const;
@@ -153,6 +185,8 @@ class Topology {
 
  private:
   bool Valid() const;
+  bool HasValidOrigin() const;
+  bool AreSeated() const;
   bool AreDealt(const std::vector<uint16_t>& replicas, size_t per_vnode) const;
 
   uint64_t epoch_ = 0;
@@ -166,7 +200,11 @@ class Topology {
   std::optional<ColocationChange> colocation_change_;
   DatabaseMap databases_;
   std::string primary_zone_;
+  std::optional<MoveOrigin> origin_;
 };
+
+// For a move that begins with this topology.
+MoveOrigin OriginOf(const Topology& topology);
 
 }  // namespace kindred
 

@@ -113,6 +113,30 @@ bool Handshake::TakeVersion(std::string_view nonce, std::string* out) {
   return false;
 }
 
+bool Handshake::TellsHistories() const {
+  return settings_.message_version >= kProtocol29 && peer_version_ >= kProtocol29;
+}
+
+LinkHistory Handshake::HistoryFor(std::string_view node_id) const {
+  return settings_.vetter == nullptr ? LinkHistory() : settings_.vetter->Tell(node_id);
+}
+
+std::string Handshake::Admit(std::string_view node_id, const LinkHistory* history) const {
+  if (settings_.vetter == nullptr) return {};
+  if (history == nullptr)
+    return settings_.vetter->Refuses(node_id) ? "one of the nodes was given up, or is outdated"
+                                              : "";
+  LinkHistory tamed = *history;
+  tamed.address = Tame(history->address);
+  tamed.known_address = Tame(history->known_address);
+  return Tame(settings_.vetter->Admit(node_id, tamed));
+}
+
+void Handshake::Conclude(std::string refusal) {
+  state_ = refusal.empty() ? HandshakeState::kReady : HandshakeState::kRefused;
+  refusal_ = std::move(refusal);
+}
+
 void Handshake::Remember(std::string_view body) { ByteWriter(&transcript_).Bytes(body); }
 
 std::string Handshake::ProofOf(std::string_view role) const {
@@ -152,7 +176,7 @@ HandshakeState DialerHandshake::OnBytes(std::string_view bytes, std::string* out
     const auto body = Hear(welcomed_ ? LinkSaying::kConfirm : LinkSaying::kWelcome, out);
     if (!body.has_value()) break;
     if (welcomed_) {
-      state_ = HandshakeState::kReady;
+      OnConfirm(*body, out);
     } else {
       OnWelcome(*body, out);
     }
@@ -176,7 +200,22 @@ void DialerHandshake::OnWelcome(std::string_view body, std::string* out) {
   if (auto doubt = Doubt(kAccepter, proof)) return Refuse(*std::move(doubt), out);
   welcomed_ = true;
   peer_id_ = welcome.node_id;
-  Say(LinkSaying::kProof, BodyOf(LinkProof{ProofOf(kDialer)}), out);
+  if (!TellsHistories()) return Say(LinkSaying::kProof, BodyOf(LinkProof{ProofOf(kDialer)}), out);
+  VettedProof vetted{{}, HistoryFor(peer_id_)};
+  Remember(BodyOf(vetted));
+  vetted.proof = ProofOf(kDialer);
+  Say(LinkSaying::kProof, BodyOf(vetted), out);
+}
+
+void DialerHandshake::OnConfirm(std::string_view body, std::string* out) {
+  if (!TellsHistories()) return Conclude(Admit(peer_id_, nullptr));
+  VettedConfirm confirm;
+  if (!ReadBody(body, &confirm)) return Refuse("the accepter's confirmation is malformed", out);
+  const std::string proof = std::exchange(confirm.proof, std::string());
+  Remember(BodyOf(confirm));
+  if (auto doubt = Doubt(kAccepter, proof)) return Refuse(*std::move(doubt), out);
+  std::string refusal = Admit(peer_id_, &confirm.history);
+  Conclude(refusal.empty() ? Tame(confirm.refusal) : std::move(refusal));
 }
 
 AccepterHandshake::AccepterHandshake(HandshakeSettings settings, std::string nonce)
@@ -221,11 +260,28 @@ void AccepterHandshake::OnHello(std::string_view body, std::string* out) {
 }
 
 void AccepterHandshake::OnProof(std::string_view body, std::string* out) {
+  if (TellsHistories()) return OnVettedProof(body, out);
   LinkProof proof;
   if (!ReadBody(body, &proof)) return Refuse("the dialer's proof is malformed", out);
   if (auto doubt = Doubt(kDialer, proof.proof)) return Refuse(*std::move(doubt), out);
+  if (std::string why = Admit(hello_.node.id, nullptr); !why.empty())
+    return Refuse(std::move(why), out);
   Say(LinkSaying::kConfirm, BodyOf(LinkConfirm{}), out);
   state_ = HandshakeState::kReady;
+}
+
+void AccepterHandshake::OnVettedProof(std::string_view body, std::string* out) {
+  VettedProof vetted;
+  if (!ReadBody(body, &vetted)) return Refuse("the dialer's proof is malformed", out);
+  const std::string proof = std::exchange(vetted.proof, std::string());
+  Remember(BodyOf(vetted));
+  if (auto doubt = Doubt(kDialer, proof)) return Refuse(*std::move(doubt), out);
+  std::string refusal = Admit(hello_.node.id, &vetted.history);
+  VettedConfirm confirm{HistoryFor(hello_.node.id), refusal};
+  Remember(BodyOf(confirm));
+  confirm.proof = ProofOf(kAccepter);
+  Say(LinkSaying::kConfirm, BodyOf(confirm), out);
+  Conclude(std::move(refusal));
 }
 
 }  // namespace kindred

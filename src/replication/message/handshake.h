@@ -18,6 +18,9 @@
 // secret, of the role and of all that was said before, both nonces included. So a proof serves
 // this one link in this one direction and no other. Without a secret proofs are empty.
 //
+// With proof and confirm, each side tells the history of its disk (message/link_vetter.h). The
+// proofs cover these, too, as a node gives up its data on their word.
+//
 // Owned by the loop that owns the link. The nonces come from the caller, and must be random.
 
 #include <cstdint>
@@ -27,6 +30,7 @@
 #include <string_view>
 
 #include "message/handshake_messages.h"
+#include "message/link_vetter.h"
 #include "message/message_codec.h"
 #include "topology/topology.h"
 
@@ -45,6 +49,7 @@ struct HandshakeSettings {
   uint16_t version = kHandshakeVersion;
   uint8_t message_version = kMessageVersion;
   uint8_t oldest_message_version = kOldestMessageVersion;  // of the other side
+  LinkVetter* vetter = nullptr;  // outlives all links; null: any history will do
 };
 
 // In the refusal of a node that has dialed itself.
@@ -84,6 +89,13 @@ class Handshake {
   // False, and refused, if the other side is too old.
   bool TakeVersion(std::string_view nonce, std::string* out);
 
+  bool TellsHistories() const;
+  LinkHistory HistoryFor(std::string_view node_id) const;
+  // See LinkVetter::Admit. Null: the other side is too old to tell one.
+  std::string Admit(std::string_view node_id, const LinkHistory* history) const;
+  // Open, unless there is a sentence against it.
+  void Conclude(std::string refusal);
+
   // Adds to what the proofs cover.
   void Remember(std::string_view body);
   // Empty without a secret.
@@ -122,6 +134,7 @@ class DialerHandshake : public Handshake {
 
  private:
   void OnWelcome(std::string_view body, std::string* out);
+  void OnConfirm(std::string_view body, std::string* out);
 
   const Link link_;
   bool welcomed_ = false;
@@ -141,6 +154,7 @@ class AccepterHandshake : public Handshake {
  private:
   void OnHello(std::string_view body, std::string* out);
   void OnProof(std::string_view body, std::string* out);
+  void OnVettedProof(std::string_view body, std::string* out);
 
   bool greeted_ = false;
   LinkHello hello_;

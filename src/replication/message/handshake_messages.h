@@ -6,8 +6,8 @@
 //   said    := "KNDR" version:u16 type:u8 length:u16 body
 //   hello   := cluster_id:bytes node:NodeInfo actor:u64 lane:varint lanes:varint nonce:bytes
 //   welcome := node_id:bytes nonce:bytes proof:bytes
-//   proof   := proof:bytes
-//   confirm :=
+//   proof   := proof:bytes [LinkHistory]            if both have message version 29
+//   confirm := [LinkHistory refusal:bytes proof:bytes]      likewise
 //   refusal := sentence:bytes
 //   nonce   := random:10 "KNDRv" message_version:u8
 //
@@ -25,6 +25,7 @@
 #include <string_view>
 #include <utility>
 
+#include "message/disaster_fields.h"
 #include "message/field_codec.h"
 #include "message/node_fields.h"
 #include "topology/topology.h"
@@ -64,6 +65,16 @@ struct LinkProof {
   std::string proof;
 };
 struct LinkConfirm {};
+struct VettedProof {
+  std::string proof;
+  LinkHistory history;
+};
+// A refused dialer is to learn from the history what is wrong with it.
+struct VettedConfirm {
+  LinkHistory history;
+  std::string refusal;  // empty: the link is open
+  std::string proof = {};
+};
 struct LinkRefusal {
   std::string sentence;
 };
@@ -83,6 +94,15 @@ void Fields(auto& io, Is<LinkWelcome> auto& welcome) {
 }
 void Fields(auto& io, Is<LinkProof> auto& proof) { io.Text("proof", proof.proof); }
 void Fields(auto&, Is<LinkConfirm> auto&) {}
+void Fields(auto& io, Is<VettedProof> auto& proof) {
+  io.Text("proof", proof.proof);
+  io.Group("history", proof.history);
+}
+void Fields(auto& io, Is<VettedConfirm> auto& confirm) {
+  io.Group("history", confirm.history);
+  io.Text("refusal", confirm.refusal);
+  io.Text("proof", confirm.proof);
+}
 void Fields(auto& io, Is<LinkRefusal> auto& refusal) { io.Text("sentence", refusal.sentence); }
 
 // Appends a whole `said`. REQUIRES: body.size() <= 65535

@@ -24,6 +24,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "causal/record.h"
+#include "message/disaster_messages.h"
 #include "message/range_messages.h"
 #include "message/retry_messages.h"
 #include "message/snapshot_messages.h"
@@ -366,6 +367,7 @@ struct DigestTell {
   bool is_counting = false;     // it does not know yet
   std::vector<uint64_t> slots;  // where it differs: the digest of each slot
   std::optional<Promises> promises = {};
+  std::vector<TimelineMark> marks = {};  // extension: with these, those of the vnode's replicas
 };
 // What the replica holds otherwise of a part of the ring, which the asker has cut into ranges of
 // record keys.
@@ -412,12 +414,14 @@ struct SettleTell {
   uint64_t id = 0;
   std::vector<uint32_t> others;  // which items are not so here
   uint64_t clock = 0;            // the replica's, when it looked
+  TimelineMark mark = {};        // extension: the teller's, which covers what it has looked at
 };
 // All replicas hold these records: what is dead of them goes.
 struct Settle {
   std::vector<SettleAsk::Item> items;
   uint64_t fence = 0;  // above all clocks of those who have said so
   uint64_t of_epoch = 0;
+  std::vector<TimelineMark> marks = {};  // extension: theirs
 };
 
 // --- eviction (maintenance/evictor.h)
@@ -519,6 +523,7 @@ struct JoinAsk {
   uint64_t id = 0;
   NodeInfo node;
   std::string replaces = {};  // whose place it wants: the beginning of an id; empty: see members.h
+  uint8_t version = 0;        // extension: of the joiner's peer protocol; 0: it may be older
 };
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {
@@ -538,19 +543,30 @@ struct Filled {
   uint64_t epoch = 0;
   std::string displaced = {};  // the record key of the first one that it has; empty: it has none
 };
-// Nodes that look for a cluster found one (membership/founding.h). It asks for a promise; or, with
-// a topology, to accept that as the first one.
+// Nodes that look for a cluster found one (membership/topology_paxos.h). It asks for a promise; or,
+// with a topology, to accept that as the first one.
 struct FoundAsk {
   uint64_t ballot = 0;
   std::string topology;  // Topology::Encode
 };
 struct FoundTell {
-  uint64_t ballot = 0;     // of the ask
-  bool is_member = false;  // it looks for none: `topology` is its own, the rest is nothing
-  uint64_t promised = 0;   // the highest ballot that the node has promised, or accepted
-  uint64_t accepted = 0;   // the ballot of the topology that it has accepted; 0: none
+  uint64_t ballot = 0;  // of the ask
+  // It looks for none: `topology` is its own. The rest is nothing, but `accepted` is 1 if the
+  // node has survived a forced recovery.
+  bool is_member = false;
+  uint64_t promised = 0;  // the highest ballot that the node has promised, or accepted
+  uint64_t accepted = 0;  // the ballot of the topology that it has accepted; 0: none
   std::string topology;
   NodeInfo node;
+};
+// The same for the successor of a topology (cluster/successor_vote.h); since version 29.
+struct SuccessorAsk {
+  FoundAsk ask;
+  uint64_t at_epoch = 0;
+};
+struct SuccessorTell {
+  FoundTell tell;
+  uint64_t at_epoch = 0;
 };
 // What the member that runs joins has the others do before it installs the next topology. If one is
 // replaced they suspend their leases, and tell whether they reach that one. Else writes wait, and
@@ -768,7 +784,8 @@ using AnyMessage =
                  GossipTell, CleanAsk, CleanTell, LinkReport, Relayed<Forward>, Relayed<Verdict>,
                  CatchingUp, RemovalVote, StepAsk, StepTell, Writes, Acks, ReportAsk, ReportTell,
                  SnapshotFreeze, SnapshotRead, SnapshotTell, SnapshotKeep, ClusterVersion, GroupAsk,
-                 GroupTell, HistoryAsk, HistoryTell, RangeRead, RangeFrame>;
+                 GroupTell, HistoryAsk, HistoryTell, RangeRead, RangeFrame, MarkNews, SuccessorAsk,
+                 SuccessorTell, GiveUpAsk, GiveUpTell>;
 
 template <typename T, typename Variant>
 inline constexpr bool kIsAlternative = false;

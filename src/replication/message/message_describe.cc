@@ -101,7 +101,12 @@ constexpr std::array<std::string_view, std::variant_size_v<AnyMessage>> kNames =
                                                                                   "HistoryAsk",
                                                                                   "HistoryTell",
                                                                                   "RangeRead",
-                                                                                  "RangeFrame"};
+                                                                                  "RangeFrame",
+                                                                                  "MarkNews",
+                                                                                  "SuccessorAsk",
+                                                                                  "SuccessorTell",
+                                                                                  "GiveUpAsk",
+                                                                                  "GiveUpTell"};
 static_assert(!kNames.back().empty(), "a message has no name");
 
 // A longer text is cut, so that a line stays a line.

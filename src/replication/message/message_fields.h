@@ -5,6 +5,7 @@
 // message gets a field. For message_codec.cc and message_describe.cc; field_codec.h explains the
 // verbs.
 
+#include "message/disaster_fields.h"
 #include "message/field_codec.h"
 #include "message/message.h"
 #include "message/node_fields.h"
@@ -293,6 +294,18 @@ void Extension(auto& io, Is<SnapshotRead> auto& read) { io.Flag("digests", read.
 
 inline bool HasExtension(const SnapshotTell& tell) { return tell.pace != 0; }
 void Extension(auto& io, Is<SnapshotTell> auto& tell) { io.Number("pace", tell.pace); }
+
+inline bool HasExtension(const DigestTell& tell) { return !tell.marks.empty(); }
+void Extension(auto& io, Is<DigestTell> auto& tell) { io.List("marks", tell.marks, kAsFields); }
+
+inline bool HasExtension(const SettleTell& tell) { return tell.mark != TimelineMark(); }
+void Extension(auto& io, Is<SettleTell> auto& tell) { io.Group("mark", tell.mark); }
+
+inline bool HasExtension(const Settle& settle) { return !settle.marks.empty(); }
+void Extension(auto& io, Is<Settle> auto& settle) { io.List("marks", settle.marks, kAsFields); }
+
+inline bool HasExtension(const JoinAsk& ask) { return ask.version != 0; }
+void Extension(auto& io, Is<JoinAsk> auto& ask) { io.Number("version", ask.version); }
 
 // --- many keys
 
@@ -745,6 +758,16 @@ void Fields(auto& io, Is<Publish> auto& publish) {
 void Fields(auto& io, Is<Published> auto& published) {
   io.Id(published.id);
   io.Number("clients", published.clients);
+}
+
+void Fields(auto& io, Is<SuccessorAsk> auto& ask) {
+  io.Group("", ask.ask);
+  io.Id(ask.at_epoch);
+}
+
+void Fields(auto& io, Is<SuccessorTell> auto& tell) {
+  io.Group("", tell.tell);
+  io.Id(tell.at_epoch);
 }
 
 void Fields(auto& io, Is<ClusterVersion> auto& told) { io.Number("version", told.version); }

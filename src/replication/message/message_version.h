@@ -13,8 +13,10 @@
 //       their pages; LOCAL_QUORUM in Forward; the primary zone; longer leases between sites
 //   29  ClusterVersion, which is sent to each node that has this version; outlines of groups in
 //       Tell and Nack; GroupAsk and GroupTell; HistoryAsk and HistoryTell; RangeRead and
-//       RangeFrame; the extensions of Ask, Tell, Guarded, Forward, Forwarded, SnapshotRead and
-//       SnapshotTell; lists and streams with detached subtrees
+//       RangeFrame; the extensions of Ask, Tell, Guarded, Forward, Forwarded, SnapshotRead,
+//       SnapshotTell, DigestTell, SettleTell, Settle and JoinAsk; lists and streams with detached
+//       subtrees; histories in the handshake, and all messages from MarkNews to GiveUpTell; the
+//       origin of a move
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

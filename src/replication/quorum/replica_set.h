@@ -53,16 +53,21 @@ class ReplicaSet {
  public:
   ReplicaSet() = default;  // nobody
   // In preference order. `filling`: those of them that do not count yet. `next`: who holds the
-  // vnode when data has moved; empty: the same.
+  // vnode when data has moved; empty: the same. `seats`: see Topology::SeatsOf; 0: the replicas.
   ReplicaSet(uint64_t epoch, const PeerList& replicas, const PeerList& filling = {},
-             const PeerList& next = {})
-      : epoch_(epoch), replicas_(replicas), n_(static_cast<uint32_t>(replicas.size())) {
-    for (Peer peer : replicas) holders_ |= filling.Has(peer) ? 0 : BitOf(peer);
+             const PeerList& next = {}, uint32_t seats = 0)
+      : epoch_(epoch),
+        replicas_(replicas),
+        n_(std::max(seats, static_cast<uint32_t>(replicas.size()))) {
+    for (Peer peer : replicas) {
+      uint16_t& kind = filling.Has(peer) ? filling_ : holders_;
+      kind = static_cast<uint16_t>(kind | BitOf(peer));
+    }
     for (Peer peer : next) {
       if (!Has(peer)) replicas_.push_back(peer);
       next_ |= BitOf(peer);
     }
-    if (next_ == (uint32_t{1} << n_) - 1) next_ = 0;
+    if (next_ == (uint32_t{holders_} | filling_) && n_ == replicas.size()) next_ = 0;
   }
 
   uint64_t epoch() const { return epoch_; }
@@ -126,10 +131,7 @@ class ReplicaSet {
     return place < size() ? uint32_t{1} << place : 0;
   }
   // Who is filled in the place of a lost disk has none, whatever it will hold.
-  uint32_t voters() const {
-    const uint32_t filling = ((uint32_t{1} << n_) - 1) & ~holders_;
-    return (holders_ | next_) & ~filling;
-  }
+  uint32_t voters() const { return (holders_ | next_) & ~uint32_t{filling_}; }
   uint32_t CountIn(uint32_t which, std::span<const Peer> who) const {
     return static_cast<uint32_t>(std::count_if(
         who.begin(), who.end(), [&](Peer peer) { return (BitOf(peer) & which) != 0; }));
@@ -137,9 +139,11 @@ class ReplicaSet {
 
   uint64_t epoch_ = 0;
   PeerList replicas_;
-  uint32_t n_ = 0;        // the first ones: those that hold it
-  uint32_t holders_ = 0;  // those of them that count
-  uint32_t next_ = 0;     // 0: the same
+  uint32_t n_ = 0;
+  // The first ones hold it: those of them that count, and the others.
+  uint16_t holders_ = 0;
+  uint16_t filling_ = 0;
+  uint32_t next_ = 0;  // 0: the same
 };
 
 }  // namespace kindred

@@ -82,6 +82,20 @@ absl::Status PromoteSuccessor(const std::string& dir) {
   return error ? StatusOf(dir, error) : ResumePromotion(dir);
 }
 
+std::string KeepAsOutdated(const std::string& dir) {
+  std::string kept = dir + "/outdated";
+  for (int number = 2; Exists(kept); ++number) kept = fmt::format("{}/outdated.{}", dir, number);
+  std::error_code error;
+  fs::rename(DamagedDir(dir), kept, error);
+  SyncDirectory(dir);
+  return error ? DamagedDir(dir) : kept;
+}
+
+void DiscardSuccessor(const std::string& dir) {
+  std::error_code error;
+  fs::remove_all(SuccessorDir(dir), error);
+}
+
 absl::Status ResumePromotion(const std::string& dir) {
   std::error_code error;
   if (Exists(HalfwayDir(dir))) {

@@ -3,6 +3,8 @@
 //   DIR/successor     the new store, as long as the cluster may not take it
 //   DIR/damaged.tmp   it has been taken, and the files of the old one are being moved here
 //   DIR/damaged       they all are; then those of the new one go to DIR
+//   DIR/outdated      takes its place afterwards if the old files were whole, but out of date;
+//                     `outdated.2` and so on if that exists
 //
 // So each step can be seen, and what a crash has interrupted goes on. No data is ever deleted.
 //
@@ -26,6 +28,10 @@ absl::Status CheckRoomForSuccessor(const std::string& dir);
 absl::Status PromoteSuccessor(const std::string& dir);
 // Nothing if none has begun.
 absl::Status ResumePromotion(const std::string& dir);
+// After a promotion. Returns where the old files are.
+std::string KeepAsOutdated(const std::string& dir);
+// REQUIRES: the cluster has not taken it, so it holds nothing
+void DiscardSuccessor(const std::string& dir);
 
 }  // namespace kindred
 

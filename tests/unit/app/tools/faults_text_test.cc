@@ -25,6 +25,20 @@ TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
   EXPECT_EQ(LastLine(facts), "Start it if you can: some keys have no majority.\n");
 }
 
+TEST(NextStepText, NamesRecoverOnlyIfCancellingWouldNotDo) {
+  const auto names = [](const OutageFacts& facts, const char* command) {
+    return NextStepText(facts).find(command) != std::string::npos;
+  };
+  EXPECT_EQ(NextStepText({.nodes_down = 1}), "");
+  OutageFacts facts{
+      .without_majority = 5, .blocked_by_move = 5, .nodes_down = 2, .is_moving = true};
+  EXPECT_TRUE(names(facts, "kindred cancel") && !names(facts, "kindred recover"));
+  facts.without_majority = 6;
+  EXPECT_TRUE(names(facts, "kindred recover"));
+  facts.is_recovering = true;
+  EXPECT_FALSE(names(facts, "kindred cancel"));
+}
+
 TEST(SitesText, WarnsOfAZoneThatLooksMistyped) {
   const std::string home = "name=home,nodes=3,replicas=3", away = "name=away,nodes=2,replicas=2";
   EXPECT_EQ(SitesText({home, away}).find("Warning"), std::string::npos);

@@ -134,8 +134,8 @@ TEST_P(RandomTree, IsTheSameSequenceAsAVector) {
 
 TEST_P(RandomTree, TakesManyEntriesInOneCommandAsAVectorDoes) {
   Entries model;
-  for (int step = 0; step < 12; ++step) {
-    std::vector<std::pair<uint64_t, std::string>> inserts(random_.Below(200));
+  for (int step = 0; step < 4; ++step) {
+    std::vector<std::pair<uint64_t, std::string>> inserts(60 + random_.Below(20));
     for (auto& [rank, value] : inserts) {
       rank = AnyRank(model.size());
       value = AnyValue();

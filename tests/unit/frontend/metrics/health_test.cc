@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "metrics/redundancy.h"
+#include "request/redundancy.h"
 #include "topology/planner.h"
 
 namespace kindred {

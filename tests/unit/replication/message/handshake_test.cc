@@ -75,6 +75,53 @@ void ExpectRefused(const Opening& opening, std::string_view why) {
   EXPECT_NE(opening.accepter.refusal().find(why), std::string::npos) << opening.accepter.refusal();
 }
 
+struct FakeVetter final : LinkVetter {
+  LinkHistory Tell(std::string_view) override { return {.position = position}; }
+  std::string Admit(std::string_view, const LinkHistory& theirs) override {
+    heard = theirs.position;
+    return refusal;
+  }
+  bool Refuses(std::string_view) const override { return !refusal.empty(); }
+
+  uint64_t position = 0, heard = 0;
+  std::string refusal;
+};
+
+HandshakeSettings VettedBy(FakeVetter& vetter, char id, std::string secret = "") {
+  HandshakeSettings settings = SettingsOf(id, std::move(secret));
+  settings.vetter = &vetter;
+  return settings;
+}
+
+TEST(Handshake, ARefusedDialerStillHearsTheAcceptersHistory) {
+  FakeVetter dialer, accepter;
+  dialer.position = 5;
+  accepter.position = 7;
+  accepter.refusal = "too old";
+  Opening opening(VettedBy(dialer, 'a'), VettedBy(accepter, 'b'));
+  opening.Run();
+  ExpectRefused(opening, "too old");
+  EXPECT_EQ(std::pair(dialer.heard, accepter.heard), std::pair(uint64_t{7}, uint64_t{5}));
+}
+
+TEST(Handshake, NoHistoryIsHeardFromWhoLacksTheSecret) {
+  FakeVetter dialer, accepter;
+  dialer.position = accepter.position = 5;
+  Opening opening(VettedBy(dialer, 'a', "one"), VettedBy(accepter, 'b', "other"));
+  opening.Run();
+  EXPECT_EQ(dialer.heard + accepter.heard, 0u);
+}
+
+TEST(Handshake, ANodeThatIsRefusedForGoodIsSoWithAnOlderRelease) {
+  FakeVetter accepter;
+  accepter.refusal = "for good";
+  HandshakeSettings older = SettingsOf('a');
+  older.message_version = kProtocol27;
+  Opening opening(older, VettedBy(accepter, 'b'));
+  opening.Run();
+  ExpectRefused(opening, "given up");
+}
+
 TEST(Handshake, EachSideLearnsWhoTheOtherIs) {
   HandshakeSettings settings = SettingsOf('1');
   settings.cluster_id = std::string(32, 'c');

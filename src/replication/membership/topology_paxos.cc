@@ -1,4 +1,4 @@
-#include "membership/founding.h"
+#include "membership/topology_paxos.h"
 
 #include <algorithm>
 #include <charconv>
@@ -21,7 +21,7 @@ uint64_t BallotAfter(uint64_t highest, const std::string& node_id) {
 
 }  // namespace
 
-std::string Founding::Vote::Encode() const {
+std::string TopologyPaxos::Vote::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);
   out.U8(kFoundingFormat);
@@ -31,7 +31,7 @@ std::string Founding::Vote::Encode() const {
   return bytes;
 }
 
-bool Founding::Vote::Decode(std::string_view bytes, Vote* vote) {
+bool TopologyPaxos::Vote::Decode(std::string_view bytes, Vote* vote) {
   ByteReader in(bytes);
   const bool known = in.U8() == kFoundingFormat;
   vote->promised = in.U64();
@@ -40,10 +40,10 @@ bool Founding::Vote::Decode(std::string_view bytes, Vote* vote) {
   return known && in.AtEnd();
 }
 
-Founding::Founding(const NodeInfo& self, const Topology& alone, Vote vote)
+TopologyPaxos::TopologyPaxos(const NodeInfo& self, const Topology& alone, Vote vote)
     : self_(self), alone_(alone), vote_(std::move(vote)) {}
 
-FoundTell Founding::OnAsk(const FoundAsk& ask) {
+FoundTell TopologyPaxos::OnAsk(const FoundAsk& ask) {
   if (ask.ballot >= vote_.promised) {
     vote_.promised = ask.ballot;
     if (!ask.topology.empty()) {
@@ -54,13 +54,18 @@ FoundTell Founding::OnAsk(const FoundAsk& ask) {
   return {ask.ballot, false, vote_.promised, vote_.accepted, vote_.topology, self_};
 }
 
-FoundAsk Founding::Begin() {
+FoundAsk TopologyPaxos::Begin() {
   asked_ = {BallotAfter(std::max(highest_, vote_.promised), self_.id), ""};
   told_.clear();
   return asked_;
 }
 
-std::optional<FoundAsk> Founding::OnTell(const FoundTell& tell, size_t nodes) {
+FoundAsk TopologyPaxos::Propose(const Topology& wanted) {
+  wanted_ = wanted.Encode();
+  return Begin();
+}
+
+std::optional<FoundAsk> TopologyPaxos::OnTell(const FoundTell& tell, size_t nodes) {
   highest_ = std::max(highest_, tell.promised);
   const bool proposes = !asked_.topology.empty();
   const uint64_t agreed = proposes ? tell.accepted : tell.promised;
@@ -69,7 +74,7 @@ std::optional<FoundAsk> Founding::OnTell(const FoundTell& tell, size_t nodes) {
   if (told_.size() * 2 <= nodes) return std::nullopt;
   if (proposes) {
     const auto topology = Topology::Decode(asked_.topology);
-    if (topology.ok()) founded_ = *topology;
+    if (topology.ok()) chosen_ = *topology;
     asked_ = {};
     return std::nullopt;
   }
@@ -79,10 +84,11 @@ std::optional<FoundAsk> Founding::OnTell(const FoundTell& tell, size_t nodes) {
 }
 
 // Of those who have promised.
-std::string Founding::Proposal() const {
+std::string TopologyPaxos::Proposal() const {
   const auto latest =
       std::ranges::max_element(told_, {}, [](const auto& each) { return each.second.accepted; });
   if (latest->second.accepted != 0) return latest->second.topology;
+  if (!wanted_.empty()) return wanted_;
   Topology topology = alone_;
   for (const auto& [id, tell] : told_) {
     if (id == self_.id) continue;

@@ -1,6 +1,6 @@
-// How nodes that know only each other's addresses found one cluster, and never two, though each of
-// them may be late, killed, started again or cut off. It is one decision by Paxos (Lamport, "Paxos
-// Made Simple"): which topology is the first.
+// One decision on a topology, by Paxos (Lamport, "Paxos Made Simple"). So nodes that know only each
+// other's addresses found one cluster, and never two, though each of them may be late, killed,
+// started again or cut off. cluster/successor_vote.h has its other use.
 //
 //   asker                          each node of the list, the asker too
 //     | FoundAsk ballot --------------> |  promises to take part in no lower ballot
@@ -22,8 +22,8 @@
 //   F6 who does not know yet that he is in the cluster takes nobody in (cluster/seeker.h).
 //
 // Plain state; its owner carries the messages and keeps the vote.
-#ifndef KINDRED_MEMBERSHIP_FOUNDING_H_
-#define KINDRED_MEMBERSHIP_FOUNDING_H_
+#ifndef KINDRED_MEMBERSHIP_TOPOLOGY_PAXOS_H_
+#define KINDRED_MEMBERSHIP_TOPOLOGY_PAXOS_H_
 
 #include <cstdint>
 #include <map>
@@ -36,7 +36,7 @@
 
 namespace kindred {
 
-class Founding {
+class TopologyPaxos {
  public:
   // What this node has promised and accepted.
   struct Vote {
@@ -50,7 +50,7 @@ class Founding {
   };
 
   // `alone`: the topology of this node by itself, whose replicas and vnodes hold if it founds.
-  Founding(const NodeInfo& self, const Topology& alone, Vote vote);
+  TopologyPaxos(const NodeInfo& self, const Topology& alone, Vote vote);
 
   const Vote& vote() const { return vote_; }
 
@@ -60,10 +60,12 @@ class Founding {
 
   // This node asks anew; what it had asked before is void.
   FoundAsk Begin();
+  // The same for a given topology, to which nobody is added.
+  FoundAsk Propose(const Topology& wanted);
   // One of `nodes` has answered: what is asked next, if that was the last one that it took.
   std::optional<FoundAsk> OnTell(const FoundTell& tell, size_t nodes);
   // What a majority has accepted. This node need not be in it.
-  const std::optional<Topology>& founded() const { return founded_; }
+  const std::optional<Topology>& chosen() const { return chosen_; }
 
  private:
   std::string Proposal() const;
@@ -71,12 +73,13 @@ class Founding {
   const NodeInfo self_;
   const Topology alone_;
   Vote vote_;
+  std::string wanted_;                     // Topology::Encode; empty: a cluster is founded
   uint64_t highest_ = 0;                   // ballot that others have told of
   FoundAsk asked_;                         // ballot 0: nothing
   std::map<std::string, FoundTell> told_;  // by node: who has promised, or accepted, what is asked
-  std::optional<Topology> founded_;
+  std::optional<Topology> chosen_;
 };
 
 }  // namespace kindred
 
-#endif  // KINDRED_MEMBERSHIP_FOUNDING_H_
+#endif  // KINDRED_MEMBERSHIP_TOPOLOGY_PAXOS_H_

@@ -1,4 +1,4 @@
-#include "process/salvage.h"
+#include "recover/salvage.h"
 
 #include <array>
 #include <chrono>

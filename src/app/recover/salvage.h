@@ -1,5 +1,5 @@
-#ifndef KINDRED_PROCESS_SALVAGE_H_
-#define KINDRED_PROCESS_SALVAGE_H_
+#ifndef KINDRED_RECOVER_SALVAGE_H_
+#define KINDRED_RECOVER_SALVAGE_H_
 
 // `kindred salvage DIR`: for a data directory that a server refuses because of a damaged log. Keeps
 // all that is whole, says what is missing, and leaves the directory as after a crash: the node
@@ -16,4 +16,4 @@ absl::Status RunSalvage(const std::string& dir);
 
 }  // namespace kindred
 
-#endif  // KINDRED_PROCESS_SALVAGE_H_
+#endif  // KINDRED_RECOVER_SALVAGE_H_

@@ -1,4 +1,4 @@
-#include "membership/founding.h"
+#include "membership/topology_paxos.h"
 
 #include <gtest/gtest.h>
 
@@ -44,12 +44,12 @@ class World {
   }
   size_t size() const { return nodes_.size(); }
   Random& random() { return random_; }
-  const std::set<std::string>& founded() const { return founded_; }
+  const std::set<std::string>& chosen() const { return chosen_; }
 
  private:
   struct Node {
-    Founding::Vote disk;
-    std::unique_ptr<Founding> founding;
+    TopologyPaxos::Vote disk;
+    std::unique_ptr<TopologyPaxos> founding;
     bool founded = false;
   };
   struct Letter {
@@ -61,7 +61,7 @@ class World {
   void Start(size_t index) {
     const NodeInfo self = NodeOf(index);
     nodes_[index].founding =
-        std::make_unique<Founding>(self, PlanFirst(self, 3, 16), nodes_[index].disk);
+        std::make_unique<TopologyPaxos>(self, PlanFirst(self, 3, 16), nodes_[index].disk);
   }
   void Send(std::function<void()> run) {
     for (uint64_t copies = random_.Below(8); copies > 0; copies = copies > 6 ? 1 : 0) {
@@ -85,21 +85,21 @@ class World {
     Tell(asker, own);
   }
   void Tell(size_t asker, const FoundTell& tell) {
-    Founding& founding = *nodes_[asker].founding;
+    TopologyPaxos& founding = *nodes_[asker].founding;
     if (const auto next = founding.OnTell(tell, nodes_.size())) Ask(asker, *next);
-    if (!founding.founded().has_value()) return;
+    if (!founding.chosen().has_value()) return;
     nodes_[asker].founded = true;
-    founded_.insert(founding.founded()->Encode());
+    chosen_.insert(founding.chosen()->Encode());
   }
 
   Random random_;
   std::vector<Node> nodes_;
   std::priority_queue<Letter> mail_;
   uint64_t sent_ = 0;
-  std::set<std::string> founded_;
+  std::set<std::string> chosen_;
 };
 
-TEST(Founding, ComesToOneClusterWhateverHappensOnTheWay) {
+TEST(TopologyPaxos, ComesToOneClusterWhateverHappensOnTheWay) {
   for (uint64_t seed = 1; seed <= 1000; ++seed) {
     World world(seed);
     for (int step = 0; step < 40; ++step) {
@@ -111,30 +111,30 @@ TEST(Founding, ComesToOneClusterWhateverHappensOnTheWay) {
       world.Attempt(world.random().Below(world.size()));
       world.Deliver(1000);
     }
-    ASSERT_EQ(world.founded().size(), 1u) << "seed " << seed;
+    ASSERT_EQ(world.chosen().size(), 1u) << "seed " << seed;
   }
 }
 
-TEST(Founding, TheFirstTopologyHasThoseWhoHavePromised) {
-  Founding a(NodeOf(0), PlanFirst(NodeOf(0), 3, 16), {}), b(NodeOf(1), {}, {});
+TEST(TopologyPaxos, TheFirstTopologyHasThoseWhoHavePromised) {
+  TopologyPaxos a(NodeOf(0), PlanFirst(NodeOf(0), 3, 16), {}), b(NodeOf(1), {}, {});
   const FoundAsk ask = a.Begin();
   EXPECT_FALSE(a.OnTell(a.OnAsk(ask), 3).has_value()) << "one of three is no majority";
   const auto proposal = a.OnTell(b.OnAsk(ask), 3);
   ASSERT_TRUE(proposal.has_value());
   a.OnTell(a.OnAsk(*proposal), 3);
-  EXPECT_FALSE(a.founded().has_value());
+  EXPECT_FALSE(a.chosen().has_value());
   a.OnTell(b.OnAsk(*proposal), 3);
-  ASSERT_TRUE(a.founded().has_value());
-  EXPECT_EQ(a.founded()->nodes().size(), 2u);
-  EXPECT_TRUE(a.founded()->IndexOf(NodeOf(1).id).has_value());
+  ASSERT_TRUE(a.chosen().has_value());
+  EXPECT_EQ(a.chosen()->nodes().size(), 2u);
+  EXPECT_TRUE(a.chosen()->IndexOf(NodeOf(1).id).has_value());
 }
 
-TEST(Founding, AVoteOutlivesItsNode) {
-  const Founding::Vote vote{uint64_t{7} << 32, uint64_t{5} << 32, "topology"};
-  Founding::Vote read;
-  ASSERT_TRUE(Founding::Vote::Decode(vote.Encode(), &read));
+TEST(TopologyPaxos, AVoteOutlivesItsNode) {
+  const TopologyPaxos::Vote vote{uint64_t{7} << 32, uint64_t{5} << 32, "topology"};
+  TopologyPaxos::Vote read;
+  ASSERT_TRUE(TopologyPaxos::Vote::Decode(vote.Encode(), &read));
   EXPECT_EQ(read, vote);
-  EXPECT_FALSE(Founding::Vote::Decode("", &read));
+  EXPECT_FALSE(TopologyPaxos::Vote::Decode("", &read));
 }
 
 }  // namespace

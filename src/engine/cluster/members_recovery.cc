@@ -1,0 +1,193 @@
+// The ways out of a change that is stuck, and of a lost majority. tests/models/disasters.py has
+// their rules as a model that runs.
+//
+// While data moves, every write has a majority of the old replicas. So these can take the move
+// back (cluster/successor_vote.h). The runner does that by itself if the move costs a vnode its
+// majority.
+//
+// Only an operator overrules a majority:
+//
+//   1. The runner asks all members that it reaches, the survivors, whether they reach a lost one.
+//   2. If none does, each refuses the lost ones from now on, durably (rollback/rollback_guard.h).
+//   3. The leases that these held run out. Their grants end as any do: who takes over a vnode
+//      names later dots than the survivors have granted.
+//   4. All survivors agree on a topology without them (topology/recovery_plan.h), which is
+//      installed like any other.
+//
+// Each step may be repeated, so after any interruption the operator just asks again.
+#include <algorithm>
+#include <utility>
+
+#include "base/quoted.h"
+#include "cluster/members.h"
+#include "fmt/format.h"
+#include "request/redundancy.h"
+#include "topology/moves.h"
+#include "topology/recovery_plan.h"
+
+namespace kindred {
+namespace {
+
+// Beyond the time after which a node is gone. A node that just restarts does not undo a long move.
+constexpr uint64_t kCancelAfterMs = 3000;
+constexpr uint64_t kGiveUpMs = 7000;
+
+// Empty: the operator has named just the lost members, or nobody.
+std::string WhyOthersAreLost(const Topology& topology, std::span<const std::string> named,
+                             const std::vector<std::string>& lost) {
+  if (named.empty()) return {};
+  std::set<std::string> open(lost.begin(), lost.end());
+  for (const std::string& beginning : named) {
+    const auto is_meant = [&](const NodeInfo& node) { return node.id.starts_with(beginning); };
+    const auto node = std::ranges::find_if(topology.nodes(), is_meant);
+    if (node == topology.nodes().end() && lost.empty()) continue;  // it has been given up
+    if (std::ranges::count_if(topology.nodes(), is_meant) != 1)
+      return fmt::format("{} is not the beginning of one member's id", Quoted(beginning));
+    if (std::ranges::count(lost, node->id) == 0)
+      return fmt::format("node {} is reachable, so it is not given up", node->id.substr(0, 8));
+    open.erase(node->id);
+  }
+  if (open.empty()) return {};
+  return fmt::format("node {} is unreachable, too, and was not named", open.begin()->substr(0, 8));
+}
+
+}  // namespace
+
+SuccessorVote::Voters Members::VotersOf(const ClusterView& view) {
+  SuccessorVote::Voters voters;
+  const Topology& topology = view.topology();
+  for (const MoveOrigin::Member& member : topology.origin()->members)
+    voters.peers.insert(view.PeerOfNode(*topology.IndexOf(member.id)));
+  voters.needed = voters.peers.size() / 2 + 1;
+  return voters;
+}
+
+bool Members::HasVoters(const ClusterView& view) {
+  const SuccessorVote::Voters voters = VotersOf(view);
+  const auto is_there = [&](Peer peer) { return !view.gone(peer); };
+  return static_cast<size_t>(std::ranges::count_if(voters.peers, is_there)) >= voters.needed;
+}
+
+// --- cancelling
+
+void Members::StartCancel(const Joiner& asker, Topology before, const Turn& turn) {
+  if (!HasVoters(*turn.view)) {
+    return AnswerJoin(asker,
+                      "cancelling needs a majority of the members from before the change; start "
+                      "them, or see kindred recover if they are lost for good",
+                      turn);
+  }
+  StartChange(asker, std::move(before), turn);
+}
+
+// REQUIRES: data moves, and this node is the runner
+bool Members::CancelIfBlocking(const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const bool may_cancel = view.topology().origin().has_value() && !view.topology().is_recovering();
+  const bool blocks = may_cancel && !view.are_all_alive() && HasVoters(view) &&
+                      LastingRedundancyOf(view).blocked_by_move > 0;
+  if (!blocks || !parts_.settings.rules.cancel_blocking) {
+    blocked_.reset();
+    return false;
+  }
+  if (!blocked_.has_value() || blocked_->epoch != view.epoch())
+    blocked_ = {view.epoch(), turn.now_ms};
+  if (turn.now_ms < blocked_->since_ms + kCancelAfterMs) return false;
+  StartByItself(*PlanCancel(view.topology()), turn);
+  return true;
+}
+
+// --- forced recovery: the runner
+
+void Members::StartRecovery(const Joiner& asker, std::span<const std::string> named,
+                            const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const auto refuse = [&](std::string why) { AnswerJoin(asker, std::move(why), turn); };
+  if (const auto refusal = parts_.guard.refusal()) {
+    return refuse(fmt::format(
+        "this node is outdated: recover at one that is not, such as that with the peer port {}",
+        refusal->by));
+  }
+  std::vector<std::string> lost = UnreachedMembers(view);
+  if (std::string why = WhyOthersAreLost(view.topology(), named, lost); !why.empty())
+    return refuse(std::move(why));
+  if (lost.empty() && LossOfRecovery(view.topology(), lost).without_majority.empty())
+    return AnswerJoin(asker, {}, turn);
+  std::set<Peer> survivors;
+  for (Peer peer : view.members()) {
+    if (view.link_up(peer)) {
+      survivors.insert(peer);
+    } else if (!IsMemberGone(view, peer)) {
+      return refuse("a link is broken, or has only just gone down; try again");
+    }
+  }
+  const auto is_older = [&](Peer peer) {
+    const uint8_t version = parts_.cluster.LinkedVersionOf(peer);
+    return peer != kSelf && (version != 0 ? version : view.peer_version()) < kProtocol29;
+  };
+  if (std::ranges::any_of(survivors, is_older)) return refuse("upgrade all survivors first");
+  const bool is_stuck = running_.has_value() && running_->survivors.empty() &&
+                        running_->step == Running::Step::kAgrees;
+  if (is_stuck) EndJoin("a forced recovery has begun; it may still change", turn);
+  if (running_.has_value()) return refuse("the cluster is being changed at this moment; try again");
+  running_ = {asker, PlanRecovery(view.topology(), lost, parts_.settings.rules.recover_from_all), 0,
+              turn.now_ms + kGiveUpMs};
+  running_->from_epoch = view.epoch();
+  running_->lost = std::move(lost);
+  running_->survivors = std::move(survivors);
+  AskToGiveUp(Running::Step::kChecks, turn);
+}
+
+void Members::AskToGiveUp(Running::Step step, const Turn& turn) {
+  Running& recovery = *running_;
+  recovery.step = step;
+  recovery.id = ++last_id_;
+  recovery.open = recovery.survivors;
+  const GiveUpAsk ask{recovery.id, recovery.lost, step == Running::Step::kGivesUp};
+  for (Peer peer : recovery.survivors) {
+    if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
+  }
+  // The vote makes it durable here.
+  OnMessage(kSelf, 0, GiveUp(ask, turn), turn);
+}
+
+void Members::OnMessage(Peer from, LinkId, const GiveUpTell& message, const Turn& turn) {
+  if (!TakeAnswer(from, message.id)) return;
+  if (!message.reached.empty()) {
+    return EndJoin(
+        fmt::format(
+            "node {} still reaches node {}, so that is not given up; stop it, and try again",
+            parts_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8)),
+        turn);
+  }
+  if (!running_->open.empty()) return;
+  if (running_->step == Running::Step::kChecks) return AskToGiveUp(Running::Step::kGivesUp, turn);
+  BeginAgreeing(turn);
+  running_->install_at_ms += Leases::AllEndedMs(turn.topology().HasSites());
+}
+
+// --- each survivor
+
+GiveUpTell Members::GiveUp(const GiveUpAsk& ask, const Turn& turn) {
+  const uint64_t silent_ms = 2 * parts_.settings.suspect_after_ms;
+  std::vector<std::string> members;
+  for (const std::string& id : ask.nodes) {
+    const auto index = turn.topology().IndexOf(id);
+    const Peer peer = index.has_value() ? turn.view->PeerOfNode(*index) : kSelf;
+    // It may be able to dial this node, though not the other way round.
+    const auto heard = heartbeat_ms_.find(peer);
+    const bool has_called = heard != heartbeat_ms_.end() && turn.now_ms < heard->second + silent_ms;
+    if (index.has_value() && (turn.view->link_up(peer) || has_called)) return {ask.id, id};
+    if (id.size() == parts_.cluster.self_id().size()) members.push_back(id);
+  }
+  if (ask.commits) parts_.guard.GiveUp(members);
+  return {ask.id, {}};
+}
+
+void Members::OnMessage(Peer from, LinkId link, const GiveUpAsk& message, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return;
+  GiveUpTell tell = GiveUp(message, turn);
+  turn.out->answers.push_back({link, parts_.store.last_sequence(), std::move(tell)});
+}
+
+}  // namespace kindred

@@ -1,0 +1,136 @@
+// Keeps a node out whose disk has gone back in time, as after a restored snapshot or on a copy of a
+// directory. It has forgotten acks and grants, and holds keys whose tombstones are gone.
+// tests/models/disasters.py has the rules as a model that runs:
+//
+//   1. A node tells its members a *mark* of its history (timelines/timelines.h), when that mark
+//      and all before it are synced. They store it.
+//   2. Each start continues the history on a new timeline.
+//   3. A replica stores the marks of all who have agreed to it before it collects a tombstone
+//      (maintenance/settler.h). A node that is filled takes over the marks of its sources.
+//   4. A link opens only if the history of each end contains the mark that the other end has of it.
+//      A node that one member refuses takes no link at all. But the word of a member that this node
+//      refuses itself ends only their own link, so a stray copy cannot stop a cluster.
+//
+// An operator can declare an *amnesty*, which voids all marks, and spreads with links and marks.
+// Nodes that a forced recovery has given up are refused in the same place, for ever.
+//
+// What this node was told of itself is not stored: after a restart it is told again.
+//
+// Any thread; one lock, which is taken under none of the others.
+#ifndef KINDRED_ROLLBACK_ROLLBACK_GUARD_H_
+#define KINDRED_ROLLBACK_ROLLBACK_GUARD_H_
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "message/link_vetter.h"
+#include "request/settings.h"
+#include "request/turn.h"
+#include "state/cluster_state.h"
+#include "state/identity.h"
+#include "store/store.h"
+
+namespace kindred {
+
+class RollbackGuard final : public LinkVetter {
+ public:
+  // Why a member refuses this node.
+  struct Refusal {
+    enum class Why : uint8_t {
+      kOutdated,  // its disk has gone back
+      kCopy,      // likewise, or the node runs twice; and it was last at another address
+      kGivenUp,
+    };
+    Why why = Why::kOutdated;
+    std::string by = {};             // that member's address
+    std::string known_address = {};  // of this node, there
+    bool may_refill = false;
+  };
+  // It may be told when `after` is durable.
+  struct OwnMark {
+    TimelineMark mark;
+    uint64_t after = 0;
+  };
+
+  // All of them outlive it.
+  RollbackGuard(const Settings& settings, Store& store, ClusterState& cluster,
+                const Identity& identity);
+
+  LinkHistory Tell(std::string_view node_id) override;
+  std::string Admit(std::string_view node_id, const LinkHistory& theirs) override;
+  bool Refuses(std::string_view node_id) const override;
+  // It rises when Refuses may have changed.
+  uint64_t refusals() const { return refusals_.load(std::memory_order_acquire); }
+
+  // Of loop 0.
+  void OnTick(const Turn& turn);
+  void OnNews(Peer from, const MarkNews& news, const Turn& turn);
+
+  // Marks may go with messages.
+  bool is_on(const ClusterView& view) const;
+  // One that covers all that this node has written.
+  OwnMark MarkNow();
+  // What this node knows of these members, itself included.
+  std::vector<TimelineMark> MarksOf(std::span<const Peer> peers, const ClusterView& view) const;
+  // Stores marks that a third node has passed on, ahead of whatever is committed next. False: one
+  // is on a timeline that this node has not vetted.
+  bool Witness(std::span<const TimelineMark> marks);
+
+  // The gravest one; nothing: no member refuses this node.
+  std::optional<Refusal> refusal() const;
+  // The member at `by` is linked to this node at another address.
+  void NoteTwin(std::string by);
+  // Ids of the members that this node has lately refused, as their disks have gone back.
+  std::vector<std::string> outdated() const;
+
+  // Each returns the sequence of its batch.
+  uint64_t DeclareAmnesty(uint64_t now_ms);
+  uint64_t GiveUp(std::span<const std::string> node_ids);
+  bool has_given_up_any() const;
+
+ private:
+  std::string JudgeLocked(std::string_view node_id, const LinkHistory& theirs,
+                          const ClusterView& view);
+  void TakeAmnestyLocked(uint64_t amnesty);
+  void SeeLocked(const TimelineMark& mark);
+  void ForgetNonMembersLocked(const ClusterView& view);
+  void AdvanceLocked(Batch* batch);
+  void CommitLocked(Batch batch);  // with the marks that are not stored yet
+  TimelineMark OwnMarkLocked() const;
+
+  const Settings& settings_;
+  Store& store_;
+  ClusterState& cluster_;
+  const std::string address_;
+  const uint64_t live_timeline_;
+  std::atomic<uint64_t> refusals_{0};
+
+  mutable std::mutex mutex_;
+  WitnessState state_;            // guarded by mutex_, as all below
+  std::set<uint64_t> unstored_;   // nodes whose marks have changed
+  bool has_written_ = true;       // since the last advance
+  uint64_t own_sequence_ = 0;     // of the last batch that was committed here
+  uint64_t marked_sequence_ = 0;  // of the last advance
+  uint64_t stored_position_ = 0;
+  TimelineMark told_;  // durable
+  std::optional<OwnMark> untold_;
+  bool tells_next_ = false;           // as soon as it is durable
+  uint64_t last_round_sequence_ = 0;  // a disk that is stuck gets no further ones
+  uint64_t now_ms_ = 0;
+  uint64_t next_mark_ms_ = 0;
+  uint64_t epoch_ = 0;
+  std::map<std::string, Refusal, std::less<>> refused_by_;    // by id
+  std::map<std::string, uint64_t, std::less<>> outdated_ms_;  // when each was last refused
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROLLBACK_ROLLBACK_GUARD_H_

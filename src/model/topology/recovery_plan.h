@@ -1,0 +1,41 @@
+// A forced recovery: the topology without nodes that are lost for good, though the others are no
+// majority of some vnodes.
+//
+// It is a move (topology/moves.h) from the surviving replicas. Where these are no majority, an
+// acknowledged write may be on any one of them. So the vnode gets as many empty *seats* as it takes
+// for all of them, and only all, to be a majority. Reads, grants, the conclusion of groups and the
+// filling of new replicas then meet all that is left, by their usual rules.
+//
+// Pure functions.
+#ifndef KINDRED_TOPOLOGY_RECOVERY_PLAN_H_
+#define KINDRED_TOPOLOGY_RECOVERY_PLAN_H_
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "topology/topology.h"
+
+namespace kindred {
+
+// A recovery skips so many epochs: the lost nodes may have agreed on some that no survivor knows.
+inline constexpr uint64_t kRecoverySkippedEpochs = 1000;
+
+// Vnodes, ascending. Each list is part of the one before it.
+struct RecoveryLoss {
+  std::vector<uint32_t> without_majority;
+  std::vector<uint32_t> at_risk;       // a majority is lost, so acknowledged writes may be
+  std::vector<uint32_t> without_copy;  // no survivor has held it whole
+};
+
+// REQUIRES, for both: `lost` are ids of members, and some member is not among them.
+RecoveryLoss LossOfRecovery(const Topology& topology, std::span<const std::string> lost);
+// A change that was under way is dropped. A single survivor has nothing to move.
+// `asks_all`: only the simulator leaves it out.
+Topology PlanRecovery(const Topology& topology, std::span<const std::string> lost,
+                      bool asks_all = true);
+
+}  // namespace kindred
+
+#endif  // KINDRED_TOPOLOGY_RECOVERY_PLAN_H_
