@@ -7,7 +7,7 @@
 set(KINDRED_SERVER_SLOTS 2)
 set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
-  tls remove_dead founding import live_import live_import_sources local join acl metrics
+  disasters tls remove_dead founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data install package surroundings config links subcommands command_list)
@@ -26,6 +26,7 @@ set(KINDRED_LONG
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
+  disasters:*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*

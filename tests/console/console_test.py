@@ -46,6 +46,15 @@ def test_the_overview_says_what_the_loss_of_each_site_would_mean(directory):
         console.wait_for("#sites .badge", ["No copy", "Majority remains"])
 
 
+def test_the_overview_names_the_way_out_of_a_lost_majority(directory):
+    cluster = Cluster(directory, options=("--vnodes", 64)).start()
+    with Console(cluster[0]) as console:
+        cluster[1].kill()
+        cluster[2].kill()
+        wait_until(lambda: any("64 vnodes without a majority" in text and "kindred recover" in text
+                               for text in console.texts("#activity")))
+
+
 def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
     cluster = Cluster(directory).start()
     victim = cluster[2]

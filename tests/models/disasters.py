@@ -4,7 +4,7 @@
     python3 disasters.py 20000     each design must show 0 wrong; then each rule is left out, and
                                    what comes of it is caught
 
-Disks that go back (src/engine/state/rollback_guard.h). One key on three replicas, any of which is
+Disks that go back (src/engine/rollback/rollback_guard.h). One key on three replicas, any of which is
 replaced by a new node. Nodes lose what is not synced, and one of them is restored from old images.
   G1  Two nodes link only if the history of each contains the mark that the other has of it.
   G2  A mark is told only when it is synced. Else a power failure looks like a restore.
