@@ -231,10 +231,9 @@ std::string Members::WhyNothingMoves(const ClusterView& view) {
   const bool lacks_voters = view.topology().origin().has_value() && !HasVoters(view);
   if (lost == 0 && !lacks_voters) return {};
   return fmt::format(
-      "{}, and nothing was changed: start the nodes that are down, or see kindred recover if they "
-      "are lost for good",
-      lost == 0 ? "most members are down"
-                : fmt::format("{} vnodes have no majority of their replicas", lost));
+      "a change of the cluster needs a majority of the replicas, but {}. Nothing was changed: "
+      "start the nodes that are down, or see kindred recover if they are lost for good",
+      lost == 0 ? "most members are down" : fmt::format("{} vnodes have none", lost));
 }
 
 std::string Members::WhyNotWithAll(const ClusterView& view) const {

@@ -77,6 +77,12 @@ def test_all_log_in_as_the_given_user(directory):
         assert as_admin("status", address).count(" alive ") == 3
         as_admin("hot", address)
         as_admin("repair", address)
+        as_admin("recover", address)
+        assert "WRONGPASS" in run_binary("cancel", address, "--user", "nobody")[2]
+        assert "no change is in progress" in run_binary("cancel", address, "--user", "admin")[2]
+        untried.discard("cancel")
+        for command in ("cancel", "recover"):
+            assert "NOPERM" in run_binary(command, address, "--user", "watcher")[2], command
         lost = id_at(at(third))
         assert "would move" in as_admin("leave", address, lost, "--plan")
         third.kill()
