@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-65e5f1dc}
+clean=${CLEAN:-726e84ad}
 build=build-lint
 skipped=77
 

@@ -463,7 +463,7 @@ class RandomOperator {
       const bool may_be_lost = has_lost_disks_ || op_.has_kept_old ||
                                op_.at_risk.contains(topology.VnodeOf(topology.SlotOf(key)));
       if (!value.starts_with("$") || (!may_be_lost && !possible.contains(value)))
-        return key + " is " + value;
+        return fmt::format("{} is {}", key, value);
       if (op_.Ask(1, {"getset", key, "end"}) != value) return key + " changes";
       if (op_.Ask(2, {"get", key}) != Bulk("end")) return key + " is not written";
     }
