@@ -17,8 +17,8 @@ EXPECTED = {
     "psetex deprecated", "quit deprecated", "setex deprecated", "setnx deprecated",
     "acl|deluser tips", "acl|save tips", "acl|setuser tips", "client|setname tips",
     "config|resetstat tips", "config|rewrite tips", "latency|reset tips", "msetnx tips",
-    # IFEQ is Valkey's.
-    "set arguments",
+    # IFEQ is Valkey's. So is BYPOLYGON, with which the center is optional.
+    "set arguments", "geosearch arguments", "geosearchstore arguments",
     # Later releases describe its argument differently.
     "psubscribe arguments",
     # Later releases allow blocking commands in scripts, and have other arguments or key flags.
@@ -41,8 +41,12 @@ EXPECTED = {
 EXPECTED_KEYS = re.compile(r"GETKEYSANDFLAGS (pfcount|sinterstore|XREADGROUP) .*|\w+ pfmerge w0|"
                            r"\w+ (z(rev)?rank|z(diff|inter|union)store) w0 w1 w2.*")
 COLLECTIONS = {"hash", "list", "set", "sorted-set", "stream", "geo", "hyperloglog"}
-# Subcommands that only one of them has: Redis 7.2 has some more, and one is Kindred's own.
-ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid", "client|pipeline-order"}
+# Subcommands that only one of them has: those of Redis 7.2 and Valkey, and one of Kindred's own.
+ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid", "client|capa",
+                "script|show", "client|pipeline-order"}
+# An option that a later release has added to a command.
+NEWER_TOKEN = {"zscan": "NOSCORES", "zinter": "COUNT", "zinterstore": "COUNT", "zunion": "COUNT",
+               "zunionstore": "COUNT"}
 
 
 def names(client):
@@ -76,12 +80,15 @@ def info(client, name):
             "subcommands": sorted({row[0] for row in reply[9]} - ONLY_ONE_HAS)}
 
 
-def skeleton(arguments):
+def skeleton(arguments, newer_token):
     """Arguments without their names, which Redis changes from version to version."""
     found = []
     for argument in map(pairs, arguments):
+        if newer_token and argument.get("token") == newer_token:
+            continue
         found.append([argument["type"], argument.get("token"), argument.get("key_spec_index"),
-                      sorted(argument.get("flags", [])), skeleton(argument.get("arguments", []))])
+                      sorted(argument.get("flags", [])),
+                      skeleton(argument.get("arguments", []), newer_token)])
     return found
 
 
@@ -91,7 +98,7 @@ def docs(client, name):
             "complexity": bool(found.get("complexity")),  # Kindred has its own costs
             "deprecated": [found.get(field) for field in
                            ("doc_flags", "deprecated_since", "replaced_by")],
-            "arguments": skeleton(found.get("arguments", []))}
+            "arguments": skeleton(found.get("arguments", []), NEWER_TOKEN.get(name))}
 
 
 def expect_the_same(facts):

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "fmt/format.h"
 #include "request/redundancy.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/run.h"

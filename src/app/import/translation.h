@@ -1,5 +1,6 @@
-// Some writes that Redis logs and replicates are not accepted by Kindred as they are, such as the
-// stream commands of Redis 8. This gives a command with the same effect. A pure function.
+// Some writes that Redis logs and replicates cannot be sent as they are. Kindred lacks some stream
+// commands of Redis 8, a cluster that is being upgraded refuses the others, and an imported stream
+// has other blocks to trim. This gives a command with the same effect. A pure function.
 #ifndef KINDRED_IMPORT_TRANSLATION_H_
 #define KINDRED_IMPORT_TRANSLATION_H_
 

@@ -46,7 +46,7 @@ ElementScan::ElementScan(Args args) {
   if (!ParseCursor(args[2], &cursor)) Fail(kInvalidCursor);
 }
 
-void ElementScan::ParseOptions(Args args, bool takes_novalues) {
+void ElementScan::ParseOptions(Args args, std::string_view names_only) {
   for (size_t i = 3; i < args.size(); ++i) {
     const bool has_value = i + 1 < args.size();
     if (has_value && SameWord(args[i], "count")) {
@@ -55,7 +55,7 @@ void ElementScan::ParseOptions(Args args, bool takes_novalues) {
       count = static_cast<uint64_t>(number);
     } else if (has_value && SameWord(args[i], "match")) {
       pattern = args[++i];
-    } else if (takes_novalues && SameWord(args[i], "novalues")) {
+    } else if (!names_only.empty() && SameWord(args[i], names_only)) {
       has_values = false;
     } else {
       Fail(kSyntax);

@@ -28,7 +28,7 @@ struct RankRange {
 // Of indexes as LRANGE has them: both count, and a negative one counts from the end.
 RankRange RanksOf(int64_t start, int64_t stop, uint64_t size);
 
-// HSCAN, SSCAN, ZSCAN: key cursor [MATCH pattern] [COUNT count] [NOVALUES]
+// HSCAN, SSCAN, ZSCAN: key cursor [MATCH pattern] [COUNT count] [NOVALUES|NOSCORES]
 struct ElementScan {
   uint64_t cursor = 0;
   std::string_view pattern = "*";
@@ -37,7 +37,8 @@ struct ElementScan {
 
   // Redis looks at the cursor first, then at the key, and then at the options.
   explicit ElementScan(Args args);
-  void ParseOptions(Args args, bool takes_novalues);
+  // `names_only` is the command's option that leaves out the values, if it has one.
+  void ParseOptions(Args args, std::string_view names_only = {});
   bool Matches(std::string_view name) const;
 };
 

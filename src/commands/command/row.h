@@ -241,6 +241,8 @@ struct CommandRow {
   uint8_t (*db_of_key)(Args args, size_t i, uint8_t db) = nullptr;
   // What these arguments make of key_use, which then has kKeyVariable (SET ... GET also reads).
   uint32_t (*key_use_of)(Args args) = nullptr;
+  // Whether members before peer protocol 29 cannot route it with these arguments. Null: they can.
+  bool (*is_newer)(Args args) = nullptr;
   // What keyspace notifications call it when a key gets a value; empty: the command's name.
   std::string_view event = {};
 
@@ -267,7 +269,7 @@ inline bool MakesCollection(const CommandRow& row) {
   return row.run != nullptr && ((row.key_use | row.rest_use) & kKeyOverwrite) != 0;
 }
 
-// For CommandRow::blind.
+// For CommandRow::blind and is_newer.
 inline bool WithAnyArguments(Args) { return true; }
 
 // If a row with `run` has malformed arguments that name no key, the first argument stands for one:

@@ -16,7 +16,8 @@ std::vector<std::span<const CommandRow>> DataCommandFamilies() {
       StringCommands(), StringSetCommands(), StringRangeCommands(), CounterCommands(),
       BitmapCommands(), BitfieldCommands(),  BitopCommands(),       LcsCommands(),
       KeyCommands(),    ExpiryCommands(),    RenameCommands(),      DumpCommands(),
-      ObjectCommands(), KeyspaceCommands(),  ExtensionCommands(),   ConditionalCommands()};
+      ObjectCommands(), KeyspaceCommands(),  ExtensionCommands(),   ConditionalCommands(),
+      IncrexCommands()};
   for (const auto& families :
        {HashFamilies(), SetFamilies(), ListFamilies(), SortedSetFamilies(), GeoFamilies(),
         StreamFamilies(), HyperLogLogFamilies(), SortFamilies()}) {

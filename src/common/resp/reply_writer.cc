@@ -63,7 +63,10 @@ void ReplyWriter::Push(size_t elements) {
 
 void ReplyWriter::Double(double value) {
   char buffer[kDoubleTextMax];
-  const std::string_view text = DoubleText(value, buffer);
+  DoubleAsText(DoubleText(value, buffer));
+}
+
+void ReplyWriter::DoubleAsText(std::string_view text) {
   if (resp3()) {
     Line(',', text);
   } else {

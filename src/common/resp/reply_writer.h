@@ -36,6 +36,7 @@ class ReplyWriter {
   void Push(size_t elements);
 
   void Double(double value);
+  void DoubleAsText(std::string_view text);  // for more digits than a double has
   void Bool(bool value);
   // REQUIRES: `format` has three bytes.
   void Verbatim(std::string_view text, std::string_view format = "txt");

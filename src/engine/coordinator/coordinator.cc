@@ -30,7 +30,9 @@ bool IsReadOfOneKey(const Commands& commands) {
   return kind == RowKind::kRead || kind == RowKind::kRecordRead;
 }
 
-bool IsTooNew(const CommandRow& row, const Turn& turn) {
+bool IsTooNew(const CommandRow& row, Args args, const Turn& turn) {
+  if (row.is_newer != nullptr && turn.view->peer_version() < kProtocol29 && row.is_newer(args))
+    return true;
   return (row.flags & kFlagNew) != 0 && turn.view->peer_version() < kProtocol27;
 }
 
@@ -69,7 +71,7 @@ Coordinator::Coordinator(const CoordinatorParts& parts)
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   Submitted at_once{.done = true};
-  if (IsTooNew(*request.row, turn)) {
+  if (IsTooNew(*request.row, request.args, turn)) {
     ReplyWriter(reply, request.protocol).Error(kNoCollectionsYet);
     return at_once;
   }
@@ -218,7 +220,7 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
                           &job);
   }
   if (std::ranges::any_of(request.commands,
-                          [&](const auto& each) { return IsTooNew(*each.row, turn); })) {
+                          [&](const auto& each) { return IsTooNew(*each.row, each.args, turn); })) {
     job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);
   } else {
     const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));

@@ -97,6 +97,9 @@ void SetInfo(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   }
 }
 
+// Valkey's only capability is to follow a replica's redirections, and here every node serves all.
+void Capabilities(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Simple("OK"); }
+
 void SetSwitch(std::string_view word, std::atomic<bool>* which, ReplyWriter& reply) {
   bool on = SameWord(word, "on");
   if (!on && !SameWord(word, "off")) {
@@ -197,6 +200,16 @@ constexpr SessionCommand kClientCommands[] = {
              .arguments = "attr=LIB-NAME libname|LIB-VER libver",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"},
      .run = SetInfo},
+    {.row = {.name = "client|capa",
+             .arity = -3,
+             .flags = kAnyTime | kFlagAllowBusy,
+             .acl = kAclConnection,
+             .summary = "Names what the caller's library can do. No capability changes anything.",
+             .since = "8.0.0",
+             .group = "connection",
+             .complexity = "O(1)",
+             .arguments = "capability..."},
+     .run = Capabilities},
     {.row = {.name = "client|no-evict",
              .arity = 3,
              .flags = kFlagAdmin | kAnyTime,

@@ -143,6 +143,8 @@ void Unblock(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 constexpr std::string_view kClientControlHelp[] = {
     "CACHING (YES|NO)",
     "    Opts the following command in or out of tracking.",
+    "CAPA <capability> [<capability> ...]",
+    "    Names what the caller's library can do. No capability changes anything.",
     "GETREDIR",
     "    Tells which client receives this one's invalidation messages.",
     "GETNAME",

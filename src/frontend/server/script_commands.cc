@@ -15,6 +15,12 @@ void Exists(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   for (std::string_view sha : args.subspan(2)) reply.Integer(scripts.Find(sha) != nullptr ? 1 : 0);
 }
 
+void ShowScript(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  const auto script = session.server().shared().scripts().Find(args[2]);
+  if (script == nullptr) return reply.Error("NOSCRIPT No matching script.");
+  reply.Bulk(script->source);
+}
+
 void ScriptDebug(Session&, Args args, ReplyWriter& reply, uint64_t) {
   if (SameWord(args[2], "no")) return reply.Simple("OK");
   reply.Error("ERR there is no debugger of scripts");
@@ -39,6 +45,8 @@ constexpr std::string_view kScriptHelp[] = {
     "    Stops a long-running EVAL and drops its writes.",
     "LOAD <script>",
     "    Caches a script on all reachable nodes, and returns its hash for EVALSHA.",
+    "SHOW <sha1>",
+    "    Returns the text of a cached script.",
 };
 
 void ScriptHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -108,6 +116,17 @@ constexpr SessionCommand kScriptCommands[] = {
              .complexity = "O(N) for N bytes of source code",
              .arguments = "script:string",
              .tips = "request_policy:all_nodes response_policy:all_succeeded"}},
+    {.row = {.name = "script|show",
+             .arity = 3,
+             .flags = kFlagNoScript | kFlagStale,
+             .acl = kAclScripting,
+             .summary = "Returns the text of a cached script.",
+             .since = "8.0.0",
+             .group = "scripting",
+             .complexity = "O(N) for N bytes of source code",
+             .arguments = "sha1:string"},
+     .run = ShowScript,
+     .after_all = true},
     {.row = HelpRow("script|help", "5.0.0", "scripting", kAclScripting), .run = ScriptHelp},
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
+#include "command/left_out.h"
 #include "command/with.h"
 #include "resp/errors.h"
 #include "session/follow_up.h"
@@ -78,7 +79,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   if (row == nullptr) {
     if (IsOfHttp(args[0])) return HangUp();
     const CommandRow* container = commands.Find(args[0]);
-    return Refuse(container == nullptr ? UnknownCommand(args)
+    return Refuse(container == nullptr ? MissingCommandError(args)
                                        : UnknownSubcommand(args[1], container->name));
   }
   if (row->kind == RowKind::kSession) {

@@ -1,22 +1,38 @@
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "bitmaps/bitmap_families.h"
 #include "command/handler_tools.h"
+#include "fmt/format.h"
 
 namespace kindred {
 namespace {
 
-enum class BitOperation : uint8_t { kAnd, kOr, kXor, kNot };
+enum class BitOperation : uint8_t { kAnd, kOr, kXor, kNot, kDiff, kDiff1, kAndOr, kOne };
 
 std::optional<BitOperation> OperationOf(std::string_view word) {
   if (SameWord(word, "and")) return BitOperation::kAnd;
   if (SameWord(word, "or")) return BitOperation::kOr;
   if (SameWord(word, "xor")) return BitOperation::kXor;
   if (SameWord(word, "not")) return BitOperation::kNot;
+  if (SameWord(word, "diff")) return BitOperation::kDiff;
+  if (SameWord(word, "diff1")) return BitOperation::kDiff1;
+  if (SameWord(word, "andor")) return BitOperation::kAndOr;
+  if (SameWord(word, "one")) return BitOperation::kOne;
   return std::nullopt;
 }
+
+// These combine the first operand with the union of the others.
+bool SetsFirstApart(BitOperation operation) {
+  using enum BitOperation;
+  return operation == kDiff || operation == kDiff1 || operation == kAndOr;
+}
+
+bool IsNewerBitop(Args args) { return OperationOf(args[1]) > BitOperation::kNot; }
 
 bool CheckBitop(Args args, ReplyWriter& reply) {
   const auto operation = OperationOf(args[1]);
@@ -28,50 +44,74 @@ bool CheckBitop(Args args, ReplyWriter& reply) {
     reply.Error(kBitopNot);
     return false;
   }
+  if (SetsFirstApart(*operation) && args.size() < 5) {
+    reply.Error(fmt::format("ERR BITOP {} must be called with at least two source keys.",
+                            absl::AsciiStrToUpper(std::string(args[1]))));
+    return false;
+  }
   return true;
 }
 
+// A shorter operand goes on in zeros, up to the end of `result`.
 template <typename Operation>
 void Combine(std::string_view operand, std::string* result, Operation operation) {
-  for (size_t i = 0; i < operand.size(); ++i) {
-    (*result)[i] = static_cast<char>(operation((*result)[i], operand[i]));
-  }
+  char* const out = result->data();
+  for (size_t i = 0; i < operand.size(); ++i)
+    out[i] = static_cast<char>(operation(out[i], operand[i]));
+  if (operation('\1', '\0') == 0) std::fill(out + operand.size(), out + result->size(), '\0');
 }
 
-// A shorter string goes on in zeros, up to the end of `result`.
-void Combine(BitOperation operation, std::string_view operand, std::string* result) {
-  switch (operation) {
-    case BitOperation::kAnd:
-      Combine(operand, result, [](char a, char b) { return a & b; });
-      std::fill(result->begin() + static_cast<std::ptrdiff_t>(operand.size()), result->end(), '\0');
-      return;
-    case BitOperation::kOr:
-      return Combine(operand, result, [](char a, char b) { return a | b; });
-    case BitOperation::kXor:
-      return Combine(operand, result, [](char a, char b) { return a ^ b; });
-    case BitOperation::kNot:
-      return Combine(operand, result, [](char, char b) { return ~b; });
+using BitOperands = std::span<const std::string_view>;
+
+template <typename Operation>
+std::string Fold(BitOperands operands, size_t bytes, Operation operation) {
+  std::string result(operands.front());
+  result.resize(bytes);
+  for (const std::string_view operand : operands.subspan(1)) Combine(operand, &result, operation);
+  return result;
+}
+
+std::string BitsOfExactlyOne(BitOperands operands, size_t bytes) {
+  std::string once(bytes, '\0'), repeated(bytes, '\0');
+  for (const std::string_view operand : operands) {
+    for (size_t i = 0; i < operand.size(); ++i) {
+      repeated[i] = static_cast<char>(repeated[i] | (once[i] & operand[i]));
+      once[i] = static_cast<char>((once[i] | operand[i]) & ~repeated[i]);
+    }
   }
+  return once;
+}
+
+std::string Evaluate(BitOperation operation, BitOperands operands, size_t bytes) {
+  using enum BitOperation;
+  if (operation == kAnd) return Fold(operands, bytes, std::bit_and());
+  if (operation == kOr) return Fold(operands, bytes, std::bit_or());
+  if (operation == kXor) return Fold(operands, bytes, std::bit_xor());
+  if (operation == kOne) return BitsOfExactlyOne(operands, bytes);
+  std::string result = operation == kNot ? std::string(bytes, '\xff')
+                                         : Fold(operands.subspan(1), bytes, std::bit_or());
+  if (operation == kAndOr) {
+    Combine(operands.front(), &result, std::bit_and());
+  } else if (operation == kDiff) {
+    Combine(operands.front(), &result, [](char others, char first) { return first & ~others; });
+  } else {
+    Combine(operands.front(), &result, [](char others, char first) { return others & ~first; });
+  }
+  return result;
 }
 
 // The first key is where the result goes, the others are the operands.
 void Bitop(std::span<const ValueView* const> values, Args args, const Call& call,
            ReplyWriter& reply, std::span<Change> changes) {
-  const auto operands = values.subspan(1);
+  std::vector<std::string_view> operands;
   size_t bytes = 0;
-  for (const ValueView* operand : operands) {
+  for (const ValueView* operand : values.subspan(1)) {
     CountLookup(operand, call);
     if (!ExpectString(operand, reply)) return;
-    if (operand != nullptr) bytes = std::max(bytes, operand->payload.size());
+    operands.push_back(operand != nullptr ? operand->payload : std::string_view());
+    bytes = std::max(bytes, operands.back().size());
   }
-  const BitOperation operation = *OperationOf(args[1]);
-  const auto payload = [&operands](size_t i) {
-    return operands[i] != nullptr ? operands[i]->payload : std::string_view();
-  };
-  std::string result(payload(0));
-  result.resize(bytes);
-  if (operation == BitOperation::kNot) Combine(operation, payload(0), &result);
-  for (size_t i = 1; i < operands.size(); ++i) Combine(operation, payload(i), &result);
+  std::string result = Evaluate(*OperationOf(args[1]), operands, bytes);
   reply.Integer(static_cast<int64_t>(bytes));
   changes[0] =
       bytes == 0 ? Change::Delete() : Change::Put({Kind::kString, kNever, std::move(result)});
@@ -88,12 +128,13 @@ constexpr CommandRow kBitopRows[] = {
      .kind = RowKind::kManyKeys,
      .many = Bitop,
      .check = CheckBitop,
+     .is_newer = IsNewerBitop,
      .event = "set",
      .summary = "Combines strings bit by bit into a destination key.",
      .since = "2.6.0",
      .group = "bitmap",
      .complexity = "O(N)",
-     .arguments = "operation=<AND|OR|XOR|NOT> destkey:key key..."},
+     .arguments = "operation=<AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE> destkey:key key..."},
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace kindred {
 namespace {
@@ -19,8 +20,29 @@ struct Bounds {
   double west, east, south, north;
 };
 
+Bounds BoundsOf(const std::vector<GeoPoint>& vertices) {
+  const auto [west, east] = std::ranges::minmax(vertices, {}, &GeoPoint::longitude);
+  const auto [south, north] = std::ranges::minmax(vertices, {}, &GeoPoint::latitude);
+  return {west.longitude, east.longitude, south.latitude, north.latitude};
+}
+
+// A point is inside if an odd number of edges passes to the east of it.
+bool Encloses(const std::vector<GeoPoint>& vertices, const GeoPoint& point) {
+  size_t crossings = 0;
+  GeoPoint previous = vertices.back();
+  for (const GeoPoint& from : vertices) {
+    const GeoPoint to = std::exchange(previous, from);
+    if ((from.latitude > point.latitude) == (to.latitude > point.latitude)) continue;
+    const double east = (to.longitude - from.longitude) * (point.latitude - from.latitude) /
+                        (to.latitude - from.latitude);
+    if (point.longitude < from.longitude + east) ++crossings;
+  }
+  return crossings % 2 == 1;
+}
+
 // The area spans the most degrees of longitude at its edge that is nearer to the pole.
 Bounds BoundsOf(const GeoArea& area) {
+  if (!area.vertices.empty()) return BoundsOf(area.vertices);
   const auto [longitude, latitude] = area.center;
   const double up = area.half_height_m / kEarthRadiusMeters / kRadiansPerDegree;
   const double polar_edge = (std::abs(latitude) + up) * kRadiansPerDegree;
@@ -62,7 +84,27 @@ bool EndsBefore(const Bounds& bounds, const GeoCell& cell, Direction direction) 
 
 }  // namespace
 
+GeoArea GeoArea::Polygon(std::vector<GeoPoint> vertices) {
+  double x = 0, y = 0, z = 0;
+  for (const auto [longitude, latitude] : vertices) {
+    x += std::cos(latitude * kRadiansPerDegree) * std::cos(longitude * kRadiansPerDegree);
+    y += std::cos(latitude * kRadiansPerDegree) * std::sin(longitude * kRadiansPerDegree);
+    z += std::sin(latitude * kRadiansPerDegree);
+  }
+  GeoArea area;
+  area.center = {std::atan2(y, x) / kRadiansPerDegree,
+                 std::atan2(z, std::hypot(x, y)) / kRadiansPerDegree};
+  const auto [west, east, south, north] = BoundsOf(vertices);
+  area.half_width_m = area.half_height_m =
+      std::max({area.center.MetersTo({west, south}), area.center.MetersTo({west, north}),
+                area.center.MetersTo({east, south}), area.center.MetersTo({east, north})});
+  area.vertices = std::move(vertices);
+  return area;
+}
+
 std::optional<double> GeoArea::MetersIfInside(const GeoPoint& point) const {
+  if (!vertices.empty())
+    return Encloses(vertices, point) ? std::optional(center.MetersTo(point)) : std::nullopt;
   if (is_box) {
     // The width is measured at the latitude of the point.
     if (point.MetersTo({point.longitude, center.latitude}) > half_height_m) return std::nullopt;
@@ -75,9 +117,16 @@ std::optional<double> GeoArea::MetersIfInside(const GeoPoint& point) const {
 
 std::vector<GeoCell> GeoArea::Cells() const {
   const Bounds bounds = BoundsOf(*this);
-  GeoCell middle = GeoCell::Of(center, EstimatedLevel(*this));
+  // A polygon around a pole has its center off the grid.
+  const GeoPoint start = {
+      std::clamp(center.longitude, -GeoPoint::kLongitudeMax, GeoPoint::kLongitudeMax),
+      std::clamp(center.latitude, -GeoPoint::kLatitudeMax, GeoPoint::kLatitudeMax)};
+  GeoCell middle = GeoCell::Of(start, EstimatedLevel(*this));
   if (middle.level > 1 && ReachesBeyondNeighbors(bounds, middle))
-    middle = GeoCell::Of(center, middle.level - 1);
+    middle = GeoCell::Of(start, middle.level - 1);
+  // A wide polygon can span more degrees than its size in meters suggests.
+  while (!vertices.empty() && middle.level > 1 && ReachesBeyondNeighbors(bounds, middle))
+    middle = GeoCell::Of(start, middle.level - 1);
   std::vector<GeoCell> cells;
   for (const Direction direction : kSearchOrder) {
     // At level 1 the area may reach over a pole, where the bounds mean nothing.

@@ -8,6 +8,9 @@
 namespace kindred {
 namespace {
 
+// Every member near a polygon is tested against each of its edges.
+constexpr int64_t kPolygonVerticesMax = 10'000;
+
 // Takes the arguments from left to right, so the first one that is wrong names the error.
 class QueryParser {
  public:
@@ -93,7 +96,15 @@ class QueryParser {
     return true;
   }
 
+  bool is_polygon() const { return !query_.area.vertices.empty(); }
+
   bool TakeAreaOption() {
+    const bool has_other = has_point_ || has_member_ || has_radius_ || query_.area.is_box;
+    if (!has_other && Take("bypolygon", 2)) {
+      TakePolygon();
+      return true;
+    }
+    if (is_polygon()) return false;
     if (!has_point_ && Take("frommember", 1)) {
       TakeMember();
     } else if (!has_member_ && Take("fromlonlat", 2)) {
@@ -141,16 +152,30 @@ class QueryParser {
     query_.area.is_box = true;
   }
 
+  void TakePolygon() {
+    const int64_t count = IntegerArgument(Next(), "ERR invalid number of vertices");
+    if (count < 3 || static_cast<uint64_t>(count) > rest_.size() / 2)
+      Fail("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+    if (count > kPolygonVerticesMax)
+      Fail(fmt::format("ERR a polygon can have at most {} vertices", kPolygonVerticesMax));
+    std::vector<GeoPoint> vertices(static_cast<size_t>(count));
+    for (GeoPoint& vertex : vertices) {
+      const std::string_view longitude = Next();
+      vertex = GeoPointArgument(longitude, Next());
+    }
+    query_.area = GeoArea::Polygon(std::move(vertices));
+  }
+
   void CheckCombination() const {
     if (query_.stores && query_.extras() > 0) {
       Fail(fmt::format("ERR {} is not compatible with WITHDIST, WITHHASH and WITHCOORD options",
                        is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS"));
     }
-    if (is_search() && !has_member_ && !has_point_) {
+    if (is_search() && !is_polygon() && !has_member_ && !has_point_) {
       Fail(fmt::format("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for {}",
                        command_));
     }
-    if (is_search() && !has_radius_ && !query_.area.is_box)
+    if (is_search() && !is_polygon() && !has_radius_ && !query_.area.is_box)
       Fail(fmt::format("ERR exactly one of BYRADIUS and BYBOX can be specified for {}", command_));
     if (query_.takes_any && query_.count == 0) Fail("ERR the ANY argument requires COUNT argument");
   }

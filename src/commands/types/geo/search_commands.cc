@@ -101,14 +101,18 @@ constexpr CommandRow kSearchRows[] = {
      .key_use = kKeyReadOnly | kKeyAccess,
      .kind = RowKind::kRead,
      .run = Run<Search<GeoQuery::Form::kSearch, false>>,
-     .summary = "Returns the members that are inside a circle or a box.",
+     .summary = "Returns the members that are inside a circle, a box or a polygon.",
      .since = "6.2.0",
      .group = "geo",
      .complexity = "O(log(N)+M*log(M)) for M members near the area in an index of N",
-     .arguments = "key from=FROMMEMBER member|fromlonlat=FROMLONLAT {longitude:double "
-                  "latitude:double} by=circle={BYRADIUS radius:double unit=M|KM|FT|MI}|box={BYBOX "
-                  "width:double height:double unit=M|KM|FT|MI} [order=ASC|DESC] "
-                  "[count-block={COUNT count [ANY]}] [WITHCOORD] [WITHDIST] [WITHHASH]"},
+     .arguments =
+         "key "
+         "[from=FROMMEMBER member|fromlonlat=FROMLONLAT {longitude:double latitude:double}] "
+         "by=circle={BYRADIUS radius:double unit=M|KM|FT|MI}|"
+         "box={BYBOX width:double height:double unit=M|KM|FT|MI}|"
+         "polygon={BYPOLYGON num-vertices:integer "
+         "vertices={longitude:double latitude:double}...} [order=ASC|DESC] "
+         "[count-block={COUNT count [ANY]}] [WITHCOORD] [WITHDIST] [WITHHASH]"},
     {.name = "geosearchstore",
      .arity = -8,
      .flags = kFlagWrite | kFlagDenyOom | kFlagNew,
@@ -118,14 +122,18 @@ constexpr CommandRow kSearchRows[] = {
      .rest_use = kKeyReadOnly | kKeyAccess,
      .kind = RowKind::kManyKeys,
      .run = Run<Search<GeoQuery::Form::kSearch, true>>,
-     .summary = "Stores the members that are inside a circle or a box in a key.",
+     .summary = "Stores the members that are inside a circle, a box or a polygon in a key.",
      .since = "6.2.0",
      .group = "geo",
      .complexity = "O(log(N)+M*log(M)) for M members near the area in an index of N",
-     .arguments = "destination:key source:key from=FROMMEMBER member|fromlonlat=FROMLONLAT "
-                  "{longitude:double latitude:double} by=circle={BYRADIUS radius:double "
-                  "unit=M|KM|FT|MI}|box={BYBOX width:double height:double unit=M|KM|FT|MI} "
-                  "[order=ASC|DESC] [count-block={COUNT count [ANY]}] [STOREDIST]"},
+     .arguments =
+         "destination:key source:key "
+         "[from=FROMMEMBER member|fromlonlat=FROMLONLAT {longitude:double latitude:double}] "
+         "by=circle={BYRADIUS radius:double unit=M|KM|FT|MI}|"
+         "box={BYBOX width:double height:double unit=M|KM|FT|MI}|"
+         "polygon={BYPOLYGON num-vertices:integer "
+         "vertices={longitude:double latitude:double}...} [order=ASC|DESC] "
+         "[count-block={COUNT count [ANY]}] [STOREDIST]"},
     {.name = "georadius",
      .arity = -6,
      .flags = kFlagWrite | kFlagDenyOom | kFlagMovableKeys | kFlagNew,

@@ -99,6 +99,7 @@ void Hgetex(CommandKeys& keys, Args args, ReplyWriter& reply) {
 }
 
 bool MaySetFields(std::optional<Hash> hash, const FieldAccessArguments& parsed) {
+  if (parsed.key_must_exist == !hash.has_value()) return false;
   if (!parsed.must_exist.has_value()) return true;
   bool holds = true;
   ForEachElement(parsed.words.size() / 2, [&](size_t i) {
@@ -208,7 +209,8 @@ constexpr CommandRow kHashExpiryRows[] = {
              .summary = "Writes fields of a hash and says when they expire.",
              .since = "8.0.0",
              .complexity = kEachFieldCost,
-             .arguments = "key [condition=FNX|FXX] [expiration=EX seconds|PX milliseconds|EXAT "
+             .arguments = "key [key-condition=NX|XX] [condition=FNX|FXX] "
+                          "[expiration=EX seconds|PX milliseconds|EXAT "
                           "unix-time-seconds|PXAT unix-time-milliseconds|KEEPTTL] fields=FIELDS "
                           "{numfields:integer data={field value}...}"}),
 };

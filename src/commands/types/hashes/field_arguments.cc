@@ -127,6 +127,9 @@ FieldAccessArguments::FieldAccessArguments(Args args, Command command, const Cal
     } else if (sets && (SameWord(args[i], "fxx") || SameWord(args[i], "fnx"))) {
       if (must_exist.has_value()) Fail("ERR Only one of FXX or FNX arguments can be specified");
       must_exist = SameWord(args[i], "fxx");
+    } else if (sets && (SameWord(args[i], "xx") || SameWord(args[i], "nx"))) {
+      if (key_must_exist == SameWord(args[i], "nx")) Fail(kSyntax);
+      key_must_exist = SameWord(args[i], "xx");
     } else {
       FailAsUnknown(args[i]);
     }

@@ -39,7 +39,7 @@ struct FieldExpireArguments {
 };
 
 // HGETEX: key [EX seconds|...|PERSIST] FIELDS numfields field...
-// HSETEX: key [FNX|FXX] [EX seconds|...|KEEPTTL] FIELDS numfields {field value}...
+// HSETEX: key [NX|XX] [FNX|FXX] [EX seconds|...|KEEPTTL] FIELDS numfields {field value}...
 struct FieldAccessArguments {
   enum class Command : uint8_t { kHgetex, kHsetex };
 
@@ -48,6 +48,7 @@ struct FieldAccessArguments {
   std::optional<uint64_t> when_ms;  // may have passed
   bool persists = false;
   bool keeps_ttl = false;
+  std::optional<bool> key_must_exist;
   std::optional<bool> must_exist;  // all of the fields, or none
   Args words;                      // of the block
 };

@@ -58,7 +58,7 @@ void Hscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
   uint64_t next = 0;
   std::vector<std::string_view> words;
   if (std::optional<Hash> hash = ReadHash(keys)) {
-    scan.ParseOptions(args, /*takes_novalues=*/true);
+    scan.ParseOptions(args, "novalues");
     next = hash->Scan(scan.cursor, scan.count, [&](const Hash::Field& field) {
       if (!scan.Matches(field.name)) return;
       words.push_back(field.name);

@@ -94,7 +94,7 @@ void Sscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
   uint64_t next = 0;
   std::vector<std::string_view> members;
   if (Collection* const found = keys[0].Read(Kind::kSet)) {
-    scan.ParseOptions(args, /*takes_novalues=*/false);
+    scan.ParseOptions(args);
     next = Set(*found).Scan(scan.cursor, scan.count, [&](std::string_view member) {
       if (scan.Matches(member)) members.push_back(member);
     });

@@ -32,6 +32,7 @@ SortedSetOperands::Aggregate AggregateArgument(std::string_view word) {
   if (SameWord(word, "sum")) return SortedSetOperands::Aggregate::kSum;
   if (SameWord(word, "min")) return SortedSetOperands::Aggregate::kMin;
   if (SameWord(word, "max")) return SortedSetOperands::Aggregate::kMax;
+  if (SameWord(word, "count")) return SortedSetOperands::Aggregate::kCount;
   Fail(kSyntax);
 }
 
@@ -103,7 +104,7 @@ constexpr CommandRow kAlgebraRows[] = {
      .group = "sorted-set",
      .complexity = "O(N*log(N)) for N members in all sets",
      .arguments = "numkeys:integer key... [WEIGHTS weight:integer]... [AGGREGATE "
-                  "<aggregate=SUM|MIN|MAX>] [WITHSCORES]"},
+                  "<aggregate=SUM|MIN|MAX|COUNT>] [WITHSCORES]"},
     {.name = "zinter",
      .arity = -3,
      .flags = kFlagReadonly | kFlagMovableKeys | kFlagNew,
@@ -118,7 +119,7 @@ constexpr CommandRow kAlgebraRows[] = {
      .group = "sorted-set",
      .complexity = "O(K*M*log(N)) for K sets, the smallest of M members and the largest of N",
      .arguments = "numkeys:integer key... [WEIGHTS weight:integer]... [AGGREGATE "
-                  "<aggregate=SUM|MIN|MAX>] [WITHSCORES]"},
+                  "<aggregate=SUM|MIN|MAX|COUNT>] [WITHSCORES]"},
     {.name = "zdiff",
      .arity = -3,
      .flags = kFlagReadonly | kFlagMovableKeys | kFlagNew,
@@ -162,7 +163,7 @@ constexpr CommandRow kAlgebraRows[] = {
      .group = "sorted-set",
      .complexity = "O(N*log(N)) for N members in all sets",
      .arguments = "destination:key numkeys:integer key... [WEIGHTS weight:integer]... [AGGREGATE "
-                  "<aggregate=SUM|MIN|MAX>]"},
+                  "<aggregate=SUM|MIN|MAX|COUNT>]"},
     {.name = "zinterstore",
      .arity = -4,
      .flags = kFlagWrite | kFlagDenyOom | kFlagMovableKeys | kFlagNew,
@@ -178,7 +179,7 @@ constexpr CommandRow kAlgebraRows[] = {
      .group = "sorted-set",
      .complexity = "O(K*M*log(N)) for K sets, the smallest of M members and the largest of N",
      .arguments = "destination:key numkeys:integer key... [WEIGHTS weight:integer]... [AGGREGATE "
-                  "<aggregate=SUM|MIN|MAX>]"},
+                  "<aggregate=SUM|MIN|MAX|COUNT>]"},
     {.name = "zdiffstore",
      .arity = -4,
      .flags = kFlagWrite | kFlagDenyOom | kFlagMovableKeys | kFlagNew,

@@ -85,7 +85,7 @@ void Zscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
   std::vector<ScoredMember> found;
   uint64_t cursor = 0;
   if (std::optional<SortedSet> set = ReadSortedSet(keys[0])) {
-    scan.ParseOptions(args, false);
+    scan.ParseOptions(args, "noscores");
     cursor =
         set->ScanFromCursor(scan.cursor, scan.count, [&](std::string_view member, double score) {
           if (scan.Matches(member)) found.push_back({std::string(member), score});
@@ -93,11 +93,11 @@ void Zscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
   }
   reply.Array(2);
   reply.Bulk(std::to_string(cursor));
-  reply.Array(2 * found.size());
+  reply.Array((scan.has_values ? 2 : 1) * found.size());
   for (const auto& [member, score] : found) {
     char buffer[kDoubleTextMax];
     reply.Bulk(member);
-    reply.Bulk(DoubleText(score, buffer));  // a string in RESP3 too
+    if (scan.has_values) reply.Bulk(DoubleText(score, buffer));  // a string in RESP3 too
   }
 }
 
@@ -128,7 +128,7 @@ constexpr CommandRow kSampleRows[] = {
      .since = "2.8.0",
      .group = "sorted-set",
      .complexity = "O(log(N)+M) for M members in a sorted set of N",
-     .arguments = "key cursor [MATCH pattern] [COUNT count]",
+     .arguments = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
      .tips = "nondeterministic_output"},
 };
 

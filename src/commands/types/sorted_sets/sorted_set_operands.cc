@@ -45,8 +45,8 @@ void SortedSetOperands::Operand::Scan(uint64_t from, uint64_t to, SortedSet::Vis
   ForEachElement(to - from, [&](size_t i) { visit(plain->At(from + i), kPlainScore); });
 }
 
-double SortedSetOperands::Operand::Weighted(double score) const {
-  return ZeroIfNan(score * weight);
+double SortedSetOperands::Weighted(const Operand& operand, double score) const {
+  return aggregate_ == Aggregate::kCount ? operand.weight : score * operand.weight;
 }
 
 std::vector<SortedSetOperands::Operand*> SortedSetOperands::BySize() {
@@ -59,8 +59,8 @@ std::vector<SortedSetOperands::Operand*> SortedSetOperands::BySize() {
 
 // If `score` is NaN, a sum becomes zero, and a minimum or maximum stays.
 double SortedSetOperands::Aggregated(double so_far, double score) const {
-  if (aggregate_ == Aggregate::kSum) return ZeroIfNan(so_far + score);
-  return aggregate_ == Aggregate::kMin ? std::min(so_far, score) : std::max(so_far, score);
+  if (aggregate_ == Aggregate::kMin) return std::min(so_far, score);
+  return aggregate_ == Aggregate::kMax ? std::max(so_far, score) : ZeroIfNan(so_far + score);
 }
 
 std::vector<ScoredMember> SortedSetOperands::Union() {
@@ -69,7 +69,7 @@ std::vector<ScoredMember> SortedSetOperands::Union() {
   absl::flat_hash_map<std::string, size_t> places;
   ForEachElement(operands.size(), [&](size_t i) {
     operands[i]->ForEach([&](std::string_view member, double score) {
-      score = operands[i]->Weighted(score);
+      score = ZeroIfNan(Weighted(*operands[i], score));
       const auto [place, is_new] = places.try_emplace(std::string(member), members.size());
       if (is_new) return members.push_back({std::string(member), score});
       members[place->second].score = Aggregated(members[place->second].score, score);
@@ -80,11 +80,11 @@ std::vector<ScoredMember> SortedSetOperands::Union() {
 
 std::optional<double> SortedSetOperands::CommonScore(std::span<Operand* const> operands,
                                                      std::string_view member, double score) const {
-  score = operands.front()->Weighted(score);
+  score = ZeroIfNan(Weighted(*operands.front(), score));
   for (Operand* operand : operands.subspan(1)) {
     const std::optional<double> found = operand->ScoreOf(member);
     if (!found.has_value()) return std::nullopt;
-    score = Aggregated(score, *found * operand->weight);
+    score = Aggregated(score, Weighted(*operand, *found));
   }
   return score;
 }

@@ -20,7 +20,8 @@ namespace kindred {
 
 class SortedSetOperands {
  public:
-  enum class Aggregate : uint8_t { kSum, kMin, kMax };
+  // kCount is a sum in which every score is 1.
+  enum class Aggregate : uint8_t { kSum, kMin, kMax, kCount };
 
   // Reads the key as the next operand. Fails with WRONGTYPE. `key` outlives it.
   void Add(CommandKey& key) { operands_.emplace_back(key); }
@@ -44,8 +45,6 @@ class SortedSetOperands {
     // Of any order that stays the same.
     void Scan(uint64_t from, uint64_t to, SortedSet::Visit visit);
     void ForEach(SortedSet::Visit visit) { Scan(0, size(), visit); }
-    // Infinity times zero is zero.
-    double Weighted(double score) const;
 
     std::optional<SortedSet> sorted;  // at most one of the two
     std::optional<Set> plain;
@@ -54,6 +53,8 @@ class SortedSetOperands {
 
   // The smallest first. Redis adds scores in this order, which shows in their rounding.
   std::vector<Operand*> BySize();
+  // Infinity times zero is NaN.
+  double Weighted(const Operand& operand, double score) const;
   double Aggregated(double so_far, double score) const;
   // `score` is the member's in the first of `operands`. Nothing: one of the others lacks it.
   std::optional<double> CommonScore(std::span<Operand* const> operands, std::string_view member,

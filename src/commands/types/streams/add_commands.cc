@@ -4,6 +4,7 @@
 #include <string>
 
 #include "command/handler_tools.h"
+#include "streams/entry_references.h"
 #include "streams/stream_families.h"
 #include "streams/stream_tools.h"
 
@@ -14,11 +15,15 @@ constexpr uint64_t kTrimLimitDefault = 100 * StreamBlocks::kBlockEntries;
 // Redis's limit for the fields and values of one entry.
 constexpr size_t kStreamEntryBytesMax = size_t{1} << 30;
 
-// [MAXLEN|MINID [=|~] threshold] [LIMIT count]
+// [MAXLEN|MINID [=|~] threshold] [LIMIT count] [KEEPREF|DELREF|ACKED]
 class TrimOptions {
  public:
   // Returns how many of `words` the option at their front has; 0: it is none of these.
   size_t Parse(Args words) {
+    if (!policy_.has_value()) {
+      policy_ = ReferencePolicyNamed(words[0]);
+      if (policy_.has_value()) return 1;
+    }
     if (words.size() < 2) return 0;
     if (SameWord(words[0], "limit")) {
       limit_ = NotNegative(words[1], "ERR The LIMIT argument must be >= 0.");
@@ -55,7 +60,8 @@ class TrimOptions {
   uint64_t Trim(CommandKey& key, Stream stream) const {
     StreamTrim trim = {Excess(stream), id_min_, is_approximate_};
     if (is_approximate_ && limit_ != 0U) trim.limit = limit_.value_or(kTrimLimitDefault);
-    const uint64_t count = stream.Trim(trim);
+    const ReferencePolicy policy = trim.excess > 0 && policy_ ? *policy_ : ReferencePolicy::kKeep;
+    const uint64_t count = EntryReferences(stream, policy).Trim(trim);
     if (count > 0) key.Notify(kStreamEvent, "xtrim");
     return count;
   }
@@ -78,6 +84,7 @@ class TrimOptions {
   std::optional<StreamId> id_min_;
   bool is_approximate_ = false;
   std::optional<uint64_t> limit_;  // 0: none
+  std::optional<ReferencePolicy> policy_;
 };
 
 // The id that XADD is given: "*", "5-*" or "5-3". What is missing is generated.
@@ -172,7 +179,8 @@ constexpr CommandRow kStreamAddRows[] = {
      .since = "5.0.0",
      .group = "stream",
      .complexity = "O(log N), and O(M) to trim M entries",
-     .arguments = "key [NOMKSTREAM] [trim={strategy=MAXLEN|MINID [operator] threshold [LIMIT "
+     .arguments = "key [NOMKSTREAM] [condition=KEEPREF|DELREF|ACKED] "
+                  "[trim={strategy=MAXLEN|MINID [operator] threshold [LIMIT "
                   "count]}] id data={field value}...",
      .tips = "nondeterministic_output"},
     {.name = "xtrim",
@@ -187,7 +195,8 @@ constexpr CommandRow kStreamAddRows[] = {
      .since = "5.0.0",
      .group = "stream",
      .complexity = "O(log N + M) for M removed entries",
-     .arguments = "key trim={strategy=MAXLEN|MINID [operator] threshold [LIMIT count]}",
+     .arguments = "key trim={strategy=MAXLEN|MINID [operator] threshold [LIMIT count] "
+                  "[condition=KEEPREF|DELREF|ACKED]}",
      .tips = "nondeterministic_output"},
 };
 

@@ -113,13 +113,18 @@ void Stream::Append(StreamId id, std::span<const std::string_view> words) {
   blocks.Save(Totals());
 }
 
-bool Stream::Delete(StreamId id) {
+bool Stream::Remove(StreamId id) {
   const std::optional<uint64_t> rank = RankOf(id);
   if (!rank.has_value()) return false;
   StreamBlocks blocks = OpenBlocks();
   blocks.Delete(id, *rank);
   entries().Erase(*rank);
   blocks.Save(Totals());
+  return true;
+}
+
+bool Stream::Delete(StreamId id) {
+  if (!Remove(id)) return false;
   Counters changed = counters();
   changed.max_deleted_id = std::max(changed.max_deleted_id, id);
   StoreCounters(changed);
@@ -136,5 +141,10 @@ uint64_t Stream::Trim(const StreamTrim& trim) {
 }
 
 uint64_t Stream::BlockCount() const { return OpenBlocks().Count(); }
+
+StreamBlocks::Extent Stream::BlockAt(uint64_t rank) const {
+  const StreamBlocks::Extent block = OpenBlocks().BlockOf(IdOfKey(entries().KeyAt(rank)), rank);
+  return {block.last, std::min(block.size, size() - rank)};
+}
 
 }  // namespace kindred

@@ -84,10 +84,14 @@ class Stream {
   void Append(StreamId id, std::span<const std::string_view> words);
   // False: there is no such entry.
   bool Delete(StreamId id);
+  // The same as a part of trimming, which leaves max_deleted_id alone.
+  bool Remove(StreamId id);
   // Returns how many entries it has removed.
   uint64_t Trim(const StreamTrim& trim);
 
   uint64_t BlockCount() const;
+  // REQUIRES: rank < size()
+  StreamBlocks::Extent BlockAt(uint64_t rank) const;
 
  private:
   StreamBlocks OpenBlocks() const;

@@ -132,6 +132,13 @@ void StreamBlocks::Append(StreamId id, EntryWords words) {
                      : entry.field_bytes + PackedBytes(2 * entry.pairs + 4);
 }
 
+StreamBlocks::Extent StreamBlocks::BlockOf(StreamId id, uint64_t rank) const {
+  if (rank < loose_) return {id, 1};
+  const Block block = At(older_.LowerBound(OrderedKey({id.ms, id.sequence})));
+  if (block.live == 0) FailAsDamaged();
+  return {block.last, block.live};
+}
+
 void StreamBlocks::Delete(StreamId id, uint64_t rank) {
   if (rank < loose_) {
     --loose_;

@@ -48,11 +48,18 @@ class StreamBlocks {
     uint64_t entries_added = 0;
   };
 
+  struct Extent {
+    StreamId last;      // which may have been deleted
+    uint64_t size = 0;  // at least 1
+  };
+
   // The stream and its trees 6 and 7, which outlive it.
   StreamBlocks(Collection& stream, Tree& older, Tree& saved, Totals totals);
 
   // Loose entries count as full blocks.
   uint64_t Count() const;
+  // A loose entry is a block by itself. REQUIRES: the stream has this entry at this rank
+  Extent BlockOf(StreamId id, uint64_t rank) const;
 
   void Append(StreamId id, std::span<const std::string_view> words);
   // REQUIRES: the stream has this entry at this rank

@@ -5,7 +5,7 @@ namespace kindred {
 std::vector<std::span<const CommandRow>> StreamFamilies() {
   return {StreamAddCommands(),   StreamEntryCommands(),   StreamReadCommands(),
           StreamGroupCommands(), StreamPendingCommands(), StreamClaimCommands(),
-          StreamInfoCommands()};
+          StreamInfoCommands(),  StreamDeleteCommands()};
 }
 
 }  // namespace kindred

@@ -11,6 +11,7 @@ namespace kindred {
 
 std::span<const CommandRow> StreamAddCommands();
 std::span<const CommandRow> StreamEntryCommands();
+std::span<const CommandRow> StreamDeleteCommands();
 std::span<const CommandRow> StreamReadCommands();
 std::span<const CommandRow> StreamGroupCommands();
 std::span<const CommandRow> StreamPendingCommands();

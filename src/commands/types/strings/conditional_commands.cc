@@ -1,17 +1,14 @@
-// DELEX and MSETEX of Redis 8.4, and DELIFEQ of Valkey 9: writes under a condition.
+// Writes under a condition: DELEX and MSETEX of Redis 8.4, and DELIFEQ of Valkey 9. DIGEST gives
+// what a condition compares.
 #include <cstdint>
 #include <optional>
 
-#include "base/hash.h"
 #include "command/handler_tools.h"
-#include "fmt/format.h"
 #include "strings/set_options.h"
 #include "strings/string_families.h"
 
 namespace kindred {
 namespace {
-
-constexpr size_t kDigestDigits = 16;
 
 Change DeleteIf(bool holds, ReplyWriter& reply) {
   reply.Integer(holds ? 1 : 0);
@@ -31,16 +28,17 @@ Change Delex(const ValueView* value, Args args, const Call& call, ReplyWriter& r
   if (value == nullptr) return DeleteIf(false, reply);
   if (value->kind != Kind::kString)
     return RefuseDelex("ERR Key should be of string type if conditions are specified", reply);
-  const bool wants_equal = SameWord(args[2], "ifeq") || SameWord(args[2], "ifdeq");
-  if (SameWord(args[2], "ifeq") || SameWord(args[2], "ifne"))
-    return DeleteIf((value->payload == args[3]) == wants_equal, reply);
-  if (!SameWord(args[2], "ifdeq") && !SameWord(args[2], "ifdne"))
+  const std::optional<ValueCondition> condition = ValueCondition::Parse(args[2], args[3]);
+  if (!condition.has_value())
     return RefuseDelex("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE", reply);
-  if (args[3].size() != kDigestDigits)
-    return RefuseDelex("ERR must be exactly 16 hexadecimal characters", reply);
-  // Redis's digest is XXH3, too.
-  const bool is_equal = SameWord(args[3], fmt::format("{:016x}", Hash64(value->payload)));
-  return DeleteIf(is_equal == wants_equal, reply);
+  if (!condition->ExpectOperand(reply)) return Change::None();
+  return DeleteIf(condition->Holds(value), reply);
+}
+
+void DigestOfString(const ValueView* value, Args, const Call& call, ReplyWriter& reply) {
+  CountLookup(value, call);
+  if (value == nullptr) return reply.Nil();
+  if (ExpectString(value, reply)) reply.Bulk(StringDigest(value->payload));
 }
 
 uint32_t DelexUse(Args args) {
@@ -63,7 +61,8 @@ void Msetex(std::span<const ValueView* const> values, Args args, const Call& cal
             ReplyWriter& reply, std::span<Change> changes) {
   const Args pairs = args.subspan(2, 2 * values.size());
   SetOptions options;
-  if (!ParseSetOptions(args.subspan(2 + pairs.size()), &options) || options.get || options.if_equal)
+  if (!ParseSetOptions(args.subspan(2 + pairs.size()), &options) || options.get ||
+      options.condition)
     return reply.Error(kSyntax);
   uint64_t expires_ms = kNever;
   if (options.expiry.form != ExpiryForm::kNone &&
@@ -97,6 +96,20 @@ constexpr CommandRow kConditionalRows[] = {
      .complexity = "O(N) for a value of N bytes",
      .arguments = "key [condition=IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|"
                   "IFDNE ifdne-digest]"},
+    {.name = "digest",
+     .arity = 2,
+     .flags = kFlagReadonly | kFlagFast,
+     .acl = kAclString,
+     .keys = kFirstKey,
+     .key_use = kKeyReadOnly | kKeyAccess,
+     .kind = RowKind::kRead,
+     .read = DigestOfString,
+     .is_newer = WithAnyArguments,
+     .summary = "Returns a hash of a string, for the conditions IFDEQ and IFDNE.",
+     .since = "8.4.0",
+     .group = "string",
+     .complexity = "O(N) for a value of N bytes",
+     .arguments = "key"},
     {.name = "delifeq",
      .arity = 3,
      .flags = kFlagWrite | kFlagFast | kFlagNew,

@@ -10,18 +10,10 @@ namespace {
 
 constexpr int64_t kExpiryMax = std::numeric_limits<int64_t>::max();
 
-ExpiryForm FormOf(std::string_view word) {
-  if (SameWord(word, "ex")) return ExpiryForm::kSeconds;
-  if (SameWord(word, "px")) return ExpiryForm::kMilliseconds;
-  if (SameWord(word, "exat")) return ExpiryForm::kUnixSeconds;
-  if (SameWord(word, "pxat")) return ExpiryForm::kUnixMilliseconds;
-  return ExpiryForm::kNone;
-}
-
 // EX, PX, EXAT and PXAT exclude each other and whatever else speaks of the expiry; the same one
 // may stand there twice, and the last counts. Steps over the time.
 bool ParseExpiry(Args options, size_t* at, SetOptions* out) {
-  const ExpiryForm form = FormOf(options[*at]);
+  const ExpiryForm form = ExpiryFormOf(options[*at]);
   if (form == ExpiryForm::kNone || *at + 1 == options.size()) return false;
   if (out->expiry.form != ExpiryForm::kNone && out->expiry.form != form) return false;
   if (out->keep_ttl || out->persist) return false;
@@ -33,16 +25,18 @@ bool ParseSetOption(Args options, size_t* at, SetOptions* out) {
   const std::string_view word = options[*at];
   if (SameWord(word, "nx")) {
     out->if_missing = true;
-    return !out->if_exists && !out->if_equal;
+    return !out->if_exists && !out->condition;
   }
   if (SameWord(word, "xx")) {
     out->if_exists = true;
-    return !out->if_missing && !out->if_equal;
+    return !out->if_missing && !out->condition;
   }
-  if (SameWord(word, "ifeq")) {
-    if (*at + 1 == options.size() || out->if_equal) return false;
-    out->if_equal = options[++*at];
-    return !out->if_missing && !out->if_exists;
+  if (*at + 1 < options.size() && !out->condition) {
+    out->condition = ValueCondition::Parse(word, options[*at + 1]);
+    if (out->condition) {
+      ++*at;
+      return !out->if_missing && !out->if_exists;
+    }
   }
   if (SameWord(word, "get")) {
     out->get = true;
@@ -64,6 +58,14 @@ bool ParseGetexOption(Args options, size_t* at, SetOptions* out) {
 }
 
 }  // namespace
+
+ExpiryForm ExpiryFormOf(std::string_view word) {
+  if (SameWord(word, "ex")) return ExpiryForm::kSeconds;
+  if (SameWord(word, "px")) return ExpiryForm::kMilliseconds;
+  if (SameWord(word, "exat")) return ExpiryForm::kUnixSeconds;
+  if (SameWord(word, "pxat")) return ExpiryForm::kUnixMilliseconds;
+  return ExpiryForm::kNone;
+}
 
 bool ParseSetOptions(Args options, SetOptions* out) {
   for (size_t i = 0; i < options.size(); ++i) {

@@ -2,14 +2,15 @@
 #define KINDRED_STRINGS_SET_OPTIONS_H_
 
 // The options of SET and GETEX, and the expiry that they share with SETEX and PSETEX. Which options
-// exclude each other, and in which order things are refused, is as in Redis 7.2; IFEQ is as in
-// Valkey 8.1. Pure functions, any thread; nothing allocates unless something is refused.
+// exclude each other, and in which order things are refused, is as in Redis 7.2; IFEQ and its like
+// are as in Valkey 8.1. Pure functions, any thread; nothing allocates unless something is refused.
 
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
 #include "command/row.h"
+#include "strings/value_condition.h"
 
 namespace kindred {
 
@@ -33,12 +34,15 @@ struct SetOptions {
   bool get = false;
   bool keep_ttl = false;
   bool persist = false;
-  std::optional<std::string_view> if_equal;  // IFEQ; a view of the command's arguments
+  std::optional<ValueCondition> condition;
   Expiry expiry;
 
   // Neither what is written nor the reply depends on what was there.
-  bool Blind() const { return !if_missing && !if_exists && !get && !keep_ttl && !if_equal; }
+  bool Blind() const { return !if_missing && !if_exists && !get && !keep_ttl && !condition; }
 };
+
+// kNone: `word` is none of EX, PX, EXAT and PXAT.
+ExpiryForm ExpiryFormOf(std::string_view word);
 
 // `options` are the arguments behind the value (SET) or the key (GETEX). False: a syntax error.
 bool ParseSetOptions(Args options, SetOptions* out);

@@ -12,8 +12,9 @@ namespace kindred {
 std::span<const CommandRow> StringCommands();       // GET, MGET, GETEX, APPEND, ...
 std::span<const CommandRow> StringSetCommands();    // SET, SETEX, MSET, ...
 std::span<const CommandRow> StringRangeCommands();  // SETRANGE, GETRANGE, SUBSTR
-std::span<const CommandRow> ConditionalCommands();  // DELEX, DELIFEQ, MSETEX
+std::span<const CommandRow> ConditionalCommands();  // DELEX, DELIFEQ, DIGEST, MSETEX
 std::span<const CommandRow> CounterCommands();      // INCR, INCRBYFLOAT, ...
+std::span<const CommandRow> IncrexCommands();       // INCREX
 std::span<const CommandRow> LcsCommands();          // LCS
 
 }  // namespace kindred

@@ -7,12 +7,10 @@
 namespace kindred {
 namespace {
 
-// Whether the conditions of a SET hold. IFEQ asks for a string, except that GET has asked already.
 bool ConditionsHold(const SetOptions& options, const ValueView* value) {
   if (options.if_missing) return value == nullptr;
   if (options.if_exists) return value != nullptr;
-  if (options.if_equal) return value != nullptr && value->payload == *options.if_equal;
-  return true;
+  return !options.condition || options.condition->Holds(value);
 }
 
 Change Set(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
@@ -27,7 +25,9 @@ Change Set(const ValueView* value, Args args, const Call& call, ReplyWriter& rep
     return Change::None();
   }
   if (options.get) CountLookup(value, call);
-  if ((options.get || options.if_equal) && !ExpectString(value, reply)) return Change::None();
+  if ((options.get || options.condition) && !ExpectString(value, reply)) return Change::None();
+  if (options.condition && value != nullptr && !options.condition->ExpectOperand(reply))
+    return Change::None();
   if (!ExpectLength(args[2].size(), call, reply)) return Change::None();
 
   if (options.keep_ttl && value != nullptr) expires_ms = value->expires_ms;
@@ -48,10 +48,10 @@ bool SetIsBlind(Args args) {
   return ParseSetOptions(args.subspan(3), &options) && options.Blind();
 }
 
-// GET tells the old value, and IFEQ lets it be guessed.
+// GET tells the old value, and a condition lets it be guessed.
 uint32_t SetUse(Args args) {
   for (const std::string_view option : args.subspan(3)) {
-    if (SameWord(option, "get") || SameWord(option, "ifeq"))
+    if (SameWord(option, "get") || ValueCondition::Parse(option, {}).has_value())
       return kKeyReadWrite | kKeyAccess | kKeyUpdate;
   }
   return kKeyOverwrite | kKeyUpdate;
@@ -129,7 +129,8 @@ constexpr CommandRow kStringSetRows[] = {
      .since = "1.0.0",
      .group = "string",
      .complexity = "O(1)",
-     .arguments = "key value [condition=NX|XX|IFEQ comparison-value] [GET] "
+     .arguments = "key value [condition=NX|XX|IFEQ comparison-value|IFNE ifne-value|"
+                  "IFDEQ ifdeq-digest|IFDNE ifdne-digest] [GET] "
                   "[expiration=EX seconds|PX milliseconds|EXAT unix-time-seconds|"
                   "PXAT unix-time-milliseconds|KEEPTTL]",
      .key_notes = "With `GET`, the old value is read too"},

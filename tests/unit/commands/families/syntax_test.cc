@@ -45,9 +45,11 @@ TEST(Syntax, WhatIsRepeatedStandsTwice) {
 TEST(Syntax, OfRealCommandsIsThatOfRedissManual) {
   const CommandTable table(DataCommandFamilies());
   EXPECT_EQ(SyntaxOf(*table.Find("set")),
-            "SET key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | "
+            "SET key value [NX | XX | IFEQ comparison-value | IFNE ifne-value | "
+            "IFDEQ ifdeq-digest | IFDNE ifdne-digest] [GET] [EX seconds | PX milliseconds | "
             "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]");
-  EXPECT_EQ(SyntaxOf(*table.Find("bitop")), "BITOP <AND | OR | XOR | NOT> destkey key [key ...]");
+  EXPECT_EQ(SyntaxOf(*table.Find("bitop")),
+            "BITOP <AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]");
   EXPECT_EQ(SyntaxOf(*table.Find("bitfield")),
             "BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] "
             "<SET encoding offset value | INCRBY encoding offset increment> "

@@ -62,5 +62,19 @@ TEST_F(BitopCommandsTest, RefusesWhatMakesNoSense) {
   EXPECT_EQ(Run({"bitop", "and", "d"}), "-ERR wrong number of arguments for 'bitop' command");
 }
 
+TEST_F(BitopCommandsTest, HasTheOperatorsOfRedis8) {
+  Run({"mset", "a", "\x0f", "b", "\x33\x01", "c", "\x55"});
+  const auto result = [this](std::string_view operation) {
+    EXPECT_EQ(Run({"bitop", operation, "d", "a", "b", "c"}), ":2");
+    return keys["d"].payload;
+  };
+  EXPECT_EQ(result("diff"), "\x08\0"s);
+  EXPECT_EQ(result("diff1"), "\x70\x01");
+  EXPECT_EQ(result("andor"), "\x07\0"s);
+  EXPECT_EQ(result("one"), "\x68\x01");
+  EXPECT_EQ(Run({"bitop", "diff1", "d", "a"}),
+            "-ERR BITOP DIFF1 must be called with at least two source keys.");
+}
+
 }  // namespace
 }  // namespace kindred

@@ -70,5 +70,14 @@ TEST_P(GeoCommands, SearchCrossesTheDateLine) {
   EXPECT_EQ(Run({"georadiusbymember", "g", "west", "5", "km", "asc"}), "*2 $4 west $4 east");
 }
 
+TEST_P(GeoCommands, APolygonMayBeConcave) {
+  EXPECT_EQ(Run({"geosearch", "g", "bypolygon", "4", "12", "40", "15", "35", "18", "40", "15", "37",
+                 "asc"}),
+            "*2 $7 Palermo $4 edge");
+  EXPECT_EQ(Run({"geosearch", "g", "bypolygon", "3", "0", "85", "120", "85", "-120", "85"}), "*0");
+  EXPECT_EQ(Run({"geosearch", "g", "bypolygon", "3", "0", "0", "1", "1"}),
+            "-ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+}
+
 }  // namespace
 }  // namespace kindred

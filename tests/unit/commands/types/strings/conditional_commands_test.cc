@@ -75,5 +75,19 @@ TEST_F(ConditionalCommandsTest, MsetexRefusesMalformedArguments) {
   EXPECT_TRUE(keys.empty());
 }
 
+TEST_F(ConditionalCommandsTest, SetComparesTheValueOrItsDigest) {
+  EXPECT_EQ(Run({"digest", "k"}), "$-1");
+  EXPECT_EQ(Run({"set", "k", "v", "ifdeq", "f7042be43fb80714"}), "$-1");
+  EXPECT_EQ(Run({"set", "k", "v", "ifne", "v"}), "+OK");
+  EXPECT_EQ(Run({"digest", "k"}), "$16 f7042be43fb80714");
+  EXPECT_EQ(Run({"set", "k", "w", "ifne", "v"}), "$-1");
+  EXPECT_EQ(Run({"set", "k", "w", "ifdne", "f7042be43fb80714"}), "$-1");
+  EXPECT_EQ(Run({"set", "k", "w", "ifdne", "f7"}),
+            "-ERR must be exactly 16 hexadecimal characters");
+  EXPECT_EQ(Run({"set", "k", "w", "ifne", "x", "nx"}), "-ERR syntax error");
+  EXPECT_EQ(Run({"set", "k", "w", "ifdeq", "F7042be43fb80714", "get"}), "$1 v");
+  EXPECT_EQ(Run({"get", "k"}), "$1 w");
+}
+
 }  // namespace
 }  // namespace kindred

@@ -67,5 +67,34 @@ TEST_F(CounterCommandsTest, IncrbyfloatRefusesWhatIsNoFloat) {
   EXPECT_EQ(keys.count("fresh"), 0u);
 }
 
+using IncrexTest = KeyspaceTest;
+
+TEST_F(IncrexTest, RefusesOrSaturatesAtABound) {
+  EXPECT_EQ(Run({"increx", "k", "ubound", "0"}), "*2 :0 :0");
+  EXPECT_TRUE(keys.empty());
+  EXPECT_EQ(Run({"increx", "k"}), "*2 :1 :1");
+  EXPECT_EQ(Run({"increx", "k", "byint", "5", "ubound", "3"}), "*2 :1 :0");
+  EXPECT_EQ(Run({"increx", "k", "byint", "5", "ubound", "3", "saturate"}), "*2 :3 :2");
+  EXPECT_EQ(Run({"increx", "k", "byfloat", "-9", "lbound", "0.5", "saturate"}),
+            "*2 $3 0.5 $4 -2.5");
+}
+
+TEST_F(IncrexTest, NeverOverflows) {
+  Run({"set", "k", "9223372036854775807"});
+  EXPECT_EQ(Run({"increx", "k"}), "*2 :9223372036854775807 :0");
+  EXPECT_EQ(Run({"increx", "k", "ubound", "-2", "saturate"}),
+            "-ERR applied increment would overflow");
+  EXPECT_EQ(Run({"increx", "k", "byfloat", "inf"}), "-ERR BYFLOAT increment cannot be Infinity");
+}
+
+TEST_F(IncrexTest, ChangesTheExpiryOnlyWithTheValue) {
+  const auto ttl_after = [this](const std::string& reply) { return reply + Run({"pttl", "k"}); };
+  EXPECT_EQ(ttl_after(Run({"increx", "k", "px", "50", "enx"})), "*2 :1 :1:50");
+  EXPECT_EQ(ttl_after(Run({"increx", "k", "px", "70", "enx"})), "*2 :2 :1:50");
+  EXPECT_EQ(ttl_after(Run({"increx", "k", "px", "70", "ubound", "2"})), "*2 :2 :0:50");
+  EXPECT_EQ(ttl_after(Run({"increx", "k", "px", "70"})), "*2 :3 :1:70");
+  EXPECT_EQ(ttl_after(Run({"increx", "k", "persist"})), "*2 :4 :1:-1");
+}
+
 }  // namespace
 }  // namespace kindred
