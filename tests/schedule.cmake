@@ -16,7 +16,7 @@ set(KINDRED_SIDE_BY_SIDE
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
   bench_quick bench_quick_large bench_quick_transfers large_cluster memory service
-  sim_large_cluster sim_third_node
+  newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery

@@ -235,6 +235,26 @@ def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
         assert server.stop() == 0
 
 
+def test_newer_commands_wait_for_the_last_upgrade(directory: str) -> None:
+    cluster = Cluster(directory)
+    cluster[0].binary = RELEASED
+    commands = [command for key in range(12) for command in (
+        ("increx", key), ("digest", key), ("bitop", "one", key, key),
+        ("xdelex", f"stream{key}", "ids", 1, 1), ("xackdel", f"stream{key}", "g", "ids", 1, 1))]
+    with cluster.start()[1].client() as client:
+        for command in commands:
+            for replies in (client.pipeline([command]),
+                            client.pipeline([("multi",), command, ("exec",)])):
+                assert "needs a newer version" in str(replies[-1]), (command, replies)
+        assert cluster[0].stop() == 0
+        cluster[0].binary = BINARY
+        cluster[0].start()
+        cluster.wait_ready()
+        wait_until(lambda: protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]},
+                   10.0, "the end of the upgrade")
+        assert not any(isinstance(reply, ReplyError) for reply in client.pipeline(commands))
+
+
 def test_the_release_takes_the_contexts_of_an_upgraded_node(directory: str) -> None:
     cluster = Cluster(directory)
     old, new = cluster[0], cluster[1]

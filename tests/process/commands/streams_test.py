@@ -1,8 +1,8 @@
 """Random stream commands, with approximate trimming and entries of all sizes, get the same replies
 from Kindred as from Redis.
 
-KINDRED_REDIS_8 in the environment names the redis-server of Redis 8. With it, the lag of groups is
-compared too. KINDRED_SEED and KINDRED_STEPS give other and longer runs.
+KINDRED_REDIS_8 in the environment names the redis-server of Redis 8. With it, the lag of groups and
+the deletions of Redis 8.2 are compared too. KINDRED_SEED and KINDRED_STEPS give other and longer runs.
 """
 
 import os
@@ -51,7 +51,11 @@ class StreamCommands:
     def trim(self):
         strategy, threshold = self.pick(("maxlen", self.number()), ("minid", self.some_id()))
         rough = (strategy, "~", threshold)
-        return self.pick((strategy, threshold), rough, rough, (*rough, "limit", self.number()))
+        return (*self.policy(),
+                *self.pick((strategy, threshold), rough, rough, (*rough, "limit", self.number())))
+
+    def policy(self):
+        return self.maybe(self.pick("keepref", "delref", "acked", "acked")) if REDIS_8 else ()
 
     def adds(self):
         size, trim = self.pick(5, 5, 70, 140, 1500, 6000), self.pick((), (), (), self.trim())
@@ -72,7 +76,9 @@ class StreamCommands:
         position = (self.pick(0, "$", ids[0]), *self.maybe("entriesread", self.number()))
         read = ("xreadgroup", "group", group, consumer, "count", self.pick(1, self.number()),
                 *self.maybe("noack"), "streams", "s", self.pick(">", ">", ids[0]))
+        listed = (*self.policy(), "ids", len(ids), *ids)
         command = self.pick(
+            *([("xdelex", "s", *listed), ("xackdel", "s", group, *listed)] if REDIS_8 else []),
             read, read, read, ("xtrim", "s", *self.trim()), ("xdel", "s", *ids),
             ("xack", "s", group, *ids), ("xpending", "s", group),
             ("xgroup", "create", "s", group, *position, "mkstream"),
