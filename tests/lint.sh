@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-726e84ad}
+clean=${CLEAN:-62da3c83}
 build=build-lint
 skipped=77
 
