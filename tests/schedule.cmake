@@ -24,15 +24,16 @@ set(KINDRED_LONG
   batches:*contention_is*
   clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
+  collection_keyspace:*do_not_hold_up*
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
-  disasters:*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
+  disasters:*two_restored*,*lacks_pages*,*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
   exactly_once:*fifty*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
-  forgetting:*stood_still*
+  forgetting:*while_a_node_was_away*,*stood_still*
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
@@ -44,17 +45,17 @@ set(KINDRED_LONG
   moves:*gone_for_good*,*grows_into*
   overload:*fifth*,*as_many*,*strict_order
   package:*until_a_purge
-  partial_partition:*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
+  partial_partition:*firewall_drops_what_the_third*,*only_one_side*,*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one
   pause:*second_node,*third_node
   prometheus:*the_dashboard*
   range_stream:*over_tls,*missed_much*,*own_site,*zone_or_replicas*,*under_overload
   remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
-  repair:*who_interrupts*
+  repair:*dies_in_the_middle*,*who_interrupts*
   restart:*expire_together*
   returning:*rolling_restart*
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
-  staged_copies:*survives_the_death*,*keeps_changing*
+  staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
   succession:*a_scrub*,*while_clients_write,*not_a_second_one,*another_node_is_away
-  tools:*cli_measures,*inserts_masses,*benchmark_runs*
+  tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)
