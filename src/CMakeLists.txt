@@ -31,13 +31,15 @@ kindred_layer(commands/types/sorted_sets sets)
 kindred_layer(commands/types/geo sorted_sets)
 kindred_layer(commands/types/streams collection)
 kindred_layer(commands/types/hyperloglog collection strings)
+kindred_layer(commands/types/json collection)
+kindred_layer(commands/types/bloom collection)
 kindred_layer(commands/sort hashes lists sorted_sets)
 kindred_layer(commands/merging hashes sets)
-kindred_layer(commands/rdb hashes lists sorted_sets streams)
+kindred_layer(commands/rdb bloom hashes json lists sorted_sets streams)
 kindred_layer(commands/keys lists merging sorted_sets)
 # The core above keys/ does not see Redis's format.
 target_link_libraries(kindred_keys PRIVATE kindred_rdb)
-kindred_layer(commands/families bitmaps geo hyperloglog keys sort streams)
+kindred_layer(commands/families bitmaps bloom geo hyperloglog json keys sort streams)
 kindred_layer(commands/lua base)
 kindred_layer(commands/script command lua)
 
@@ -87,6 +89,9 @@ kindred_layer(app/follow import)
 kindred_libraries(base fmt::fmt PkgConfig::xxhash absl::flat_hash_map absl::flat_hash_set
   absl::node_hash_map absl::btree absl::inlined_vector absl::span absl::status absl::statusor
   absl::strings)
+# RE2's own compiler flags would not fit the precompiled headers.
+target_link_libraries(kindred_json PRIVATE nlohmann_json::nlohmann_json ${re2_LINK_LIBRARIES})
+target_include_directories(kindred_json SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
 kindred_libraries(lua PkgConfig::lua ${LUA_BITOP})
 kindred_libraries(script OpenSSL::Crypto)
 target_link_libraries(kindred_config PRIVATE PkgConfig::tomlplusplus)

@@ -335,10 +335,12 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
   argument(rdb, "source", &options->address, "HOST:PORT",
            "Any client port of any node, or a backup folder");
   argument(rdb, "file", &options->path, "FILE", "The RDB file");
-  rdb->add_option("--redis", options->redis_version,
-                  "The oldest Redis that has to load it; 7.4 keeps the expiry of hash fields")
-      ->check(CLI::IsMember({"7.0", "7.4"}).description(""))
-      ->type_name("7.0|7.4")
+  rdb->add_option(
+         "--redis", options->redis_version,
+         "The oldest Redis that has to load it; 7.4 keeps the expiry of hash fields, and 8.8 "
+         "also the producers and XNACK marks of streams")
+      ->check(CLI::IsMember({"7.0", "7.4", "8.8"}).description(""))
+      ->type_name("7.0|7.4|8.8")
       ->capture_default_str();
 
   for (CLI::App* reads : {restore, rdb}) {

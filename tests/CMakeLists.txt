@@ -48,7 +48,7 @@ function(kindred_fixture name needs)
 endfunction()
 
 kindred_fixture(fake_keyspace families strings bitmaps keys families script collection hashes sets
-  lists sorted_sets geo streams hyperloglog sort merging rdb)
+  lists sorted_sets geo streams hyperloglog json bloom sort merging rdb)
 kindred_fixture(node_fixture node
   request state loop primary routing coordinator maintenance cluster node pipeline)
 kindred_fixture(session_world server config clients session server)
@@ -73,6 +73,9 @@ foreach(path IN LISTS unit_paths)
     target_link_libraries(unit_${folder} PRIVATE
       kindred_${folder} ${fixture_of_${folder}} kindred_unit_test GTest::gtest_main)
     kindred_use_precompiled_headers(kindred_test_headers unit_${folder})
+    if(folder STREQUAL "json")
+      target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
+    endif()
     if(folder MATCHES "^(channels|replica)$")
       # Their files give their peers the same names.
       set_target_properties(unit_${folder} PROPERTIES UNITY_BUILD OFF)

@@ -15,7 +15,7 @@ set(fuzz_flags -std=c++20 -O1 -g -Wall -Wextra -fno-omit-frame-pointer
   -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
   -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
-  -llua5.1-c++)
+  -llua5.1-c++ -lre2)
 
 # kindred_fuzzer(<name> <folders or single sources of src/ that it is made of>...)
 function(kindred_fuzzer name)
@@ -48,7 +48,11 @@ endfunction()
 kindred_fuzzer(resp base resp)
 kindred_fuzzer(record base causal)
 kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/encoding.cc
-  rdb/packed.cc rdb/object.cc rdb/object_parser.cc rdb/stream_parser.cc rdb/file_parser.cc)
+  rdb/packed.cc rdb/object.cc rdb/object_parser.cc rdb/stream_parser.cc rdb/file_parser.cc
+  rdb/module_values.cc rdb/cbor_text.cc bloom/bloom_layout.cc json/json_value.cc json/json_text.cc
+  json/json_numbers.cc tree/node.cc)
+kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/json_numbers.cc
+  json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
 

@@ -106,8 +106,9 @@ class BackupCommand {
   using Clock = std::chrono::steady_clock;
 
   absl::StatusOr<ExportSummary> ExportTo(NewFile& file) {
-    const RdbVersion version =
-        options_.redis_version == "7.0" ? RdbVersion::kRedis70 : RdbVersion::kRedis74;
+    const RdbVersion version = options_.redis_version == "7.0"   ? RdbVersion::kRedis70
+                               : options_.redis_version == "7.4" ? RdbVersion::kRedis74
+                                                                 : RdbVersion::kRedis88;
     const ByteSink append = [&file](std::string_view bytes) { return file.Append(bytes); };
     if (std::error_code error; std::filesystem::is_directory(options_.address, error))
       return ExportBackup(options_.address, version, append);
@@ -141,7 +142,7 @@ class BackupCommand {
 
   // Every value of it; and tells what a partial one lacks.
   absl::Status ReadLatest() {
-    const auto read = ExportBackup(options_.path, RdbVersion::kRedis74,
+    const auto read = ExportBackup(options_.path, RdbVersion::kRedis88,
                                    [](std::string_view) { return absl::OkStatus(); });
     for (const std::string& gap : read.value_or(ExportSummary()).Gaps()) Warn(gap);
     return read.status();

@@ -16,7 +16,8 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kBackupFormat = 1;
+// 2 may have the values of format 5 (store/keys.h), which a reader of 1 would take for strings.
+constexpr int64_t kBackupFormat = 2;
 constexpr std::pair<std::string_view, uint64_t BackupManifest::*> kManifestFields[] = {
     {"number", &BackupManifest::number},
     {"time_ms", &BackupManifest::time_ms},

@@ -110,8 +110,8 @@ class RdbExport {
     const ValueView* value = draft.value();
     if (value == nullptr) return;
     if (IsCollection(value->kind)) return WriteCollection(key, *value, pages, draft.pages());
-    BeginKey(key.key, RdbType::kString, value->expires_ms);
-    out_.String(value->payload);
+    BeginKey(key.key, PlainRdbType(value->kind), value->expires_ms);
+    WritePlainObject(*value, out_);
   }
 
   void WriteCollection(const RecordKeyParts& key, const ValueView& value, PageSource& pages,
@@ -122,15 +122,15 @@ class RdbExport {
       if (!status_.ok()) Fail("ERR the export has ended");
       return collection.emplace(value.kind, &value, pages, key.key, key.db, merged);
     };
-    const bool holds_all = version_ == RdbVersion::kRedis74;
+    const bool is_74 = version_ >= RdbVersion::kRedis74, is_88 = version_ >= RdbVersion::kRedis88;
     ObjectWriter object(
-        open,
-        {snapshot_.time_ms, snapshot_.epoch_ms, holds_all, holds_all, SliceElementsOf(open())},
+        open, {snapshot_.time_ms, snapshot_.epoch_ms, is_74, is_74, is_88, SliceElementsOf(open())},
         out_);
     if (object.is_empty()) return;
     BeginKey(key.key, object.type(), value.expires_ms);
     object.Write();
     summary_.with_field_expiry += object.omits_field_expiry() ? 1 : 0;
+    summary_.with_stream_state += object.omits_stream_state() ? 1 : 0;
     summary_.with_active_times += object.has_omitted_active_times() ? 1 : 0;
   }
 
@@ -175,6 +175,7 @@ std::string ExportSummary::Omitted() const {
   };
   add("field expiry", with_field_expiry, "hash", "hashes");
   add("consumers' active times", with_active_times, "stream", "streams");
+  add("producers and XNACK marks", with_stream_state, "stream", "streams");
   add("older siblings", with_siblings, "key", "keys");
   return fmt::format("{}", fmt::join(parts, ", "));
 }
@@ -208,7 +209,7 @@ absl::StatusOr<std::vector<std::string>> FindDamagedKeys(
     const JobControl& control) {
   const auto discard = [](std::string_view) { return absl::OkStatus(); };
   auto read = ExportCluster({.connect = connect, .is_partial = true, .only_collections = true}, dir,
-                            RdbVersion::kRedis74, discard, control);
+                            RdbVersion::kRedis88, discard, control);
   if (!read.ok()) return read.status();
   return std::move(read->damaged);
 }

@@ -17,13 +17,14 @@ namespace kindred {
 // The first auxiliary field of the files that are written here.
 inline constexpr std::string_view kKindredAuxField = "kindred-export";
 
-enum class RdbVersion : uint8_t { kRedis70 = 10, kRedis74 = 12 };
+enum class RdbVersion : uint8_t { kRedis70 = 10, kRedis74 = 12, kRedis88 = 14 };
 
 struct ExportSummary {
   uint64_t keys = 0;
   uint64_t bytes = 0;
   // Keys of which the file lacks something.
   uint64_t with_field_expiry = 0;
+  uint64_t with_stream_state = 0;
   uint64_t with_active_times = 0;
   uint64_t with_siblings = 0;
   // Of a partial snapshot: what it may lack, and the keys that were left out as they lack pages.

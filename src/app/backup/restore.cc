@@ -65,7 +65,7 @@ absl::StatusOr<std::pair<LoadSummary, uint64_t>> RestoreKeys(RecordFiles& files,
     const auto sink = [&](std::string_view bytes) {
       return pipe.Write(bytes) ? absl::OkStatus() : absl::CancelledError();
     };
-    written = WriteRdb(files, RdbVersion::kRedis74, sink, {});
+    written = WriteRdb(files, RdbVersion::kRedis88, sink, {});
     pipe.Close(BytePipe::State::kComplete);
   });
   PipeSource source(pipe);
@@ -101,7 +101,8 @@ absl::Status RestoreAllSiblings(RecordFiles& files, const SnapshotSummary& snaps
                                 RetryingClient& target, const JobControl& control) {
   const auto restore = [&](const RecordKeyParts& key, uint8_t db, const Record& record) {
     if (!HasConflict(record)) return absl::OkStatus();
-    if (std::ranges::any_of(record.versions, IsCollection, &Version::kind)) {
+    if (std::ranges::any_of(record.versions,
+                            [](const Version& each) { return each.kind > Kind::kString; })) {
       control.on_warning(fmt::format(
           "the key {} of database {} had siblings of several types; only the newest is restored",
           Quoted(key.key), db));

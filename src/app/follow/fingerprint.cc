@@ -7,6 +7,8 @@
 #include "base/hash.h"
 #include "fmt/format.h"
 #include "import/held_expiry.h"
+#include "json/json_parser.h"
+#include "value/type.h"
 
 namespace kindred {
 namespace {
@@ -19,6 +21,18 @@ int64_t ComparableExpiry(const redisReply& time, ExpiryDetail detail) {
   if (time.integer < 0) return -1;
   return detail.may_be_held ? static_cast<int64_t>(HeldExpiry(static_cast<uint64_t>(time.integer)))
                             : time.integer;
+}
+
+// When Redis deletes a member, the object's last one takes its place. So their order does not
+// count.
+uint64_t HashOfJson(const JsonValue& value) {
+  if (!value.is_container()) return Hash64(value.bytes());
+  uint64_t hash = value.is_array() ? 1 : 2;
+  for (JsonChildren children(value); children.Next();) {
+    const uint64_t its = HashOfJson(children->value);
+    hash = value.is_array() ? Hash64({}, 31 * hash + its) : hash + Hash64(children->name, its);
+  }
+  return hash;
 }
 
 // Reads one key. It asks questions, and each answer may lead to more.
@@ -47,6 +61,8 @@ class KeyWalk {
       if (print_.type == "set") ReadSet("0");
       if (print_.type == "hash") ReadHash("0");
       if (print_.type == "stream") ReadStream();
+      if (print_.type == kJsonTypeName) ReadJson();
+      if (print_.type == kBloomTypeName) ReadBloomFilter(0);
     });
   }
 
@@ -128,6 +144,31 @@ class KeyWalk {
     });
   }
 
+  void ReadJson() {
+    Ask({"JSON.GET", key_}, [this](const redisReply& text) {
+      print_.bytes += text.len;
+      try {
+        JsonWork work(nullptr);
+        print_.content += HashOfJson(ParseJson(StringIn(text), work).value());
+      } catch (const CommandError&) {
+        print_.content += Hash64(StringIn(text));
+      }
+    });
+  }
+
+  // The servers' chunks differ in size, but begin at whole blocks of their link.
+  void ReadBloomFilter(int64_t iterator) {
+    constexpr size_t kBlockBytes = 4096;
+    Ask({"BF.SCANDUMP", key_, std::to_string(iterator)}, [this, iterator](const redisReply& page) {
+      const std::string_view chunk = StringIn(ElementAt(page, 1));
+      print_.bytes += chunk.size();
+      for (size_t at = 0; at < chunk.size(); at += kBlockBytes)
+        print_.content +=
+            Hash64(chunk.substr(at, kBlockBytes), static_cast<uint64_t>(iterator) + at);
+      if (const int64_t next = ElementAt(page, 0).integer; next > iterator) ReadBloomFilter(next);
+    });
+  }
+
   void ReadStream() {
     ReadEntries("-");
     Ask({"XINFO", "STREAM", key_}, [this](const redisReply& info) {
@@ -171,7 +212,7 @@ class KeyWalk {
 
 bool SaysKeyHasChanged(std::string_view error) {
   return error.starts_with("WRONGTYPE") || error.starts_with("NOGROUP") ||
-         error.starts_with("ERR no such key");
+         error.starts_with("ERR no such key") || error.starts_with("ERR not found");
 }
 
 }  // namespace

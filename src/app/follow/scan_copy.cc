@@ -9,6 +9,7 @@
 #include "follow/source_identity.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"
+#include "value/type.h"
 
 namespace kindred {
 namespace {
@@ -217,7 +218,8 @@ absl::StatusOr<std::map<std::string, std::string>> FunctionLibraries(RetryingCli
 }
 
 bool IsTypeOfKindred(std::string_view type) {
-  constexpr std::string_view kTypeNames[] = {"string", "list", "set", "zset", "hash", "stream"};
+  constexpr std::string_view kTypeNames[] = {"string", "list",   "set",         "zset",
+                                             "hash",   "stream", kJsonTypeName, kBloomTypeName};
   return std::ranges::count(kTypeNames, type) > 0;
 }
 

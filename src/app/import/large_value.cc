@@ -40,6 +40,10 @@ absl::Status LargeValue::Add(const RdbObject& part) {
     status = AddToList(part);
   } else if (part.kind == Kind::kStream) {
     status = SpoolEntries(part);
+  } else if (part.kind == Kind::kBloom) {
+    status = SpoolBits(part.string);
+  } else if (part.kind == Kind::kJson) {
+    status = SendInOrder({"JSON.SET", key_, "$", part.string});
   } else if (hash_order_.has_value()) {
     status = hash_order_->Add(part);
   } else {
@@ -52,6 +56,7 @@ absl::Status LargeValue::Add(const RdbObject& part) {
 absl::Status LargeValue::Finish(const RdbObject& last_part, uint64_t expires_ms) {
   absl::Status status = Add(last_part);
   if (status.ok() && last_part.kind == Kind::kStream) status = FinishStream(last_part);
+  if (status.ok() && last_part.kind == Kind::kBloom) status = FinishBloomFilter(last_part.bloom);
   if (status.ok()) status = FinishUnordered();
   if (status.ok()) status = CheckSize(last_part.kind);
   if (!status.ok() || expires_ms == kNever) return status;
@@ -148,17 +153,36 @@ absl::Status LargeValue::AddUnordered(const RdbObject& part, size_t begin, size_
 }
 
 absl::Status LargeValue::SpoolEntries(const RdbObject& part) {
-  if (!spool_.has_value()) {
-    absl::StatusOr<InputFile> file = InputFile::Temporary();
-    if (!file.ok()) return file.status();
-    spool_.emplace(*std::move(file));
-  }
   RetryingClient::Transaction transaction;
   for (const DumpedEntry& entry : part.entries) {
     const std::string id = entry.id.ToString();
     std::vector<std::string_view> words = {"XADD", key_, id};
     words.insert(words.end(), entry.words.begin(), entry.words.end());
     transaction.Add(words);
+  }
+  return Spool(transaction);
+}
+
+absl::Status LargeValue::SpoolBits(std::string_view bits) {
+  if (bits.find_first_not_of('\0') == std::string_view::npos) return absl::OkStatus();
+  RetryingClient::Transaction transaction;
+  transaction.Add({"BF.LOADCHUNK", key_, std::to_string(size_ + bits.size() + 1), bits});
+  return Spool(transaction);
+}
+
+absl::Status LargeValue::FinishBloomFilter(const BloomLayout& layout) {
+  RetryingClient::Transaction transaction;
+  transaction.Add({"DEL", key_});
+  transaction.Add({"BF.LOADCHUNK", key_, "1", layout.Encode()});
+  const absl::Status status = SendInOrder(transaction);
+  return status.ok() ? SendSpooled() : status;
+}
+
+absl::Status LargeValue::Spool(const RetryingClient::Transaction& transaction) {
+  if (!spool_.has_value()) {
+    absl::StatusOr<InputFile> file = InputFile::Temporary();
+    if (!file.ok()) return file.status();
+    spool_.emplace(*std::move(file));
   }
   std::string record;
   RdbWriter out(&record);
@@ -167,7 +191,7 @@ absl::Status LargeValue::SpoolEntries(const RdbObject& part) {
   return spool_->Append(record);
 }
 
-absl::Status LargeValue::SendSpooledEntries() {
+absl::Status LargeValue::SendSpooled() {
   if (!spool_.has_value()) return absl::OkStatus();
   absl::Status status = spool_->Rewind();
   try {
@@ -188,8 +212,8 @@ absl::Status LargeValue::SendSpooledEntries() {
 
 absl::Status LargeValue::FinishStream(const RdbObject& last_part) {
   absl::Status status =
-      SendInOrder({"RESTORE", key_, "0", EmptyStreamPayload(last_part.groups), "REPLACE"});
-  if (status.ok()) status = SendSpooledEntries();
+      SendInOrder({"RESTORE", key_, "0", EmptyStreamPayload(last_part), "REPLACE"});
+  if (status.ok()) status = SendSpooled();
   if (!status.ok()) return status;
   const Stream::Counters& counters = last_part.counters;
   return SendInOrder({"XSETID", key_, counters.last_id.ToString(), "ENTRIESADDED",
@@ -200,6 +224,7 @@ absl::Status LargeValue::FinishStream(const RdbObject& last_part) {
 // Eviction or another client may have changed the key between two parts.
 absl::Status LargeValue::CheckSize(Kind kind) {
   if (kind == Kind::kHash) return absl::OkStatus();  // Its fields may have expired.
+  if (kind == Kind::kJson || kind == Kind::kBloom) return target_.Flush();
   const auto reply = target_.Ask({kind == Kind::kString   ? "STRLEN"
                                   : kind == Kind::kList   ? "LLEN"
                                   : kind == Kind::kSet    ? "SCARD"

@@ -10,6 +10,9 @@
 // sets a consumer's times, or makes a deleted entry pending. So the entries wait in a temporary
 // file until a stream without entries is restored.
 //
+// A Bloom filter's layout follows its bits, which wait in the same way. A JSON document is one
+// part.
+//
 // One thread.
 #ifndef KINDRED_IMPORT_LARGE_VALUE_H_
 #define KINDRED_IMPORT_LARGE_VALUE_H_
@@ -47,7 +50,10 @@ class LargeValue {
   absl::Status AddUnordered(const RdbObject& part);
   absl::Status AddUnordered(const RdbObject& part, size_t begin, size_t end);
   absl::Status SpoolEntries(const RdbObject& part);
-  absl::Status SendSpooledEntries();
+  absl::Status SpoolBits(std::string_view bits);
+  absl::Status Spool(const RetryingClient::Transaction& transaction);
+  absl::Status SendSpooled();
+  absl::Status FinishBloomFilter(const BloomLayout& layout);
   absl::Status FinishStream(const RdbObject& last_part);
   absl::Status CheckSize(Kind kind);
 

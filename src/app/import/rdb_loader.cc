@@ -38,8 +38,7 @@ absl::Status RdbLoader::OnValue(const RdbKey& key, RdbObject& value, RawObject r
   const uint64_t expires_ms = Mapped(key, key.expires_ms);
   const bool has_field_expiry = MapFields(key, value);
   const bool is_string = value.kind == Kind::kString;
-  const bool is_empty =
-      !large_.has_value() && !is_string && value.kind != Kind::kStream && value.ElementCount() == 0;
+  const bool is_empty = !large_.has_value() && value.NeedsElements() && value.ElementCount() == 0;
   if (HasPassed(expires_ms) || is_empty) {
     ++summary_.expired_keys;
     // A load that was killed may have left a part of it, without an expiry time.

@@ -10,81 +10,12 @@ namespace {
 
 using WordViews = std::vector<std::string_view>;
 
-// ARGV is the command, without the options that TranslateTrimming removes.
-constexpr std::string_view kStreamScript = R"lua(
-local key, name = KEYS[1], ARGV[1]:lower()
-local grouped = name == 'xackdel' or name == 'xnack'
-local options, ids, at = {}, {}, grouped and 4 or 3
-while at <= #ARGV do
-  local word = ARGV[at]:lower()
-  if word:find('^%d') then break end
-  options[word] = true
-  if word == 'ids' then
-    for i = 1, tonumber(ARGV[at + 1]) do ids[i] = ARGV[at + 1 + i] end
-    at = at + 1 + #ids
-  elseif word == 'maxlen' or word == 'minid' or word == 'retrycount' then
-    at = at + (ARGV[at + 1] == '=' and 2 or 1)
-    options[word] = ARGV[at]
-  end
-  at = at + 1
-end
-if name == 'xadd' then redis.call('xadd', key, unpack(ARGV, at)) end
-
-local groups = redis.call('xinfo', 'groups', key)
-local function pending(group, id) return redis.call('xpending', key, group, id, id, 1)[1] end
-local function delivered(id)
-  for _, group in ipairs(groups) do
-    if #redis.call('xrange', key, id, group[8], 'count', 1) == 0 then return false end
-  end
-  return true
-end
-local function release(id)
-  for _, group in ipairs(groups) do
-    if options.delref then redis.call('xack', key, group[2], id) end
-    if options.acked and pending(group[2], id) then return false end
-  end
-  return not options.acked or delivered(id)
-end
-
-for _, id in ipairs(ids) do
-  if not id:find('-') then id = id .. '-0' end
-  if name == 'xnack' then
-    local entry = pending(ARGV[3], id)
-    local count = math.max((entry and entry[4] or 0) - (options.silent and 1 or 0), 0)
-    if options.fatal or count > 2 ^ 53 then count = '9223372036854775807' end
-    if entry or options.force then
-      redis.call('xclaim', key, ARGV[3], '', 0, id, 'time', 0, 'retrycount',
-                 options.retrycount or count, 'force', 'justid')
-    end
-  elseif (not grouped or redis.call('xack', key, ARGV[3], id) == 1) and release(id) then
-    redis.call('xdel', key, id)
-  end
-end
-
-local last = options.minid or '+'
-if options.minid then last = '(' .. (last:find('-') and last or last .. '-0') end
-local first = '-'
-while (options.maxlen or options.minid) and last ~= '(0-0' do
-  local size = redis.call('xlen', key)
-  local entry = redis.call('xrange', key, first, last, 'count', 1)[1]
-  if not entry or size <= tonumber(options.maxlen or 0) then break end
-  if options.acked and not delivered(entry[1]) then break end
-  if not release(entry[1]) then first = '(' .. entry[1]
-  elseif first == '-' then redis.call('xtrim', key, 'maxlen', size - 1)
-  else redis.call('xdel', key, entry[1]) end
-end
-)lua";
-
 bool IsAnyWord(std::string_view typed, std::initializer_list<std::string_view> words) {
   return std::ranges::any_of(words, [&](std::string_view word) { return SameWord(typed, word); });
 }
 
 void EraseWords(WordViews& words, size_t at, size_t count) {
   words.erase(words.begin() + at, words.begin() + std::min(at + count, words.size()));
-}
-
-void WrapInStreamScript(WordViews& words) {
-  words.insert(words.begin(), {"EVAL", kStreamScript, "1", words[1]});
 }
 
 // The condition has held, or the command would not be here.
@@ -95,23 +26,23 @@ void TranslateSet(WordViews& words) {
 }
 
 // XADD and XTRIM. Redis makes approximate trimming exact, but leaves LIMIT, which it then ignores.
-void TranslateTrimming(WordViews& words) {
-  bool needs_script = false;
+// It also puts the id in the place of "*", which a client may not do beside IDMP.
+void TranslateStreamOptions(WordViews& words) {
   for (size_t i = 2; i < words.size();) {
-    if (SameWord(words[i], "keepref")) {
-      EraseWords(words, i, 1);
-    } else if (IsAnyWord(words[i], {"limit", "idmpauto", "idmp"})) {
-      EraseWords(words, i, SameWord(words[i], "idmp") ? 3 : 2);
+    if (IsAnyWord(words[i], {"keepref", "limit"})) {
+      EraseWords(words, i, SameWord(words[i], "limit") ? 2 : 1);
+    } else if (IsAnyWord(words[i], {"idmp", "idmpauto"})) {
+      const bool is_auto = SameWord(words[i], "idmpauto");
+      words[i] = is_auto ? "_IDMPAUTO" : "_IDMP";
+      i += is_auto ? 2 : 3;
     } else if (IsAnyWord(words[i], {"maxlen", "minid"})) {
       i += i + 1 < words.size() && IsAnyWord(words[i + 1], {"=", "~"}) ? 3 : 2;
     } else if (IsAnyWord(words[i], {"nomkstream", "delref", "acked"})) {
-      needs_script = needs_script || !SameWord(words[i], "nomkstream");
       ++i;
     } else {
       break;
     }
   }
-  if (needs_script) WrapInStreamScript(words);
 }
 
 // Redis's PFCOUNT caches its result in the value, and is replicated for that. Kindred's only reads.
@@ -133,7 +64,7 @@ void MoveFieldsLast(WordViews& command, int64_t words_per_field) {
 
 WordViews TranslateWrite(std::span<const std::string_view> command) {
   const std::string_view name = command.front();
-  if (IsAnyWord(name, {"ping", "publish", "spublish", "xcfgset", "xidmprecord"})) return {};
+  if (IsAnyWord(name, {"ping", "publish", "spublish"})) return {};
   WordViews words(command.begin(), command.end());
   if (words.size() == 2 && SameWord(name, "pfcount"))
     return {"EVAL", kCacheCardinalityScript, "1", words[1]};
@@ -144,8 +75,7 @@ WordViews TranslateWrite(std::span<const std::string_view> command) {
   if (SameWord(name, "hsetex")) MoveFieldsLast(words, 2);
   if (SameWord(name, "hpexpireat")) MoveFieldsLast(words, 1);
   if (SameWord(name, "restore-asking")) words.front() = "RESTORE";
-  if (IsAnyWord(name, {"xadd", "xtrim"})) TranslateTrimming(words);
-  if (IsAnyWord(name, {"xdelex", "xackdel", "xnack"})) WrapInStreamScript(words);
+  if (IsAnyWord(name, {"xadd", "xtrim"})) TranslateStreamOptions(words);
   return words;
 }
 

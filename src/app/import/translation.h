@@ -1,6 +1,6 @@
-// Some writes that Redis logs and replicates cannot be sent as they are. Kindred lacks some stream
-// commands of Redis 8, a cluster that is being upgraded refuses the others, and an imported stream
-// has other blocks to trim. This gives a command with the same effect. A pure function.
+// Some writes that Redis logs and replicates cannot be sent as they are. Redis allows its replicas
+// more than its clients, and an imported key has other times and blocks than it had there. This
+// gives a command with the same effect. A pure function.
 #ifndef KINDRED_IMPORT_TRANSLATION_H_
 #define KINDRED_IMPORT_TRANSLATION_H_
 

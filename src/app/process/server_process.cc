@@ -244,6 +244,8 @@ void ServerProcess::MakeServer(uint32_t loops) {
       [this] { return ConnectInternally(*loops_.back()); }, [this] { return store_->RoomBytes(); },
       [this] { return WriteCommandsOf(*server_); }});
   server_->set_saver(saver_.get());
+  migrator_ = std::make_unique<KeyMigrator>([this] { return ConnectInternally(*loops_.back()); });
+  server_->migrate = std::bind_front(&KeyMigrator::Start, migrator_.get());
   const auto measure_disk = [this] { return host_->MeasureStoreDisk(); };
   listeners_.SetHttpPort(MakeHttpPort(*server_, AllHttpRoutes(*server_, measure_disk)));
 }
@@ -412,6 +414,7 @@ void ServerProcess::ShareMemory() {
 void ServerProcess::Stop() {
   Log(LogLevel::kNotice, "stopping: finishing the requests in flight");
   saver_->Stop();
+  migrator_->Stop();
   shared_->cluster().SetStandsDown(true);
   UpdateSentinel();
   for (auto& loop : loops_) loop->BeginDrain();

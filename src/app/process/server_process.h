@@ -25,6 +25,7 @@
 #include "node/shared.h"
 #include "process/background.h"
 #include "process/join_request.h"
+#include "process/key_migrator.h"
 #include "process/listeners.h"
 #include "process/memory_plan.h"
 #include "process/node_watch.h"
@@ -116,6 +117,7 @@ class ServerProcess {
   std::unique_ptr<Server> server_;
   std::unique_ptr<PeerTrust> peer_trust_;
   std::unique_ptr<BackgroundSaver> saver_;
+  std::unique_ptr<KeyMigrator> migrator_;
   std::unique_ptr<WorkerPool> workers_, script_workers_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::atomic<bool> loops_ready_{false};  // the commit thread may look at loops_

@@ -89,11 +89,17 @@ bool BackgroundSaver::Start(Job job) {
   if (lane.is_busy || is_stopping_) return false;
   if (lane.thread.joinable()) lane.thread.join();  // it has nothing left to wait for
   if (is_file) begun_s_ = UnixSeconds();
+  if (is_file) is_save_cancelled_ = false;
   lane.is_busy = true;
   lane.reply = job.reply;
   lane.thread = StartThread(
       [this, is_file, job = std::move(job)] { is_file ? RunSave(job) : RunStream(job); });
   return true;
+}
+
+bool BackgroundSaver::CancelSave() {
+  std::lock_guard lock(mutex_);
+  return is_save_cancelled_ = save_.is_busy;
 }
 
 RdbSaver::Figures BackgroundSaver::figures() const {
@@ -136,7 +142,7 @@ void BackgroundSaver::RunSave(const Job& job) {
     Log(LogLevel::kWarning, "{} was not saved: {}", parts_.file_name, error);
   }
   std::lock_guard lock(mutex_);
-  figures_.last_error = error;
+  if (!is_save_cancelled_ || written.ok()) figures_.last_error = error;
   figures_.last_took_s = static_cast<int64_t>(std::max(UnixSeconds(), begun_s_) - begun_s_);
   figures_.keys_written = figures_.keys_total = 0;
   if (written.ok()) {
@@ -159,6 +165,7 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
   if (!file.ok()) return file.status();
   JobControl control{.on_warning = LogSaveWarning};
   control.on_progress = [this](JobControl::Stage stage, uint64_t done, uint64_t all) {
+    if (is_save_cancelled_) return absl::CancelledError("the save was cancelled");
     if (stage != JobControl::Stage::kKeys) return MayGoOn(0);
     std::lock_guard lock(mutex_);
     figures_.keys_written = done;

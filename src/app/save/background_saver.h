@@ -34,6 +34,7 @@ class BackgroundSaver final : public RdbSaver {
   void Stop();
 
   bool Start(Job job) override;
+  bool CancelSave() override;
   bool has_file() const override { return !parts_.file_name.empty(); }
   Figures figures() const override;
 
@@ -53,6 +54,7 @@ class BackgroundSaver final : public RdbSaver {
 
   const Parts parts_;
   std::atomic<bool> is_stopping_{false};
+  std::atomic<bool> is_save_cancelled_{false};
   std::atomic<uint64_t> had_room_us_{0};
   mutable std::mutex mutex_;
   Lane save_;  // guarded by mutex_, as all below

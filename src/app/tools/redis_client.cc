@@ -85,6 +85,8 @@ RedisClient RedisClient::Adopt(int fd, std::string name, int timeout_ms) {
   return {std::move(context), std::move(name), timeout_ms};
 }
 
+void RedisClient::Interrupt() const { shutdown(context_->fd, SHUT_RDWR); }
+
 std::optional<Credentials> LoginOf(const std::string& user) {
   if (user.empty()) return std::nullopt;
   const char* password = std::getenv(kPasswordVariable);

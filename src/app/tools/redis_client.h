@@ -82,6 +82,9 @@ class RedisClient {
   // Whether unread bytes are here, or arrive within `wait_ms`.
   absl::StatusOr<bool> WaitForInput(int wait_ms);
 
+  // Breaks the connection, which ends a wait with an error. Any thread.
+  void Interrupt() const;
+
   const std::string& name() const { return name_; }
   void set_timeout_ms(int timeout_ms) { timeout_ms_ = timeout_ms; }
 

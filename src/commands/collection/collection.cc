@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/splices.h"
 #include "resp/errors.h"
 #include "tree/detached.h"
 #include "tree/tree_stop.h"
-#include "value/splices.h"
 
 namespace kindred {
 namespace {

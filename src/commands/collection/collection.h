@@ -1,12 +1,12 @@
-// A hash, list, set, sorted set or stream while a command works on it: a few trees, and a few bytes
-// of its type's own. A small one is one value. A large one has the roots of its trees in that
-// value.
+// A hash, list, set, sorted set, stream or Bloom filter while a command works on it: a few trees,
+// and a few bytes of its type's own. A small one is one value. A large one has the roots of its
+// trees in that value.
 //
 //   value := head history:bytes header:bytes (front:bytes body:bytes back:bytes)*     for each tree
 //
 // causal/collection_head.h has the head, collection/add_history.h the history of a hash or a set,
 // and tree/node.h the nodes. The first tree of a list or a stream is a queue. A collection whose
-// first tree is empty is deleted, unless it is a stream or an edit.
+// first tree is empty is deleted, unless it is a stream, a Bloom filter or an edit.
 // In the place of a history, a list or a stream has its detached subtrees (tree/detached.h).
 //
 // A value on the stack of one thread.
@@ -44,7 +44,7 @@ struct CollectionWrite {
 
 class Collection {
  public:
-  static constexpr size_t kTreesMax = 8;
+  static constexpr size_t kTreesMax = 10;
 
   // `value` null: a new one. All of them outlive it.
   Collection(Kind kind, const ValueView* value, PageSource& source, std::string_view owner,
@@ -58,6 +58,9 @@ class Collection {
   // When the first of its elements expires. The key's primary is then sent `_trim key`.
   void set_due_ms(uint64_t due_ms) { pages_.head().due_ms = due_ms; }
   const CollectionHead& head() const { return pages_.head(); }
+
+  // Counts work beside that of its trees (PageSource::Spend).
+  void Spend(uint64_t steps) { pages_.Spend(steps); }
 
   AddHistory& history();
   // For the elements that this write adds to a hash or a set.
@@ -74,7 +77,7 @@ class Collection {
   // Becomes the same as `other`, with pages of its own. REQUIRES: it is new, and of that kind
   void CopyFrom(Collection& other);
 
-  bool IsEmpty() { return kind_ != Kind::kStream && tree().empty(); }
+  bool IsEmpty() { return kind_ != Kind::kStream && kind_ != Kind::kBloom && tree().empty(); }
   // What the command has made of it; then it is not used any more. None if that is what it was,
   // unless it `is_written` all the same, which fails a WATCH.
   Change Finish(uint64_t expires_ms, bool is_written, PageChanges* pages);

@@ -104,6 +104,10 @@ void CommandKey::Finish() {
                   : collection.Finish(expires_ms, has_notified_, &pages_);
     deletes = is_empty;
   }
+  // A value that gains a tree is written whole.
+  if (!call_.has_format_5 && change_.what == Change::What::kPut &&
+      NeedsFormat5(change_.kind, change_.bytes))
+    Fail(kNoCollectionsYet);
   if (change_.what == Change::What::kNone || (deletes && value_ == nullptr)) return;
   // Also a change without an event ends the copies that clients keep.
   if (deletes && tells_deletion) return Notify('g', "del");

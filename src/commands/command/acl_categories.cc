@@ -28,6 +28,8 @@ constexpr AclCategoryName kNames[] = {
     {kAclConnection, "@connection"},
     {kAclTransaction, "@transaction"},
     {kAclScripting, "@scripting"},
+    {kAclJson, "@json"},
+    {kAclBloom, "@bloom"},
 };
 
 }  // namespace

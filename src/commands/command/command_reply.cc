@@ -108,6 +108,7 @@ constexpr std::pair<std::string_view, KeySpec> kMovableKeySpecs[] = {
     {"georadius", DestinationFrom(6, "STOREDIST")},
     {"georadiusbymember", DestinationFrom(5, "STORE")},
     {"georadiusbymember", DestinationFrom(5, "STOREDIST")},
+    {"migrate", {{-2, -1, 1}, kKeyReadWrite | kKeyAccess | kKeyDelete, {}, "KEYS"}},
     {"sort", kSortPatterns},
     {"sort", {kNoKeys, kKeyOverwrite | kKeyUpdate, "STORE may stand anywhere among the options"}},
     {"sort_ro", kSortPatterns},

@@ -22,6 +22,7 @@ constexpr LeftOutFeature kLeftOutFeatures[] = {
     {"count-min sketches", "cms."},
     {"top-k sketches", "topk."},
     {"t-digests", "tdigest."},
+    {"HOTKEYS, but it has KINDRED HOT", "hotkeys"},
     {"vector sets",
      "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim"},
     {"arrays",

@@ -56,6 +56,7 @@ struct Call {
   size_t pruned_pages_max = kPrunedPagesMax;
   bool may_detach = true;       // every member of the cluster knows detached subtrees
   bool has_collections = true;  // every member of the cluster knows them
+  bool has_format_5 = true;     // likewise, the values that NeedsFormat5 (causal/collection_head.h)
   bool may_block = false;       // the command comes by itself, not from MULTI or a script
   // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
   // guarded.
@@ -161,6 +162,8 @@ enum AclCategory : uint32_t {
   kAclHyperLogLog = 1u << 18,
   kAclGeo = 1u << 19,
   kAclStream = 1u << 20,
+  kAclJson = 1u << 21,
+  kAclBloom = 1u << 22,
 };
 
 // What a command does to its keys, for the key specifications of COMMAND INFO: one of the first

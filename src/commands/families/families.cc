@@ -1,8 +1,10 @@
 #include "families/families.h"
 
+#include "bloom/bloom_families.h"
 #include "geo/geo_families.h"
 #include "hashes/hash_families.h"
 #include "hyperloglog/hyperloglog_families.h"
+#include "json/json_families.h"
 #include "lists/list_families.h"
 #include "sets/set_families.h"
 #include "sort/sort_families.h"
@@ -20,7 +22,7 @@ std::vector<std::span<const CommandRow>> DataCommandFamilies() {
       IncrexCommands()};
   for (const auto& families :
        {HashFamilies(), SetFamilies(), ListFamilies(), SortedSetFamilies(), GeoFamilies(),
-        StreamFamilies(), HyperLogLogFamilies(), SortFamilies()}) {
+        StreamFamilies(), HyperLogLogFamilies(), SortFamilies(), JsonFamilies(), BloomFamilies()}) {
     all.insert(all.end(), families.begin(), families.end());
   }
   return all;

@@ -27,7 +27,7 @@ std::string_view NodeOf(uint64_t actor, const Topology* topology) {
 void ReplyPayload(const Version& version, const Call& call, ReplyWriter& reply) {
   if (version.DeadAt(call.now_ms)) {
     reply.Nil();
-  } else if (IsCollection(version.kind)) {
+  } else if (IsCollection(version.kind) || version.kind == Kind::kJson) {
     ReplyWithSibling(version, call.now_ms, reply);
   } else {
     reply.Bulk(version.payload);

@@ -38,6 +38,7 @@ std::string_view EncodingOf(CommandKey& key, const Call& call) {
   if (kind == Kind::kSet) return Set(*key.Find(kind)).encoding();
   if (kind == Kind::kSortedSet) return SortedSet(*key.Find(kind)).encoding();
   if (kind == Kind::kStream) return "stream";
+  if (kind != Kind::kString) return "raw";
   if (NumberIn(key.value()->payload)) return "int";
   return key.value()->payload.size() <= kEmbeddedMax ? "embstr" : "raw";
 }
@@ -97,13 +98,13 @@ void MemoryUsage(const Record& record, Args args, const Call& call, ReplyWriter&
                                      CollectionHead::Of(*Newest(record)).page_bytes));
 }
 
-// Of the object that DUMP would give. For a collection with pages it is their size instead, so that
-// none has to be read.
+// Of the object that DUMP would give. For a Bloom filter, and a collection with pages, it is their
+// size instead, so that none has to be read.
 uint64_t SerializedLength(CommandKey& key, const Call& call) {
   const ValueView& value = *key.value();
   if (value.kind == Kind::kString) return RdbStringBytes(value.payload);
   const CollectionHead head = CollectionHead::Of(value.kind, value.payload);
-  if (head.pages > 0) return value.payload.size() + head.page_bytes;
+  if (head.pages > 0 || value.kind == Kind::kBloom) return value.payload.size() + head.page_bytes;
   return DumpPayload(key, call).size() - sizeof(RdbType) - kPayloadFooterBytes;
 }
 

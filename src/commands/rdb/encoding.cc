@@ -64,10 +64,6 @@ int64_t ReadSignedLittleEndian(ByteReader& in, size_t bytes) {
   return static_cast<int64_t>((ReadLittleEndian(in, bytes) ^ sign) - sign);
 }
 
-void AppendLittleEndian(uint64_t number, size_t bytes, std::string* out) {
-  for (size_t i = 0; i < bytes; ++i) out->push_back(static_cast<char>(number >> 8 * i & 0xff));
-}
-
 void RdbWriter::Length(uint64_t length) {
   ByteWriter writer(out_);
   if (length < 1u << 6) {

@@ -20,6 +20,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/bytes.h"
+#include "base/little_endian.h"
 #include "rdb/byte_source.h"
 
 namespace kindred {
@@ -72,7 +73,6 @@ void ExpectWellFormed(bool condition);
 // Numbers of 1 to 8 bytes, the lowest first.
 uint64_t ReadLittleEndian(ByteReader& in, size_t bytes);
 int64_t ReadSignedLittleEndian(ByteReader& in, size_t bytes);
-void AppendLittleEndian(uint64_t number, size_t bytes, std::string* out);
 
 class RdbWriter {
  public:

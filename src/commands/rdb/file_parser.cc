@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "base/quoted.h"
 #include "fmt/format.h"
+#include "rdb/module_values.h"
 #include "rdb/object_parser.h"
 #include "resp/errors.h"
 #include "tree/tree_stop.h"
@@ -30,25 +31,6 @@ enum class FileItem : uint8_t {
   kDatabase = 0xfe,
   kEnd = 0xff,
 };
-
-// Nine letters of six bits, and a version of ten.
-std::string ModuleTypeName(uint64_t id) {
-  constexpr std::string_view kLetters =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 63];
-  return name;
-}
-
-void SkipModuleValues(RdbReader& in) {
-  while (const uint64_t tag = in.Length()) {
-    ExpectWellFormed(tag <= 5);
-    if (tag <= 2) in.Length();
-    if (tag == 3) in.Raw(sizeof(float));
-    if (tag == 4) in.Raw(sizeof(double));
-    if (tag == 5) in.SkipString();
-  }
-}
 
 void SkipArray(RdbReader& in) {
   const uint64_t count = in.Length();
@@ -185,25 +167,32 @@ class FileParser {
 
   void ReadValue(RdbType type) {
     is_in_value_ = true;
-    KindOfRdbType(type, version_).has_value() ? ReadKnownValue(type) : SkipValue(type);
+    if (type != RdbType::kString) in_.StartRecording(type);
+    const uint64_t module =
+        type == RdbType::kModule || type == RdbType::kModuleRc ? in_.Length() : 0;
+    const bool is_known = type == RdbType::kModule ? KindOfModule(module).has_value()
+                                                   : KindOfRdbType(type, version_).has_value();
+    is_known ? ReadKnownValue(type, module) : SkipValue(type, module);
     is_in_value_ = false;
   }
 
-  void ReadKnownValue(RdbType type) {
-    if (type != RdbType::kString) in_.StartRecording(type);
-    RdbObject last = ParseObject(type, version_, in_, [this](RdbObject part) {
+  void ReadKnownValue(RdbType type, uint64_t module) {
+    const ObjectBuilder::OnPart on_part = [this](RdbObject part) {
       in_.EndRecording();
       StopUnlessOk(visitor_.OnPart(key_, part));
-    });
+    };
+    RdbObject last = type == RdbType::kModule ? ParseModuleObject(module, in_, on_part)
+                                              : ParseObject(type, version_, in_, on_part);
     StopUnlessOk(visitor_.OnValue(key_, last, {in_.EndRecording(), version_}));
   }
 
-  void SkipValue(RdbType type) {
+  void SkipValue(RdbType type, uint64_t module) {
+    in_.EndRecording();
     const bool is_module = type == RdbType::kModule || type == RdbType::kModuleRc;
     const bool is_array = type == RdbType::kArray && version_ != kRdbVersionOfValkey9;
     const std::string sentence =
         fmt::format("{} at offset {} has {}", KeyText(), item_offset_,
-                    is_module  ? "the module type " + ModuleTypeName(in_.Length())
+                    is_module  ? "the module type " + ModuleTypeName(module)
                     : is_array ? "the type array"
                                : fmt::format("the unknown type {}", static_cast<int>(type)));
     if (type != RdbType::kModule && !is_array) {

@@ -13,11 +13,10 @@
 //           | 0xf3 count:length (class:u32 values)*            Redis: modules' data on the next key
 //           | 0xf3 job:string count:length (2*length)*         Valkey: slots that are being
 //           imported
-//   values := ((1 | 2) length | 3 f32 | 4 f64 | 5 string)* 0
 //
-// These objects are only skipped:
+// rdb/module_values.h has `values`. The objects of other modules than its two are only skipped, and
+// so is this one:
 //
-//   kModule := module:length values
 //   kArray  := count:length (0 | 1 cursor:length) (index:length ((0 | 3) string | (1 | 2) u64))*
 //
 // One thread.

@@ -5,7 +5,7 @@
 namespace kindred {
 
 void ObjectBuilder::AddBytes(std::string_view bytes) {
-  MakeRoom(bytes.size(), kStringPartBytes);
+  MakeRoom(bytes.size(), part_.kind == Kind::kString ? kStringPartBytes : kCollectionPartBytes);
   part_.string += bytes;
 }
 

@@ -11,9 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "bloom/bloom_layout.h"
 #include "causal/version.h"
 #include "sorted_sets/sorted_set.h"
 #include "streams/consumer_group.h"
+#include "streams/producers.h"
 
 namespace kindred {
 
@@ -33,20 +35,28 @@ struct DumpedGroup {
   GroupPosition position;
   bool tells_entries_read = true;  // false before Redis 7
   std::vector<StreamConsumer> consumers;
-  std::vector<PendingEntry> pending;  // ascending; `consumer` is an index into `consumers`
+  // Ascending; `consumer` is an index into `consumers`, or PendingEntries::kReleased.
+  std::vector<PendingEntry> pending;
 };
 
 // Only the members for its kind are used.
 struct RdbObject {
   Kind kind = Kind::kString;
-  std::string string;
+  std::string string;  // also the text of a JSON document, and the bits of a Bloom filter
   std::vector<std::string> elements;  // of a list or a set
   std::vector<DumpedField> fields;
   std::vector<ScoredMember> members;
   std::vector<DumpedEntry> entries;
-  // These two are in the last part of a stream.
+  // These four are in the last part of a stream.
   Stream::Counters counters;
   std::vector<DumpedGroup> groups;
+  Producers::State idempotence;
+  std::vector<StreamProducer> producers;
+  BloomLayout bloom;  // in the last part
+
+  // Without elements, it is no value.
+  bool NeedsElements() const { return kind >= Kind::kHash && kind <= Kind::kSortedSet; }
+  bool HasProducers() const { return !producers.empty() || idempotence != Producers::State(); }
 
   size_t ElementCount() const {
     return elements.size() + fields.size() + members.size() + entries.size();

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "absl/strings/numbers.h"
+#include "rdb/module_values.h"
 #include "rdb/packed.h"
 #include "rdb/stream_parser.h"
 #include "resp/errors.h"
@@ -177,6 +178,7 @@ std::optional<Kind> KindOfRdbType(RdbType type, uint64_t version) {
 
 RdbObject ParseObject(RdbType type, uint64_t version, RdbReader& in,
                       const ObjectBuilder::OnPart& on_part) {
+  if (type == RdbType::kModule) return ParseModuleObject(in.Length(), in, on_part);
   const ObjectFormat* format = FindObjectFormat(type, version);
   if (format == nullptr) Fail(kDumpFormat);
   ObjectBuilder builder(format->kind, on_part);

@@ -29,7 +29,8 @@
 
 namespace kindred {
 
-// Nothing: Kindred has no such type. `version` is that of the payload or the file.
+// Nothing: Kindred has no such type, or it is a module's (rdb/module_values.h). `version` is that
+// of the payload or the file.
 std::optional<Kind> KindOfRdbType(RdbType type, uint64_t version);
 
 // Returns the last part (ObjectBuilder). A collection may be empty, or have a name twice.

@@ -25,7 +25,7 @@ void WriteGroupWithActiveTimes(const DumpedGroup& group, RdbWriter& out) {
     out.Raw(id);
     out.Fixed64(entry.delivery_ms);
     out.Length(entry.deliveries);
-    ids[entry.consumer] += id;
+    if (entry.release == 0) ids[entry.consumer] += id;
   }
   out.Length(ids.size());
   for (size_t i = 0; i < ids.size(); ++i) {
@@ -74,14 +74,43 @@ std::string UnorderedPayload(const RdbObject& value) {
   return WithPayloadFooter(std::move(object));
 }
 
-std::string EmptyStreamPayload(const std::vector<DumpedGroup>& groups) {
+std::string EmptyStreamPayload(const RdbObject& last_part) {
   std::string object;
   RdbWriter out(&object);
-  out.Type(RdbType::kStream3);
+  out.Type(RdbType::kStream5);
   out.Raw(std::string(kEmptyStreamZeros, '\0'));
-  out.Length(groups.size());
-  for (const DumpedGroup& group : groups) WriteGroupWithActiveTimes(group, out);
+  out.Length(last_part.groups.size());
+  for (const DumpedGroup& group : last_part.groups) {
+    WriteGroupWithActiveTimes(group, out);
+    WriteReleasedIds(group.pending, out);
+  }
+  WriteProducers(last_part.idempotence, last_part.producers, out);
   return WithPayloadFooter(std::move(object));
+}
+
+void WriteReleasedIds(std::vector<PendingEntry> entries, RdbWriter& out) {
+  std::erase_if(entries, [](const PendingEntry& entry) { return entry.release == 0; });
+  std::ranges::sort(entries, {}, &PendingEntry::release);
+  out.Length(entries.size());
+  for (const PendingEntry& entry : entries) out.Raw(EncodeRawStreamId(entry.id));
+}
+
+void WriteProducers(const Producers::State& state, const std::vector<StreamProducer>& producers,
+                    RdbWriter& out) {
+  out.Length(state.duration_s);
+  out.Length(state.size_max);
+  out.Length(producers.size());
+  for (const StreamProducer& producer : producers) {
+    out.String(producer.name);
+    out.Length(producer.messages.size());
+    for (const ProducedMessage& message : producer.messages) {
+      out.String(message.name);
+      out.Length(message.id.ms);
+      out.Length(message.id.sequence);
+    }
+  }
+  out.Length(state.added);
+  out.Length(state.duplicates);
 }
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "rdb/encoding.h"
 #include "rdb/object.h"
 
 namespace kindred {
@@ -14,7 +15,12 @@ std::string ExpiringHashPayload(const std::vector<DumpedField>& fields);
 // Of a set, hash or sorted set.
 std::string UnorderedPayload(const RdbObject& value);
 // A stream that has never had an entry, so that any can be added.
-std::string EmptyStreamPayload(const std::vector<DumpedGroup>& groups);
+std::string EmptyStreamPayload(const RdbObject& last_part);
+
+// Two parts of a stream that rdb/object_writer.h shares. The first skips what is not released.
+void WriteReleasedIds(std::vector<PendingEntry> entries, RdbWriter& out);
+void WriteProducers(const Producers::State& state, const std::vector<StreamProducer>& producers,
+                    RdbWriter& out);
 
 }  // namespace kindred
 

@@ -3,15 +3,20 @@
 #include <algorithm>
 #include <bit>
 
+#include "bloom/bloom_chain.h"
+#include "json/json_text.h"
 #include "lists/list.h"
+#include "rdb/module_values.h"
 #include "sets/set.h"
 #include "sorted_sets/sorted_set.h"
+#include "tree/tree_stop.h"
 
 namespace kindred {
 
 ObjectWriter::ObjectWriter(absl::FunctionRef<Collection&()> open, const Options& options,
                            RdbWriter& out)
     : open_(open), options_(options), out_(out), kind_(open().kind()) {
+  uses_stream_state_ = kind_ == Kind::kStream && UsesStreamState();
   if (kind_ != Kind::kHash) return;
   ForEachField([this](const Hash::Field& field) {
     ++fields_;
@@ -25,6 +30,8 @@ RdbType ObjectWriter::type() const {
   if (kind_ == Kind::kList) return RdbType::kList;
   if (kind_ == Kind::kSet) return RdbType::kSet;
   if (kind_ == Kind::kSortedSet) return RdbType::kSortedSet;
+  if (kind_ == Kind::kBloom) return RdbType::kModule;
+  if (uses_stream_state_ && options_.has_stream_state) return RdbType::kStream5;
   if (kind_ == Kind::kStream)
     return options_.has_active_times ? RdbType::kStream3 : RdbType::kStream2;
   return first_expiry_ms_ != kNever && options_.has_field_expiry ? RdbType::kHashWithExpiry
@@ -36,6 +43,7 @@ void ObjectWriter::Write() {
   if (kind_ == Kind::kSet) return WriteSet();
   if (kind_ == Kind::kSortedSet) return WriteSortedSet();
   if (kind_ == Kind::kStream) return WriteStream();
+  if (kind_ == Kind::kBloom) return WriteBloomFilter();
   WriteHash();
 }
 
@@ -97,6 +105,35 @@ void ObjectWriter::WriteSortedSet() {
   ForEachSlice(size, [&](uint64_t from, uint64_t to) {
     SortedSet(open_()).Scan(size - to, size - from, Tree::Order::kDescending, write);
   });
+}
+
+// Its zeros are written too, so a filter that stores next to nothing can be too large for DUMP.
+void ObjectWriter::WriteBloomFilter() {
+  constexpr uint64_t kBytesPerStep = 128;
+  const BloomLayout layout = BloomChain(open_()).layout();
+  if (options_.slice_elements == UINT64_MAX &&
+      layout.Sum(&BloomLink::bytes) > RdbReader::kUnpackedBytesMax)
+    Fail("ERR the filter has more than 512 MiB; use BF.SCANDUMP");
+  open_().Spend(layout.Sum(&BloomLink::bytes) / kBytesPerStep);
+  const auto write = [this](uint64_t offset, uint64_t size) {
+    constexpr uint64_t kSlice = ObjectBuilder::kCollectionPartBytes;
+    ForEachElement((size + kSlice - 1) / kSlice, [&](uint64_t i) {
+      std::string bytes;
+      BloomBits(open_().tree())
+          .Read(offset + i * kSlice, std::min(kSlice, size - i * kSlice), &bytes);
+      out_.Raw(bytes);
+    });
+  };
+  WriteBloomObject(layout, write, out_);
+}
+
+RdbType PlainRdbType(Kind kind) {
+  return kind == Kind::kJson ? RdbType::kModule : RdbType::kString;
+}
+
+void WritePlainObject(const ValueView& value, RdbWriter& out) {
+  if (value.kind != Kind::kJson) return out.String(value.payload);
+  WriteJsonObject(JsonText(JsonValue(value.payload)), out);
 }
 
 }  // namespace kindred

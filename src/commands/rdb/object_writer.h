@@ -23,6 +23,7 @@ class ObjectWriter {
     uint64_t epoch_ms = 0;
     bool has_field_expiry = true;   // of hashes, since Redis 7.4
     bool has_active_times = false;  // of a stream's consumers, since Redis 7.2
+    bool has_stream_state = true;   // released entries and producers, since Redis 8.8
     uint64_t slice_elements = UINT64_MAX;
   };
 
@@ -41,6 +42,7 @@ class ObjectWriter {
     return first_expiry_ms_ != kNever && !options_.has_field_expiry;
   }
   bool has_omitted_active_times() const { return has_omitted_active_times_; }
+  bool omits_stream_state() const { return uses_stream_state_ && !options_.has_stream_state; }
 
  private:
   void ForEachSlice(uint64_t size, absl::FunctionRef<void(uint64_t from, uint64_t to)> visit) const;
@@ -49,8 +51,10 @@ class ObjectWriter {
   void WriteList();
   void WriteSet();
   void WriteSortedSet();
+  void WriteBloomFilter();
 
   // object_writer_stream.cc
+  bool UsesStreamState();
   void WriteStream();
   uint64_t WriteStreamNodes(bool only_counts);
   void WriteGroup(const std::string& name);
@@ -64,7 +68,12 @@ class ObjectWriter {
   uint64_t fields_ = 0;  // of a hash
   uint64_t first_expiry_ms_ = kNever;
   bool has_omitted_active_times_ = false;
+  bool uses_stream_state_ = false;
 };
+
+// The type and the object of a value that is no collection.
+RdbType PlainRdbType(Kind kind);
+void WritePlainObject(const ValueView& value, RdbWriter& out);
 
 }  // namespace kindred
 

@@ -1,9 +1,11 @@
 // ObjectWriter for a stream and its consumer groups.
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "rdb/object_payloads.h"
 #include "rdb/object_writer.h"
 #include "rdb/packed.h"
 #include "rdb/stream_nodes.h"
@@ -77,6 +79,15 @@ void WriteDumpedId(StreamId id, RdbWriter& out) {
 
 }  // namespace
 
+bool ObjectWriter::UsesStreamState() {
+  const Stream stream(open_());
+  if (Producers(stream, 0).is_used()) return true;
+  return !stream.tree(StreamTree::kPendingByTime).empty() &&
+         std::ranges::any_of(ConsumerGroup::All(stream), [](const ConsumerGroup& group) {
+           return group.pending().Count(PendingEntries::kReleased) > 0;
+         });
+}
+
 void ObjectWriter::WriteStream() {
   out_.Length(WriteStreamNodes(/*only_counts=*/true));
   WriteStreamNodes(/*only_counts=*/false);
@@ -90,6 +101,9 @@ void ObjectWriter::WriteStream() {
   const std::vector<ConsumerGroup> groups = ConsumerGroup::All(stream);
   out_.Length(groups.size());
   ForEachElement(groups.size(), [&](size_t i) { WriteGroup(groups[i].name()); });
+  if (type() != RdbType::kStream5) return;
+  const Producers producers(Stream(open_()), options_.now_ms - options_.epoch_ms);
+  WriteProducers(producers.state(), producers.All(), out_);
 }
 
 // Returns how many there are.
@@ -121,19 +135,28 @@ void ObjectWriter::WriteGroup(const std::string& name) {
   WriteDumpedId(position.last_delivered_id, out_);
   out_.Length(position.entries_read.value_or(kMinusOne));
   WritePending(name, PendingEntries::kAnyConsumer);
-  const std::vector<StreamConsumer> consumers = OpenGroup(name).Consumers();
+  std::vector<StreamConsumer> consumers = OpenGroup(name).Consumers();
+  // In an older format every pending entry has a consumer, whose name is as short as can be.
+  if (omits_stream_state() && OpenGroup(name).pending().Count(PendingEntries::kReleased) > 0) {
+    std::string unused;
+    while (OpenGroup(name).FindConsumer(unused).has_value()) unused += '_';
+    consumers.push_back({unused, PendingEntries::kReleased, 0, 0});
+  }
   out_.Length(consumers.size());
   ForEachElement(consumers.size(), [&](size_t i) {
     const StreamConsumer& consumer = consumers[i];
     out_.String(consumer.name);
     out_.Fixed64(consumer.seen_ms);
-    if (options_.has_active_times) {
+    if (type() >= RdbType::kStream3) {
       out_.Fixed64(consumer.active_ms.value_or(kMinusOne));
     } else if (consumer.active_ms != consumer.seen_ms) {
       has_omitted_active_times_ = true;
     }
     WritePending(name, consumer.number);
   });
+  if (type() == RdbType::kStream5)
+    WriteReleasedIds(OpenGroup(name).pending().List({}, UINT64_MAX, PendingEntries::kReleased),
+                     out_);
 }
 
 // The group has the details, and a consumer only the ids.

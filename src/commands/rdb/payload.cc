@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/crc64.h"
+#include "json/json_work.h"
 #include "rdb/encoding.h"
 #include "rdb/object_parser.h"
 #include "rdb/object_writer.h"
@@ -17,15 +18,18 @@ constexpr uint64_t kVersionOfRedis74 = 12;
 constexpr size_t kVersionBytes = 2;
 constexpr size_t kChecksumBytes = kPayloadFooterBytes - kVersionBytes;
 
-bool HasFieldExpiry(std::string_view object) {
+uint64_t VersionForObject(std::string_view object) {
   const auto type = static_cast<RdbType>(ByteReader(object).U8());
-  return type == RdbType::kHashWithExpiry || type == RdbType::kHashListpackWithExpiry;
+  if (type == RdbType::kStream5) return kRdbVersionOfRedis88;
+  const bool has_field_expiry =
+      type == RdbType::kHashWithExpiry || type == RdbType::kHashListpackWithExpiry;
+  return has_field_expiry ? kVersionOfRedis74 : kVersionOfRedis70;
 }
 
 }  // namespace
 
 std::string WithPayloadFooter(std::string object) {
-  const uint64_t version = HasFieldExpiry(object) ? kVersionOfRedis74 : kVersionOfRedis70;
+  const uint64_t version = VersionForObject(object);
   return WithPayloadFooter(std::move(object), version);
 }
 
@@ -54,10 +58,11 @@ std::string DumpPayload(CommandKey& key, const Call& call) {
   const ValueView& value = *key.value();
   std::string object;
   RdbWriter out(&object);
-  if (value.kind == Kind::kString) {
+  if (!IsCollection(value.kind)) {
+    if (value.kind == Kind::kJson) JsonWork(call.pages).ConvertBytes(value.payload.size());
     object.reserve(1 + RdbStringBytes(value.payload) + kPayloadFooterBytes);
-    out.Type(RdbType::kString);
-    out.String(value.payload);
+    out.Type(PlainRdbType(value.kind));
+    WritePlainObject(value, out);
   } else {
     const auto open = [&]() -> Collection& { return *key.Find(value.kind); };
     ObjectWriter writer(open, {call.now_ms, call.epoch_ms}, out);

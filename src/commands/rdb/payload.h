@@ -6,7 +6,8 @@
 //
 // rdb/encoding.h has the types and the object of a string, rdb/object_parser.h and
 // rdb/stream_parser.h have the others. Payloads are written with the version of Redis 7.0; only a
-// hash whose fields expire has that of Redis 7.4. They are read up to Redis 8.8 and Valkey 9.
+// hash whose fields expire has that of Redis 7.4, and a stream with released entries or producers
+// that of Redis 8.8. They are read up to Redis 8.8 and Valkey 9.
 //
 // Malformed input fails the command with Redis's error (tree/tree_stop.h). Pure functions.
 #ifndef KINDRED_RDB_PAYLOAD_H_

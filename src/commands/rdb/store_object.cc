@@ -1,9 +1,13 @@
 #include "rdb/store_object.h"
 
+#include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "absl/container/flat_hash_set.h"
+#include "bloom/bloom_chain.h"
 #include "hashes/hash.h"
+#include "json/json_parser.h"
 #include "lists/list.h"
 #include "rdb/encoding.h"
 #include "sets/set.h"
@@ -41,17 +45,46 @@ void StoreGroup(DumpedGroup dumped, Stream stream) {
     consumer.number = group.CreateConsumer(consumer.name, consumer.seen_ms).number;
     group.SaveConsumer(consumer);
   }
-  for (PendingEntry& entry : dumped.pending)
-    entry.consumer = dumped.consumers[entry.consumer].number;
+  Stream::Counters counters = stream.counters();
+  for (PendingEntry& entry : dumped.pending) {
+    if (entry.release == 0) entry.consumer = dumped.consumers[entry.consumer].number;
+    counters.last_number = std::max(counters.last_number, entry.release);
+  }
+  stream.SetCounters(counters);
   group.pending().Fill(std::move(dumped.pending));
 }
 
-void StoreStream(RdbObject object, Stream stream) {
+// For a cluster that is being upgraded. They can be claimed from a consumer with an empty name.
+void GiveReleasedToConsumer(DumpedGroup& group) {
+  const auto unnamed = static_cast<size_t>(
+      std::ranges::find(group.consumers, "", &StreamConsumer::name) - group.consumers.begin());
+  for (PendingEntry& entry : group.pending) {
+    if (std::exchange(entry.release, 0) == 0) continue;
+    entry.consumer = unnamed;
+    group.consumers.resize(std::max(group.consumers.size(), unnamed + 1));
+  }
+}
+
+void StoreProducers(const RdbObject& object, Producers producers) {
+  producers.SetState(object.idempotence);
+  for (const StreamProducer& producer : object.producers) {
+    for (const ProducedMessage& message : producer.messages)
+      producers.Add(producer.name, message.name, message.id);
+  }
+  producers.SetState(object.idempotence);  // Each Add has counted.
+}
+
+void StoreStream(RdbObject object, Stream stream, const Call& call) {
   ExpectDistinct(object.groups, &DumpedGroup::name);
   for (const DumpedEntry& entry : object.entries)
     stream.Append(entry.id, std::vector<std::string_view>(entry.words.begin(), entry.words.end()));
   stream.SetCounters(object.counters);
-  for (DumpedGroup& group : object.groups) StoreGroup(std::move(group), stream);
+  for (DumpedGroup& group : object.groups) {
+    if (!call.has_format_5) GiveReleasedToConsumer(group);
+    StoreGroup(std::move(group), stream);
+  }
+  if (call.has_format_5 && object.HasProducers())
+    StoreProducers(object, {stream, call.now_ms - call.epoch_ms});
 }
 
 }  // namespace
@@ -61,7 +94,12 @@ bool StoreObject(RdbObject object, uint64_t expires_ms, CommandKey& key, const C
     key.Take(Change::Put({Kind::kString, expires_ms, std::move(object.string)}));
     return true;
   }
-  ExpectWellFormed(object.kind == Kind::kStream || object.ElementCount() > 0);
+  if (object.kind == Kind::kJson) {
+    JsonWork work(call.pages);
+    key.Take(Change::Put({Kind::kJson, expires_ms, ParseJson(object.string, work).bytes}));
+    return true;
+  }
+  ExpectWellFormed(!object.NeedsElements() || object.ElementCount() > 0);
   Collection& collection = key.Replace(object.kind, expires_ms);
   if (object.kind == Kind::kHash)
     return StoreFields(object.fields, call, Hash(collection, call.now_ms));
@@ -75,8 +113,10 @@ bool StoreObject(RdbObject object, uint64_t expires_ms, CommandKey& key, const C
   } else if (object.kind == Kind::kSortedSet) {
     ExpectDistinct(object.members, &ScoredMember::member);
     SortedSet(collection).Fill(std::move(object.members));
+  } else if (object.kind == Kind::kBloom) {
+    BloomChain(collection, object.bloom).bits().Write(0, object.string);
   } else {
-    StoreStream(std::move(object), Stream(collection));
+    StoreStream(std::move(object), Stream(collection), call);
   }
   return true;
 }

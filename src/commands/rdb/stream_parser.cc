@@ -117,16 +117,17 @@ std::vector<PendingEntry> ReadDumpedPending(RdbReader& in) {
   return pending;
 }
 
-// Returns how many entries the consumer has got.
-uint64_t ReadOwnedIds(RdbReader& in, size_t consumer, std::vector<PendingEntry>& pending) {
+void ReadOwnedIds(RdbReader& in, uint64_t consumer, std::vector<PendingEntry>& pending) {
   const uint64_t count = in.Length();
   for (uint64_t i = 0; i < count; ++i) {
     const StreamId id = DecodeRawStreamId(in.Raw(kRawStreamIdBytes));
     const auto entry = std::ranges::lower_bound(pending, id, {}, &PendingEntry::id);
     ExpectWellFormed(entry != pending.end() && entry->id == id && entry->consumer == kNoConsumer);
     entry->consumer = consumer;
+    if (consumer != PendingEntries::kReleased) continue;
+    entry->delivery_ms = 0;
+    entry->release = i + 1;
   }
-  return count;
 }
 
 void ReadDumpedConsumers(RdbType type, RdbReader& in, DumpedGroup& group) {
@@ -140,12 +141,6 @@ void ReadDumpedConsumers(RdbType type, RdbReader& in, DumpedGroup& group) {
   }
 }
 
-void ReadReleasedIds(RdbReader& in, DumpedGroup& group) {
-  const auto unnamed = std::ranges::find(group.consumers, std::string(), &StreamConsumer::name);
-  const uint64_t count = ReadOwnedIds(in, unnamed - group.consumers.begin(), group.pending);
-  if (count > 0 && unnamed == group.consumers.end()) group.consumers.emplace_back();
-}
-
 DumpedGroup ReadDumpedGroup(RdbType type, RdbReader& in) {
   DumpedGroup group;
   group.name = in.Element();
@@ -154,21 +149,24 @@ DumpedGroup ReadDumpedGroup(RdbType type, RdbReader& in) {
   if (group.tells_entries_read) group.position.entries_read = UnlessNegative(in.Length());
   group.pending = ReadDumpedPending(in);
   ReadDumpedConsumers(type, in, group);
-  if (type >= RdbType::kStream5) ReadReleasedIds(in, group);
+  if (type >= RdbType::kStream5) ReadOwnedIds(in, PendingEntries::kReleased, group.pending);
   ExpectWellFormed(std::ranges::count(group.pending, kNoConsumer, &PendingEntry::consumer) == 0);
   return group;
 }
 
-void SkipProducers(RdbReader& in) {
-  in.SkipLengths(2);
+void ReadDumpedProducers(RdbReader& in, RdbObject& stream) {
+  Producers::State& state = stream.idempotence;
+  state.duration_s = in.Length();
+  state.size_max = in.Length();
+  ExpectWellFormed(state.duration_s >= 1 && state.duration_s <= Producers::kDurationSecondsMax &&
+                   state.size_max >= 1 && state.size_max <= Producers::kSizeMax);
   for (uint64_t producers = in.Length(); producers > 0; --producers) {
-    in.SkipString();
-    for (uint64_t left = in.Length(); left > 0; --left) {
-      in.SkipString();
-      ReadDumpedId(in);
-    }
+    stream.producers.push_back({in.Element(), {}});
+    for (uint64_t left = in.Length(); left > 0; --left)
+      stream.producers.back().messages.push_back({in.Element(), ReadDumpedId(in)});
   }
-  in.SkipLengths(2);
+  state.added = in.Length();
+  state.duplicates = in.Length();
 }
 
 }  // namespace
@@ -179,7 +177,7 @@ void ParseStream(RdbType type, RdbReader& in, ObjectBuilder& out) {
   out.part().counters = ReadDumpedCounters(type, in, seen);
   for (uint64_t left = in.Length(); left > 0; --left)
     out.part().groups.push_back(ReadDumpedGroup(type, in));
-  if (type >= RdbType::kStream4) SkipProducers(in);
+  if (type >= RdbType::kStream4) ReadDumpedProducers(in, out.part());
 }
 
 }  // namespace kindred

@@ -1,8 +1,5 @@
 // Reads a stream from RDB.
 //
-// Kindred has no XNACK, so the pending entries that it has released go to a consumer with an empty
-// name, from which they can be claimed. What idempotent producers have sent is not kept.
-//
 // Malformed input fails the command (tree/tree_stop.h). A pure function.
 //
 // A stream with its consumer groups in RDB. rdb/encoding.h has `length`, `string` and `time`, and

@@ -51,7 +51,7 @@ void ScriptKeyspace::Update(View& view, const KeyDraft& key) {
   const ValueView* value = key.draft->value();
   const ValueType* type = value == nullptr ? nullptr : TypeOf(value->kind);
   const std::pair entry(CursorOfKey(topology_, key.name), key.name);
-  if (type == nullptr || (!filter.type.empty() && !SameWord(filter.type, type->name))) {
+  if (type == nullptr || (!filter.type.empty() && !IsTypeNamed(value->kind, filter.type))) {
     view.keys.erase(entry);
   } else if (view.keys.insert(entry).second && view.draws > 0) {
     view.pool.push_back(entry);

@@ -111,6 +111,7 @@ class Keyspace {
     size_t looked_at = 0;            // also those that do not match
     uint32_t page_entries = 0;       // of the next page: they grow as long as little is found
     bool wrapped = false;            // RANDOMKEY came to the end and began again
+    bool has_tagged_cursor = false;  // CLUSTERSCAN
     bool is_local = false;           // at LOCAL_QUORUM
     Level level = Level::Quorum();
     uint32_t need = 0;  // replicas that this step has to read

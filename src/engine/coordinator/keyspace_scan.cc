@@ -1,5 +1,5 @@
-// SCAN, KEYS, CLUSTER GETKEYSINSLOT and RANDOMKEY: ranges of the ring, read at a majority of their
-// replicas, page by page.
+// SCAN, CLUSTERSCAN, KEYS, CLUSTER GETKEYSINSLOT and RANDOMKEY: ranges of the ring, read at a
+// majority of their replicas, page by page.
 #include <algorithm>
 #include <utility>
 
@@ -53,10 +53,7 @@ ScanTell::Item ItemOfPage(std::string key, Record record) {
   return {std::move(key), std::move(record)};
 }
 
-bool TypeFits(Kind kind, std::string_view type) {
-  const ValueType* known = TypeOf(kind);
-  return type.empty() || (known != nullptr && SameWord(type, known->name));
-}
+bool TypeFits(Kind kind, std::string_view type) { return type.empty() || IsTypeNamed(kind, type); }
 
 const ReplicaSet& ReplicasToScan(const ClusterView& view, uint32_t vnode, bool is_local) {
   const ReplicaSet* const site = is_local ? view.LocalReplicasOf(vnode) : nullptr;
@@ -73,9 +70,16 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
   if (request.consistency != nullptr && !request.consistency->read.IsLocalQuorum())
     job->level = request.consistency->read;
   ScanOptions options;
-  if (name == "scan") {
+  if (name == "scan" || name == "clusterscan") {
     ReplyWriter reply = job->Reply();
-    if (!ParseScan(request.args, &options, reply)) return false;
+    job->has_tagged_cursor = name != "scan";
+    if (!(job->has_tagged_cursor ? ParseClusterScan : ParseScan)(request.args, &options, reply))
+      return false;
+    if (job->has_tagged_cursor) job->cluster_face = false;  // Any node scans all slots.
+    if (options.slot.has_value()) {
+      options.cursor = std::max(options.cursor, CursorAt(*options.slot));
+      job->end = PositionOf(CursorAt(*options.slot + 1u));
+    }
     job->what = Job::What::kScan;
     // COUNT is how much work a call may be, whatever then matches; but some is little anyway.
     job->keys_max = static_cast<uint32_t>(std::min<int64_t>(options.count, kPageEntriesMax));
@@ -282,7 +286,8 @@ void Keyspace::FinishScan(Job& job, const Turn& turn) {
   }
   if (job.what == Job::What::kScan) {
     reply.Array(2);
-    reply.Bulk(std::to_string(job.from < job.end ? CursorOf(job.from) : 0));
+    const uint64_t cursor = job.from < job.end ? CursorOf(job.from) : 0;
+    reply.Bulk(job.has_tagged_cursor ? ClusterScanCursor(cursor) : std::to_string(cursor));
   } else {
     job.keys.resize(std::min<size_t>(job.keys.size(), job.keys_max));  // a place may have more
   }

@@ -39,6 +39,7 @@ class CallMaker {
     call.epoch_ms = time_.set_back_ms();
     call.has_collections = turn.view->peer_version() >= kProtocol27;
     call.may_detach = turn.view->peer_version() >= kProtocol29;
+    call.has_format_5 = call.may_detach;
     // An earlier release would stage it, and give up if its source changes.
     if (call.may_detach) call.made_pages_max = settings_.unstaged_pages_max;
     call.pruned_pages_max = settings_.pruned_pages_max;

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/splices.h"
 #include "request/locate.h"
 #include "store/keys.h"
-#include "value/splices.h"
 
 namespace kindred {
 

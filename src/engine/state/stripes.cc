@@ -33,8 +33,8 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   }
   std::string format;
   store.Load(Column::kMeta, kFormatKey, &format);
-  if (format == std::string{kFormatOfCollections}) {
-    for (const auto& stripe : stripes_) stripe->RestoreHasCollections();
+  if (format.size() == 1 && format[0] >= kFormatOfCollections) {
+    for (const auto& stripe : stripes_) stripe->RestoreFormat(format[0]);
   }
   const auto of_slot = [&](uint16_t slot) -> Stripe& {
     return OfVnode(identity.topology.VnodeOf(slot));

@@ -15,23 +15,6 @@ T Load(const std::atomic<T>& number) {
   return number.load(std::memory_order_relaxed);
 }
 
-std::string FlagsOf(const Client& client) {
-  std::string flags;
-  if (Load(client.monitor)) flags += 'O';
-  if (client.is_subscriber()) flags += 'P';
-  if (Load(client.queued) >= 0) flags += 'x';
-  if (Load(client.blocked)) flags += 'b';
-  if (Load(client.kill)) flags += 'A';
-  if (const char tracking = Load(client.tracking); tracking != 0) {
-    flags += 't';
-    if (tracking != 't') flags += tracking;
-  }
-  if (client.address.starts_with('/')) flags += 'U';
-  if (Load(client.no_evict)) flags += 'e';
-  if (Load(client.no_touch)) flags += 'T';
-  return flags.empty() ? "N" : flags;
-}
-
 uint64_t OutputBytes(const Client& client) {
   return Load(client.output_bytes) + Load(client.unsent_bytes) + Load(client.message_bytes);
 }
@@ -67,20 +50,37 @@ std::string ClientLine(const Client& client, const ClientWords& words, uint64_t 
       words.library_version);
 }
 
-bool Fits(const ClientFilter& filter, const Client& client, const ClientWords& words) {
-  if (filter.id && *filter.id != client.id) return false;
-  if (filter.address && *filter.address != client.address) return false;
-  if (filter.local_address && *filter.local_address != client.local_address) return false;
-  if (filter.user && *filter.user != words.user) return false;
-  const ClientType type = client.is_subscriber() ? ClientType::kPubsub : ClientType::kNormal;
-  return !filter.type || *filter.type == type;
+ClientFilter FilterOfType(std::optional<ClientType> type) {
+  if (!type.has_value()) return {};
+  return {{[type](const Client& client, const ClientWords&) { return client.type() == type; }}};
 }
 
 }  // namespace
 
+std::string FlagsOf(const Client& client) {
+  std::string flags;
+  if (Load(client.monitor)) flags += 'O';
+  if (client.is_subscriber()) flags += 'P';
+  if (Load(client.queued) >= 0) flags += 'x';
+  if (Load(client.blocked)) flags += 'b';
+  if (Load(client.kill)) flags += 'A';
+  if (const char tracking = Load(client.tracking); tracking != 0) {
+    flags += 't';
+    if (tracking != 't') flags += tracking;
+  }
+  if (client.address.starts_with('/')) flags += 'U';
+  if (Load(client.no_evict)) flags += 'e';
+  if (Load(client.no_touch)) flags += 'T';
+  return flags.empty() ? "N" : flags;
+}
+
+bool ClientFilter::Fits(const Client& client, const ClientWords& words) const {
+  return std::ranges::all_of(tests, [&](const Test& test) { return test(client, words); });
+}
+
 std::optional<ClientType> ParseClientType(std::string_view word) {
   if (SameWord(word, "normal")) return ClientType::kNormal;
-  if (SameWord(word, "master")) return ClientType::kMaster;
+  if (SameWord(word, "master") || SameWord(word, "primary")) return ClientType::kMaster;
   if (SameWord(word, "replica") || SameWord(word, "slave")) return ClientType::kReplica;
   if (SameWord(word, "pubsub")) return ClientType::kPubsub;
   return std::nullopt;
@@ -131,23 +131,24 @@ std::string Clients::Line(const Client& client, uint64_t now_ms) const {
 }
 
 std::string Clients::All(std::optional<ClientType> type, uint64_t now_ms) const {
-  ClientFilter filter;
-  filter.type = type;
+  return Fitting(FilterOfType(type), now_ms);
+}
+
+std::string Clients::Fitting(const ClientFilter& filter, uint64_t now_ms) const {
   std::lock_guard lock(mutex_);
   std::string lines;
   for (const auto& [id, client] : clients_) {
-    if (Fits(filter, *client, client->words_)) lines += ClientLine(*client, client->words_, now_ms);
+    if (filter.Fits(*client, client->words_)) lines += ClientLine(*client, client->words_, now_ms);
   }
   return lines;
 }
 
 std::string Clients::Named(std::optional<ClientType> type, uint64_t now_ms) const {
-  ClientFilter filter;
-  filter.type = type;
+  const ClientFilter filter = FilterOfType(type);
   std::lock_guard lock(mutex_);
   std::string lines;
   for (const auto& [id, client] : clients_) {
-    if (client->words_.name.empty() || !Fits(filter, *client, client->words_)) continue;
+    if (client->words_.name.empty() || !filter.Fits(*client, client->words_)) continue;
     const std::string line = ClientLine(*client, client->words_, now_ms);
     lines.append("id=0").append(line, line.find(' '));
   }
@@ -169,8 +170,7 @@ Clients::Killed Clients::Kill(const ClientFilter& filter, uint64_t self) {
   Killed killed;
   std::lock_guard lock(mutex_);
   for (const auto& [id, client] : clients_) {
-    if (client->is_internal || !Fits(filter, *client, client->words_)) continue;
-    if (filter.spares_changing_users && client->changes_users) continue;
+    if (client->is_internal || !filter.Fits(*client, client->words_)) continue;
     if (id == self) {
       killed.self = true;
       continue;

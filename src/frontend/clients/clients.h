@@ -30,7 +30,7 @@ constexpr std::string_view ModeOf(Face face) {
 // Redis's classes of clients. There are no replicas here, and no masters: all that are connected
 // are normal ones, or have subscribed to something.
 enum class ClientType : uint8_t { kNormal, kMaster, kReplica, kPubsub };
-// In any case; "slave" is a replica.
+// In any case; "slave" is a replica, and "primary" a master.
 std::optional<ClientType> ParseClientType(std::string_view word);
 
 // The words that a client says about itself, and its user's name.
@@ -39,6 +39,7 @@ struct ClientWords {
   std::string library_name;
   std::string library_version;
   std::string user = "default";
+  bool follows_redirects = false;  // CLIENT CAPA
 };
 
 struct Client {
@@ -89,6 +90,7 @@ struct Client {
                subscribed_to(ChannelKind::kShard) >
            0;
   }
+  ClientType type() const { return is_subscriber() ? ClientType::kPubsub : ClientType::kNormal; }
 
   // Written by any thread: the session closes when it next looks. `evicted`: it held most.
   std::atomic<bool> kill{false};
@@ -106,14 +108,16 @@ struct Client {
   ClientWords words_;                       // Guarded by the registry's lock.
 };
 
-// Which clients CLIENT KILL means: those that fit all that is set.
+// As CLIENT LIST shows them.
+std::string FlagsOf(const Client& client);
+
+// Which clients CLIENT KILL and CLIENT LIST mean: those that pass all tests.
 struct ClientFilter {
-  std::optional<uint64_t> id;
-  std::optional<std::string> address;
-  std::optional<std::string> local_address;
-  std::optional<std::string> user;
-  std::optional<ClientType> type;
-  bool spares_changing_users = false;
+  using Test = std::function<bool(const Client&, const ClientWords&)>;
+
+  bool Fits(const Client& client, const ClientWords& words) const;
+
+  std::vector<Test> tests;
 };
 
 // Any thread; one lock.
@@ -140,6 +144,7 @@ class Clients {
   // those with the given ids in that order.
   std::string Line(const Client& client, uint64_t now_ms) const;
   std::string All(std::optional<ClientType> type, uint64_t now_ms) const;
+  std::string Fitting(const ClientFilter& filter, uint64_t now_ms) const;
   // Those that have a name, for another node. They get the id 0, which CLIENT KILL finds nowhere.
   std::string Named(std::optional<ClientType> type, uint64_t now_ms) const;
   std::string Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const;

@@ -4,7 +4,7 @@
 
 #include "base/quoted.h"
 #include "fmt/format.h"
-#include "stats/slow_log.h"
+#include "stats/command_log.h"
 
 namespace kindred {
 namespace {

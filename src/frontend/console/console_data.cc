@@ -7,6 +7,7 @@
 #include "nlohmann/json.hpp"
 #include "session/server.h"
 #include "session/session.h"
+#include "value/type.h"
 
 namespace kindred {
 namespace {
@@ -113,6 +114,8 @@ std::vector<HttpExchange::Command> PreviewCommands(std::string_view type, const 
   if (type == "list") return {{"llen", key}, {"lrange", key, "0", "99"}};
   if (type == "zset") return {{"zcard", key}, {"zrange", key, "0", "99", "withscores"}};
   if (type == "stream") return {{"xlen", key}, {"xrange", key, "-", "+", "count", "100"}};
+  if (type == kBloomTypeName) return {{"bf.card", key}, {"bf.info", key}};
+  if (type == kJsonTypeName) return {{"json.debug", "memory", key}, {"json.get", key}};
   return {};
 }
 
@@ -140,8 +143,10 @@ void OnKeyRead(HttpExchange& exchange, HttpExchange::Replies replies) {
   const std::vector<HttpExchange::Command> preview = PreviewCommands(replies[1].text, key);
   if (preview.empty()) return exchange.Respond(ConsoleResponse(json));
   exchange.Run(preview, [json](HttpExchange& then, HttpExchange::Replies more) mutable {
+    const bool is_document = json["type"] == kJsonTypeName;
     json["size"] = JsonOfReply(more[0]);
-    json["elements"] = JsonOfReply(more[1], kShownElementBytesMax);
+    json["elements"] =
+        JsonOfReply(more[1], is_document ? kShownValueBytesMax : kShownElementBytesMax);
     then.Respond(ConsoleResponse(json));
   });
 }

@@ -13,7 +13,9 @@ const COLLECTIONS = {
   list: [["Index", "Element"], (elements) => elements.map((element, i) => [String(i), element])],
   zset: [["Member", "Score"], pairs],
   stream: [["Id", "Fields"], (entries) => entries.map(([id, flat]) => [id, pairs(flat)])],
+  "MBbloom--": [["Property", "Value"], (flat) => pairs(flat).map(([name, value]) => [name.status ?? name, String(value ?? "none")])],
 };
+const DOCUMENT = "ReJSON-RL";
 
 let latestRequest = 0;
 
@@ -42,7 +44,7 @@ function factsCard(key, answer, siblings) {
        siblings.length > 1 && badge("warn", `${siblings.length} siblings`)),
     el("dl.facts",
       answer.type === "string" && value != null && fact("Size", size(value.bytes ?? value.length)),
-      typeof answer.size === "number" && fact("Elements", count(answer.size)),
+      typeof answer.size === "number" && (answer.type === DOCUMENT ? fact("Size", size(answer.size)) : fact("Elements", count(answer.size))),
       answer.type !== "none" && fact("Expires", answer.ttl_ms < 0 ? "never" : `in ${duration(answer.ttl_ms / 1000)}`),
       fact("Slot", String(owners.slot)),
       fact("Vnode", String(owners.vnode)),
@@ -51,10 +53,11 @@ function factsCard(key, answer, siblings) {
 
 function elementsCard({ type, size: total, elements }) {
   if (elements.error) return el("p.notice.bad", readable(elements.error));
+  if (type === DOCUMENT) return el("section.card", el("h2", "Value"), valueBlock(elements));
   const [columns, rowsOf] = COLLECTIONS[type];
   const rows = rowsOf(elements);
   return el("section.card",
-    el("h2", "Value", el("small", rows.length < total ? `${rows.length} of ${counted(total, "element")}` : "")),
+    el("h2", "Value", el("small", rows.length < total && type !== "MBbloom--" ? `${rows.length} of ${counted(total, "element")}` : "")),
     el("table.elements", el("thead", el("tr", columns.map((name) => el("th", name)))),
        el("tbody", rows.map((row) => el("tr", row.map((cell) => el("td", el("code", lines(cell)))))))));
 }

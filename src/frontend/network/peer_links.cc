@@ -230,11 +230,14 @@ std::string PeerLinks::WhyRefused(const PeerEvent& event, Peer peer) {
                        target.port, kRunsOnCopy);
   }
   Shared& shared = loop_.shared();
-  const bool is_older = MessageVersionOfNonce(event.peer.nonce) < kProtocol27;
-  if (!is_older || shared.cluster().view()->IsMember(peer)) return {};
+  const uint8_t version = MessageVersionOfNonce(event.peer.nonce);
+  if (version >= kProtocol29 || shared.cluster().view()->IsMember(peer)) return {};
   for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
     std::lock_guard lock(shared.stripes()[i].mutex());
-    if (shared.stripes()[i].has_collections())
+    if (shared.stripes()[i].format() >= kFormatOfRedis8)
+      return "this cluster holds values of Redis 8, which the joining node is too old for; upgrade "
+             "it";
+    if (version < kProtocol27 && shared.stripes()[i].has_collections())
       return "this cluster holds collections, which the joining node is too old for; upgrade it";
   }
   return {};

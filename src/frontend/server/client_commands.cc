@@ -6,6 +6,7 @@
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
+#include "server/client_filters.h"
 #include "server/command_families.h"
 #include "session/client_words.h"
 #include "session/server.h"
@@ -24,28 +25,22 @@ void ClientInfo(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
 }
 
 void ClientList(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  if (args.size() == 2) {
-    reply.Verbatim(session.server().clients().All({}, now_ms));
-  } else if (args.size() == 4 && SameWord(args[2], "type")) {
-    if (const auto type = ParseClientType(args[3])) {
-      reply.Verbatim(session.server().clients().All(type, now_ms));
-    } else {
-      reply.Error(UnknownClientType(args[3]));
-    }
-  } else if (args.size() > 3 && SameWord(args[2], "id")) {
+  Clients& clients = session.server().clients();
+  // ID by itself lists them in its order, and takes any number.
+  if (args.size() > 3 && SameWord(args[2], "id")) {
     std::vector<uint64_t> ids;
-    for (std::string_view arg : args.subspan(3)) {
-      std::optional<int64_t> id = ParseInt64(arg);
-      if (!id) {
-        reply.Error(kInvalidClientId);
-        return;
-      }
+    for (const std::string_view arg : args.subspan(3)) {
+      const std::optional<int64_t> id = ParseInt64(arg);
+      if (!id) break;
       ids.push_back(static_cast<uint64_t>(*id));
     }
-    reply.Verbatim(session.server().clients().Those(ids, now_ms));
-  } else {
-    reply.Error(kSyntax);
+    const size_t rest = args.size() - 3 - ids.size();
+    if (rest == 0) return reply.Verbatim(clients.Those(ids, now_ms));
+    if (rest == 1 || ids.empty()) return reply.Error(kInvalidClientId);
   }
+  if (const auto filter =
+          ParseClientFilter(session, args.subspan(2), /*skips_me=*/false, now_ms, reply))
+    reply.Verbatim(clients.Fitting(*filter, now_ms));
 }
 
 constexpr CommandRow kClusterWideList = {
@@ -98,7 +93,13 @@ void SetInfo(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 }
 
 // Valkey's only capability is to follow a replica's redirections, and here every node serves all.
-void Capabilities(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Simple("OK"); }
+void Capabilities(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (std::ranges::any_of(args, [](std::string_view word) { return SameWord(word, "redirect"); })) {
+    session.server().clients().ChangeWords(
+        session.client(), [](ClientWords& words) { words.follows_redirects = true; });
+  }
+  reply.Simple("OK");
+}
 
 void SetSwitch(std::string_view word, std::atomic<bool>* which, ReplyWriter& reply) {
   bool on = SameWord(word, "on");

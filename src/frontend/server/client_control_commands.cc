@@ -4,6 +4,7 @@
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/arguments.h"
+#include "server/client_filters.h"
 #include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
@@ -12,68 +13,13 @@
 namespace kindred {
 namespace {
 
-struct KillOptions {
-  ClientFilter filter;
-  bool skip_me = true;
-};
-
-// CLIENT KILL address.
-bool ParseOldKill(Args args, KillOptions* options) {
-  options->filter.address = args[2];
-  options->skip_me = false;
-  return true;
-}
-
-// One option with its value. False, and an error is written, if there is none of that kind.
-bool ParseKillOption(Session& session, std::string_view option, std::string_view value,
-                     KillOptions* options, ReplyWriter& reply) {
-  auto refuse = [&reply](std::string_view error) {
-    reply.Error(error);
-    return false;
-  };
-  ClientFilter& filter = options->filter;
-  if (SameWord(option, "id")) {
-    std::optional<int64_t> id = ParseInt64(value);
-    if (!id || *id < 1) return refuse(kClientIdTooSmall);
-    filter.id = static_cast<uint64_t>(*id);
-  } else if (SameWord(option, "type")) {
-    filter.type = ParseClientType(value);
-    if (!filter.type) return refuse(UnknownClientType(value));
-  } else if (SameWord(option, "addr")) {
-    filter.address = value;
-  } else if (SameWord(option, "laddr")) {
-    filter.local_address = value;
-  } else if (SameWord(option, "user")) {
-    const bool known = session.server().acl().Now().users->Find(value) != nullptr;
-    if (!known) return refuse(NoSuchUser(value));
-    filter.user = value;
-  } else if (SameWord(option, "skipme") && SameWord(value, "yes")) {
-    options->skip_me = true;
-  } else if (SameWord(option, "skipme") && SameWord(value, "no")) {
-    options->skip_me = false;
-  } else {
-    return refuse(kSyntax);
-  }
-  return true;
-}
-
-bool ParseKill(Session& session, Args args, KillOptions* options, ReplyWriter& reply) {
-  if (args.size() == 3) return ParseOldKill(args, options);
-  for (size_t i = 2; i < args.size(); i += 2) {
-    if (i + 1 == args.size()) {
-      reply.Error(kSyntax);
-      return false;
-    }
-    if (!ParseKillOption(session, args[i], args[i + 1], options, reply)) return false;
-  }
-  return true;
-}
-
-void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  KillOptions options;
-  if (!ParseKill(session, args, &options, reply)) return;
-  Clients::Killed killed = session.server().clients().Kill(options.filter, session.client().id);
-  if (options.skip_me) killed.self = false;
+void Kill(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
+  const std::string_view by_address[] = {"addr", args[2], "skipme", "no"};
+  const std::optional<ClientFilter> filter =
+      ParseClientFilter(session, args.size() == 3 ? Args(by_address) : args.subspan(2),
+                        /*skips_me=*/true, now_ms, reply);
+  if (!filter.has_value()) return;
+  const Clients::Killed killed = session.server().clients().Kill(*filter, session.client().id);
   if (killed.self) session.CloseWhenAnswered();  // It still hears what came of it.
   const size_t count = killed.others + (killed.self ? 1 : 0);
   if (args.size() > 3) {
@@ -158,10 +104,12 @@ constexpr std::string_view kClientControlHelp[] = {
     "KILL <option> <value> [<option> <value> [...]]",
     "    Disconnects the clients that pass every filter: ID <id>, USER <username>, ADDR",
     "    <ip:port> (their end), LADDR <ip:port> (this end), TYPE",
-    "    (NORMAL|MASTER|REPLICA|PUBSUB). The caller is spared unless SKIPME is NO.",
+    "    (NORMAL|MASTER|REPLICA|PUBSUB), NAME, LIB-NAME, LIB-VER, DB, IP, FLAGS, CAPA,",
+    "    each also with NOT- before it; MAXAGE and IDLE <seconds>, as lower bounds.",
+    "    The caller is spared unless SKIPME is NO.",
     "LIST [options ...]",
     "    Describes connected clients, one on each line.",
-    "    TYPE (NORMAL|MASTER|REPLICA|PUBSUB) or ID <id> ... narrows the list.",
+    "    The filters of KILL narrow the list.",
     "UNPAUSE",
     "    Ends a CLIENT PAUSE early.",
     "PAUSE <timeout> [WRITE|ALL]",
@@ -204,7 +152,7 @@ constexpr SessionCommand kClientControlCommands[] = {
              .arguments =
                  "filter=old-format|new-format=<[ID client-id:integer]|[client-type=TYPE "
                  "<NORMAL|MASTER|SLAVE|REPLICA|PUBSUB>]|[USER username]|[ADDR addr]|[LADDR laddr]|"
-                 "[skipme=SKIPME <YES|NO>]>..."},
+                 "[skipme=SKIPME <YES|NO>]|[MAXAGE maxage:integer]>..."},
      .run = Kill},
     {.row = {.name = "client|pause",
              .arity = -3,

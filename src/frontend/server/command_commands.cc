@@ -1,6 +1,7 @@
 // COMMAND.
 #include "base/glob.h"
 #include "clients/cluster_client.h"
+#include "clients/modules.h"
 #include "command/acl_categories.h"
 #include "command/command_reply.h"
 #include "command/handler_tools.h"
@@ -85,7 +86,12 @@ void CommandList(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     for (const CommandRow* row : table.rows()) {
       if ((AclCategoriesOf(*row) & category) != 0) rows.push_back(row);
     }
-  } else if (!SameWord(args[3], "module")) {  // There are no modules.
+  } else if (SameWord(args[3], "module")) {
+    const auto* const module = std::ranges::find(kBuiltInModules, filter, &BuiltInModule::name);
+    for (const CommandRow* row : table.rows()) {
+      if (module != std::end(kBuiltInModules) && row->group == module->group) rows.push_back(row);
+    }
+  } else {
     reply.Error(kSyntax);
     return;
   }

@@ -11,7 +11,8 @@ SessionFamilies SessionCommandFamilies() {
       ConsistencyCommands(),   AclCommands(),     TransactionCommands(),   AclLogCommands(),
       ObjectSessionCommands(), RepairCommands(),  RecoveryCommands(),      PubsubCommands(),
       ScriptCommands(),        MemberCommands(),  FunctionCommands(),      HotKeyCommands(),
-      SentinelCommands(),      ReportCommands(),  SnapshotCommands()};
+      SentinelCommands(),      ReportCommands(),  SnapshotCommands(),      CommandLogCommands(),
+      MigrateCommands()};
 }
 
 }  // namespace kindred

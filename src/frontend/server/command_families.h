@@ -22,6 +22,8 @@ std::span<const SessionCommand> ReplicationCommands();     // ROLE, REPLICAOF, .
 std::span<const SessionCommand> ModuleCommands();          // MODULE
 std::span<const SessionCommand> MemoryCommands();          // MEMORY
 std::span<const SessionCommand> DebugCommands();           // DEBUG
+std::span<const SessionCommand> CommandLogCommands();      // COMMANDLOG
+std::span<const SessionCommand> MigrateCommands();         // MIGRATE
 std::span<const SessionCommand> SlowLogCommands();         // SLOWLOG
 std::span<const SessionCommand> LatencyCommands();         // LATENCY
 std::span<const SessionCommand> CommandCommands();         // COMMAND

@@ -1,4 +1,5 @@
 // HELLO, AUTH, PING, ECHO, SELECT, RESET, QUIT.
+#include "clients/modules.h"
 #include "clients/session_errors.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
@@ -42,7 +43,7 @@ void Hello(Session& session, Args args, ReplyWriter& old_reply, uint64_t now_ms)
   reply.Bulk("role");
   reply.Bulk("master");
   reply.Bulk("modules");
-  reply.Array(0);
+  session.face() == Face::kSentinel ? reply.Array(0) : WriteModules(reply);
 }
 
 void Auth(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {

@@ -38,8 +38,12 @@ void Save(Session& session, Args, ReplyWriter& reply, uint64_t now_ms) {
 
 void BgSave(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   const bool schedule = args.size() == 2 && SameWord(args[1], "schedule");
-  if (args.size() != 1 && !schedule) return reply.Error(kSyntax);
   RdbSaver* saver = FileSaverOf(session);
+  if (args.size() == 2 && SameWord(args[1], "cancel")) {
+    if (saver != nullptr && saver->CancelSave()) return reply.Simple("Background saving cancelled");
+    return reply.Error("ERR Background saving is currently not in progress or scheduled");
+  }
+  if (args.size() != 1 && !schedule) return reply.Error(kSyntax);
   if (saver != nullptr && !saver->Start({})) return reply.Error(kSaveInProgress);
   reply.Simple("Background saving started");
 }
@@ -145,7 +149,7 @@ constexpr SessionCommand kDurabilityCommands[] = {
              .since = "1.0.0",
              .group = "server",
              .complexity = "O(1)",
-             .arguments = "[SCHEDULE]"},
+             .arguments = "[operation=SCHEDULE|CANCEL]"},
      .run = BgSave,
      .after_all = true},
     {.row = {.name = "bgrewriteaof",

@@ -1,4 +1,5 @@
-// MODULE: there are none, and none can be loaded.
+// MODULE: two are built in, and none can be loaded.
+#include "clients/modules.h"
 #include "clients/session_errors.h"
 #include "server/command_families.h"
 #include "server/help.h"
@@ -6,7 +7,7 @@
 namespace kindred {
 namespace {
 
-void ModuleList(Session&, Args, ReplyWriter& reply, uint64_t) { reply.Array(0); }
+void ModuleList(Session&, Args, ReplyWriter& reply, uint64_t) { WriteModules(reply); }
 
 void NotAllowed(Session&, Args, ReplyWriter& reply, uint64_t) {
   reply.Error(CommandNotAllowed("MODULE", "enable-module-command"));
@@ -14,7 +15,7 @@ void NotAllowed(Session&, Args, ReplyWriter& reply, uint64_t) {
 
 constexpr std::string_view kModuleHelp[] = {
     "LIST",
-    "    Replies with an empty array of modules.",
+    "    Names the modules whose commands are built in.",
 };
 
 void ModuleHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
@@ -26,7 +27,7 @@ constexpr uint32_t kLoadFlags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript
 constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module",
              .arity = -2,
-             .summary = "Groups the subcommands for modules, which Kindred does not support.",
+             .summary = "Groups the subcommands for modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "See each subcommand"},
@@ -34,7 +35,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|list",
              .arity = 2,
              .flags = kFlagAdmin | kFlagNoScript,
-             .summary = "Replies with an empty array of modules.",
+             .summary = "Names the modules whose commands are built in.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -43,7 +44,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|load",
              .arity = -3,
              .flags = kLoadFlags,
-             .summary = "Is refused: Kindred does not support modules.",
+             .summary = "Is refused: Kindred cannot load or unload modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -52,7 +53,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|loadex",
              .arity = -3,
              .flags = kLoadFlags,
-             .summary = "Is refused: Kindred does not support modules.",
+             .summary = "Is refused: Kindred cannot load or unload modules.",
              .since = "7.0.0",
              .group = "server",
              .complexity = "O(1)",
@@ -61,7 +62,7 @@ constexpr SessionCommand kModuleCommands[] = {
     {.row = {.name = "module|unload",
              .arity = 3,
              .flags = kLoadFlags,
-             .summary = "Is refused: Kindred does not support modules.",
+             .summary = "Is refused: Kindred cannot load or unload modules.",
              .since = "4.0.0",
              .group = "server",
              .complexity = "O(1)",

@@ -48,6 +48,15 @@ void XinfoHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
   WriteHelp(args[0], kXinfoHelp, reply);
 }
 
+constexpr std::string_view kJsonDebugHelp[] = {
+    "MEMORY <key> [<path>]",
+    "    Tells how many stored bytes each selected value has.",
+};
+
+void JsonDebugHelp(Session&, Args args, ReplyWriter& reply, uint64_t) {
+  WriteHelp(args[0], kJsonDebugHelp, reply);
+}
+
 void Pfselftest(Session&, Args, ReplyWriter& reply, uint64_t) {
   const std::string error = TestHyperLogLog();
   error.empty() ? reply.Simple("OK") : reply.Error(error);
@@ -57,6 +66,7 @@ constexpr SessionCommand kObjectCommands[] = {
     {.row = HelpRow("object|help", "6.2.0", "generic", kAclKeyspace), .run = ObjectHelp},
     {.row = HelpRow("xgroup|help", "5.0.0", "stream", kAclStream), .run = XgroupHelp},
     {.row = HelpRow("xinfo|help", "5.0.0", "stream", kAclStream), .run = XinfoHelp},
+    {.row = HelpRow("json.debug|help", "8.0.0", "json", kAclJson), .run = JsonDebugHelp},
     {.row = {.name = "pfselftest",
              .arity = 1,
              .flags = kFlagAdmin,

@@ -30,15 +30,15 @@ void Get(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     return;
   }
   if (args.size() == 3 && !ParseCount(args[2], &count, reply)) return;
-  WriteSlowLog(session.server(), count, reply);
+  WriteCommandLog(session.server().command_logs().slow, count, reply);
 }
 
 void Len(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  reply.Integer(static_cast<int64_t>(session.server().slow_log().size()));
+  reply.Integer(static_cast<int64_t>(session.server().command_logs().slow.size()));
 }
 
 void SlowlogReset(Session& session, Args, ReplyWriter& reply, uint64_t) {
-  session.server().slow_log().Reset();
+  session.server().command_logs().slow.Reset();
   reply.Simple("OK");
 }
 

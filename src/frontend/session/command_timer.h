@@ -3,7 +3,7 @@
 
 // How long each command of one session takes: from when it begins to run until its answer may
 // leave, whatever the other nodes and the disk take of that. Tells the statistics of commands, the
-// slow log and the events of latency. What waits for the disk holds up the telling of what is
+// command logs and the events of latency. What waits for the disk holds up the telling of what is
 // answered behind it, so that the slow log has both in their order, but does not prolong it.
 //
 // Owned by a session.
@@ -16,6 +16,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "clients/clients.h"
 #include "command/row.h"
+#include "stats/command_log.h"
 #include "stats/command_statistics.h"
 
 namespace kindred {
@@ -55,7 +56,7 @@ class CommandTimer {
     uint64_t begun_ns = 0;
     CommandOutcome outcome = CommandOutcome::kOk;
     uint64_t after = 0;
-    std::string packed_args;  // As the slow log would have them; empty if it is off.
+    std::string packed_args;  // As the logs would have them; empty if they are off.
     uint64_t ended_ns = 0;    // 0: it waits for the disk.
   };
 
@@ -64,10 +65,12 @@ class CommandTimer {
   bool IsToldLater(uint64_t after) const;
   void TellLater(Running running, uint64_t now_ns);
   void Finish(const Running& running, uint64_t now_ns);
-  void LogSlow(const Running& running, uint64_t duration_us);
+  void Log(CommandLog& log, const CommandRow& row, std::string packed_args, uint64_t measure);
+  void LogIfLarge(const CommandRow& row, Args args, std::string_view reply);
   CommandCounters& CountersOf(const CommandRow& row);
 
   Server& server_;
+  CommandLogs& logs_;
   LoopCommandStatistics& statistics_;
   const Client& client_;
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/quoted.h"
+#include "clients/modules.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 
@@ -296,7 +297,12 @@ void LatencyStatsSection(const InfoFacts& facts, Lines lines) {
   }
 }
 
-void NothingSection(const InfoFacts&, Lines) {}
+void ModulesSection(const InfoFacts&, Lines lines) {
+  for (const BuiltInModule& module : kBuiltInModules) {
+    lines("module", fmt::format("name={},ver={},api=1,filters=0,usedby=[],using=[],options=[]",
+                                module.name, kModuleVersion));
+  }
+}
 
 void ClusterSection(const InfoFacts& facts, Lines lines) {
   lines("cluster_enabled", facts.face == Face::kCluster ? 1 : 0);
@@ -424,7 +430,7 @@ constexpr Section kSections[] = {
     {"stats", "Stats", true, true, StatsSection},
     {"replication", "Replication", true, true, ReplicationSection},
     {"cpu", "CPU", true, true, CpuSection},
-    {"modules", "Modules", true, false, NothingSection},
+    {"modules", "Modules", true, false, ModulesSection},
     {"commandstats", "Commandstats", false, true, CommandStatsSection},
     {"errorstats", "Errorstats", true, true, ErrorStatsSection},
     {"latencystats", "Latencystats", false, true, LatencyStatsSection},

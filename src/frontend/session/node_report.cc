@@ -60,14 +60,14 @@ void WriteLoad(Server& server, size_t samples, uint64_t now_ms, ReplyWriter& rep
 
 }  // namespace
 
-void WriteSlowLog(Server& server, size_t count, ReplyWriter& reply) {
-  const std::vector<SlowCommand> commands = server.slow_log().Newest(count);
+void WriteCommandLog(const CommandLog& log, size_t count, ReplyWriter& reply) {
+  const std::vector<LoggedCommand> commands = log.Newest(count);
   reply.Array(commands.size());
-  for (const SlowCommand& command : commands) {
+  for (const LoggedCommand& command : commands) {
     reply.Array(6);
     WriteCount(command.id, reply);
     WriteCount(command.unix_s, reply);
-    WriteCount(command.duration_us, reply);
+    WriteCount(command.measure, reply);
     const std::vector<std::string> words = UnpackFromLog(command.packed_args);
     reply.Array(words.size());
     for (const std::string& word : words) reply.Bulk(word);
@@ -107,7 +107,7 @@ std::string Server::Report(std::string_view question, uint64_t now_ms) {
   if (SameWord(words[2], "load")) {
     WriteLoad(*this, count, now_ms, reply);
   } else if (SameWord(words[2], "slowlog")) {
-    WriteSlowLog(*this, std::min(count, kReportedEntriesMax), reply);
+    WriteCommandLog(command_logs_.slow, std::min(count, kReportedEntriesMax), reply);
   } else if (SameWord(words[2], "hot")) {
     WriteHotKeys(*this, std::min(count, kReportedEntriesMax), reply);
   }

@@ -12,10 +12,11 @@
 
 namespace kindred {
 
+class CommandLog;
 class Server;
 
 // The replies of SLOWLOG GET and KINDRED HOT.
-void WriteSlowLog(Server& server, size_t count, ReplyWriter& reply);
+void WriteCommandLog(const CommandLog& log, size_t count, ReplyWriter& reply);
 void WriteHotKeys(Server& server, size_t count, ReplyWriter& reply);
 
 }  // namespace kindred

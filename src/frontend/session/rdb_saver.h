@@ -36,6 +36,8 @@ class RdbSaver {
 
   // False: another file is being saved, or another stream sent.
   virtual bool Start(Job job) = 0;
+  // False: no file is being saved.
+  virtual bool CancelSave() = 0;
   virtual bool has_file() const = 0;
   virtual Figures figures() const = 0;
 };

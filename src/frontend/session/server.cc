@@ -213,10 +213,10 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
       acl_(
           shared.roster(), commands_,
           [this](const std::string& user) {
-            ClientFilter of_user;
-            of_user.user = user;
-            of_user.spares_changing_users = true;
-            clients_.Kill(of_user, /*self=*/0);
+            const auto is_its = [&](const Client& client, const ClientWords& words) {
+              return words.user == user && !client.changes_users;
+            };
+            clients_.Kill({{is_its}}, /*self=*/0);
           },
           [this](const AclUsers& users) { EndDeniedSubscriptions(users); }),
       user_lines_(host, config),
@@ -380,8 +380,15 @@ void Server::PublishConfigLocked() {
   acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
   publish("acllog-max-len", &acl_log_entries_max_);
   publish("latency-tracking", &tracks_latency_);
-  publish("slowlog-log-slower-than", &slower_than_us_);  // -1 is kDisabled.
-  publish("slowlog-max-len", &slow_log_max_);
+  const auto configure = [this](CommandLog& log, std::string_view least, std::string_view size) {
+    log.Configure(static_cast<uint64_t>(config_.GetNumber(least)),  // -1 turns it off.
+                  static_cast<uint64_t>(config_.GetNumber(size)));
+  };
+  configure(command_logs_.slow, "slowlog-log-slower-than", "slowlog-max-len");
+  configure(command_logs_.large_requests, "commandlog-request-larger-than",
+            "commandlog-large-request-max-len");
+  configure(command_logs_.large_replies, "commandlog-reply-larger-than",
+            "commandlog-large-reply-max-len");
   const auto threshold_ms = static_cast<uint64_t>(config_.GetNumber("latency-monitor-threshold"));
   const bool keeps = threshold_ms > 0 && threshold_ms < kDisabled / 1000;
   latency_threshold_us_.store(keeps ? threshold_ms * 1000 : kDisabled, std::memory_order_relaxed);
@@ -428,10 +435,6 @@ void Server::EndDeniedSubscriptions(const AclUsers& users) {
     const auto user = users.Find(clients_.WordsOf(client).user);
     return user == nullptr || MayUseChannel(*user, name, kind == ChannelKind::kPattern);
   });
-}
-
-void Server::LogSlow(SlowCommand command) {
-  slow_log_.Add(std::move(command), Load(slow_log_max_));
 }
 
 void Server::KeepLatency(std::string_view event, uint64_t duration_us) {

@@ -37,13 +37,14 @@
 #include "node/shared.h"
 #include "session/info.h"
 #include "session/loading.h"
+#include "session/migration.h"
 #include "session/session_command.h"
+#include "stats/command_log.h"
 #include "stats/command_statistics.h"
 #include "stats/error_statistics.h"
 #include "stats/hot_keys.h"
 #include "stats/latency_events.h"
 #include "stats/load_history.h"
-#include "stats/slow_log.h"
 #include "stats/statistics.h"
 
 namespace kindred {
@@ -94,9 +95,11 @@ class Server {
   // Null: there is none. It is set before the loops run, and outlives them.
   RdbSaver* saver() { return saver_; }
   void set_saver(RdbSaver* saver) { saver_ = saver; }
+  // Starts a MIGRATE; false if too many run. It is set before the loops start, or never.
+  std::function<bool(Migration)> migrate;
   Monitors& monitors() { return monitors_; }
   const LoadHistory& load_history() const { return load_history_; }
-  SlowLog& slow_log() { return slow_log_; }
+  CommandLogs& command_logs() { return command_logs_; }
   LatencyEvents& latency_events() { return latency_events_; }
   const ProcessIdentity& identity() const { return identity_; }
   const Ports& ports() const { return ports_; }
@@ -137,12 +140,7 @@ class Server {
   }
   size_t acl_log_entries_max() const { return Load(acl_log_entries_max_); }
   bool tracks_latency() const { return Load(tracks_latency_) != 0; }
-  bool KeepsSlowLog() const {
-    return Load(slower_than_us_) != kDisabled && Load(slow_log_max_) > 0;
-  }
-  bool IsSlow(uint64_t duration_us) const { return duration_us >= Load(slower_than_us_); }
 
-  void LogSlow(SlowCommand command);
   // Keeps the event if it took as long as latency-monitor-threshold says.
   void NoteLatency(std::string_view event, uint64_t duration_us) {
     if (duration_us >= Load(latency_threshold_us_)) KeepLatency(event, duration_us);
@@ -224,7 +222,7 @@ class Server {
   std::mutex scripts_mutex_;  // of who counts for them
   HotKeys hot_keys_;
   LoadHistory load_history_;
-  SlowLog slow_log_;
+  CommandLogs command_logs_;
   LatencyEvents latency_events_;
   Monitors monitors_;
   Pause pause_;
@@ -255,10 +253,8 @@ class Server {
   AtomicLimit pubsub_limit_;
   std::atomic<uint64_t> acl_log_entries_max_{0};
   std::atomic<uint64_t> tracks_latency_{0};
-  // kDisabled: nothing is slow, or no event is kept.
+  // kDisabled: no event is kept.
   static constexpr uint64_t kDisabled = UINT64_MAX;
-  std::atomic<uint64_t> slower_than_us_{kDisabled};
-  std::atomic<uint64_t> slow_log_max_{0};
   std::atomic<uint64_t> latency_threshold_us_{kDisabled};
 };
 

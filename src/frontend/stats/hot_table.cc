@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "base/hash.h"
-#include "stats/slow_log.h"
+#include "stats/command_log.h"
 
 namespace kindred {
 

@@ -48,4 +48,13 @@ bool HasDetachedPages(Kind kind, std::string_view payload) {
   return !in.Bytes().empty();
 }
 
+// Behind the head come two sections, and three for each tree (collection/collection.h).
+bool NeedsFormat5(Kind kind, std::string_view payload) {
+  if (kind != Kind::kStream) return kind == Kind::kJson || kind == Kind::kBloom;
+  ByteReader in(payload);
+  CollectionHead::Decode(in);
+  for (size_t i = 0; i < 2 + 3 * kTreesOfFormat4 && in.remaining() > 0; ++i) in.Bytes();
+  return in.remaining() > 0;
+}
+
 }  // namespace kindred

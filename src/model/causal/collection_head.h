@@ -10,6 +10,7 @@
 #ifndef KINDRED_CAUSAL_COLLECTION_HEAD_H_
 #define KINDRED_CAUSAL_COLLECTION_HEAD_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -44,6 +45,12 @@ uint64_t AncestorOf(const Version& version);
 
 // It is a list or a stream whose trimmed pages are not all deleted yet (tree/detached.h).
 bool HasDetachedPages(Kind kind, std::string_view payload);
+
+// The trees that a collection may have before format 5 (store/keys.h).
+inline constexpr size_t kTreesOfFormat4 = 8;
+// It is a JSON document, a Bloom filter, or a stream with more trees than that. Members before peer
+// protocol 29 cannot hold it.
+bool NeedsFormat5(Kind kind, std::string_view payload);
 
 }  // namespace kindred
 

@@ -22,10 +22,12 @@ enum class Kind : uint8_t {
   kSet = 4,
   kSortedSet = 5,
   kStream = 6,
+  kBloom = 7,
+  kJson = 8,
   kPage = 15,  // a part of a large collection (value/pages.h)
 };
 inline constexpr bool IsCollection(Kind kind) {
-  return kind >= Kind::kHash && kind <= Kind::kStream;
+  return kind >= Kind::kHash && kind <= Kind::kBloom;
 }
 // Four bits of a stored version. Kinds that are not named here are types of others (value/type.h).
 inline constexpr bool IsKind(uint8_t number) { return number < 16; }

@@ -11,6 +11,10 @@
 
 namespace kindred {
 
+// Those of Redis's modules.
+inline constexpr std::string_view kJsonTypeName = "ReJSON-RL";
+inline constexpr std::string_view kBloomTypeName = "MBbloom--";
+
 struct ValueType {
   std::string_view name;  // as TYPE tells it
   // Changes a value's bytes in place. `operations` are those of one or more changes, one behind the
@@ -20,6 +24,8 @@ struct ValueType {
 
 // Null: a version of Kindred that is not this one knows it.
 const ValueType* TypeOf(Kind kind);
+// In any case.
+bool IsTypeNamed(Kind kind, std::string_view name);
 
 // A type that is not built in. Before there are other threads. REQUIRES: the kind has no type yet;
 // `type` lives as long as the process.

@@ -16,7 +16,7 @@
 //       RangeFrame; the extensions of Ask, Tell, Guarded, Forward, Forwarded, SnapshotRead,
 //       SnapshotTell, DigestTell, SettleTell, Settle and JoinAsk; lists and streams with detached
 //       subtrees; histories in the handshake, and all messages from MarkNews to GiveUpTell; the
-//       origin of a move
+//       origin of a move; the values of format 5 (store/keys.h), and their commands
 #ifndef KINDRED_MESSAGE_MESSAGE_VERSION_H_
 #define KINDRED_MESSAGE_MESSAGE_VERSION_H_
 

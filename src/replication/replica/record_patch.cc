@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/edits.h"
+#include "base/splices.h"
 #include "store/patch.h"
 
 namespace kindred {
@@ -12,6 +13,8 @@ constexpr size_t kPatchedBytesMin = 8u << 10;
 constexpr size_t kEditedPart = 8;  // at most one of so many bytes
 // To come to a patch costs a reader about as much as so many bytes do.
 constexpr size_t kPatchCostBytes = 512;
+// To move so many bytes in memory costs a reader about as much as to read one.
+constexpr size_t kMovedBytesPerByte = 32;
 constexpr size_t kMarkedBytesMin = 16;
 constexpr size_t kMarkersInRowMin = 16;  // on average, before the record is written whole
 
@@ -40,18 +43,33 @@ std::optional<std::string> PatchOfMarker(const Record& before, const Record& aft
   return MakePatch(head, HeadOf(after), {});
 }
 
+// By chance, so that nobody has to count the patches.
+bool IsWholeDue(const Record& after, size_t patch_cost) {
+  return after.Digest() % after.versions.front().payload.size() < patch_cost + kPatchCostBytes;
+}
+
+// Only the directories of format 5 have documents, or such patches.
+std::optional<std::string> PatchOfDocument(const Record& before, const Record& after) {
+  const SharedBytes& value = after.versions.front().payload;
+  const auto change =
+      SplicesBetween(before.versions.front().payload, value, value.size() / kEditedPart);
+  if (!change.has_value() ||
+      IsWholeDue(after, change->splices.size() + change->moved_bytes / kMovedBytesPerByte))
+    return {};
+  return MakeSplicingPatch(HeadOf(before), HeadOf(after), change->splices);
+}
+
 }  // namespace
 
 std::optional<std::string> PatchBetween(const Record& before, const Record& after) {
   if (HasValueOf(kMarkedBytesMin, after) && before.versions == after.versions)
     return PatchOfMarker(before, after);
   if (!HasValueOf(kPatchedBytesMin, before) || !HasValueOf(kPatchedBytesMin, after)) return {};
+  if (after.versions.front().kind == Kind::kJson) return PatchOfDocument(before, after);
   const SharedBytes& value = after.versions.front().payload;
   const auto edits =
       EditsBetween(before.versions.front().payload, value, value.size() / kEditedPart);
-  // By chance, so that nobody has to count them.
-  if (!edits.has_value() || after.Digest() % value.size() < edits->size() + kPatchCostBytes)
-    return {};
+  if (!edits.has_value() || IsWholeDue(after, edits->size())) return {};
   return MakePatch(HeadOf(before), HeadOf(after), *edits);
 }
 

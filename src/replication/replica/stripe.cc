@@ -26,6 +26,12 @@ std::string EncodeRecord(const Record& record) {
   return bytes;
 }
 
+char FormatFor(const Version& version) {
+  if (NeedsFormat5(version.kind, version.payload)) return kFormatOfRedis8;
+  const bool is_of_collection = IsCollection(version.kind) || version.kind == Kind::kPage;
+  return is_of_collection ? kFormatOfCollections : kFormatOfStrings;
+}
+
 // When its versions expire, and the first of their elements.
 absl::InlinedVector<uint64_t, 2> ExpiryTimesOf(const Record& record) {
   absl::InlinedVector<uint64_t, 2> times;
@@ -180,14 +186,12 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
 
 void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& after,
                              Batch* batch) {
-  const auto is_of_one = [](const Version& v) {
-    return IsCollection(v.kind) || v.kind == Kind::kPage;
-  };
-  if (!has_collections_ && std::ranges::any_of(after.versions, is_of_one)) {
-    has_collections_ = true;
-    batch->Put(Column::kMeta, std::string(kFormatKey), {kFormatOfCollections});
+  for (const Version& version : after.versions) {
+    if (format_ == kFormatOfRedis8 || FormatFor(version) <= format_) continue;
+    format_ = FormatFor(version);
+    batch->Put(Column::kMeta, std::string(kFormatKey), {format_});
   }
-  if (!has_collections_) return;
+  if (!has_collections()) return;
   const auto is_trimmed = [](const Version& v) { return HasDetachedPages(v.kind, v.payload); };
   if (LeavesTree(before, after) || std::ranges::any_of(after.versions, is_trimmed))
     slots_to_reap_.insert(slot);

@@ -28,6 +28,7 @@
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
 #include "replica/watched_keys.h"
+#include "store/keys.h"
 #include "store/store.h"
 #include "value/value.h"
 
@@ -141,8 +142,10 @@ class Stripe {
   std::set<uint16_t> TakeSlotsToReap() { return std::exchange(slots_to_reap_, {}); }
 
   // Whether it has ever stored a collection, or the directory had one at the start.
-  bool has_collections() const { return has_collections_; }
-  void RestoreHasCollections() { has_collections_ = true; }
+  bool has_collections() const { return format_ >= kFormatOfCollections; }
+  // Of the data directory, as far as this stripe knows (store/keys.h).
+  char format() const { return format_; }
+  void RestoreFormat(char format) { format_ = format; }
   // Whether a merge has become due since the last call (maintenance/sweeper.h).
   bool TakeHasMergesDue() { return std::exchange(has_merges_due_, false); }
 
@@ -237,7 +240,7 @@ class Stripe {
   KeptBytes kept_;
   std::vector<std::string> to_settle_;
   std::set<uint16_t> slots_to_reap_;
-  bool has_collections_ = false;
+  char format_ = kFormatOfStrings;
   bool has_merges_due_ = false;
   uint64_t fence_ = 0;
   // The latest dot that was let go of, by a hash of its key; and a bound for all that this process

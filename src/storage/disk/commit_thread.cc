@@ -165,6 +165,7 @@ void CommitThread::BuildBatch(const CommitGroup& group) {
     const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change->column), *change);
     CHECK(status.ok());
   }
+  KeepHighestFormat(group);
   std::vector<CountChange> counts;
   std::vector<DigestChange> digests;
   for (const Batch& batch : group.batches) {
@@ -173,6 +174,19 @@ void CommitThread::BuildBatch(const CommitGroup& group) {
   }
   logs_.counts.Append(counts, database_.HandleOf(Column::kMeta), &batch_);
   logs_.digests.Append(digests, database_.HandleOf(Column::kMeta), &batch_);
+}
+
+// Each stripe raises the format by itself, so a lower one may come behind a higher one.
+void CommitThread::KeepHighestFormat(const CommitGroup& group) {
+  bool is_written = false;
+  for (const Batch& batch : group.batches) {
+    for (const Batch::Change& change : batch.changes) {
+      if (change.column != Column::kMeta || change.key != kFormatKey) continue;
+      format_ = std::max(format_, change.value);
+      is_written = true;
+    }
+  }
+  if (is_written) CHECK(batch_.Put(database_.HandleOf(Column::kMeta), kFormatKey, format_).ok());
 }
 
 bool CommitThread::WriteBatchToDisk(bool sync) {

@@ -89,6 +89,7 @@ class CommitThread {
   void Run();
   bool CommitOnce();  // false: the disk failed, and the thread is to stop
   void BuildBatch(const CommitGroup& group);
+  void KeepHighestFormat(const CommitGroup& group);
   bool WriteBatchToDisk(bool sync);
   bool TryUntilDone(const std::function<rocksdb::Status()>& step);
   rocksdb::Status CheckReserve() const;
@@ -118,6 +119,7 @@ class CommitThread {
   SummaryLogs logs_;
   std::vector<uint64_t> written_keys_;  // hashes of the records that the batch gives a value
   rocksdb::WriteBatch batch_;
+  std::string format_;                     // the highest that it has written
   Gathering gathering_;                    // how long the next group gathers,
   TimePoint gathering_since_{};            // counted from here
   TimePoint sync_due_ = TimePoint::max();  // when what was written without a sync gets one

@@ -196,7 +196,7 @@ absl::Status CheckOrWriteFormat(const std::string& dir, const OpenDatabase& data
   rocksdb::Status status = database.db->Get(rocksdb::ReadOptions(), meta, kFormatKey, &format);
   if (!status.ok() && !status.IsNotFound()) return Explain(dir, status);
   const uint8_t number = format.size() == 1 ? static_cast<uint8_t>(format[0]) : 0;
-  if (number == kFormatOfStrings || number == kFormatOfCollections) return absl::OkStatus();
+  if (number >= kFormatOfStrings && number <= kFormatOfRedis8) return absl::OkStatus();
   const bool is_new = status.IsNotFound();
   if (is_new && !IsEmpty(database.db.get(), database.handles)) return ForeignDatabase(dir);
   // All that an older one has written is read as it is, but the older Kindred may not read what
@@ -210,7 +210,7 @@ absl::Status CheckOrWriteFormat(const std::string& dir, const OpenDatabase& data
   return Refuse(
       fmt::format("the data directory {} was written by a newer Kindred, in format {} "
                   "where this one knows {}; run the newer one",
-                  dir, number, int{kFormatOfCollections}));
+                  dir, number, int{kFormatOfRedis8}));
 }
 
 absl::Status CheckNotInUse(const std::string& dir) {

@@ -27,9 +27,11 @@ inline constexpr char kFlushedPrefix[] = "flushed/";
 
 // Of one byte, the format of the data directory. 1: no version has another time than its dot's.
 // 2: there are no patches. 3: there are no collections; the first one that is stored makes it 4.
+// The first value that NeedsFormat5 (causal/collection_head.h) makes it 5. It never falls.
 inline constexpr std::string_view kFormatKey = "format";
 inline constexpr char kFormatOfStrings = 3;
 inline constexpr char kFormatOfCollections = 4;
+inline constexpr char kFormatOfRedis8 = 5;
 
 // In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).
 inline constexpr uint64_t kMergeDueMs = 1;

@@ -2,6 +2,7 @@
 // another head, and edits what lies behind that.
 //
 //   patch := 0xff old_head:bytes new_head:bytes edits          edits: base/edits.h
+//          | 0xfe old_head:bytes new_head:bytes splices        base/splices.h; in format 5
 //
 // It does nothing to a value that begins otherwise than it expects. As heads name versions, a patch
 // that is written twice counts once, and behind a gap in a damaged log the value stays the last
@@ -17,6 +18,8 @@
 namespace kindred {
 
 std::string MakePatch(std::string_view old_head, std::string_view new_head, std::string_view edits);
+std::string MakeSplicingPatch(std::string_view old_head, std::string_view new_head,
+                              std::string_view splices);
 // No record begins like one.
 bool MayBePatch(std::string_view bytes);
 // False: it was made for another value, which stays as it is.

@@ -2,15 +2,12 @@
 
 #include <cstdint>
 
+#include "base/little_endian.h"
 #include "wal/log_format.h"
 
 namespace kindred {
 
 namespace {
-
-void AppendLittleEndian(uint32_t number, size_t bytes, std::string* out) {
-  for (size_t i = 0; i < bytes; ++i) out->push_back(static_cast<char>(number >> (8 * i)));
-}
 
 FragmentType TypeOf(bool first, bool last) {
   if (first) return last ? FragmentType::kFull : FragmentType::kFirst;

@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "hyperloglog/little_endian.h"
+#include "base/little_endian.h"
 #include "hyperloglog/sparse.h"
 #include "tree/tree_stop.h"
 

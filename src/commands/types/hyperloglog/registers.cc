@@ -4,26 +4,13 @@
 #include <cmath>
 #include <numbers>
 
-#include "hyperloglog/little_endian.h"
+#include "base/murmur.h"
 
 namespace kindred {
 namespace {
 
 // The bits of a hash that decide the value of its register.
 constexpr size_t kHllValueBits = 64 - kHllIndexBits;
-
-// Austin Appleby's MurmurHash64A.
-uint64_t Murmur64(std::string_view bytes, uint64_t seed) {
-  constexpr uint64_t kFactor = 0xc6a4a7935bd1e995;
-  const auto fold = [](uint64_t word) { return word ^ (word >> 47); };
-  uint64_t hash = seed ^ (bytes.size() * kFactor);
-  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
-    const uint64_t word = LittleEndianWord(bytes.substr(0, 8));
-    hash = (hash ^ (fold(word * kFactor) * kFactor)) * kFactor;
-  }
-  if (!bytes.empty()) hash = (hash ^ LittleEndianWord(bytes)) * kFactor;
-  return fold(fold(hash) * kFactor);
-}
 
 // The paper's correction for the share `x` of registers that are 0.
 double Sigma(double x) {

@@ -4,7 +4,9 @@
 #include <string>
 
 #include "command/handler_tools.h"
+#include "fmt/format.h"
 #include "streams/entry_references.h"
+#include "streams/producers.h"
 #include "streams/stream_families.h"
 #include "streams/stream_tools.h"
 
@@ -115,8 +117,34 @@ struct WantedId {
   }
 };
 
+// [IDMP producer message | IDMPAUTO producer]
+struct ProducerOption {
+  std::string_view producer;  // empty: there is none
+  std::string_view message;   // empty: it is derived from the entry
+  // _IDMP and _IDMPAUTO, of an import: the entry was added elsewhere, and has its id.
+  bool is_replayed = false;
+
+  // Returns how many of `words` the option at their front has; 0: it is none of these.
+  size_t Parse(Args words) {
+    const std::string_view name = words[0].substr(words[0].starts_with('_') ? 1 : 0);
+    const size_t count = SameWord(name, "idmp") ? 3 : SameWord(name, "idmpauto") ? 2 : 0;
+    if (count == 0 || count > words.size()) return 0;
+    if (!producer.empty()) Fail("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+    producer = words[1];
+    if (producer.empty())
+      Fail(fmt::format("ERR syntax error, {} requires a non-empty producer ID",
+                       count == 3 ? "IDMP" : "IDMPAUTO"));
+    if (count == 3) message = words[2];
+    if (count == 3 && message.empty())
+      Fail("ERR syntax error, IDMP requires a non-empty idempotent ID");
+    is_replayed = name.size() < words[0].size();
+    return count;
+  }
+};
+
 struct XaddRequest {
   TrimOptions trim;
+  ProducerOption from;
   bool may_create = true;
   WantedId id;
   Args words;  // fields and values
@@ -125,12 +153,15 @@ struct XaddRequest {
     Args rest = args.subspan(2);
     while (!rest.empty()) {
       const bool is_nomkstream = SameWord(rest[0], "nomkstream");
-      const size_t taken = is_nomkstream ? 1 : trim.Parse(rest);
+      size_t taken = is_nomkstream ? 1 : trim.Parse(rest);
+      if (taken == 0) taken = from.Parse(rest);
       if (taken == 0) break;
       may_create = may_create && !is_nomkstream;
       rest = rest.subspan(taken);
     }
     if (!rest.empty()) id = WantedId::Parse(rest[0]);
+    if (!from.producer.empty() && !from.is_replayed && id.ms.has_value())
+      Fail("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
     trim.Validate(/*needs_strategy=*/false);
     if (rest.size() < 3 || rest.size() % 2 == 0) Fail(WrongArity("xadd"));
     if (id.ms == 0U && id.sequence == 0U) {
@@ -140,6 +171,19 @@ struct XaddRequest {
   }
 };
 
+// The id that the producer's message has got: `id` if it is new, or an earlier one.
+StreamId NoteMessage(const XaddRequest& request, StreamId id, Producers producers) {
+  const ProducerOption& from = request.from;
+  const std::string message =
+      from.message.empty() ? MessageNameOf(request.words) : std::string(from.message);
+  const std::optional<StreamId> known = producers.Find(from.producer, message);
+  if (!known.has_value() || from.is_replayed) return producers.Add(from.producer, message, id), id;
+  Producers::State state = producers.state();
+  ++state.duplicates;
+  producers.SetState(state);
+  return *known;
+}
+
 void Xadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const XaddRequest request(args);
   if (!request.may_create && !FindStream(keys[0]).has_value()) return reply.Nil();
@@ -148,6 +192,10 @@ void Xadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
   size_t bytes = 0;
   for (const std::string_view word : request.words) bytes += word.size();
   if (bytes > kStreamEntryBytesMax) Fail("ERR Elements are too large to be stored");
+  if (!request.from.producer.empty()) {
+    const StreamId first = NoteMessage(request, id, {stream, WallTimeMs(keys.call())});
+    if (first != id) return reply.Bulk(first.ToString());
+  }
   stream.Append(id, request.words);
   keys[0].Notify(kStreamEvent, "xadd");
   request.trim.Trim(keys[0], stream);
@@ -180,7 +228,8 @@ constexpr CommandRow kStreamAddRows[] = {
      .group = "stream",
      .complexity = "O(log N), and O(M) to trim M entries",
      .arguments = "key [NOMKSTREAM] [condition=KEEPREF|DELREF|ACKED] "
-                  "[trim={strategy=MAXLEN|MINID [operator] threshold [LIMIT "
+                  "[idmp=IDMPAUTO pid|idmp=IDMP {pid iid}] [trim={strategy=MAXLEN|MINID [operator] "
+                  "threshold [LIMIT "
                   "count]}] id data={field value}...",
      .tips = "nondeterministic_output"},
     {.name = "xtrim",

@@ -42,8 +42,8 @@ class Claims {
     }
     const std::optional<PendingEntry> old = pending.Find(id);
     if (old.has_value() ? old->IdleMs(now_ms_) < terms_.idle_ms_min : !terms_.is_forced) return;
-    const uint64_t counted =
-        (old.has_value() ? old->deliveries : 1) + (terms_.tells_only_ids ? 0 : 1);
+    const PendingEntry before = old.value_or(PendingEntry());
+    const uint64_t counted = terms_.tells_only_ids ? before.deliveries : before.NextDeliveries();
     pending.Put({id, consumer_.number, terms_.delivery_ms.value_or(now_ms_),
                  terms_.deliveries.value_or(counted)});
     claimed_.push_back(id);

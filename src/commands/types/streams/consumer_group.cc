@@ -103,6 +103,7 @@ uint64_t ConsumerGroup::RankOfName(uint64_t consumer) const {
 }
 
 std::string_view ConsumerGroup::ConsumerName(uint64_t number) const {
+  if (number == PendingEntries::kReleased) return {};
   return consumer_names().At(RankOfName(number)).value;
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "command/handler_tools.h"
+#include "streams/producers.h"
 #include "streams/stream_families.h"
 #include "streams/stream_tools.h"
 
@@ -34,8 +35,11 @@ void InfoEntry(std::string_view name, Stream stream, StreamId id, ReplyWriter& r
 }
 
 // There is no radix tree. Clients expect its two fields, which are derived from the blocks.
-constexpr size_t kInfoCountersPairs = 7;
-void InfoCounters(Stream stream, ReplyWriter& reply) {
+// It begins a map, in which `more` pairs are to follow. Some clients refuse fields that they do not
+// know, so those of Redis 8 are told only of a stream that uses their feature.
+void InfoCounters(Stream stream, size_t more, const Call& call, ReplyWriter& reply) {
+  const Producers producers(stream, WallTimeMs(call));
+  reply.Map(7 + (producers.is_used() ? 6 : 0) + more);
   const Stream::Counters counters = stream.counters();
   InfoNumber("length", stream.size(), reply);
   InfoNumber("radix-tree-keys", stream.BlockCount(), reply);
@@ -44,6 +48,15 @@ void InfoCounters(Stream stream, ReplyWriter& reply) {
   InfoText("max-deleted-entry-id", counters.max_deleted_id.ToString(), reply);
   InfoNumber("entries-added", counters.entries_added, reply);
   InfoText("recorded-first-entry-id", stream.FirstId().ToString(), reply);
+  if (!producers.is_used()) return;
+  const Producers::State state = producers.state();
+  const Producers::Counts counts = producers.Count();
+  InfoNumber("idmp-duration", state.duration_s, reply);
+  InfoNumber("idmp-maxsize", state.size_max, reply);
+  InfoNumber("pids-tracked", counts.producers, reply);
+  InfoNumber("iids-tracked", counts.messages, reply);
+  InfoNumber("iids-added", state.added, reply);
+  InfoNumber("iids-duplicates", state.duplicates, reply);
 }
 
 constexpr size_t kInfoPositionPairs = 3;
@@ -55,11 +68,12 @@ void InfoPosition(const ConsumerGroup& group, ReplyWriter& reply) {
 
 // The group's list names the consumer of each entry; a consumer's list does not.
 constexpr size_t kInfoPendingPairs = 2;
-void InfoPending(const ConsumerGroup& group, uint64_t consumer, uint64_t count,
+void InfoPending(const ConsumerGroup& group, uint64_t consumer, uint64_t count, uint64_t released,
                  ReplyWriter& reply) {
   const bool names_consumers = consumer == PendingEntries::kAnyConsumer;
   const std::vector<PendingEntry> entries = group.pending().List({}, count, consumer);
   InfoNumber("pel-count", group.pending().Count(consumer), reply);
+  if (released > 0) InfoNumber("nacked-count", released, reply);
   reply.Bulk("pending");
   reply.Array(entries.size());
   ForEachElement(entries.size(), [&](size_t i) {
@@ -72,10 +86,11 @@ void InfoPending(const ConsumerGroup& group, uint64_t consumer, uint64_t count,
 }
 
 void ReplyFullGroup(const ConsumerGroup& group, uint64_t count, ReplyWriter& reply) {
-  reply.Map(2 + kInfoPositionPairs + kInfoPendingPairs);
+  const uint64_t released = group.pending().Count(PendingEntries::kReleased);
+  reply.Map(2 + kInfoPositionPairs + kInfoPendingPairs + (released > 0 ? 1 : 0));
   InfoText("name", group.name(), reply);
   InfoPosition(group, reply);
-  InfoPending(group, PendingEntries::kAnyConsumer, count, reply);
+  InfoPending(group, PendingEntries::kAnyConsumer, count, released, reply);
   const std::vector<StreamConsumer> consumers = group.Consumers();
   reply.Bulk("consumers");
   reply.Array(consumers.size());
@@ -84,13 +99,12 @@ void ReplyFullGroup(const ConsumerGroup& group, uint64_t count, ReplyWriter& rep
     InfoText("name", consumers[i].name, reply);
     InfoTime("seen-time", consumers[i].seen_ms, reply);
     InfoTime("active-time", consumers[i].active_ms, reply);
-    InfoPending(group, consumers[i].number, count, reply);
+    InfoPending(group, consumers[i].number, count, 0, reply);
   });
 }
 
-void ReplyFullStream(Stream stream, uint64_t count, ReplyWriter& reply) {
-  reply.Map(kInfoCountersPairs + 2);
-  InfoCounters(stream, reply);
+void ReplyFullStream(Stream stream, uint64_t count, const Call& call, ReplyWriter& reply) {
+  InfoCounters(stream, 2, call, reply);
   reply.Bulk("entries");
   ReplyEntries(stream, stream.Ranks({}, count), Tree::Order::kAscending, reply);
   const std::vector<ConsumerGroup> groups = ConsumerGroup::All(stream);
@@ -119,9 +133,8 @@ Stream StreamForXinfo(CommandKey& key) {
 
 void XinfoStream(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const Stream stream = StreamForXinfo(keys[0]);
-  if (args.size() > 3) return ReplyFullStream(stream, FullCountArgument(args), reply);
-  reply.Map(kInfoCountersPairs + 3);
-  InfoCounters(stream, reply);
+  if (args.size() > 3) return ReplyFullStream(stream, FullCountArgument(args), keys.call(), reply);
+  InfoCounters(stream, 3, keys.call(), reply);
   InfoNumber("groups", ConsumerGroup::Count(stream), reply);
   InfoEntry("first-entry", stream, stream.FirstId(), reply);
   InfoEntry("last-entry", stream, stream.TopId(), reply);

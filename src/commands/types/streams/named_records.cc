@@ -62,14 +62,23 @@ std::optional<std::string_view> NamedRecords::Find(std::string_view name) const 
   return PlaceOf(name).record;
 }
 
+std::pair<std::string, std::string_view> NamedRecords::Decode(const Tree::Entry& entry) const {
+  const std::string prefix = OrderedKey({scope_});
+  if (!entry.key.starts_with(prefix)) FailAsDamaged();
+  const auto [tail, record] = TailAndRecord(entry.value);
+  return {std::string(entry.key.substr(prefix.size())).append(tail), record};
+}
+
+std::pair<std::string, std::string_view> NamedRecords::At(uint64_t index) const {
+  return Decode(tree_.At(Ranks().from + index));
+}
+
 void NamedRecords::ForEach(
     absl::FunctionRef<void(std::string name, std::string_view record)> visit) const {
-  const std::string prefix = OrderedKey({scope_});
   const RankRange ranks = Ranks();
   tree_.Scan(ranks.from, ranks.to, Tree::Order::kAscending, [&](const Tree::Entry& entry) {
-    if (!entry.key.starts_with(prefix)) FailAsDamaged();
-    const auto [tail, record] = TailAndRecord(entry.value);
-    visit(std::string(entry.key.substr(prefix.size())).append(tail), record);
+    auto [name, record] = Decode(entry);
+    visit(std::move(name), record);
   });
 }
 

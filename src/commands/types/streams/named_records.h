@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "collection/arguments.h"
@@ -28,6 +29,8 @@ class NamedRecords {
 
   uint64_t size() const { return Ranks().size(); }
   std::optional<std::string_view> Find(std::string_view name) const;
+  // The name and the record. REQUIRES: index < size()
+  std::pair<std::string, std::string_view> At(uint64_t index) const;
   void ForEach(absl::FunctionRef<void(std::string name, std::string_view record)> visit) const;
 
   void Put(std::string_view name, std::string_view record);
@@ -44,6 +47,7 @@ class NamedRecords {
   std::string KeyOf(std::string_view name) const;
   Place PlaceOf(std::string_view name) const;
   RankRange Ranks() const;
+  std::pair<std::string, std::string_view> Decode(const Tree::Entry& entry) const;
 
   Tree& tree_;
   const uint64_t scope_;

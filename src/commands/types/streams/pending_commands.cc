@@ -87,7 +87,8 @@ std::vector<PendingEntry> SelectPending(const ConsumerGroup& group, const Pendin
     const std::vector<PendingEntry> entries = group.pending().List(range, batch, owner);
     for (const PendingEntry& entry : entries) {
       if (selected.size() == filter.count) break;
-      if (entry.IdleMs(now_ms) >= filter.idle_ms_min) selected.push_back(entry);
+      if (entry.release != 0 || entry.IdleMs(now_ms) >= filter.idle_ms_min)
+        selected.push_back(entry);
     }
     if (entries.size() < batch || entries.back().id >= range.last) break;
     range.first = StreamIdRange::After(entries.back().id).first;
@@ -108,7 +109,7 @@ void Xpending(CommandKeys& keys, Args args, ReplyWriter& reply) {
     reply.Array(4);
     reply.Bulk(entries[i].id.ToString());
     reply.Bulk(group.ConsumerName(entries[i].consumer));
-    ReplyUnsigned(entries[i].IdleMs(now_ms), reply);
+    entries[i].release != 0 ? reply.Integer(-1) : ReplyUnsigned(entries[i].IdleMs(now_ms), reply);
     ReplyUnsigned(entries[i].deliveries, reply);
   });
 }

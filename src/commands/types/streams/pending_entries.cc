@@ -18,12 +18,14 @@ std::string EncodePending(const PendingEntry& entry) {
   out.Varint(entry.consumer);
   out.Varint(entry.delivery_ms);
   out.Varint(entry.deliveries);
+  if (entry.release != 0) out.Varint(entry.release);
   return value;
 }
 
 PendingEntry DecodePending(const Tree::Entry& stored) {
   ByteReader in(stored.value);
-  const PendingEntry entry = {IdOfKey(stored.key, 1), in.Varint(), in.Varint(), in.Varint()};
+  const PendingEntry entry = {IdOfKey(stored.key, 1), in.Varint(), in.Varint(), in.Varint(),
+                              in.remaining() > 0 ? in.Varint() : 0};
   if (!in.AtEnd() || entry.consumer == PendingEntries::kAnyConsumer) FailAsDamaged();
   return entry;
 }
@@ -31,8 +33,10 @@ PendingEntry DecodePending(const Tree::Entry& stored) {
 }  // namespace
 
 PendingEntries::PendingEntries(Stream stream, uint64_t group)
-    : by_group_(stream.tree(StreamTree::kPendingByGroup)),
+    : stream_(stream),
+      by_group_(stream.tree(StreamTree::kPendingByGroup)),
       by_consumer_(stream.tree(StreamTree::kPendingByConsumer)),
+      by_time_(stream.tree(StreamTree::kPendingByTime)),
       group_(group) {}
 
 Tree& PendingEntries::TreeOf(uint64_t consumer) const {
@@ -95,8 +99,65 @@ void PendingEntries::TakeFromConsumer(const PendingEntry& entry) {
   by_consumer_.Erase(rank);
 }
 
+bool PendingEntries::IsKeptByTime() const {
+  return !by_time_.empty() && RanksOfScope(by_time_, group_).size() > 0;
+}
+
+std::string PendingEntries::TimeKeyOf(const PendingEntry& entry) const {
+  return OrderedKey({group_, 1, entry.delivery_ms, entry.release, entry.id.ms, entry.id.sequence});
+}
+
+void PendingEntries::KeepByTime() {
+  if (IsKeptByTime()) return;
+  std::vector<Tree::OwnedEntry> stored = {{OrderedKey({group_, 0}), {}}};
+  for (const PendingEntry& entry : List({}, UINT64_MAX)) stored.push_back({TimeKeyOf(entry), {}});
+  std::ranges::sort(stored, {}, &Tree::OwnedEntry::key);
+  const uint64_t rank = by_time_.LowerBound(stored.front().key);
+  by_time_.ReplaceRange(rank, rank, stored);
+}
+
+void PendingEntries::TakeFromTimes(const PendingEntry& entry) {
+  if (!IsKeptByTime()) return;
+  const std::string key = TimeKeyOf(entry);
+  const uint64_t rank = by_time_.LowerBound(key);
+  if (rank == by_time_.size() || by_time_.KeyAt(rank) != key) FailAsDamaged();
+  by_time_.Erase(rank);
+}
+
+// The batches double, so a long search that misses pages is repeated only O(log n) times.
+std::vector<PendingEntry> PendingEntries::ListIdle(uint64_t idle_ms, uint64_t count,
+                                                   uint64_t now_ms) {
+  KeepByTime();
+  if (idle_ms > now_ms) return {};
+  // A delivery that seems to lie ahead, by another node's clock, has been idle for 0 ms.
+  RankRange rest = RanksBetweenKeys(
+      by_time_, OrderedKey({group_, 1}),
+      idle_ms == 0 ? OrderedKey({group_, 2}) : OrderedKey({group_, 1, now_ms - idle_ms + 1}));
+  std::vector<PendingEntry> idle;
+  const auto add = [&](const Tree::Entry& stored) {
+    const StreamId id = IdOfKey(stored.key, 4);
+    if (idle.size() == count || !stream_.Contains(id)) return;
+    const std::optional<PendingEntry> entry = Find(id);
+    if (!entry.has_value()) FailAsDamaged();
+    idle.push_back(*entry);
+  };
+  for (uint64_t batch = count; idle.size() < count && rest.size() > 0; batch *= 2) {
+    batch = std::min(batch, rest.size());
+    by_time_.Scan(rest.from, rest.from + batch, Tree::Order::kAscending, add);
+    rest.from += batch;
+  }
+  return idle;
+}
+
+void PendingEntries::Release(StreamId id, uint64_t deliveries) {
+  KeepByTime();
+  Put({id, kReleased, 0, deliveries, stream_.NewNumber()});
+}
+
 void PendingEntries::Put(const PendingEntry& entry) {
   const Place place = PlaceOf(entry.id);
+  if (place.entry.has_value()) TakeFromTimes(*place.entry);
+  if (IsKeptByTime()) by_time_.Insert(by_time_.LowerBound(TimeKeyOf(entry)), TimeKeyOf(entry), {});
   if (place.entry.has_value()) {
     by_group_.Replace(place.rank, EncodePending(entry));
     if (place.entry->consumer == entry.consumer) return;
@@ -123,7 +184,7 @@ void PendingEntries::PutRun(std::span<const PendingEntry> run) {
   const auto is_same = [](const PendingEntry& a, const PendingEntry& b) {
     return a.id == b.id && a.consumer == b.consumer;
   };
-  if (!before.empty() && !std::ranges::equal(before, run, is_same))
+  if (IsKeptByTime() || (!before.empty() && !std::ranges::equal(before, run, is_same)))
     return ForEachElement(run.size(), [&](size_t i) { Put(run[i]); });
 
   std::vector<Tree::OwnedEntry> stored(run.size());
@@ -144,6 +205,7 @@ void PendingEntries::Fill(std::vector<PendingEntry> entries) {
   std::ranges::stable_sort(entries, {}, &PendingEntry::consumer);
   for (const PendingEntry& entry : entries)
     by_consumer_.Append(KeyOf(entry.id, entry.consumer), {});
+  if (!entries.empty() && entries.back().consumer == kReleased) KeepByTime();
 }
 
 bool PendingEntries::Erase(StreamId id) {
@@ -151,19 +213,23 @@ bool PendingEntries::Erase(StreamId id) {
   if (!place.entry.has_value()) return false;
   by_group_.Erase(place.rank);
   TakeFromConsumer(*place.entry);
+  TakeFromTimes(*place.entry);
   return true;
 }
 
 uint64_t PendingEntries::EraseAllOf(uint64_t consumer) {
   const std::vector<PendingEntry> entries = List({}, UINT64_MAX, consumer);
-  ForEachElement(entries.size(), [&](size_t i) { by_group_.Erase(PlaceOf(entries[i].id).rank); });
+  ForEachElement(entries.size(), [&](size_t i) {
+    by_group_.Erase(PlaceOf(entries[i].id).rank);
+    TakeFromTimes(entries[i]);
+  });
   const RankRange ranks = Ranks({}, consumer);
   by_consumer_.Erase(ranks.from, ranks.to);
   return entries.size();
 }
 
 void PendingEntries::Clear() {
-  for (Tree* tree : {&by_group_, &by_consumer_}) {
+  for (Tree* tree : {&by_group_, &by_consumer_, &by_time_}) {
     const RankRange ranks = RanksOfScope(*tree, group_);
     tree->Erase(ranks.from, ranks.to);
   }

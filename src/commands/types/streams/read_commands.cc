@@ -102,17 +102,40 @@ class GroupRead {
         group_(GroupOfKey(key, request.group)),
         consumer_(FindOrCreateConsumer(key, group_, request.consumer, now_ms)) {}
 
-  RankRange Undelivered() const {
+  // What ">" asks for.
+  struct Deliveries {
+    std::vector<PendingEntry> claimed;
+    RankRange added;  // behind the last delivered entry
+  };
+
+  Deliveries Due() const {
+    Deliveries due;
+    if (request_.claim_ms.has_value())
+      due.claimed = group_.pending().ListIdle(*request_.claim_ms, request_.count, now_ms_);
     const StreamId last = group_.position().last_delivered_id;
-    return group_.stream().Ranks(StreamIdRange::After(last), request_.count);
+    due.added =
+        group_.stream().Ranks(StreamIdRange::After(last), request_.count - due.claimed.size());
+    return due;
   }
 
-  void Deliver(RankRange ranks, ReplyWriter& reply) {
+  void Deliver(const Deliveries& due, ReplyWriter& reply) {
+    reply.Array(due.claimed.size() + due.added.size());
+    ForEachElement(due.claimed.size(), [&](size_t i) {
+      const PendingEntry& before = due.claimed[i];
+      const std::optional<StreamEntry> entry = group_.stream().Find(before.id);
+      if (!entry.has_value()) FailAsDamaged();
+      ReplyDelivered(*entry, before.IdleMs(now_ms_), before.deliveries, reply);
+      group_.pending().Put({before.id, consumer_.number, now_ms_, before.NextDeliveries()});
+      consumer_.active_ms = now_ms_;
+    });
+    if (due.added.size() > 0) DeliverAdded(due.added, reply);
+  }
+
+  void DeliverAdded(RankRange ranks, ReplyWriter& reply) {
     std::vector<PendingEntry> delivered;
-    reply.Array(ranks.size());
     group_.stream().Scan(ranks, Tree::Order::kAscending, [&](const StreamEntry& entry) {
       delivered.push_back({entry.id, consumer_.number, now_ms_});
-      ReplyEntry(entry, reply);
+      ReplyDelivered(entry, 0, 0, reply);
     });
     GroupPosition position = group_.position();
     for (const PendingEntry& each : delivered) position.Advance(group_.stream(), each.id);
@@ -133,7 +156,7 @@ class GroupRead {
       if (const std::optional<StreamEntry> entry = group_.stream().Find(owned[i].id)) {
         ReplyEntry(*entry, reply);
         return delivered.push_back(
-            {owned[i].id, consumer_.number, now_ms_, owned[i].deliveries + 1});
+            {owned[i].id, consumer_.number, now_ms_, owned[i].NextDeliveries()});
       }
       reply.Array(2);
       reply.Bulk(owned[i].id.ToString());
@@ -150,6 +173,14 @@ class GroupRead {
   }
 
  private:
+  void ReplyDelivered(const StreamEntry& entry, uint64_t idle_ms, uint64_t deliveries,
+                      ReplyWriter& reply) const {
+    if (!request_.claim_ms.has_value()) return ReplyEntry(entry, reply);
+    ReplyEntry(entry, reply, /*more=*/2);
+    ReplyUnsigned(idle_ms, reply);
+    ReplyUnsigned(deliveries, reply);
+  }
+
   const StreamReadRequest& request_;
   const uint64_t now_ms_;
   ConsumerGroup group_;
@@ -172,9 +203,9 @@ void Xreadgroup(CommandKeys& keys, Args args, ReplyWriter& reply) {
     if (ids[i].has_value()) {
       streams.BeginStream(keys[i].name());
       read.DeliverAgain(*ids[i], reply);
-    } else if (const RankRange ranks = read.Undelivered(); ranks.size() > 0) {
+    } else if (const auto due = read.Due(); due.claimed.size() + due.added.size() > 0) {
       streams.BeginStream(keys[i].name());
-      read.Deliver(ranks, reply);
+      read.Deliver(due, reply);
     } else if (may_wait && read.WasSeenLately()) {
       return;
     }
@@ -207,13 +238,14 @@ constexpr CommandRow kStreamReadRows[] = {
      .kind = RowKind::kManyKeys,
      .run = Run<Xreadgroup>,
      .find_keys = KeysOfStreamRead,
+     .is_newer = HasClaimOption,
      .summary =
          "Delivers new or pending entries to a consumer of a group, and can wait for new ones.",
      .since = "5.0.0",
      .group = "stream",
      .complexity = "O(log N) for each stream and each returned entry",
-     .arguments = "group-block=GROUP {group consumer} [COUNT count] [BLOCK milliseconds] [NOACK] "
-                  "streams=STREAMS {key... id...}"},
+     .arguments = "group-block=GROUP {group consumer} [COUNT count] [BLOCK milliseconds] "
+                  "[CLAIM min-idle-time:integer] [NOACK] streams=STREAMS {key... id...}"},
 };
 
 }  // namespace

@@ -14,6 +14,12 @@ uint64_t BlockTimeoutArgument(std::string_view text, const Call& call) {
   return static_cast<uint64_t>(ms);
 }
 
+uint64_t ClaimTimeArgument(std::string_view text) {
+  const int64_t ms = IntegerArgument(text, "ERR min-idle-time is not an integer or out of range");
+  if (ms < 0) Fail("ERR min-idle-time must be a positive integer");
+  return static_cast<uint64_t>(ms);
+}
+
 [[noreturn]] void FailAsGroupOption(std::string_view option) {
   Fail(fmt::format("ERR The {} option is only supported by XREADGROUP. You called XREAD instead.",
                    option));
@@ -40,6 +46,9 @@ StreamReadRequest StreamReadRequest::Parse(Args args, bool is_for_group, const C
     } else if (left >= 1 && SameWord(args[i], "count")) {
       const uint64_t count = ClampedArgument(args[++i]);
       request.count = count == 0 ? UINT64_MAX : count;
+    } else if (left >= 1 && SameWord(args[i], "claim")) {
+      if (!is_for_group) FailAsGroupOption("CLAIM");
+      request.claim_ms = ClaimTimeArgument(args[++i]);
     } else if (left >= 2 && SameWord(args[i], "group")) {
       if (!is_for_group) FailAsGroupOption("GROUP");
       has_group = true;
@@ -62,7 +71,7 @@ StreamReadRequest StreamReadRequest::Parse(Args args, bool is_for_group, const C
 
 KeyRange KeysOfStreamRead(Args args) {
   for (size_t i = 1; i < args.size(); ++i) {
-    if (SameWord(args[i], "block") || SameWord(args[i], "count")) {
+    if (SameWord(args[i], "block") || SameWord(args[i], "count") || SameWord(args[i], "claim")) {
       i += 1;
     } else if (SameWord(args[i], "group")) {
       i += 2;
@@ -73,6 +82,15 @@ KeyRange KeysOfStreamRead(Args args) {
     }
   }
   return {};
+}
+
+bool HasClaimOption(Args args) {
+  const size_t keys_at = KeysOfStreamRead(args).first;
+  for (size_t i = 1; i < keys_at; ++i) {
+    if (SameWord(args[i], "claim")) return true;
+    if (SameWord(args[i], "group")) i += 2;
+  }
+  return false;
 }
 
 }  // namespace kindred

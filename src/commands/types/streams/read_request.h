@@ -1,6 +1,7 @@
 // The arguments of XREAD and XREADGROUP:
 //
-//   [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key... id...
+//   [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [CLAIM idle] [NOACK]
+//   STREAMS key... id...
 //
 // A plain value with views into the arguments.
 #ifndef KINDRED_STREAMS_READ_REQUEST_H_
@@ -20,6 +21,7 @@ struct StreamReadRequest {
   std::string_view consumer;
   uint64_t count = UINT64_MAX;         // for each stream
   std::optional<uint64_t> timeout_ms;  // nothing: it does not block; 0: for ever
+  std::optional<uint64_t> claim_ms;    // pending entries that are idle so long come first
   bool needs_ack = true;
   size_t ids_at = 0;  // the index of the first key's id among the arguments
 
@@ -29,6 +31,8 @@ struct StreamReadRequest {
 
 // For `find_keys`. Wherever Parse succeeds, these are the keys that it means.
 KeyRange KeysOfStreamRead(Args args);
+// For `is_newer`.
+bool HasClaimOption(Args args);
 
 }  // namespace kindred
 

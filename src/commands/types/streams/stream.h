@@ -1,6 +1,7 @@
 // A stream's entries and counters, in a Collection. Its other trees hold the consumer groups
-// (streams/consumer_group.h), their pending entries (streams/pending_entries.h), and the blocks
-// that approximate trimming removes (streams/stream_blocks.h).
+// (streams/consumer_group.h), their pending entries (streams/pending_entries.h), the blocks
+// that approximate trimming removes (streams/stream_blocks.h), and idempotent producers
+// (streams/producers.h).
 //
 //   header := nothing | last:id max_deleted:id entries_added:varint last_number:varint
 //   tree 0    key := id    value := (field:bytes value:bytes)+
@@ -37,6 +38,9 @@ enum class StreamTree : uint8_t {
   kPendingByConsumer = 5,
   kOlderBlocks = 6,
   kNewestBlock = 7,
+  // These two need format 5 (causal/collection_head.h), and stay empty until they are used.
+  kPendingByTime = 8,
+  kProducers = 9,
 };
 
 struct StreamEntry {
@@ -53,7 +57,7 @@ class Stream {
     StreamId last_id;            // new entries get greater ones
     StreamId max_deleted_id;     // by Delete; trimming does not count
     uint64_t entries_added = 0;  // ever
-    uint64_t last_number = 0;    // that a group or a consumer was given
+    uint64_t last_number = 0;    // that NewNumber has given
   };
 
   // `collection` outlives it.
@@ -61,7 +65,7 @@ class Stream {
 
   Counters counters() const;
   void SetCounters(const Counters& counters);
-  // For a group or a consumer. No number is given twice, and none is 0.
+  // For a group, a consumer, a producer or a release. No number is given twice, and none is 0.
   uint64_t NewNumber();
   Tree& tree(StreamTree which) const { return collection_->tree(static_cast<size_t>(which)); }
 

@@ -3,9 +3,10 @@
 namespace kindred {
 
 std::vector<std::span<const CommandRow>> StreamFamilies() {
-  return {StreamAddCommands(),   StreamEntryCommands(),   StreamReadCommands(),
-          StreamGroupCommands(), StreamPendingCommands(), StreamClaimCommands(),
-          StreamInfoCommands(),  StreamDeleteCommands()};
+  return {StreamAddCommands(),     StreamEntryCommands(),   StreamReadCommands(),
+          StreamGroupCommands(),   StreamPendingCommands(), StreamClaimCommands(),
+          StreamInfoCommands(),    StreamDeleteCommands(),  StreamReleaseCommands(),
+          StreamProducerCommands()};
 }
 
 }  // namespace kindred

@@ -17,6 +17,8 @@ std::span<const CommandRow> StreamGroupCommands();
 std::span<const CommandRow> StreamPendingCommands();
 std::span<const CommandRow> StreamClaimCommands();
 std::span<const CommandRow> StreamInfoCommands();
+std::span<const CommandRow> StreamReleaseCommands();
+std::span<const CommandRow> StreamProducerCommands();
 
 // All of them.
 std::vector<std::span<const CommandRow>> StreamFamilies();

@@ -88,9 +88,9 @@ void ReplyUnsigned(uint64_t number, ReplyWriter& reply) {
   reply.Integer(static_cast<int64_t>(number));
 }
 
-void ReplyEntry(const StreamEntry& entry, ReplyWriter& reply) {
+void ReplyEntry(const StreamEntry& entry, ReplyWriter& reply, size_t more) {
   const auto words = entry.Words();
-  reply.Array(2);
+  reply.Array(2 + more);
   reply.Bulk(entry.id.ToString());
   reply.Array(words.size());
   for (const std::string_view word : words) reply.Bulk(word);

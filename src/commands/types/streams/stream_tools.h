@@ -47,7 +47,8 @@ StreamConsumer FindOrCreateConsumer(CommandKey& key, ConsumerGroup& group, std::
                                     uint64_t now_ms);
 
 void ReplyUnsigned(uint64_t number, ReplyWriter& reply);
-void ReplyEntry(const StreamEntry& entry, ReplyWriter& reply);
+// The caller writes `more` elements behind its id and its fields.
+void ReplyEntry(const StreamEntry& entry, ReplyWriter& reply, size_t more = 0);
 // An array of them.
 void ReplyEntries(Stream stream, RankRange ranks, Tree::Order order, ReplyWriter& reply);
 

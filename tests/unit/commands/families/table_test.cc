@@ -96,9 +96,9 @@ void ExpectFlagsThatFit(const CommandRow& row) {
 
 TEST(DataCommandFamilies, EveryRowIsWhole) {
   const CommandTable table(DataCommandFamilies());
-  std::set<std::string_view> groups = {"string", "bitmap", "generic",    "server",
-                                       "hash",   "list",   "set",        "sorted-set",
-                                       "stream", "geo",    "hyperloglog"};
+  std::set<std::string_view> groups = {"string",      "bitmap", "generic",    "server", "hash",
+                                       "list",        "set",    "sorted-set", "stream", "geo",
+                                       "hyperloglog", "json",   "bf"};
   for (const CommandRow* row : table.rows()) {
     SCOPED_TRACE(row->name);
     EXPECT_NE(row->arity, 0);

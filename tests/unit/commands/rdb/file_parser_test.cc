@@ -49,9 +49,9 @@ TEST(RdbFile, RedisAndValkeyMeanDifferentThingsByTheSameCodes) {
 }
 
 TEST(RdbFile, NamesTheKeysOfOtherTypes) {
-  EXPECT_EQ(TranscriptOf("07016d8145e25238df912c030201030000000005016100"
+  EXPECT_EQ(TranscriptOf("07016d814d20c1f9360f10030201030000000005016100"
                          "1c01610100000301780001620179"),
-            "key \"m\" of database 0 at offset 9 has the module type ReJSON-RL\n"
+            "key \"m\" of database 0 at offset 9 has the module type TSDB-TYPE\n"
             "key \"a\" of database 0 at offset 32 has the type array\n0 b@0 y\n");
   EXPECT_TRUE(TranscriptOf("63016b").starts_with(
       "key \"k\" of database 0 at offset 9 has the unknown type 99"));

@@ -42,10 +42,10 @@ TEST_F(StreamObjectTest, ReadsAStreamWithoutCounters) {
   EXPECT_EQ(Run({"xlen", "k"}), ":2");
 }
 
-TEST_F(StreamObjectTest, AReleasedEntryStaysPendingForAConsumerWithoutAName) {
+TEST_F(StreamObjectTest, AReleasedEntryStaysPendingForNoConsumer) {
   EXPECT_EQ(Restore(kStreamOfRedis88, 14), "+OK");
-  EXPECT_EQ(Run({"xgroup", "delconsumer", "k", "g", ""}), ":1");
-  EXPECT_EQ(Run({"xpending", "k", "g"}), "*4 :1 $3 2-2 $3 2-2 *1 *2 $1 c $1 1");
+  EXPECT_EQ(Run({"xgroup", "delconsumer", "k", "g", ""}), ":0");
+  EXPECT_EQ(Run({"xpending", "k", "g"}), "*4 :2 $3 1-1 $3 2-2 *1 *2 $1 c $1 1");
 }
 
 TEST_F(StreamObjectTest, AnEmptyStreamComesBackWithItsLastId) {

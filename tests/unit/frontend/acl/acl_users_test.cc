@@ -66,7 +66,7 @@ TEST(AclUsers, APatternThatEndsWithABracketStaysInItsSelector) {
 TEST(AclUsers, RulesOfALaterReleaseAreLeftOut) {
   const AclUsers users = AclUsers::FromRoster(
       AllCommands(),
-      "user alice on nopass newflag ~a %X~b +get +json.get +@vector ( ~c +json.set +set )\n"
+      "user alice on nopass newflag ~a %X~b +get +ts.get +@vector ( ~c +ts.add +set )\n"
       "group nobody knows this\n"
       "user\n");
   EXPECT_EQ(Shown(users),

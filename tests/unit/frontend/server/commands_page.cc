@@ -145,6 +145,8 @@ bool IsLeftOut(const CommandTable& commands, const CommandRow& row) {
 
 std::string TitleOf(const CommandRow& row) {
   if (IsKindredsOwn(row)) return "Kindred's own";
+  if (row.group == "json") return "JSON";
+  if (row.group == "bf") return "Bloom filter";
   std::string title(row.group);
   title[0] = absl::ascii_toupper(title[0]);
   return title;

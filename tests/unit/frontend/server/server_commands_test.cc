@@ -82,8 +82,8 @@ TEST_F(ServerCommandsTest, ShutdownEndsTheProcessAndTheConnectionIsItsAnswer) {
   EXPECT_TRUE(session_->CloseAfterOutput());
 }
 
-TEST_F(ServerCommandsTest, ThereAreNoModules) {
-  EXPECT_EQ(Say("MODULE LIST\r\n"), "*0\r\n");
+TEST_F(ServerCommandsTest, ModulesAreListedButNoneIsLoaded) {
+  EXPECT_TRUE(Say("MODULE LIST\r\n").starts_with("*2\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n"));
   EXPECT_TRUE(Say("MODULE LOAD x\r\n").starts_with("-ERR MODULE command not allowed. If the "));
   EXPECT_EQ(Say("MODULE\r\n"), "-ERR wrong number of arguments for 'module' command\r\n");
 }
@@ -139,7 +139,7 @@ TEST_F(ServerCommandsTest, DebugSleepsForOneClientOnly) {
   session_->OnTick(now_);
   EXPECT_EQ(Output(), "+OK\r\n+PONG\r\n");
   EXPECT_FALSE(session_->WantsTicks());
-  EXPECT_EQ(server_->slow_log().Newest(1).at(0).duration_us, 501'000u);
+  EXPECT_EQ(server_->command_logs().slow.Newest(1).at(0).measure, 501'000u);
 }
 
 TEST_F(ServerCommandsTest, DebugOfWhatIsNotThere) {

@@ -82,7 +82,7 @@ TEST_F(CommandTimerTest, ACommandInATransactionTakesAsLongAsItsStep) {
   EXPECT_EQ(Of("incr").ns, 20'000'000u);
   EXPECT_EQ(Of("echo").ns, 0u);
   EXPECT_EQ(Of("exec").ns, 20'000'000u);
-  const std::vector<SlowCommand> slow = server_->slow_log().Newest(10);
+  const std::vector<LoggedCommand> slow = server_->command_logs().slow.Newest(10);
   ASSERT_EQ(slow.size(), 2u) << "EXEC itself is not there";
   EXPECT_EQ(UnpackFromLog(slow[0].packed_args), (std::vector<std::string>{"INCR", "{t}k"}));
   EXPECT_EQ(UnpackFromLog(slow[1].packed_args), (std::vector<std::string>{"SET", "{t}k", "w"}));
@@ -133,9 +133,9 @@ TEST_F(CommandTimerTest, SlowOnesAreInTheSlowLogWithTheirArguments) {
   After(9);
   store_.Sync();
   Output();
-  const std::vector<SlowCommand> slow = server_->slow_log().Newest(10);
+  const std::vector<LoggedCommand> slow = server_->command_logs().slow.Newest(10);
   ASSERT_EQ(slow.size(), 1u);
-  EXPECT_EQ(slow[0].duration_us, 10'000u);
+  EXPECT_EQ(slow[0].measure, 10'000u);
   EXPECT_EQ(slow[0].unix_s, kNow / 1000);
   EXPECT_EQ(slow[0].client_address, "127.0.0.1:5");
   EXPECT_EQ(slow[0].client_name, "me");
@@ -148,22 +148,22 @@ TEST_F(CommandTimerTest, WhatIsAnsweredBehindAWriteIsInTheSlowLogBehindIt) {
   After(20);
   store_.Sync();
   Output();
-  const std::vector<SlowCommand> slow = server_->slow_log().Newest(10);
+  const std::vector<LoggedCommand> slow = server_->command_logs().slow.Newest(10);
   ASSERT_EQ(slow.size(), 3u);
   EXPECT_EQ(UnpackFromLog(slow[0].packed_args), (std::vector<std::string>{"ECHO", "x"}));
-  EXPECT_EQ(slow[0].duration_us, 0u);
+  EXPECT_EQ(slow[0].measure, 0u);
   EXPECT_EQ(UnpackFromLog(slow[1].packed_args), (std::vector<std::string>{"SET", "k", "v"}));
-  EXPECT_EQ(slow[1].duration_us, 20'000u);
+  EXPECT_EQ(slow[1].measure, 20'000u);
 }
 
 TEST_F(CommandTimerTest, TheSlowLogKeepsAllOrNoneOrSoMany) {
   Say("CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 2\r\n");
   Say("PING\r\nPING\r\nPING\r\n");
-  EXPECT_EQ(server_->slow_log().size(), 2u);
+  EXPECT_EQ(server_->command_logs().slow.size(), 2u);
   Say("CONFIG SET slowlog-log-slower-than -1\r\n");
-  server_->slow_log().Reset();
+  server_->command_logs().slow.Reset();
   Say("PING\r\n");
-  EXPECT_EQ(server_->slow_log().size(), 0u);
+  EXPECT_EQ(server_->command_logs().slow.size(), 0u);
 }
 
 TEST_F(CommandTimerTest, EventsAreKeptFromTheThresholdOn) {

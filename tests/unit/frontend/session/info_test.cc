@@ -66,7 +66,8 @@ TEST_F(InfoTest, SectionsAreChosenByNameInAnyCase) {
             Text({"everything"}));
   EXPECT_EQ(Text().find("# Commandstats"), std::string::npos);
   EXPECT_EQ(Text({"all"}).find("# Modules"), std::string::npos);
-  EXPECT_NE(Text({"everything"}).find("# Modules\r\n\r\n# Commandstats\r\n"), std::string::npos);
+  EXPECT_NE(Text({"everything"}).find("# Modules\r\nmodule:name=ReJSON,ver=80800,"),
+            std::string::npos);
   EXPECT_TRUE(ShowsInfo(std::vector<std::string_view>{"ALL"}, "latencystats"));
   EXPECT_FALSE(ShowsInfo({}, "latencystats"));
 }

@@ -551,6 +551,25 @@ TEST_F(StripeTest, SmallChangesOfALargeValueArePatchesButNowAndThen) {
   EXPECT_LT(patches, 500);
 }
 
+TEST_F(StripeTest, SoAreChangesThatMoveThePartsOfADocument) {
+  const std::string key = Key("k");
+  std::string value;
+  for (int i = 0; i < 20'000; ++i) value += std::to_string(i);
+  int patches = 0;
+  for (uint64_t time = 1; time < 502; ++time) {
+    value[1] = static_cast<char>(time);
+    value.replace(time * 97, time % 5, "new");
+    Record next = RecordOf(StringAt({kMe, time}, value));
+    next.versions.front().kind = Kind::kJson;
+    const auto patch = PatchBetween(Entry(key).record, next);
+    patches += patch.has_value() && patch->size() < 150 ? 1 : 0;
+    stripe_.Write(Entry(key), next);
+    ASSERT_EQ(OnDisk(key), next);
+  }
+  EXPECT_GT(patches, 450);
+  EXPECT_LT(patches, 495);
+}
+
 TEST_F(StripeTest, AMarkerDoesNotLogTheValueAgainButNowAndThen) {
   const std::string key = Key("k"), value(100, '.');
   Record record = RecordOf(StringAt({kMe, 1}, value));

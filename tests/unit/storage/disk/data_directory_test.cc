@@ -117,7 +117,8 @@ TEST(DataDirectory, ANewerFormatIsRefused) {
   TemporaryDirectory directory;
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x04"), "\x03");
   EXPECT_EQ(ExchangeFormat(directory.path(), "\x05"), "\x04");
-  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 5"));
+  EXPECT_EQ(ExchangeFormat(directory.path(), "\x06"), "\x05");
+  EXPECT_TRUE(Says(Refusal(directory.path()), "newer Kindred, in format 6"));
 }
 
 TEST(DataDirectory, AnOlderFormatIsTakenOn) {

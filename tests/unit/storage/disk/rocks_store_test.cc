@@ -37,6 +37,18 @@ TEST_F(RocksStoreTest, ReadsBackWhatIsDurable) {
   EXPECT_EQ(store_->Get(Column::kRecords, "a", &value), Found::kMissing);
 }
 
+TEST_F(RocksStoreTest, TheFormatNeverFalls) {
+  for (const char format : {kFormatOfRedis8, kFormatOfCollections}) {
+    Batch batch;
+    batch.Put(Column::kMeta, std::string(kFormatKey), std::string(1, format));
+    CommitNow(*store_, std::move(batch));
+  }
+  Reopen();
+  std::string format;
+  EXPECT_EQ(store_->Get(Column::kMeta, kFormatKey, &format), Found::kFound);
+  EXPECT_EQ(format, std::string(1, kFormatOfRedis8));
+}
+
 TEST_F(RocksStoreTest, SequencesStartAtOneInEachLife) {
   EXPECT_EQ(store_->durable(), 0u);
   EXPECT_EQ(store_->Commit(PutBatch("a", "1")), 1u);

@@ -1,4 +1,4 @@
-#include "stats/slow_log.h"
+#include "stats/command_log.h"
 
 #include <gtest/gtest.h>
 
@@ -19,13 +19,13 @@ CommandRow Named(std::string_view name) {
   return row;
 }
 
-SlowCommand Taking(uint64_t us) {
-  SlowCommand command;
-  command.duration_us = us;
+LoggedCommand Taking(uint64_t us) {
+  LoggedCommand command;
+  command.measure = us;
   return command;
 }
 
-TEST(SlowLog, KeepsArgumentsShortenedAsRedisDoes) {
+TEST(CommandLog, KeepsArgumentsShortenedAsRedisDoes) {
   EXPECT_EQ(Logged(kSet, {"SET", "", std::string_view("\0\xff", 2)}),
             (Words{"SET", "", std::string("\0\xff", 2)}));
   const std::string exact(128, 'x');
@@ -39,7 +39,7 @@ TEST(SlowLog, KeepsArgumentsShortenedAsRedisDoes) {
   EXPECT_EQ(Logged(kSet, many)[31], "... (9 more arguments)");
 }
 
-TEST(SlowLog, BlotsOutSecrets) {
+TEST(CommandLog, BlotsOutSecrets) {
   const std::string x(kRedacted);
   EXPECT_EQ(Logged(Named("auth"), {"AUTH", "pass"}), (Words{"AUTH", x}));
   EXPECT_EQ(Logged(Named("auth"), {"AUTH", "user", "pass"}), (Words{"AUTH", x, x}));
@@ -53,17 +53,18 @@ TEST(SlowLog, BlotsOutSecrets) {
             (Words{"ACL", "SETUSER", x, x}));
 }
 
-TEST(SlowLog, KeepsTheNewestAndNumbersThemForEver) {
-  SlowLog log;
-  for (uint64_t i = 0; i < 5; ++i) log.Add(Taking(i), 3);
+TEST(CommandLog, KeepsTheNewestAndNumbersThemForEver) {
+  CommandLog log;
+  log.Configure(0, 3);
+  for (uint64_t i = 0; i < 5; ++i) log.Add(Taking(i));
   EXPECT_EQ(log.size(), 3u);
-  std::vector<SlowCommand> newest = log.Newest(2);
+  std::vector<LoggedCommand> newest = log.Newest(2);
   ASSERT_EQ(newest.size(), 2u);
   EXPECT_EQ(newest[0].id, 4u);
-  EXPECT_EQ(newest[1].duration_us, 3u);
+  EXPECT_EQ(newest[1].measure, 3u);
   log.Reset();
   EXPECT_EQ(log.size(), 0u);
-  log.Add(Taking(1), 3);
+  log.Add(Taking(1));
   EXPECT_EQ(log.Newest(1)[0].id, 5u);
 }
 

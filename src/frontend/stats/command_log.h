@@ -1,9 +1,10 @@
-#ifndef KINDRED_STATS_SLOW_LOG_H_
-#define KINDRED_STATS_SLOW_LOG_H_
+#ifndef KINDRED_STATS_COMMAND_LOG_H_
+#define KINDRED_STATS_COMMAND_LOG_H_
 
-// The slow log: the last commands that took long, for SLOWLOG. Arguments are kept as Redis keeps
-// them: at most 32, each up to 128 bytes, secrets blotted out.
+// The last commands that took long, were large or had a large reply, for SLOWLOG and COMMANDLOG.
+// Arguments are kept as Redis keeps them: at most 32, each up to 128 bytes, secrets blotted out.
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <mutex>
@@ -27,32 +28,44 @@ std::string Shortened(std::string_view arg, size_t bytes_max);
 std::vector<size_t> SecretsOf(const CommandRow& row, Args args);
 inline constexpr std::string_view kRedacted = "(redacted)";
 
-struct SlowCommand {
+struct LoggedCommand {
   uint64_t id = 0;  // Drawn by the log.
   uint64_t unix_s = 0;
-  uint64_t duration_us = 0;
+  uint64_t measure = 0;  // microseconds or bytes
   std::string packed_args;
   std::string client_address;
   std::string client_name;
 };
 
 // Any thread; one lock.
-class SlowLog {
+class CommandLog {
  public:
-  // Drops the oldest beyond `max`.
-  void Add(SlowCommand command, size_t max);
+  // It keeps `size_max` commands whose measure is at least `measure_min`. UINT64_MAX: none.
+  void Configure(uint64_t measure_min, uint64_t size_max);
+  bool is_on() const { return measure_min_.load(std::memory_order_relaxed) != UINT64_MAX; }
+  bool Takes(uint64_t measure) const {
+    return measure >= measure_min_.load(std::memory_order_relaxed);
+  }
+
+  void Add(LoggedCommand command);
 
   // The newest first.
-  std::vector<SlowCommand> Newest(size_t count) const;
+  std::vector<LoggedCommand> Newest(size_t count) const;
   size_t size() const;
   void Reset();
 
  private:
   mutable std::mutex mutex_;
-  std::deque<SlowCommand> commands_;  // The newest first.
+  std::deque<LoggedCommand> commands_;  // The newest first.
   uint64_t next_id_ = 0;
+  uint64_t size_max_ = 0;
+  std::atomic<uint64_t> measure_min_{UINT64_MAX};  // read without the lock
+};
+
+struct CommandLogs {
+  CommandLog slow, large_requests, large_replies;
 };
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATS_SLOW_LOG_H_
+#endif  // KINDRED_STATS_COMMAND_LOG_H_

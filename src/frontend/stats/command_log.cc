@@ -1,4 +1,4 @@
-#include "stats/slow_log.h"
+#include "stats/command_log.h"
 
 #include <algorithm>
 
@@ -35,6 +35,11 @@ std::vector<size_t> SecretsOf(const CommandRow& row, Args args) {
       secrets.insert(secrets.end(), {i + 1, i + 2});
       i += 2;
     }
+  } else if (row.name == "migrate") {
+    for (size_t i = 6; i < args.size() && !SameWord(args[i], "keys"); ++i) {
+      const size_t words = SameWord(args[i], "auth") ? 1 : SameWord(args[i], "auth2") ? 2 : 0;
+      for (size_t j = 0; j < words; ++j) secrets.push_back(++i);
+    }
   } else if (row.name == "config|set") {
     for (size_t i = 2; i + 1 < args.size(); i += 2) {
       for (std::string_view option : {"requirepass", "masterauth", "primaryauth",
@@ -51,7 +56,7 @@ std::vector<size_t> SecretsOf(const CommandRow& row, Args args) {
 std::string PackForLog(const CommandRow& row, Args args) {
   std::string packed;
   std::vector<size_t> secrets;
-  // Only commands without keys have secrets.
+  // Only the commands of a session have secrets.
   if (row.kind == RowKind::kSession) secrets = SecretsOf(row, args);
   ByteWriter out(&packed);
   const size_t shown = std::min(args.size(), kArgsMax);
@@ -77,25 +82,31 @@ std::vector<std::string> UnpackFromLog(std::string_view packed) {
   return args;
 }
 
-void SlowLog::Add(SlowCommand command, size_t max) {
+void CommandLog::Configure(uint64_t measure_min, uint64_t size_max) {
+  std::lock_guard lock(mutex_);
+  size_max_ = size_max;
+  measure_min_.store(size_max > 0 ? measure_min : UINT64_MAX, std::memory_order_relaxed);
+}
+
+void CommandLog::Add(LoggedCommand command) {
   std::lock_guard lock(mutex_);
   command.id = next_id_++;
   commands_.push_front(std::move(command));
-  while (commands_.size() > max) commands_.pop_back();
+  while (commands_.size() > size_max_) commands_.pop_back();
 }
 
-std::vector<SlowCommand> SlowLog::Newest(size_t count) const {
+std::vector<LoggedCommand> CommandLog::Newest(size_t count) const {
   std::lock_guard lock(mutex_);
   const auto end = commands_.begin() + static_cast<ptrdiff_t>(std::min(count, commands_.size()));
   return {commands_.begin(), end};
 }
 
-size_t SlowLog::size() const {
+size_t CommandLog::size() const {
   std::lock_guard lock(mutex_);
   return commands_.size();
 }
 
-void SlowLog::Reset() {
+void CommandLog::Reset() {
   std::lock_guard lock(mutex_);
   commands_.clear();
 }

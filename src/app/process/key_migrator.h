@@ -1,0 +1,52 @@
+// Runs MIGRATE, each on a thread of its own. Redis stops all other commands meanwhile. Here the
+// keys are watched instead: one that has changed since it was read is sent again, and is deleted
+// only if the target has its last value.
+//
+// Any thread; one lock. Its owner destroys it after the loops have ended.
+#ifndef KINDRED_PROCESS_KEY_MIGRATOR_H_
+#define KINDRED_PROCESS_KEY_MIGRATOR_H_
+
+#include <array>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+#include "session/migration.h"
+#include "tools/redis_client.h"
+
+namespace kindred {
+
+class KeyMigrator {
+ public:
+  // `connect` leads to this node.
+  explicit KeyMigrator(std::function<absl::StatusOr<RedisClient>()> connect)
+      : connect_(std::move(connect)) {}
+  ~KeyMigrator() { Stop(); }
+
+  // False: all threads are busy.
+  bool Start(Migration migration);
+  // Ends the waits for targets, and waits for the threads. REQUIRES: the loops still run
+  void Stop();
+
+ private:
+  static constexpr size_t kThreadsMax = 16;
+
+  struct Lane {
+    std::thread thread;
+    bool is_busy = false;
+    RedisClient* target = nullptr;
+  };
+
+  // Returns the client's reply.
+  std::string Run(const Migration& migration, Lane& lane);
+  void NoteTarget(Lane& lane, RedisClient* target);
+
+  const std::function<absl::StatusOr<RedisClient>()> connect_;
+  std::mutex mutex_;
+  std::array<Lane, kThreadsMax> lanes_;  // guarded by mutex_, as is:
+  bool is_stopping_ = false;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_PROCESS_KEY_MIGRATOR_H_
