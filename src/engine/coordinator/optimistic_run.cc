@@ -11,6 +11,7 @@
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
+#include "state/patience.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -39,6 +40,10 @@ constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
 // more with each try. If its coordinator dies, its keys wait for so long.
 constexpr uint64_t kKeysPerTimeout = 10'000;
 constexpr uint64_t kPartsMsMax = 300'000;
+// Large values get time by their size, and more with each of so many tries. Without it the primary
+// of a small part would drop the transaction while the large one is on its way, each time.
+constexpr uint64_t kValueBytesPerMs = 16'384;
+constexpr uint32_t kValueTriesMax = 8;
 
 // A key has changed, or the part has given way to an earlier transaction.
 bool IsOvertaken(const JobResult& result) {
@@ -127,6 +132,15 @@ uint64_t OptimisticRun::ExtraMs() const {
   if (!is_large_) return 0;
   const uint64_t timeouts = (1 + seen_.size() / kKeysPerTimeout) * (tries_ + 1);
   return std::min(timeouts * parts_.settings.request_timeout_ms, kPartsMsMax);
+}
+
+uint64_t OptimisticRun::ValuesMs() const {
+  uint64_t bytes = written_bytes_;
+  for (const Record& record : seen_) {
+    for (const Version& version : record.versions) bytes += version.payload.size();
+  }
+  if (bytes < Patience::kLargeBytes) return 0;
+  return std::min(bytes / kValueBytesPerMs * std::min(tries_ + 1, kValueTriesMax), kPartsMsMax);
 }
 
 bool OptimisticRun::HasTime(const Turn& turn) const {
@@ -313,6 +327,8 @@ void OptimisticRun::OnComputed(const Turn& turn) {
     return OnOvertaken(turn);
   if (computation_->is_void()) return Discover(turn);
   if (!computation_->writes()) return ReadAgain(turn);
+  written_bytes_ = 0;
+  for (const Change& change : computation_->changes()) written_bytes_ += change.bytes.size();
   PlanParts(false, turn);
   is_overtaken_ = false;
   kept_.clear();
@@ -509,7 +525,7 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
   if (holds || split_.size() > 1 || std::ranges::any_of(jobs_, pops)) {
-    decision_ = NewDecision(parts_, since_, ExtraMs(), turn);
+    decision_ = NewDecision(parts_, since_, std::max(ExtraMs(), ValuesMs()), turn);
   }
 }
 

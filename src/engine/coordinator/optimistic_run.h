@@ -60,7 +60,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
   uint64_t TimeoutMs(const Turn& turn) const;
-  uint64_t ExtraMs() const;
+  uint64_t ExtraMs() const;              // for very many keys
+  uint64_t ValuesMs() const;             // for large values
   bool HasTime(const Turn& turn) const;  // to ask once more
   void RenewDeadline(const Turn& turn);
 
@@ -116,6 +117,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   uint32_t discoveries_ = 0;                   // in this try,
   std::vector<ScriptWants::Key> found_;        // and what they have found
   absl::btree_set<ScriptWants::Key> dropped_;  // of what earlier tries had
+  uint64_t written_bytes_ = 0;                 // by the last run of the commands
   uint64_t round_ = 0;
   size_t open_ = 0;             // answers that the round waits for
   std::vector<size_t> asked_;   // by job of a round: its key, or part

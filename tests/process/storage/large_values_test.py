@@ -66,6 +66,18 @@ def written_bytes(server):
         return int(dict(line.split(":") for line in figures)["wchar"])
 
 
+def test_a_large_value_is_copied_to_another_slot_without_starting_over_and_over(directory):
+    cluster = Cluster(directory, 3, ("--vnodes", 64)).start()
+    value = random.Random(1).randbytes(64 * MIB)
+    with cluster[0].client(timeout=60.0) as client:
+        assert client("set", "source", value) == "OK"
+        before = sum(map(written_bytes, cluster))
+        assert client("copy", "source", "copy") == 1
+        assert client("rename", "copy", "renamed") == "OK"
+        assert sum(map(written_bytes, cluster)) - before < 50 * len(value)
+        assert client("get", "renamed") == value
+
+
 def edit(client, value, chance):
     """A small change of the key, and of what it should hold."""
     at, kind = chance.randrange(len(value) - 8), chance.randrange(5)
