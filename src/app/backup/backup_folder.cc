@@ -16,9 +16,8 @@
 namespace kindred {
 namespace {
 
-// 2 may have the values of format 5 (store/keys.h), which a reader of 1 would take for strings.
-constexpr int64_t kBackupFormat = 2;
 constexpr std::pair<std::string_view, uint64_t BackupManifest::*> kManifestFields[] = {
+    {"kindred_backup", &BackupManifest::format},
     {"number", &BackupManifest::number},
     {"time_ms", &BackupManifest::time_ms},
     {"keys", &BackupManifest::keys},
@@ -30,14 +29,14 @@ constexpr std::pair<std::string_view, uint64_t BackupManifest::*> kManifestField
 }  // namespace
 
 std::string BackupManifest::Encode() const {
-  std::string text = fmt::format("kindred_backup:{}\n", kBackupFormat);
+  std::string text;
   for (const auto& [name, field] : kManifestFields)
     text += fmt::format("{}:{}\n", name, this->*field);
   return text + fmt::format("manifest_checksum:{}\n", Crc64(text));
 }
 
 absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view text) {
-  if (NumberOf(text, "kindred_backup") > kBackupFormat)
+  if (NumberOf(text, "kindred_backup") > int64_t{kFormat})
     return absl::UnimplementedError("it is from a later version of Kindred");
   BackupManifest manifest;
   bool is_whole = true;

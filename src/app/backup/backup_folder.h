@@ -20,6 +20,9 @@
 namespace kindred {
 
 struct BackupManifest {
+  // 2 may have the values of format 5 (store/keys.h), which a reader of 1 would take for strings.
+  static constexpr uint64_t kFormat = 2;
+
   uint64_t number = 0;
   uint64_t time_ms = 0;  // Unix
   uint64_t keys = 0;
@@ -27,6 +30,7 @@ struct BackupManifest {
   uint64_t checksum = 0;
   uint64_t parent = 0;  // 0: it is a full backup
   uint64_t parent_checksum = 0;
+  uint64_t format = kFormat;
 
   std::string Encode() const;
   static absl::StatusOr<BackupManifest> Decode(std::string_view text);
