@@ -26,8 +26,10 @@ void TranslateSet(WordViews& words) {
 }
 
 // XADD and XTRIM. Redis makes approximate trimming exact, but leaves LIMIT, which it then ignores.
-// It also puts the id in the place of "*", which a client may not do beside IDMP.
+// It also puts the id in the place of "*", which a client may not do beside IDMP. Where it has left
+// the "*", the message was a duplicate and has added nothing.
 void TranslateStreamOptions(WordViews& words) {
+  bool has_producer = false;
   for (size_t i = 2; i < words.size();) {
     if (IsAnyWord(words[i], {"keepref", "limit"})) {
       EraseWords(words, i, SameWord(words[i], "limit") ? 2 : 1);
@@ -35,11 +37,13 @@ void TranslateStreamOptions(WordViews& words) {
       const bool is_auto = SameWord(words[i], "idmpauto");
       words[i] = is_auto ? "_IDMPAUTO" : "_IDMP";
       i += is_auto ? 2 : 3;
+      has_producer = true;
     } else if (IsAnyWord(words[i], {"maxlen", "minid"})) {
       i += i + 1 < words.size() && IsAnyWord(words[i + 1], {"=", "~"}) ? 3 : 2;
     } else if (IsAnyWord(words[i], {"nomkstream", "delref", "acked"})) {
       ++i;
     } else {
+      if (has_producer && words[i] == "*") words.clear();
       break;
     }
   }

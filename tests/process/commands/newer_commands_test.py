@@ -10,6 +10,8 @@ import random
 from unittest import SkipTest
 
 from kindred import Cluster, RedisServer, free_port, run
+from live_import import Import, wait_applied
+from snapshots import address, succeeds
 
 SEED = int(os.environ.get("KINDRED_SEED", 1))
 STEPS = int(os.environ.get("KINDRED_STEPS", 3000))
@@ -62,6 +64,27 @@ class Commands:
             [(self.pick("zunion", "zinter"), len(sets), *sets, *weights, "aggregate", "count",
               "withscores")])
 
+    def of_streams(self):
+        """Ids lie in the future, so both servers generate the same. Only released entries are
+        claimed, since the others' idle times differ."""
+        group, consumer, producer = self.pick(*"gggh"), self.pick("al", "bo"), self.pick(*"pq")
+        ids = [f"{FAR_MS}-{self.random.randrange(25)}" for _ in range(self.random.randint(1, 4))]
+        read = ("xreadgroup", "group", group, consumer, *self.maybe("count", len(ids)),
+                *self.maybe("claim", 3_600_000), *self.pick((), (), ("noack",)), "streams", "s", ">")
+        release = ("xnack", "s", group, self.pick("silent", "fail", "fatal"), "ids", len(ids), *ids,
+                   *self.pick((), (), ("force",), ("retrycount", 5)))
+        add = ("xadd", "s", *self.pick(("idmp", producer, self.pick(*"abcde")), ("idmpauto", producer)),
+               "*", "f", self.pick(*"xyz"))
+        command = self.pick(
+            *[read, release, add] * 8, ("xack", "s", group, *ids), ("xdel", "s", ids[0]),
+            ("xclaim", "s", group, consumer, 3_600_000, *ids, *self.maybe("justid")),
+            ("xautoclaim", "s", group, consumer, 3_600_000, 0, "count", 2),
+            ("xgroup", "delconsumer", "s", group, consumer), ("xpending", "s", group),
+            ("xcfgset", "s", "idmp-maxsize", self.pick(0, 2, 2, 4)), ("copy", "s", "t", "replace"),
+            *self.maybe(("del", "s")))
+        return [("xgroup", "create", "s", group, 0, "mkstream"), ("xadd", "s", f"{FAR_MS}-0", "f", "v"),
+                ("xcfgset", "s", "idmp-duration", 999), command, ("xinfo", "stream", "s", "full")]
+
     def point(self, reach):
         return [round(self.random.uniform(-reach, reach) * scale, 5) for scale in (2, 1)]
 
@@ -78,7 +101,16 @@ class Commands:
             [("zadd", "zset0", count, "member"), ("zscan", self.key("zset"), 0, "noscores")])
 
 
-def compare(directory, variable, draw):
+def without_times(reply):
+    """And without what counts Redis's radix tree, or is 0 and then not told by Kindred."""
+    if not isinstance(reply, list):
+        return "a time" if isinstance(reply, int) and 10**12 < reply < 10**13 else reply
+    left_out = {i for i, item in enumerate(reply)
+                if item == b"radix-tree-nodes" or (item == b"nacked-count" and reply[i + 1] == 0)}
+    return [without_times(item) for i, item in enumerate(reply) if not left_out & {i, i - 1}]
+
+
+def start_reference(directory, variable):
     program = os.environ.get(variable)
     if not program:
         raise SkipTest(f"{variable} is not set")
@@ -87,18 +119,40 @@ def compare(directory, variable, draw):
         def command(self, *more):
             return [program, *super().command(*more)[1:]]
 
+    return Reference(f"{directory}/reference", free_port(), "--repl-diskless-sync-delay", 0).start().wait_ready()
+
+
+def compare(directory, variable, draw, comparable=list):
+    reference = start_reference(directory, variable)
     cluster = Cluster(directory, 3, ("--appendfsync", "no")).start()
-    reference = Reference(f"{directory}/reference", free_port()).start().wait_ready()
     commands = Commands(SEED)
     with cluster[0].client() as ours, reference.client() as theirs:
         for step in range(STEPS):
             sent = draw(commands)
-            our, their = (repr(client.pipeline(sent)) for client in (ours, theirs))
-            assert our == their, f"step {step}: {sent}\nKindred:   {our:.600}\nreference: {their:.600}"
+            our, their = (repr(comparable(client.pipeline(sent))) for client in (ours, theirs))
+            assert our == their, f"step {step}: {sent}\nKindred:   {our:.3000}\nreference: {their:.3000}"
 
 
 def test_replies_are_those_of_redis_8(directory):
     compare(directory, "KINDRED_REDIS_8", Commands.of_redis)
+
+
+def test_releases_claims_and_producers_are_those_of_redis_8(directory):
+    compare(directory, "KINDRED_REDIS_8", Commands.of_streams, without_times)
+
+
+def test_the_import_follows_them(directory):
+    redis, commands = start_reference(directory, "KINDRED_REDIS_8"), Commands(SEED)
+    node = Cluster(directory, 3, ("--appendfsync", "no")).start()[0]
+    follower = Import(directory, redis, node, "--follow").wait_for("following")
+    with redis.client() as client:
+        for step in range(STEPS):
+            client.pipeline(commands.of_streams())
+            if step % 100 == 0:
+                client.pipeline([("rename", "s", f"s{step}")])
+    wait_applied(redis)
+    follower.switch_over()
+    succeeds("import", f"redis://{address(redis)}", address(node), "--verify")
 
 
 def test_replies_are_those_of_valkey_9(directory):

@@ -161,9 +161,9 @@ def test_fields_keep_their_expiry_in_small_and_large_hashes(directory):
 
 def test_unknown_types_and_commands_are_named_and_can_be_skipped(directory):
     node = start_node(directory)
-    module = b"\x07\x04doc\n\x81" + bytes.fromhex("45e25238df912c03") + b"\x05\x02{}\x00"
-    for data, named in ((rdb_of(module + b"\x00\x01k\x01v"), "module type ReJSON-RL"),
-                        (aof_of(("JSON.SET", "doc\n", "$", "{}"), "set k v"), '"JSON.SET"')):
+    module = b"\x07\x04doc\n\x81" + bytes.fromhex("4d20c1f9360f1003") + b"\x05\x02{}\x00"
+    for data, named in ((rdb_of(module + b"\x00\x01k\x01v"), "module type TSDB-TYPE"),
+                        (aof_of(("TS.ADD", "doc\n", "*", "1"), "set k v"), '"TS.ADD"')):
         path = written(directory, data)
         for flags, code, value in (((), 1, None), (("--skip-unknown",), 0, b"v")):
             output = imported(path, node.port, *flags, code=code)
@@ -276,10 +276,10 @@ def test_an_aof_does_not_flush_other_keys(directory):
     assert ask(node, "mget mine k") == [b"1", b"old"]
 
 
-def test_the_stream_commands_of_redis_8_are_translated(directory):
+def test_the_stream_commands_of_redis_8_are_replayed(directory):
     node = start_node(directory)
     imported(written(directory, aof_of(
-        *[f"xadd s idmp p {i} {i}-0 f v" for i in range(1, 7)], "xgroup create s g 5-0",
+        *[f"xadd s idmp p {i} {i}-0 f v" for i in range(1, 7)], "xadd s idmp p 6 * f v", "xgroup create s g 5-0",
         "xclaim s g c 0 1-0 2-0 3-0 4-0 force retrycount 2", "xackdel s g acked ids 1 1-0",
         "xdelex s acked ids 2 2-0 6-0", "xdelex s delref ids 1 3-0", "xnack s g silent ids 1 4-0",
         "xadd s acked maxlen = 1 7-0 f v")), node.port)
