@@ -11,6 +11,9 @@
 namespace kindred {
 namespace {
 
+// Longer indents and separators count as work, since each value gets them.
+constexpr size_t kUsualStyleBytes = 8;
+
 struct JsonGetRequest {
   JsonStyle style;
   JsonFormat format = JsonFormat::kText;
@@ -45,7 +48,7 @@ bool WriteMatches(const JsonMatches& matches, bool only_first, JsonTextWriter& o
                   JsonWork& work) {
   if (!only_first) out.Open('[');
   for (const JsonMatch& match : matches) {
-    work.ConvertBytes(match.value.bytes().size());
+    work.ConvertBytes(match.value.bytes().size() * (1 + out.style_bytes() / kUsualStyleBytes));
     if (only_first) return out.Value(match.value), true;
     out.Item();
     out.Value(match.value);

@@ -31,6 +31,9 @@ class JsonTextWriter {
       : out_(out), style_(style) {}
 
   void Value(const JsonValue& value);
+  size_t style_bytes() const {
+    return style_.indent.size() + style_.newline.size() + style_.space.size();
+  }
 
   // For a container that is not stored. Item or Name comes before each of its values.
   void Open(char bracket);

@@ -18,7 +18,7 @@ constexpr int64_t kRegexMemoryBytes = 2 << 20;
 constexpr uint64_t kVisitsToCompileRegex = 1000;
 constexpr uint64_t kVisitsPerRegexInstruction = 32;
 // RE2 takes linear time, but for each byte it may have to follow every instruction.
-constexpr uint64_t kRegexInstructionsPerVisit = 64;
+constexpr uint64_t kRegexInstructionsPerVisit = 8;
 
 bool SameText(std::string_view a, std::string_view b, JsonWork& work) {
   if (a.size() == b.size()) work.Visit(a.size() / kComparedBytesPerVisit);
