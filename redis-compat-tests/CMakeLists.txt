@@ -17,6 +17,8 @@ foreach(node 2 3)
   kindred_test(redis_compat_node_${node} compat 600 ${run} --against kindred --node ${node})
 endforeach()
 kindred_test(redis_compat_killed "compat;process" 300 ${CMAKE_CURRENT_SOURCE_DIR}/killed_test.py)
+kindred_test(redis_compat_documents "compat;process" 300
+  ${CMAKE_CURRENT_SOURCE_DIR}/documents_test.py)
 kindred_test(redis_compat_running compat 120
   ${CMAKE_CURRENT_SOURCE_DIR}/running_test.py $<TARGET_FILE:kindred>)
 foreach(test map_changes totals)

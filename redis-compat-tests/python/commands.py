@@ -35,6 +35,10 @@ EXPECTED = {
     "xgroup|setid arguments", "xtrim arguments",
     # It names HSET without a remark.
     "hmset deprecated",
+    # CANCEL is Valkey's.
+    "bgsave arguments",
+    # Kindred's runs in no transaction or script, and its syntax is described more simply.
+    "migrate flags", "migrate key specs", "migrate arguments",
 }
 # The same differences in COMMAND GETKEYS. Also, where the number of keys is no number, Kindred
 # names the destination and Redis has an error; and it counts XREADGROUP as a write of its keys.
@@ -46,7 +50,7 @@ ONLY_ONE_HAS = {"client|no-touch", "client|setinfo", "cluster|myshardid", "clien
                 "script|show", "client|pipeline-order"}
 # An option that a later release has added to a command.
 NEWER_TOKEN = {"zscan": "NOSCORES", "zinter": "COUNT", "zinterstore": "COUNT", "zunion": "COUNT",
-               "zunionstore": "COUNT"}
+               "zunionstore": "COUNT", "xreadgroup": "CLAIM"}
 
 
 def names(client):

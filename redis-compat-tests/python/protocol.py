@@ -69,7 +69,9 @@ def resp3():
     wire.call(frame(b"HELLO", b"3"), b"%7\r\n$6\r\nserver\r\n$")
     while wire.line() != b"$7" or wire.line() != b"modules":
         pass
-    wire.expect(b"*0\r\n")
+    wire.send(frame(b"PING"))
+    while wire.line() != b"+PONG":  # Kindred lists its JSON and Bloom filters as modules.
+        pass
     wire.call(frame(b"SET", n, b"12"), b"+OK\r\n")
     wire.call(frame(b"GET", n), b"$2\r\n12\r\n")
     wire.call(frame(b"GET", none), b"_\r\n")

@@ -47,7 +47,14 @@ def commands_that_add(kind, key, numbers, value):
 
 
 def prepare(group, work):
-    """Makes the work's large collection, unless it is there."""
+    """Makes the work's keys, or its large collection unless that is there."""
+    for port, prefix in group.endpoints if work.made_by else ():
+        name, key, *rest = work.made_by
+        keys = [key.replace("__prefix__", prefix).replace("__rand_int__", f"{number:012}")
+                for number in range(max(1, work.data.keys // len(group.prefixes)))]
+        with kindred.Client(port, timeout=120.0) as client:
+            for first in range(0, len(keys), FILLED_TOGETHER):
+                _send(client, [(name, each, *rest) for each in keys[first:first + FILLED_TOGETHER]])
     if work.collection in LENGTH and _grow(group, work, work.data.elements):
         _settle(group, work)
 

@@ -70,6 +70,7 @@ class Work:
     wait: str = None  # wait or waitaof after each pipeline that writes; needs kindred_load
     absent: bool = False  # the keys are not those of the data
     words: tuple = ()  # any command; redis-benchmark sends it to the first server only
+    made_by: tuple = ()  # the command that makes each of its keys (collection_load.py)
     collection: str = None  # the type of the large one that it works on
 
 

@@ -1,6 +1,7 @@
 """The rows of the benchmark's tables: what is compared with what, and the targets."""
 
 import dataclasses
+import json
 
 from cache_load import TTL_SECONDS
 from collection_load import key_of
@@ -12,6 +13,7 @@ STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
 COLD_KEYS = 3_000_000  # beside Kvrocks
 LARGE_VALUE_BYTES = 10_000
 KEYS_PER_LARGE_VALUE = 10  # so many times fewer keys have large values
+DOCUMENT_BYTES = 1000
 MULTI_KEYS = 10  # of an MSET or MGET
 
 RANDOM_KEY = "key:__rand_int__"
@@ -79,6 +81,8 @@ def collections(keys, elements, wait, quick=False):
     for ours, plain, target in kinds:
         yield Row(f"collections, {ours.command}", "kindred_three", ours, "kindred_three", plain,
                   target)
+    for ours, plain in _documents(data if quick else Data(keys, DOCUMENT_BYTES, filled_once=True)):
+        yield Row(f"collections, {ours.command}", "kindred_three", ours, "kindred_three", plain, 0.6)
     if not quick:  # it needs packages from npm
         jobs = Work("BullMQ with 10 workers", 1, data, "bullmq", words=("bullmq",))
         yield Row(f"collections, jobs of {jobs.command}, with colocate", "kindred_three_colocated",
@@ -175,6 +179,20 @@ def _whole_collections(data):
     for kind, *words in (("hash", "EXPIRE", "86400"), ("doomed", "DEL")):
         yield _on_large(data, kind, "{} of {} elements, one at a time", *words,
                         tool="latency"), put, 0.333
+
+
+def _documents(data):
+    """Yields (work, plain work). Each document and each filter has the size of the plain values."""
+    document = json.dumps({**{f"field{i}": "x" * 36 for i in range(data.value_bytes // 50)}, "count": 0})
+    key, filter_key = "__prefix__json:__rand_int__", "__prefix__bloom:__rand_int__"
+    make = ("JSON.SET", key, "$", document)
+    make_filter = ("BF.INSERT", filter_key, "CAPACITY", data.value_bytes * 8 // 11, "ITEMS", "first")
+    for title, plain, made_by, *words in (
+            ("JSON.GET of a field", "get", make, "JSON.GET", key, "$.count"),
+            ("JSON.SET of a field", "set", make, "JSON.SET", key, "$.count", "1__rand_int__"),
+            ("BF.ADD", "set", make_filter, "BF.ADD", filter_key, "item:__rand_int__")):
+        yield (Work(f"{title}, values of {data.value_bytes:,} bytes", 1, data, "kindred_load",
+                    words=tuple(words), made_by=made_by), Work(plain, 1, data, "kindred_load"))
 
 
 def _one_node(data):

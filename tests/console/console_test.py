@@ -259,8 +259,13 @@ def test_each_type_is_shown_and_no_view_is_wider_than_a_phone(directory):
         client.pipeline([("select", 3), ("hset", "hash", "f", MARKUP), ("sadd", "set", "m"),
                          ("rpush", "list", *range(150)), ("zadd", "zset", 1.5, "m"),
                          ("xadd", "stream", "1-1", "f", "v"), ("set", "long" * 50, "x" * 100_000),
-                         *[("set", f"many:{i}", "") for i in range(300)]])
+                         ("json.set", "json", "$", '{"a": "<b>"}'), ("bf.add", "bloom", "item"),
+                         *[("set", f"many:{i}", "") for i in range(298)]])
         make_siblings(client, "two", "a" * 500, "b")
+        console.go("keys/3/json")
+        console.wait_for("#key pre", ['{"a":"<b>"}'])
+        console.go("keys/3/bloom")
+        console.wait_for(".elements td", lambda cells: cells[:2] == ["Capacity", "100"])
         for key, cells in (("hash", ["f", MARKUP]), ("set", ["m"]), ("zset", ["m", "1.5"]),
                            ("stream", ["1-1", "f: v"]),
                            ("list", [str(i) for i in range(100) for _ in "ie"])):

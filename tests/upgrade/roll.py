@@ -20,6 +20,8 @@ WRITERS = 4
 MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
 # Each writer has a collection of each type. It begins with so many elements, on many pages.
 ELEMENTS = 5_000
+# What DUMP gives for the JSON document 1.
+JSON_PAYLOAD = bytes.fromhex("078145e25238df912c0305c001000a00e95ae05be30ef60e")
 
 
 def library(name: str) -> str:
@@ -240,12 +242,19 @@ def test_newer_commands_wait_for_the_last_upgrade(directory: str) -> None:
     cluster[0].binary = RELEASED
     commands = [command for key in range(12) for command in (
         ("increx", key), ("digest", key), ("bitop", "one", key, key),
-        ("xdelex", f"stream{key}", "ids", 1, 1), ("xackdel", f"stream{key}", "g", "ids", 1, 1))]
+        ("xdelex", f"stream{key}", "ids", 1, 1), ("xackdel", f"stream{key}", "g", "ids", 1, 1),
+        ("json.set", f"document{key}", "$", 1), ("bf.add", f"filter{key}", 1))]
     with cluster.start()[1].client() as client:
         for command in commands:
             for replies in (client.pipeline([command]),
                             client.pipeline([("multi",), command, ("exec",)])):
                 assert "needs a newer version" in str(replies[-1]), (command, replies)
+        for key in range(12):  # An older primary has its own error.
+            for command in (("xadd", f"s{key}", "idmpauto", "p", "*", "f", "v"),
+                            ("restore", f"d{key}", 0, JSON_PAYLOAD),
+                            ("eval", "redis.call('bf.add', KEYS[1], 1)", 1, f"f{key}")):
+                assert isinstance(client.pipeline([command])[0], ReplyError), command
+        assert client("dbsize") == 0
         assert cluster[0].stop() == 0
         cluster[0].binary = BINARY
         cluster[0].start()
@@ -253,6 +262,9 @@ def test_newer_commands_wait_for_the_last_upgrade(directory: str) -> None:
         wait_until(lambda: protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]},
                    10.0, "the end of the upgrade")
         assert not any(isinstance(reply, ReplyError) for reply in client.pipeline(commands))
+    assert cluster[0].stop() == 0
+    cluster[0].binary = RELEASED
+    assert cluster[0].start().process.wait(10) != 0 and "in format 5" in cluster[0].log_text()
 
 
 def test_the_release_takes_the_contexts_of_an_upgraded_node(directory: str) -> None:

@@ -2,7 +2,7 @@
 from Kindred as from Redis.
 
 KINDRED_REDIS_8 in the environment names the redis-server of Redis 8. With it, the lag of groups and
-the deletions of Redis 8.2 are compared too. KINDRED_SEED and KINDRED_STEPS give other and longer runs.
+the commands since Redis 8.2 are compared too. KINDRED_SEED and KINDRED_STEPS give other and longer runs.
 """
 
 import os
@@ -13,7 +13,7 @@ from kindred import Cluster, RedisServer, free_port, run
 REDIS_8 = os.environ.get("KINDRED_REDIS_8")
 SEED = int(os.environ.get("KINDRED_SEED", 1))
 STEPS = int(os.environ.get("KINDRED_STEPS", 1000))
-# Times, the radix tree, and what belongs to commands that Kindred does not have.
+# Times, the radix tree, and what Kindred tells only of a stream that uses it.
 UNCOMPARED = {b"idle", b"inactive", b"seen-time", b"active-time", b"radix-tree-nodes",
               b"idmp-duration", b"idmp-maxsize", b"pids-tracked", b"iids-tracked", b"iids-added",
               b"iids-duplicates", b"nacked-count", *(() if REDIS_8 else (b"entries-read", b"lag"))}
