@@ -101,6 +101,10 @@ def test_redis_py_and_node_redis_go_on_while_a_node_is_killed(directory):
             cluster[1].kill()
             see_them_go_on("killed")
             is_breaking.clear()
+            see_them_go_on("killed, and redis-py has a new map")
+            cluster[1].start()
+            cluster.wait_ready()
+            see_them_go_on("killed and back")
             see_them_go_on("settled")
         finally:
             for worker in workers:

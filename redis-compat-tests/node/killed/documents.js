@@ -46,7 +46,7 @@ async function useFilters({bf}, key) {
 }
 
 // Only a cluster client has a connection to the killed node. A round in which that breaks is given
-// up.
+// up. node-redis 5 asks for a new map only after MOVED, so such rounds fail until the node is back.
 async function keepWorking(worker, name) {
   for (let round = 0; !isOver; round += 1) {
     const wasBreaking = isBreaking;
@@ -54,8 +54,10 @@ async function keepWorking(worker, name) {
       await useJson(worker.client, `{${name}:${round}}document`);
       await useFilters(worker.client, `{${name}:${round}}filter`);
       worker.done += 1;
+      worker.inRow += 1;
     } catch (error) {
       if (!worker.isCluster || !(wasBreaking || isBreaking)) throw error;
+      worker.inRow = 0;
       await pause(10);
     }
   }
@@ -67,6 +69,7 @@ async function follow(workers) {
     isBreaking = line.startsWith('kill');
     const before = workers.map(({done}) => done);
     await eventually(async () => workers.every(({done}, i) => done >= before[i] + stride), true);
+    if (line.endsWith('back')) await eventually(async () => workers.every(({inRow}) => inRow > 5 * stride), true);
     console.log(`${line}: goes on`);
   }
   isOver = true;
@@ -74,9 +77,9 @@ async function follow(workers) {
 
 main(async () => {
   const workers = [2, 3].flatMap((RESP) => [
-    {client: createClient({RESP, socket: {host, port: ports[0]}}), done: 0},
+    {client: createClient({RESP, socket: {host, port: ports[0]}}), done: 0, inRow: 0},
     {client: createCluster({RESP, rootNodes: [{socket: {host, port: ports[1]}}],
-      defaults: {disableOfflineQueue: true}}), done: 0, isCluster: true}]);
+      defaults: {disableOfflineQueue: true}}), done: 0, inRow: 0, isCluster: true}]);
   for (const {client} of workers) await client.on('error', () => {}).connect();
   await Promise.all([follow(workers), ...workers.map(keepWorking)]);
 });
