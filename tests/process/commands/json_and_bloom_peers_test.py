@@ -1,7 +1,8 @@
 """Random JSON and Bloom filter commands get the same replies from three nodes as from other servers.
 
 KINDRED_KVROCKS in the environment names the program of Kvrocks. KINDRED_REDIS_8 names a redis-server
-that has Bloom filters. KINDRED_SEED and KINDRED_STEPS give other and longer runs.
+that has Bloom filters, and KINDRED_JSON_SERVER a Redis or Valkey that has JSON. KINDRED_SEED and
+KINDRED_STEPS give other and longer runs.
 """
 
 import json
@@ -9,7 +10,7 @@ import os
 import random
 from unittest import SkipTest
 
-from documents import ITEMS, chunks_of, documents_of
+from documents import ITEMS, LARGE, chunks_of, documents_of
 from kindred import Cluster, RedisServer, ReplyError, Server, free_port, run
 from live_import import Import, wait_applied
 from snapshots import address, succeeds
@@ -37,6 +38,11 @@ class Kvrocks(Server):
 class Redis8(RedisServer):
     def command(self, *more):
         return [program("KINDRED_REDIS_8"), *super().command(*more)[1:]]
+
+
+class JsonServer(RedisServer):
+    def command(self, *more):
+        return [program("KINDRED_JSON_SERVER"), *super().command(*more)[1:]]
 
 
 def redis_with_filters(directory, name, *options):
@@ -165,6 +171,32 @@ def test_filters_come_from_redis_8_and_go_back(directory):
     os.mkdir(f"{directory}/again")
     succeeds("export", address(node), f"{directory}/again/dump.rdb")
     assert documents_of(redis_with_filters(directory, "again")) == documents_of(node)
+
+
+def test_documents_come_from_a_server_with_the_module_and_go_back(directory):
+    def start(name):
+        return JsonServer(f"{directory}/{name}", free_port(), "--repl-diskless-sync-delay", 0).start().wait_ready()
+
+    def values_of(server):
+        return {key: json.loads(text) for key, (_, text) in documents_of(server).items()}
+
+    source, node, commands = start("source"), Cluster(directory, 1).start()[0], Commands()
+    with source.client() as client:
+        client("json.set", "large", "$", json.dumps(LARGE))
+        follower = Import(directory, source, node, "--follow").wait_for("following")
+        for step in range(STEPS):
+            sent = commands.of_json()
+            if "json.clear" not in str(sent) and "?" not in str(sent):  # Valkey has its own rules.
+                client.pipeline([*sent, ("rename", "d", step)])
+        wait_applied(source)
+        follower.switch_over()
+        assert values_of(node) == values_of(source)
+        succeeds("import", f"redis://{address(source)}", address(node), "--verify")
+        client("restore", "back", 0, node.client()("dump", "large"))
+        assert json.loads(client("json.get", "back")) == LARGE
+    os.mkdir(f"{directory}/again")
+    succeeds("export", address(node), f"{directory}/again/dump.rdb")
+    assert values_of(start("again")) == values_of(node)
 
 
 if __name__ == "__main__":
