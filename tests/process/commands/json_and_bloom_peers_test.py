@@ -186,7 +186,7 @@ def test_documents_come_from_a_server_with_the_module_and_go_back(directory):
         follower = Import(directory, source, node, "--follow").wait_for("following")
         for step in range(STEPS):
             sent = commands.of_json()
-            if "json.clear" not in str(sent) and "?" not in str(sent):  # Valkey has its own rules.
+            if not any(word in str(sent) for word in ("clear", "multby", "?")):  # Valkey's rules differ.
                 client.pipeline([*sent, ("rename", "d", step)])
         wait_applied(source)
         follower.switch_over()
