@@ -64,6 +64,7 @@ void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> com
   }
   std::vector<std::vector<std::string_view>> views;
   GroupRequest request;
+  views.reserve(commands.size());
   for (const auto& args : commands) views.emplace_back(args.begin(), args.end());
   for (const auto& args : views)
     request.commands.push_back({NodeCommands().Find(args[0]), args, 0});

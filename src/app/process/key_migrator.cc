@@ -34,7 +34,7 @@ class KeyTransfer {
   absl::StatusOr<bool> Run() {
     absl::Status status = AskSource({"SELECT", std::to_string(migration_.from_db)}).status();
     for (Keys rest = migration_.keys; status.ok() && !rest.empty();) {
-      const absl::StatusOr<size_t> count = MoveSome(rest);
+      absl::StatusOr<size_t> count = MoveSome(rest);
       status = count.status();
       rest = rest.subspan(count.value_or(0));
     }
@@ -100,7 +100,7 @@ class KeyTransfer {
         return MigrateError("IOERR error or timeout writing to target instance");
     }
     for (const Write& write : writes) {
-      const absl::Status status = StatusAtTarget(target_->Receive());
+      absl::Status status = StatusAtTarget(target_->Receive());
       if (absl::IsUnavailable(status)) return status;
       refusal_.Update(status);
       if (!status.ok() || migration_.copies) continue;

@@ -30,8 +30,7 @@ std::string_view HostOfClient(std::string_view address) {
   return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 
-// Null: `name` is no filter that compares a text.
-ClientTest TextTest(std::string_view name, std::string wanted) {
+ParsedTest TextTest(std::string_view name, std::string wanted) {
   using Field = std::string_view (*)(const Client&, const ClientWords&);
   using Text = std::string_view;
   constexpr std::pair<std::string_view, Field> kFields[] = {
@@ -51,7 +50,7 @@ ClientTest TextTest(std::string_view name, std::string wanted) {
       return field(client...) == wanted;
     };
   }
-  return nullptr;
+  return BadFilter(kSyntax);
 }
 
 ParsedTest AgeTest(std::string_view name, std::string_view value, uint64_t now_ms) {
@@ -112,8 +111,7 @@ ParsedTest ParseClientTest(Session& session, std::string_view name, Args* values
   }
   if (name == "user" && session.server().acl().Now().users->Find(value) == nullptr)
     return BadFilter(NoSuchUser(value));
-  ClientTest test = TextTest(name, std::string(value));
-  return test != nullptr ? ParsedTest(std::move(test)) : BadFilter(kSyntax);
+  return TextTest(name, std::string(value));
 }
 
 }  // namespace

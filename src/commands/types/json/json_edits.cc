@@ -58,7 +58,7 @@ void JsonEdits::DropCovered() {
     if ((a.begin == a.end) != (b.begin == b.end)) return a.begin == a.end;
     return a.begin == a.end ? std::greater<>()(a.parent, b.parent) : a.end > b.end;
   });
-  std::string_view removed(root_.begin(), 0);
+  std::string_view removed = root_.bytes().substr(0, 0);
   const auto is_removed = [&](const char* at) {
     return at != nullptr && at >= removed.begin() && at < removed.end();
   };

@@ -14,7 +14,7 @@ class JsonFixture : public KeyspaceTest {
  public:
   // The reply; a bulk string without its length.
   std::string Do(std::initializer_list<std::string_view> command) {
-    const std::string reply = Run(command);
+    std::string reply = Run(command);
     if (!reply.starts_with('$') || reply == "$-1") return reply;
     const size_t begin = last_reply.find('\n') + 1;
     return last_reply.substr(begin, last_reply.size() - begin - 2);
