@@ -54,7 +54,7 @@ class KeyTransfer {
   absl::StatusOr<size_t> MoveSome(Keys keys) {
     for (int attempt = 0; attempt < kMigrateAttemptsMax; ++attempt) {
       std::vector<Write> writes;
-      const absl::StatusOr<size_t> count =
+      absl::StatusOr<size_t> count =
           Read(keys.first(attempt > 0 ? 1 : std::min(keys.size(), kMigratedKeysAtOnce)), &writes);
       if (!count.ok()) return count;
       std::vector<std::string> deletion = {"DEL"};
