@@ -10,7 +10,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${JOBS:-$(nproc)}
 first=274757f
-clean=${CLEAN:-62da3c83}
+clean=${CLEAN:-f1466e6a}
 build=build-lint
 skipped=77
 
