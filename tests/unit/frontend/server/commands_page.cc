@@ -125,7 +125,7 @@ constexpr std::string_view kRefusedHead = R"(
 ## Refused
 
 These commands return an error that gives the reason: Kindred assigns slots, primaries and
-replicas automatically, and has no modules.
+replicas automatically, and loads no modules.
 
 )";
 
