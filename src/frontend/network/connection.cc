@@ -163,6 +163,11 @@ bool Connection::Flush(uint64_t durable) {
   const bool held = IsHeld(unsent);
   paced_ = !held && IsPaced(unsent);
   const bool waits = held || paced_;
+  if (broken_) {
+    // Replies that stayed would hide from WaitsFor what the remaining commands wait for.
+    session_->TakeOutput(durable, &output_);
+    output_.clear();
+  }
   size_t given = 0;
   while (!broken_ && !waits) {
     // Before the write, as on Redis: the hard limit is one for those who read quickly too.

@@ -137,16 +137,18 @@ def test_a_slow_script_and_a_large_copy_keep_their_places(directory):
 def test_what_was_read_is_run_though_the_client_has_gone(directory):
     cluster = Cluster(directory).start()
     commands = [c for n in range(12) for c in (("HSET", f"job:{n}", "f", 1), ("LPUSH", "queue", n))]
-    client = cluster[0].client()
-    cluster[1].pause()
-    cluster[2].pause()
-    client.send_raw(b"".join(Client.encode(*command) for command in [("PING",), *commands]))
-    assert client.read() == "PONG"
-    client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-    client.close()
-    cluster[1].resume()
-    cluster[2].resume()
-    with cluster[1].client() as other:
+    other = cluster[1].client()
+    for _ in range(20):  # In some, replies arrive before the node's own disk has the write.
+        other("DEL", "queue")
+        client = cluster[0].client()
+        cluster[1].pause()
+        cluster[2].pause()
+        client.send_raw(b"".join(Client.encode(*command) for command in [("PING",), *commands]))
+        assert client.read() == "PONG"
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.close()
+        cluster[1].resume()
+        cluster[2].resume()
         wait_until(lambda: other("LLEN", "queue") == 12)
 
 
