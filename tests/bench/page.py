@@ -12,6 +12,7 @@ from load import Data, Figures
 
 COLLECTION_MARKS = ("<!-- collections: begin -->", "<!-- collections: end -->")
 OWN_MARKS = ("<!-- beside itself: begin -->", "<!-- beside itself: end -->")
+DOCUMENT_MARKS = ("<!-- documents: begin -->", "<!-- documents: end -->")
 PIPELINE_MARKS = ("<!-- pipelines: begin -->", "<!-- pipelines: end -->")
 PIPELINE_PAGE = "pipelines.md"  # beside the page that is written
 
@@ -30,7 +31,8 @@ def marks(path, options):
     """(file, marks) of each place that is written."""
     if options.large:
         return [(path, report.LARGE_MARKS)]
-    return [(path, report.MARKS), (path, COLLECTION_MARKS), (path, OWN_MARKS),
+    return [(path, report.MARKS), (path, COLLECTION_MARKS), (path, DOCUMENT_MARKS),
+            (path, OWN_MARKS),
             (path.with_name(PIPELINE_PAGE), PIPELINE_MARKS)]
 
 
@@ -46,11 +48,13 @@ def write(path, rows, results, options, machine):
     sections = ("collections", "pipelines", "beside itself")
     plain = [line for line in lines if not line.name.startswith(sections)]
     collections, pipelines, own = (_section(lines, name) for name in sections)
+    documents = [line for line in collections if line.name.startswith(("JSON.", "BF."))]
     collections = [line for line in collections if not line.baseline]
     report.write(path.with_name(PIPELINE_PAGE), _blocks(rates(pipelines), source), PIPELINE_MARKS)
     report.write(path, _blocks(costs(own), source), OWN_MARKS)
     report.write(path, _blocks(main_tables(plain, memory), source), report.MARKS)
     report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)
+    report.write(path, _blocks(costs(documents), source), DOCUMENT_MARKS)
     path.with_suffix(".svg").write_text(chart(plain), encoding="utf-8")
 
 
