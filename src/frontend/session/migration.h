@@ -1,4 +1,4 @@
-// The keys that one MIGRATE moves to another server (process/key_migrator.h). A plain value.
+// The keys that one MIGRATE moves to another server (migrate/key_migrator.h). A plain value.
 #ifndef KINDRED_SESSION_MIGRATION_H_
 #define KINDRED_SESSION_MIGRATION_H_
 

@@ -1,4 +1,4 @@
-#include "process/key_migrator.h"
+#include "migrate/key_migrator.h"
 
 #include <algorithm>
 #include <set>

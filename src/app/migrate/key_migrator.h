@@ -3,8 +3,8 @@
 // only if the target has its last value.
 //
 // Any thread; one lock. Its owner destroys it after the loops have ended.
-#ifndef KINDRED_PROCESS_KEY_MIGRATOR_H_
-#define KINDRED_PROCESS_KEY_MIGRATOR_H_
+#ifndef KINDRED_MIGRATE_KEY_MIGRATOR_H_
+#define KINDRED_MIGRATE_KEY_MIGRATOR_H_
 
 #include <array>
 #include <functional>
@@ -49,4 +49,4 @@ class KeyMigrator {
 
 }  // namespace kindred
 
-#endif  // KINDRED_PROCESS_KEY_MIGRATOR_H_
+#endif  // KINDRED_MIGRATE_KEY_MIGRATOR_H_
