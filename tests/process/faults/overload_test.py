@@ -1,6 +1,7 @@
 """With default settings, load alone gives no error reply. tests/bench/overload.py has the speeds."""
 
 import concurrent.futures
+import json
 import resource
 
 from flood import LOADS, fifth_of_a_core, flood, probe
@@ -49,6 +50,45 @@ def test_pipelines_of_transactions_and_in_strict_order(directory):
     with cluster[0].client() as client:
         assert client("LLEN", "q") == connections * units
         assert sum(int(client("GET", f"count:{n}")) for n in range(20)) == connections * units
+
+
+def test_documents_and_filters_are_exact_when_a_node_dies(directory):
+    cluster = Cluster(directory).start()
+    connections, rounds, units, keys = 200, 2, 25, 20
+    with cluster[0].client() as client:
+        for key in range(keys):
+            client("JSON.SET", f"document:{key}", "$", json.dumps({"n": 0, "items": [], "pad": "x" * 20_000}))
+            client("BF.RESERVE", f"filter:{key}", 1e-6, 100_000)
+
+    def items_of(number):
+        return range(number * rounds * units, (number + 1) * rounds * units)
+
+    def send(number):
+        document, errors = f"document:{number % keys}", []
+        commands = [command for item in items_of(number) for command in (
+            ("JSON.NUMINCRBY", document, "$.n", 1), ("JSON.ARRAPPEND", document, "$.items", item),
+            ("BF.ADD", f"filter:{number % keys}", item))]
+        with cluster[number // keys % 2].client(timeout=120) as client:
+            for first in range(0, len(commands), 3 * units):
+                replies = client.pipeline(commands[first:first + 3 * units])
+                errors += [reply for reply in replies if isinstance(reply, ReplyError)]
+        return errors
+
+    with concurrent.futures.ThreadPoolExecutor(connections) as pool, cluster[0].client(timeout=120) as client:
+        sent = [pool.submit(send, number) for number in range(connections)]
+        wait_until(lambda: client("JSON.ARRLEN", "document:0", "items") > 0, 120, "the writes have begun")
+        cluster[2].kill()
+        assert not all(future.done() for future in sent)
+        assert not sum((future.result() for future in sent), [])
+    for server in cluster[:2]:
+        server.kill()
+    cluster.restart()
+    with cluster[2].client() as client:
+        for key in range(keys):
+            wanted = [item for number in range(key, connections, keys) for item in items_of(number)]
+            document = json.loads(client("JSON.GET", f"document:{key}"))
+            assert (document["n"], sorted(document["items"])) == (len(wanted), wanted)
+            assert all(client("BF.MEXISTS", f"filter:{key}", *wanted))
 
 
 def test_every_load_on_a_fifth_of_a_core(directory):
