@@ -6,7 +6,7 @@ import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from kindred import Cluster, ReplyError, Server, info, run, run_binary, wait_until
+from kindred import SLOWNESS, Cluster, ReplyError, Server, info, run, run_binary, wait_until
 from large_collections import fill, is_whole
 from load import Load
 from ports import free_port
@@ -271,7 +271,7 @@ def test_two_of_five_cannot_leave_but_are_given_up(directory):
     gone, epoch = field(cluster[4], "node_id"), field(cluster[0], "epoch")
     others = [field(cluster[3], "node_id")]
     lose(cluster[3], cluster[4])
-    time.sleep(1)  # until then they may be back in a moment
+    time.sleep(1 * SLOWNESS)  # until then they may be back in a moment
     code, _, error = run_binary("leave", address(cluster[0]), gone)
     assert code == 1 and "kindred recover" in error and field(cluster[0], "epoch") == epoch, error
     assert "is reachable" in run_binary("recover", address(cluster[0]), "--force", *others, gone,
