@@ -26,12 +26,14 @@ SHAPES = (
     (r'("(operations|seconds|rate|\w+_ms)": )[\d.]+', r"\1FIGURE"),
 )
 LEFT_OUT = "..."
+# A tool prints such a line only if its work happens to take seconds.
+PROGRESS = re.compile(r"\d+ %(, .*)?")
 
 
 def shape(lines):
     """Without what differs from run to run: nodes are listed by their ids, which are random."""
     shaped = []
-    for line in lines:
+    for line in itertools.filterfalse(PROGRESS.fullmatch, lines):
         for pattern, word in SHAPES:
             line = re.sub(pattern, word, line)
         shaped.append(line)
