@@ -9,6 +9,7 @@ start. Errors include those after the heal.
 All of it is on loopback addresses, and is gone when the script ends.
 """
 
+import argparse
 import math
 import pathlib
 import sys
@@ -44,6 +45,7 @@ def print_row(name, outcome, agreement=""):
 
 
 def main():
+    argparse.ArgumentParser(description=__doc__).parse_args()
     print("| fault | longest time without a successful reply | errors | "
           "slowest client's rate, relative to before | replicas agree after |")
     print("| --- | ---: | ---: | ---: | ---: |")

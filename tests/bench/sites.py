@@ -6,6 +6,7 @@ All links pass through relays, also those without a delay. One client sends one 
 All of it is on loopback addresses, and is gone when the script ends.
 """
 
+import argparse
 import itertools
 import math
 import pathlib
@@ -91,6 +92,7 @@ def three_sites(cluster: SitesCluster) -> None:
 
 
 def main() -> None:
+    argparse.ArgumentParser(description=__doc__).parse_args()
     print("| case | result |\n| --- | --- |")
     with temporary_directory() as directory, SitesCluster(
             directory, "aaabbb", ("--threads", 1, "--replicas", 6, *LOCAL)) as cluster:
