@@ -20,6 +20,7 @@ constexpr uint64_t kSettleUs = 1'000'000;
 constexpr uint64_t kDrainUsMax = 10'000'000;
 constexpr uint64_t kNoProgressUsMax = 2'000'000;
 constexpr int kReadRoundsMax = 12;
+constexpr int kFillRoundsMax = 12;
 constexpr int kSweepsMax = 10;
 constexpr uint64_t kSearchStepsMax = 3'000'000;
 constexpr uint64_t kGroupSearchStepsMax = 50'000;  // whose contents are many
@@ -111,15 +112,27 @@ std::string WrongDigest(World& world) {
   return {};
 }
 
+uint64_t FilledKeys(World& world) {
+  uint64_t keys = 0;
+  for (size_t i = 0; i < world.size(); ++i) {
+    if (world.node(i).up()) keys += world.node(i).shared().counters().filled_keys();
+  }
+  return keys;
+}
+
 // Reads everything at all replicas until they are equal, or waits until they have mended
-// themselves; and until nothing is under way any more.
+// themselves; and until nothing is under way any more. Rounds in which a node's filling advances
+// come on top: some worlds send one entry in a frame, and wait a round trip for each.
 std::string Converge(World& world, Workload& workload, std::map<std::string, std::string>* stored) {
   std::string differs;
-  for (int round = 0; round < kReadRoundsMax; ++round) {
+  int fill_rounds = 0;
+  for (int round = 0; round < kReadRoundsMax + std::min(fill_rounds, kFillRoundsMax); ++round) {
+    const uint64_t filled = FilledKeys(world);
     size_t node = world.random().Below(world.size());
     while (!world.can_serve_clients(node)) node = (node + 1) % world.size();
     if (!world.healing()) workload.ReadEverything(node, true);
     world.RunUntil(world.now_us() + 400'000);
+    if (FilledKeys(world) > filled) ++fill_rounds;
     differs.clear();
     for (const std::string& key : workload.Keys()) {
       const std::string wrong = Differs(world, key, &(*stored)[key]);
