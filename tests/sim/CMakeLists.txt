@@ -78,6 +78,8 @@ kindred_test(sim_swarm sim 1200 kindred_sim --swarm --seeds ${KINDRED_SIM_SEEDS}
 kindred_test(sim_without_retries sim 600 kindred_sim --leave-out RetryWrites --pipelines --seeds 50)
 kindred_test(sim_missed_settle sim 600 kindred_sim --from 91 --seeds 1 --collections --healing --moves --lost-disks
   --settling)
+# A read that was delegated across a broken link comes back to a node that is the primary by then.
+kindred_test(sim_returned_read sim 600 kindred_sim --from 225 --seeds 1 --sites)
 kindred_test(sim_large_cluster sim 600 kindred_sim --nodes 100 --moves --leases --seeds 2)
 math(EXPR KINDRED_SIM_FEWER_SEEDS "${KINDRED_SIM_SEEDS} / 8")
 kindred_test(sim_ten_nodes sim 600 kindred_sim --nodes 10 --settling --stand-ins --healing --groups --slots

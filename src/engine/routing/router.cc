@@ -117,6 +117,9 @@ void Router::Route(Routed& routed, const Turn& turn) {
   if (routed.if_unknown != IfUnknown::kRetry) routed.recorded = {};
   routed.once = {};
   if (guarded) NameOnce(routed, primary, turn);
+  // This node has become the primary since it delegated the read, and so can coordinate it itself.
+  if (primary == kSelf && routed.how.delegates && routed.retries > 0)
+    return End(routed, {Outcome::kNotHere}, turn);
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = job.WriteNeed(*turn.view);
