@@ -117,9 +117,10 @@ void Router::Route(Routed& routed, const Turn& turn) {
   if (routed.if_unknown != IfUnknown::kRetry) routed.recorded = {};
   routed.once = {};
   if (guarded) NameOnce(routed, primary, turn);
-  // This node has become the primary since it delegated the read, and so can coordinate it itself.
-  if (primary == kSelf && routed.how.delegates && routed.retries > 0)
-    return End(routed, {Outcome::kNotHere}, turn);
+  // Nobody is left to delegate it to, and run here it would be confirmed. So its reader begins
+  // anew. That may delegate it again at once, and only a second retry comes after a pause.
+  if (primary == kSelf && routed.how.delegates)
+    return routed.retries < 2 ? Retry(routed, 0, turn) : End(routed, {Outcome::kNotHere}, turn);
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = job.WriteNeed(*turn.view);
