@@ -33,8 +33,6 @@ void* OnString(const redisReadTask* task, char* text, size_t size) {
   return kTaken;
 }
 
-void* OnArray(const redisReadTask*, int) { return kTaken; }
-
 // OnReadable takes this back for what is no WAIT or WAITAOF.
 void* OnInteger(const redisReadTask* task, long long value) {
   if (value < 1) ++FaultsOf(task)->unreplicated;
@@ -46,7 +44,17 @@ void* OnNil(const redisReadTask* task) {
   return kTaken;
 }
 
-redisReplyObjectFunctions reply_functions = {OnString, OnArray, OnInteger, OnNil, nullptr};
+// hiredis 1.0 has more members than 0.14, and another type for the length of an array.
+redisReplyObjectFunctions ReplyFunctions() {
+  redisReplyObjectFunctions functions{};
+  functions.createString = OnString;
+  functions.createArray = [](const redisReadTask*, auto) -> void* { return kTaken; };
+  functions.createInteger = OnInteger;
+  functions.createNil = OnNil;
+  return functions;
+}
+
+redisReplyObjectFunctions reply_functions = ReplyFunctions();
 
 [[noreturn]] void Throw(const std::string& what) {
   throw std::runtime_error(what + ": " + std::strerror(errno));
