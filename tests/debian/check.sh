@@ -59,6 +59,9 @@ done
 
 [[ -d $root/kindred ]] || make_root
 cp /etc/hosts /etc/resolv.conf "$root/etc"
+# npm trusts whom this machine trusts, such as a proxy.
+cp /etc/ssl/certs/ca-certificates.crt "$root/etc/host-certificates.crt"
+echo cafile=/etc/host-certificates.crt > "$root/root/.npmrc"
 # By content, so that unchanged files keep their times and are not compiled again.
 rsync -rlp --checksum --delete --exclude=/.git --exclude-from=.gitignore ./ "$root/kindred"
 online apt-get update -qq

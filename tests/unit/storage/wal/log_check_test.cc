@@ -156,9 +156,13 @@ TEST_F(LogCheck, WhatRocksDbWritesBehindATornTailGoesOnWhereThatWasCutOff) {
   const std::string torn = BytesOfFile(log);
   store = OpenAndStart(data);
   CommitNow(*store, PutBatch("next", "v"));
-  std::ofstream(log, std::ios::binary) << torn;
-  ASSERT_EQ(LogsIn(data).size(), 2u);
-  const auto damage = FindLogDamage(data, 0);
+  // In another folder, because RocksDB may still be about to remove the old log.
+  const std::filesystem::path killed = std::string(directory_ / "killed");
+  std::filesystem::create_directory(killed);
+  std::filesystem::copy(LogsIn(data).back().path, killed);
+  std::ofstream(killed / std::filesystem::path(log).filename(), std::ios::binary) << torn;
+  ASSERT_EQ(LogsIn(killed).size(), 2u);
+  const auto damage = FindLogDamage(killed, 0);
   ASSERT_TRUE(damage.ok());
   EXPECT_TRUE(damage->empty()) << damage->front().path << " " << damage->front().offset;
 }
