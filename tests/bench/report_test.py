@@ -122,6 +122,15 @@ def test_scripts_take_turns_with_the_commands_that_they_are_compared_with(_):
     assert len(step) == 6, step
 
 
+def test_reads_at_both_quorums_take_turns_with_the_cluster(_):
+    steps = compared(ROWS)
+    rows = [row for row in ROWS if row.name.startswith("three nodes, GET")]
+    assert len(rows) == 4, rows
+    for row in rows:
+        pair = {(row.ours, row.work), (row.peer, row.peer_work)}
+        assert any(pair <= set(step) for step in steps), row
+
+
 def test_a_script_is_sent_to_one_node_and_has_no_half_load(_):
     row = named("two keys of one slot")
     (command,) = load.command_lines(THREE, row.work)

@@ -208,6 +208,8 @@ def _three_nodes(data, wait):
     for pipeline, target in zip(PIPELINES, (1.2, 1.4)):
         get = Work("get", pipeline, data)
         yield Row("three nodes, GET", "kindred_three", get, "redis_cluster", get, target, 10.0)
+        yield Row("three nodes, GET with read-quorum 1", "kindred_three_read_one", get,
+                  "redis_cluster", get)
     for pipeline, target in zip(PIPELINES, (2.0, 1.0)):
         put = Work("set", pipeline, data, "kindred_load")
         yield Row(f"three nodes, SET; the cluster's with {wait.upper()}", "kindred_three", put,
@@ -217,10 +219,6 @@ def _three_nodes(data, wait):
         put = Work("set", pipeline, data, "kindred_load")
         yield Row("three nodes, SET; the cluster's without waiting",
                   "kindred_three", put, "redis_cluster", put)
-    for pipeline in PIPELINES:
-        get = Work("get", pipeline, data)
-        yield Row("three nodes, GET with read-quorum 1", "kindred_three_read_one", get,
-                  "redis_cluster", get)
 
 
 def _scripts(data):
