@@ -41,9 +41,10 @@ def write(path, rows, results, options, machine):
     lines = [_line(row, results, usual) for row in rows]
     memory = {report.with_data(servers.SERVERS[name][1], data, usual): results.peak_mib(name, data)
               for name, data in results.groups() if not data.elements}
-    source = _source(options, machine)
+    source = _source(options)
+    setup = "\n".join(f"- {what}: {value}" for what, value in machine.items())
     if options.large:
-        report.write(path, _blocks(rates(lines), peaks(memory), source), report.LARGE_MARKS)
+        report.write(path, _blocks(rates(lines), peaks(memory), source, setup), report.LARGE_MARKS)
         return
     sections = ("collections", "pipelines", "beside itself")
     plain = [line for line in lines if not line.name.startswith(sections)]
@@ -52,7 +53,7 @@ def write(path, rows, results, options, machine):
     collections = [line for line in collections if not line.baseline]
     report.write(path.with_name(PIPELINE_PAGE), _blocks(rates(pipelines), source), PIPELINE_MARKS)
     report.write(path, _blocks(costs(own), source), OWN_MARKS)
-    report.write(path, _blocks(main_tables(plain, memory), source), report.MARKS)
+    report.write(path, _blocks(main_tables(plain, memory), source, setup), report.MARKS)
     report.write(path, _blocks(rates(collections), source), COLLECTION_MARKS)
     report.write(path, _blocks(costs(documents), source), DOCUMENT_MARKS)
     path.with_suffix(".svg").write_text(chart(plain), encoding="utf-8")
@@ -77,11 +78,10 @@ def _line(row, results, usual):
     return line
 
 
-def _source(options, machine):
+def _source(options):
     large = " --large" if options.large else ""
     return (f"Measured with `tests/bench/compare.py{large} --rounds {options.rounds} "
-            f"--seconds {options.seconds:g} --keys {options.keys}`.\n\n"
-            + "\n".join(f"- {what}: {value}" for what, value in machine.items()))
+            f"--seconds {options.seconds:g} --keys {options.keys}`.")
 
 
 def main_tables(lines, memory):
