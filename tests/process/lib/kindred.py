@@ -34,6 +34,8 @@ DEFAULT_TIMEOUTS_MS = {"--request-timeout-ms": 1000, "--suspect-after-ms": 600}
 ATTEMPTS = 3
 # The exit code if all cases were skipped.
 SKIPPED_CODE = 77
+COMPLAINT = re.compile(r"(ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:|"
+                       r"CHECK\(.*failed).*")
 
 
 class ReplyError(Exception):
@@ -359,7 +361,11 @@ def _logs_of(directory):
     for name in sorted(os.listdir(directory)):
         if name.endswith(".log"):
             with open(os.path.join(directory, name), errors="replace") as log:
-                lines = log.read().splitlines()[-15:]
+                text = log.read()
+            complaint = COMPLAINT.search(text)
+            # A sanitizer's report is long, and its first lines say most.
+            reported = text[complaint.start():].splitlines()[:200] if complaint else []
+            lines = reported if len(reported) > 15 else text.splitlines()[-15:]
             print(f"    {name}:", *lines, sep="\n      ")
 
 
@@ -368,8 +374,7 @@ def sanitizer_complaint(directory):
     for name in sorted(os.listdir(directory)):
         if name.endswith(".log"):
             with open(os.path.join(directory, name), errors="replace") as log:
-                found = re.search(r"(ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:|"
-                                  r"CHECK\(.*failed).*", log.read())
+                found = COMPLAINT.search(log.read())
             if found:
                 return f"{name}: {found.group(0)}"
     return None
