@@ -124,12 +124,23 @@ class Terminal:
             try:
                 with open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
                     words = file.read().split("\0")[:-1]
-                with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-                    has_ended = file.read().rpartition(") ")[2][0] in "ZX"
+                has_ended = _state_and_parent(pid)[0] in "ZX"
             except OSError:
                 continue  # it has just ended
             if pid != self.shell.pid and not has_ended:
                 yield pid, words
+
+    def _is_ending(self):
+        """Whether a job has ended, but not for the shell, which learns of it when its last thread
+        is gone. The shell's "Killed" would then be among what the next command prints."""
+        for pid in self._processes():
+            try:
+                state, parent = _state_and_parent(pid)
+            except OSError:
+                continue
+            if state in "ZX" and parent == self.shell.pid:
+                return True
+        return False
 
     def _is_starting(self):
         """Whether a command in the background is not yet what it will be: a copy of the shell, or a
@@ -175,6 +186,13 @@ class Terminal:
                        for view in seen.values())
 
         wait_until(settled, 30.0, "the servers agree on who is alive")
+        wait_until(lambda: not self._is_ending(), 30.0, "the shell knows which jobs have ended")
+
+
+def _state_and_parent(pid):
+    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+        state, parent = file.read().rpartition(") ")[2].split()[:2]
+    return state, int(parent)
 
 
 def _view(host, port):
