@@ -71,7 +71,7 @@ constexpr CommandDifference kDifferences[] = {
     {"dbsize", "Adds up the counts of the primaries."},
     {"debug", "`OBJECT`, `SLEEP` and `SET-ACTIVE-EXPIRE`.", true},
     {"del", "With several nodes keys are deleted one by one, unless `atomic-multi-key` is set."},
-    {"dump", "The payload is that of Redis 7, so that keys can be carried over both ways."},
+    {"dump", "The payload is [that of Redis](compatibility.md#payloads-of-dump)."},
     {"eval", kScripts},
     {"fcall", kScripts},
     {"flushall", "Frees no space on the disk by itself."},
