@@ -1,4 +1,5 @@
-"""The shape of src/ that the build does not enforce. A module is a header with its source."""
+"""The shape of src/ and of the manual that the build does not enforce. A module is a header with
+its source."""
 
 import collections
 import pathlib
@@ -6,8 +7,11 @@ import re
 import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parent
-SOURCES = TESTS.parent / "src"
+ROOT = TESTS.parent
+SOURCES = ROOT / "src"
+PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), TESTS / "README.md"])
 FILES_MAX = 45
+PAGE_BYTES_MAX = 20_000
 # Each may include only those before it.
 AREAS = ("common", "model", "storage", "commands", "replication", "engine", "frontend", "app")
 
@@ -23,6 +27,32 @@ def includes_of(file):
 
 def area_of(path):
     return path.relative_to(SOURCES).parts[0]
+
+
+def table_rows(page):
+    """Each as a dictionary from a column's heading to its cell."""
+    for table in re.findall(r"(?:^\|.*\n)+", page.read_text(encoding="utf-8"), re.MULTILINE):
+        head, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]]
+                          for line in table.splitlines())
+        yield from (dict(zip(head, row)) for row in rows)
+
+
+def unrounded(cell):
+    """The lowest and highest value that the figure in "1,200", "load: 3.3" or "0.96 (0.90-1.00)"
+    can stand for."""
+    figure = cell.rpartition(": ")[2].split()[0].replace(",", "")
+    error = 0.5 / 10 ** len(figure.partition(".")[2])
+    return float(figure) - error, float(figure) + error
+
+
+def published_ratios(page):
+    """The cells (dividend, divisor, ratio) of each row that has two rates or times and a ratio."""
+    for row in table_rows(page):
+        sides = [cell for heading, cell in row.items()
+                 if heading.endswith(("op/s", ", s")) and not cell.startswith("not ")]
+        ratio = row.get("ratio") or row.get("ratio (range)")
+        if ratio and len(sides) == 2:
+            yield (*sides, ratio)
 
 
 class Structure(unittest.TestCase):
@@ -51,6 +81,29 @@ class Structure(unittest.TestCase):
         strays = [folder.name for folder in folders(TESTS / "unit")
                   if not (SOURCES / folder.relative_to(TESTS / "unit")).is_dir()]
         self.assertEqual(strays, [])
+
+
+class Manual(unittest.TestCase):
+    def test_no_page_but_the_command_reference_is_too_large(self):
+        sizes = {str(page.relative_to(ROOT)): page.stat().st_size for page in PAGES}
+        del sizes["docs/commands.md"]
+        self.assertEqual({name: size for name, size in sizes.items() if size > PAGE_BYTES_MAX}, {})
+
+    def test_a_ratio_agrees_with_its_two_rates(self):
+        rows = [(page.name, cells) for page in PAGES for cells in published_ratios(page)]
+        self.assertLessEqual({"README.md", "performance.md", "pipelines.md", "transfers.md"},
+                             {name for name, _ in rows})
+        for name, cells in rows:
+            with self.subTest(page=name, cells=cells):
+                (ours_low, ours_high), (peer_low, peer_high), (low, high) = map(unrounded, cells)
+                self.assertLessEqual(low, ours_high / peer_low)
+                self.assertGreaterEqual(high, ours_low / peer_high)
+
+    def test_the_architecture_names_every_folder(self):
+        named = {name for row in table_rows(ROOT / "docs/architecture.md") if "folders" in row
+                 for name in row["folders"].split(", ")}
+        self.assertEqual(named, {folder.relative_to(SOURCES).parts[1]
+                                 for folder in folders(SOURCES) if folder.parent != SOURCES})
 
 
 if __name__ == "__main__":

@@ -146,5 +146,5 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full or fails."
           action: >-
-            Read the node's log. Free some space, or replace the disk (docs/failures.md, Disk
+            Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
             errors).

@@ -323,5 +323,5 @@ tests:
             exp_annotations:
               summary: "The disk of a is full or fails."
               action: >-
-                Read the node's log. Free some space, or replace the disk (docs/failures.md, Disk
+                Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
                 errors).

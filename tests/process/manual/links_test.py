@@ -53,7 +53,7 @@ def test_sources_name_sections_that_there_are(_):
 
 
 def test_headline_figures_are_those_of_the_benchmark(_):
-    measured = pages.read("docs/performance.md")
+    measured = pages.read("docs/performance.md") + pages.read("docs/pipelines.md")
     figures = re.findall(r"\b\d+,\d{3}\b", pages.read("README.md"))
     assert len(figures) >= 4, figures
     assert not [figure for figure in figures if f"| {figure} |" not in measured], figures
