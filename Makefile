@@ -9,7 +9,7 @@ DIR ?= data
 PREFIX ?= /usr/local
 DESTDIR ?=
 # The last release, with which this one has to link.
-RELEASE ?= 991f2197
+RELEASE ?= ec3d8ae5
 
 # A new build folder knows nothing of the tests until somebody wants them; then they are added to
 # what is built already.
@@ -18,11 +18,11 @@ configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 # Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
 ctest = ctest -j $$(($(JOBS) + 3)) $(CTEST_FLAGS)
-PARTS ?= test test-long soak test-models upgrade-test test-package test-debian13 asan tsan
+PARTS ?= test lint test-long soak test-models upgrade-test test-package test-debian13 asan tsan
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
-  build-tests test-full test-long test-models test-package test-debian13 upgrade-test clean help deps
+  build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -51,6 +51,10 @@ test: build-tests  ## Build everything and run the tests, except the long ones
 test-full:  ## Run all tests, part by part, for hours (PARTS="test-long asan" chooses)
 	@failed=; for part in $(PARTS); do $(MAKE) $$part || failed="$$failed $$part"; done; \
 	  echo "Parts that failed:$${failed:- none}"; test -z "$$failed"
+
+# For the scheduled workflow, which runs each as a job.
+parts:
+	@echo $(PARTS)
 
 test-long: build-tests  ## Run the long tests with real processes
 	$(ctest) --preset all -L long

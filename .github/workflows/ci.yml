@@ -20,12 +20,16 @@ jobs:
       image: debian:12
       # The tests mount file systems, make namespaces, and leave orphans to be reaped.
       options: --privileged --init
+    env:
+      XDG_CACHE_HOME: /cache # for ccache, and for the files that clang-tidy has passed
+      CCACHE_COMPILERCHECK: content
+      CCACHE_MAXSIZE: 2G
     steps:
       # Without git, the checkout would be an archive without history.
-      - name: Install git and make
+      - name: Install git, make and zstd
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git make
+          apt-get install -y --no-install-recommends ca-certificates git make zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with:
@@ -35,4 +39,20 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      # A saved cache never changes, so each run restores the newest and saves its own.
+      - uses: actions/cache/restore@v4
+        id: cache
+        with:
+          path: |
+            /cache/ccache
+            /cache/kindred-tidy
+          key: debian12-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: debian12-
       - run: bash .ci/run
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() && steps.cache.outcome == 'success' }}
+        with:
+          path: |
+            /cache/ccache
+            /cache/kindred-tidy
+          key: ${{ steps.cache.outputs.cache-primary-key }}
