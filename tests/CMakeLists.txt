@@ -53,6 +53,8 @@ kindred_fixture(node_fixture node
   request state loop primary routing coordinator maintenance cluster node pipeline)
 kindred_fixture(session_world server config clients session server)
 kindred_fixture(store_fixture disk wal rocks)
+kindred_fixture(message_describe message message)
+target_link_libraries(node_fixture PUBLIC message_describe)
 
 # Tests that link `kindred_sabotage` can turn rules off (base/rule.h).
 add_library(sabotage_object OBJECT fixtures/sabotage.cc)

@@ -51,7 +51,7 @@ class CommandCluster {
   std::vector<M> Arrived(size_t node = SIZE_MAX) const {
     std::vector<M> messages;
     for (const SmallCluster::Flying& each : arrived) {
-      const M* message = std::get_if<M>(&each.message);
+      const M* message = each.message.GetIf<M>();
       if (message != nullptr && (node == SIZE_MAX || each.to == node)) messages.push_back(*message);
     }
     return messages;

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <optional>
 #include <utility>
-#include <variant>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -53,10 +52,8 @@ std::optional<Pair> PairOf(std::string_view word) {
 
 // Also what every new link begins with as long as no client subscribes to anything.
 bool IsHeartbeat(const Message& message) {
-  const auto* const audience = std::get_if<Audience>(&message);
-  return std::holds_alternative<Heartbeat>(message) ||
-         std::holds_alternative<LinkReport>(message) ||
-         std::holds_alternative<HeartbeatSeen>(message) ||
+  const auto* const audience = message.GetIf<Audience>();
+  return message.Is<Heartbeat, LinkReport, HeartbeatSeen>() ||
          (audience != nullptr && audience->items.empty());
 }
 

@@ -9,6 +9,7 @@
 #include "causal/token.h"
 #include "fmt/format.h"
 #include "message/message_codec.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/golden/small_cluster.h"
 
 namespace kindred {
@@ -75,7 +76,7 @@ std::string Names::WithDigests(const std::string& text) {
 }
 
 std::string Names::Of(const Message& message) {
-  if (const auto* tell = std::get_if<DigestTell>(&message); tell != nullptr) {
+  if (const auto* tell = message.GetIf<DigestTell>(); tell != nullptr) {
     DigestTell shorter = *tell;  // without the many slots that are empty
     std::erase(shorter.slots, 0);
     return Shortened(Describe(shorter));

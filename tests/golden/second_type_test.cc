@@ -12,6 +12,7 @@
 #include "command/handler_tools.h"
 #include "families/families.h"
 #include "message/message_codec.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/golden/small_cluster.h"
 #include "value/type.h"
 
@@ -119,7 +120,7 @@ class SecondType : public testing::Test {
   Consistency consistency_;
   SmallCluster cluster_{{.commands = &CommandsWithBags()},
                         [this](const SmallCluster::Flying& flying, bool) {
-                          if (std::holds_alternative<Guarded>(flying.message)) {
+                          if (flying.message.Is<Guarded>()) {
                             sent_ += Describe(flying.message) + "\n";
                           }
                         }};

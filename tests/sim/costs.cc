@@ -1,7 +1,5 @@
 #include "tests/sim/costs.h"
 
-#include <variant>
-
 #include "base/check.h"
 #include "message/message_codec.h"
 #include "tests/sim/world.h"
@@ -13,7 +11,7 @@ constexpr uint64_t kOperationsOfNode = 200;  // in one second
 
 template <typename... Kinds>
 bool IsOneOf(const Message& message) {
-  return (std::holds_alternative<Kinds>(message) || ...);
+  return (message.Is<Kinds>() || ...);
 }
 
 void PassSeconds(World& world, int seconds) {

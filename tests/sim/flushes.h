@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "message/message.h"
+#include "message/forward_messages.h"
 
 namespace kindred {
 

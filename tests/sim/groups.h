@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "message/message.h"
+#include "message/forward_messages.h"
 #include "resp/reply_parser.h"
 
 namespace kindred {

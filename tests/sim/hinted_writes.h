@@ -10,7 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "message/forward_messages.h"
 #include "message/message.h"
+#include "message/record_messages.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -24,7 +26,7 @@ class HintedWrites {
 
   std::vector<std::string> Keys() const;
   uint64_t hinted() const { return hinted_; }  // how often somebody stood in
-  void OnMessage(const Message& message) { hinted_ += std::holds_alternative<Hint>(message); }
+  void OnMessage(const Message& message) { hinted_ += message.Is<Hint>(); }
 
   // `value_of`: what a plain client finds in the end. Says what is wrong; empty: nothing.
   using ValueOf = std::function<std::optional<std::string>(const std::string& key)>;

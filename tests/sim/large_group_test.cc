@@ -38,9 +38,8 @@ class LargeGroupStory {
     bool has_struck = false;
     world_.on_message = [&](const Message& message) {
       if (HasRecords(message)) sent += EncodedBytes(message);
-      const bool is_due = fault == GroupFault::kReplicasStall
-                              ? std::holds_alternative<Guarded>(message)
-                              : std::holds_alternative<GroupDecided>(message);
+      const bool is_due =
+          fault == GroupFault::kReplicasStall ? message.Is<Guarded>() : message.Is<GroupDecided>();
       if (is_due && !std::exchange(has_struck, true)) Strike(fault);
     };
     if (fault == GroupFault::kPrimaryDies) world_.SetLinkFault(primary_, Other(1), {.drops = true});
@@ -66,10 +65,7 @@ class LargeGroupStory {
   }
 
   static bool HasRecords(const Message& m) {
-    return std::holds_alternative<Guarded>(m) || std::holds_alternative<Writes>(m) ||
-           std::holds_alternative<kindred::Tell>(m) || std::holds_alternative<Nack>(m) ||
-           std::holds_alternative<GroupTell>(m) || std::holds_alternative<Replicate>(m) ||
-           std::holds_alternative<Forwarded>(m);
+    return m.Is<Guarded, Writes, kindred::Tell, Nack, GroupTell, Replicate, Forwarded>();
   }
 
   static size_t EncodedBytes(const Message& message) {

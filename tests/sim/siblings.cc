@@ -18,17 +18,17 @@ void SiblingsCheck::OnWriteReply(uint64_t event, Outcome outcome) {
 }
 
 void SiblingsCheck::OnMessage(const Message& message) {
-  if (const auto* replicate = std::get_if<Replicate>(&message)) {
+  if (const auto* replicate = message.GetIf<Replicate>()) {
     for (const Version& version : replicate->record.versions) OnVersion(version);
-  } else if (const auto* hint = std::get_if<Hint>(&message)) {
+  } else if (const auto* hint = message.GetIf<Hint>()) {
     for (const Version& version : hint->record.versions) OnVersion(version);
-  } else if (const auto* tell = std::get_if<Tell>(&message)) {
+  } else if (const auto* tell = message.GetIf<Tell>()) {
     for (const Tell::Item& item : tell->items) {
       for (const Version& version : item.record.versions) OnVersion(version);
     }
-  } else if (const auto* writes = std::get_if<Writes>(&message)) {
+  } else if (const auto* writes = message.GetIf<Writes>()) {
     for (const Guarded& write : writes->writes) OnMessage(write);
-  } else if (const auto* guarded = std::get_if<Guarded>(&message)) {
+  } else if (const auto* guarded = message.GetIf<Guarded>()) {
     for (const Guarded::Item& item : guarded->items) {
       if (item.change.what != Change::What::kPart && !item.is_marker()) {
         OnVersion(VersionOf(item.dot, item.change, item.guarded, item.renamed, item.written));

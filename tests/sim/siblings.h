@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "causal/context.h"
+#include "message/forward_messages.h"
 #include "message/message.h"
 #include "resp/reply_parser.h"
 

@@ -45,7 +45,7 @@ TEST(SlowCopy, IsStagedInsteadOfRefused) {
   }
   bool has_stalled = false;
   world.on_message = [&](const Message& message) {
-    if (has_stalled || !std::holds_alternative<Guarded>(message)) return;
+    if (has_stalled || !message.Is<Guarded>()) return;
     std::string bytes;
     EncodeMessage(message, &bytes);
     has_stalled = bytes.size() > kStallingBytes;

@@ -11,6 +11,7 @@
 #include "message/message_codec.h"
 #include "state/streams.h"
 #include "tests/cluster/info_at.h"
+#include "tests/fixtures/message_describe.h"
 #include "topology/planner.h"
 
 namespace kindred {
@@ -380,7 +381,7 @@ uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& me
                                           shared.cluster().view()->topology());
   if (stream == kNeverPassed) return at_us;
   // That a command was not run takes few words.
-  const auto* ran = std::get_if<Forwarded>(&message);
+  const auto* ran = message.GetIf<Forwarded>();
   const bool may_be_large = ran == nullptr || ran->outcome == Outcome::kDone;
   if (may_be_large && !healed_ && pieces_.Chance(0.05)) at_us += pieces_.Below(80'000);
   if (stream == kAnyOrder || !options_.pieces_keep_order) return at_us;

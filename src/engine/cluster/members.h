@@ -29,6 +29,7 @@
 
 #include "cluster/displaced_keys.h"
 #include "cluster/successor_vote.h"
+#include "message/broadcast_messages.h"
 #include "primary/primaries.h"
 #include "replica/hints.h"
 #include "replica/leases.h"

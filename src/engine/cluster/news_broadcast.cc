@@ -25,7 +25,7 @@ void NewsBroadcast::Ask(std::string question, uint64_t deadline_ms, ThenWithAnsw
 }
 
 void NewsBroadcast::Begin(const Message& message, uint64_t id, Sent sent, const Turn& turn) {
-  const bool asks_dead = std::holds_alternative<ScriptNews>(message);
+  const bool asks_dead = message.Is<ScriptNews>();
   for (Peer peer : turn.view->members()) {
     if (peer == kSelf || !turn.view->link_up(peer) || !(asks_dead || turn.view->alive(peer)))
       continue;

@@ -13,6 +13,7 @@
 #include <set>
 #include <string>
 
+#include "message/broadcast_messages.h"
 #include "message/message.h"
 #include "request/operation.h"
 

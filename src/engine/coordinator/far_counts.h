@@ -12,6 +12,7 @@
 #include <set>
 #include <vector>
 
+#include "message/keyspace_messages.h"
 #include "request/operation.h"
 #include "state/info_counters.h"
 #include "store/counts.h"

@@ -31,6 +31,7 @@
 #include "base/random.h"
 #include "coordinator/concluder.h"
 #include "loop/waits.h"
+#include "message/keyspace_messages.h"
 #include "replica/leases.h"
 #include "replica/undecided_groups.h"
 #include "request/operation.h"

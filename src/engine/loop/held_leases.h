@@ -19,8 +19,8 @@
 #include <optional>
 #include <vector>
 
-#include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 #include "replica/leases.h"
 #include "replica/record_cache.h"
 #include "replica/stripe.h"

@@ -27,6 +27,7 @@
 #include "loop/waits.h"
 #include "maintenance/kept_counter.h"
 #include "maintenance/victims.h"
+#include "message/keyspace_messages.h"
 #include "replica/key_uses.h"
 #include "request/operation.h"
 #include "routing/own_copy.h"

@@ -391,12 +391,12 @@ void Healer::OnMended(const std::string& key, KeyReader::Mended mended, const Tu
 
 void Healer::Send(Peer to, Message message) {
   const auto view = parts_.cluster.view();
-  std::visit(
-      [&view](auto& m) {
-        if constexpr (requires { m.at_epoch; }) m.at_epoch = view->epoch();
-        if constexpr (requires { m.fills; }) m.fills = view->has_to_fill();
-      },
-      message);
+  if (auto* digests = message.GetIf<DigestAsk>()) {
+    digests->at_epoch = view->epoch();
+    digests->fills = view->has_to_fill();
+  } else {
+    message.Get<RangeAsk>().at_epoch = view->epoch();
+  }
   parts_.out.sends.push_back({to, loop_, std::move(message)});
 }
 

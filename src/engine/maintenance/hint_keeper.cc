@@ -121,7 +121,7 @@ void HintKeeper::DeliverHere(Hints::Due due, const Turn& turn) {
   const bool stays = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(due.key)).Stays(kSelf);
   if (entry == nullptr || !stays || !parts_.hints.Has(due.key)) return;
   const Replicate copy{0, due.key, std::move(due.record), parts_.clock.Peek(turn.now_ms)};
-  if (std::holds_alternative<Ack>(parts_.loader.TakeCopy(stripe, *entry, copy, turn).message)) {
+  if (parts_.loader.TakeCopy(stripe, *entry, copy, turn).message.Is<Ack>()) {
     parts_.hints.Drop(parts_.cluster.self_id(), due.key, due.number);
   }
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "loop/waits.h"
+#include "message/range_messages.h"
 #include "repair/pacer.h"
 #include "request/settings.h"
 #include "state/dot_clock.h"

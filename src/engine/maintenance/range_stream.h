@@ -33,6 +33,7 @@
 #include <vector>
 
 #include "loop/waits.h"
+#include "message/range_messages.h"
 #include "repair/pacer.h"
 #include "request/settings.h"
 #include "state/cluster_state.h"

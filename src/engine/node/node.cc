@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fmt/format.h"
+#include "message/all_messages.h"
 #include "replica/valid_messages.h"
 #include "resp/reply_parser.h"
 #include "state/kept_wishes.h"
@@ -205,7 +206,7 @@ Peer Node::RouteOf(std::string_view key) {
 void Node::OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms) {
   if (!IsValidMessage(message)) return;
   // A report comes unasked, so it does not show that the peer gets what this node sends.
-  if (link == 0 && !std::holds_alternative<LinkReport>(message)) {
+  if (link == 0 && !message.Is<LinkReport>()) {
     shared_.cluster().OnHeard(from, loop_, now_ms);
     timings_.NoteHeard(from, now_ms);
   }
@@ -240,7 +241,7 @@ constexpr bool IsForMembers = requires(M m) {
 // question waits here.
 void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn) {
   bool is_early = false;
-  const bool is_of_epoch = std::visit(
+  const bool is_of_epoch = Visit(
       [&]<typename M>(const M& m) {
         if constexpr (requires { m.of_epoch; }) is_early = m.of_epoch > turn.view->dealt_epoch();
         if constexpr (requires { m.at_epoch; }) is_early = m.at_epoch > turn.view->epoch();
@@ -257,128 +258,128 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
     early_.Keep({from, link, until_ms, std::move(message)}, turn.view->epoch());
   }
   if (!is_of_epoch) return timings_.Probe(from, turn);
-  std::visit(
-      Overloaded{
-          [&](Ask& m) { OnAskMessage(from, link, m, turn); },
-          [&](StepAsk& m) { step_joiner_.OnAsk(from, link, m, turn); },
-          [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
-          [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
-          [&](Lease& m) { OnLease(from, std::move(m), turn); },
-          [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
-          [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
-          [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
-          [&](GroupDecided& m) { OnGroupDecided(m, turn); },
-          [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
-          [&](GroupTell& m) {
-            WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
-          },
-          [&](HistoryAsk& m) { AnswerLink(link, {shared_.stripes().history().OnAsk(m)}, turn); },
-          [&](HistoryTell& m) { shared_.stripes().history().OnTell(m, turn.now_ms); },
-          [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
-          [&](Tell& m) {
-            for (const Tell::Item& item : m.items)
-              shared_.flushes().Learn(item.db, item.flushed, turn);
-            if ((m.id & kRoundBit) == 0) {
-              if (router_.site_barrier().OnTell(from, m, turn)) return;
-              return reader_.OnTell(from, std::move(m), turn);
-            }
-            WithPrimary(m.id, [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
-          },
-          [&](Prepared& m) {
-            WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
-          },
-          [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-          [&](Writes& m) { OnWrites(from, link, std::move(m), turn); },
-          [&](Ack& m) { OnAck(from, m, turn); },
-          [&](Acks& m) {
-            for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);
-          },
-          [&](Nack& m) {
-            shared_.flushes().Learn(m.db, m.flushed, turn);
-            if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
-            WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
-          },
-          [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
-          [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
-          [&](Relayed<Verdict>& m) {
-            const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
-            if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
-          },
-          [&](LinkReport& m) { link_watcher_.OnReport(from, std::move(m), turn); },
-          [&](Heartbeat& m) {
-            link_watcher_.OnHeartbeat(from, link, turn);
-            members_.OnMessage(from, link, std::move(m), turn);
-          },
-          [&](ClusterVersion& m) { shared_.cluster().OnClusterVersion(from, m.version); },
-          [&](HeartbeatSeen& m) {
-            link_watcher_.OnHeartbeatSeen(from, m, turn);
-            members_.OnMessage(from, link, std::move(m), turn);
-          },
-          [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
-          [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
-          [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
-          [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
-          [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
-          [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
-          [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
-          [&](CountTell& m) {
-            keyspace_.OnCountTell(from, m, turn);
-            far_counts_.OnCountTell(from, m);
-          },
-          [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
-          [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
-          [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
-          [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
-          [&](RangeRead& m) {
-            if (link != 0) range_source_.OnRangeRead(link, m, turn);
-          },
-          [&](RangeFrame& m) { healer_.OnRangeFrame(from, std::move(m), turn); },
-          [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
-          [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
-          [&](ReportAsk& m) {
-            if (!turn.view->IsMember(from)) return;
-            turn.out->answers.push_back(
-                {link, 0, ReportTell{m.id, shared_.report(m.question, true, turn.now_ms)}});
-          },
-          [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
-          [&](SnapshotFreeze& m) {
-            if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
-          },
-          [&](SnapshotRead& m) {
-            if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
-          },
-          [&](SnapshotTell& m) { snapshot_rounds_.OnTell(from, std::move(m), turn); },
-          [&](SnapshotKeep& m) { shared_.snapshots().OnKeep(m, turn.now_ms); },
-          [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
-          [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
-          [&](Settle& m) { settler_.OnSettle(m, turn); },
-          [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
-          [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
-          [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
-          [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
-          [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
-          [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
-          [&](Flush& m) {
-            // Without a link it would pass for this node's own, whose time is not checked.
-            if (link != 0) keyspace_.OnFlush(link, m, turn);
-          },
-          [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
-          [&](Audience& m) {
-            TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
-            if (m.anew) shared_.events().ForgetCopies(turn);
-            if (m.IsNothing()) return;
-            turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
-          },
-          [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
-          [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
-          [&](Published& m) {
-            EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
-                                      : publisher_.OnPublished(from, m, turn.out);
-          },
-          [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
-          [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
-      },
-      message);
+  Visit(Overloaded{
+            [&](Ask& m) { OnAskMessage(from, link, m, turn); },
+            [&](StepAsk& m) { step_joiner_.OnAsk(from, link, m, turn); },
+            [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
+            [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
+            [&](Lease& m) { OnLease(from, std::move(m), turn); },
+            [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
+            [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
+            [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
+            [&](GroupDecided& m) { OnGroupDecided(m, turn); },
+            [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
+            [&](GroupTell& m) {
+              WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });
+            },
+            [&](HistoryAsk& m) { AnswerLink(link, {shared_.stripes().history().OnAsk(m)}, turn); },
+            [&](HistoryTell& m) { shared_.stripes().history().OnTell(m, turn.now_ms); },
+            [&](Verdict& m) { concluder_.OnVerdict(m, turn); },
+            [&](Tell& m) {
+              for (const Tell::Item& item : m.items)
+                shared_.flushes().Learn(item.db, item.flushed, turn);
+              if ((m.id & kRoundBit) == 0) {
+                if (router_.site_barrier().OnTell(from, m, turn)) return;
+                return reader_.OnTell(from, std::move(m), turn);
+              }
+              WithPrimary(m.id,
+                          [&](Primary& primary) { primary.OnTell(from, std::move(m), turn); });
+            },
+            [&](Prepared& m) {
+              WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
+            },
+            [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
+            [&](Writes& m) { OnWrites(from, link, std::move(m), turn); },
+            [&](Ack& m) { OnAck(from, m, turn); },
+            [&](Acks& m) {
+              for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);
+            },
+            [&](Nack& m) {
+              shared_.flushes().Learn(m.db, m.flushed, turn);
+              if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
+              WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
+            },
+            [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
+            [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
+            [&](Relayed<Verdict>& m) {
+              const Peer to = turn.view->PeerNumbered(m.to).value_or(kSelf);
+              if (to != kSelf) turn.out->sends.push_back({to, loop_, std::move(m.message)});
+            },
+            [&](LinkReport& m) { link_watcher_.OnReport(from, std::move(m), turn); },
+            [&](Heartbeat& m) {
+              link_watcher_.OnHeartbeat(from, link, turn);
+              members_.OnMessage(from, link, std::move(m), turn);
+            },
+            [&](ClusterVersion& m) { shared_.cluster().OnClusterVersion(from, m.version); },
+            [&](HeartbeatSeen& m) {
+              link_watcher_.OnHeartbeatSeen(from, m, turn);
+              members_.OnMessage(from, link, std::move(m), turn);
+            },
+            [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
+            [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
+            [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
+            [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
+            [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
+            [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
+            [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
+            [&](CountTell& m) {
+              keyspace_.OnCountTell(from, m, turn);
+              far_counts_.OnCountTell(from, m);
+            },
+            [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
+            [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
+            [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
+            [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
+            [&](RangeRead& m) {
+              if (link != 0) range_source_.OnRangeRead(link, m, turn);
+            },
+            [&](RangeFrame& m) { healer_.OnRangeFrame(from, std::move(m), turn); },
+            [&](ScriptNews& m) { script_library_.OnNews(from, link, m, turn); },
+            [&](ScriptNewsHeard& m) { broadcast_.OnHeard(from, m, turn); },
+            [&](ReportAsk& m) {
+              if (!turn.view->IsMember(from)) return;
+              turn.out->answers.push_back(
+                  {link, 0, ReportTell{m.id, shared_.report(m.question, true, turn.now_ms)}});
+            },
+            [&](ReportTell& m) { broadcast_.OnTell(from, m, turn); },
+            [&](SnapshotFreeze& m) {
+              if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+            },
+            [&](SnapshotRead& m) {
+              if (link != 0) snapshot_rounds_.OnAsk(link, m, turn);
+            },
+            [&](SnapshotTell& m) { snapshot_rounds_.OnTell(from, std::move(m), turn); },
+            [&](SnapshotKeep& m) { shared_.snapshots().OnKeep(m, turn.now_ms); },
+            [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
+            [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
+            [&](Settle& m) { settler_.OnSettle(m, turn); },
+            [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
+            [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
+            [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
+            [&](FoundTell& m) { seeker_.OnMessage(from, m, turn); },
+            [&](GossipAsk& m) { gossiper_.OnMessage(from, link, m, turn); },
+            [&](GossipTell& m) { gossiper_.OnMessage(from, m, turn); },
+            [&](Flush& m) {
+              // Without a link it would pass for this node's own, whose time is not checked.
+              if (link != 0) keyspace_.OnFlush(link, m, turn);
+            },
+            [&](Flushed& m) { keyspace_.OnFlushed(from, m, turn); },
+            [&](Audience& m) {
+              TakeAudience(shared_.channels(), shared_.cluster(), shared_.store(), from, m);
+              if (m.anew) shared_.events().ForgetCopies(turn);
+              if (m.IsNothing()) return;
+              turn.out->answers.push_back({link, 0, AudienceSeen{m.id}});
+            },
+            [&](AudienceSeen& m) { announcer_.OnSeen(from, m, turn.out); },
+            [&](Publish& m) { OnPublishMessage(from, link, std::move(m), turn); },
+            [&](Published& m) {
+              EventDelivery::Owns(m.id) ? shared_.events().delivery().OnPublished(from, m.id)
+                                        : publisher_.OnPublished(from, m, turn.out);
+            },
+            [&](KeysChanged& m) { turn.out->changed.push_back(std::move(m)); },
+            [&](auto& m) { members_.OnMessage(from, link, std::move(m), turn); },
+        },
+        message);
 }
 
 template <typename Act>

@@ -96,9 +96,9 @@ void Node::LookAhead(std::span<const Message> messages) {
     if (SplitRecordKey(key).has_value()) ahead.Add(now.VnodeOfRecordKey(key), key);
   };
   for (const Message& message : messages) {
-    add_first(std::get_if<Guarded>(&message));
-    add_first(std::get_if<Ask>(&message));
-    const auto* forward = std::get_if<Forward>(&message);
+    add_first(message.GetIf<Guarded>());
+    add_first(message.GetIf<Ask>());
+    const auto* forward = message.GetIf<Forward>();
     if (forward == nullptr || forward->commands.empty()) continue;
     const Forward::Command& command = forward->commands.front();
     if (command.args.size() < 2) continue;

@@ -84,7 +84,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   if (!held.has_value()) return;
   const Rules& rules = shared_.settings().rules;
   Answered answered = OnAsk(stripe, held->entries(), ask, GroupFormatsOf(*turn.view, rules));
-  Tell& tell = std::get<Tell>(answered.message);
+  Tell& tell = answered.message.Get<Tell>();
   tell.clock = shared_.clock().Peek(turn.now_ms);
   if (ask.hints) {
     const Hints::Told kept = shared_.hints().Of(keys.front());
@@ -174,7 +174,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
                 {rules.grants, rules.guard}, GroupFormatsOf(*turn.view, rules));
   if (answered.taken && expires) shared_.counters().NoteExpired();
   if (answered.taken && standing.has_value()) {
-    std::get<Ack>(answered.message).standing = shared_.changes().StandingFor(from);
+    answered.message.Get<Ack>().standing = shared_.changes().StandingFor(from);
     // What shows is the same here and at the writer.
     CachedRecord* entry = held->entries().front();
     if (shows)
@@ -200,8 +200,7 @@ void Node::OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn) {
   }
   for (size_t i = first_answer; !shared_.settings().rules.ack_only_taken && i < answers.size();
        ++i) {
-    if (const Nack* nack = std::get_if<Nack>(&answers[i].message))
-      answers[i].message = Ack{nack->id};
+    if (const Nack* nack = answers[i].message.GetIf<Nack>()) answers[i].message = Ack{nack->id};
   }
   MergeAcks(link, first_answer, &answers);
 }

@@ -15,7 +15,7 @@
 #include <memory>
 #include <vector>
 
-#include "message/message.h"
+#include "message/record_messages.h"
 #include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "replica/replica.h"

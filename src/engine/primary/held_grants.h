@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 #include "primary/primary_parts.h"
 #include "replica/stripe.h"
 #include "request/operation.h"

@@ -11,8 +11,9 @@
 #include <vector>
 
 #include "history/history_entry.h"
-#include "message/message.h"
+#include "message/forward_messages.h"
 #include "message/outbox.h"
+#include "message/retry_messages.h"
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
 #include "request/cluster_view.h"

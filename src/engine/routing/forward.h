@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "command/table.h"
-#include "message/message.h"
+#include "message/forward_messages.h"
 #include "routing/job.h"
 
 namespace kindred {

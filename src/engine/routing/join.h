@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "command/parts.h"
-#include "message/message.h"
+#include "message/forward_messages.h"
 
 namespace kindred {
 

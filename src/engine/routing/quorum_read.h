@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
-#include "message/message.h"
+#include "message/record_messages.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
 #include "request/operation.h"

@@ -48,8 +48,7 @@ bool ReadRepair::Fill(const Record& merged, const Turn& turn) {
   // If it has to be loaded the next try finds it.
   CachedRecord* entry = parts_.loader.FindOrDefer(stripe_, key_, [] { return [](const Turn&) {}; });
   if (entry == nullptr) return false;
-  return std::holds_alternative<Ack>(
-      parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message);
+  return parts_.loader.TakeCopy(stripe_, *entry, CopyOf(merged, turn), turn).message.Is<Ack>();
 }
 
 }  // namespace kindred

@@ -82,7 +82,7 @@ void SiteBarrier::AskSelf(Poll& poll, const Ask& ask) {
   CachedRecord* const entry = stripe.Find(poll.group.key);
   if (entry == nullptr) return loader_.Load(stripe, poll.group.key);
   const Answered answered = OnAsk(stripe, std::span(&entry, 1), ask);
-  if (!ShowsGroup(std::get<Tell>(answered.message), poll.group.time)) return;
+  if (!ShowsGroup(answered.message.Get<Tell>(), poll.group.time)) return;
   poll.shown.push_back(kSelf);
   poll.waiter->after = std::max(poll.waiter->after, answered.after);
 }

@@ -10,7 +10,7 @@
 #include <map>
 #include <mutex>
 
-#include "message/message.h"
+#include "message/snapshot_messages.h"
 #include "request/settings.h"
 #include "store/store.h"
 

@@ -22,8 +22,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/hybrid_clock.h"
 #include "causal/dot.h"
-#include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 #include "request/settings.h"
 #include "store/store.h"
 

@@ -8,7 +8,7 @@
 #define KINDRED_STATE_KEPT_WISHES_H_
 
 #include "channels/channel_directory.h"
-#include "message/message.h"
+#include "message/channel_messages.h"
 #include "state/cluster_state.h"
 
 namespace kindred {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "message/message.h"
+#include "message/gossip_messages.h"
 
 namespace kindred {
 

@@ -30,8 +30,8 @@
 #include <utility>
 #include <vector>
 
-#include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 #include "request/cluster_view.h"
 
 namespace kindred {

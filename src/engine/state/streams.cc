@@ -31,28 +31,20 @@ Stream StreamOfCommands(const Forward& forward, const CommandTable& commands,
 
 Stream StreamOf(const Message& request, const CommandTable& commands, const Stripes& stripes,
                 const Topology& topology) {
-  const Ask* ask = std::get_if<Ask>(&request);
-  if (ask != nullptr && !ask->primary.has_value()) return kAnyOrder;
-  if (std::holds_alternative<HistoryAsk>(request)) return kAnyOrder;
-  return std::visit(
-      [&]<typename M>(const M& m) -> Stream {
-        if constexpr (std::is_same_v<M, Forward>) {
-          return StreamOfCommands(m, commands, topology);
-        } else if constexpr (std::is_same_v<M, Relayed<Forward>>) {
-          return StreamOfCommands(m.message, commands, topology);
-        } else if constexpr (std::is_same_v<M, Publish>) {
-          return kOfPublished;
-        } else if constexpr (std::is_same_v<M, Prepare>) {
-          return stripes.IndexOf(m.items.at(0).vnode);
-        } else if constexpr (std::is_same_v<M, Guarded> || std::is_same_v<M, Ask>) {
-          return stripes.IndexOf(VnodeOf(m.items.at(0).key, topology));
-        } else if constexpr (requires { m.key; }) {
-          return stripes.IndexOf(VnodeOf(m.key, topology));
-        } else {
-          return kNeverPassed;
-        }
-      },
-      request);
+  const auto of_key = [&](std::string_view key) { return stripes.IndexOf(VnodeOf(key, topology)); };
+  if (const auto* m = request.GetIf<Ask>())
+    return m->primary.has_value() ? of_key(m->items.at(0).key) : kAnyOrder;
+  if (const auto* m = request.GetIf<Forward>()) return StreamOfCommands(*m, commands, topology);
+  if (const auto* m = request.GetIf<Relayed<Forward>>())
+    return StreamOfCommands(m->message, commands, topology);
+  if (const auto* m = request.GetIf<Guarded>()) return of_key(m->items.at(0).key);
+  if (const auto* m = request.GetIf<Prepare>()) return stripes.IndexOf(m->items.at(0).vnode);
+  if (const auto* m = request.GetIf<Replicate>()) return of_key(m->key);
+  if (const auto* m = request.GetIf<Hint>()) return of_key(m->key);
+  if (const auto* m = request.GetIf<GroupDecided>()) return of_key(m->key);
+  if (const auto* m = request.GetIf<GroupAsk>()) return of_key(m->key);
+  if (request.Is<HistoryAsk>()) return kAnyOrder;
+  return request.Is<Publish>() ? kOfPublished : kNeverPassed;
 }
 
 }  // namespace kindred

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "command/row.h"
-#include "message/message.h"
+#include "message/channel_messages.h"
 
 namespace kindred {
 

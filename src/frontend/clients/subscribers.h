@@ -24,6 +24,7 @@
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
 #include "clients/mailbox.h"
+#include "message/channel_messages.h"
 #include "message/message.h"
 
 namespace kindred {

@@ -26,7 +26,7 @@
 #include "clients/clients.h"
 #include "clients/joined_changes.h"
 #include "clients/subscribers.h"
-#include "message/message.h"
+#include "message/channel_messages.h"
 
 namespace kindred {
 

@@ -26,7 +26,7 @@
 #include "absl/container/node_hash_map.h"
 #include "channels/channel_directory.h"
 #include "clients/clients.h"
-#include "message/message.h"
+#include "message/channel_messages.h"
 
 namespace kindred {
 

@@ -2,13 +2,16 @@
 
 #include <utility>
 
+#include "message/channel_messages.h"
+#include "message/gossip_messages.h"
+
 namespace kindred {
 
 bool LinkDemand::Lets(const Message& message, uint64_t now_ms) {
   // That nobody subscribes to anything is news only to who may have been told otherwise.
-  const auto* audience = std::get_if<Audience>(&message);
-  const bool is_news = audience != nullptr ? !audience->IsNothing() || used_ms_ != 0
-                                           : !std::holds_alternative<Heartbeat>(message);
+  const auto* audience = message.GetIf<Audience>();
+  const bool is_news =
+      audience != nullptr ? !audience->IsNothing() || used_ms_ != 0 : !message.Is<Heartbeat>();
   if (is_news) used_ms_ = now_ms;
   if (state_ == State::kDialed) return true;
   if (is_news && waiting_.size() < kWaitingMax) {

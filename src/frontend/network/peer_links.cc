@@ -22,12 +22,8 @@ constexpr std::string_view kRunsOnCopy = "so this one runs on a copy of its dire
 // What passes between nodes that have nothing to do: heartbeats, gossip, and grants that are
 // renewed.
 bool IsRoutine(const Message& message) {
-  return std::holds_alternative<Heartbeat>(message) ||
-         std::holds_alternative<HeartbeatSeen>(message) ||
-         std::holds_alternative<ClusterVersion>(message) ||
-         std::holds_alternative<MarkNews>(message) || std::holds_alternative<GossipAsk>(message) ||
-         std::holds_alternative<GossipTell>(message) || std::holds_alternative<Prepare>(message) ||
-         std::holds_alternative<Prepared>(message);
+  return message.Is<Heartbeat, HeartbeatSeen, ClusterVersion, MarkNews, GossipAsk, GossipTell,
+                    Prepare, Prepared>();
 }
 
 // A turn touches few links, and most of them many times.

@@ -8,7 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "message/message.h"
+#include "message/forward_messages.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

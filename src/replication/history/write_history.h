@@ -20,6 +20,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "history/history_entry.h"
+#include "message/retry_messages.h"
 
 namespace kindred {
 

@@ -36,7 +36,7 @@
 #include <vector>
 
 #include "base/rule.h"
-#include "message/message.h"
+#include "message/gossip_messages.h"
 
 namespace kindred {
 

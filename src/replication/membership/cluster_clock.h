@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-#include "message/message.h"
+#include "message/gossip_messages.h"
 #include "message/outbox.h"
 
 namespace kindred {

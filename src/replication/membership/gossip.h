@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "membership/arrival_times.h"
-#include "message/message.h"
+#include "message/gossip_messages.h"
 
 namespace kindred {
 

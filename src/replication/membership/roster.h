@@ -16,7 +16,7 @@
 #include <string_view>
 #include <utility>
 
-#include "message/message.h"
+#include "message/gossip_messages.h"
 
 namespace kindred {
 

@@ -31,7 +31,7 @@
 #include <string>
 #include <string_view>
 
-#include "message/message.h"
+#include "message/topology_messages.h"
 #include "topology/topology.h"
 
 namespace kindred {

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "message/message.h"
+
 namespace kindred {
 
 // What a client subscribes to. A pattern is a glob over channels. Shard channels are apart: neither
@@ -60,6 +62,12 @@ struct KeysChanged {
   bool all = false;     // all keys, or nobody knows which
   std::vector<std::string> keys = {};
 };
+
+KINDRED_MESSAGE_TYPE(Audience, 39);
+KINDRED_MESSAGE_TYPE(AudienceSeen, 40);
+KINDRED_MESSAGE_TYPE(Publish, 41);
+KINDRED_MESSAGE_TYPE(Published, 42);
+KINDRED_MESSAGE_TYPE(KeysChanged, 45);
 
 }  // namespace kindred
 

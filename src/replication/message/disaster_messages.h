@@ -1,5 +1,5 @@
 // What nodes say about disks that went back in time (rollback/rollback_guard.h), and about changes
-// of the topology that cannot wait for the quorums of keys; since version 29. What
+// of the topology that cannot wait for the quorums of keys. What
 // message/message.h says of all messages holds here.
 #ifndef KINDRED_MESSAGE_DISASTER_MESSAGES_H_
 #define KINDRED_MESSAGE_DISASTER_MESSAGES_H_
@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "message/message.h"
 
 namespace kindred {
 
@@ -58,6 +60,10 @@ struct GiveUpTell {
   uint64_t id = 0;
   std::string reached;  // the id of one of them; empty: none
 };
+
+KINDRED_MESSAGE_TYPE(MarkNews, 80);
+KINDRED_MESSAGE_TYPE(GiveUpAsk, 83);
+KINDRED_MESSAGE_TYPE(GiveUpTell, 84);
 
 }  // namespace kindred
 

@@ -1,7 +1,7 @@
 // The byte forms of messages. One message:
 //
-//   [type u8 = index in Message][fields, in the order of the struct]
-//   [type u8 = index + 128][fields][extension]       if that is set (message_fields.h)
+//   [type u8 = kMessageType][fields, in the order of the struct]
+//   [type u8 = kMessageType + 128][fields][extension]    if that is set (message_fields.h)
 //
 // integers as varints, strings with their length before them. A link's frame holds a turn's
 // messages:
@@ -26,10 +26,6 @@ void EncodeMessage(const Message& message, std::string* out);
 // Takes one message from `reader`. False if the bytes are no message; the link is to be closed
 // then.
 bool DecodeMessage(ByteReader& reader, Message* message);
-
-// A short readable line for golden scripts and debug logs, such as `Guarded k base={A:5} dot=A:7
-// string "v"`.
-std::string Describe(const Message& message);
 
 }  // namespace kindred
 

@@ -5,9 +5,9 @@
 // message gets a field. For message_codec.cc and message_describe.cc; field_codec.h explains the
 // verbs.
 
+#include "message/all_messages.h"
 #include "message/disaster_fields.h"
 #include "message/field_codec.h"
-#include "message/message.h"
 #include "message/node_fields.h"
 
 namespace kindred {

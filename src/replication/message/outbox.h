@@ -11,7 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "message/channel_messages.h"
+#include "message/forward_messages.h"
 #include "message/message.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

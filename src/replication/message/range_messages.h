@@ -1,4 +1,4 @@
-// The messages of a range stream (maintenance/range_stream.h); since version 29. What
+// The messages of a range stream (maintenance/range_stream.h). What
 // message/message.h says of all holds here.
 #ifndef KINDRED_MESSAGE_RANGE_MESSAGES_H_
 #define KINDRED_MESSAGE_RANGE_MESSAGES_H_
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "causal/record.h"
+#include "message/message.h"
 
 namespace kindred {
 
@@ -38,6 +39,9 @@ struct RangeFrame {
   uint32_t pace = 0;                  // Pacer::percent of the replica
   uint64_t at_epoch = 0;
 };
+
+KINDRED_MESSAGE_TYPE(RangeRead, 78);
+KINDRED_MESSAGE_TYPE(RangeFrame, 79);
 
 }  // namespace kindred
 

@@ -1,5 +1,4 @@
-// What nodes exchange so that a retried write is applied once (history/write_history.h). Since
-// version 29.
+// What nodes exchange so that a retried write is applied once (history/write_history.h).
 #ifndef KINDRED_MESSAGE_RETRY_MESSAGES_H_
 #define KINDRED_MESSAGE_RETRY_MESSAGES_H_
 
@@ -8,6 +7,7 @@
 #include <vector>
 
 #include "causal/dot.h"
+#include "message/message.h"
 
 namespace kindred {
 
@@ -28,6 +28,9 @@ struct HistoryAsk {
 struct HistoryTell {
   std::vector<std::string> entries;  // HistoryEntry::Encode
 };
+
+KINDRED_MESSAGE_TYPE(HistoryAsk, 76);
+KINDRED_MESSAGE_TYPE(HistoryTell, 77);
 
 }  // namespace kindred
 

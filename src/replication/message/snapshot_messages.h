@@ -1,11 +1,13 @@
 // The messages by which a node takes and reads a snapshot of the cluster
-// (snapshot/cluster_snapshot.h); since version 27. What message/message.h says of all holds here.
+// (snapshot/cluster_snapshot.h). What message/message.h says of all holds here.
 #ifndef KINDRED_MESSAGE_SNAPSHOT_MESSAGES_H_
 #define KINDRED_MESSAGE_SNAPSHOT_MESSAGES_H_
 
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "message/message.h"
 
 namespace kindred {
 
@@ -48,6 +50,11 @@ struct SnapshotKeep {
   uint64_t snapshot = 0;
   bool keeps = false;
 };
+
+KINDRED_MESSAGE_TYPE(SnapshotFreeze, 69);
+KINDRED_MESSAGE_TYPE(SnapshotRead, 70);
+KINDRED_MESSAGE_TYPE(SnapshotTell, 71);
+KINDRED_MESSAGE_TYPE(SnapshotKeep, 72);
 
 }  // namespace kindred
 

@@ -6,7 +6,7 @@
 namespace kindred {
 
 bool WriteBundle::Add(Message& message) {
-  auto* write = std::get_if<Guarded>(&message);
+  auto* write = message.GetIf<Guarded>();
   if (write == nullptr || !write->concluded.empty()) return false;
   size_t bytes = write->history.size() + write->decision.size();
   for (const Guarded::Item& item : write->items) {
@@ -29,7 +29,7 @@ Message WriteBundle::Take() {
 void MergeAcks(LinkId link, size_t from, std::vector<Outbox::Answer>* answers) {
   std::vector<std::pair<Acks, uint64_t>> merged;
   const auto merge = [&](const Outbox::Answer& answer) {
-    const Ack* ack = std::get_if<Ack>(&answer.message);
+    const Ack* ack = answer.message.GetIf<Ack>();
     if (ack == nullptr || answer.link != link) return false;
     auto same = std::ranges::find_if(merged, [ack](const auto& each) {
       return each.first.heard == ack->heard && each.first.standing == ack->standing;

@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <vector>
 
+#include "message/forward_messages.h"
 #include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 
@@ -19,7 +21,7 @@ class WriteBundle {
   // it MayPass.
   bool Add(Message& message);
   // It has no order with writes (state/streams.h).
-  static bool MayPass(const Message& message) { return std::holds_alternative<Forward>(message); }
+  static bool MayPass(const Message& message) { return message.Is<Forward>(); }
 
   bool empty() const { return writes_.empty(); }
   bool is_full() const { return writes_.size() >= kWritesMax; }

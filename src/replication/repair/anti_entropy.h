@@ -33,6 +33,7 @@
 
 #include "message/message.h"
 #include "message/outbox.h"
+#include "message/repair_messages.h"
 #include "repair/key_ranges.h"
 
 namespace kindred {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "message/message.h"
+#include "message/repair_messages.h"
 
 namespace kindred {
 

@@ -22,8 +22,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
-#include "message/message.h"
 #include "message/outbox.h"
+#include "message/record_messages.h"
 #include "replica/missed_writes.h"
 
 namespace kindred {

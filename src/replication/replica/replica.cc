@@ -60,7 +60,7 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   const bool has_base = !needs_base || entry.record.context == item.base;
   if (takes && has_base && item.change.Complete(Newest(entry.record))) return {};
   Answered refusal = Refuse(stripe, entry, guarded.id, clock);
-  Nack& nack = std::get<Nack>(refusal.message);
+  Nack& nack = refusal.message.Get<Nack>();
   nack.lacks_base = takes;
   nack.holder_is_another = !stripe.grants().Of(vnode).Allows(item.dot.actor, item.dot.time);
   for (const UndecidedGroup& group : UnknownGroups(stripe, entry, item.base, guarded.concluded))

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "message/message.h"
+#include "message/record_messages.h"
 #include "replica/stripe.h"
 
 namespace kindred {

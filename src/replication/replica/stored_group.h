@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "message/message.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

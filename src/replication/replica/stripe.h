@@ -21,7 +21,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "causal/record.h"
 #include "merkle/slot_digests.h"
-#include "message/message.h"
+#include "message/record_messages.h"
+#include "message/repair_messages.h"
 #include "replica/grants.h"
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
@@ -30,6 +31,7 @@
 #include "replica/watched_keys.h"
 #include "store/keys.h"
 #include "store/store.h"
+#include "topology/topology.h"
 #include "value/value.h"
 
 namespace kindred {

@@ -25,7 +25,7 @@
 #include <string_view>
 #include <vector>
 
-#include "message/message.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

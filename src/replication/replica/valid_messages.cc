@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/hybrid_clock.h"
+#include "message/all_messages.h"
 #include "replica/stored_entries.h"
 #include "replica/undecided_groups.h"
 
@@ -115,7 +116,7 @@ bool HasValidFields(const auto&) { return true; }
 }  // namespace
 
 bool IsValidMessage(const Message& message) {
-  return std::visit([](const auto& m) { return HasValidFields(m); }, message);
+  return Visit([](const auto& m) { return HasValidFields(m); }, message);
 }
 
 bool HasValidItems(const Guarded& group) {

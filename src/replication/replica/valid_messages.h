@@ -8,6 +8,7 @@
 #define KINDRED_REPLICA_VALID_MESSAGES_H_
 
 #include "message/message.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "causal/record.h"
-#include "message/message.h"
+#include "message/record_messages.h"
 
 namespace kindred {
 

@@ -26,7 +26,7 @@ class ReplaceTest : public NodeFixture {
   }
   std::string Told() {
     for (const Outbox::Answer& answer : ServeDisk().answers) {
-      const auto* tell = std::get_if<JoinTell>(&answer.message);
+      const auto* tell = answer.message.GetIf<JoinTell>();
       if (tell != nullptr && answer.link == 99) return tell->error.empty() ? "ok" : tell->error;
     }
     return "nothing";

@@ -402,7 +402,7 @@ TEST_F(FlushFromManyLoopsTest, NothingOvertakesItOnAnotherLoopsLink) {
   Submit({"FLUSHALL"}, &reply);
   std::set<std::pair<Peer, uint32_t>> links;
   for (const Outbox::Send& send : node_->outbox().sends) {
-    if (std::holds_alternative<Flush>(send.message)) links.insert({send.to, send.lane});
+    if (send.message.Is<Flush>()) links.insert({send.to, send.lane});
   }
   EXPECT_EQ(links.size(), 2u * 3u);
 }

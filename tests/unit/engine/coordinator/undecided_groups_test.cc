@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "base/check.h"
@@ -29,7 +28,7 @@ class GroupsOfUnknownOutcome : public ThreeNodesGroups {
     Receive(1, Ask{5, {{record_key}}});
     const Outbox out = ServeDisk();
     CHECK(out.answers.size() == 1);
-    return std::get<Tell>(out.answers[0].message);
+    return out.answers[0].message.Get<Tell>();
   }
   void TimeOut() {
     now_ms_ += 1100;
@@ -51,7 +50,7 @@ TEST_F(GroupsOfUnknownOutcome, AreInAPageOfAScanAlsoIfTheyAreShownWhileItIsRead)
   const uint64_t ticket = node_->outbox().scans.back().ticket;
   Receive(1, GroupDecided{written_.items[0].key, written_.items[0].dot, {}});
   node_->OnScanned(ticket, Page(), now_ms_);  // as the store was before
-  EXPECT_EQ(std::get<ScanTell>(node_->outbox().answers.back().message).items.size(), 2u);
+  EXPECT_EQ(node_->outbox().answers.back().message.Get<ScanTell>().items.size(), 2u);
 }
 
 TEST_F(GroupsOfUnknownOutcome, AreForgottenWhenAllHaveRefusedThem) {
@@ -261,7 +260,7 @@ TEST_F(GroupsOfOthers, AreToldToAPrimaryTogetherWithWhetherItHasTheGrant) {
     Receive(1, Ask{6, {{group_.items[0].key}}, false, actor});
     const Outbox out = ServeDisk();
     ASSERT_EQ(out.answers.size(), 1u);
-    const auto& tell = std::get<Tell>(out.answers[0].message);
+    const auto& tell = out.answers[0].message.Get<Tell>();
     EXPECT_EQ(tell.not_granted, actor == 98);
     EXPECT_EQ(tell.undecided.size(), 1u);
   }

@@ -65,7 +65,7 @@ TEST_F(LeasesForOthers, WhoAsksToBeInStepIsToldUnderWhoseGrantItWouldBe) {
     answers_.clear();
     Send(kNear, Ask{1, {{RecordKeyOf(key)}}, wanted});
     ASSERT_EQ(answers_.size(), 1u);
-    const auto step = std::get<Tell>(answers_[0].message).step;
+    const auto step = answers_[0].message.Get<Tell>().step;
     ASSERT_EQ(step.has_value(), wanted);
     if (!wanted) continue;
     EXPECT_EQ(step->standing, shared_->changes().StandingFor(kNear));

@@ -138,9 +138,9 @@ TEST_F(HeldLease, IsNoReasonToWaitForItsDisk) {
   Receive(kFar, guarded);
   const auto& answers = node_->outbox().answers;
   ASSERT_EQ(answers.size(), 2u);
-  EXPECT_TRUE(std::get<Ack>(answers[0].message).heard);
+  EXPECT_TRUE(answers[0].message.Get<Ack>().heard);
   EXPECT_EQ(answers[0].after, 0u);
-  EXPECT_FALSE(std::get<Ack>(answers[1].message).heard);
+  EXPECT_FALSE(answers[1].message.Get<Ack>().heard);
   EXPECT_GT(answers[1].after, store_.durable());
   EXPECT_FALSE(IsCovered(key_));
 }
@@ -241,7 +241,7 @@ TEST_F(GivenLease, AVnodeIsGrantedToAnotherOnlyWhenItsHolderHasNone) {
   EXPECT_EQ(LeaseFor(kFar, true).closed, std::vector<uint32_t>{VnodeOf(key)});
   EXPECT_EQ(AnswersAfter(kLeaseMs - 1), 0u);
   EXPECT_EQ(AnswersAfter(1), 1u) << "whatever leases were given since";
-  EXPECT_NE(std::get<Prepared>(answers_[0].message).items.at(0).since, 0u);
+  EXPECT_NE(answers_[0].message.Get<Prepared>().items.at(0).since, 0u);
   EXPECT_TRUE(LeaseFor(kFar, true).closed.empty());
 }
 

@@ -209,14 +209,14 @@ TEST_F(EvictorTest, OthersAreToldHowAKeyIsUsedHere) {
   Receive(1, UseAsk{7, false, {key}});
   const Outbox first = ServeDisk();
   ASSERT_EQ(first.answers.size(), 1u);
-  EXPECT_EQ(std::get<UseTell>(first.answers[0].message).worth, std::vector<uint32_t>{0});
+  EXPECT_EQ(first.answers[0].message.Get<UseTell>().worth, std::vector<uint32_t>{0});
   Pass(200);  // now it counts
   Stripe& stripe = shared_->stripes().OfVnode(node_->view().topology().VnodeOf(5));
   ASSERT_NE(stripe.Find(key), nullptr);
   Receive(1, UseAsk{8, false, {key}});
   const Outbox second = ServeDisk();
   ASSERT_EQ(second.answers.size(), 1u);
-  EXPECT_GT(std::get<UseTell>(second.answers[0].message).worth.front(), 0u);
+  EXPECT_GT(second.answers[0].message.Get<UseTell>().worth.front(), 0u);
 }
 
 // The node has too many keys that are not used here. Peer 1 is their primary, and uses them all.

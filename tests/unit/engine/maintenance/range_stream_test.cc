@@ -229,7 +229,7 @@ class RangeSourceTest : public RangeStreamTest {
     Receive(1, read);
     for (int turns = 0; turns < 2; ++turns) {  // the scan, and its answer
       for (const Outbox::Answer& answer : ServeDisk().answers) {
-        if (const auto* frame = std::get_if<RangeFrame>(&answer.message)) return *frame;
+        if (const auto* frame = answer.message.GetIf<RangeFrame>()) return *frame;
       }
     }
     ADD_FAILURE() << "no answer";

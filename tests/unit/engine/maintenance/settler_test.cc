@@ -203,7 +203,7 @@ TEST_F(SettlerTest, AReplicaSaysWhatItHasNot) {
   Receive(1, SettleAsk{7, {{record_key_, 123}}, TimeOfMs(now_ms_), 0});
   const Outbox out = ServeDisk();
   ASSERT_EQ(out.answers.size(), 1u);
-  const auto& tell = std::get<SettleTell>(out.answers[0].message);
+  const auto& tell = out.answers[0].message.Get<SettleTell>();
   EXPECT_EQ(tell.others, std::vector<uint32_t>{0});
   EXPECT_GE(tell.clock, TimeOfMs(now_ms_));
 }

@@ -21,7 +21,7 @@ TEST(EarlyMessages, ComeInTheirOrderWithTheNextEpoch) {
   const auto taken = early.Take(kEarlyEpoch + 1, kEarlyNowMs);
   ASSERT_EQ(taken.size(), 3u);
   for (uint64_t id = 1; id <= 3; ++id) {
-    EXPECT_EQ(std::get<CountAsk>(taken[id - 1].message).id, id);
+    EXPECT_EQ(taken[id - 1].message.Get<CountAsk>().id, id);
   }
   EXPECT_TRUE(early.empty());
 }
@@ -56,7 +56,7 @@ TEST_F(MembersOnlyTest, ACommandOfWhoIsNoMemberIsNotRun) {
   node_->OnMessage(stranger, 99, forward, now_ms_);
   const auto answers = ServeDisk().answers;
   ASSERT_EQ(answers.size(), 1u);
-  const auto* told = std::get_if<Forwarded>(&answers[0].message);
+  const auto* told = answers[0].message.GetIf<Forwarded>();
   ASSERT_NE(told, nullptr);
   EXPECT_EQ(told->outcome, Outcome::kNotHere);
 }

@@ -18,6 +18,7 @@
 #include "resp/reply_parser.h"
 #include "state/boot.h"
 #include "store/keys.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/fixtures/node_fixture.h"
 #include "tests/unit/engine/node/plausible_message.h"
 #include "tests/unit/replication/message/random_message.h"

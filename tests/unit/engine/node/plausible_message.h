@@ -10,6 +10,7 @@
 
 #include "base/hybrid_clock.h"
 #include "base/random.h"
+#include "message/all_messages.h"
 #include "message/message_fields.h"
 #include "request/cluster_view.h"
 #include "request/locate.h"
@@ -64,17 +65,15 @@ class PlausibleDrawer {
   // Those about keys come more often.
   Message Request() {
     const auto usual = OneOf<Message>({Guarded(), Prepare(), Forward(), Forward(), Replicate()});
-    return Draw(random_.Chance(0.5) ? usual.index() : random_.Below(kMessageTypes));
+    return Draw(random_.Chance(0.5) ? usual.type() : random_.Below(kMessageTypes));
   }
 
   Message AnswerTo(const Message& request) {
-    const bool is_write = std::holds_alternative<Guarded>(request) ||
-                          std::holds_alternative<Replicate>(request) ||
-                          std::holds_alternative<Hint>(request);
+    const bool is_write = request.Is<Guarded, Replicate, Hint>();
     const Message to_write = random_.Chance(0.7) ? Message(Ack()) : Message(Nack());
-    Message answer = Draw(is_write ? to_write.index() : (request.index() + 1) % kMessageTypes);
-    const uint64_t id = std::visit([](const auto& m) { return IdOf(m); }, request);
-    std::visit([id](auto& m) { SetId(id, m); }, answer);
+    Message answer = Draw(is_write ? to_write.type() : (request.type() + 1) % kMessageTypes);
+    const uint64_t id = Visit([](const auto& m) { return IdOf(m); }, request);
+    Visit([id](auto& m) { SetId(id, m); }, answer);
     if (!IsOdd()) Match(request, &answer);
     return answer;
   }
@@ -156,7 +155,7 @@ class PlausibleDrawer {
 
   Message Draw(size_t type) {
     Message message = EmptyMessage(type);
-    std::visit(
+    Visit(
         [this](auto& m) {
           Fields(*this, m);
           if constexpr (requires { Extension(*this, m); }) {
@@ -166,7 +165,7 @@ class PlausibleDrawer {
           if constexpr (requires { m.at_epoch; }) m.at_epoch = topology_.epoch();
         },
         message);
-    if (Forward* forward = std::get_if<Forward>(&message); forward != nullptr && !IsOdd()) {
+    if (Forward* forward = message.GetIf<Forward>(); forward != nullptr && !IsOdd()) {
       forward->protocol = 2;
       forward->deadline_in_ms = 500;
       for (Forward::Command& command : forward->commands) command.args = Command();
@@ -175,14 +174,14 @@ class PlausibleDrawer {
   }
 
   void Match(const Message& request, Message* answer) {
-    if (const Ask* ask = std::get_if<Ask>(&request)) {
-      auto& items = std::get<Tell>(*answer).items;
+    if (const Ask* ask = request.GetIf<Ask>()) {
+      auto& items = answer->Get<Tell>().items;
       Fill(items, static_cast<int>(ask->items.size()), kAsFields);
-    } else if (const Prepare* prepare = std::get_if<Prepare>(&request)) {
-      auto& items = std::get<Prepared>(*answer).items;
+    } else if (const Prepare* prepare = request.GetIf<Prepare>()) {
+      auto& items = answer->Get<Prepared>().items;
       for (const Prepare::Item& item : prepare->items) items.push_back({item.vnode, item.from});
-    } else if (const RangeAsk* ranges = std::get_if<RangeAsk>(&request)) {
-      std::get<RangeTell>(*answer).from = ranges->ranges.front().from;
+    } else if (const RangeAsk* ranges = request.GetIf<RangeAsk>()) {
+      answer->Get<RangeTell>().from = ranges->ranges.front().from;
     }
   }
 

@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "store/keys.h"
 #include "tests/fixtures/group_fixture.h"
@@ -101,7 +100,7 @@ TEST_F(UndoneWrites, OfGroupsAreNotHereAnyMoreWhenAnotherIsGrantedTheirKeys) {
   Receive(1, Ask{5, {{key_}}});
   const Outbox out = ServeDisk();
   ASSERT_EQ(out.answers.size(), 1u);
-  EXPECT_EQ(std::get<Tell>(out.answers[0].message).undecided.size(), 1u)
+  EXPECT_EQ(out.answers[0].message.Get<Tell>().undecided.size(), 1u)
       << "but this life does nothing with its keys before it is concluded";
 }
 

@@ -151,11 +151,11 @@ TEST_F(StandInsTest, WhoHasAHintSaysSoBeforeTheKeyIsLetGoOf) {
   const Outbox out = ServeDisk();
   std::vector<uint32_t> others;
   for (const Outbox::Answer& answer : out.answers) {
-    if (const auto* tell = std::get_if<SettleTell>(&answer.message)) others = tell->others;
+    if (const auto* tell = answer.message.GetIf<SettleTell>()) others = tell->others;
   }
   EXPECT_EQ(others, std::vector<uint32_t>{0});
   Receive(away_.front(), SettleAsk{8, {}, TimeOfMs(now_ms_), 0});  // a poll
-  EXPECT_FALSE(std::get<SettleTell>(ServeDisk().answers.back().message).others.empty());
+  EXPECT_FALSE(ServeDisk().answers.back().message.Get<SettleTell>().others.empty());
 }
 
 // Any one of them may have the write's only other copy.

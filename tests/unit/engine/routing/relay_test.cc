@@ -29,7 +29,7 @@ class RelayTest : public NodeFixture {
   }
   Forwarded AnswerToPeer() {
     for (const Outbox::Answer& answer : ServeDisk().answers) {
-      if (const auto* forwarded = std::get_if<Forwarded>(&answer.message)) return *forwarded;
+      if (const auto* forwarded = answer.message.GetIf<Forwarded>()) return *forwarded;
     }
     return {};
   }

@@ -41,7 +41,7 @@ TEST_F(SharedClockTest, HeartbeatsTellTheWallClockAndTheAnswerRepeatsWhenItWasAs
   Receive(1, std::move(asked));
   const Outbox out = ServeDisk();
   ASSERT_EQ(out.answers.size(), 1u);
-  EXPECT_EQ(std::get<HeartbeatSeen>(out.answers[0].message).clocks.asked_ms, 42u);
+  EXPECT_EQ(out.answers[0].message.Get<HeartbeatSeen>().clocks.asked_ms, 42u);
 }
 
 TEST_F(SharedClockTest, APeerWhoseClockIsOffIsNoPrimaryAndIsSentNoWrites) {

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "message/channel_messages.h"
+#include "message/gossip_messages.h"
+
 namespace kindred {
 namespace {
 
@@ -24,7 +27,7 @@ TEST(LinkDemand, MessagesWaitInTheirOrderWhileItIsDialed) {
   EXPECT_TRUE(demand.wakes());
   const std::vector<Message> waiting = demand.OnDialed();
   ASSERT_EQ(waiting.size(), 2u);
-  EXPECT_TRUE(std::holds_alternative<Prepare>(waiting[0]));
+  EXPECT_TRUE(waiting[0].Is<Prepare>());
   EXPECT_TRUE(demand.Lets(waiting[0], 101));
 }
 

@@ -19,7 +19,7 @@ class AnnouncerTest : public ::testing::Test {
     std::map<std::string, uint64_t> told;
     for (const Outbox::Send& send : out_.sends) {
       if (send.to != peer) continue;
-      const auto& news = std::get<Audience>(send.message);
+      const auto& news = send.message.Get<Audience>();
       if (news.anew) told["(anew)"] = 1;
       for (const auto& item : news.items) told[item.name] = item.clients;
       last_[peer] = news.id;
@@ -125,8 +125,8 @@ TEST_F(AnnouncerTest, ManyNamesTravelInSeveralMessages) {
   for (char c : {'a', 'b', 'c'}) announcer_.Add(kChannel, std::string(700'000, c));
   announcer_.OnLinkUp(kA, &out_);
   ASSERT_EQ(out_.sends.size(), 2);
-  EXPECT_TRUE(std::get<Audience>(out_.sends[0].message).anew);
-  EXPECT_FALSE(std::get<Audience>(out_.sends[1].message).anew);
+  EXPECT_TRUE(out_.sends[0].message.Get<Audience>().anew);
+  EXPECT_FALSE(out_.sends[1].message.Get<Audience>().anew);
   EXPECT_EQ(Told(kA).size(), 4);
 }
 

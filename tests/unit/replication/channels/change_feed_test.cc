@@ -20,7 +20,7 @@ class ChangeFeedTest : public ::testing::Test {
   std::string Told() {
     std::string told;
     for (const Outbox::Send& send : out_.sends) {
-      if (const auto* publish = std::get_if<Publish>(&send.message)) {
+      if (const auto* publish = send.message.GetIf<Publish>()) {
         told += publish->channel + " " + publish->message + ";";
       }
     }
@@ -63,7 +63,7 @@ TEST_F(ChangeFeedTest, ChangedKeysGoOnceToWhoseClientsKeepCopies) {
   EXPECT_EQ(out_.changed[0].keys, std::vector<std::string>{"k"});
   ASSERT_EQ(out_.sends.size(), 1u);
   EXPECT_EQ(out_.sends[0].to, kA);
-  EXPECT_EQ(std::get<KeysChanged>(out_.sends[0].message).writer, 7u);
+  EXPECT_EQ(out_.sends[0].message.Get<KeysChanged>().writer, 7u);
 }
 
 }  // namespace

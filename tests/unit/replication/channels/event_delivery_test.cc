@@ -21,7 +21,7 @@ class EventDeliveryTest : public testing::Test {
   uint64_t Send(std::string key, uint64_t version = 1) {
     Outbox out;
     delivery_.Send("c", std::move(key), version, 0, &out);
-    return std::get<Publish>(out.sends.at(0).message).id;
+    return out.sends.at(0).message.Get<Publish>().id;
   }
   // The keys that are sent again within two rounds.
   std::vector<std::string> Resent(bool is_alive = true) {
@@ -34,7 +34,7 @@ class EventDeliveryTest : public testing::Test {
     }
     std::vector<std::string> keys;
     keys.reserve(out.sends.size());
-    for (const auto& send : out.sends) keys.push_back(std::get<Publish>(send.message).message);
+    for (const auto& send : out.sends) keys.push_back(send.message.Get<Publish>().message);
     return keys;
   }
 

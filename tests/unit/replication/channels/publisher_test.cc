@@ -49,7 +49,7 @@ TEST_F(PublisherTest, EachNodeWithSubscribersGetsItOnceAndAllAreCounted) {
   const uint64_t request = Say("m").request;
   ASSERT_NE(request, 0);
   ASSERT_EQ(out_.sends.size(), 2);
-  const uint64_t id = std::get<Publish>(out_.sends[0].message).id;
+  const uint64_t id = out_.sends[0].message.Get<Publish>().id;
   publisher_.OnPublished(kA, {id, 2}, &out_);
   publisher_.OnPublished(kA, {id, 2}, &out_);
   EXPECT_TRUE(out_.replies.empty());
@@ -63,7 +63,7 @@ TEST_F(PublisherTest, OfTheNodeAloneItWaitsForTheOthersEvenSo) {
   Subscribe(kSelf, 1);
   Subscribe(kA, 2);
   ASSERT_NE(Say("m", /*counts_all=*/false).request, 0);
-  publisher_.OnPublished(kA, {std::get<Publish>(out_.sends[0].message).id, 2}, &out_);
+  publisher_.OnPublished(kA, {out_.sends[0].message.Get<Publish>().id, 2}, &out_);
   EXPECT_EQ(out_.replies.at(0).bytes, ":1\r\n");
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "message/message_codec.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
@@ -222,7 +223,7 @@ RC_GTEST_PROP(Frame, EachStreamKeepsItsOrder, (const Lines& texts)) {
   for (const char& byte : bytes) {
     reader.Feed({&byte, 1});
     for (Message message; reader.Next(&message) == Result::kMessage;) {
-      got[std::get<Forwarded>(message).id].push_back(std::get<Forwarded>(message).reply);
+      got[message.Get<Forwarded>().id].push_back(message.Get<Forwarded>().reply);
     }
   }
   RC_ASSERT(got == sent);

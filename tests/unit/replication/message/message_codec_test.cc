@@ -7,10 +7,11 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "base/hex.h"
+#include "message/all_messages.h"
 #include "message/message_fields.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
@@ -90,7 +91,7 @@ void ExpectAllMembersNamed(const T& empty) {
 
 TEST(MessageCodec, EveryMemberOfEveryStructIsSent) {
   for (size_t type = 0; type < kMessageTypes; ++type) {
-    std::visit([](const auto& empty) { ExpectAllMembersNamed(empty); }, EmptyMessage(type));
+    Visit([](const auto& empty) { ExpectAllMembersNamed(empty); }, EmptyMessage(type));
   }
   ExpectAllMembersNamed(Decided());
   ExpectAllMembersNamed(NodeInfo());
@@ -115,7 +116,7 @@ RC_GTEST_PROP(MessageCodec, EveryMessageComesBackAsItWas, ()) {
     Message back;
     RC_ASSERT(DecodeMessage(reader, &back));
     RC_ASSERT(reader.AtEnd());
-    RC_ASSERT(back.index() == type);
+    RC_ASSERT(back.type() == type);
     RC_ASSERT(Encoded(back) == bytes);
     RC_ASSERT(Describe(back) == Describe(message));
   }
@@ -159,7 +160,7 @@ RC_GTEST_PROP(MessageCodec, FlippedBitsDoNoHarm, ()) {
 TEST(MessageCodec, AnAnnouncedCountBeyondTheBytesIsRefused) {
   std::string bytes;
   ByteWriter writer(&bytes);
-  writer.U8(static_cast<uint8_t>(Message(CountAsk()).index()));
+  writer.U8(static_cast<uint8_t>(Message(CountAsk()).type()));
   writer.Varint(1);                  // id
   writer.Varint(uint64_t{1} << 62);  // vnodes
   writer.Raw("\x01\x02\x03");
@@ -171,7 +172,7 @@ TEST(MessageCodec, AnAnnouncedCountBeyondTheBytesIsRefused) {
 TEST(MessageCodec, ANumberThatDoesNotFitItsFieldIsRefused) {
   std::string bytes;
   ByteWriter writer(&bytes);
-  writer.U8(static_cast<uint8_t>(Message(CountAsk()).index()));
+  writer.U8(static_cast<uint8_t>(Message(CountAsk()).type()));
   writer.Varint(1);
   writer.Varint(1);
   writer.Varint(uint64_t{1} << 32);  // a vnode has 32 bits

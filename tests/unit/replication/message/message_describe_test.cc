@@ -1,10 +1,16 @@
+#include "tests/fixtures/message_describe.h"
+
 #include <gtest/gtest.h>
 
 #include <string>
 #include <string_view>
 
 #include "base/hybrid_clock.h"
+#include "message/forward_messages.h"
+#include "message/gossip_messages.h"
+#include "message/keyspace_messages.h"
 #include "message/message_codec.h"
+#include "message/topology_messages.h"
 
 namespace kindred {
 namespace {

@@ -12,14 +12,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "message/all_messages.h"
 #include "message/message_fields.h"
 
 namespace kindred {
-
-inline constexpr size_t kMessageTypes = std::variant_size_v<AnyMessage>;
 
 class FieldDrawer {
  public:
@@ -93,21 +91,16 @@ class FieldDrawer {
   }
 };
 
-template <size_t... kIndexes>
-Message EmptyMessage(size_t type, std::index_sequence<kIndexes...>) {
-  Message message;
-  static_cast<void>(((type == kIndexes && (message.emplace<kIndexes>(), true)) || ...));
-  return message;
-}
-
 inline Message EmptyMessage(size_t type) {
-  return EmptyMessage(type, std::make_index_sequence<kMessageTypes>());
+  Message message;
+  message.Reset(type);
+  return message;
 }
 
 inline Message DrawMessage(size_t type) {
   Message message = EmptyMessage(type);
   FieldDrawer drawer;
-  std::visit(
+  Visit(
       [&drawer](auto& alternative) {
         Fields(drawer, alternative);
         if constexpr (requires { Extension(drawer, alternative); }) Extension(drawer, alternative);

@@ -19,6 +19,7 @@
 #include "fmt/format.h"
 #include "message/frame.h"
 #include "message/handshake.h"
+#include "tests/fixtures/message_describe.h"
 #include "tests/unit/replication/message/random_message.h"
 
 namespace kindred {
@@ -115,7 +116,7 @@ void ExpectSameMessages(const Recording& recording) {
     ASSERT_EQ(reader.Next(&message), FrameReader::Result::kMessage) << lines[i].described;
     EXPECT_EQ(Describe(message), lines[i].described);
     EXPECT_EQ(HexEncode(FrameWith(message)), HexEncode(lines[i].bytes)) << lines[i].described;
-    types.insert(message.index());
+    types.insert(message.type());
   }
   EXPECT_EQ(types.size(), recording.types);
 }

@@ -24,7 +24,7 @@ TEST(WriteBundle, TakesSmallWritesAndGroupsInTheirOrder) {
     taken.push_back(bundle.Add(message));
   }
   EXPECT_EQ(taken, (std::vector{true, false, true, false, true}));
-  const auto writes = std::get<Writes>(bundle.Take()).writes;
+  const auto writes = bundle.Take().Get<Writes>().writes;
   ASSERT_EQ(writes.size(), 3u);
   EXPECT_EQ(writes[0].id, 1u);
   EXPECT_EQ(writes[1].id, 3u);
@@ -40,11 +40,11 @@ TEST(WriteBundle, OneAckWaitsForTheLastWriteAndLeavesOutTheRefused) {
                                          {8, 0, Ack{5}},  {7, 30, Ack{3}}};
   MergeAcks(7, 1, &answers);
   ASSERT_EQ(answers.size(), 5u);
-  EXPECT_EQ(std::get<Nack>(answers[1].message).id, 2u);
+  EXPECT_EQ(answers[1].message.Get<Nack>().id, 2u);
   EXPECT_EQ(answers[2].link, 8u);
-  EXPECT_TRUE(std::get<Acks>(answers[3].message).heard);
+  EXPECT_TRUE(answers[3].message.Get<Acks>().heard);
   EXPECT_EQ(answers[3].after, 0u);
-  EXPECT_EQ(std::get<Acks>(answers[4].message).ids, (std::vector<uint64_t>{1, 3}));
+  EXPECT_EQ(answers[4].message.Get<Acks>().ids, (std::vector<uint64_t>{1, 3}));
   EXPECT_EQ(answers[4].after, 31u);
 }
 

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <variant>
 #include <vector>
 
 namespace kindred {
@@ -38,7 +37,7 @@ class AntiEntropyTest : public testing::Test, private AntiEntropy::Host {
   std::vector<M> Asked() {
     std::vector<M> asked;
     for (const Message& message : sent_) {
-      if (const M* one = std::get_if<M>(&message)) asked.push_back(*one);
+      if (const M* one = message.GetIf<M>()) asked.push_back(*one);
     }
     sent_.clear();
     return asked;
@@ -226,7 +225,7 @@ TEST_F(AntiEntropyTest, NamedVnodesAreComparedAloneAndAreNoFullComparison) {
   walk_.CompareWith(kPeer, {1, 7});
   Pass(1);
   ASSERT_EQ(sent_.size(), 1u);
-  EXPECT_EQ(std::get<DigestAsk>(sent_.front()).vnode, 1u);
+  EXPECT_EQ(sent_.front().Get<DigestAsk>().vnode, 1u);
   TellDigests({});
   EXPECT_TRUE(walk_.IsAtRest());
   EXPECT_TRUE(done_.empty());

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <variant>
-
 #include "tests/unit/replication/replica/stripe_fixture.h"
 
 namespace kindred {
@@ -34,17 +32,15 @@ class ReplicaTest : public StripeFixture {
     for (const Guarded::Item& item : guarded.items) entries.push_back(&Entry(item.key));
     return OnGuarded(stripe_, entries, kVnode, std::move(guarded), kClock, kRules);
   }
-  static bool IsAck(const Answered& answered) {
-    return std::holds_alternative<Ack>(answered.message);
-  }
-  static const Nack& NackOf(const Answered& answered) { return std::get<Nack>(answered.message); }
+  static bool IsAck(const Answered& answered) { return answered.message.Is<Ack>(); }
+  static const Nack& NackOf(const Answered& answered) { return answered.message.Get<Nack>(); }
   Strings Shown() { return Values(Entry(key_).record); }
   Tell Told(const Ask& ask) {
     std::vector<CachedRecord*> entries;
     for (const Ask::Item& item : ask.items) entries.push_back(&Entry(item.key));
     Answered answered = OnAsk(stripe_, entries, ask);
     told_after_ = answered.after;
-    return std::get<Tell>(answered.message);
+    return answered.message.Get<Tell>();
   }
 
   const std::string key_ = Key("k");
@@ -54,7 +50,7 @@ class ReplicaTest : public StripeFixture {
 TEST_F(ReplicaTest, TakesAGuardedWriteOnTopOfWhatItKnows) {
   const Answered answered = Take(Write({kOther, 150}));
   ASSERT_TRUE(IsAck(answered));
-  EXPECT_EQ(std::get<Ack>(answered.message).id, 42u);
+  EXPECT_EQ(answered.message.Get<Ack>().id, 42u);
   EXPECT_EQ(Shown(), Strings{"new"});
   EXPECT_GT(answered.after, store_.durable()) << "the ack waits for the disk";
   EXPECT_EQ(answered.after, Entry(key_).sequence);
@@ -159,7 +155,7 @@ TEST_F(ReplicaTest, AnUnguardedWriteIsMergedWhateverItHasSeen) {
   const Replicate aside{43, key_, RecordOf(StringAt({kOther, 60}, "aside"))};
   const Answered answered = OnReplicate(stripe_, Entry(key_), aside, kClock);
   ASSERT_TRUE(IsAck(answered));
-  EXPECT_EQ(std::get<Ack>(answered.message).id, 43u);
+  EXPECT_EQ(answered.message.Get<Ack>().id, 43u);
   EXPECT_EQ(Shown(), (Strings{"aside", "known"}));
 }
 
@@ -266,7 +262,7 @@ TEST_F(GroupTest, IsKeptInOneBatchAndDoesNotShow) {
   const uint64_t stored = store_.last_sequence();
   const Answered answered = Take(Group());
   ASSERT_TRUE(IsAck(answered));
-  EXPECT_EQ(std::get<Ack>(answered.message).id, 43u);
+  EXPECT_EQ(answered.message.Get<Ack>().id, 43u);
   EXPECT_EQ(store_.last_sequence(), stored + 1);
   EXPECT_EQ(answered.after, stored + 1);
   EXPECT_EQ(Values(stripe_.Latest(Entry(key_))), Strings{"new"});

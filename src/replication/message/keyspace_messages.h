@@ -1,0 +1,81 @@
+// The messages about many keys: scans, counts and flushes (coordinator/keyspace.h), and eviction
+// (maintenance/evictor.h). Plain values; message/message.h has the conventions.
+#ifndef KINDRED_MESSAGE_KEYSPACE_MESSAGES_H_
+#define KINDRED_MESSAGE_KEYSPACE_MESSAGES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "causal/record.h"
+#include "message/message.h"
+
+namespace kindred {
+
+// A page of the live keys of one database, from `from` (a record key) up to the last slot.
+struct ScanAsk {
+  uint64_t id = 0;
+  uint8_t db = 0;
+  std::string from;   // inclusive
+  std::string until;  // exclusive
+  uint32_t entries_max = 0;
+};
+struct ScanTell {
+  uint64_t id = 0;
+  struct Item {
+    std::string key;  // record key
+    Record record;    // without payloads
+  };
+  std::vector<Item> items;  // all of a key are to be merged
+  std::string next;         // where the next page begins; empty: the range is done
+};
+// Live keys of each of the given vnodes in all databases.
+struct CountAsk {
+  uint64_t id = 0;
+  std::vector<uint32_t> vnodes;
+};
+struct CountTell {
+  uint64_t id = 0;
+  struct Number {
+    int64_t keys = 0;
+    int64_t expiring = 0;
+    uint64_t untimed = 0;         // of these, it is not known when they expire
+    uint64_t mean_expiry_ms = 0;  // of the others
+  };
+  std::vector<Number> by_db;
+};
+// Raises the flush watermark of databases; answered with what the replica's clock was before.
+struct Flush {
+  uint64_t id = 0;
+  uint16_t dbs = 0;  // bit set
+  uint64_t time = 0;
+};
+struct Flushed {
+  uint64_t id = 0;
+  uint64_t clock = 0;
+};
+
+// How much these keys are worth to those who use them through the asked replica (KeyUses), which
+// counts from now on what the asker goes by.
+struct UseAsk {
+  uint64_t id = 0;
+  bool by_frequency = false;
+  std::vector<std::string> keys;
+};
+struct UseTell {
+  uint64_t id = 0;
+  std::vector<uint32_t> worth;  // by key
+};
+
+KINDRED_MESSAGE_TYPE(ScanAsk, 10);
+KINDRED_MESSAGE_TYPE(ScanTell, 11);
+KINDRED_MESSAGE_TYPE(CountAsk, 12);
+KINDRED_MESSAGE_TYPE(CountTell, 13);
+KINDRED_MESSAGE_TYPE(Flush, 14);
+KINDRED_MESSAGE_TYPE(Flushed, 15);
+KINDRED_MESSAGE_TYPE(UseAsk, 46);
+KINDRED_MESSAGE_TYPE(UseTell, 47);
+
+}  // namespace kindred
+
+#endif  // KINDRED_MESSAGE_KEYSPACE_MESSAGES_H_
