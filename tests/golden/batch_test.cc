@@ -115,24 +115,6 @@ TEST(Batch, AReplicaThatLacksWhatWasReadGetsItAheadOfTheMarker) {
   EXPECT_EQ(RecordAt(cluster, kNodeB, "{k}b"), RecordAt(cluster, kNodeA, "{k}b"));
 }
 
-TEST(Batch, NothingNewIsSentWhileAMemberIsOfTheLastRelease) {
-  CommandCluster cluster({.lease_ms = 40, .peer_version = kOldestMessageVersion});
-  cluster.Run(kNodeA, {"set", "{k}a", "v"});
-  cluster.Run(kNodeA, {"eval", kCopyLength, "2", "{k}a", "{k}b"});
-  cluster.Run(kNodeB, {"get", "{k}a"});
-  Answers answers;
-  for (size_t node : {kNodeA, kNodeB, kNodeC})
-    answers.push_back(cluster.Start(node, {"eval", kIncrBoth, "2", "k", "color"}));
-  for (const auto& answer : answers) EXPECT_TRUE(cluster.Await(answer).starts_with(':')) << *answer;
-  for (const Guarded& write : cluster.Arrived<Guarded>())
-    EXPECT_FALSE(std::ranges::any_of(write.items, &Guarded::Item::is_marker));
-  for (const Forward& forward : cluster.Arrived<Forward>()) {
-    for (const Forward::Command& command : forward.commands)
-      EXPECT_NE(command.args.at(0), "_queue");
-  }
-  EXPECT_TRUE(cluster.Arrived<StepAsk>().empty());
-}
-
 TEST(Batch, TransactionsOfOneCoordinatorThatMeetShareADecision) {
   CommandCluster cluster;
   ExpectCounted(cluster, StartTimes(cluster, kNodeB, 20, {"eval", kIncrBoth, "2", "k", "color"}),

@@ -28,7 +28,6 @@ Settings SettingsOfAServer(const SmallCluster::Options& options) {
   Settings settings;
   settings.lease_ms = options.lease_ms;
   settings.rules = options.rules;
-  settings.unknown_peer_version = options.peer_version;
   if (options.settles) settings.settle_after_ms = 2000;
   settings.settle_rest_ms = 100;
   settings.stripes = 4;

@@ -43,7 +43,6 @@ class SmallCluster {
     bool settles = false;   // nodes let go of what is dead
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
-    uint8_t peer_version = kMessageVersion;
     bool ends_turns = true;  // after each input; else the test does
   };
   SmallCluster(const Options& options, Observer observer);

@@ -50,7 +50,7 @@ bool HandsOutEachJobOnce(uint64_t seed, bool decides_pops) {
   WorldOptions options;
   options.calm = options.collections = true;
   options.rules.decide_pops = decides_pops;
-  options.rules.retry_writes = decides_pops && seed % 2 == 0;  // or as during an upgrade
+  options.rules.retry_writes = decides_pops;
   World world(seed, options);
   PoppingWorkers workers(world);
   world.RunUntil(300'000);

@@ -255,7 +255,7 @@ TEST(Takeovers, DoNotLetAWrongClockGiveTheTimeAfterARestartOfAll) {
   }
 }
 
-// Nodes compete across the cut, as they do while a member of an older release is there.
+// Nodes compete across the cut.
 TEST(Takeovers, DoNotPushClocksFarAhead) {
   const uint64_t refused_ms = NamedAheadMaxMs(Settings());
   EXPECT_LT(Tell(kStories[0], 1, {.route_around = false}).clocks_ahead_ms, refused_ms / 2);

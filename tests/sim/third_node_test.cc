@@ -152,9 +152,9 @@ TEST(ClusterVersion, AReplacementHasItBehindABrokenLink) {
 
 TEST(ClusterVersion, PeersRaiseThatOfADeadMemberButNotWhatALinkHasTold) {
   World world(1, Servers(3, {}));
-  world.node(0).shared().cluster().OnPeerVersion(world.node(kThird).id(), kProtocol27);
+  world.node(0).shared().cluster().OnPeerVersion(world.node(kThird).id(), kMessageVersion - 1);
   world.RunUntil(kSecondUs);
-  EXPECT_EQ(LowestVersionOf(world, 0), kProtocol27);
+  EXPECT_EQ(LowestVersionOf(world, 0), kMessageVersion - 1);
   world.CrashNode(kThird);
   world.RunUntil(world.now_us() + kSecondUs);
   EXPECT_EQ(LowestVersionOf(world, 0), kMessageVersion);
@@ -163,7 +163,7 @@ TEST(ClusterVersion, PeersRaiseThatOfADeadMemberButNotWhatALinkHasTold) {
 TEST(ClusterVersionSabotage, AJoinerFallsBackUnlessItIsTold) {
   World world(1, WithJoiner({.tell_version = false}));
   JoinBesideADeadNode(world);
-  EXPECT_EQ(LowestVersionOf(world, 3), kOldestMessageVersion);
+  EXPECT_EQ(LowestVersionOf(world, 3), kMessageVersion - 1);
 }
 
 }  // namespace

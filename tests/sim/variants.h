@@ -114,7 +114,7 @@ inline constexpr RuleName kRuleNames[] = {
 
 // False: there is no such rule.
 inline bool LeaveOut(std::string_view name, WorldOptions* options) {
-  // Of the links. Only a node of protocol 27 has two writes of one key on their way.
+  // Of the links.
   if (name == "StreamsInOrder") {
     options->pieces = options->pipelines = options->calm = options->batches = true;
     options->pieces_keep_order = false;

@@ -126,7 +126,7 @@ Tree& Collection::tree(size_t index) {
 
 void Collection::Trim(Tree& tree, uint64_t from, uint64_t to) {
   CHECK(is_queue());
-  if (!write_.may_detach || to <= from + write_.pruned_pages_max) return tree.Erase(from, to);
+  if (to <= from + write_.pruned_pages_max) return tree.Erase(from, to);
   tree.Erase(from, to, &detached_);
   Prune();
 }

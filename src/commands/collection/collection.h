@@ -37,7 +37,6 @@ struct CollectionWrite {
   bool continues_edit = false;          // what it changes is one already
   size_t pages_max = kChangedPagesMax;  // that it may change
   size_t pruned_pages_max = kPrunedPagesMax;
-  bool may_detach = false;
 
   bool is_edit() const { return ancestor != 0; }
 };

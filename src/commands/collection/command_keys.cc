@@ -17,10 +17,8 @@ CommandKey::CommandKey(const KeyDraft& key, const Call& call)
 // An unguarded RESTORE replaces the value, as a SET does. Only a merge can have changed the draft
 // of an unguarded write.
 CollectionWrite CommandKey::WriteOf() const {
-  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagNew) == 0) {
-    return {.now_ms = call_.now_ms,
-            .pruned_pages_max = call_.pruned_pages_max,
-            .may_detach = call_.may_detach};
+  if (call_.unguarded_dot.time == 0 || (call_.row->flags & kFlagCollection) == 0) {
+    return {.now_ms = call_.now_ms, .pruned_pages_max = call_.pruned_pages_max};
   }
   const Version* const newest = Newest(record());
   if (newest == nullptr) return {call_.now_ms, call_.unguarded_dot, kNeverWritten};
@@ -59,7 +57,6 @@ void CommandKey::CountLookup() {
 }
 
 Collection& CommandKey::Replace(Kind kind, uint64_t expires_ms) {
-  if (!call_.has_collections) Fail(kNoCollectionsYet);
   CollectionWrite write = WriteOf();
   if (MakesCollection(*call_.row) && call_.may_block) write.pages_max = call_.made_pages_max;
   created_ = std::make_unique<Collection>(kind, nullptr, *call_.pages, key_.name, key_.db,
@@ -104,10 +101,6 @@ void CommandKey::Finish() {
                   : collection.Finish(expires_ms, has_notified_, &pages_);
     deletes = is_empty;
   }
-  // A value that gains a tree is written whole.
-  if (!call_.has_format_5 && change_.what == Change::What::kPut &&
-      NeedsFormat5(change_.kind, change_.bytes))
-    Fail(kNoCollectionsYet);
   if (change_.what == Change::What::kNone || (deletes && value_ == nullptr)) return;
   // Also a change without an event ends the copies that clients keep.
   if (deletes && tells_deletion) return Notify('g', "del");

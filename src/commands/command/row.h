@@ -54,10 +54,7 @@ struct Call {
   PageSource* pages = nullptr;               // which needs this, too
   size_t made_pages_max = kChangedPagesMax;  // if the row MakesCollection, and comes by itself
   size_t pruned_pages_max = kPrunedPagesMax;
-  bool may_detach = true;       // every member of the cluster knows detached subtrees
-  bool has_collections = true;  // every member of the cluster knows them
-  bool has_format_5 = true;     // likewise, the values that NeedsFormat5 (causal/collection_head.h)
-  bool may_block = false;       // the command comes by itself, not from MULTI or a script
+  bool may_block = false;  // the command comes by itself, not from MULTI or a script
   // The name of an unguarded write, which makes an edit (causal/collection_head.h). Time 0: it is
   // guarded.
   Dot unguarded_dot = {};
@@ -134,7 +131,7 @@ enum CommandFlag : uint32_t {
   kFlagNoMandatoryKeys = 1u << 17,
   kFlagMayReplicate = 1u << 18,  // scripts and PUBLISH: others may see it; COMMAND does not tell
   kFlagNoTouch = 1u << 19,       // to ask for its keys is no use of them; likewise
-  kFlagNew = 1u << 20,           // members before peer protocol 27 do not know it; likewise
+  kFlagCollection = 1u << 20,    // of a type other than plain strings; likewise
   // Clients pass work to others by it, so it waits for their earlier writes; likewise.
   kFlagHandsOver = 1u << 21,
 };
@@ -244,8 +241,6 @@ struct CommandRow {
   uint8_t (*db_of_key)(Args args, size_t i, uint8_t db) = nullptr;
   // What these arguments make of key_use, which then has kKeyVariable (SET ... GET also reads).
   uint32_t (*key_use_of)(Args args) = nullptr;
-  // Whether members before peer protocol 29 cannot route it with these arguments. Null: they can.
-  bool (*is_newer)(Args args) = nullptr;
   // What keyspace notifications call it when a key gets a value; empty: the command's name.
   std::string_view event = {};
 
@@ -272,7 +267,7 @@ inline bool MakesCollection(const CommandRow& row) {
   return row.run != nullptr && ((row.key_use | row.rest_use) & kKeyOverwrite) != 0;
 }
 
-// For CommandRow::blind and is_newer.
+// For CommandRow::blind.
 inline bool WithAnyArguments(Args) { return true; }
 
 // If a row with `run` has malformed arguments that name no key, the first argument stands for one:

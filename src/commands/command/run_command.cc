@@ -70,7 +70,7 @@ void RunOnDraft(const CommandRow& row, Args args, Draft& draft, const Call& call
   Draft* const only = &draft;
   const size_t reply_begin = reply.out()->size();
   RunOnDrafts(row, args, {&only, 1}, call, reply);
-  const bool replaces = row.kind == RowKind::kWrite && (row.flags & kFlagNew) == 0;
+  const bool replaces = row.kind == RowKind::kWrite && (row.flags & kFlagCollection) == 0;
   if (buries && replaces && (*reply.out())[reply_begin] == '+' && draft.value() == nullptr)
     TakeChange(row, args, 0, draft, Change::Delete(), call, buries);
 }
@@ -79,7 +79,6 @@ void RunOnDraft(const CommandRow& row, Args args, Draft& draft, const Call& call
 
 void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
                 ReplyWriter& reply) {
-  if ((row.flags & kFlagNew) != 0 && !call.has_collections) return reply.Error(kNoCollectionsYet);
   if (row.check != nullptr && !row.check(args, reply)) return;
   if (row.kind == RowKind::kScript) return row.script(keys, args, call, reply);
   if (row.run != nullptr) return RunOnDrafts(row, args, keys, call, reply);

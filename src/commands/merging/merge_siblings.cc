@@ -103,7 +103,7 @@ void MergeEdits(CommandKeys& keys, Args, ReplyWriter& reply) {
 
 constexpr CommandRow kMergeRow = {.name = "_merge",
                                   .arity = 2,
-                                  .flags = kFlagWrite | kFlagNew,
+                                  .flags = kFlagWrite | kFlagCollection,
                                   .keys = kFirstKey,
                                   .kind = RowKind::kWrite,
                                   .run = Run<MergeEdits>};

@@ -54,17 +54,6 @@ void StoreGroup(DumpedGroup dumped, Stream stream) {
   group.pending().Fill(std::move(dumped.pending));
 }
 
-// For a cluster that is being upgraded. They can be claimed from a consumer with an empty name.
-void GiveReleasedToConsumer(DumpedGroup& group) {
-  const auto unnamed = static_cast<size_t>(
-      std::ranges::find(group.consumers, "", &StreamConsumer::name) - group.consumers.begin());
-  for (PendingEntry& entry : group.pending) {
-    if (std::exchange(entry.release, 0) == 0) continue;
-    entry.consumer = unnamed;
-    group.consumers.resize(std::max(group.consumers.size(), unnamed + 1));
-  }
-}
-
 void StoreProducers(const RdbObject& object, Producers producers) {
   producers.SetState(object.idempotence);
   for (const StreamProducer& producer : object.producers) {
@@ -79,12 +68,8 @@ void StoreStream(RdbObject object, Stream stream, const Call& call) {
   for (const DumpedEntry& entry : object.entries)
     stream.Append(entry.id, std::vector<std::string_view>(entry.words.begin(), entry.words.end()));
   stream.SetCounters(object.counters);
-  for (DumpedGroup& group : object.groups) {
-    if (!call.has_format_5) GiveReleasedToConsumer(group);
-    StoreGroup(std::move(group), stream);
-  }
-  if (call.has_format_5 && object.HasProducers())
-    StoreProducers(object, {stream, call.now_ms - call.epoch_ms});
+  for (DumpedGroup& group : object.groups) StoreGroup(std::move(group), stream);
+  if (object.HasProducers()) StoreProducers(object, {stream, call.now_ms - call.epoch_ms});
 }
 
 }  // namespace

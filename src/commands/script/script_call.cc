@@ -31,10 +31,7 @@ uint8_t DbOfScriptKey(Args args, size_t i, uint8_t) {
   return word.empty() ? 0 : static_cast<uint8_t>(word.front());
 }
 
-// options := flags:u8 db:u8 declared:u32 seed:u64 time_us:u64 answers:u32 user
-//
-// A coordinator of peer protocol 22 may put `answers` pairs of words behind the keys. They are
-// skipped: a script that asks about the keyspace runs at its coordinator.
+// options := flags:u8 db:u8 declared:u32 seed:u64 time_us:u64 0:u32 user
 ScriptWords::ScriptWords(const ScriptCall& call) : count_(std::to_string(call.keys.size())) {
   ByteWriter out(&options_);
   out.U8(static_cast<uint8_t>((call.read_only ? kReadOnly : 0) |
@@ -71,14 +68,14 @@ bool ReadScriptCall(Args args, ScriptCall* call) {
   call->declared = in.U32();
   call->seed = in.U64();
   call->time_us = in.U64();
-  const uint64_t answers = in.U32();
+  if (in.U32() != 0) return false;
   call->user = in.Raw(in.remaining());
   const auto keys = ParseInt64(args[4]);
   if (!in.ok() || !keys.has_value() || *keys < 0 || call->declared > *keys) return false;
   const Args rest = args.subspan(kScriptKeysAt);
-  const uint64_t pairs = static_cast<uint64_t>(*keys) + answers;
+  const auto pairs = static_cast<uint64_t>(*keys);
   if (pairs > rest.size() / 2) return false;
-  for (size_t i = 0; i < static_cast<uint64_t>(*keys); ++i) {
+  for (size_t i = 0; i < pairs; ++i) {
     call->keys.push_back({rest[2 * i], DbOfScriptKey(args, i, 0)});
   }
   call->arguments = rest.subspan(2 * pairs);

@@ -4,8 +4,7 @@
 
 namespace kindred {
 
-// Peer protocol 22 has a list of commands in the place of `queries`, which its coordinators answer
-// and send back. One that is told to run the script itself, as it wants time, sends nothing back.
+// On the wire `queries` is a list of commands, of which only counts whether it is empty.
 std::string ScriptWants::Encode() const {
   std::string bytes;
   ByteWriter out(&bytes);

@@ -1,7 +1,6 @@
 // What a script has done, as far as its client's node asks for it. A script may run several times,
 // and at another node. The trace travels in front of its reply as a RESP attribute, which no script
-// can write. So only the run that counts is seen, and once. A node before peer protocol 29 ignores
-// the request, and sends no trace.
+// can write. So only the run that counts is seen, and once.
 //
 //   reply := "|1\r\n+trace\r\n$" length "\r\n" item* "\r\n" reply
 //   item  := 1 db:u8 count:varint word:bytes* | 2 key:bytes | 4 db:u8 key:bytes | 0

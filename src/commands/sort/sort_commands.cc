@@ -62,7 +62,7 @@ KeyRange KeysOfSort(Args args) {
 constexpr CommandRow kSortRows[] = {
     {.name = "sort",
      .arity = -2,
-     .flags = kFlagWrite | kFlagDenyOom | kFlagMovableKeys | kFlagNew,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagMovableKeys | kFlagCollection,
      .acl = kAclSet | kAclSortedSet | kAclList | kAclDangerous,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -79,7 +79,7 @@ constexpr CommandRow kSortRows[] = {
          "pattern]* [order=ASC|DESC] [sorting=ALPHA] [STORE destination:key]"},
     {.name = "sort_ro",
      .arity = -2,
-     .flags = kFlagReadonly | kFlagMovableKeys | kFlagNew,
+     .flags = kFlagReadonly | kFlagMovableKeys | kFlagCollection,
      .acl = kAclSet | kAclSortedSet | kAclList | kAclDangerous,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,

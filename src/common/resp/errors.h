@@ -43,9 +43,6 @@ inline constexpr std::string_view kNotInt32 =
     "ERR value is out of range, value must between -2147483648 and 2147483647";
 
 // Collections.
-inline constexpr std::string_view kNoCollectionsYet =
-    "ERR this command needs a newer version of Kindred on every node of the cluster; nothing was "
-    "done";
 inline constexpr std::string_view kCollectionDamaged =
     "ERR a part of this collection is damaged on all replicas that answered; nothing was done";
 inline constexpr std::string_view kTooManyPagesRead =

@@ -36,7 +36,7 @@ bool DeadNodeRemover::IsOverdue(const std::string& node_id, uint64_t now_ms) con
 
 void DeadNodeRemover::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  if (view.peer_version() < kProtocol27 || parts_.cluster.is_replaced()) return;
+  if (parts_.cluster.is_replaced()) return;
   const std::optional<std::string> down = FindRemovable(view);
   if (!down.has_value() || !IsOverdue(*down, turn.now_ms)) return;
   const RemovalVote vote{*down, view.epoch()};

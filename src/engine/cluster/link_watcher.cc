@@ -48,7 +48,7 @@ void LinkWatcher::OnTick(const Turn& turn) {
   Update(turn);
   Publish(*turn.view);
   const bool is_due = !sent_.empty() && turn.now_ms >= send_at_ms_;
-  if (turn.view->peer_version() < kProtocol27 || (links_.report() == sent_ && !is_due)) return;
+  if (links_.report() == sent_ && !is_due) return;
   sent_ = links_.report();
   send_at_ms_ = turn.now_ms + settings.heartbeat_ms;
   for (Peer peer : turn.view->members()) {

@@ -59,8 +59,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   Learn(from, message, turn);
   if (turn.view->IsMember(from)) heartbeat_ms_[from] = turn.now_ms;
   // Also to a node that is about to join.
-  if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version &&
-      parts_.cluster.LinkedVersionOf(from) >= kProtocol29) {
+  if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version) {
     turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
   }
   turn.out->answers.push_back(
@@ -186,10 +185,7 @@ void Members::AskToJoin(Peer seed, const Turn& turn) {
   if (join_state_ != JoinState::kAsking) return;
   const Topology& topology = turn.view->topology();
   const auto index = topology.IndexOf(parts_.cluster.self_id());
-  JoinAsk ask{++last_id_, topology.nodes()[*index], parts_.cluster.replaces()};
-  const uint8_t linked = parts_.cluster.LinkedVersionOf(seed);
-  if ((linked != 0 ? linked : parts_.settings.unknown_peer_version) >= kProtocol29)
-    ask.version = kMessageVersion;
+  JoinAsk ask{++last_id_, topology.nodes()[*index], parts_.cluster.replaces(), kMessageVersion};
   turn.out->sends.push_back({seed, turn.loop, std::move(ask)});
 }
 

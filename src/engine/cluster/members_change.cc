@@ -63,7 +63,7 @@ void Members::BeginAgreeing(const Turn& turn) {
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
-  if (turn.view->peer_version() >= kProtocol27 && parts_.settings.rules.clean_first) {
+  if (parts_.settings.rules.clean_first) {
     running_->unclean = WhoGetsVnodes(*turn.view, running_->next);
   }
 }

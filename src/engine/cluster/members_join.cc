@@ -89,7 +89,6 @@ void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& tur
   if (turn.view->IsMember(from)) {
     return AnswerJoin(joiner, "the member that runs joins could not be reached; try again", turn);
   }
-  if (turn.view->peer_version() < kProtocol29) message.version = 0;
   message.id = ++last_id_;
   passed_on_[message.id] = joiner;
   turn.out->sends.push_back({runner, turn.loop, std::move(message)});
@@ -101,9 +100,6 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const auto refuse = [&](std::string why) { AnswerJoin(joiner, std::move(why), turn); };
   if (node.id.size() != 40) return refuse("the joining node did not identify itself");
   if (running_.has_value()) return refuse("another node is joining at this moment; try again");
-  const bool knows_origins = ask.version >= kProtocol29 && view.peer_version() >= kProtocol29;
-  if (view.topology().origin().has_value() && !knows_origins)
-    return refuse("a node of an older release can join only when no data moves; try again");
   const auto replaced = FindReplaced(ask, view);
   if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
   const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
@@ -115,7 +111,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
       return refuse(why + "; try again");
     const auto target = PlanJoin(view.topology(), node);
     if (!target.ok()) return refuse(std::string(target.status().message()));
-    return StartChange(joiner, PlanMoves(view.topology(), *target, knows_origins), turn);
+    return StartChange(joiner, PlanMoves(view.topology(), *target), turn);
   }
   for (size_t i = 0; i < view.members().size(); ++i) {
     if (view.link_up(view.PeerOfNode(i)) || i == *replaced) continue;

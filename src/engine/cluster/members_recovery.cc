@@ -121,11 +121,6 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
       return refuse("a link is broken, or has only just gone down; try again");
     }
   }
-  const auto is_older = [&](Peer peer) {
-    const uint8_t version = parts_.cluster.LinkedVersionOf(peer);
-    return peer != kSelf && (version != 0 ? version : view.peer_version()) < kProtocol29;
-  };
-  if (std::ranges::any_of(survivors, is_older)) return refuse("upgrade all survivors first");
   const bool is_stuck = running_.has_value() && running_->survivors.empty() &&
                         running_->step == Running::Step::kAgrees;
   if (is_stuck) EndJoin("a forced recovery has begun; it may still change", turn);

@@ -181,11 +181,7 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   if (words[0] == "cancel") return StartCancel(asker, *target, turn);
   if (std::string why = WhyNothingMoves(*turn.view); !why.empty())
     return AnswerJoin(asker, std::move(why), turn);
-  if (target->primary_zone() != topology.primary_zone() &&
-      turn.view->peer_version() < kProtocol27) {
-    return AnswerJoin(asker, "a primary zone can be set once all nodes are upgraded", turn);
-  }
-  Topology next = PlanMoves(topology, *target, turn.view->peer_version() >= kProtocol29);
+  Topology next = PlanMoves(topology, *target);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
   if (CannotAgree(*turn.view)) {
     return AnswerJoin(asker,

@@ -39,8 +39,7 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
 }
 
 bool RosterChanges::IsOrdered(const ClusterView& view) const {
-  return !view.is_alone() && view.peer_version() >= kProtocol27 &&
-         parts_.settings.rules.roster_by_majority;
+  return !view.is_alone() && parts_.settings.rules.roster_by_majority;
 }
 
 // Returns the text of the next roster.

@@ -9,8 +9,7 @@
 // A change is answered when every member that this node is linked to has stored the new roster.
 // The others learn of it from heartbeats (cluster/members.h).
 //
-// A node that is alone changes its roster directly. So does a cluster in which some member has a
-// peer protocol older than 23: there the later of two concurrent changes wins as a whole.
+// A node that is alone changes its roster directly.
 //
 // Owned by its loop's Node. One proposal is in flight at a time, with all changes that waited.
 #ifndef KINDRED_CLUSTER_ROSTER_CHANGES_H_

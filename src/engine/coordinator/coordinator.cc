@@ -21,19 +21,12 @@ namespace {
 
 // A node that has left answers its clients' last commands within this time, and ends.
 constexpr uint64_t kLeftServedMs = 10'000;
-constexpr size_t kTooEarlyMax = 4096;
 
 bool IsReadOfOneKey(const Commands& commands) {
   const bool is_plain = !commands.multi && commands.watches.empty() && commands.decision.empty();
   if (!is_plain || commands.list.size() != 1 || commands.keys.size() != 1) return false;
   const RowKind kind = commands.list.front().row->kind;
   return kind == RowKind::kRead || kind == RowKind::kRecordRead;
-}
-
-bool IsTooNew(const CommandRow& row, Args args, const Turn& turn) {
-  if (row.is_newer != nullptr && turn.view->peer_version() < kProtocol29 && row.is_newer(args))
-    return true;
-  return (row.flags & kFlagNew) != 0 && turn.view->peer_version() < kProtocol27;
 }
 
 bool AddsData(const Commands& commands) {
@@ -71,10 +64,6 @@ Coordinator::Coordinator(const CoordinatorParts& parts)
 
 Submitted Coordinator::Submit(const Request& request, std::string* reply, const Turn& turn) {
   Submitted at_once{.done = true};
-  if (IsTooNew(*request.row, request.args, turn)) {
-    ReplyWriter(reply, request.protocol).Error(kNoCollectionsYet);
-    return at_once;
-  }
   const size_t before = reply->size();
   const bool is_quick = !StagedRun::IsLargeRestore(*request.row, request.args) &&
                         !NeedsScript(*request.row, request.args);
@@ -219,14 +208,9 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
                           LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),
                           &job);
   }
-  if (std::ranges::any_of(request.commands,
-                          [&](const auto& each) { return IsTooNew(*each.row, each.args, turn); })) {
-    job.then(job.Error(Outcome::kRefused, kNoCollectionsYet), turn);
-  } else {
-    const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
-    run->set_gives_way(request.gives_way);
-    run->Run(turn);
-  }
+  const auto run = std::make_shared<GroupRun>(parts_, transactions_, std::move(job));
+  run->set_gives_way(request.gives_way);
+  run->Run(turn);
   return {.id = id};
 }
 
@@ -243,12 +227,8 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 // it had joined was on its disk: it is no member yet, and has none of the keys.
 void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
                             std::optional<uint64_t> relay_to, const Turn& turn) {
-  const uint64_t pipeline = forward.once.sent * (2 * uint64_t{from} + 1);
-  const auto answer = [this, link, pipeline, id = forward.id](JobResult&& result,
-                                                              const Turn& then) {
+  const auto answer = [this, link, id = forward.id](JobResult&& result, const Turn& then) {
     const bool is_returned = result.outcome == Outcome::kNotHere;
-    if (is_returned && too_early_.size() == kTooEarlyMax) too_early_.clear();
-    if (is_returned && pipeline != 0) too_early_.insert(pipeline);
     const uint64_t clock = is_returned ? parts_.clock.last() : result.group_time;
     then.out->answers.push_back({link, result.after,
                                  Forwarded{id, result.outcome, std::move(result.reply), clock,
@@ -256,8 +236,7 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
   };
   // A node that has just started may have a wrong clock, and would take keys for expired.
   const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
-  const bool is_early = lacks_time || too_early_.contains(pipeline);
-  if (is_early || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
+  if (lacks_time || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
     answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
     return parts_.timings.Probe(from, turn);
   }

@@ -61,10 +61,6 @@ class Coordinator {
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
   std::deque<std::pair<Job, Forward>> for_room_;
-  // Hashes of sender and Once::sent of the commands that this node has lately returned. Before
-  // protocol 29 a sender has a pipeline's later commands on their way with the same time. These are
-  // returned as well: the node may be ready by then, and they would overtake the others.
-  absl::flat_hash_set<uint64_t> too_early_;
   absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };

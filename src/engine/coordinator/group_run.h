@@ -5,7 +5,7 @@
 // anything else the script comes back, with nothing done, and says what it wants
 // (script/script_context.h). With keys of other vnodes, queries (coordinator/query_run.h) or the
 // need for time it runs here. Otherwise it is sent again: with its text, or with the keys that were
-// too many for the primary to find, or that one before peer protocol 27 does not look for. If it
+// too many for the primary to find. If it
 // keeps wanting more keys, dry runs find the rest (coordinator/key_discovery.h).
 //
 // Kept alive by what it waits for; of one loop.

@@ -82,8 +82,7 @@ OptimisticRun::OptimisticRun(const CoordinatorParts& parts, ContendedKeys& conte
       terms_(jobs_.front().job.Part(jobs_.front().job.commands, nullptr)),
       keys_(jobs_, turn.topology()),
       is_heavy_(IsHeavy(jobs_.front())),
-      is_large_(jobs_.front().keys() > TransactionParts::kKeysMax),
-      queues_(!is_heavy_ && turn.view->peer_version() >= kProtocol27) {
+      is_large_(jobs_.front().keys() > TransactionParts::kKeysMax) {
   if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
   for (const GroupJob& each : jobs_)
     terms_.deadline_ms = std::max(terms_.deadline_ms, each.job.deadline_ms);
@@ -161,7 +160,7 @@ void OptimisticRun::Read(size_t from, bool may_use_own, const Turn& turn) {
   asked_.clear();
   for (size_t key = is_large_ ? 0 : from; key < keys_.size(); ++key) {
     is_queued_[key] =
-        queues_ && (tries_ >= kQueuesForAllAfter || contended_.Has(keys_[key], turn.now_ms));
+        queues() && (tries_ >= kQueuesForAllAfter || contended_.Has(keys_[key], turn.now_ms));
     if (is_queued_[key] && !has_given_way_) continue;
     auto own = may_use_own && !is_queued_[key] ? parts_.own_copy.DecidedRecord(keys_[key], turn)
                                                : std::nullopt;
@@ -203,10 +202,10 @@ void OptimisticRun::OnUnread(std::span<const size_t> keys, const JobResult& resu
 void OptimisticRun::OnAllRead(const Turn& turn) {
   has_given_way_ = false;
   const bool holds =
-      queues_ ? std::ranges::count(is_queued_, true) > 0 : tries_ > 0 && !seen_.empty();
+      queues() ? std::ranges::count(is_queued_, true) > 0 : tries_ > 0 && !seen_.empty();
   if (!holds) return Compute(turn);
   PlanParts(true, turn);
-  queues_ ? Queue(0, turn) : Hold(0, turn);
+  queues() ? Queue(0, turn) : Hold(0, turn);
 }
 
 void OptimisticRun::Queue(size_t from, const Turn& turn) {
@@ -275,7 +274,7 @@ void OptimisticRun::Compute(const Turn& turn) {
   for (size_t key = 0; key < seen_before_.size(); ++key) {
     if (seen_[key].versions == seen_before_[key].versions) continue;  // markers do not count
     is_same = false;
-    if (queues_) contended_.Note(keys_[key], turn.now_ms);
+    if (queues()) contended_.Note(keys_[key], turn.now_ms);
   }
   if (is_same && !is_unchecked_) return EndDone(turn);
   seen_before_.clear();
@@ -294,7 +293,7 @@ void OptimisticRun::Compute(const Turn& turn) {
 
 // If it runs again after a second look, the own copy may be behind for further keys, too.
 void OptimisticRun::ComputeOnLoop(const Turn& turn) {
-  if (!queues_ || has_read_again_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
+  if (!queues() || has_read_again_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
   computation_->Run(seen_, [&](size_t job, const ScriptWants::Key& key,
                                const std::string& record_key) {
     const bool has_room = jobs_[job].keys() < TransactionParts::kKeysMax &&
@@ -428,7 +427,7 @@ void OptimisticRun::OnKept(size_t index, JobResult&& result, const Turn& turn) {
   if (IsOvertaken(result)) {
     NoteContended(part, turn);
     is_overtaken_ = true;
-    if (!queues_) return OnOvertaken(turn);
+    if (!queues()) return OnOvertaken(turn);
   }
   if (result.outcome != Outcome::kDone) {
     if (decision_.empty()) return End({result.outcome, after_, std::move(result.reply)}, turn);
@@ -519,7 +518,7 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   if (!decision_.empty()) return;  // they are held
   split_ = TransactionParts(keys_.all(), turn.topology());
   if (since_.time == 0)
-    since_ = {parts_.clock.actor(), queues_ ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
+    since_ = {parts_.clock.actor(), queues() ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
   const auto pops = [this](const GroupJob& each) {
     const Commands::Command* const single = each.job.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
@@ -599,7 +598,7 @@ void OptimisticRun::BeginAnew(const Turn& turn) {
   DropFoundKeys(turn);
   discoveries_ = 0;
   if (++tries_ < (is_heavy_ ? Computation::kTriesMax : kOrdinaryTriesMax))
-    return Read(0, queues_, turn);
+    return Read(0, queues(), turn);
   End(terms_.Error(Outcome::kRefused, Computation::kRestless), turn);
 }
 

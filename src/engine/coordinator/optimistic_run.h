@@ -99,6 +99,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // Refuses the jobs that leave, and the others begin anew. False: none does.
   bool Drop(bool (*leaves)(const GroupJob&), const Turn& turn);
   void BeginAnew(const Turn& turn);
+  bool queues() const { return !is_heavy_; }  // for contended keys; see state/decisions.h
   void Refuse(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
   void EndDone(const Turn& turn);
   void End(const JobResult& result, const Turn& turn);
@@ -111,7 +112,6 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   const uint64_t writer_ = terms_.writer;  // of its jobs
   const bool is_heavy_;
   const bool is_large_;
-  const bool queues_;  // see state/decisions.h
 
   uint32_t tries_ = 0;
   uint32_t discoveries_ = 0;                   // in this try,

@@ -54,8 +54,6 @@ bool FitsSegment(const Request& request, Path path, const ClusterView& view) {
   // These look at what is stored, or at how this node has used it.
   if (row.kind == RowKind::kRecordRead || row.name.starts_with("object|")) return false;
   if (consistency.context.has_value()) return false;
-  // An older primary would not send the segment back for a large copy to be staged.
-  if (MakesCollection(row) && view.peer_version() < kProtocol29) return false;
   const bool is_read = row.kind == RowKind::kRead;
   if (!is_read && (row.blind == nullptr || !row.blind(request.args))) return true;
   const Level& level = is_read ? consistency.read : consistency.write;

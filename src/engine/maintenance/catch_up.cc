@@ -89,13 +89,12 @@ std::vector<std::string> CatchUp::TakeKeys(size_t most, absl::FunctionRef<uint64
                                            const Turn& turn) {
   const ClusterView& view = *turn.view;
   MissedWrites& missed = changes_.missed_writes();
-  const bool tells = turn.now_ms >= tell_at_ms_ && view.peer_version() >= kProtocol27;
+  const bool tells = turn.now_ms >= tell_at_ms_;
   std::vector<std::string> keys;
   for (Peer peer : missed.peers()) {
     if (!is_on() || !view.TakesCopies(peer)) continue;
     // Each primary knows only of its own writes.
-    if (tells && view.peer_version() >= kProtocol29 &&
-        missed.keys_of(peer) >= kStreamedMissedKeys &&
+    if (tells && missed.keys_of(peer) >= kStreamedMissedKeys &&
         IsWorthStreaming(missed.keys_of(peer) * (view.replicas() - 1), stored())) {
       for (uint32_t vnode : missed.TakeVnodes(peer)) Want(peer, vnode);
     }

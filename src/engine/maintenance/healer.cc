@@ -325,7 +325,7 @@ bool Healer::IsNear(Peer peer) const {
 bool Healer::Stream(uint64_t id, uint32_t vnode, const std::string& from,
                     const std::string& until) {
   const auto view = parts_.cluster.view();
-  if (view->peer_version() < kProtocol29 || !parts_.settings.rules.mend_differences) return false;
+  if (!parts_.settings.rules.mend_differences) return false;
   Peer source = anti_entropy_.peer();
   const ReplicaSet& replicas = view->ReplicasOf(vnode);
   for (Peer peer : replicas) {
@@ -414,7 +414,7 @@ void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
     std::lock_guard lock(stripe.mutex());
     tell.promises = stripe.PromisesOf(ask.vnode, turn.view->topology());
   }
-  if (tell.promises && parts_.guard.is_on(*turn.view) && parts_.settings.rules.inherit_marks)
+  if (tell.promises && parts_.guard.is_on() && parts_.settings.rules.inherit_marks)
     tell.marks = parts_.guard.MarksOf(turn.view->ReplicasOf(ask.vnode), *turn.view);
   turn.out->answers.push_back({link, 0, std::move(tell)});
 }

@@ -14,11 +14,6 @@ constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
 constexpr uint64_t kSettleAnswerMs = 1000;
 constexpr uint64_t kPollEveryMs = 250;
 
-// An older node would say that it has none of no items.
-bool PollsForHints(const ClusterView& view) {
-  return view.is_large() && view.peer_version() >= kProtocol27;
-}
-
 bool HasWatchedKeys(Stripes& stripes) {
   for (uint32_t i = 0; i < stripes.size(); ++i) {
     std::lock_guard lock(stripes[i].mutex());
@@ -45,7 +40,7 @@ void Settler::Take(Stripe& stripe, const Turn& turn) {
 void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
   if (keys.empty()) return;
   uint64_t at_ms = turn.DeadlineMs(parts_.settings.settle_after_ms);
-  if (PollsForHints(*turn.view)) at_ms += kPollEveryMs - at_ms % kPollEveryMs;
+  if (turn.view->is_large()) at_ms += kPollEveryMs - at_ms % kPollEveryMs;
   Waiting* last = waiting_.empty() ? nullptr : &waiting_.back();
   if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
     last = &waiting_.emplace_back(Waiting{at_ms, tries, {}});
@@ -155,14 +150,14 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
   if (!rounds.empty()) AskForRounds(std::move(rounds), turn);
 }
 
-RollbackGuard::OwnMark Settler::OwnMark(const Turn& turn) {
-  const bool marks = parts_.guard.is_on(*turn.view) && parts_.settings.rules.mark_tombstones;
+RollbackGuard::OwnMark Settler::OwnMark() {
+  const bool marks = parts_.guard.is_on() && parts_.settings.rules.mark_tombstones;
   return marks ? parts_.guard.MarkNow() : RollbackGuard::OwnMark();
 }
 
 void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
-  const RollbackGuard::OwnMark own = OwnMark(turn);
-  const uint64_t poll = PollsForHints(*turn.view) ? ++last_id_ : 0;
+  const RollbackGuard::OwnMark own = OwnMark();
+  const uint64_t poll = turn.view->is_large() ? ++last_id_ : 0;
   for (Round& round : rounds) {
     round.poll = poll;
     if (own.mark.position != 0) round.marks.push_back(own.mark);
@@ -238,7 +233,7 @@ void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
 void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
   if (--answer.open > 0) return;
   answer.tell.clock = parts_.clock.Name(turn.now_ms);
-  const RollbackGuard::OwnMark own = OwnMark(turn);
+  const RollbackGuard::OwnMark own = OwnMark();
   answer.tell.mark = own.mark;
   turn.out->answers.push_back(
       {answer.link, std::max(parts_.hints.sequence(), own.after), std::move(answer.tell)});

@@ -111,7 +111,7 @@ class Settler {
   void AskForRounds(std::vector<Round> rounds, const Turn& turn);
   void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
   void End(Round& round, const Turn& turn);
-  RollbackGuard::OwnMark OwnMark(const Turn& turn);  // none where there are no marks
+  RollbackGuard::OwnMark OwnMark();  // none where there are no marks
   bool HasAll(const Round& round) const;
   std::vector<Peer> OthersThan(const ReplicaSet& replicas, const ClusterView& view) const;
   uint64_t NoticedMs(uint32_t tries, const Turn& turn) const;

@@ -118,8 +118,7 @@ Submitted Node::SubmitClientList(const Request& request, const Turn& turn) {
   return {.id = id};
 }
 
-// KINDRED REPORT topic count. A member that does not know the question answers with its clients,
-// which are no reply, and is left out.
+// KINDRED REPORT topic count. An answer that is no RESP reply is left out.
 Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
   const uint64_t id = broadcast_.NewNumber();
   std::string question =
@@ -141,11 +140,7 @@ Submitted Node::SubmitReport(const Request& request, const Turn& turn) {
     }
     then.out->replies.push_back({id, 0, std::move(reply), {}});
   };
-  if (turn.view->peer_version() < kProtocol27) {
-    answer({}, turn);
-  } else {
-    broadcast_.Ask(std::move(question), request.deadline_ms, answer, turn);
-  }
+  broadcast_.Ask(std::move(question), request.deadline_ms, answer, turn);
   return {.id = id};
 }
 

@@ -36,11 +36,6 @@ bool HasExpiredValue(const Record& record, uint64_t now_ms) {
   return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
 }
 
-GroupFormats GroupFormatsOf(const ClusterView& view, const Rules& rules) {
-  return {.logs_parts = view.peer_version() >= kProtocol27,
-          .outlines = view.peer_version() >= kProtocol29 && rules.outline_groups};
-}
-
 // FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
 // were being loaded, too. So it is not overtaken by the news that it is decided, nor by the next
 // write of its collection. A key that only seems to be loaded is no reason for that, or two groups
@@ -83,7 +78,7 @@ void Node::OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn
   });
   if (!held.has_value()) return;
   const Rules& rules = shared_.settings().rules;
-  Answered answered = OnAsk(stripe, held->entries(), ask, GroupFormatsOf(*turn.view, rules));
+  Answered answered = OnAsk(stripe, held->entries(), ask, {.outlines = rules.outline_groups});
   Tell& tell = answered.message.Get<Tell>();
   tell.clock = shared_.clock().Peek(turn.now_ms);
   if (ask.hints) {
@@ -171,7 +166,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
                        DbOf(keys.front()) != kOwnDatabase;
   Answered answered =
       OnGuarded(stripe, held->entries(), *vnode, std::move(guarded), shared_.clock().last(),
-                {rules.grants, rules.guard}, GroupFormatsOf(*turn.view, rules));
+                {rules.grants, rules.guard, rules.outline_groups});
   if (answered.taken && expires) shared_.counters().NoteExpired();
   if (answered.taken && standing.has_value()) {
     answered.message.Get<Ack>().standing = shared_.changes().StandingFor(from);

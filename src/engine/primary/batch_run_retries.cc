@@ -51,10 +51,6 @@ bool BatchRun::IsFirstRun(const Operation& operation) {
 
 bool BatchRun::IsRetryToRun(Operation& operation) {
   const Rules& rules = parts_.node.settings.rules;
-  if (turn_.view->peer_version() < kProtocol29) {
-    Return(operation, {});
-    return false;
-  }
   parts_.replier.OnRetry(operation.attempt);
   Past past = PastOf(operation);
   if (past.outcome == Outcome::kUnknown) {

@@ -88,9 +88,7 @@ void GuardedWrite::LogOwn(const Turn& turn) {
   } else if (!last) {
     stripe_.ShowGroup(entries_, *message_);
   } else if (replicas_.size() > 1) {
-    const bool logs_parts = turn.view->peer_version() >= kProtocol27;
-    sequence_ = stripe_.LogGroup(entries_, message_,
-                                 std::span(patches_).first(logs_parts ? patches_.size() : 0));
+    sequence_ = stripe_.LogGroup(entries_, message_, patches_);
     turn.out->syncs.push_back({message_->id, sequence_});
   }
 }

@@ -17,7 +17,7 @@ constexpr uint64_t kLookAtHeldMs = 20;
 constexpr uint64_t kAskedKeysPerMs = 20;
 
 bool ChangesLargeCollection(const Operation& operation) {
-  if ((operation.commands->list.front().row->flags & kFlagNew) == 0) return false;
+  if ((operation.commands->list.front().row->flags & kFlagCollection) == 0) return false;
   const Version* const newest = Newest(operation.entries.front()->record);
   return newest != nullptr && CollectionHead::Of(*newest).pages > 0;
 }
@@ -164,13 +164,11 @@ void Primary::PassOnWaiting(const Turn& turn) {
 void Primary::NeedGrant(Work& work, const Turn& turn) {
   TakeReplicas(work, turn);
   if (!work.replicas.Has(kSelf)) return PassOn(work, turn);
-  // A node that stands aside does not take the vnode back for commands that came late, unless their
-  // coordinator may be of version 22, which sends them again only once.
+  // A node that stands aside does not take the vnode back for commands that came late.
   // Nor does a node compete for a vnode across a broken link.
   const bool defers = parts_.cluster.stands_down() ||
                       (!turn.view->cuts().empty() && parts_.settings.rules.first_alive_is_primary);
-  const bool is_anothers = defers && turn.view->peer_version() >= kProtocol27 &&
-                           turn.view->PrimaryOf(work.vnode) != kSelf;
+  const bool is_anothers = defers && turn.view->PrimaryOf(work.vnode) != kSelf;
   if (is_anothers && !grants_.Has(work.vnode, turn)) return PassOn(work, turn);
   const bool is_free = work.replicas.size() == 1 || !parts_.settings.rules.grants;
   if (is_free || grants_.Want(work.vnode, work.number, turn)) return NeedBase(work, turn);

@@ -97,7 +97,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
   }
   // No majority has been asked about what was discovered.
   if (work.base.size() > known_keys && work.replicas.size() > 1) validated = work.has_asked = false;
-  work.may_mark = run.may_mark() && turn.view->peer_version() >= kProtocol27;
+  work.may_mark = run.may_mark();
   if (!run.drafts().AnyChanged()) return EndUnchanged(work, validated, run.has_retry(), turn);
 
   // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm

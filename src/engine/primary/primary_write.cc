@@ -38,7 +38,7 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
     return RunAgain(work, turn);  // the grant has run out meanwhile
   }
   auto& [message, entries, patches, history] = named;
-  if (!alone && turn.view->peer_version() >= kProtocol29) {
+  if (!alone) {
     for (const OperationPtr& each : work.batch) {
       if (each->is_recorded && !each->answered) history.completions.push_back(each->completion());
     }

@@ -35,7 +35,7 @@ ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
 }
 
 bool IsEdit(const Operation& operation) {
-  return (operation.commands->list.front().row->flags & kFlagNew) != 0;
+  return (operation.commands->list.front().row->flags & kFlagCollection) != 0;
 }
 
 // An edit does not replace what it has not seen, so its dot must not cover a guarded write of this

@@ -65,7 +65,7 @@ void ClusterView::TakeCuts() {
 }
 
 void ClusterView::TakeSites() {
-  has_sites_ = peer_version_ >= kProtocol27 && topology_->HasSites();
+  has_sites_ = topology_->HasSites();
   if (has_sites_) zones_.resize(std::ranges::max(members_) + size_t{1});
   for (size_t i = 0; has_sites_ && i < members_.size(); ++i)
     zones_[members_[i]] = topology_->nodes()[i].zone;

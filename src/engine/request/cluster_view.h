@@ -127,7 +127,7 @@ class ClusterView {
   // fewest of these that reaches a majority, or else the first.
   Peer PrimaryOf(uint32_t vnode) const { return vnodes_[vnode].primary; }
 
-  // The members name several zones, and all of them speak kProtocol27.
+  // The members name several zones.
   bool has_sites() const { return has_sites_; }
   bool IsInOtherSite(Peer peer) const;
   // The vnode's replicas in the zone of a peer, as a set with its own majority. Nothing where

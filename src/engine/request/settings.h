@@ -48,7 +48,7 @@ struct Rules {
   Rule hand_over_last = true;
   Rule pipeline_barriers = true;  // transactions and scripts, and everything in strict order
   // Retries (docs/internals/retries.md).
-  Rule retry_writes = true;         // without it they are sent as during an upgrade
+  Rule retry_writes = true;         // a write of unknown outcome is sent again
   Rule hear_requests = true;        // a primary names dots after the time of the request
   Rule inherit_completions = true;  // a version is linked to the one that it was computed from
   Rule heed_horizon = true;         // a retry is not run if records may be missing,

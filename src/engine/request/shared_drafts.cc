@@ -103,7 +103,7 @@ bool SharedDrafts::SeeMerged(const Commands& commands) const {
   return rules_.merge_edits &&
          std::ranges::any_of(commands.list, [this](const Commands::Command& command) {
            const CommandRow& row = *command.row;
-           if ((row.flags & kFlagNew) != 0 || row.kind == RowKind::kScript) return true;
+           if ((row.flags & kFlagCollection) != 0 || row.kind == RowKind::kScript) return true;
            return !how_.buries && row.kind != RowKind::kRecordRead && !row.name.starts_with('_');
          });
 }

@@ -148,16 +148,12 @@ std::vector<std::string> RollbackGuard::outdated() const {
 
 // --- marks
 
-bool RollbackGuard::is_on(const ClusterView& view) const {
-  return settings_.mark_ms != 0 && view.peer_version() >= kProtocol29;
-}
-
 // A node without links does not advance. So a copy that is started again and again stays behind.
 void RollbackGuard::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   std::lock_guard lock(mutex_);
   now_ms_ = turn.now_ms;
-  if (!is_on(view)) return;
+  if (!is_on()) return;
   if (std::exchange(epoch_, view.epoch()) != view.epoch()) ForgetNonMembersLocked(view);
   // With tombstones, marks may come faster than they become durable.
   if (!untold_.has_value() && marked_sequence_ != 0 && told_ != OwnMarkLocked())

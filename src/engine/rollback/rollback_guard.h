@@ -75,7 +75,7 @@ class RollbackGuard final : public LinkVetter {
   void OnNews(Peer from, const MarkNews& news, const Turn& turn);
 
   // Marks may go with messages.
-  bool is_on(const ClusterView& view) const;
+  bool is_on() const { return settings_.mark_ms != 0; }
   // One that covers all that this node has written.
   OwnMark MarkNow();
   // What this node knows of these members, itself included.

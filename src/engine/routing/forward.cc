@@ -14,8 +14,7 @@
 namespace kindred {
 namespace {
 
-// WatchedState::written travels in the context, under an actor that no node has. Nodes before peer
-// protocol 27 ignore it there.
+// WatchedState::written travels in the context, under an actor that no node has.
 constexpr uint64_t kWrittenActor = 0;
 
 bool MayBeForwarded(const GroupRequest::Command& command) {

@@ -166,7 +166,7 @@ void KeyReader::Begin(Reading& reading, const Turn& turn) {
   } else {
     reading.read.emplace(parts_, reading.key(), commands.vnode, replicas, need, false);
     if (site != nullptr) reading.read->set_local();
-    if (leased && turn.view->peer_version() >= kProtocol29) reading.read->set_takes_leased();
+    if (leased) reading.read->set_takes_leased();
   }
   const bool can_suffice = replicas.Suffice(turn.view->ReachableOf(replicas), need);
   if (can_suffice && reading.read->takes_leased() && turn.now_ms < asks_one_until_ms_) {

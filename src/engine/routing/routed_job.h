@@ -3,7 +3,6 @@
 #define KINDRED_ROUTING_ROUTED_JOB_H_
 
 #include <cstdint>
-#include <memory>
 #include <utility>
 
 #include "routing/job.h"
@@ -32,10 +31,10 @@ enum class JobPlace : uint8_t {
 
 // What is done with a job if the outcome of an attempt is unknown.
 enum class IfUnknown : uint8_t {
-  kSendToNext,  // once, if it has `Once`: see SendToNext
-  kRepeat,      // it writes nothing
-  kRetry,       // its completion is recorded
-  kEnd,         // it is a part, which its transaction drops
+  kNoRetry,  // a write is not sent again, and a read goes to the next replica
+  kRepeat,   // it writes nothing
+  kRetry,    // its completion is recorded
+  kEnd,      // it is a part, which its transaction drops
 };
 
 struct RoutedJob {
@@ -52,19 +51,13 @@ struct RoutedJob {
   Peer runner = kSelf;  // kForwarded: who is to run it,
   Peer target = kSelf;  // and who was sent it: that one, or its relay
   uint64_t sent_ms = 0;
-  Once once;  // also for kHere, as the second that has it
+  Once once;
   uint32_t retries = 0;
   uint64_t due_ms = 0;          // kReturned: it is not sent again before then,
   uint64_t outdated_epoch = 0;  // nor as long as this node goes by that
-  IfUnknown if_unknown = IfUnknown::kSendToNext;
+  IfUnknown if_unknown = IfUnknown::kNoRetry;
   Attempt recorded;                     // empty unless that is kRetry, or a peer has sent one
   uint64_t lacks_history_since_ms = 0;  // 0: no primary has said so
-
-  // The first of two nodes that have it.
-  Peer first = kSelf;
-  uint8_t first_attempt = 0;
-  bool lost = false;  // the link to it is down
-  std::unique_ptr<JobResult> first_answer;
 };
 
 }  // namespace kindred

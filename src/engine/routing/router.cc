@@ -37,10 +37,6 @@ bool MayChangeSlot(const Commands& commands, const ClusterState& cluster, const 
                              [&](const auto& key) { return cluster.IsDisplaced(key); });
 }
 
-bool MayBeDone(Outcome outcome) {
-  return outcome == Outcome::kDone || outcome == Outcome::kUnknown;
-}
-
 }  // namespace
 
 Router::Router(const Parts& parts)
@@ -112,8 +108,8 @@ void Router::Route(Routed& routed, const Turn& turn) {
   if (is_local) primary = turn.view->LocalPrimaryOf(vnode);
   if (routed.how.site_replica != kSelf) primary = routed.how.site_replica;
   const bool guarded = routed.recorded.is_retry || (!is_local && IsGuarded(routed, *turn.view));
-  routed.if_unknown = guarded && RecordsCompletions(*turn.view) ? IfUnknownOf(*job.commands)
-                                                                : IfUnknown::kSendToNext;
+  routed.if_unknown =
+      guarded && RecordsCompletions(*turn.view) ? IfUnknownOf(*job.commands) : IfUnknown::kNoRetry;
   if (routed.if_unknown != IfUnknown::kRetry) routed.recorded = {};
   routed.once = {};
   if (guarded) NameOnce(routed, primary, turn);
@@ -140,8 +136,7 @@ bool Router::IsGuarded(const Routed& routed, const ClusterView& view) const {
 }
 
 bool Router::RecordsCompletions(const ClusterView& view) const {
-  return view.peer_version() >= kProtocol29 && !view.has_single_copies() &&
-         parts_.settings.rules.retry_writes;
+  return !view.has_single_copies() && parts_.settings.rules.retry_writes;
 }
 
 // Any time from before the command is sent is safe. The first attempt at this node's own primary
@@ -205,8 +200,8 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   forward.once = routed.once;
   forward.attempt = routed.recorded;
   forward.confirm = routed.how.confirm;
-  forward.is_segment = routed.job.commands->is_segment && turn.view->peer_version() >= kProtocol29;
-  // Older nodes do not know the level, and without a time the peer takes the write for a local one.
+  forward.is_segment = routed.job.commands->is_segment;
+  // Without a time the peer takes the write for a local one.
   if (routed.how.site_replica != kSelf) {
     forward.write_level = Level::LocalQuorum().ToString();
   } else if (routed.job.consistency.write.IsLocalQuorum()) {
@@ -225,9 +220,7 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
   if (routed == nullptr) return;
   const bool is_back = forwarded.outcome == Outcome::kNotHere;
   if (is_back && !parts_.clock.Hear(forwarded.clock, turn.now_ms)) return;
-  const auto answers = [&](uint8_t attempt) {
-    return forwarded.id == JobIds::Question(routed->id, attempt);
-  };
+  const bool is_latest = forwarded.id == JobIds::Question(routed->id, routed->attempt);
   constexpr std::string_view kNotUnderstood =
       "ERR another node's answer is not understood; a write may still take effect";
   JobResult result = IsAnswerTo(routed->job, forwarded)
@@ -242,11 +235,9 @@ void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
   // one's.
   const bool only_reads = !routed->how.writes || routed->if_unknown == IfUnknown::kRepeat;
   const bool is_final = result.is_recorded || (only_reads && result.outcome == Outcome::kDone);
-  if (is_final || (routed->place == JobPlace::kForwarded && answers(routed->attempt))) {
+  if (is_final || (routed->place == JobPlace::kForwarded && is_latest)) {
     routed->is_for_peer ? End(*routed, std::move(result), turn)
                         : OnRan(*routed, std::move(result), turn);
-  } else if (routed->once.second && answers(routed->first_attempt)) {
-    routed->first_answer = std::make_unique<JobResult>(std::move(result));
   }
 }
 
@@ -259,20 +250,7 @@ void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   End(*routed, std::move(result), turn);
 }
 
-// What the node says that has the command now. If it has been sent to a second one, that one's word
-// counts, as the first may have found nothing to change, and the second something. Only when the
-// second has done nothing, and will not, the first's does.
 void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
-  if (!MayBeDone(result.outcome) && routed.once.second && routed.attempt != routed.first_attempt) {
-    if (routed.first_answer == nullptr) {
-      if (routed.lost) return GiveUp(routed, turn);
-      routed.place = JobPlace::kForwarded;
-      routed.target = routed.first;
-      routed.attempt = routed.first_attempt;
-      return;
-    }
-    result = std::move(*routed.first_answer);
-  }
   if (MayFindQuorum(routed, result, turn)) {
     if (result.outcome == Outcome::kUnknown) NoteUnknown(routed);
     return Retry(routed, 0, turn);
@@ -317,8 +295,6 @@ bool Router::MayFindQuorum(const Routed& routed, const JobResult& result, const 
 void Router::Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn) {
   routed.place = JobPlace::kReturned;
   routed.once = {};
-  routed.lost = false;
-  routed.first_answer.reset();
   routed.outdated_epoch = outdated_epoch;
   routed.due_ms = turn.now_ms + std::min(kRetryStepMs * routed.retries++, kRetryPauseMsMax);
   returned_.insert(routed.id);
@@ -346,8 +322,7 @@ void Router::Refuse(Routed& routed, const Turn& turn) {
 }
 
 void Router::GiveUp(Routed& routed, const Turn& turn) {
-  const bool is_out = (routed.place != JobPlace::kLoading && routed.place != JobPlace::kReturned) ||
-                      (routed.once.second && !routed.is_for_peer);
+  const bool is_out = routed.place != JobPlace::kLoading && routed.place != JobPlace::kReturned;
   if (!routed.how.writes || !is_out) return Refuse(routed, turn);
   const Job& job = routed.job;
   End(routed, job.Error(Outcome::kUnknown, NoQuorumUnknown(0, job.WriteNeed(*turn.view))), turn);

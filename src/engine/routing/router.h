@@ -8,8 +8,8 @@
 //
 // Every guarded write carries `Once`, a time from before it was sent; whoever hears that names only
 // later dots. So a look at the base tells whether another node may have run it
-// (BaseRecords::MayRun). Until all members record completions that is all there is: a write goes to
-// a second node at most, and its outcome is unknown if the first may have run it.
+// (BaseRecords::MayRun). Unguarded writes, and all writes in a cluster that keeps single copies,
+// are sent to one node only.
 //
 // A primary behind a broken link is sent the command through a relay, whose router passes it on
 // once, and the answer back (membership/broken_links.h).
@@ -124,7 +124,7 @@ class Router {
   void OnDeadline(Routed& routed, const Turn& turn);
   void OnLost(Routed& routed, const Turn& turn);
   void NoteUnknown(Routed& routed);
-  void SendToNext(Routed& routed, const Turn& turn);
+  void SendReadToNext(Routed& routed, const Turn& turn);
 
   const Parts parts_;
   RequestTimeouts timeouts_;

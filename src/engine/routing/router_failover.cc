@@ -42,7 +42,7 @@ bool Router::IsSilent(Peer peer, const Turn& turn) const {
 // it. It is asked in between: a node that is only slow, for its disk or for all it has to do,
 // answers.
 bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
-  if (routed.lost || !turn.view->alive(routed.target)) return true;
+  if (!turn.view->alive(routed.target)) return true;
   // It may be sent, or store, something large.
   if (parts_.patience.MoreMs(turn.now_ms) > 0) return false;
   const Settings& settings = parts_.settings;
@@ -54,35 +54,25 @@ bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
       2 * away_ms + std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
   const bool is_silent =
       turn.now_ms >= heard_ms + silence_ms ||
-      (IsSilent(routed.target, turn) && routed.if_unknown != IfUnknown::kSendToNext);
+      (IsSilent(routed.target, turn) && routed.if_unknown != IfUnknown::kNoRetry);
   // A second primary would only contend with one that is at work.
   return is_silent && !MayTakeLong(*routed.job.commands);
 }
 
-// The next one gets the command as well, unless there is none yet.
-void Router::SendToNext(Routed& routed, const Turn& turn) {
+// The next replica gets the read as well, unless there is none yet.
+void Router::SendReadToNext(Routed& routed, const Turn& turn) {
   // The next one may be in another site, whose majority need not have what this site has.
   if (routed.how.site_replica != kSelf) return End(routed, {Outcome::kNotHere}, turn);
-  // Never the same node by another way: a node does not find that it has run a command itself.
   const Peer next = NextPrimary(routed.job.commands->vnode, routed.runner, turn);
-  const bool back = routed.lost && turn.view->alive(routed.target);
-  if (routed.how.writes && (routed.once.sent == 0 || back)) {
-    if (routed.lost) GiveUp(routed, turn);
-    return;
-  }
   if (next == routed.runner) return;
-  if (routed.how.writes) {
-    routed.once.second = true;
-    routed.first = routed.target;
-    routed.first_attempt = routed.attempt;
-  }
   if (next != kSelf) return SendTo(next, routed, turn);
   ++routed.attempt;
   RunHere(routed, turn);
 }
 
 void Router::OnSilence(Routed& routed, const Turn& turn) {
-  if (routed.if_unknown == IfUnknown::kSendToNext) return SendToNext(routed, turn);
+  if (!routed.how.writes) return SendReadToNext(routed, turn);
+  if (routed.if_unknown == IfUnknown::kNoRetry) return;
   if (NextPrimary(routed.job.commands->vnode, routed.runner, turn) == routed.runner) return;
   if (!IsSilent(routed.target, turn)) silent_ms_[routed.target] = turn.now_ms;
   OnLost(routed, turn);
@@ -102,7 +92,7 @@ void Router::NoteUnknown(Routed& routed) {
 
 void Router::OnDeadline(Routed& routed, const Turn& turn) {
   const bool is_out = routed.place == JobPlace::kForwarded;
-  const bool may_be_sent = !routed.how.writes || routed.if_unknown != IfUnknown::kSendToNext;
+  const bool may_be_sent = !routed.how.writes || routed.if_unknown != IfUnknown::kNoRetry;
   const bool may_be_awaited = routed.once.sent != 0 && turn.view->alive(routed.target);
   if ((is_out && !may_be_sent && !may_be_awaited) ||
       !timeouts_.Renew(routed.job, routed.how.writes, turn))
@@ -114,20 +104,17 @@ void Router::OnDeadline(Routed& routed, const Turn& turn) {
 void Router::OnLinkDown(Peer peer, const Turn& turn) {
   std::vector<uint64_t> with_peer;
   for (auto& [id, routed] : routed_) {
-    const bool has_it = routed->place == JobPlace::kForwarded && routed->target == peer;
-    if (has_it) with_peer.push_back(id);
-    if (has_it || (routed->once.second && routed->first == peer)) routed->lost = true;
+    if (routed->place == JobPlace::kForwarded && routed->target == peer) with_peer.push_back(id);
   }
   for (uint64_t id : with_peer) {
     Routed* routed = routed_.Find(id);
     if (routed == nullptr) continue;
     if (!routed->how.writes) {
       End(*routed, {Outcome::kNotHere}, turn);
-    } else if (routed->if_unknown != IfUnknown::kSendToNext) {
+    } else if (routed->if_unknown != IfUnknown::kNoRetry) {
       OnLost(*routed, turn);
     } else {
-      const bool is_last = routed->once.second || routed->is_for_peer;
-      is_last ? GiveUp(*routed, turn) : SendToNext(*routed, turn);
+      GiveUp(*routed, turn);
     }
   }
 }
@@ -137,8 +124,7 @@ void Router::OnTick(const Turn& turn) {
   const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
   for (const auto& [id, routed] : routed_) {
     const Job& job = routed->job;
-    const bool is_at_first =
-        routed->place == JobPlace::kForwarded && !routed->once.second && !routed->is_for_peer;
+    const bool is_awaited = routed->place == JobPlace::kForwarded && !routed->is_for_peer;
     // This node's primary has given it more time, for a long command.
     const bool is_extended = routed->place == JobPlace::kHere && job.connection != 0 &&
                              job.deadline_ms + parts_.settings.hedge_ms_max <= over_ms;
@@ -147,7 +133,7 @@ void Router::OnTick(const Turn& turn) {
       ended.push_back(id);
     } else if (routed->place != JobPlace::kHere && job.deadline_ms <= over_ms) {
       late.push_back(id);
-    } else if (is_at_first && HasFallenSilent(*routed, turn)) {
+    } else if (is_awaited && HasFallenSilent(*routed, turn)) {
       silent.push_back(id);
     }
   }

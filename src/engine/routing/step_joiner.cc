@@ -46,8 +46,7 @@ std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
 
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
-  const bool may_ask = turn.view->peer_version() >= kProtocol27 && vouchers.size() == 1 &&
-                       turn.view->link_up(vouchers.front());
+  const bool may_ask = vouchers.size() == 1 && turn.view->link_up(vouchers.front());
   if (!may_ask || parts_.steps.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];
   if (turn.now_ms < asked.again_ms) return;

@@ -18,8 +18,6 @@ constexpr uint64_t kSnapshotIdleMs = 3'600'000;
 constexpr uint64_t kSnapshotRenewMs = HeldSnapshots::kKeptMs / 10;
 constexpr int64_t kSnapshotCountMax = 10'000;
 
-constexpr std::string_view kSnapshotOldMembers =
-    "ERR snapshots are available when all nodes have been upgraded";
 constexpr std::string_view kSnapshotNotTaken =
     "NOQUORUM a snapshot needs a majority of each key's replicas; nothing was done";
 constexpr std::string_view kSnapshotLost = "NOQUORUM too few replicas still have the snapshot";
@@ -89,8 +87,6 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
 
 void ClientSnapshots::Begin(uint64_t connection, uint64_t request, bool is_partial,
                             const Turn& turn) {
-  if (turn.view->peer_version() < kProtocol27)
-    return RefuseSnapshot(request, kSnapshotOldMembers, turn);
   End(connection, turn);
   const uint64_t name =
       Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor());

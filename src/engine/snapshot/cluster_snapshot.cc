@@ -122,8 +122,7 @@ void ClusterSnapshot::ReadTheirKeys(const Turn& turn) {
 
 // A node that is alone does not keep its digests up to date.
 void ClusterSnapshot::ReadDigests(const Turn& turn) {
-  if (view_.peer_version() < kProtocol29 || view_.is_alone() || nodes_.empty())
-    return Recover(turn);
+  if (view_.is_alone() || nodes_.empty()) return Recover(turn);
   auto on_answers = [this, self = shared_from_this()](Answers&& answers, const Turn& then) {
     for (Peer peer : view_.members()) {
       const SnapshotTell& tell = answers[peer];
@@ -307,7 +306,7 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
     }
     last = &page;
     silent_.erase(peer);
-    pace_ = std::min(pace_, page.pace != 0 ? page.pace : Pacer::kMildFloor);  // 0: an older node
+    pace_ = std::min(pace_, page.pace != 0 ? page.pace : Pacer::kMildFloor);  // 0: not told
     if (!page.next.empty()) until = std::min(until, page.next);
   }
   if (!is_whole) return absl::UnavailableError("");

@@ -55,8 +55,7 @@ void SnapshotRounds::OnAsk(LinkId link, const SnapshotRead& read, const Turn& tu
   const auto tell = std::make_shared<SnapshotTell>();
   parts_.waits.UntilComputed([&held = parts_.held, read, tell] { *tell = held.Read(read); },
                              [this, link, tell](const Turn& then) {
-                               const uint32_t pace = parts_.pacer.NoteWork();
-                               if (then.view->peer_version() >= kProtocol29) tell->pace = pace;
+                               tell->pace = parts_.pacer.NoteWork();
                                Answer(link, std::move(*tell), then);
                              },
                              turn);

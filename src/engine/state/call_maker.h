@@ -7,7 +7,6 @@
 #include <cstdint>
 
 #include "command/row.h"
-#include "message/message_version.h"
 #include "request/settings.h"
 #include "request/turn.h"
 #include "state/cluster_time.h"
@@ -37,11 +36,7 @@ class CallMaker {
     call.topology = &turn.topology();
     call.lookups = lookups;
     call.epoch_ms = time_.set_back_ms();
-    call.has_collections = turn.view->peer_version() >= kProtocol27;
-    call.may_detach = turn.view->peer_version() >= kProtocol29;
-    call.has_format_5 = call.may_detach;
-    // An earlier release would stage it, and give up if its source changes.
-    if (call.may_detach) call.made_pages_max = settings_.unstaged_pages_max;
+    call.made_pages_max = settings_.unstaged_pages_max;
     call.pruned_pages_max = settings_.pruned_pages_max;
     call.is_full = eviction_.room() == Eviction::Room::kNone &&
                    RoomNow(eviction_, stripes_) == Eviction::Room::kNone;

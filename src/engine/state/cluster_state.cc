@@ -87,11 +87,6 @@ void ClusterState::OnPeerVersion(std::string_view node_id, uint8_t version) {
   RebuildViewLocked();
 }
 
-uint8_t ClusterState::LinkedVersionOf(Peer peer) const {
-  std::lock_guard lock(mutex_);
-  return peer < peer_ids_.size() ? peer_versions_.OfLinked(peer_ids_[peer]) : 0;
-}
-
 void ClusterState::OnClusterVersion(Peer from, uint8_t version) {
   std::lock_guard lock(mutex_);
   if (view_->is_alone()) version_to_join_ = version;

@@ -65,7 +65,6 @@ class ClusterState {
   void SetCuts(std::vector<ClusterView::Cut> cuts);
   // A node has told, on a link, which version of the peer protocol it speaks.
   void OnPeerVersion(std::string_view node_id, uint8_t version);
-  uint8_t LinkedVersionOf(Peer peer) const;  // 0: it is not known
   // A member has told which version all members speak.
   void OnClusterVersion(Peer from, uint8_t version);
 

@@ -41,9 +41,9 @@ class EventFeed {
   // A write with these events may or may not have taken effect: tells those that hold either way.
   void TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, const Turn& turn);
   EventDelivery& delivery() { return delivery_; }
-  // The same; null if no event can be told twice, or if some member would not drop the repeat.
+  // The same; null if no event can be told twice.
   EventDelivery* DeliveryIn(const ClusterView& view) {
-    return view.is_alone() || view.peer_version() < kProtocol27 ? nullptr : &delivery_;
+    return view.is_alone() ? nullptr : &delivery_;
   }
   // Whatever clients of this node keep may be out of date.
   void ForgetCopies(const Turn& turn);

@@ -220,23 +220,10 @@ bool PeerLinks::IsElsewhere(Peer peer, const NodeInfo& node) {
 
 // Empty: its link is accepted.
 std::string PeerLinks::WhyRefused(const PeerEvent& event, Peer peer) {
-  if (IsElsewhere(peer, event.peer.node)) {
-    const DialedLink::Target& target = LinkTo(peer)->target();
-    return fmt::format("node {} is alive at {}:{}, {}", event.peer.node.id, target.host,
-                       target.port, kRunsOnCopy);
-  }
-  Shared& shared = loop_.shared();
-  const uint8_t version = MessageVersionOfNonce(event.peer.nonce);
-  if (version >= kProtocol29 || shared.cluster().view()->IsMember(peer)) return {};
-  for (uint32_t i = 0; i < shared.stripes().size(); ++i) {
-    std::lock_guard lock(shared.stripes()[i].mutex());
-    if (shared.stripes()[i].format() >= kFormatOfRedis8)
-      return "this cluster holds values of Redis 8, which the joining node is too old for; upgrade "
-             "it";
-    if (version < kProtocol27 && shared.stripes()[i].has_collections())
-      return "this cluster holds collections, which the joining node is too old for; upgrade it";
-  }
-  return {};
+  if (!IsElsewhere(peer, event.peer.node)) return {};
+  const DialedLink::Target& target = LinkTo(peer)->target();
+  return fmt::format("node {} is alive at {}:{}, {}", event.peer.node.id, target.host, target.port,
+                     kRunsOnCopy);
 }
 
 // In the place of the handshake's last word.
@@ -341,8 +328,7 @@ void PeerLinks::Send(Peer to, Message&& message) {
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
   Touch(touched_peers_, to);
   WriteBundle& bundle = dialed->bundle;
-  const bool may_bundle = dialed->link->up() && !dialed->link->has_pieces() &&
-                          loop_.node().view().peer_version() >= kProtocol27;
+  const bool may_bundle = dialed->link->up() && !dialed->link->has_pieces();
   const bool is_bundled = may_bundle && bundle.Add(message);
   const bool ends_bundle = is_bundled ? bundle.is_full() : !WriteBundle::MayPass(message);
   if (ends_bundle && !bundle.empty()) SendNow(*dialed, bundle.Take());

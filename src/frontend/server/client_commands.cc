@@ -53,8 +53,7 @@ const CommandRow* ClientListAtNode(Session& session, Args args) {
   const bool is_in_multi = session.client().queued.load(std::memory_order_relaxed) >= 0;
   if ((args.size() != 2 && !is_by_type) || is_in_multi || session.face() != Face::kPlain)
     return nullptr;
-  const ClusterView& view = session.node().view();
-  return view.is_alone() || view.peer_version() < kProtocol27 ? nullptr : &kClusterWideList;
+  return session.node().is_alone() ? nullptr : &kClusterWideList;
 }
 
 void GetName(Session& session, Args, ReplyWriter& reply, uint64_t) {

@@ -97,7 +97,7 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   const bool as_one = row->kind == RowKind::kManyKeys || row->kind == RowKind::kScript;
   if (has_context && as_one) return Refuse(kContextOfOneKey);
   const bool needs_order =
-      row->kind == RowKind::kWrite && (row->flags & kFlagNew) != 0 && row->blind == nullptr;
+      row->kind == RowKind::kWrite && (row->flags & kFlagCollection) != 0 && row->blind == nullptr;
   if (has_context && needs_order) return Refuse(kContextOfCollection);
   if (cluster_client_ != nullptr && IsRedirected(*row, args, within_with, now_ms)) return Ran::kYes;
   if (transaction_->open) {

@@ -48,8 +48,7 @@ bool HasDetachedPages(Kind kind, std::string_view payload);
 
 // The trees that a collection may have before format 5 (store/keys.h).
 inline constexpr size_t kTreesOfFormat4 = 8;
-// It is a JSON document, a Bloom filter, or a stream with more trees than that. Members before peer
-// protocol 29 cannot hold it.
+// It is a JSON document, a Bloom filter, or a stream with more trees than that.
 bool NeedsFormat5(Kind kind, std::string_view payload);
 
 }  // namespace kindred

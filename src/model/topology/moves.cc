@@ -50,9 +50,9 @@ absl::StatusOr<uint32_t> NumberOf(const std::string& text) {
 
 }  // namespace
 
-Topology PlanMoves(const Topology& topology, const Topology& target, bool may_cancel) {
+Topology PlanMoves(const Topology& topology, const Topology& target) {
   std::optional<MoveOrigin> origin = topology.origin();
-  if (may_cancel && !topology.is_moving()) origin = OriginOf(topology);
+  if (!topology.is_moving()) origin = OriginOf(topology);
   std::vector<NodeInfo> nodes = target.nodes();
   for (const NodeInfo& node : topology.nodes()) {
     if (target.IndexOf(node.id).has_value()) continue;

@@ -23,8 +23,9 @@
 namespace kindred {
 
 // The first epoch on the way from a topology to another one of topology/planner.h. A move
-// that begins with it gets an origin if `may_cancel`. REQUIRES: !topology.is_recovering()
-Topology PlanMoves(const Topology& topology, const Topology& target, bool may_cancel = false);
+// that begins with it gets an origin, by which it can be cancelled. REQUIRES:
+// !topology.is_recovering()
+Topology PlanMoves(const Topology& topology, const Topology& target);
 // Whether a next epoch would be as this one is.
 bool IsSameButEpoch(const Topology& topology, const Topology& next);
 // The second one. REQUIRES: topology.is_moving()

@@ -11,8 +11,6 @@
 //        | client:32 command:30 0 0 they were dropped, and have changed nothing
 //
 // `client` is odd for a client with NOLOOP. Otherwise it is even, and tells nodes apart.
-//
-// Nodes before peer protocol 29 pass any tag on, and compare it only with those of their clients.
 #ifndef KINDRED_CHANNELS_WRITER_TAG_H_
 #define KINDRED_CHANNELS_WRITER_TAG_H_
 

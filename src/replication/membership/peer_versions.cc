@@ -18,10 +18,6 @@ bool PeerVersions::Set(std::string_view node_id, uint8_t version) {
   return std::exchange(by_node_[std::string(node_id)], version) != version;
 }
 
-uint8_t PeerVersions::OfLinked(std::string_view node_id) const {
-  return linked_.contains(node_id) ? by_node_.find(node_id)->second : 0;
-}
-
 bool PeerVersions::Raise(const Topology& topology, uint8_t version) {
   bool is_new = false;
   for (const NodeInfo& node : topology.nodes()) {
@@ -33,12 +29,12 @@ bool PeerVersions::Raise(const Topology& topology, uint8_t version) {
 }
 
 uint8_t PeerVersions::Lowest(const Topology& topology, std::string_view self_id,
-                             uint8_t unknown) const {
+                             uint8_t oldest) const {
   uint8_t lowest = kMessageVersion;
   for (const NodeInfo& node : topology.nodes()) {
     if (node.id == self_id) continue;
     const auto found = by_node_.find(node.id);
-    lowest = std::min(lowest, found == by_node_.end() ? unknown : found->second);
+    lowest = std::min(lowest, found == by_node_.end() ? oldest : std::max(oldest, found->second));
   }
   return lowest;
 }

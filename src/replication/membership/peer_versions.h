@@ -29,14 +29,12 @@ class PeerVersions {
   // The node's link has told it. Whether that is new.
   bool Set(std::string_view node_id, uint8_t version);
   void OnLinkDown(const std::string& node_id) { linked_.erase(node_id); }
-  // 0 unless its link has told it.
-  uint8_t OfLinked(std::string_view node_id) const;
   // All members speak at least `version`, unless their links tell otherwise. Whether that is new.
   bool Raise(const Topology& topology, uint8_t version);
 
   // The lowest version of the members, and at most this node's own. A member that was never linked
-  // to counts as `unknown`.
-  uint8_t Lowest(const Topology& topology, std::string_view self_id, uint8_t unknown) const;
+  // to counts as `oldest`. So does an even older one, which cannot link until it is upgraded.
+  uint8_t Lowest(const Topology& topology, std::string_view self_id, uint8_t oldest) const;
 
   // The members' versions only.
   std::string Encode(const Topology& topology) const;

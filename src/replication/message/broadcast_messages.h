@@ -12,8 +12,7 @@
 
 namespace kindred {
 
-// Asks a member for its roster, which is later than ours; and the roster, which nodes of version 22
-// also send unasked.
+// Asks a member for its roster, which is later than ours; and the roster.
 struct RosterAsk {
   uint64_t id = 0;
 };

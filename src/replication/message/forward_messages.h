@@ -19,7 +19,7 @@ namespace kindred {
 // A command is run only if no other node has written its keys since it was sent (routing/router.h).
 struct Once {
   uint64_t sent = 0;    // a time of the coordinator's clock from before it was sent; 0: to one only
-  bool second = false;  // another node has it, too; before version 29
+  bool second = false;  // another node has it, too; only 0.2.0 sets it
 };
 
 // Commands on keys of one slot, for their primary, which runs them as one.

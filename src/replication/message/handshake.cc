@@ -106,29 +106,23 @@ void Handshake::Refuse(std::string sentence, std::string* out) {
 bool Handshake::TakeVersion(std::string_view nonce, std::string* out) {
   peer_version_ = MessageVersionOfNonce(nonce);
   if (peer_version_ >= settings_.oldest_message_version) return true;
-  Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: upgrade one "
-                     "release at a time",
-                     settings_.message_version, settings_.oldest_message_version, peer_version_),
+  Refuse(fmt::format("a node of peer protocol {} links with {} and later, not with {}: "
+                     "upgrade through {}",
+                     settings_.message_version, settings_.oldest_message_version, peer_version_,
+                     kOldestLinkedRelease),
          out);
   return false;
-}
-
-bool Handshake::TellsHistories() const {
-  return settings_.message_version >= kProtocol29 && peer_version_ >= kProtocol29;
 }
 
 LinkHistory Handshake::HistoryFor(std::string_view node_id) const {
   return settings_.vetter == nullptr ? LinkHistory() : settings_.vetter->Tell(node_id);
 }
 
-std::string Handshake::Admit(std::string_view node_id, const LinkHistory* history) const {
+std::string Handshake::Admit(std::string_view node_id, const LinkHistory& history) const {
   if (settings_.vetter == nullptr) return {};
-  if (history == nullptr)
-    return settings_.vetter->Refuses(node_id) ? "one of the nodes was given up, or is outdated"
-                                              : "";
-  LinkHistory tamed = *history;
-  tamed.address = Tame(history->address);
-  tamed.known_address = Tame(history->known_address);
+  LinkHistory tamed = history;
+  tamed.address = Tame(history.address);
+  tamed.known_address = Tame(history.known_address);
   return Tame(settings_.vetter->Admit(node_id, tamed));
 }
 
@@ -200,21 +194,19 @@ void DialerHandshake::OnWelcome(std::string_view body, std::string* out) {
   if (auto doubt = Doubt(kAccepter, proof)) return Refuse(*std::move(doubt), out);
   welcomed_ = true;
   peer_id_ = welcome.node_id;
-  if (!TellsHistories()) return Say(LinkSaying::kProof, BodyOf(LinkProof{ProofOf(kDialer)}), out);
-  VettedProof vetted{{}, HistoryFor(peer_id_)};
+  LinkProof vetted{{}, HistoryFor(peer_id_)};
   Remember(BodyOf(vetted));
   vetted.proof = ProofOf(kDialer);
   Say(LinkSaying::kProof, BodyOf(vetted), out);
 }
 
 void DialerHandshake::OnConfirm(std::string_view body, std::string* out) {
-  if (!TellsHistories()) return Conclude(Admit(peer_id_, nullptr));
-  VettedConfirm confirm;
+  LinkConfirm confirm;
   if (!ReadBody(body, &confirm)) return Refuse("the accepter's confirmation is malformed", out);
   const std::string proof = std::exchange(confirm.proof, std::string());
   Remember(BodyOf(confirm));
   if (auto doubt = Doubt(kAccepter, proof)) return Refuse(*std::move(doubt), out);
-  std::string refusal = Admit(peer_id_, &confirm.history);
+  std::string refusal = Admit(peer_id_, confirm.history);
   Conclude(refusal.empty() ? Tame(confirm.refusal) : std::move(refusal));
 }
 
@@ -260,24 +252,13 @@ void AccepterHandshake::OnHello(std::string_view body, std::string* out) {
 }
 
 void AccepterHandshake::OnProof(std::string_view body, std::string* out) {
-  if (TellsHistories()) return OnVettedProof(body, out);
-  LinkProof proof;
-  if (!ReadBody(body, &proof)) return Refuse("the dialer's proof is malformed", out);
-  if (auto doubt = Doubt(kDialer, proof.proof)) return Refuse(*std::move(doubt), out);
-  if (std::string why = Admit(hello_.node.id, nullptr); !why.empty())
-    return Refuse(std::move(why), out);
-  Say(LinkSaying::kConfirm, BodyOf(LinkConfirm{}), out);
-  state_ = HandshakeState::kReady;
-}
-
-void AccepterHandshake::OnVettedProof(std::string_view body, std::string* out) {
-  VettedProof vetted;
+  LinkProof vetted;
   if (!ReadBody(body, &vetted)) return Refuse("the dialer's proof is malformed", out);
   const std::string proof = std::exchange(vetted.proof, std::string());
   Remember(BodyOf(vetted));
   if (auto doubt = Doubt(kDialer, proof)) return Refuse(*std::move(doubt), out);
-  std::string refusal = Admit(hello_.node.id, &vetted.history);
-  VettedConfirm confirm{HistoryFor(hello_.node.id), refusal};
+  std::string refusal = Admit(hello_.node.id, vetted.history);
+  LinkConfirm confirm{HistoryFor(hello_.node.id), refusal};
   Remember(BodyOf(confirm));
   confirm.proof = ProofOf(kAccepter);
   Say(LinkSaying::kConfirm, BodyOf(confirm), out);

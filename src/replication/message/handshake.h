@@ -89,10 +89,9 @@ class Handshake {
   // False, and refused, if the other side is too old.
   bool TakeVersion(std::string_view nonce, std::string* out);
 
-  bool TellsHistories() const;
   LinkHistory HistoryFor(std::string_view node_id) const;
-  // See LinkVetter::Admit. Null: the other side is too old to tell one.
-  std::string Admit(std::string_view node_id, const LinkHistory* history) const;
+  // See LinkVetter::Admit.
+  std::string Admit(std::string_view node_id, const LinkHistory& history) const;
   // Open, unless there is a sentence against it.
   void Conclude(std::string refusal);
 
@@ -154,7 +153,6 @@ class AccepterHandshake : public Handshake {
  private:
   void OnHello(std::string_view body, std::string* out);
   void OnProof(std::string_view body, std::string* out);
-  void OnVettedProof(std::string_view body, std::string* out);
 
   bool greeted_ = false;
   LinkHello hello_;

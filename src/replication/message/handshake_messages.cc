@@ -20,7 +20,6 @@ constexpr uint8_t kUnmarkedVersion = 22;
 
 std::string NonceWithVersion(std::string random, uint8_t message_version) {
   CHECK(random.size() == kNonceBytes);
-  if (message_version == kUnmarkedVersion) return random;
   random.replace(kVersionMarkAt, kVersionMark.size(), kVersionMark);
   random.back() = static_cast<char>(message_version);
   return random;

@@ -6,14 +6,12 @@
 //   said    := "KNDR" version:u16 type:u8 length:u16 body
 //   hello   := cluster_id:bytes node:NodeInfo actor:u64 lane:varint lanes:varint nonce:bytes
 //   welcome := node_id:bytes nonce:bytes proof:bytes
-//   proof   := proof:bytes [LinkHistory]            if both have message version 29
-//   confirm := [LinkHistory refusal:bytes proof:bytes]      likewise
+//   proof   := proof:bytes LinkHistory
+//   confirm := LinkHistory refusal:bytes proof:bytes
 //   refusal := sentence:bytes
 //   nonce   := random:10 "KNDRv" message_version:u8
-//
-// Nodes of message version 22 refuse any other `version` and any further field, and their nonces
-// are all random. So later nodes keep `version` at 22 and tell their message version at the end of
-// the nonce, where the proofs cover it, as TLS 1.3 marks its server random.
+// `version` is that of this format. The message version stands at the end of the nonce, where the
+// proofs cover it, as TLS 1.3 marks its server random. A nonce without the mark means version 22.
 //
 // `said` and `refusal` stay as they are in every version, so that nodes of different versions can
 // tell each other why they do not work together. Plain values and pure functions; handshake.h has
@@ -63,14 +61,10 @@ struct LinkWelcome {
 };
 struct LinkProof {
   std::string proof;
-};
-struct LinkConfirm {};
-struct VettedProof {
-  std::string proof;
   LinkHistory history;
 };
 // A refused dialer is to learn from the history what is wrong with it.
-struct VettedConfirm {
+struct LinkConfirm {
   LinkHistory history;
   std::string refusal;  // empty: the link is open
   std::string proof = {};
@@ -92,13 +86,11 @@ void Fields(auto& io, Is<LinkWelcome> auto& welcome) {
   io.Text("nonce", welcome.nonce);
   io.Text("proof", welcome.proof);
 }
-void Fields(auto& io, Is<LinkProof> auto& proof) { io.Text("proof", proof.proof); }
-void Fields(auto&, Is<LinkConfirm> auto&) {}
-void Fields(auto& io, Is<VettedProof> auto& proof) {
+void Fields(auto& io, Is<LinkProof> auto& proof) {
   io.Text("proof", proof.proof);
   io.Group("history", proof.history);
 }
-void Fields(auto& io, Is<VettedConfirm> auto& confirm) {
+void Fields(auto& io, Is<LinkConfirm> auto& confirm) {
   io.Group("history", confirm.history);
   io.Text("refusal", confirm.refusal);
   io.Text("proof", confirm.proof);

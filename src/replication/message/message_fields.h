@@ -253,7 +253,7 @@ void Fields(auto& io, Is<HistoryTell> auto& tell) {
   io.List("", tell.entries, [](auto& its_io, auto& entry) { its_io.Blob("", entry); });
 }
 
-// --- extensions: fields that older nodes do not know, and that are sent only if they are set
+// --- extensions: fields that are sent only if they are set
 
 bool HasExtension(const auto&) { return false; }
 

@@ -24,7 +24,7 @@ struct JoinAsk {
   uint64_t id = 0;
   NodeInfo node;
   std::string replaces = {};  // whose place it wants: the beginning of an id; empty: see members.h
-  uint8_t version = 0;        // extension: of the joiner's peer protocol; 0: it may be older
+  uint8_t version = 0;        // extension: of the joiner's peer protocol, which 0.2.0 checks
 };
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {

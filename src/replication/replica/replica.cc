@@ -23,11 +23,11 @@ std::vector<UndecidedGroup> UnknownGroups(const Stripe& stripe, const CachedReco
 
 // Adds a group that writes this key to an answer, which has each group once.
 void TellGroup(const Stripe& stripe, const UndecidedGroup& group, std::string_view key,
-               GroupFormats formats, std::vector<Guarded>* told) {
+               const GuardRules& rules, std::vector<Guarded>* told) {
   auto its = std::ranges::find_if(
       *told, [&](const Guarded& each) { return NameOf(each) == NameOf(*group); });
   if (its == told->end()) {
-    const bool outlines = formats.outlines && IsLargeGroup(*group);
+    const bool outlines = rules.outlines && IsLargeGroup(*group);
     its = told->insert(its,
                        outlines ? Guarded{0, {OutlineOf(group->items.front())}} : Guarded(*group));
   }
@@ -49,8 +49,7 @@ Answered Refuse(const Stripe& stripe, const CachedRecord& entry, uint64_t id, ui
 // change is no part any more.
 std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& entry,
                                       uint32_t vnode, const Guarded& guarded, Guarded::Item& item,
-                                      uint64_t clock, const GuardRules& rules,
-                                      GroupFormats formats) {
+                                      uint64_t clock, const GuardRules& rules) {
   // What it was computed from is no longer so, if its writer has not heard of a flush.
   const bool flushed = item.flushed < stripe.flushed(DbOf(entry.key()));
   const bool takes =
@@ -64,7 +63,7 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   nack.lacks_base = takes;
   nack.holder_is_another = !stripe.grants().Of(vnode).Allows(item.dot.actor, item.dot.time);
   for (const UndecidedGroup& group : UnknownGroups(stripe, entry, item.base, guarded.concluded))
-    TellGroup(stripe, group, entry.key(), formats, &nack.undecided);
+    TellGroup(stripe, group, entry.key(), rules, &nack.undecided);
   if (!nack.undecided.empty()) refusal.after = std::max(refusal.after, stripe.groups_sequence());
   return refusal;
 }
@@ -96,8 +95,7 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
 }
 
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules,
-                   GroupFormats formats) {
+                   Guarded&& guarded, uint64_t clock, const GuardRules& rules) {
   stripe.watched().OnProposed(guarded);
   CHECK(!guarded.items.empty() && entries.size() == guarded.items.size());
   bool shown = true, known = true;
@@ -110,11 +108,10 @@ Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint3
   if (known) {
     return {Ack{guarded.id}, std::max(LastOf(entries), shown ? 0 : stripe.groups_sequence())};
   }
-  const std::vector<Change> patches =
-      formats.logs_parts ? PatchesOf(guarded) : std::vector<Change>();
+  const std::vector<Change> patches = PatchesOf(guarded);
   for (size_t i = 0; i < entries.size(); ++i) {
     auto refusal =
-        ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules, formats);
+        ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules);
     if (refusal.has_value()) return std::move(*refusal);
   }
   const uint64_t id = guarded.id;
@@ -139,7 +136,7 @@ Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& repli
 }
 
 Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask,
-               GroupFormats formats) {
+               const GuardRules& rules) {
   CHECK(entries.size() == ask.items.size());
   Tell tell;
   tell.id = ask.id;
@@ -152,7 +149,7 @@ Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, con
     item.db = DbOf(entry.key());
     item.flushed = stripe.flushed(item.db);
     for (const UndecidedGroup& group : stripe.UndecidedOf(entry))
-      TellGroup(stripe, group, entry.key(), formats, &tell.undecided);
+      TellGroup(stripe, group, entry.key(), rules, &tell.undecided);
   }
   const uint64_t kept = tell.undecided.empty() ? 0 : stripe.groups_sequence();
   return {std::move(tell), std::max(LastOf(entries), kept)};

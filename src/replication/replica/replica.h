@@ -24,6 +24,7 @@ struct Answered {
 struct GuardRules {
   bool grants = true;
   bool guard = true;
+  bool outlines = true;  // replica/undecided_groups.h
 };
 
 // Whether a replica with this entry may take a version with this dot, computed from `base` and by a
@@ -31,16 +32,9 @@ struct GuardRules {
 bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, const Dot& dot,
              const Context& base, const GuardRules& rules, const std::vector<Dot>& concluded = {});
 
-// What a replica may use only when all members know it.
-struct GroupFormats {
-  bool logs_parts = true;  // replica/stored_group.h
-  bool outlines = true;    // replica/undecided_groups.h
-};
-
 // Takes all of it in one batch, or nothing. `clock`: this node's, for the refusal.
 Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules,
-                   GroupFormats formats = {});
+                   Guarded&& guarded, uint64_t clock, const GuardRules& rules);
 
 // Refused when it brings a version that a flush has killed, or may bring one that all have let go
 // of.
@@ -48,7 +42,7 @@ Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& repli
                      uint64_t clock);
 
 Answered OnAsk(const Stripe& stripe, std::span<CachedRecord* const> entries, const Ask& ask,
-               GroupFormats formats = {});
+               const GuardRules& rules = {});
 
 Answered OnGroupAsk(const Stripe& stripe, const GroupAsk& ask);
 

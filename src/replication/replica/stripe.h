@@ -146,7 +146,6 @@ class Stripe {
   // Whether it has ever stored a collection, or the directory had one at the start.
   bool has_collections() const { return format_ >= kFormatOfCollections; }
   // Of the data directory, as far as this stripe knows (store/keys.h).
-  char format() const { return format_; }
   void RestoreFormat(char format) { format_ = format; }
   // Whether a merge has become due since the last call (maintenance/sweeper.h).
   bool TakeHasMergesDue() { return std::exchange(has_merges_due_, false); }

@@ -32,8 +32,6 @@ bool SetsFirstApart(BitOperation operation) {
   return operation == kDiff || operation == kDiff1 || operation == kAndOr;
 }
 
-bool IsNewerBitop(Args args) { return OperationOf(args[1]) > BitOperation::kNot; }
-
 bool CheckBitop(Args args, ReplyWriter& reply) {
   const auto operation = OperationOf(args[1]);
   if (!operation) {
@@ -128,7 +126,6 @@ constexpr CommandRow kBitopRows[] = {
      .kind = RowKind::kManyKeys,
      .many = Bitop,
      .check = CheckBitop,
-     .is_newer = IsNewerBitop,
      .event = "set",
      .summary = "Combines strings bit by bit into a destination key.",
      .since = "2.6.0",

@@ -13,12 +13,11 @@ inline constexpr std::string_view kNoBloomFilter = "ERR not found";
 // Completes a row. It reads, unless it has kFlagWrite.
 constexpr CommandRow BloomRow(CommandRow row) {
   const bool writes = (row.flags & kFlagWrite) != 0;
-  row.flags |= kFlagNew | (writes ? kFlagDenyOom : kFlagReadonly | kFlagFast);
+  row.flags |= kFlagCollection | (writes ? kFlagDenyOom : kFlagReadonly | kFlagFast);
   row.acl = kAclBloom;
   row.keys = kFirstKey;
   row.key_use = kKeyAccess | (writes ? kKeyReadWrite | kKeyUpdate : kKeyReadOnly);
   row.kind = writes ? RowKind::kWrite : RowKind::kRead;
-  row.is_newer = WithAnyArguments;
   row.since = "8.0.0";
   row.group = "bf";
   if (row.complexity.empty())

@@ -15,7 +15,7 @@ namespace kindred {
 
 // Completes a row.
 constexpr CommandRow HashRow(CommandRow row) {
-  row.flags |= kFlagNew;
+  row.flags |= kFlagCollection;
   row.acl = kAclHash;
   row.keys = kFirstKey;
   row.kind = (row.flags & kFlagWrite) != 0 ? RowKind::kWrite : RowKind::kRead;

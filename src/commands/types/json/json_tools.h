@@ -26,12 +26,11 @@ inline constexpr std::string_view kNotJsonObject =
 
 // These two complete a row. By default it has one key, its first argument.
 constexpr CommandRow JsonReadRow(CommandRow row) {
-  row.flags |= kFlagReadonly | kFlagNew;
+  row.flags |= kFlagReadonly | kFlagCollection;
   row.acl = kAclJson;
   if (row.keys.first == 0) row.keys = kFirstKey;
   row.key_use = kKeyReadOnly | kKeyAccess;
   row.kind = row.keys.last < 0 ? RowKind::kManyKeys : RowKind::kRead;
-  row.is_newer = WithAnyArguments;
   row.since = "8.0.0";
   row.group = "json";
   if (row.complexity.empty()) row.complexity = "O(N) for N values that the path passes or selects";

@@ -64,7 +64,7 @@ void Lrange(CommandKeys& keys, Args args, ReplyWriter& reply) {
 void KeepOnly(CommandKey& key, List& list, RankRange kept, const Call& call) {
   if (kept.size() == 0) return key.Delete();
   const uint64_t removed = list.size() - kept.size();
-  const bool is_cheap = !call.may_detach || kept.size() <= call.pruned_pages_max;
+  const bool is_cheap = kept.size() <= call.pruned_pages_max;
   if (removed >= kTrimByCopyMin && removed > kept.size() && is_cheap) {
     List copy(key.Replace(Kind::kList, key.value()->expires_ms));
     return list.Scan(kept.from, kept.to, Tree::Order::kAscending,
@@ -88,7 +88,7 @@ void Ltrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kListIndexRows[] = {
     {.name = "llen",
      .arity = 2,
-     .flags = kFlagReadonly | kFlagFast | kFlagNew,
+     .flags = kFlagReadonly | kFlagFast | kFlagCollection,
      .acl = kAclList,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly,
@@ -101,7 +101,7 @@ constexpr CommandRow kListIndexRows[] = {
      .arguments = "key"},
     {.name = "lindex",
      .arity = 3,
-     .flags = kFlagReadonly | kFlagNew,
+     .flags = kFlagReadonly | kFlagCollection,
      .acl = kAclList,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -114,7 +114,7 @@ constexpr CommandRow kListIndexRows[] = {
      .arguments = "key index:integer"},
     {.name = "lset",
      .arity = 4,
-     .flags = kFlagWrite | kFlagDenyOom | kFlagNew,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagCollection,
      .acl = kAclList,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,
@@ -127,7 +127,7 @@ constexpr CommandRow kListIndexRows[] = {
      .arguments = "key index:integer element"},
     {.name = "lrange",
      .arity = 4,
-     .flags = kFlagReadonly | kFlagNew,
+     .flags = kFlagReadonly | kFlagCollection,
      .acl = kAclList,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -140,7 +140,7 @@ constexpr CommandRow kListIndexRows[] = {
      .arguments = "key start:integer stop:integer"},
     {.name = "ltrim",
      .arity = 4,
-     .flags = kFlagWrite | kFlagNew,
+     .flags = kFlagWrite | kFlagCollection,
      .acl = kAclList,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyDelete,

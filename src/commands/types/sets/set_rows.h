@@ -17,7 +17,7 @@ constexpr CommandRow SetTypeRow(CommandRow row) {
   } else {
     row.kind = RowKind::kManyKeys;
   }
-  row.flags |= kFlagNew;
+  row.flags |= kFlagCollection;
   row.acl = kAclSet;
   row.group = "set";
   return row;

@@ -104,7 +104,7 @@ void Zscan(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kSampleRows[] = {
     {.name = "zrandmember",
      .arity = -2,
-     .flags = kFlagReadonly | kFlagNew,
+     .flags = kFlagReadonly | kFlagCollection,
      .acl = kAclSortedSet,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,
@@ -118,7 +118,7 @@ constexpr CommandRow kSampleRows[] = {
      .tips = "nondeterministic_output"},
     {.name = "zscan",
      .arity = -3,
-     .flags = kFlagReadonly | kFlagNew,
+     .flags = kFlagReadonly | kFlagCollection,
      .acl = kAclSortedSet,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,

@@ -217,7 +217,7 @@ void Xtrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamAddRows[] = {
     {.name = "xadd",
      .arity = -5,
-     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagNew | kFlagHandsOver,
+     .flags = kFlagWrite | kFlagDenyOom | kFlagFast | kFlagCollection | kFlagHandsOver,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,
@@ -234,7 +234,7 @@ constexpr CommandRow kStreamAddRows[] = {
      .tips = "nondeterministic_output"},
     {.name = "xtrim",
      .arity = -4,
-     .flags = kFlagWrite | kFlagNew,
+     .flags = kFlagWrite | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyDelete,

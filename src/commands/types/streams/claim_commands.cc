@@ -206,7 +206,7 @@ void Xautoclaim(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamClaimRows[] = {
     {.name = "xclaim",
      .arity = -6,
-     .flags = kFlagWrite | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagFast | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,
@@ -221,7 +221,7 @@ constexpr CommandRow kStreamClaimRows[] = {
      .tips = "nondeterministic_output"},
     {.name = "xautoclaim",
      .arity = -6,
-     .flags = kFlagWrite | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagFast | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyDelete,

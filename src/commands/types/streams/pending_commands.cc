@@ -117,7 +117,7 @@ void Xpending(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamPendingRows[] = {
     {.name = "xack",
      .arity = -4,
-     .flags = kFlagWrite | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagFast | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,
@@ -130,7 +130,7 @@ constexpr CommandRow kStreamPendingRows[] = {
      .arguments = "key group id..."},
     {.name = "xpending",
      .arity = -3,
-     .flags = kFlagReadonly | kFlagNew,
+     .flags = kFlagReadonly | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadOnly | kKeyAccess,

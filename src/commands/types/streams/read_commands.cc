@@ -218,7 +218,7 @@ void Xreadgroup(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamReadRows[] = {
     {.name = "xread",
      .arity = -4,
-     .flags = kFlagReadonly | kFlagBlocking | kFlagMovableKeys | kFlagNew,
+     .flags = kFlagReadonly | kFlagBlocking | kFlagMovableKeys | kFlagCollection,
      .acl = kAclStream,
      .key_use = kKeyReadOnly | kKeyAccess,
      .kind = RowKind::kManyKeys,
@@ -232,13 +232,12 @@ constexpr CommandRow kStreamReadRows[] = {
      .arguments = "[COUNT count] [BLOCK milliseconds] streams=STREAMS {key... id...}"},
     {.name = "xreadgroup",
      .arity = -7,
-     .flags = kFlagWrite | kFlagBlocking | kFlagMovableKeys | kFlagNew,
+     .flags = kFlagWrite | kFlagBlocking | kFlagMovableKeys | kFlagCollection,
      .acl = kAclStream,
      .key_use = kKeyReadWrite | kKeyAccess,
      .kind = RowKind::kManyKeys,
      .run = Run<Xreadgroup>,
      .find_keys = KeysOfStreamRead,
-     .is_newer = HasClaimOption,
      .summary =
          "Delivers new or pending entries to a consumer of a group, and can wait for new ones.",
      .since = "5.0.0",

@@ -84,13 +84,4 @@ KeyRange KeysOfStreamRead(Args args) {
   return {};
 }
 
-bool HasClaimOption(Args args) {
-  const size_t keys_at = KeysOfStreamRead(args).first;
-  for (size_t i = 1; i < keys_at; ++i) {
-    if (SameWord(args[i], "claim")) return true;
-    if (SameWord(args[i], "group")) i += 2;
-  }
-  return false;
-}
-
 }  // namespace kindred

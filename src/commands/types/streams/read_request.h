@@ -31,8 +31,6 @@ struct StreamReadRequest {
 
 // For `find_keys`. Wherever Parse succeeds, these are the keys that it means.
 KeyRange KeysOfStreamRead(Args args);
-// For `is_newer`.
-bool HasClaimOption(Args args);
 
 }  // namespace kindred
 

@@ -72,13 +72,12 @@ void Xnack(CommandKeys& keys, Args args, ReplyWriter& reply) {
 constexpr CommandRow kStreamReleaseRows[] = {
     {.name = "xnack",
      .arity = -7,
-     .flags = kFlagWrite | kFlagFast | kFlagNew,
+     .flags = kFlagWrite | kFlagFast | kFlagCollection,
      .acl = kAclStream,
      .keys = kFirstKey,
      .key_use = kKeyReadWrite | kKeyUpdate,
      .kind = RowKind::kWrite,
      .run = Run<Xnack>,
-     .is_newer = WithAnyArguments,
      .summary =
          "Takes pending entries from their consumer, so that another can claim them at once.",
      .since = "8.8.0",

@@ -173,7 +173,6 @@ constexpr CommandRow kIncrexRows[] = {
      .key_use = kKeyReadWrite | kKeyAccess | kKeyUpdate,
      .kind = RowKind::kWrite,
      .write = Increx,
-     .is_newer = WithAnyArguments,
      .event = "incrby",
      .summary = "Adds to a counter within bounds, and can set its expiry in the same step.",
      .since = "8.8.0",

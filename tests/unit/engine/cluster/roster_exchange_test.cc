@@ -39,26 +39,6 @@ class RosterExchangeTest : public NodeFixture {
   }
 };
 
-TEST_F(RosterExchangeTest, BesideAnOlderMemberAChangeIsMadeHereAndAnsweredWhenAllHaveIt) {
-  Start(3);
-  shared_->cluster().OnPeerVersion(*shared_->cluster().IdOf(2), kOldestMessageVersion);
-  std::string reply;
-  ASSERT_FALSE(node_->ChangeRoster(SettingUsers("user alice on"), &reply, now_ms_).done);
-  const Outbox out = ServeDisk();
-  EXPECT_TRUE(SentIn<Forward>(out).empty()) << "version 22 does not know the command";
-  const auto told = SentIn<ScriptNews>(out);
-  ASSERT_EQ(told.size(), 2u);
-  Roster roster;
-  ASSERT_TRUE(Roster::Decode(told[0].second.texts.at(0), &roster));
-  EXPECT_EQ(roster.text(), "user alice on");
-  Answer(1, ScriptNewsHeard{told[0].second.id});
-  EXPECT_TRUE(ServeDisk().replies.empty());
-  Answer(2, ScriptNewsHeard{told[1].second.id});
-  EXPECT_EQ(ServeDisk().replies.size(), 1u);
-  node_->OnTick(now_ms_);
-  EXPECT_TRUE(Sent<ScriptNews>().empty()) << "once";
-}
-
 TEST_F(RosterExchangeTest, AChangeIsNotInForceBeforeAMajorityHasTakenIt) {
   Start(3);
   std::string reply;

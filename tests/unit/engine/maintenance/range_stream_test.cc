@@ -211,15 +211,6 @@ TEST_F(RangeStreamTest, KeysOutOfOrderOrOutsideTheRangeEndIt) {
   }
 }
 
-TEST_F(RangeStreamTest, OlderNodesAreNotAsked) {
-  settings_.unknown_peer_version = kProtocol27;
-  StartEmpty();
-  GiveBoth(3);
-  Pass(200);
-  EXPECT_TRUE(reads_.empty());
-  EXPECT_TRUE(has_compared_);
-}
-
 // The node is the source.
 class RangeSourceTest : public RangeStreamTest {
  protected:

@@ -51,16 +51,6 @@ TEST_F(RelayTest, ACommandGoesThroughTheRelayAndNoGrantIsAskedFor) {
   EXPECT_TRUE(SentIn<Prepare>(out).empty());
 }
 
-TEST_F(RelayTest, DuringAnUpgradeThePrimaryIsNotSentACommandAgainByAnotherWay) {
-  shared_->cluster().OnPeerVersion(peer_ids_.back(), kProtocol27);
-  std::string reply;
-  Submit({"incr", BreakLinksAndFindKeyOfPeerOne()}, &reply);
-  ServeDisk();
-  shared_->cluster().SetCuts({});
-  node_->OnLinkDown(2, now_ms_);
-  EXPECT_TRUE(Sent<Forward>().empty());
-}
-
 TEST_F(RelayTest, TheRelayPassesOnTheCommandAndItsAnswer) {
   Receive(2, IncrFor(1));
   const auto sent = Sent<Forward>();

@@ -32,7 +32,7 @@ Topology AnyTopology(Random& random) {
   if (random.Chance(0.5)) {
     const auto target = random.Chance(0.5) ? PlanJoin(topology, NumberedNode(nodes, zones))
                                            : PlanLeave(topology, NumberedNode(1, zones).id);
-    topology = PlanMoves(topology, *target, /*may_cancel=*/true);
+    topology = PlanMoves(topology, *target);
   }
   if (random.Chance(0.3))
     topology = *PlanReplace(topology, NumberedNode(0, zones).id, NumberedNode(20, zones));

@@ -8,6 +8,8 @@
 namespace kindred {
 namespace {
 
+constexpr uint8_t kPrevious = kMessageVersion - 1;
+
 std::string MemberId(char digit) {
   std::string id(40, digit);
   return id;
@@ -27,18 +29,20 @@ Topology ClusterOf(std::string_view digits) {
 TEST(PeerVersions, TheClusterHasTheLowestVersionOfItsMembers) {
   PeerVersions versions;
   const auto lowest = [&](std::string_view members) {
-    return versions.Lowest(ClusterOf(members), MemberId('a'), kOldestMessageVersion);
+    return versions.Lowest(ClusterOf(members), MemberId('a'), kPrevious);
   };
   EXPECT_EQ(lowest("a"), kMessageVersion);
   EXPECT_TRUE(versions.Set(MemberId('b'), kMessageVersion + 1));
   EXPECT_EQ(lowest("ab"), kMessageVersion) << "no more than its own";
-  EXPECT_EQ(lowest("abc"), kOldestMessageVersion) << "c has not told";
+  EXPECT_EQ(lowest("abc"), kPrevious) << "c has not told";
   EXPECT_TRUE(versions.Set(MemberId('c'), kMessageVersion));
   EXPECT_FALSE(versions.Set(MemberId('c'), kMessageVersion));
   EXPECT_EQ(lowest("abc"), kMessageVersion);
-  EXPECT_TRUE(versions.Set(MemberId('b'), kOldestMessageVersion));
-  EXPECT_EQ(lowest("abc"), kOldestMessageVersion) << "b was downgraded";
+  EXPECT_TRUE(versions.Set(MemberId('b'), kPrevious));
+  EXPECT_EQ(lowest("abc"), kPrevious) << "b was downgraded";
   EXPECT_EQ(lowest("ac"), kMessageVersion) << "b has left";
+  versions.Set(MemberId('c'), kPrevious - 1);
+  EXPECT_EQ(lowest("ac"), kPrevious) << "c is too old to link";
 }
 
 TEST(PeerVersions, TheMembersVersionsAreStoredAndDamageLeavesThemUnknown) {

@@ -112,16 +112,6 @@ TEST(Handshake, NoHistoryIsHeardFromWhoLacksTheSecret) {
   EXPECT_EQ(dialer.heard + accepter.heard, 0u);
 }
 
-TEST(Handshake, ANodeThatIsRefusedForGoodIsSoWithAnOlderRelease) {
-  FakeVetter accepter;
-  accepter.refusal = "for good";
-  HandshakeSettings older = SettingsOf('a');
-  older.message_version = kProtocol27;
-  Opening opening(older, VettedBy(accepter, 'b'));
-  opening.Run();
-  ExpectRefused(opening, "given up");
-}
-
 TEST(Handshake, EachSideLearnsWhoTheOtherIs) {
   HandshakeSettings settings = SettingsOf('1');
   settings.cluster_id = std::string(32, 'c');
@@ -230,12 +220,13 @@ TEST(Handshake, NodesOfNeighbouringMessageVersionsLinkAndLearnEachOthers) {
 }
 
 TEST(Handshake, ANodeThatIsTooOldIsRefusedAndBothSidesSayWhy) {
-  HandshakeSettings later = SettingsOf('1');
-  later.message_version = kMessageVersion + 2;
-  later.oldest_message_version = kMessageVersion + 1;
-  Opening opening(later, SettingsOf('2'));
-  opening.Run();
-  ExpectRefused(opening, "upgrade one release at a time");
+  HandshakeSettings older = SettingsOf('2');
+  older.message_version = older.oldest_message_version = kOldestMessageVersion - 1;
+  Opening dials(SettingsOf('1'), older), is_dialed(older, SettingsOf('1'));
+  for (Opening* opening : {&dials, &is_dialed}) {
+    opening->Run();
+    ExpectRefused(*opening, "upgrade through 0.2.0");
+  }
 }
 
 TEST(Handshake, DifferentClustersAreRefused) {

@@ -32,7 +32,7 @@ struct Recording {
   uint8_t version;
   size_t types;  // of messages
 };
-constexpr Recording kRecordings[] = {{22, 56}, {27, 73}};
+constexpr Recording kRecordings[] = {{29, 85}};
 static_assert(kRecordings[0].version == kOldestMessageVersion);
 
 struct RecordedLine {
@@ -140,6 +140,17 @@ void ExpectSameHandshake(uint8_t version) {
 TEST(RecordedFrames, EveryReleasedMessageMeansTheSameAndHasTheSameBytes) {
   if (std::getenv("KINDRED_RECORD") != nullptr) RecordThisVersion();
   for (const Recording& recording : kRecordings) ExpectSameMessages(recording);
+}
+
+// Of these releases only the hello is kept.
+TEST(RecordedFrames, OlderReleasesAreToldHowToUpgrade) {
+  for (const int version : {22, 27}) {
+    AccepterHandshake accepter(RecordedNode('2'), std::string(kNonceBytes, 'a'));
+    std::string said;
+    EXPECT_EQ(accepter.OnBytes(ReadRecording(version).at(0).bytes, &said),
+              HandshakeState::kRefused);
+    EXPECT_TRUE(said.ends_with(fmt::format("not with {}: upgrade through 0.2.0", version))) << said;
+  }
 }
 
 TEST(RecordedFrames, EveryReleasedHandshakeIsUnderstood) {

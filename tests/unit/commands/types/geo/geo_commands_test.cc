@@ -22,7 +22,7 @@ INSTANTIATE_TEST_SUITE_P(Pages, GeoCommands, testing::Bool());
 TEST(GeoRows, AreNewAndDocumented) {
   for (const auto family : GeoFamilies()) {
     for (const CommandRow& row : family) {
-      EXPECT_NE(row.flags & kFlagNew, 0u) << row.name;
+      EXPECT_NE(row.flags & kFlagCollection, 0u) << row.name;
       EXPECT_FALSE(ParseArgumentDocs(row.arguments).empty()) << row.name;
     }
   }

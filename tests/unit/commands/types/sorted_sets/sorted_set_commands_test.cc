@@ -23,7 +23,7 @@ INSTANTIATE_TEST_SUITE_P(Pages, SortedSetCommands, testing::Bool());
 TEST(SortedSetRows, AreNewAndDocumented) {
   for (const auto family : SortedSetFamilies()) {
     for (const CommandRow& row : family) {
-      EXPECT_NE(row.flags & kFlagNew, 0u) << row.name;
+      EXPECT_NE(row.flags & kFlagCollection, 0u) << row.name;
       EXPECT_FALSE(ParseArgumentDocs(row.arguments).empty()) << row.name;
     }
   }

@@ -85,7 +85,7 @@ TEST_F(StreamEntries, XsetidKeepsTheCountersConsistent) {
 TEST(StreamRows, AreNewAndDocumented) {
   for (const auto family : StreamFamilies()) {
     for (const CommandRow& row : family) {
-      EXPECT_NE(row.flags & kFlagNew, 0U) << row.name;
+      EXPECT_NE(row.flags & kFlagCollection, 0U) << row.name;
       EXPECT_EQ(ParseArgumentDocs(row.arguments).empty(), row.kind == RowKind::kContainer);
     }
   }
