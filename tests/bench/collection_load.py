@@ -1,6 +1,7 @@
 """Fills the large collections of the benchmark, and runs the loads on them that load.py cannot: pops
 that must not empty their queue, single commands that are timed, and BullMQ."""
 
+import math
 import pathlib
 import statistics
 import subprocess
@@ -20,7 +21,6 @@ JOBS_MIN = 1000
 TOOLS = ("latency", "bullmq")
 FILLED_TOGETHER = 500  # elements
 POPS_PER_SECOND_MAX = 200_000
-TIMED_COMMANDS = 50  # of a turn; but a collection can be deleted only once
 # What is sent behind a write for Work.wait; load_connection.cc says why WAITAOF needs the WAIT.
 WAITS = {None: [], "wait": [("WAIT", 1, 0)], "waitaof": [("WAIT", 1, 0), ("WAITAOF", 1, 1, 0)]}
 # "doomed" is a list that is deleted again and again. Its elements are short, to be filled quickly.
@@ -65,11 +65,12 @@ def runs(work):
 
 def full_load(group, work, seconds, rate):
     if work.tool == "latency":
-        return _one_at_a_time(group, work)
+        return _one_at_a_time(group, work, seconds)
     if work.tool == "bullmq":
         jobs = max(JOBS_MIN, round((rate or JOBS_PER_SECOND) * seconds))
         return _bullmq(group, jobs, *work.words[1:])
-    _grow(group, work, work.data.elements + round(POPS_PER_SECOND_MAX * seconds))
+    pops_max = round(POPS_PER_SECOND_MAX * seconds * (1 + load.WARM_UP_SHARE))
+    _grow(group, work, work.data.elements + pops_max)
     return load.full_load(group, work, seconds, rate)
 
 
@@ -112,24 +113,27 @@ def _settle(group, work):
         load.settle(group)
 
 
-def _one_at_a_time(group, work):
+def _one_at_a_time(group, work, seconds):
+    """A collection can be deleted only once, and takes seconds to fill. So a turn has one DEL,
+    which counts as long enough."""
     prepare(group, work)
     _settle(group, work)  # an earlier DEL leaves work behind
     client, key = _connect(group, work)
     name, _, *rest = work.words
-    times_ms = []
+    times_ms, measured_seconds = [], 0.0
     with client:
         _send(client, [("SET", key + ":warm", 1), *WAITS[work.wait]])
         cpu_before = group.cpu_seconds()
-        for _ in range(1 if name == "DEL" else TIMED_COMMANDS):
+        while measured_seconds < seconds:
             begun = time.perf_counter()
             reply, *_ = _send(client, [(name, key, *rest), *WAITS[work.wait]])
             times_ms.append((time.perf_counter() - begun) * 1000)
+            measured_seconds += math.inf if name == "DEL" else times_ms[-1] / 1000
             if not reply:
                 raise load.LoadError(f"the key is absent\n{name} {key}")
     median_ms = statistics.median(times_ms)
     return load.Figures(1000 / median_ms, median_ms, max(times_ms),
-                        (group.cpu_seconds() - cpu_before) / len(times_ms) * 1e6)
+                        (group.cpu_seconds() - cpu_before) / len(times_ms) * 1e6, measured_seconds)
 
 
 def _bullmq(group, jobs, *mode):
@@ -143,4 +147,5 @@ def _bullmq(group, jobs, *mode):
                           capture_output=True, text=True, check=False, timeout=600)
     if done.returncode != 0:
         raise load.LoadError(f"{done.stderr.strip()}\n{BULLMQ}")
-    return load.Figures(float(done.stdout), 0, 0, (group.cpu_seconds() - cpu_before) / jobs * 1e6)
+    rate = float(done.stdout)
+    return load.Figures(rate, 0, 0, (group.cpu_seconds() - cpu_before) / jobs * 1e6, jobs / rate)

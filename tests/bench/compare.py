@@ -1,12 +1,13 @@
 #!/usr/bin/python3
-"""`make bench`: Kindred beside Redis, on this machine, in turn. docs/performance.md says more.
+"""`make bench`: Kindred beside Redis, on this machine, in turn. docs/benchmarking.md says more.
 PEER in the environment names another Redis or Valkey server than `redis-server`. KVROCKS names a
 Kvrocks server, and adds the rows that compare with it.
 
 In each round every group of servers is started anew and filled when its first row comes; those with
 much data are filled once for all rounds. Row by row (rows.py), Kindred and its peer take turns of a
-second or so. The table holds the medians of the rounds. A row with an error reply is shown as
-failed, and the exit status is then 1.
+second or so, until each has been measured for --seconds. The table holds the median rates of the
+rounds, and their quotient. A row with an error reply is shown as failed, and the exit status is
+then 1.
 """
 
 import argparse
@@ -30,6 +31,9 @@ import servers  # noqa: E402
 from servers import kindred  # noqa: E402
 
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
+TURNS_MAX = 40  # a load whose turns have not filled its time by then has failed
+TURN_MARGIN = 1.05  # some tools take a count of requests, so their turns can end early
+PUBLISHED_SECONDS_MIN = 5.0  # of each side of a ratio, in each round
 KEYS = 100_000
 LARGE_KEYS = 5_000_000
 ELEMENTS = 1_000_000
@@ -38,28 +42,37 @@ QUICK = {"rounds": 1, "seconds": 0.2, "turns": 2, "keys": 3000, "elements": 3000
 
 def compared(rows):
     """Lists of (server, work) that take turns, nothing twice. Rows that follow one another and
-    have their peer's work in common are in one list, so that all of them take turns with it."""
+    have a side in common are in one list, so that all of them take turns with it."""
     steps, measured = [], set()
     for row in rows:
         pair = ((row.ours, row.work), (row.peer, row.peer_work))
         cells = [cell for cell in pair if cell not in measured]
         measured.update(cells)
-        if steps and pair[1] in steps[-1]:
+        if steps and any(cell in steps[-1] for cell in pair):
             steps[-1] += cells
         elif cells:
             steps.append(cells)
     return steps
 
 
-def take_turns(cells, run, failures, turns=TURNS):
+def take_turns(cells, run, failures, turns=TURNS, seconds=0.0):
     """Calls run(cell, its last rate or None) in the order A B B A A B B A, and returns the medians
-    of the figures by cell. A cell that fails is put into `failures`, and is not run again."""
+    of the figures by cell. All take further turns while one has been measured for less than
+    `seconds`. A cell that fails is put into `failures`, and is not run again."""
     figures = {cell: [] for cell in cells}
-    for turn in range(turns):
+
+    def too_short():
+        return [cell for cell in cells
+                if cell not in failures and sum(each.seconds for each in figures[cell]) < seconds]
+
+    for turn in range(TURNS_MAX):
+        if turn >= turns and not too_short():
+            break
         for cell in cells[::-1] if turn % 2 else cells:
             if cell not in failures:
                 with _noting_failure(cell, failures):
                     figures[cell].append(run(cell, figures[cell][-1].rate if turn else None))
+    failures.update(dict.fromkeys(too_short(), f"{TURNS_MAX} turns took less than {seconds:g} s"))
     return {cell: report.medians(figures[cell]) for cell in cells if cell not in failures}
 
 
@@ -95,11 +108,14 @@ def _tool_of(work):
 
 
 def _measure_step(cells, groups, options, results):
+    turn_seconds = options.seconds / options.turns * TURN_MARGIN
+    seconds_min = 0.0 if options.quick else options.seconds
+
     def run(cell, rate):
         server, work = cell
-        return _tool_of(work).full_load(groups[server], work, options.seconds / options.turns, rate)
+        return _tool_of(work).full_load(groups[server], work, turn_seconds, rate)
 
-    for cell, full in take_turns(cells, run, results.failures, options.turns).items():
+    for cell, full in take_turns(cells, run, results.failures, options.turns, seconds_min).items():
         server, work = cell
         with _noting_failure(cell, results.failures):
             paced = load.paced_load(groups[server], work, options.seconds, full.rate / 2)
@@ -144,11 +160,12 @@ def _logs_when_it_fails(folder):
         raise
 
 
-def parse_options():
+def parse_options(arguments=None):
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=5, help="default: 5")
-    parser.add_argument("--seconds", type=float, default=5.0,
-                        help="of each load, of which there are two for each cell (default: 5)")
+    parser.add_argument("--seconds", type=float, default=PUBLISHED_SECONDS_MIN,
+                        help="for which each side of a row is measured in each round, without "
+                             "warming up (default: %(default)g)")
     parser.add_argument("--large", action="store_true",
                         help="many keys instead: in memory, and ten times the cache")
     parser.add_argument("--keys", type=int,
@@ -163,12 +180,14 @@ def parse_options():
     parser.add_argument("--quick", action="store_true",
                         help="one short round that only shows that everything works")
     parser.set_defaults(turns=TURNS)
-    options = parser.parse_args()
+    options = parser.parse_args(arguments)
     options.keys = options.keys or (LARGE_KEYS if options.large else KEYS)
     if options.quick:
         vars(options).update(QUICK)
     if options.write and (options.quick or options.only):
         parser.error("--write goes with neither --quick nor --only: keep whole runs")
+    if options.write and options.seconds < PUBLISHED_SECONDS_MIN:
+        parser.error(f"--write needs --seconds {PUBLISHED_SECONDS_MIN:g} or more")
     if options.write:
         for path, marks in page.marks(options.write, options):
             report.check_marks(path, marks)
@@ -186,7 +205,7 @@ def chosen_rows(options):
         rows = [*all_rows.usual(options.keys, wait, options.quick, bool(servers.KVROCKS)),
                 *all_rows.collections(options.keys, options.elements, wait, options.quick),
                 *all_rows.pipelines(options.keys, options.quick),
-                *all_rows.beside_itself(options.keys, options.quick)]
+                *all_rows.beside_itself(options.keys, wait, options.quick)]
     rows = [row for row in rows if options.only in row.name]
     if not rows:
         sys.exit(f"no row has '{options.only}' in its name")

@@ -19,7 +19,7 @@ KEY_BYTES = 16  # with the prefix "key:"
 VALUE_BYTES = 100
 FILL_PIPELINE = 16
 MANY_KEYS = 1_000_000  # from here on more of them share a sync
-# So much of a row's time goes to the run that warms up and tells how many requests fill the rest.
+# A run of this share of a turn comes before it. It warms up, and tells how many requests fill it.
 WARM_UP_SHARE = 0.2
 WARM_UP_RATE = 40_000  # of the first run of redis-benchmark: not known better yet
 WORDS_WARM_UP_RATE = 2_000  # the same for scripts and the like, which may be far slower
@@ -44,6 +44,7 @@ class Figures:
     p50_ms: float
     p99_ms: float
     cpu_s_per_million: float = 0.0  # of all server processes
+    seconds: float = 0.0  # for how long it was measured
 
 
 @dataclasses.dataclass(frozen=True)
@@ -96,7 +97,7 @@ def full_load(group, work, seconds, rate=None):
     run = _redis_benchmark if work.tool == "redis-benchmark" else generate_for
     warm, _ = run(group, work, seconds * WARM_UP_SHARE, rate)
     before = group.cpu_seconds()
-    figures, operations = run(group, work, seconds * (1 - WARM_UP_SHARE), warm.rate)
+    figures, operations = run(group, work, seconds, warm.rate)
     figures.cpu_s_per_million = (group.cpu_seconds() - before) / operations * 1e6
     return figures
 
@@ -175,8 +176,8 @@ def _generate(group, work, options, endpoints=None):
             raise LoadError(f"{figures[fault]} {fault}\n{_shown(command, group)}")
     if not figures["operations"]:
         raise LoadError(f"nothing was answered\n{_shown(command, group)}")
-    return (Figures(figures["rate"], figures["p50_ms"], figures["p99_ms"]),
-            figures["operations"])
+    return (Figures(figures["rate"], figures["p50_ms"], figures["p99_ms"],
+                    seconds=figures["seconds"]), figures["operations"])
 
 
 # --- redis-benchmark ------------------------------------------------------------------------------
@@ -210,6 +211,7 @@ def _redis_benchmark(group, work, seconds, rate):
     figures = Figures(rate=processes * min(row.rate for row in parsed),
                       p50_ms=max(row.p50_ms for row in parsed),
                       p99_ms=max(row.p99_ms for row in parsed))
+    figures.seconds = requests * processes / figures.rate
     return figures, requests * processes
 
 

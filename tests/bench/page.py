@@ -4,7 +4,7 @@ all columns and command lines, goes to the terminal (report.py)."""
 import dataclasses
 import html
 import math
-import statistics
+import re
 
 import report
 import servers
@@ -15,6 +15,8 @@ OWN_MARKS = ("<!-- beside itself: begin -->", "<!-- beside itself: end -->")
 DOCUMENT_MARKS = ("<!-- documents: begin -->", "<!-- documents: end -->")
 PIPELINE_MARKS = ("<!-- pipelines: begin -->", "<!-- pipelines: end -->")
 PIPELINE_PAGE = "pipelines.md"  # beside the page that is written
+# In the output of --version. The manual names only the versions.
+BUILD_IDS = re.compile(r",? \(?commit [\w-]+\)?| (sha|build)=[\w:]+")
 
 
 @dataclasses.dataclass
@@ -23,7 +25,7 @@ class Line:
     name: str
     ours: Figures
     peer: Figures
-    ratios: list  # of each round
+    ratio: report.Ratio
     baseline: str = None  # what the peer is, if it is Kindred, too
 
 
@@ -42,7 +44,7 @@ def write(path, rows, results, options, machine):
     memory = {report.with_data(servers.SERVERS[name][1], data, usual): results.peak_mib(name, data)
               for name, data in results.groups() if not data.elements}
     source = _source(options)
-    setup = "\n".join(f"- {what}: {value}" for what, value in machine.items())
+    setup = "\n".join(f"- {what}: {BUILD_IDS.sub('', value)}" for what, value in machine.items())
     if options.large:
         report.write(path, _blocks(rates(lines), peaks(memory), source, setup), report.LARGE_MARKS)
         return
@@ -69,8 +71,7 @@ def _line(row, results, usual):
     name = report.with_data(row.name, row.work.data, usual)
     if row.work.pipeline > 1:
         name += f", pipeline {row.work.pipeline}"
-    line = Line(name, results.full(*ours), results.full(*peer),
-                [a / b for a, b in zip(results.rates(*ours), results.rates(*peer))])
+    line = Line(name, results.full(*ours), results.full(*peer), results.ratio(row))
     if row.peer == row.ours:
         line.baseline = row.peer_work.command
     elif row.peer.startswith("kindred"):
@@ -91,28 +92,32 @@ def main_tables(lines, memory):
         "### Latency and CPU time at full load",
         _latencies([line for line in others if line.name.startswith(("one node", "three nodes"))]),
         "### Hot keys, scripts and atomic commands",
-        _table(("load on three nodes", "op/s", "compared with", "ratio (range)"),
+        _table(("load on three nodes", "op/s", "baseline", "baseline, op/s", "ratio (range)"),
                [(line.name.removeprefix("hot keys and scripts, "), _rate(line.ours), line.baseline,
-                 _ratio(line)) for line in lines if line.baseline]),
+                 _rate(line.peer), str(line.ratio)) for line in lines if line.baseline]),
         "### Memory", peaks(memory))
 
 
 def rates(lines):
-    rate = _once(_rate)
     return _table(("load", "Kindred, op/s", "peer, op/s", "ratio (range)"),
-                  [(line.name, rate(line.ours), rate(line.peer), _ratio(line)) for line in lines])
+                  [(line.name, _rate(line.ours), _rate(line.peer), str(line.ratio))
+                   for line in lines])
 
 
 def costs(lines):
-    return _table(("load", "op/s", "ratio (range)", "CPU time for each, ratio"),
-                  [(line.name, _rate(line.ours), _ratio(line),
+    return _table(("load", "op/s", "baseline, op/s", "ratio (range)", "CPU time for each, ratio"),
+                  [(line.name, _rate(line.ours), _rate(line.peer), str(line.ratio),
                     f"{line.ours.cpu_s_per_million / line.peer.cpu_s_per_million:.1f}")
                    for line in lines])
 
 
 def _latencies(lines):
-    latency = _once(lambda figures: f"{figures.p50_ms:.2f} / {figures.p99_ms:.2f}")
-    cpu = _once(lambda figures: f"{figures.cpu_s_per_million:.1f}")
+    def latency(figures):
+        return f"{figures.p50_ms:.2f} / {figures.p99_ms:.2f}"
+
+    def cpu(figures):
+        return f"{figures.cpu_s_per_million:.1f}"
+
     return _table(("load", "Kindred, p50 / p99 ms", "peer", "Kindred, CPU µs/op", "peer"),
                   [(line.name, latency(line.ours), latency(line.peer), cpu(line.ours),
                     cpu(line.peer)) for line in lines])
@@ -123,24 +128,8 @@ def peaks(memory):
                   [(name, f"{mib:,.0f}") for name, mib in memory.items()])
 
 
-def _once(text_of):
-    """Two rows may share a measurement, which only the first one shows."""
-    shown = []
-
-    def text(figures):
-        shown.append(figures)
-        first = shown.index(figures)  # each row has two: Kindred's and the peer's
-        return text_of(figures) if first == len(shown) - 1 else f"as in row {first // 2 + 1}"
-
-    return text
-
-
 def _rate(figures):
     return f"{figures.rate:,.0f}"
-
-
-def _ratio(line):
-    return f"{statistics.median(line.ratios):.2f} ({min(line.ratios):.2f}-{max(line.ratios):.2f})"
 
 
 def _table(head, rows):
@@ -156,7 +145,7 @@ def chart(lines):
     lines = [line for line in lines if not line.baseline]
     left, width, top, step = 560, 320, 40, 22
     bottom = top + step * len(lines)
-    most = math.ceil(max(max(line.ratios) for line in lines))
+    most = math.ceil(max(line.ratio.highest for line in lines))
 
     def x(ratio):
         return round(left + width * ratio / most)
@@ -167,11 +156,11 @@ def chart(lines):
              f'<text x="{left + width}" y="24" font-size="14" font-weight="bold">'
              "Kindred's throughput relative to its peer (1 = equal, more is faster)</text>"]
     for number, line in enumerate(lines):
-        y, ratio = top + step * number + step // 2, statistics.median(line.ratios)
+        y, ratio = top + step * number + step // 2, line.ratio.value
         parts += [f'<text x="{left - 8}" y="{y + 4}">{html.escape(line.name)}</text>',
                   f'<path d="M{left} {y}H{x(ratio)}" stroke-width="14" '
                   f'stroke="{"#6aa5d9" if ratio >= 1 else "#eeb06b"}"/>',
-                  f'<path d="M{x(min(line.ratios))} {y}H{x(max(line.ratios))}" stroke="#333"/>']
+                  f'<path d="M{x(line.ratio.lowest)} {y}H{x(line.ratio.highest)}" stroke="#333"/>']
     for ratio in (half / 2 for half in range(2 * most + 1)):
         parts += [f'<path d="M{x(ratio)} {top}V{bottom}" stroke="black" '
                   f'opacity="{0.8 if ratio == 1 else 0.15}"/>',

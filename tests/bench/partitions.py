@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """What clients notice of partial partitions, and how soon replicas agree after a fault. It prints
-one Markdown table for docs/failures.md. The path of the binary is in KINDRED_BINARY.
+one Markdown table for docs/failures.md and docs/repair.md.
+The path of the binary is in KINDRED_BINARY.
 
 The loads and the faults are those of partial_partition_test.py and convergence_test.py in
 tests/process. With a faulty link, the rate is taken from 2 s after the fault began until the heal.

@@ -82,7 +82,7 @@ def full_load(group, work, seconds, _rate=None):
     units = UNITS_TOGETHER * len(times_ms)
     return load.Figures(units / sum(times_ms) * 1000, statistics.median(times_ms),
                         sorted(times_ms)[len(times_ms) * 99 // 100],
-                        (group.cpu_seconds() - cpu_before) / units * 1e6)
+                        (group.cpu_seconds() - cpu_before) / units * 1e6, sum(times_ms) / 1000)
 
 
 def command_lines(_group, work):

@@ -21,6 +21,17 @@ LARGE_MARKS = ("<!-- benchmark of many keys: begin -->", "<!-- benchmark of many
 SYNCS = 100
 
 
+@dataclasses.dataclass(frozen=True)
+class Ratio:
+    """Of a row's two median rates, with the range of the ratios of single rounds."""
+    value: float
+    lowest: float
+    highest: float
+
+    def __str__(self):
+        return f"{self.value:.2f} ({self.lowest:.2f}-{self.highest:.2f})"
+
+
 class Results:
     """The figures of all rounds."""
 
@@ -49,9 +60,10 @@ class Results:
         rounds = self._paced[server, work]
         return medians(rounds) if rounds else None
 
-    def rates(self, server, work):
-        """Of each round."""
-        return [figures.rate for figures in self._full[server, work]]
+    def ratio(self, row):
+        ours, peer = (row.ours, row.work), (row.peer, row.peer_work)
+        rounds = [a.rate / b.rate for a, b in zip(self._full[ours], self._full[peer])]
+        return Ratio(self.full(*ours).rate / self.full(*peer).rate, min(rounds), max(rounds))
 
     def peak_mib(self, server, data):
         return statistics.median(self._peak_mib[server, data])
@@ -123,12 +135,8 @@ def _figures(row, results):
     ours, peer = results.full(row.ours, row.work), results.full(row.peer, row.peer_work)
     ours_half = results.paced(row.ours, row.work)
     peer_half = results.paced(row.peer, row.peer_work)
-    ratios = [a / b for a, b in zip(results.rates(row.ours, row.work),
-                                    results.rates(row.peer, row.peer_work))]
-    ratio = statistics.median(ratios)  # the two of a round were measured in turns
-    return (f"{ours.rate:,.0f}", f"{peer.rate:,.0f}",
-            f"{ratio:.2f} ({min(ratios):.2f}-{max(ratios):.2f})",
-            _verdict(row.target, ratio),
+    ratio = results.ratio(row)
+    return (f"{ours.rate:,.0f}", f"{peer.rate:,.0f}", str(ratio), _verdict(row.target, ratio.value),
             _latencies(ours) + _p99_verdict(row, ours, peer), _latencies(peer),
             _half(row.p99_target_ms, ours, ours_half), _half(None, peer, peer_half),
             f"{ours.cpu_s_per_million:.1f}", f"{peer.cpu_s_per_million:.1f}")

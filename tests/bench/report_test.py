@@ -1,5 +1,7 @@
 """What the benchmark reads and writes, without any server: see compare.py."""
 
+import contextlib
+import io
 import pathlib
 import shutil
 import sys
@@ -11,11 +13,12 @@ import load  # noqa: E402
 import page  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
-from compare import compared, passes, take_turns  # noqa: E402
+from compare import compared, parse_options, passes, take_turns  # noqa: E402
 from load import Data, Figures, LoadError, Work  # noqa: E402
 from rows import Row  # noqa: E402
 from servers import SERVERS, kindred  # noqa: E402
 
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance.md"
 DATA = Data(1000)
 GET = Work("get", 1, DATA)
 PUT = Work("set", 1, DATA, "kindred_load")
@@ -54,6 +57,12 @@ def test_the_table_holds_the_medians_of_the_rounds(_):
     assert "5.00 (under 10: met)" in line, line
 
 
+def test_a_ratio_is_the_quotient_of_the_two_rates_beside_it(_):
+    line = table_line([Figures(rate, 1, 2) for rate in (100, 600, 800)], [None] * 3,
+                      [Figures(rate, 1, 2) for rate in (200, 400, 1000)])
+    assert "| 600 | 400 | 1.50 (0.50-1.50) |" in line, line
+
+
 def test_half_a_load_that_was_not_kept_up_is_told(_):
     line = table_line([Figures(2000, 1, 2)], [Figures(700, 1, 30)], [Figures(1000, 1, 2)])
     assert "1, met" in line, line
@@ -81,8 +90,8 @@ def test_a_row_without_target_is_not_judged(_):
 def test_nothing_is_measured_twice(_):
     rows = [Row("a", "kindred_three", PUT, "redis_cluster", PUT_WAIT),
             Row("b", "kindred_three", PUT, "redis_cluster", PUT)]
-    assert list(compared(rows)) == [[("kindred_three", PUT), ("redis_cluster", PUT_WAIT)],
-                                    [("redis_cluster", PUT)]]
+    assert list(compared(rows)) == [[("kindred_three", PUT), ("redis_cluster", PUT_WAIT),
+                                     ("redis_cluster", PUT)]]
 
 
 def test_both_sides_take_turns_and_the_median_counts(_):
@@ -95,6 +104,37 @@ def test_both_sides_take_turns_and_the_median_counts(_):
     first, second = take_turns(["A", "B"], run, {}).values()
     assert "".join(order) == "ABBAABBA", order
     assert (first.rate, second.rate) == (4.5, 4.5), "what only grows with time favours nobody"
+
+
+def test_both_sides_go_on_until_each_has_been_measured_for_long_enough(_):
+    order = []
+
+    def run(cell, _rate):
+        order.append(cell)
+        return Figures(1, 1, 2, seconds={"A": 2.0, "B": 0.9}[cell])
+
+    assert list(take_turns(["A", "B"], run, {}, seconds=5)) == ["A", "B"]
+    assert "".join(order) == "ABBA" * 3, order
+
+
+def test_a_cell_that_never_fills_its_time_has_failed(_):
+    failures = {}
+    assert not take_turns(["A"], lambda *_: Figures(1, 1, 2, seconds=0.01), failures, seconds=5)
+    assert failures == {"A": "40 turns took less than 5 s"}, failures
+
+
+def test_less_than_five_seconds_are_not_published(_):
+    assert parse_options(["--write", str(MANUAL)]).seconds == 5
+    with contextlib.redirect_stderr(io.StringIO()) as errors, contextlib.suppress(SystemExit):
+        parse_options(["--write", str(MANUAL), "--seconds", "4.9"])
+    assert "--write needs --seconds 5 or more" in errors.getvalue()
+
+
+def test_a_full_cache_takes_turns_with_that_of_the_peer(_):
+    (step,) = compared([row for row in all_rows.beside_itself(DATA.keys, "wait")
+                        if "maxmemory" in row.name])
+    assert [server for server, _ in step] == [
+        "kindred_three_full", "kindred_three", "redis_cluster_full"], step
 
 
 def test_a_cell_that_fails_once_has_failed_and_the_others_go_on(_):
@@ -209,23 +249,28 @@ def test_only_what_is_between_the_marks_is_replaced(directory):
         f"{others}\n{begin}\nnew\ntable\n{end}\nafter\n")
 
 
-def test_the_manual_gets_narrow_tables_with_each_rate_once_and_a_chart(directory):
-    manual = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance.md"
+def test_the_manual_gets_narrow_tables_with_both_rates_of_each_row_and_a_chart(directory):
     usual = [*ROWS, *all_rows.collections(DATA.keys, 5000, "wait"),
-             *all_rows.pipelines(DATA.keys), *all_rows.beside_itself(DATA.keys)]
-    pipelines = pathlib.Path(shutil.copy(manual.with_name(page.PIPELINE_PAGE), directory))
+             *all_rows.pipelines(DATA.keys), *all_rows.beside_itself(DATA.keys, "wait")]
+    pipelines = pathlib.Path(shutil.copy(MANUAL.with_name(page.PIPELINE_PAGE), directory))
     for large, rows in ((False, usual), (True, list(all_rows.large(DATA.keys)))):
-        document = pathlib.Path(shutil.copy(manual, directory))
+        document = pathlib.Path(shutil.copy(MANUAL, directory))
         results = report.Results()
         for rate, (server, work) in enumerate(sum(compared(rows), []), 9_000_000):
             results.add(server, work, Figures(rate, 1, 2, 3), None, [])
             results.add_group(server, work.data, 100, "server")
         options = types.SimpleNamespace(rounds=1, seconds=1, keys=DATA.keys, large=large)
-        page.write(document, rows, results, options, {"machine": "a test"})
+        page.write(document, rows, results, options, {"Kindred": "9.9 (commit 1a), commit 2b"})
         text = document.read_text(encoding="utf-8")
         text += "" if large else pipelines.read_text(encoding="utf-8")
         for row in rows:
-            assert text.count(f"| {results.full(row.ours, row.work).rate:,.0f} |") == 1, row
+            rates = [f"| {results.full(*side).rate:,.0f} |"
+                     for side in ((row.ours, row.work), (row.peer, row.peer_work))]
+            # A collection's row beside a plain command is left out for that beside the peer.
+            if row.name.startswith("collections") and row.ours == row.peer and not row.work.made_by:
+                rates.pop()
+            assert sum(all(rate in line for rate in rates) for line in text.splitlines()) == 1, row
+        assert "\n- Kindred: 9.9\n" in text
         assert max(line.count(" | ") for line in text.splitlines()) <= 4
     chart = ElementTree.parse(document.with_suffix(".svg")).getroot()
     assert "three nodes, GET, pipeline 16" in chart.itertext()

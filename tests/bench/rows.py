@@ -112,8 +112,9 @@ def pipelines(keys, quick=False):
         yield Row(f"pipelines, {name}", "kindred_three", work, "redis_always", work, target)
 
 
-def beside_itself(keys, quick=False):
-    """What it costs to have strict order, more nodes than replicas, or keys that go."""
+def beside_itself(keys, wait, quick=False):
+    """What it costs to have strict order, more nodes than replicas, or keys that go. A full cache
+    is also compared with the peer's, in the same turns."""
     data = Data(keys)
 
     def row(name, ours, work, target=None, plain=None):
@@ -133,6 +134,9 @@ def beside_itself(keys, quick=False):
 
     yield row("new keys at maxmemory", "kindred_three_full", new_keys("cache"), 0.7,
               new_keys("kindred_load"))
+    yield Row(f"three nodes, SET of new keys at maxmemory; the cluster's with {wait.upper()}",
+              "kindred_three_full", new_keys("cache"), "redis_cluster_full",
+              dataclasses.replace(new_keys("cache"), wait=wait))
     yield row(f"new keys with EX {TTL_SECONDS}", "kindred_three",
               new_keys("cache", "EX", str(TTL_SECONDS)), 0.7, new_keys("kindred_load", "EX", "86400"))
 

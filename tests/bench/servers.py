@@ -104,12 +104,12 @@ def redis_always(folder, _keys):
     return Group([server.start().wait_ready(START_SECONDS)])
 
 
-def redis_cluster(folder, _keys):
+def redis_cluster(folder, _keys, *arguments):
     first = kindred.free_port(CLUSTER_NODES)
     servers = [Peer(
         os.path.join(folder, f"redis-{port}"), port, "--appendonly", "yes", "--appendfsync",
         "always", "--cluster-enabled", "yes", "--cluster-port", port + 100,
-        "--repl-diskless-sync-delay", "0")
+        "--repl-diskless-sync-delay", "0", *arguments)
                for port in range(first, first + CLUSTER_NODES)]
     for server in servers:
         server.start()
@@ -239,9 +239,16 @@ def kindred_three_strict(folder, keys):
     return kindred_three(folder, keys, "--pipeline-order", "strict")
 
 
+def full_cache(keys):
+    return "--maxmemory", keys * (KEY_BYTES + VALUE_BYTES), "--maxmemory-policy", "allkeys-lru"
+
+
+def redis_cluster_full(folder, keys):
+    return redis_cluster(folder, keys, *full_cache(keys))
+
+
 def kindred_three_full(folder, keys):
-    return kindred_three(folder, keys, "--maxmemory", keys * (KEY_BYTES + VALUE_BYTES),
-                         "--maxmemory-policy", "allkeys-lru")
+    return kindred_three(folder, keys, *full_cache(keys))
 
 
 def kindred_three_read_one(folder, keys):
@@ -265,6 +272,7 @@ SERVERS = {
     "redis_memory": (redis_memory, "one server without persistence"),
     "redis_always": (redis_always, "one server, appendfsync always"),
     "redis_cluster": (redis_cluster, "cluster of 3 + 6, appendfsync always"),
+    "redis_cluster_full": (redis_cluster_full, "cluster of 3 + 6, at maxmemory"),
     "plain_store": (plain_store, "RocksDB by itself, cache of a tenth"),
     "kvrocks": (kvrocks, "Kvrocks, 64 MB of cache"),
     "kindred_one": (kindred_one, "Kindred, one node"),

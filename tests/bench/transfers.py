@@ -201,7 +201,7 @@ def measure(folder: str, options: argparse.Namespace) -> None:
         peaks = [peak_mib(each) for each in cluster]
         cluster.stop()
         cluster.restart()
-        compare("the same after a restart of all", refill_seconds(cluster), sync_s, "full sync")
+        compare("refill after a restart of all", refill_seconds(cluster), sync_s, "full sync")
     if client_rows:
         head(*client_rows[0])
         for cells in client_rows[1:]:
