@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 
 namespace kindred {
 
@@ -17,8 +18,9 @@ TestNode::Done OpenCalls::Hear(size_t node, Then then) {
     if (reply.find("damaged") != std::string::npos) Complain("a page is lost: " + reply);
     if (!reply.starts_with('-')) return then(OpOutcome::kDone, parsed);
     // A pop has found nothing, a RENAME no key, or a copy no quiet moment.
-    const bool is_idle = reply.starts_with("-BLOCKED") || reply.starts_with("-ERR no such key") ||
-                         reply.find(kSourceChanges) != std::string::npos;
+    const bool is_idle =
+        reply.starts_with("-BLOCKED") || reply.starts_with("-ERR no such key") ||
+        reply.find(FailureText({FailureReason::kSourceChanging})) != std::string::npos;
     if (is_idle) return then(OpOutcome::kRefused, parsed);
     const bool is_refused = reply.find("nothing was done") != std::string::npos;
     const bool is_expected = reply.starts_with("-NOQUORUM") || (is_refused && !world_.calm());

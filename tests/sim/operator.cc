@@ -173,7 +173,7 @@ std::string Operator::Status() {
                           member.is_leaving ? "(leaving)" : "",
                           its.alive(its.PeerOfNode(i)) ? "" : "(down)");
     }
-    text += " " + world_.node(node).node().members().join_error();
+    text += " " + world_.node(node).node().members().join_failure().Text();
   }
   return text;
 }

@@ -91,7 +91,8 @@ void PipelinedClient::OnSubmitted(uint64_t request) {
                             });
 }
 
-void PipelinedClient::OnAnswered(uint64_t id, std::string_view reply, uint64_t, uint64_t) {
+void PipelinedClient::OnAnswered(uint64_t id, std::string_view reply, const Failure&, uint64_t,
+                                 uint64_t) {
   const auto sent = sent_.extract(id);
   CHECK(!sent.empty());  // every command is answered once
   const Command& command = sent.mapped()->command;

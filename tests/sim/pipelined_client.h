@@ -46,7 +46,8 @@ class PipelinedClient final : public std::enable_shared_from_this<PipelinedClien
   void SendNext();
   void OnStarted(uint64_t, uint64_t) override {}
   void OnSubmitted(uint64_t request) override;
-  void OnAnswered(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms) override;
+  void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
+                  uint64_t now_ms) override;
   void CountLookups(const Lookups&) override {}
 
   World& world_;

@@ -382,7 +382,8 @@ uint64_t World::InPieces(Link& link, size_t from, bool answer, const Message& me
   if (stream == kNeverPassed) return at_us;
   // That a command was not run takes few words.
   const auto* ran = message.GetIf<Forwarded>();
-  const bool may_be_large = ran == nullptr || ran->outcome == Outcome::kDone;
+  const bool may_be_large =
+      ran == nullptr ? !message.Is<ForwardFailed>() : ran->outcome == Outcome::kDone;
   if (may_be_large && !healed_ && pieces_.Chance(0.05)) at_us += pieces_.Below(80'000);
   if (stream == kAnyOrder || !options_.pieces_keep_order) return at_us;
   uint64_t& last_us = link.last_of_stream_us[stream];

@@ -25,12 +25,6 @@ std::string UpperCase(std::string_view text) {
   return upper;
 }
 
-std::string NoQuorum(int got, int need, std::string_view outcome) {
-  // A holder of a read lease is missing, or a replica that the data is moving to.
-  if (got >= need) return fmt::format("NOQUORUM not all required replicas answered{}", outcome);
-  return fmt::format("NOQUORUM {} of {} replicas answered{}", got, need, outcome);
-}
-
 }  // namespace
 
 std::string UnsupportedOption(std::string_view option) {
@@ -78,13 +72,5 @@ std::string InvalidClientAttribute(std::string_view option) {
 std::string ProtocolError(std::string_view protocol_error) {
   return fmt::format("ERR {}", protocol_error);
 }
-
-std::string NoQuorumRefused(int got, int need) { return NoQuorum(got, need, "; nothing was done"); }
-
-std::string NoQuorumUnknown(int got, int need) {
-  return NoQuorum(got, need, " in time; the write may still take effect");
-}
-
-std::string NoQuorumRead(int got, int need) { return NoQuorum(got, need, " in time"); }
 
 }  // namespace kindred

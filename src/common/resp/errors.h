@@ -5,24 +5,13 @@
 // libraries match on them, and Kindred's own. Each begins with its code word and is what
 // ReplyWriter::Error takes. Texts that quote what a client sent stop at its first zero byte, as C
 // strings do; line ends in them become spaces when they are written.
-//
-// Constants and pure functions, any thread.
+// The failures of the cluster are in resp/failure_text.h. Constants and pure functions, any thread.
 
 #include <span>
 #include <string>
 #include <string_view>
 
 namespace kindred {
-
-// For keys whose slot changes, or may change, as it is changed which keys share one.
-inline constexpr std::string_view kTooManyWait =
-    "TRYAGAIN too many commands wait for this key; nothing was done";
-inline constexpr std::string_view kClusterChanges =
-    "TRYAGAIN the cluster is being changed; nothing was done";
-
-// For a segment of a pipeline, whose commands then run in smaller parts. No client gets these.
-inline constexpr std::string_view kSegmentRefused = "SPLIT the segment was refused";
-inline constexpr std::string_view kSegmentWithoutQuorum = "SPLIT the segment had no quorum";
 
 // Arguments and values.
 inline constexpr std::string_view kWrongType =
@@ -49,8 +38,6 @@ inline constexpr std::string_view kTooManyPagesRead =
     "ERR the command would read more than 250000 pages of a collection; nothing was done";
 // The limit follows (tree/page_set.cc).
 inline constexpr std::string_view kTooManyPagesChanged = "ERR the command would change more than ";
-inline constexpr std::string_view kSourceChanges =
-    "TRYAGAIN the keys change while the collection is copied; nothing was done";
 inline constexpr std::string_view kContextOfCollection =
     "ERR this write needs a majority and takes no CONTEXT; only adds and removes of a small hash "
     "or set do; nothing was done";
@@ -174,16 +161,10 @@ inline constexpr std::string_view kCrossSlot =
 inline constexpr std::string_view kExecAbort =
     "EXECABORT Transaction discarded because of previous errors.";
 
-// The disk stands still, or refuses what it is given.
-inline constexpr std::string_view kDiskLate =
-    "NOQUORUM the disk has not answered in time; the write may still take effect";
-
-// Kindred's own: `got` of the `need` replicas that had to answer did so in time.
-// Nothing was or will be done: the request may be repeated.
-std::string NoQuorumRefused(int got, int need);
-// A write whose outcome is not known: it may show later, or never.
-std::string NoQuorumUnknown(int got, int need);
-std::string NoQuorumRead(int got, int need);
+// Whether `reply`, in RESP, is the error that a handler makes of this constant.
+inline bool IsErrorReply(std::string_view reply, std::string_view error) {
+  return reply.starts_with('-') && reply.substr(1).starts_with(error);
+}
 
 }  // namespace kindred
 

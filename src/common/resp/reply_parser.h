@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/failure.h"
 
 namespace kindred {
 
@@ -40,6 +41,7 @@ struct ReplyNode {
   int64_t integer = 0;
   double number = 0;
   std::vector<ReplyNode> items;
+  Failure failure;  // Set by a gateway, never by the parser (resp/failure_text.h).
 };
 
 // Replies nested deeper than this are not built.

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "routing/legacy_failures.h"
 #include "topology/planner.h"
 
 namespace kindred {
@@ -105,10 +106,10 @@ void Members::OnTick(const Turn& turn) {
     }
   }
   if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
-    EndJoin(running_->from_epoch == 0
-                ? "the members did not answer in time; nothing was changed; try again"
-                : "the members did not answer in time; it may still change; try again",
-            turn);
+    const char* const why = running_->from_epoch == 0
+                                ? "the members did not answer in time; nothing was changed"
+                                : "the members did not answer in time; it may still change";
+    EndJoin({.why = why, .is_transient = true, .is_unknown = true}, turn);
   }
   vote_.OnTick(turn);
   if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
@@ -176,8 +177,8 @@ std::string Members::WhyNotToJoin(const Turn& turn) const {
 
 void Members::Join(Peer seed, const Turn& turn) {
   seed_ = seed;
-  join_error_ = WhyNotToJoin(turn);
-  join_state_ = join_error_.empty() ? JoinState::kAsking : JoinState::kRefused;
+  join_failure_ = {WhyNotToJoin(turn)};
+  join_state_ = join_failure_.why.empty() ? JoinState::kAsking : JoinState::kRefused;
 }
 
 void Members::AskToJoin(Peer seed, const Turn& turn) {
@@ -194,10 +195,22 @@ void Members::OnLinkUp(Peer peer, const Turn& turn) {
   if (join_state_ == JoinState::kAsking && peer == seed_) AskToJoin(peer, turn);
 }
 
-void Members::OnMessage(Peer, LinkId, JoinTell message, const Turn& turn) {
+void Members::OnMessage(Peer, LinkId, ChangeFailed message, const Turn& turn) {
+  if (message.failure.why.empty()) message.failure.why = "the member's answer is not understood";
+  if (const auto passed = passed_on_.extract(message.id))
+    return AnswerJoin(passed.mapped(), std::move(message.failure), turn);
+  if (join_state_ != JoinState::kAsking) return;
+  join_state_ = JoinState::kRefused;
+  join_failure_ = std::move(message.failure);
+}
+
+void Members::OnMessage(Peer from, LinkId link, JoinTell message, const Turn& turn) {
+  if (!message.error.empty())
+    return OnMessage(from, link, ChangeFailed{message.id, ChangeFailureOfLegacyText(message.error)},
+                     turn);
   if (const auto passed = passed_on_.extract(message.id)) {
     const Joiner& joiner = passed.mapped();
-    if (joiner.is_own) return EndOwnChange(std::move(message.error));
+    if (joiner.is_own) return EndOwnChange({});
     message.id = joiner.ask_id;
     turn.out->answers.push_back({joiner.link, 0, std::move(message)});
     return;
@@ -205,11 +218,8 @@ void Members::OnMessage(Peer, LinkId, JoinTell message, const Turn& turn) {
   if (join_state_ != JoinState::kAsking) return;
   const auto topology = Topology::Decode(message.topology);
   Roster roster;
-  if (!message.error.empty() || !topology.ok() || !Roster::Decode(message.roster, &roster)) {
-    join_state_ = JoinState::kRefused;
-    join_error_ = message.error.empty() ? "the member's answer is not understood" : message.error;
-    return;
-  }
+  if (!topology.ok() || !Roster::Decode(message.roster, &roster))
+    return OnMessage(from, link, ChangeFailed{message.id, {}}, turn);
   // First, as a member tells the others its roster, and they would take it for the later one.
   parts_.roster.Adopt(std::move(roster));
   parts_.cluster.Install(*topology);

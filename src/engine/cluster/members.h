@@ -86,7 +86,7 @@ class Members {
   // Not while the users of a node that has started are unsettled (cluster/seeker.h).
   void set_takes_joiners(bool takes) { takes_joiners_ = takes; }
   JoinState join_state() const { return join_state_; }
-  const std::string& join_error() const { return join_error_; }  // one sentence, when kRefused
+  const ChangeFailure& join_failure() const { return join_failure_; }  // when kRefused
 
   void OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, HeartbeatSeen message, const Turn& turn);
@@ -97,6 +97,7 @@ class Members {
   void OnMessage(Peer from, LinkId link, RosterTell message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, JoinTell message, const Turn& turn);
+  void OnMessage(Peer from, LinkId link, ChangeFailed message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Frozen message, const Turn& turn);
   void OnMessage(Peer from, LinkId link, Install message, const Turn& turn);
@@ -136,6 +137,7 @@ class Members {
     Peer passed_to = kSelf;  // who runs the join
     bool is_own = false;     // none: a client of this node wants it,
     bool is_nobody = false;  // or nobody has asked
+    uint8_t version = 0;     // of the asker's peer protocol
   };
   // A join that this node runs, in two steps: all members suspend their leases, all install.
   struct Running {
@@ -169,13 +171,13 @@ class Members {
   void Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn);
   std::set<Peer> TellMembers(const Message& message, const Turn& turn);
   uint64_t KeysHere() const;
-  void AnswerJoin(const Joiner& joiner, std::string error, const Turn& turn);
+  void AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn);
   void StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn);
   void SuspendLeases(const Turn& turn);
   bool TakeAnswer(Peer from, uint64_t id);
   std::string ReasonAgainst(const Running& join, const Turn& turn) const;
   void GoOn(const Turn& turn);
-  void EndJoin(std::string error, const Turn& turn);
+  void EndJoin(ChangeFailure failure, const Turn& turn);
   void OnAgreedToReplace(bool is_known, const Turn& turn);
 
   // --- what clients want (members_requested.cc)
@@ -230,7 +232,7 @@ class Members {
   void AnswerColocation(const Turn& turn);
 
   static constexpr std::string_view kMemberIsDown =
-      "a member is down, and all of them have to be up for this; try again";
+      "a member is down, and all of them have to be up for this";
 
   const Parts parts_;
   DisplacedKeys& displaced_keys_;
@@ -246,7 +248,7 @@ class Members {
   uint64_t next_heartbeat_ms_ = 0;
   bool told_refuses_writes_ = false;
   JoinState join_state_ = JoinState::kNone;
-  std::string join_error_;
+  ChangeFailure join_failure_;
   Peer seed_ = kSelf;
   std::optional<Running> running_;
   std::map<uint64_t, Joiner> passed_on_;  // to who runs joins, by the number that the ask has there

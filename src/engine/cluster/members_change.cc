@@ -107,7 +107,8 @@ void Members::GoOnWithChange(const Turn& turn) {
   if (change.step == Running::Step::kPauses) {
     if (waits && (!change.open.empty() || !IsAtRest())) return;
     if (change.takes_all && !change.open.empty()) {
-      return EndJoin("not all members have answered; nothing was changed; try again", turn);
+      return EndJoin(ChangeFailure::Transient("not all members have answered; nothing was changed"),
+                     turn);
     }
     change.step = Running::Step::kInstalls;
     change.id = ++last_id_;
@@ -132,8 +133,8 @@ void Members::GoOnWithChange(const Turn& turn) {
   parts_.cluster.Install(done.next);
   if (done.is_for_all && !done.open.empty()) {
     return AnswerJoin(done.joiner,
-                      "the change is applied, so do not repeat it; a member has not answered, and "
-                      "will apply it when it is back",
+                      {"the change is applied, so do not repeat it; a member has not answered, and "
+                       "will apply it when it is back"},
                       turn);
   }
   const auto& colocation = done.next.colocation_change();
@@ -180,7 +181,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   if (stands.has_value() && *stands != change.next) {
     TellMembers(Install{++last_id_, stands->Encode()}, turn);
     parts_.cluster.Install(*stands);
-    return EndJoin("a concurrent change came first; try again", turn);
+    return EndJoin(ChangeFailure::Transient("a concurrent change came first"), turn);
   }
   if (replaces) return OnAgreedToReplace(stands.has_value(), turn);
   if (!stands.has_value()) {

@@ -45,7 +45,7 @@ std::string IsInTheWay(std::string_view record_key, const Topology& topology) {
 void Members::StartColocation(const Joiner& asker, Colocation colocation, const Turn& turn) {
   const Topology& topology = turn.view->topology();
   if (std::string why = WhyNotWithAll(*turn.view); !why.empty()) {
-    return AnswerJoin(asker, std::move(why), turn);
+    return AnswerJoin(asker, ChangeFailure::Transient(std::move(why)), turn);
   }
   if (colocation == topology.colocation()) return AnswerJoin(asker, {}, turn);
   StartChange(asker, PlanColocation(topology, std::move(colocation)), turn);
@@ -87,7 +87,7 @@ void Members::GoOnWithColocation(const Turn& turn) {
     if (!displaced.empty()) {
       why_not = IsInTheWay(displaced, view.topology());
     } else if (!view.link_up(peer) && why_not.empty()) {
-      why_not = kMemberIsDown;
+      why_not = ChangeFailure::Transient(std::string(kMemberIsDown)).Text();
     }
   }
   if (why_not.empty() && is_open) return;
@@ -118,8 +118,9 @@ void Members::AnswerColocation(const Turn& turn) {
   if (!colocating_.has_value() || turn.view->epoch() <= colocating_->epoch) return;
   Colocating ended = *std::exchange(colocating_, std::nullopt);
   const bool holds = turn.view->topology().colocation() == ended.wanted;
-  if (!holds && ended.why_not.empty()) ended.why_not = "the change was aborted; try again";
-  AnswerJoin(ended.asker, holds ? std::string() : std::move(ended.why_not), turn);
+  if (!holds && ended.why_not.empty())
+    return AnswerJoin(ended.asker, ChangeFailure::Transient("the change was aborted"), turn);
+  AnswerJoin(ended.asker, {holds ? std::string() : std::move(ended.why_not)}, turn);
 }
 
 }  // namespace kindred

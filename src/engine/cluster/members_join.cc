@@ -16,13 +16,18 @@ constexpr uint64_t kAgreeAgainMs = 50;
 // A replacement that takes longer is given up. With sites it waits for longer leases.
 uint64_t ReplaceMs(const Topology& topology) { return topology.HasSites() ? 4000 : 1000; }
 
+constexpr char kRunnerUnreachable[] = "the member that runs joins could not be reached";
+
+ChangeFailure Unreachable(std::string why) {
+  return {.why = std::move(why), .is_transient = true, .is_unknown = true};
+}
+
 bool HasAddressOf(const NodeInfo& node, const NodeInfo& member) {
   return node.host == member.host && node.peer_port == member.peer_port;
 }
 
-absl::Status JoinRefusal(const NodeInfo& node, std::string_view why) {
-  return absl::FailedPreconditionError(
-      fmt::format("node {} at {}:{} {}", node.id, node.host, node.peer_port, why));
+std::string SaidOfNode(const NodeInfo& node, std::string_view what) {
+  return fmt::format("node {} at {}:{} {}", node.id, node.host, node.peer_port, what);
 }
 
 // Whose place the joiner is to take: who it says, or else who was at its address. Nothing: it joins
@@ -44,9 +49,10 @@ absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const Clu
   const auto index = static_cast<size_t>(found - nodes.begin());
   const Peer peer = view.PeerOfNode(index);
   if (!ask.replaces.empty() && view.alive(peer)) {
-    return JoinRefusal(*found, "is alive, and only a node that is gone can be replaced");
+    return absl::FailedPreconditionError(
+        SaidOfNode(*found, "is alive, and only a node that is gone can be replaced"));
   }
-  if (view.link_up(peer)) return JoinRefusal(*found, "may not be gone yet; try again");
+  if (view.link_up(peer)) return absl::UnavailableError(SaidOfNode(*found, "may not be gone yet"));
   return index;
 }
 
@@ -60,11 +66,17 @@ Peer Members::RunnerOf(const ClusterView& view) {
   return *std::ranges::find_if(view.members(), [&](Peer peer) { return view.link_up(peer); });
 }
 
-// Without an error the node is a member now.
-void Members::AnswerJoin(const Joiner& joiner, std::string error, const Turn& turn) {
+// Without a failure the node is a member now.
+void Members::AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn) {
   if (joiner.is_nobody) return;
-  if (joiner.is_own) return EndOwnChange(std::move(error));
-  JoinTell tell{joiner.ask_id, std::move(error), {}, {}};
+  if (joiner.is_own) return EndOwnChange(failure.Text());
+  const bool is_typed =
+      std::min(joiner.version, turn.view->peer_version()) >= kTypedFailuresVersion;
+  if (is_typed && !failure.why.empty()) {
+    return turn.out->answers.push_back({joiner.link, parts_.store.last_sequence(),
+                                        ChangeFailed{joiner.ask_id, std::move(failure)}});
+  }
+  JoinTell tell{joiner.ask_id, failure.Text(), {}, {}};
   if (tell.error.empty()) {
     tell.topology = parts_.cluster.view()->topology().Encode();
     tell.roster = parts_.roster.snapshot().roster->Encode();
@@ -74,12 +86,13 @@ void Members::AnswerJoin(const Joiner& joiner, std::string error, const Turn& tu
 
 void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn) {
   const Peer runner = RunnerOf(*turn.view);
-  const Joiner joiner{link, message.id, runner};
+  const Joiner joiner{
+      .link = link, .ask_id = message.id, .passed_to = runner, .version = message.version};
   // Who is asked by others for a joiner is one of them, though he may not know it yet: he would
   // take it into a cluster of his own.
   const bool is_joiner = parts_.cluster.IdOf(from) == message.node.id;
   if (!takes_joiners_ || (!is_joiner && !turn.view->IsMember(from))) {
-    return AnswerJoin(joiner, "a member is still starting; try again", turn);
+    return AnswerJoin(joiner, ChangeFailure::Transient("a member is still starting"), turn);
   }
   // It may have died, or lost its link, before it was told.
   if (turn.view->topology().IndexOf(message.node.id).has_value()) {
@@ -87,7 +100,7 @@ void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& tur
   }
   if (runner == kSelf) return StartJoin(joiner, message, turn);
   if (turn.view->IsMember(from)) {
-    return AnswerJoin(joiner, "the member that runs joins could not be reached; try again", turn);
+    return AnswerJoin(joiner, Unreachable(kRunnerUnreachable), turn);
   }
   message.id = ++last_id_;
   passed_on_[message.id] = joiner;
@@ -97,27 +110,29 @@ void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& tur
 void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const NodeInfo& node = ask.node;
-  const auto refuse = [&](std::string why) { AnswerJoin(joiner, std::move(why), turn); };
+  const auto refuse = [&](std::string why) { AnswerJoin(joiner, {std::move(why)}, turn); };
+  const auto put_off = [&](std::string why) {
+    AnswerJoin(joiner, ChangeFailure::Transient(std::move(why)), turn);
+  };
   if (node.id.size() != 40) return refuse("the joining node did not identify itself");
-  if (running_.has_value()) return refuse("another node is joining at this moment; try again");
+  if (running_.has_value()) return put_off("another node is joining at this moment");
   const auto replaced = FindReplaced(ask, view);
+  if (absl::IsUnavailable(replaced.status()))
+    return put_off(std::string(replaced.status().message()));
   if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
   const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
   if (gone.empty()) {  // it gets its part while the others go on
     if (view.topology().colocation_change().has_value()) {
-      return refuse("colocate is being changed; try again");
+      return put_off("colocate is being changed");
     }
-    if (const std::string why = WhyNothingMoves(view); !why.empty())
-      return refuse(why + "; try again");
+    if (const std::string why = WhyNothingMoves(view); !why.empty()) return put_off(why);
     const auto target = PlanJoin(view.topology(), node);
     if (!target.ok()) return refuse(std::string(target.status().message()));
     return StartChange(joiner, PlanMoves(view.topology(), *target), turn);
   }
   for (size_t i = 0; i < view.members().size(); ++i) {
     if (view.link_up(view.PeerOfNode(i)) || i == *replaced) continue;
-    return refuse(
-        "another member is down, too; all others have to be up when a node is replaced; "
-        "try again");
+    return put_off("another member is down, too; all others have to be up when a node is replaced");
   }
   const auto next = PlanReplace(view.topology(), gone, node);
   if (!next.ok()) return refuse(std::string(next.status().message()));
@@ -165,7 +180,7 @@ bool Members::TakeAnswer(Peer from, uint64_t id) {
 // Why the join cannot go on, now that all members have answered.
 std::string Members::ReasonAgainst(const Running& join, const Turn& turn) const {
   const bool reaches = join.reaches || turn.view->link_up(parts_.cluster.PeerOf(join.gone));
-  return reaches ? fmt::format("node {} may not be gone yet; try again", join.gone) : "";
+  return reaches ? fmt::format("node {} may not be gone yet", join.gone) : "";
 }
 
 void Members::GoOn(const Turn& turn) {
@@ -173,7 +188,7 @@ void Members::GoOn(const Turn& turn) {
   if (!running_->open.empty()) return;
   if (running_->installed) return EndJoin({}, turn);
   if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
-    return EndJoin(std::move(why), turn);
+    return EndJoin(ChangeFailure::Transient(std::move(why)), turn);
   }
   if (running_->install_at_ms == 0)
     running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
@@ -204,33 +219,34 @@ void Members::OnAgreedToReplace(bool is_known, const Turn& turn) {
   if (is_known) GoOn(turn);
 }
 
-void Members::EndJoin(std::string error, const Turn& turn) {
+void Members::EndJoin(ChangeFailure failure, const Turn& turn) {
   const Running join = *std::exchange(running_, std::nullopt);
   // Once the next topology is installed anywhere it stands; whoever missed it learns of it by
   // heartbeats.
-  AnswerJoin(join.joiner, join.installed ? std::string() : std::move(error), turn);
+  AnswerJoin(join.joiner, join.installed ? ChangeFailure() : std::move(failure), turn);
 }
 
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
   const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
   if (moves && running_->survivors.contains(peer) && running_->step < Running::Step::kPauses) {
-    EndJoin("a survivor could not be reached; try again", turn);
+    EndJoin(Unreachable("a survivor could not be reached"), turn);
   } else if (moves) {
     const bool is_asked_for = running_->takes_all && running_->step == Running::Step::kPauses;
     if (!running_->is_for_all && !is_asked_for) running_->open.erase(peer);
   } else if (running_.has_value() && running_->open.contains(peer)) {
     EndJoin(
-        "a member could not be reached, and all others have to be up when a node is replaced; try "
-        "again",
+        Unreachable(
+            "a member could not be reached, and all others have to be up when a node is replaced"),
         turn);
   }
   std::erase_if(passed_on_, [&](const auto& each) {
     const bool is_lost = each.second.passed_to == peer;
     // A join can be repeated, but a second SWAPDB would undo the first.
-    const char* const error = each.second.is_own
-                                  ? "the member that runs it has not answered; it may still change"
-                                  : "the member that runs joins could not be reached; try again";
-    if (is_lost) AnswerJoin(each.second, error, turn);
+    const ChangeFailure unanswered{
+        .why = "the member that runs it has not answered; it may still change", .is_unknown = true};
+    if (is_lost)
+      AnswerJoin(each.second, each.second.is_own ? unanswered : Unreachable(kRunnerUnreachable),
+                 turn);
     return is_lost;
   });
 }

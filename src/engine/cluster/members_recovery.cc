@@ -73,8 +73,8 @@ bool Members::HasVoters(const ClusterView& view) {
 void Members::StartCancel(const Joiner& asker, Topology before, const Turn& turn) {
   if (!HasVoters(*turn.view)) {
     return AnswerJoin(asker,
-                      "cancelling needs a majority of the members from before the change; start "
-                      "them, or see kindred recover if they are lost for good",
+                      {"cancelling needs a majority of the members from before the change; start "
+                       "them, or see kindred recover if they are lost for good"},
                       turn);
   }
   StartChange(asker, std::move(before), turn);
@@ -102,7 +102,10 @@ bool Members::CancelIfBlocking(const Turn& turn) {
 void Members::StartRecovery(const Joiner& asker, std::span<const std::string> named,
                             const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const auto refuse = [&](std::string why) { AnswerJoin(asker, std::move(why), turn); };
+  const auto refuse = [&](std::string why) { AnswerJoin(asker, {std::move(why)}, turn); };
+  const auto put_off = [&](std::string why) {
+    AnswerJoin(asker, ChangeFailure::Transient(std::move(why)), turn);
+  };
   if (const auto refusal = parts_.guard.refusal()) {
     return refuse(fmt::format(
         "this node is outdated: recover at one that is not, such as that with the peer port {}",
@@ -118,13 +121,14 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
     if (view.link_up(peer)) {
       survivors.insert(peer);
     } else if (!IsMemberGone(view, peer)) {
-      return refuse("a link is broken, or has only just gone down; try again");
+      return put_off("a link is broken, or has only just gone down");
     }
   }
   const bool is_stuck = running_.has_value() && running_->survivors.empty() &&
                         running_->step == Running::Step::kAgrees;
-  if (is_stuck) EndJoin("a forced recovery has begun; it may still change", turn);
-  if (running_.has_value()) return refuse("the cluster is being changed at this moment; try again");
+  if (is_stuck)
+    EndJoin({.why = "a forced recovery has begun; it may still change", .is_unknown = true}, turn);
+  if (running_.has_value()) return put_off("the cluster is being changed at this moment");
   running_ = {asker, PlanRecovery(view.topology(), lost, parts_.settings.rules.recover_from_all), 0,
               turn.now_ms + kGiveUpMs};
   running_->from_epoch = view.epoch();
@@ -150,9 +154,9 @@ void Members::OnMessage(Peer from, LinkId, const GiveUpTell& message, const Turn
   if (!TakeAnswer(from, message.id)) return;
   if (!message.reached.empty()) {
     return EndJoin(
-        fmt::format(
+        {fmt::format(
             "node {} still reaches node {}, so that is not given up; stop it, and try again",
-            parts_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8)),
+            parts_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8))},
         turn);
   }
   if (!running_->open.empty()) return;

@@ -155,9 +155,9 @@ void Members::EndOwnChange(std::string error) {
 
 void Members::OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
-  const Joiner asker{link, message.id};
+  const Joiner asker{.link = link, .ask_id = message.id, .version = turn.view->peer_version()};
   if (RunnerOf(*turn.view) != kSelf) {
-    return AnswerJoin(asker, "not all members can be reached; try again", turn);
+    return AnswerJoin(asker, ChangeFailure::Transient("not all members can be reached"), turn);
   }
   StartWanted(asker, message.words, turn);
 }
@@ -171,28 +171,29 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   if (words.size() == 2 && words[0] == "colocate") {
     auto colocation = Colocation::Parse(words[1]);
     if (colocation.ok()) return StartColocation(asker, *std::move(colocation), turn);
-    return AnswerJoin(asker, std::string(colocation.status().message()), turn);
+    return AnswerJoin(asker, {std::string(colocation.status().message())}, turn);
   }
   if (running_.has_value() || topology.colocation_change().has_value()) {
-    return AnswerJoin(asker, "the cluster is being changed at this moment; try again", turn);
+    return AnswerJoin(
+        asker, ChangeFailure::Transient("the cluster is being changed at this moment"), turn);
   }
   const auto target = PlanWanted(topology, words);
-  if (!target.ok()) return AnswerJoin(asker, std::string(target.status().message()), turn);
+  if (!target.ok()) return AnswerJoin(asker, {std::string(target.status().message())}, turn);
   if (words[0] == "cancel") return StartCancel(asker, *target, turn);
   if (std::string why = WhyNothingMoves(*turn.view); !why.empty())
-    return AnswerJoin(asker, std::move(why), turn);
+    return AnswerJoin(asker, {std::move(why)}, turn);
   Topology next = PlanMoves(topology, *target);
   if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
   if (CannotAgree(*turn.view)) {
     return AnswerJoin(asker,
-                      "a change of the cluster needs a majority of the replicas, and too many "
-                      "nodes are down or cut off",
+                      {"a change of the cluster needs a majority of the replicas, and too many "
+                       "nodes are down or cut off"},
                       turn);
   }
   if (LosesMajority(*turn.view, next)) {
     return AnswerJoin(asker,
-                      "some keys would have no majority of their replicas; first start the nodes "
-                      "that are down, or have those leave",
+                      {"some keys would have no majority of their replicas; first start the nodes "
+                       "that are down, or have those leave"},
                       turn);
   }
   StartChange(asker, std::move(next), turn);
@@ -209,9 +210,10 @@ void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& wor
                         const Turn& turn) {
   const auto one = static_cast<uint64_t>(ParseInt64(words[1]).value_or(-1));
   const auto other = static_cast<uint64_t>(ParseInt64(words[2]).value_or(-1));
-  std::string why_not =
-      std::max(one, other) < kDatabases ? WhyNotWithAll(*turn.view) : "there is no such database";
-  if (!why_not.empty()) return AnswerJoin(asker, std::move(why_not), turn);
+  if (std::max(one, other) >= kDatabases)
+    return AnswerJoin(asker, {"there is no such database"}, turn);
+  if (std::string why = WhyNotWithAll(*turn.view); !why.empty())
+    return AnswerJoin(asker, ChangeFailure::Transient(std::move(why)), turn);
   StartChange(
       asker,
       PlanSwap(turn.view->topology(), static_cast<uint8_t>(one), static_cast<uint8_t>(other)),
@@ -234,9 +236,9 @@ std::string Members::WhyNothingMoves(const ClusterView& view) {
 
 std::string Members::WhyNotWithAll(const ClusterView& view) const {
   if (running_.has_value() || view.topology().colocation_change().has_value()) {
-    return "the cluster is being changed at this moment; try again";
+    return "the cluster is being changed at this moment";
   }
-  if (view.topology().is_moving()) return "data is moving between the nodes; try again";
+  if (view.topology().is_moving()) return "data is moving between the nodes";
   const bool are_up =
       std::ranges::all_of(view.members(), [&](Peer peer) { return view.link_up(peer); });
   return are_up ? std::string() : std::string(kMemberIsDown);

@@ -8,6 +8,7 @@
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 
 namespace kindred {
 namespace {
@@ -118,7 +119,7 @@ void RosterChanges::OnProposed(const std::shared_ptr<Roster>& next, const JobRes
     TryAgain(std::move(batch), turn);
   } else {
     const bool is_error = result.reply.starts_with('-');
-    Fail(std::move(batch), is_error ? result.reply : ErrorReply(NoQuorumRefused(0, 1), 2), turn);
+    Fail(std::move(batch), is_error ? result : JobResult::Failed(Failure::NoQuorum(0, 1)), turn);
   }
 }
 
@@ -131,10 +132,10 @@ void RosterChanges::TryAgain(Batch batch, const Turn& turn) {
   OnTick(turn);
 }
 
-void RosterChanges::Fail(Batch batch, const std::string& reply, const Turn& turn) {
+void RosterChanges::Fail(Batch batch, const JobResult& result, const Turn& turn) {
   for (Pending& pending : batch) {
     if (pending.id != 0) {
-      turn.out->replies.push_back({pending.id, 0, reply});
+      turn.out->replies.push_back({pending.id, 0, result.reply, {}, result.failure});
     } else if (pending.change.deadline_ms == kNoRosterDeadline) {
       waiting_.push_back(std::move(pending));
       rest_until_ms_ = turn.now_ms + kRestAfterFailureMs;
@@ -168,18 +169,20 @@ void RosterChanges::TellAndAnswer(Batch batch, const Turn& turn) {
 }
 
 void RosterChanges::OnTick(const Turn& turn) {
-  const auto end_late = [&](Batch& batch, uint64_t before_ms, std::string (*error)(int, int)) {
+  const auto end_late = [&](Batch& batch, uint64_t before_ms, FailureReason reason) {
     std::erase_if(batch, [&](const Pending& pending) {
       if (pending.change.deadline_ms >= before_ms) return false;
-      const int need = static_cast<int>(turn.view->replicas() / 2 + 1);
+      const Failure failure =
+          Failure::Counted(reason, 0, static_cast<int>(turn.view->replicas() / 2 + 1));
       if (pending.id != 0)
-        turn.out->replies.push_back({pending.id, 0, ErrorReply(error(0, need), 2)});
+        turn.out->replies.push_back({pending.id, 0, FailureReply(failure), {}, failure});
       return true;
     });
   };
-  end_late(waiting_, turn.now_ms + 1, NoQuorumRefused);
+  end_late(waiting_, turn.now_ms + 1, FailureReason::kNoQuorum);
   // The router answers for those whose deadline is the proposal's.
-  end_late(proposed_, std::min(turn.now_ms + 1, proposal_deadline_ms_), NoQuorumUnknown);
+  end_late(proposed_, std::min(turn.now_ms + 1, proposal_deadline_ms_),
+           FailureReason::kWriteTimeout);
   GoOn(turn);
 }
 

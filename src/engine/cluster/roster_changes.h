@@ -78,7 +78,7 @@ class RosterChanges {
   void Propose(const Turn& turn);
   void OnProposed(const std::shared_ptr<Roster>& next, const JobResult& result, const Turn& turn);
   void TryAgain(Batch batch, const Turn& turn);
-  void Fail(Batch batch, const std::string& reply, const Turn& turn);
+  void Fail(Batch batch, const JobResult& result, const Turn& turn);
   void TellAndAnswer(Batch batch, const Turn& turn);
   bool IsBehindKey(const Turn& turn);
 

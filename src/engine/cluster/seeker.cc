@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -22,13 +21,6 @@ constexpr uint64_t kPatienceWithAloneMs = 10000;  // it is asked again meanwhile
 constexpr size_t kNobodyFounds = SIZE_MAX;
 // Longer than a join may take (cluster/members_join.cc).
 constexpr uint64_t kJoinMsMax = 10000;
-
-// Whether what was asked for may have been done all the same (cluster/members_join.cc).
-bool IsOpen(const std::string& trouble) {
-  return absl::StrContains(trouble, "could not be reached") ||
-         absl::StrContains(trouble, "did not answer in time") ||
-         absl::StrContains(trouble, "may still change");
-}
 
 }  // namespace
 
@@ -153,10 +145,10 @@ void Seeker::LookAtJoin(const Turn& turn) {
       return;
     case Members::JoinState::kRefused:
       joins_ = kSelf;
-      trouble_ = members.join_error();
-      may_be_member_ = IsOpen(trouble_);
+      trouble_ = members.join_failure().Text();
+      may_be_member_ = members.join_failure().is_unknown;
       // What others are busy with passes; what else is wrong does not.
-      if (!absl::EndsWith(trouble_, "try again")) state_ = State::kRefused;
+      if (!members.join_failure().is_transient) state_ = State::kRefused;
       try_at_ms_ = turn.now_ms + kPauseMsMin + random_.Below(kPauseMsMin);
       return;
     case Members::JoinState::kNone:

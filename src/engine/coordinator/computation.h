@@ -26,11 +26,8 @@ namespace kindred {
 
 class Computation : public std::enable_shared_from_this<Computation> {
  public:
-  // How often slow or large commands begin anew whose keys have changed meanwhile, and what is said
-  // then.
+  // How often slow or large commands begin anew whose keys have changed meanwhile.
   static constexpr uint32_t kTriesMax = 30;
-  static constexpr std::string_view kRestless =
-      "TRYAGAIN the keys change all the time; nothing was done";
 
   // A key that was not given, and has joined the run.
   struct Discovered {

@@ -196,7 +196,6 @@ Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn
           ReplyToClient(id),
           request.caller,
           request.connection};
-  if (request.is_segment) job.FailAsSegment();
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
   const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
@@ -218,7 +217,8 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
   clients_.insert(id);
   return [this, id](JobResult&& result, const Turn& turn) {
     if (clients_.erase(id) != 0) {
-      turn.out->replies.push_back({id, result.after, std::move(result.reply), result.lookups});
+      turn.out->replies.push_back(
+          {id, result.after, std::move(result.reply), result.lookups, result.failure});
     }
   };
 }
@@ -227,17 +227,18 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 // it had joined was on its disk: it is no member yet, and has none of the keys.
 void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
                             std::optional<uint64_t> relay_to, const Turn& turn) {
-  const auto answer = [this, link, id = forward.id](JobResult&& result, const Turn& then) {
+  const auto answer = [this, from, link, id = forward.id](JobResult&& result, const Turn& then) {
     const bool is_returned = result.outcome == Outcome::kNotHere;
     const uint64_t clock = is_returned ? parts_.clock.last() : result.group_time;
-    then.out->answers.push_back({link, result.after,
-                                 Forwarded{id, result.outcome, std::move(result.reply), clock,
-                                           result.lookups, result.is_recorded}});
+    const bool is_typed = result.outcome != Outcome::kDone && then.view->IsMember(from) &&
+                          then.view->peer_version() >= kTypedFailuresVersion;
+    const uint64_t after = result.after;
+    then.out->answers.push_back({link, after, AnswerOf(id, std::move(result), clock, is_typed)});
   };
   // A node that has just started may have a wrong clock, and would take keys for expired.
   const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
   if (lacks_time || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
-    answer({Outcome::kNotHere, 0, std::to_string(turn.view->dealt_epoch())}, turn);
+    answer({.outcome = Outcome::kNotHere, .failure = {.epoch = turn.view->dealt_epoch()}}, turn);
     return parts_.timings.Probe(from, turn);
   }
   std::optional<Job> job = JobOf(forward, parts_.commands, turn.topology(), turn.now_ms);
@@ -250,7 +251,7 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
     constexpr std::string_view kError =
         "ERR the forwarded command is not understood, or its time is too far ahead; nothing was "
         "done";
-    return answer({Outcome::kRefused, 0, ErrorReply(kError, 2)}, turn);
+    return answer(JobResult::Rejected(kError), turn);
   }
   job->then = answer;
   job->sender = from;
@@ -287,7 +288,7 @@ bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
 
 void Coordinator::RunForward(Job job, const Forward& forward, const Turn& turn) {
   if (room_wait_.has_refused() && AddsData(*job.commands)) {
-    return job.then(job.Error(Outcome::kRefused, kOutOfMemory), turn);
+    return job.then(JobResult::Rejected(kOutOfMemory), turn);
   }
   parts_.router.RunForPeer(std::move(job), forward, turn);
 }

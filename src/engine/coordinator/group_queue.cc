@@ -26,7 +26,7 @@ void GroupQueue::Add(GroupJob job, Locks locks, const Turn& turn) {
       std::make_shared<Waiting>(Waiting{std::move(job), std::move(locks), turn.now_ms});
   if (!queues_.Add(waiting)) {
     const Job& refused = waiting->group.job;
-    return refused.then(refused.Error(Outcome::kRefused, kTooManyWait), turn);
+    return refused.then(JobResult::Failed({FailureReason::kQueueFull}), turn);
   }
   for (Gathering& each : gatherings_) {
     const auto is_locked = [&](uint64_t lock) {
@@ -97,7 +97,7 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
     if (stops_time || job.deadline_ms > turn.now_ms) {
       jobs.push_back(std::move(waiting->group));
     } else {
-      job.then(job.Error(Outcome::kRefused, NoQuorumRefused(0, job.WriteNeed(*turn.view))), turn);
+      job.then(JobResult::Failed(Failure::NoQuorum(0, job.WriteNeed(*turn.view))), turn);
     }
   }
   if (!jobs.empty()) start_(std::move(jobs), turn);

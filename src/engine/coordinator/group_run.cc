@@ -116,7 +116,7 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
     return Refuse("ERR the script wants other keys each time that it runs; nothing was done", turn);
   }
   if (job_.commands->is_segment && (wants.time || wants.queries))
-    return Refuse(kSegmentRefused, turn);
+    return job_.then(JobResult::Failed({FailureReason::kRejected}), turn);
   RenewDeadline(turn);
   // The first time its thread may just have lost the processor, and a slow script loses to all
   // others.
@@ -130,9 +130,8 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
       (wants.queries || wants_keys) && (runs_ >= kDiscoverAfterRuns || keys() > kDiscoverAboveKeys);
   if (!wants.queries) return discovers ? Discover(turn) : Run(turn);
   if (needs_->queries == nullptr) needs_->queries = NewQueries();
-  const auto go_on = [self = shared_from_this(), discovers](std::string_view error,
-                                                            const Turn& then) {
-    if (!error.empty()) return self->Refuse(error, then);
+  const auto go_on = [self = shared_from_this(), discovers](JobResult&& asked, const Turn& then) {
+    if (asked.failure) return self->job_.then(std::move(asked), then);
     self->RenewDeadline(then);
     discovers ? self->Discover(then) : self->Run(then);
   };
@@ -147,17 +146,19 @@ std::shared_ptr<ScriptQueries> GroupRun::NewQueries() const {
 
 // If an earlier discovery has missed keys, the own copy may be behind.
 void GroupRun::Discover(const Turn& turn) {
-  if (job_.commands->is_segment) return Refuse(kSegmentRefused, turn);
+  if (job_.commands->is_segment)
+    return job_.then(JobResult::Failed({FailureReason::kRejected}), turn);
   const bool checks_own = std::exchange(has_discovered_, true) && !turn.view->is_alone();
   const std::shared_ptr<ScriptQueries> queries =
       needs_->queries != nullptr ? needs_->queries : NewQueries();
-  const auto go_on = [self = shared_from_this(), queries](std::string_view error,
+  const auto go_on = [self = shared_from_this(), queries](JobResult&& result,
                                                           const std::vector<ScriptWants>& wants,
                                                           const Turn& then) {
+    if (result.failure) return self->job_.then(std::move(result), then);
     for (const ScriptWants& each : wants) {
-      if (error.empty()) error = self->AddKeys(each.keys);
+      const std::string_view error = self->AddKeys(each.keys);
+      if (!error.empty()) return self->Refuse(error, then);
     }
-    if (!error.empty()) return self->Refuse(error, then);
     if (queries->size() > 0) self->needs_->queries = queries;
     const bool is_large = self->keys() > kFoundKeysOnLoopMax;
     if (is_large && !then.view->is_alone()) self->needs_->is_slow = true;
@@ -201,7 +202,7 @@ void GroupRun::RenewDeadline(const Turn& turn) {
 }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {
-  job_.then(job_.Error(Outcome::kRefused, error), turn);
+  job_.then(JobResult::Rejected(error), turn);
 }
 
 }  // namespace kindred

@@ -97,14 +97,15 @@ Record KeyDiscovery::OwnCopyOf(const std::string& record_key, uint32_t vnode) {
 }
 
 void KeyDiscovery::OnDryRun(const Turn& turn) {
-  if (running_->stop.load(std::memory_order_relaxed)) return End(kScriptKilled, turn);
+  if (running_->stop.load(std::memory_order_relaxed))
+    return End(JobResult::Rejected(kScriptKilled), turn);
   if (bytes_ > kScriptValueBytesMax || records_.size() > kScriptKeysMax) {
-    return End(kScriptTooLarge, turn);
+    return End(JobResult::Rejected(kScriptTooLarge), turn);
   }
   const bool asks = !queries_->open_ranges.empty() || !queries_->open_commands.empty();
   if (!asks && unchecked_.empty()) return End({}, turn);
-  const auto go_on = [self = shared_from_this()](std::string_view error, const Turn& then) {
-    error.empty() ? self->ReadUnchecked(then) : self->End(error, then);
+  const auto go_on = [self = shared_from_this()](JobResult&& result, const Turn& then) {
+    result.failure ? self->End(std::move(result), then) : self->ReadUnchecked(then);
   };
   std::make_shared<QueryRun>(parts_, job_, queries_, go_on)->Run(turn);
 }
@@ -122,22 +123,20 @@ void KeyDiscovery::ReadUnchecked(const Turn& turn) {
 
 void KeyDiscovery::OnRead(FetchedRecords&& fetched, const Turn& turn) {
   if (fetched.failure.has_value()) {
-    ReplyNode error;
-    const bool is_error =
-        ParseReply(fetched.failure->reply, &error).ok() && error.type == ReplyNode::Type::kError;
-    return End(is_error ? error.text : NoQuorumRead(0, job_.ReadNeed(*turn.view)), turn);
+    if (fetched.failure->reply.starts_with('-')) return End(fetched.failure->AsRefusal(), turn);
+    return End(JobResult::Failed(Failure::ReadTimeout(0, job_.ReadNeed(*turn.view))), turn);
   }
   if (!checks_own_) bytes_ += fetched.bytes;
-  if (bytes_ > kScriptValueBytesMax) return End(kScriptTooLarge, turn);
+  if (bytes_ > kScriptValueBytesMax) return End(JobResult::Rejected(kScriptTooLarge), turn);
   for (size_t i = 0; i < unchecked_.size(); ++i)
     records_[unchecked_[i]] = std::move(fetched.records[i]);
   Run(turn);
 }
 
-void KeyDiscovery::End(std::string_view error, const Turn& turn) {
+void KeyDiscovery::End(JobResult&& result, const Turn& turn) {
   running_.reset();
   records_.clear();
-  then_(error, std::move(wants_), turn);
+  then_(std::move(result), std::move(wants_), turn);
 }
 
 }  // namespace kindred

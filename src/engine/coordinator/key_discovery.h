@@ -32,9 +32,8 @@ namespace kindred {
 
 class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
  public:
-  // `error` has its code word; if it is empty, `wants` has the keys that each script lacks.
-  using Then =
-      std::function<void(std::string_view error, std::vector<ScriptWants> wants, const Turn&)>;
+  // Unless `result` is a refusal, `wants` has the keys that each script lacks.
+  using Then = std::function<void(JobResult&& result, std::vector<ScriptWants> wants, const Turn&)>;
 
   // `checks_own`: the own copy may be out of date, so its keys are read from their primaries, too.
   KeyDiscovery(const CoordinatorParts& parts, const Job& job,
@@ -51,7 +50,7 @@ class KeyDiscovery : public std::enable_shared_from_this<KeyDiscovery> {
   void OnDryRun(const Turn& turn);
   void ReadUnchecked(const Turn& turn);
   void OnRead(FetchedRecords&& fetched, const Turn& turn);
-  void End(std::string_view error, const Turn& turn);
+  void End(JobResult&& result, const Turn& turn);
 
   const CoordinatorParts& parts_;
   Job job_;

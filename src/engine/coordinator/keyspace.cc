@@ -6,6 +6,7 @@
 #include "coordinator/far_counts.h"
 #include "membership/round_trip.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 
 namespace kindred {
 namespace {
@@ -135,13 +136,14 @@ void Keyspace::OnDeadline(Job& job, const Turn& turn) {
 void Keyspace::Finish(Job& job, const Turn& turn) {
   Job ended = std::move(job);
   jobs_.erase(ended.id);
-  if (ended.then != nullptr) return ended.then(std::move(ended.reply), turn);
-  turn.out->replies.push_back({ended.id, ended.after, std::move(ended.reply)});
+  if (ended.then != nullptr) return ended.then(std::move(ended.reply), ended.failure, turn);
+  turn.out->replies.push_back({ended.id, ended.after, std::move(ended.reply), {}, ended.failure});
 }
 
-void Keyspace::Refuse(Job& job, std::string_view error, const Turn& turn) {
+void Keyspace::Refuse(Job& job, const Failure& failure, const Turn& turn) {
   job.after = 0;
-  job.Reply().Error(error);
+  job.failure = failure;
+  job.Reply().Error(FailureText(failure));
   Finish(job, turn);
 }
 
@@ -149,9 +151,9 @@ void Keyspace::Fail(Job& job, const Turn& turn) {
   const int need = static_cast<int>(job.is_local ? job.need : turn.view->ReplicasOf(0).Majority());
   const int got = std::min(need - 1, static_cast<int>(job.answered.size()));
   Refuse(job,
-         job.what != Job::What::kFlush ? NoQuorumRead(got, need)
-         : job.flush_time != 0         ? NoQuorumUnknown(got, need)
-                                       : NoQuorumRefused(got, need),
+         job.what != Job::What::kFlush ? Failure::ReadTimeout(got, need)
+         : job.flush_time != 0         ? Failure::WriteTimeout(got, need)
+                                       : Failure::NoQuorum(got, need),
          turn);
 }
 
@@ -209,7 +211,7 @@ void Keyspace::TellFlush(Job& job, const Turn& turn) {
     if (turn.view->members().size() > 1 && !parts_.clock.MayHear(time, turn.now_ms)) {
       // Nobody would believe it, and this node's own clock would stay below it.
       if (job.flush_time != 0) return Fail(job, turn);
-      return Refuse(job, "TRYAGAIN times are too far ahead; nothing was done", turn);
+      return Refuse(job, {FailureReason::kClockAhead}, turn);
     }
     job.flush_time = time;
   }

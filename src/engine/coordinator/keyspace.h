@@ -66,7 +66,7 @@ class Keyspace {
   Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
 
   // `then`: gets the reply in the place of a client.
-  using Then = std::function<void(std::string reply, const Turn& turn)>;
+  using Then = std::function<void(std::string reply, const Failure& failure, const Turn& turn)>;
   Submitted Submit(const Request& request, const Turn& turn, Then then = nullptr);
   void Abandon(uint64_t id);
 
@@ -86,6 +86,7 @@ class Keyspace {
     What what = What::kKeys;
     uint64_t id = 0;
     Then then;
+    Failure failure;
     uint8_t db = 0;
     int protocol = 2;
     bool cluster_face = false;  // only of slots whose first live replica is this node
@@ -150,7 +151,7 @@ class Keyspace {
   template <typename Act>
   void ForJobs(const Act& act);
   void Finish(Job& job, const Turn& turn);
-  void Refuse(Job& job, std::string_view error, const Turn& turn);
+  void Refuse(Job& job, const Failure& failure, const Turn& turn);
   void OnDeadline(Job& job, const Turn& turn);
   void Fail(Job& job, const Turn& turn);
   // --- counts and flushes (keyspace.cc)

@@ -48,8 +48,7 @@ void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecor
   after_ = std::max(after_, fetched.after);
   bytes_ += fetched.bytes;
   if (bytes_ > kScriptValueBytesMax)
-    return whole.then(whole.Error(Outcome::kRefused, "ERR the command reads more than 2 GiB"),
-                      turn);
+    return whole.then(JobResult::Rejected("ERR the command reads more than 2 GiB"), turn);
   whole.deadline_ms =
       std::max(whole.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
   for (size_t i = 0; i < record_keys.size(); ++i)

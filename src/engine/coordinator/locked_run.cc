@@ -50,7 +50,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
       (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
   if (is_current) return Write(stripes, entries, turn);
   if (++tries_ > Computation::kTriesMax) {
-    return job_.Error(Outcome::kRefused, Computation::kRestless);
+    return JobResult::Failed({FailureReason::kContended});
   }
   ComputeBeside(entries, turn);
   return {};
@@ -131,9 +131,9 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
   uint64_t read = 0;
   for (const CachedRecord* entry : entries) read = std::max(read, entry->sequence);
   if (!computation_->writes()) return {.after = read};
-  std::string_view error = ErrorOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
-  if (error.empty()) error = ErrorOfWriting(parts_.cluster, parts_.disk, *keys_.all(), turn);
-  if (!error.empty()) return job_.Error(Outcome::kRefused, error);
+  Failure failure = FailureOfWriting(parts_.cluster, parts_.disk, *job_.commands, turn);
+  if (!failure) failure = FailureOfWriting(parts_.cluster, parts_.disk, *keys_.all(), turn);
+  if (failure) return JobResult::Failed(failure);
   std::vector<Stripe::Writing> all_next;
   for (size_t i = 0; i < entries.size(); ++i) {
     Change& change = computation_->changes()[i];
@@ -165,8 +165,7 @@ void LockedRun::OnTick(const Turn& turn) {
   awaits_ = Awaits::kNothing;
   const Commands::Command* single = job_.commands->single();
   const bool reads = single != nullptr && single->row->kind == RowKind::kRead;
-  job_.then(job_.Error(Outcome::kRefused, reads ? NoQuorumRead(0, 1) : NoQuorumRefused(0, 1)),
-            turn);
+  job_.then(JobResult::Failed(reads ? Failure::ReadTimeout(0, 1) : Failure::NoQuorum(0, 1)), turn);
 }
 
 }  // namespace kindred

@@ -193,10 +193,10 @@ void OptimisticRun::OnUnread(std::span<const size_t> keys, const JobResult& resu
   const bool is_unknown = result.outcome == Outcome::kUnknown;
   if (is_unknown && HasTime(turn)) return BeginAnew(turn);
   // The error of a read does not say that nothing was done.
-  if (!is_unknown && !result.reply.ends_with("answered in time\r\n"))
+  if (!is_unknown && result.failure.reason != FailureReason::kReadTimeout)
     return Refuse(keys, result, turn);
-  const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
-  Refuse(keys, terms_.Error(Outcome::kRefused, error), turn);
+  const Failure failure = Failure::NoQuorum(0, terms_.WriteNeed(*turn.view));
+  Refuse(keys, JobResult::Failed(failure), turn);
 }
 
 void OptimisticRun::OnAllRead(const Turn& turn) {
@@ -430,11 +430,16 @@ void OptimisticRun::OnKept(size_t index, JobResult&& result, const Turn& turn) {
     if (!queues()) return OnOvertaken(turn);
   }
   if (result.outcome != Outcome::kDone) {
-    if (decision_.empty()) return End({result.outcome, after_, std::move(result.reply)}, turn);
+    if (decision_.empty())
+      return End({.outcome = result.outcome,
+                  .after = after_,
+                  .reply = std::move(result.reply),
+                  .failure = result.failure},
+                 turn);
     // Its primary may have changed. Whatever has become of the part, it is dropped with the others.
     if (result.outcome == Outcome::kUnknown && HasTime(turn)) return BeginAnew(turn);
-    const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
-    return Refuse(split_.KeysOf(part), terms_.Error(Outcome::kRefused, error), turn);
+    const Failure failure = Failure::NoQuorum(0, terms_.WriteNeed(*turn.view));
+    return Refuse(split_.KeysOf(part), JobResult::Failed(failure), turn);
   }
   if (result.reply.starts_with('-')) return Refuse(split_.KeysOf(part), result, turn);
   if (result.group_time != 0)
@@ -471,8 +476,8 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
       // It takes longer than a decision may, and would again.
       const bool is_late = turn.time_ms > DecideUntilMs(SplitRecordKey(decision_)->key);
       if (!is_late || tries_ < parts_.settings.request_timeouts_max) return BeginAnew(turn);
-      const std::string error = NoQuorumRefused(0, terms_.WriteNeed(*turn.view));
-      return End(terms_.Error(Outcome::kRefused, error), turn);
+      const Failure failure = Failure::NoQuorum(0, terms_.WriteNeed(*turn.view));
+      return End(JobResult::Failed(failure), turn);
     }
     TellVerdict(true, turn);
     return is_large_ ? AwaitPrimaries(turn) : AwaitSite(turn);
@@ -480,13 +485,13 @@ void OptimisticRun::OnDecided(size_t, JobResult&& result, const Turn& turn) {
   const int need = terms_.WriteNeed(*turn.view);
   may_be_decided_ = may_be_decided_ || result.outcome != Outcome::kRefused;
   if (!may_be_decided_ || !rules.drop_before_asked) {
-    return End(terms_.Error(Outcome::kRefused, NoQuorumRefused(0, need)), turn);
+    return End(JobResult::Failed(Failure::NoQuorum(0, need)), turn);
   }
   // Its primary may have changed. To ask again does no harm: the first decision stands.
   if (result.outcome == Outcome::kUnknown && HasTime(turn)) return Decide(turn);
   // "Done" may stand there, or come to stand there: who keeps the parts finds out.
   decision_.clear();
-  End(terms_.Error(Outcome::kUnknown, NoQuorumUnknown(0, need)), turn);
+  End(JobResult::Failed(Failure::WriteTimeout(0, need)), turn);
 }
 
 // To show a large transaction takes the primaries a while, in which DBSIZE would count a part of it
@@ -498,9 +503,8 @@ void OptimisticRun::AwaitPrimaries(const Turn& turn) {
                         .args = args,
                         .consistency = &terms_.consistency,
                         .deadline_ms = turn.now_ms + ExtraMs()};
-  const auto end = [self = shared_from_this()](const std::string&, const Turn& then) {
-    self->AwaitSite(then);
-  };
+  const auto end = [self = shared_from_this()](const std::string&, const Failure&,
+                                               const Turn& then) { self->AwaitSite(then); };
   parts_.keyspace.Submit(request, turn, end);
 }
 
@@ -585,7 +589,7 @@ bool OptimisticRun::Drop(bool (*leaves)(const GroupJob&), const Turn& turn) {
   ++round_;
   TellVerdict(false, turn);
   for (const GroupJob& each : gone)
-    each.job.then(each.job.Error(Outcome::kRefused, "TRYAGAIN it has given way"), turn);
+    each.job.then(JobResult::Failed({FailureReason::kGaveWay}), turn);
   if (jobs_.empty()) return true;
   keys_ = GroupKeys(jobs_, turn.topology());
   seen_before_.clear();
@@ -599,13 +603,13 @@ void OptimisticRun::BeginAnew(const Turn& turn) {
   discoveries_ = 0;
   if (++tries_ < (is_heavy_ ? Computation::kTriesMax : kOrdinaryTriesMax))
     return Read(0, queues(), turn);
-  End(terms_.Error(Outcome::kRefused, Computation::kRestless), turn);
+  End(JobResult::Failed({FailureReason::kContended}), turn);
 }
 
 // Nothing has been done. The jobs that have one of these keys get the reply.
 void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result,
                            const Turn& turn) {
-  const JobResult refusal{Outcome::kRefused, 0, result.reply};
+  const JobResult refusal = result.AsRefusal();
   if (jobs_.size() == 1 && keys_.size() <= jobs_.front().keys()) return End(refusal, turn);
   const auto is_spared = [&](const GroupJob& job) {
     GroupKeys its({&job, 1}, turn.topology());

@@ -28,7 +28,7 @@ QueryRun::QueryRun(const CoordinatorParts& parts, const Job& job,
       caller_(job.caller),
       queries_(std::move(queries)),
       then_(std::move(then)) {
-  if (queries_->size() > ScriptQueries::kQueriesMax) error_ = kScriptTooLarge;
+  if (queries_->size() > ScriptQueries::kQueriesMax) result_ = JobResult::Rejected(kScriptTooLarge);
 }
 
 // A loop rather than a chain of calls, as replies may come at once.
@@ -37,7 +37,7 @@ void QueryRun::Run(const Turn& turn) {
   while (!waits_) {
     const bool is_done =
         range_.examine == 0 && queries_->open_ranges.empty() && queries_->open_commands.empty();
-    if (is_done || !error_.empty()) return then_(error_, turn);
+    if (is_done || result_.failure) return then_(JobResult(result_), turn);
     is_stepping_ = true;
     Step(turn);
     is_stepping_ = false;
@@ -56,12 +56,13 @@ void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
                         .consistency = &consistency_,
                         .cluster_face = queries_->cluster_face,
                         .deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms)};
-  const auto hear = [self = shared_from_this(), on_reply](const std::string& bytes,
-                                                          const Turn& then) {
+  const auto hear = [self = shared_from_this(), on_reply](
+                        const std::string& bytes, const Failure& failure, const Turn& then) {
     ReplyNode reply;
     const bool is_reply = ParseReply(bytes, &reply).ok();
     if (!is_reply || reply.type == ReplyNode::Type::kError) {
-      self->error_ = is_reply ? reply.text : std::string(kScriptTooLarge);
+      self->result_ = is_reply ? JobResult{.reply = bytes, .failure = failure}.AsRefusal()
+                               : JobResult::Rejected(kScriptTooLarge);
     } else {
       ((*self).*on_reply)(reply, bytes, then);
     }
@@ -100,7 +101,7 @@ void QueryRun::OnPage(const ReplyNode& page, std::string_view, const Turn& turn)
   listing.AddRange(range_.from, next == 0 ? kCursorEnd : next, examined);
   range_.from = listing.KnownUntil(range_.from);
   range_.examine = range_.from == kCursorEnd ? 0 : range_.examine - examined;
-  if (ListedKeysOf(*queries_) > kScriptKeysMax) error_ = kScriptTooLarge;
+  if (ListedKeysOf(*queries_) > kScriptKeysMax) result_ = JobResult::Rejected(kScriptTooLarge);
 }
 
 void QueryRun::RunCommand(const Turn& turn) {
@@ -108,7 +109,8 @@ void QueryRun::RunCommand(const Turn& turn) {
   const std::vector<std::string_view> args(command.args.begin(), command.args.end());
   if (args[0] == "dbsize") return Ask(args, command.db, &QueryRun::OnCommand, turn);
   if (caller_ == nullptr || caller_->run == nullptr) {
-    error_ = "ERR the script needs its client, which has gone; nothing was done";
+    result_ =
+        JobResult::Rejected("ERR the script needs its client, which has gone; nothing was done");
     return;
   }
   std::string bytes;

@@ -22,8 +22,8 @@ namespace kindred {
 
 class QueryRun : public std::enable_shared_from_this<QueryRun> {
  public:
-  // `error` has its code word; empty: all queries are answered.
-  using Then = std::function<void(std::string_view error, const Turn&)>;
+  // Gets a refusal, or else an empty result: all queries are answered.
+  using Then = Job::Then;
 
   // `job` is that of the script.
   QueryRun(const CoordinatorParts& parts, const Job& job, std::shared_ptr<ScriptQueries> queries,
@@ -52,7 +52,7 @@ class QueryRun : public std::enable_shared_from_this<QueryRun> {
   ScriptQueries::Range range_{.filter = {}, .examine = 0};  // what is left of the one being read
   bool waits_ = false;                                      // for a reply
   bool is_stepping_ = false;                                // Run is on the stack
-  std::string error_;
+  JobResult result_;
 };
 
 }  // namespace kindred

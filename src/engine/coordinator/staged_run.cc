@@ -23,10 +23,6 @@ constexpr size_t kUnstagedPayloadBytesMax = size_t{256} << 10;
 // Of a result that is computed, and so has to fit into memory. A copy has no limit.
 constexpr size_t kComputedPagesMax = 250'000;
 
-bool IsError(std::string_view reply, std::string_view error) {
-  return reply.starts_with('-') && reply.substr(1).starts_with(error);
-}
-
 std::string BytesOf(const Change& change) {
   std::string bytes;
   ByteWriter out(&bytes);
@@ -42,9 +38,9 @@ void StagedRun::IfTooLarge(const CoordinatorParts& parts, GroupQueue& transactio
                   JobResult&& result, const Turn& turn) {
     // Only a large transaction gets so much more time than a request.
     const bool was_too_slow = result.outcome == Outcome::kRefused &&
-                              IsError(result.reply, "NOQUORUM") &&
+                              result.failure.lacks_quorum() &&
                               turn.now_ms > whole.deadline_ms + parts.settings.request_timeout_ms;
-    if (!IsError(result.reply, kTooManyPagesChanged) && !was_too_slow)
+    if (!IsErrorReply(result.reply, kTooManyPagesChanged) && !was_too_slow)
       return whole.then(std::move(result), turn);
     std::make_shared<StagedRun>(parts, transactions, command, whole)->Begin(turn);
   };
@@ -133,9 +129,9 @@ void StagedRun::OnRan(const Turn& turn) {
   if (result_.made.has_value()) return MakeAnchor(turn);
   // Several keys were read at different moments, so another error may never have been true.
   const bool has_failed = seen_.size() == 1 && result_.reply.starts_with('-');
-  if (has_failed || IsError(result_.reply, kTooManyPagesChanged) ||
-      IsError(result_.reply, kTooManyPagesRead))
-    return Refuse(result_.reply, turn);
+  if (has_failed || IsErrorReply(result_.reply, kTooManyPagesChanged) ||
+      IsErrorReply(result_.reply, kTooManyPagesRead))
+    return Refuse({.reply = result_.reply}, turn);
   RunUnstaged(/*as_multi=*/false, turn);
 }
 
@@ -267,13 +263,12 @@ void StagedRun::TryFetch(const RecordFetch& fetch, const OnRecords& then, const 
 }
 
 // If not, the command has been refused.
-bool StagedRun::TriesAgain(const JobResult& failure, uint32_t tries, const Turn& turn) {
-  const bool lacks_quorum =
-      failure.outcome == Outcome::kUnknown || IsError(failure.reply, "NOQUORUM");
+bool StagedRun::TriesAgain(const JobResult& result, uint32_t tries, const Turn& turn) {
+  const bool lacks_quorum = result.outcome == Outcome::kUnknown || result.failure.lacks_quorum();
   if (lacks_quorum && tries + 1 < kAsksMax) return true;
   // Whatever has become of that step, the keys are as they were.
   Refuse(
-      lacks_quorum ? ErrorReply(NoQuorumRefused(0, job_.WriteNeed(*turn.view)), 2) : failure.reply,
+      lacks_quorum ? JobResult::Failed(Failure::NoQuorum(0, job_.WriteNeed(*turn.view))) : result,
       turn);
   return false;
 }
@@ -305,7 +300,8 @@ void StagedRun::DropAnchor(const Turn& turn) {
 
 void StagedRun::BeginAnew(const Turn& turn) {
   DropAnchor(turn);
-  if (++tries_ > kStagedTriesMax) return Refuse(ErrorReply(kSourceChanges, 2), turn);
+  if (++tries_ > kStagedTriesMax)
+    return Refuse(JobResult::Failed({FailureReason::kSourceChanging}), turn);
   // MOVE has been tried as a script, which may change as much.
   const bool tries_multi =
       tries_ == 1 && job_.commands == command_ && command_->list.front().row->name != "restore";
@@ -316,7 +312,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
   const auto hear = [self = shared_from_this(), as_multi](JobResult&& result, const Turn& then) {
     if (as_multi && result.reply.starts_with('*'))
       result.reply = std::string(ReplyElements(result.reply).front());
-    if (IsError(result.reply, kTooManyPagesChanged)) return self->BeginAnew(then);
+    if (IsErrorReply(result.reply, kTooManyPagesChanged)) return self->BeginAnew(then);
     self->job_.then(std::move(result), then);
   };
   Job part = Part(job_.commands, hear, turn);
@@ -328,9 +324,9 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
   std::make_shared<GroupRun>(parts_, transactions_, std::move(part))->Run(turn);
 }
 
-void StagedRun::Refuse(std::string_view reply, const Turn& turn) {
+void StagedRun::Refuse(const JobResult& result, const Turn& turn) {
   DropAnchor(turn);
-  job_.then({Outcome::kRefused, 0, std::string(reply)}, turn);
+  job_.then(result.AsRefusal(), turn);
 }
 
 }  // namespace kindred

@@ -83,14 +83,14 @@ class StagedRun : public std::enable_shared_from_this<StagedRun> {
   void ReadRecords(const std::vector<std::string_view>& names, uint8_t db, const OnRecords& then,
                    const Turn& turn);
   void TryFetch(const RecordFetch& fetch, const OnRecords& then, const Turn& turn, uint32_t tries);
-  bool TriesAgain(const JobResult& failure, uint32_t tries, const Turn& turn);
+  bool TriesAgain(const JobResult& result, uint32_t tries, const Turn& turn);
   std::shared_ptr<const Commands> ChangeOfAnchor(const Change& change, const Turn& turn) const;
   Job Part(std::shared_ptr<const Commands> commands, Job::Then then, const Turn& turn) const;
 
   void DropAnchor(const Turn& turn);
   void BeginAnew(const Turn& turn);
   void RunUnstaged(bool as_multi, const Turn& turn);
-  void Refuse(std::string_view reply, const Turn& turn);
+  void Refuse(const JobResult& result, const Turn& turn);
 
   const CoordinatorParts& parts_;
   GroupQueue& transactions_;

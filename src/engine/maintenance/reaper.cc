@@ -165,7 +165,7 @@ void Reaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
   std::string tree(TreePrefixOf(pages_.front()));
   if (reply == ":2\r\n") return pages_.clear();  // it is asked again, until all are pruned
   // A damaged tree must not keep it from the others.
-  if (reply == ":0\r\n" || reply == ErrorReply(kCollectionDamaged, 2))
+  if (reply == ":0\r\n" || IsErrorReply(reply, kCollectionDamaged))
     return GoOnBehind(tree + std::string(sizeof(uint64_t), '\xff'));
   if (reply != ":1\r\n") return TryLater(turn);
   dead_tree_ = std::move(tree);

@@ -7,6 +7,7 @@
 #include "message/all_messages.h"
 #include "replica/valid_messages.h"
 #include "resp/reply_parser.h"
+#include "routing/legacy_failures.h"
 #include "state/kept_wishes.h"
 #include "store/keys.h"
 
@@ -180,7 +181,7 @@ Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Tu
   // What could be answered within this turn is the last reply.
   if (outbox_.replies.empty() || outbox_.replies.back().request != submitted.id) return submitted;
   const Outbox::Reply& last = outbox_.replies.back();
-  const Submitted settled{true, last.after, 0, last.lookups};
+  const Submitted settled{true, last.after, 0, last.lookups, last.failure};
   reply->append(last.bytes);
   outbox_.replies.pop_back();
   return settled;
@@ -313,7 +314,11 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](MarkNews& m) { shared_.guard().OnNews(from, m, turn); },
             [&](RemovalVote& m) { remover_.OnVote(from, m, turn); },
             [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
-            [&](Forwarded& m) { router_.OnForwarded(std::move(m), turn); },
+            [&](Forwarded& m) {
+              const Failure failure = FailureOfLegacyAnswer(m);
+              router_.OnForwarded(std::move(m), failure, turn);
+            },
+            [&](ForwardFailed& m) { router_.OnForwarded(std::move(m.answer), m.failure, turn); },
             [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
             [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
             [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },

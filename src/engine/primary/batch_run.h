@@ -78,7 +78,7 @@ class BatchRun {
   bool IsRetryToRun(Operation& operation);
   Past PastOf(const Operation& retry);
   void AskForHistory(const HistoryAsk& ask);
-  void Return(Operation& operation, std::string_view why);
+  void Return(Operation& operation, FailureReason why);
   // A retry gets this answer when its keys have been written, changed or not.
   void Commit(Operation& operation, Outcome outcome, std::string reply);
 

@@ -27,8 +27,8 @@ bool BatchRun::IsToRun(Operation& operation) {
   return false;
 }
 
-void BatchRun::Return(Operation& operation, std::string_view why) {
-  parts_.replier.Answer(operation, Outcome::kNotHere, std::string(why), operation.undone, turn_);
+void BatchRun::Return(Operation& operation, FailureReason why) {
+  parts_.replier.Return(operation, {why}, operation.undone, turn_);
 }
 
 // Every run of it, at any node, leaves a dot on each key that it has declared. So this needs no
@@ -54,13 +54,13 @@ bool BatchRun::IsRetryToRun(Operation& operation) {
   parts_.replier.OnRetry(operation.attempt);
   Past past = PastOf(operation);
   if (past.outcome == Outcome::kUnknown) {
-    Return(operation, kLacksHistory);
+    Return(operation, FailureReason::kLacksHistory);
   } else if (past.outcome.has_value()) {
     Commit(operation, *past.outcome, std::move(past.reply));
     if (!rules.commit_replays) parts_.replier.AnswerDone(operation, 0, turn_);
   } else if (past.gap.has_value() && rules.heed_horizon) {
     AskForHistory({*past.gap, operation.attempt.since});
-    Return(operation, kLacksHistory);
+    Return(operation, FailureReason::kLacksHistory);
   } else {
     return true;
   }

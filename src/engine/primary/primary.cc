@@ -66,7 +66,7 @@ void Primary::Run(OperationPtr operation, const Turn& turn) {
     // Its transaction may hold a key for which one of those that wait here is waiting, too.
     queues_.AddFirst(operation);
   } else if (!queues_.Add(operation)) {
-    replier_.Refuse(*operation, kTooManyWait, turn);
+    replier_.Refuse(*operation, {FailureReason::kQueueFull}, turn);
   }
   Drain(turn);
 }
@@ -145,19 +145,19 @@ void Primary::Start(Work& work, const Turn& turn) {
 // This node holds the vnode no longer: who does is asked instead. A peer hears that when a crash
 // cannot bring back what was tried here.
 void Primary::PassOn(Work& work, const Turn& turn) {
-  const std::string epoch = std::to_string(work.replicas.epoch());
+  const Failure why{.epoch = work.replicas.epoch()};
   for (const OperationPtr& operation : work.batch) {
     if (operation->answered) continue;
-    replier_.Answer(*operation, Outcome::kNotHere, epoch, operation->undone, turn);
+    replier_.Return(*operation, why, operation->undone, turn);
   }
   End(work);
 }
 
 // What they wait for may take long at a node that has left: a part that is kept gets no verdict.
 void Primary::PassOnWaiting(const Turn& turn) {
-  const std::string epoch = std::to_string(turn.view->dealt_epoch());
+  const Failure why{.epoch = turn.view->dealt_epoch()};
   for (const OperationPtr& operation : queues_.TakeLate(UINT64_MAX)) {
-    replier_.Answer(*operation, Outcome::kNotHere, epoch, operation->undone, turn);
+    replier_.Return(*operation, why, operation->undone, turn);
   }
 }
 

@@ -152,7 +152,7 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
                                 : commands.IsLocatedBy(turn.topology());
     if (is_located && !(ends && std::ranges::any_of(operation->entries, is_displaced))) continue;
     ends = true;
-    if (!operation->answered) replier_.Refuse(*operation, kClusterChanges, turn);
+    if (!operation->answered) replier_.Refuse(*operation, {FailureReason::kTopologyChanging}, turn);
   }
   if (ends) Requeue(work);
   return ends;

@@ -44,7 +44,7 @@ void Primary::WriteLocal(Work& work, const Turn& turn) {
 
 // To ask for a grant here would take it from the vnode's primary.
 void Primary::PassToAllSites(Work& work, const Turn& turn) {
-  replier_.Answer(*work.batch.front(), Outcome::kNotHere, std::string(kNeedsAllSites), 0, turn);
+  replier_.Return(*work.batch.front(), {FailureReason::kNeedsAllSites}, 0, turn);
   End(work);
 }
 

@@ -26,7 +26,7 @@ void Primary::StartUnguarded(Work& work, const Turn& turn) {
 bool Primary::HearsContext(Work& work, const Record& base, const Context& seen, const Turn& turn) {
   if (parts_.clock.Hear(seen, turn.now_ms) && parts_.clock.HearRecord(base, turn.now_ms))
     return true;
-  replier_.Refuse(*work.batch.front(),
+  replier_.Reject(*work.batch.front(),
                   "ERR the context names a time that is too far ahead; nothing was done", turn);
   End(work);
   return false;

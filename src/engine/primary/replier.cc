@@ -7,6 +7,7 @@
 #include "channels/change_feed.h"
 #include "request/error_reply.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 
 namespace kindred {
 namespace {
@@ -39,16 +40,15 @@ bool Replier::IsLate(const Operation& operation, const Turn& turn) const {
 
 bool Replier::WouldStart(const Operation& operation, const Turn& turn) const {
   return !IsLate(operation, turn) &&
-         ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn).empty();
+         !FailureOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
 }
 
 bool Replier::MayStart(Operation& operation, const Turn& turn) {
   if (IsLate(operation, turn)) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
-  } else if (const std::string_view error =
-                 ErrorOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
-             !error.empty()) {
-    Refuse(operation, error, turn);
+  } else if (const Failure failure =
+                 FailureOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn)) {
+    Refuse(operation, failure, turn);
   } else if (const std::string& decision = operation.commands->decision;
              !decision.empty() && parts_.decisions.Find(decision).has_value()) {
     // The part comes too late: others of its transaction have failed.
@@ -80,15 +80,14 @@ void Replier::AnswerNil(Operation& operation, const Turn& turn) {
   Answer(operation, Outcome::kDone, std::move(reply), 0, turn);
 }
 
-std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk,
-                                const Commands& commands, const Turn& turn) {
+Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
+                         const Commands& commands, const Turn& turn) {
   const auto is_displaced = [&](const std::string& key) { return cluster.IsDisplaced(key); };
   const bool is_located = commands.IsLocatedBy(turn.view->topology());
-  if (!is_located || std::ranges::any_of(commands.keys, is_displaced)) return kClusterChanges;
-  if (disk.failed()) return "MISCONF the disk refuses writes; nothing was done";
-  if (disk.full() && TakesRoom(commands)) {
-    return "MISCONF the disk is full and takes only deletions; nothing was done";
-  }
+  if (!is_located || std::ranges::any_of(commands.keys, is_displaced))
+    return {FailureReason::kTopologyChanging};
+  if (disk.failed()) return {FailureReason::kDiskFailed};
+  if (disk.full() && TakesRoom(commands)) return {FailureReason::kDiskFull};
   return {};
 }
 
@@ -111,13 +110,13 @@ void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn)
 }
 
 void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
-                     const Turn& turn) {
+                     const Turn& turn, const Failure& failure) {
   operation.is_recorded = false;
-  HandOver(operation, outcome, std::move(bytes), after, turn);
+  HandOver(operation, outcome, std::move(bytes), after, turn, failure);
 }
 
 void Replier::HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
-                       const Turn& turn) {
+                       const Turn& turn, const Failure& failure) {
   operation.answered = true;
   if (!operation.concludes.empty()) return;
   if (operation.script != nullptr && outcome == Outcome::kDone) {
@@ -126,7 +125,7 @@ void Replier::HandOver(Operation& operation, Outcome outcome, std::string bytes,
   TellEvents(operation, outcome, turn);
   turn.out->handovers.push_back(
       {operation.loop, operation.request, outcome, after, std::move(bytes), operation.lookups,
-       outcome == Outcome::kDone ? operation.group_time : 0, operation.is_recorded});
+       outcome == Outcome::kDone ? operation.group_time : 0, operation.is_recorded, failure});
 }
 
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.
@@ -144,9 +143,18 @@ void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn
 // and keep what was to be undone. It would be adopted like any other that is not decided.
 bool Replier::MayComeBack(uint64_t undone) const { return undone > parts_.store.durable(); }
 
-void Replier::Refuse(Operation& operation, std::string_view error, const Turn& turn) {
+void Replier::Refuse(Operation& operation, const Failure& failure, const Turn& turn) {
   if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
-  Answer(operation, Outcome::kRefused, ErrorReply(error, operation.commands->protocol), 0, turn);
+  Answer(operation, Outcome::kRefused, FailureReply(failure), 0, turn, failure);
+}
+
+void Replier::Reject(Operation& operation, std::string_view error, const Turn& turn) {
+  if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
+  Answer(operation, Outcome::kRefused, ErrorReply(error, 2), 0, turn, {FailureReason::kRejected});
+}
+
+void Replier::Return(Operation& operation, const Failure& why, uint64_t after, const Turn& turn) {
+  Answer(operation, Outcome::kNotHere, {}, after, turn, why);
 }
 
 void Replier::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got,
@@ -154,10 +162,10 @@ void Replier::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got
   CHECK(outcome != Outcome::kDone);
   if (outcome == Outcome::kRefused && MayComeBack(operation.undone)) outcome = Outcome::kUnknown;
   const int had = static_cast<int>(got), need = static_cast<int>(operation.need);
-  const std::string error = operation.confirm              ? NoQuorumRead(had, need)
-                            : outcome == Outcome::kRefused ? NoQuorumRefused(had, need)
-                                                           : NoQuorumUnknown(had, need);
-  Answer(operation, outcome, ErrorReply(error, operation.commands->protocol), 0, turn);
+  const Failure failure = operation.confirm              ? Failure::ReadTimeout(had, need)
+                          : outcome == Outcome::kRefused ? Failure::NoQuorum(had, need)
+                                                         : Failure::WriteTimeout(had, need);
+  Answer(operation, outcome, FailureReply(failure), 0, turn, failure);
 }
 
 }  // namespace kindred

@@ -17,10 +17,10 @@
 
 namespace kindred {
 
-// What commands are answered that may not write now; empty: they may.
+// Why these commands may not write now; no failure if they may.
 // REQUIRES: the locks of their keys' stripes.
-std::string_view ErrorOfWriting(const ClusterState& cluster, const DiskHealth& disk,
-                                const Commands& commands, const Turn& turn);
+Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
+                         const Commands& commands, const Turn& turn);
 
 class Replier {
  public:
@@ -44,9 +44,13 @@ class Replier {
   // As if a watched key had changed.
   void AnswerNil(Operation& operation, const Turn& turn);
   void AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got, const Turn& turn);
-  void Refuse(Operation& operation, std::string_view error, const Turn& turn);
+  void Refuse(Operation& operation, const Failure& failure, const Turn& turn);
+  // With FailureReason::kRejected.
+  void Reject(Operation& operation, std::string_view error, const Turn& turn);
+  // As Outcome::kNotHere, when `after` is durable.
+  void Return(Operation& operation, const Failure& why, uint64_t after, const Turn& turn);
   void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
-              const Turn& turn);
+              const Turn& turn, const Failure& failure = {});
 
   // A first attempt has to go back if its retry may have come here before it.
   void OnRetry(const Attempt& retry) { retried_up_to_ = std::max(retried_up_to_, retry.since); }
@@ -54,7 +58,7 @@ class Replier {
 
  private:
   void HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
-                const Turn& turn);
+                const Turn& turn, const Failure& failure = {});
   void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
   bool IsLate(const Operation& operation, const Turn& turn) const;
   bool MayComeBack(uint64_t undone) const;

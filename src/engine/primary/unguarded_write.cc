@@ -121,7 +121,7 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
     return refuse();
   }
   // Nothing would keep a second node from running it, too.
-  if (operation.once.sent != 0) return replier_.Answer(operation, Outcome::kNotHere, {}, 0, turn);
+  if (operation.once.sent != 0) return replier_.Return(operation, {}, 0, turn);
   // Who holds nothing of the key cannot say that there is nothing to delete.
   const bool buries = !is_replica || (operation.context.has_value() && !base.versions.empty());
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
@@ -162,7 +162,7 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot
       value != nullptr && CollectionHead::Of(value->kind, value->payload).pages > 0;
   if (has_pages || (pages.missed() > 0 && operation_->commands->list.front().row->run != nullptr)) {
     needs_guard_ = !operation_->context.has_value();
-    if (!needs_guard_) replier_.Refuse(*operation_, kContextOfCollection, turn);
+    if (!needs_guard_) replier_.Reject(*operation_, kContextOfCollection, turn);
     return {};
   }
   if (!drafts[0].changed()) {

@@ -76,10 +76,6 @@ struct Operation {
 
   Completion completion() const { return {attempt.request, outcome, reply}; }
 };
-// The reply of a local write that ends as kNotHere because it needs a majority of all replicas.
-inline constexpr std::string_view kNeedsAllSites = "all sites";
-// And that of a retry whose primary cannot tell, or not yet, whether it has been run.
-inline constexpr std::string_view kLacksHistory = "history";
 
 using OperationPtr = std::shared_ptr<Operation>;
 // That run together, one after the other.

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/failure.h"
 #include "causal/watched_state.h"
 #include "command/consistency.h"
 #include "command/row.h"
@@ -59,8 +60,8 @@ struct GroupRequest {
   std::vector<Command> commands;
   std::vector<Watch> watches;
   bool multi = false;  // the reply is an array of the commands' replies
-  // With `multi`: they need not be atomic (Commands::is_segment). If nothing was done the reply is
-  // kSegmentRefused or kSegmentWithoutQuorum.
+  // With `multi`: they need not be atomic (Commands::is_segment). If it is refused, its commands
+  // may be submitted again in smaller segments.
   bool is_segment = false;
   bool gives_way = false;  // of a segment: it is refused if it would have to compete for its keys
   int protocol = 2;
@@ -92,6 +93,7 @@ struct Submitted {
   uint64_t after = 0;    // if done
   uint64_t id = 0;       // if not done
   Lookups lookups = {};  // if done
+  Failure failure = {};  // likewise
 };
 
 }  // namespace kindred

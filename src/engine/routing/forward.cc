@@ -7,7 +7,9 @@
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "resp/failure_text.h"
 #include "resp/reply_parser.h"
+#include "routing/legacy_failures.h"
 #include "script/script_context.h"
 #include "store/keys.h"
 
@@ -62,6 +64,20 @@ bool IsReplyOf(const Commands& commands, std::string_view reply) {
   if (is_nil || !reply.starts_with('*')) return false;
   const auto fits = [](const auto& command, auto element) { return IsReplyOf(command, element); };
   return std::ranges::equal(commands.list, ReplyElements(reply), fits);
+}
+
+bool IsAnswerTo(const Job& job, const Forwarded& answer, const Failure& failure) {
+  if (answer.outcome == Outcome::kNotHere) return true;
+  if (answer.outcome == Outcome::kWants) return !failure && AreWantsOf(*job.commands, answer.reply);
+  const auto length = ReplyLength(answer.reply);
+  if (!length.ok() || *length != answer.reply.size()) return false;
+  if (answer.outcome == Outcome::kDone) return !failure && IsReplyOf(*job.commands, answer.reply);
+  // A read may have begun a write, to confirm its key.
+  const bool is_confirmation =
+      failure.reason == FailureReason::kReadTimeout && !job.commands->multi;
+  const bool agrees = answer.outcome == Outcome::kRefused ? failure.is_refused()
+                                                          : failure.is_unknown() || is_confirmation;
+  return agrees && answer.reply.starts_with('-');
 }
 
 }  // namespace
@@ -128,13 +144,27 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   return job;
 }
 
-bool IsAnswerTo(const Job& job, const Forwarded& answer) {
-  if (answer.outcome == Outcome::kNotHere) return true;
-  if (answer.outcome == Outcome::kWants) return AreWantsOf(*job.commands, answer.reply);
-  const auto length = ReplyLength(answer.reply);
-  if (!length.ok() || *length != answer.reply.size()) return false;
-  return answer.outcome == Outcome::kDone ? IsReplyOf(*job.commands, answer.reply)
-                                          : answer.reply.starts_with('-');
+Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed) {
+  Forwarded answer{id,    result.outcome, std::move(result.reply),
+                   clock, result.lookups, result.is_recorded};
+  const bool is_returned = result.outcome == Outcome::kNotHere;
+  if (is_typed && (result.failure || is_returned)) {
+    if (result.failure.reason != FailureReason::kRejected) answer.reply.clear();
+    return ForwardFailed{std::move(answer), result.failure};
+  }
+  if (is_returned) answer.reply = LegacyReturnText(result.failure);
+  return answer;
+}
+
+JobResult ResultOf(const Job& job, Forwarded&& answer, const Failure& failure) {
+  if (failure && answer.reply.empty()) answer.reply = FailureReply(failure);
+  if (!IsAnswerTo(job, answer, failure)) return JobResult::Failed({FailureReason::kBadAnswer});
+  return {.outcome = answer.outcome,
+          .reply = std::move(answer.reply),
+          .lookups = answer.lookups,
+          .group_time = answer.outcome == Outcome::kDone ? answer.clock : 0,
+          .is_recorded = answer.is_recorded,
+          .failure = failure};
 }
 
 }  // namespace kindred

@@ -17,8 +17,12 @@ Forward ForwardOf(const Job& job, uint64_t now_ms);
 std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
                          const Topology& topology, uint64_t now_ms);
 
-// Whether the answer has the form that the job's commands give. Those who take it rely on that.
-bool IsAnswerTo(const Job& job, const Forwarded& answer);
+// The answer to the Forward `id`. `is_typed`: its sender knows ForwardFailed.
+Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed);
+
+// FailureReason::kBadAnswer unless the answer has the form that the job's commands give. Those that
+// take the result rely on that.
+JobResult ResultOf(const Job& job, Forwarded&& answer, const Failure& failure);
 
 }  // namespace kindred
 

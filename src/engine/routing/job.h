@@ -27,6 +27,13 @@ struct JobResult {
   // If it was written as a group at LOCAL_QUORUM: see SiteBarrier::Group. Else 0.
   uint64_t group_time = 0;
   bool is_recorded = false;  // see Forwarded
+  Failure failure = {};      // if it is refused or unknown, and maybe if it is kNotHere
+
+  static JobResult Failed(const Failure& failure);
+  // FailureReason::kRejected, with this text.
+  static JobResult Rejected(std::string_view error);
+  // Its error and failure, as the result of a larger job of which nothing was done.
+  JobResult AsRefusal() const;
 
   // Nothing unless it is done, and the reply a bulk string.
   std::optional<std::string> Text() const {
@@ -58,9 +65,6 @@ struct Job {
     return {std::move(its_commands), consistency, deadline_ms, writer,
             std::move(its_then),     {},          connection};
   }
-  JobResult Error(Outcome outcome, std::string_view error) const {
-    return {outcome, 0, ErrorReply(error, commands->protocol)};
-  }
   // The replicas of which it takes a majority, if it stays in this site. Else null.
   const ReplicaSet* SiteToRead(const ClusterView& view) const {
     return is_plain && consistency.read.IsLocalQuorum() ? view.LocalReplicasOf(commands->vnode)
@@ -76,8 +80,6 @@ struct Job {
   void ExplainNoQuorum(const ClusterView& view);
   // It takes the path of a write but changes nothing, so its outcome is never said to be unknown.
   void FailAsRead();
-  // See GroupRequest::is_segment.
-  void FailAsSegment();
 
   // How many replicas are asked for.
   int ReadNeed(const ClusterView& view) const {

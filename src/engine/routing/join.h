@@ -20,7 +20,12 @@ class JoinState {
   JoinState(Join join, size_t parts) : join_(join), replies_(parts), left_(parts) {}
 
   // The reply of part `index`, RESP bytes. REQUIRES: each part once.
-  void Add(size_t index, Outcome outcome, uint64_t after, std::string bytes) {
+  void Add(size_t index, Outcome outcome, uint64_t after, std::string bytes,
+           const Failure& failure = {}) {
+    if (bytes.starts_with('-') && index < first_error_) {
+      first_error_ = index;
+      failure_ = failure;
+    }
     replies_[index] = std::move(bytes);
     after_ = std::max(after_, after);
     outcome_ = std::max(outcome_, outcome);
@@ -31,6 +36,8 @@ class JoinState {
   bool Complete() const { return left_ == 0; }
   uint64_t after() const { return after_; }
   Outcome outcome() const { return outcome_; }  // the worst of the parts'
+
+  const Failure& failure() const { return failure_; }  // of which Reply tells
 
   // The first error, where there is one. REQUIRES: Complete()
   std::string Reply(int protocol) const {
@@ -44,6 +51,8 @@ class JoinState {
   size_t left_;
   uint64_t after_ = 0;
   Outcome outcome_ = Outcome::kDone;
+  size_t first_error_ = SIZE_MAX;
+  Failure failure_;
 };
 
 }  // namespace kindred

@@ -420,8 +420,9 @@ void KeyReader::Tick(Reading& reading, const Turn& turn) {
 }
 
 void KeyReader::Refuse(Reading& reading, uint32_t got, const Turn& turn) {
-  const std::string error = NoQuorumRead(static_cast<int>(got), reading.job.ReadNeed(*turn.view));
-  End(reading, reading.job.Error(Outcome::kRefused, error), turn);
+  const Failure failure =
+      Failure::ReadTimeout(static_cast<int>(got), reading.job.ReadNeed(*turn.view));
+  End(reading, JobResult::Failed(failure), turn);
 }
 
 void KeyReader::End(Reading& reading, JobResult&& result, const Turn& turn) {

@@ -4,8 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/number.h"
-#include "resp/errors.h"
 #include "routing/forward.h"
 
 namespace kindred {
@@ -18,9 +16,6 @@ constexpr uint64_t kRetryPauseMsMax = 50;
 // Among more returned jobs than this a new one waits for the next tick, as all are looked at each
 // time.
 constexpr size_t kRetriedAtOnceMax = 128;
-
-constexpr std::string_view kOutcomeLost =
-    "NOQUORUM the reply was lost in a failover; the write may still take effect";
 
 IfUnknown IfUnknownOf(const Commands& commands) {
   if (!commands.decision.empty()) return IfUnknown::kEnd;
@@ -120,8 +115,9 @@ void Router::Route(Routed& routed, const Turn& turn) {
   if (primary == kSelf) return RunHere(routed, turn);
   if (turn.view->link_up(turn.view->FirstHopTo(primary))) return SendTo(primary, routed, turn);
   const int need = job.WriteNeed(*turn.view);
-  const std::string error = routed.how.confirm ? NoQuorumRead(0, need) : NoQuorumRefused(0, need);
-  End(routed, job.Error(Outcome::kRefused, error), turn);
+  const Failure failure =
+      routed.how.confirm ? Failure::ReadTimeout(0, need) : Failure::NoQuorum(0, need);
+  End(routed, JobResult::Failed(failure), turn);
 }
 
 // An unguarded write goes to one node only: nothing would keep two from running it.
@@ -154,7 +150,7 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
   const Job& job = routed.job;
   // Keys that shared a slot when it began, and do not any more.
   if (job.commands->keys.size() > 1 && !turn.view->CommonVnode(job.commands->keys)) {
-    return End(routed, job.Error(Outcome::kRefused, kClusterChanges), turn);
+    return End(routed, JobResult::Failed({FailureReason::kTopologyChanging}), turn);
   }
   routed.place = JobPlace::kLoading;
   Stripe& stripe = parts_.stripes.OfVnode(job.commands->vnode);
@@ -215,19 +211,13 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   turn.out->sends.push_back({routed.target, turn.loop, Relayed<Forward>{to, std::move(forward)}});
 }
 
-void Router::OnForwarded(Forwarded forwarded, const Turn& turn) {
+void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Turn& turn) {
   Routed* routed = routed_.Find(JobIds::OfQuestion(forwarded.id));
   if (routed == nullptr) return;
   const bool is_back = forwarded.outcome == Outcome::kNotHere;
   if (is_back && !parts_.clock.Hear(forwarded.clock, turn.now_ms)) return;
   const bool is_latest = forwarded.id == JobIds::Question(routed->id, routed->attempt);
-  constexpr std::string_view kNotUnderstood =
-      "ERR another node's answer is not understood; a write may still take effect";
-  JobResult result = IsAnswerTo(routed->job, forwarded)
-                         ? JobResult{forwarded.outcome, 0, std::move(forwarded.reply),
-                                     forwarded.lookups, 0, forwarded.is_recorded}
-                         : routed->job.Error(Outcome::kUnknown, kNotUnderstood);
-  if (result.outcome == Outcome::kDone) result.group_time = forwarded.clock;
+  JobResult result = ResultOf(routed->job, std::move(forwarded), failure);
   if (routed->recorded.is_retry && result.outcome == Outcome::kDone &&
       !parts_.settings.rules.ignore_unrecorded)
     result.is_recorded = true;
@@ -245,7 +235,8 @@ void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   Routed* routed = routed_.Find(handover.request);
   if (routed == nullptr) return;
   JobResult result{handover.outcome, handover.after,      std::move(handover.bytes),
-                   handover.lookups, handover.group_time, handover.is_recorded};
+                   handover.lookups, handover.group_time, handover.is_recorded,
+                   handover.failure};
   if (!routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
   End(*routed, std::move(result), turn);
 }
@@ -257,17 +248,17 @@ void Router::OnRan(Routed& routed, JobResult&& result, const Turn& turn) {
   }
   if (result.outcome != Outcome::kNotHere) return End(routed, std::move(result), turn);
   // Other replicas may have the history, or an earlier attempt may yet be answered.
-  if (result.reply == kLacksHistory) {
+  if (result.failure.reason == FailureReason::kLacksHistory) {
     if (routed.lacks_history_since_ms == 0) routed.lacks_history_since_ms = turn.now_ms;
     if (timeouts_.IsOver(routed.lacks_history_since_ms + timeouts_.timeout_ms(), turn))
-      return End(routed, routed.job.Error(Outcome::kUnknown, kOutcomeLost), turn);
+      return End(routed, JobResult::Failed({FailureReason::kReplyLost}), turn);
   }
-  if (result.reply == kNeedsAllSites && std::exchange(routed.job.is_plain, false))
+  if (result.failure.reason == FailureReason::kNeedsAllSites &&
+      std::exchange(routed.job.is_plain, false))
     routed.job.ExplainNoQuorum(*turn.view);
   // Who was asked may go by a later epoch, of which this node hears in a moment.
   const uint64_t epoch = turn.view->dealt_epoch();
-  const bool is_behind = ParseInt64(result.reply).value_or(0) > static_cast<int64_t>(epoch) ||
-                         parts_.cluster.is_replaced();
+  const bool is_behind = result.failure.epoch > epoch || parts_.cluster.is_replaced();
   Retry(routed, is_behind ? epoch : 0, turn);
 }
 
@@ -280,7 +271,8 @@ bool Router::MayFindQuorum(const Routed& routed, const JobResult& result, const 
   const bool has_failed =
       result.outcome == Outcome::kRefused || (result.outcome == Outcome::kUnknown && may_repeat);
   if (!has_failed || result.is_recorded) return false;
-  if (!result.reply.starts_with("-NOQUORUM") && result.reply.find(kTooManyWait) != 1) return false;
+  if (!result.failure.lacks_quorum() && result.failure.reason != FailureReason::kQueueFull)
+    return false;
   const Job& job = routed.job;
   const ReplicaSet* const site = job.SiteToWrite(*turn.view);
   const ReplicaSet& replicas = site != nullptr ? *site : turn.view->ReplicasOf(job.commands->vnode);
@@ -316,27 +308,26 @@ void Router::SendReturned(const Turn& turn) {
 
 void Router::Refuse(Routed& routed, const Turn& turn) {
   const Job& job = routed.job;
-  const std::string error = routed.how.writes ? NoQuorumRefused(0, job.WriteNeed(*turn.view))
-                                              : NoQuorumRead(0, job.ReadNeed(*turn.view));
-  End(routed, job.Error(Outcome::kRefused, error), turn);
+  const Failure failure = routed.how.writes ? Failure::NoQuorum(0, job.WriteNeed(*turn.view))
+                                            : Failure::ReadTimeout(0, job.ReadNeed(*turn.view));
+  End(routed, JobResult::Failed(failure), turn);
 }
 
 void Router::GiveUp(Routed& routed, const Turn& turn) {
   const bool is_out = routed.place != JobPlace::kLoading && routed.place != JobPlace::kReturned;
   if (!routed.how.writes || !is_out) return Refuse(routed, turn);
   const Job& job = routed.job;
-  End(routed, job.Error(Outcome::kUnknown, NoQuorumUnknown(0, job.WriteNeed(*turn.view))), turn);
+  End(routed, JobResult::Failed(Failure::WriteTimeout(0, job.WriteNeed(*turn.view))), turn);
 }
 
 void Router::End(Routed& routed, JobResult&& result, const Turn& turn) {
   // That the last attempt has done nothing says nothing of the others.
   if (routed.recorded.is_retry && !routed.is_for_peer && !result.is_recorded &&
       result.outcome != Outcome::kUnknown) {
-    result =
-        routed.job.Error(Outcome::kUnknown, NoQuorumUnknown(0, routed.job.WriteNeed(*turn.view)));
+    result = JobResult::Failed(Failure::WriteTimeout(0, routed.job.WriteNeed(*turn.view)));
   }
   if (routed.if_unknown == IfUnknown::kRepeat && result.outcome == Outcome::kUnknown) {
-    result = routed.job.Error(Outcome::kRefused, NoQuorumRead(0, routed.job.WriteNeed(*turn.view)));
+    result = JobResult::Failed(Failure::ReadTimeout(0, routed.job.WriteNeed(*turn.view)));
   }
   if (routed.place == JobPlace::kReturned) returned_.erase(routed.id);
   if (routed.how.when_durable && result.after > parts_.store.durable()) {

@@ -82,7 +82,7 @@ class Router {
   // The same for a peer that cannot reach the primary `to`. REQUIRES: that is another node.
   void RelayForPeer(Job&& job, const Forward& forward, Peer to, const Turn& turn);
 
-  void OnForwarded(Forwarded forwarded, const Turn& turn);
+  void OnForwarded(Forwarded&& forwarded, const Failure& failure, const Turn& turn);
   void OnHandover(Outbox::Handover handover, const Turn& turn);
   void OnLinkDown(Peer peer, const Turn& turn);
   void OnTick(const Turn& turn);

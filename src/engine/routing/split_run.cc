@@ -40,7 +40,11 @@ void SplitRun::GoOn(const Turn& turn) {
   }
   begins_ = false;
   if (!join_.Complete()) return;
-  std::exchange(then_, {})({join_.outcome(), join_.after(), join_.Reply(protocol_), lookups_},
+  std::exchange(then_, {})({.outcome = join_.outcome(),
+                            .after = join_.after(),
+                            .reply = join_.Reply(protocol_),
+                            .lookups = lookups_,
+                            .failure = join_.failure()},
                            turn);
 }
 
@@ -68,7 +72,7 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
 }
 
 void SplitRun::Add(size_t index, JobResult&& result) {
-  join_.Add(index, result.outcome, result.after, std::move(result.reply));
+  join_.Add(index, result.outcome, result.after, std::move(result.reply), result.failure);
   lookups_.Add(result.lookups);
   // The others would fail as well, each after its time.
   if (result.outcome != Outcome::kDone) join_.Skip(keys_.count - std::exchange(next_, keys_.count));

@@ -86,7 +86,7 @@ void RespondWithReports(HttpExchange& exchange, std::string topic, std::string c
                         void (*more)(const ClusterView&, std::string_view epoch, Json*) = nullptr) {
   const auto respond = [more](HttpExchange& then, HttpExchange::Replies replies) {
     if (replies[0].type == ReplyNode::Type::kError) {
-      return then.Respond(HttpErrorOfReply(replies[0].text));
+      return then.Respond(HttpErrorOfReply(replies[0].text, replies[0].failure));
     }
     then.RespondFromWorker([more, reports = std::move(replies[0]),
                             view = then.session().server().shared().cluster().view(),
@@ -132,7 +132,7 @@ bool MayMerge(Session& session, std::string_view key) {
 void OnKeyRead(HttpExchange& exchange, HttpExchange::Replies replies) {
   for (const ReplyNode& reply : replies) {
     if (reply.type == ReplyNode::Type::kError)
-      return exchange.Respond(HttpErrorOfReply(reply.text));
+      return exchange.Respond(HttpErrorOfReply(reply.text, reply.failure));
   }
   const std::string key(exchange.request().Query("key").value_or(""));
   Json json = {{"siblings", JsonOfReply(replies[0], kShownValueBytesMax)},

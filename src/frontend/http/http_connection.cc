@@ -11,6 +11,7 @@
 #include "http/http_problem.h"
 #include "http/http_router.h"
 #include "http/request_guards.h"
+#include "resp/failure_text.h"
 #include "resp/reply_writer.h"
 #include "session/server.h"
 #include "session/session.h"
@@ -238,6 +239,7 @@ bool HttpConnection::Continue() {
 
 void HttpConnection::TakeReplies(std::string_view bytes) {
   while (!bytes.empty() && replies_.size() < replies_wanted_) {
+    const Failure failure = TakeFailureAttribute(&bytes);
     const size_t length = ReplyLength(bytes).value_or(std::nullopt).value_or(0);
     CHECK(length > 0);
     ReplyNode& reply = replies_.emplace_back();
@@ -248,6 +250,7 @@ void HttpConnection::TakeReplies(std::string_view bytes) {
     } else {
       reply = ErrorNode("ERR the reply is nested too deeply");
     }
+    reply.failure = failure;
     bytes.remove_prefix(length);
   }
 }

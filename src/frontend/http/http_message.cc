@@ -44,8 +44,8 @@ HttpResponse HttpError(int status, std::string_view code, std::string_view messa
           .body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"};
 }
 
-HttpResponse HttpErrorOfReply(std::string_view error) {
-  const HttpProblem problem = ProblemOfReply(error);
+HttpResponse HttpErrorOfReply(std::string_view error, const Failure& failure) {
+  const HttpProblem problem = ProblemOfReply(error, failure);
   return HttpError(problem.status, problem.code, problem.message);
 }
 

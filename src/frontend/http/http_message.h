@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/failure.h"
+
 namespace kindred {
 
 using HttpFields = std::vector<std::pair<std::string, std::string>>;
@@ -44,7 +46,7 @@ HttpResponse HttpError(int status, std::string_view code, std::string_view messa
 
 // The response to a command's error reply: 403 for NOPERM, 409 for WRONGTYPE, 503 if nothing was
 // done, 504 if a write may still take effect, and so on.
-HttpResponse HttpErrorOfReply(std::string_view error);
+HttpResponse HttpErrorOfReply(std::string_view error, const Failure& failure = {});
 
 }  // namespace kindred
 

@@ -35,9 +35,10 @@ constexpr std::string_view kAbortedBecause = "EXECABORT Transaction discarded be
 
 }  // namespace
 
-HttpProblem ProblemOfReply(std::string_view error) {
+HttpProblem ProblemOfReply(std::string_view error, const Failure& failure) {
   if (error.starts_with(kAbortedBecause)) error.remove_prefix(kAbortedBecause.size());
-  if (error.ends_with("may still take effect")) return {504, "outcome_unknown", std::string(error)};
+  if (failure.is_unknown()) return {504, "outcome_unknown", std::string(error)};
+  if (failure.is_transient()) return {503, "unavailable", std::string(error)};
   for (const ErrorStatus& row : kErrorStatuses) {
     if (error.starts_with(row.begin)) return {row.status, row.code, std::string(error)};
   }

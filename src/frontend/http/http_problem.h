@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/failure.h"
+
 namespace kindred {
 
 struct HttpProblem {
@@ -20,7 +22,7 @@ inline constexpr std::string_view kRepliesTooLarge =
     "ERR the values of this request together are too large; ask for fewer at a time";
 
 // 504 only if a write may still take effect. After any other status nothing was done.
-HttpProblem ProblemOfReply(std::string_view error);
+HttpProblem ProblemOfReply(std::string_view error, const Failure& failure = {});
 
 }  // namespace kindred
 

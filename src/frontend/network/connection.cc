@@ -49,6 +49,7 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   names.connection = id_;
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
   if (gateway_ != nullptr) {
+    session_->TagFailures();
     gateway_->Open(
         *session_,
         [&loop = loop_](std::function<void()> task) { loop.RunOnWorker(std::move(task)); },

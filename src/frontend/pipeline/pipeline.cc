@@ -5,17 +5,11 @@
 #include "base/check.h"
 #include "request/error_reply.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 #include "resp/reply_parser.h"
 #include "script/script_trace.h"
 
 namespace kindred {
-namespace {
-
-bool IsError(std::string_view reply, std::string_view text) {
-  return reply.starts_with('-') && reply.substr(1).starts_with(text);
-}
-
-}  // namespace
 
 Pipeline::Pipeline(Node& node, Owner& owner)
     : node_(node), owner_(owner), scheduler_(node.shared().settings().rules) {}
@@ -146,7 +140,7 @@ void Pipeline::Expect(Sent sent, const Submitted& submitted, std::string_view re
                       uint64_t now_ms) {
   if (submitted.done) {
     owner_.CountLookups(submitted.lookups);
-    return Take(sent, reply, submitted.after, now_ms);
+    return Take(sent, reply, submitted.failure, submitted.after, now_ms);
   }
   sent_.emplace(submitted.id, std::move(sent));
   owner_.OnSubmitted(submitted.id);
@@ -154,20 +148,21 @@ void Pipeline::Expect(Sent sent, const Submitted& submitted, std::string_view re
 
 void Pipeline::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   const auto sent = sent_.extract(reply.request);
-  if (!sent.empty()) Take(sent.mapped(), reply.bytes, reply.after, now_ms);
+  if (!sent.empty()) Take(sent.mapped(), reply.bytes, reply.failure, reply.after, now_ms);
 }
 
-void Pipeline::Take(const Sent& sent, std::string_view reply, uint64_t after, uint64_t now_ms) {
+void Pipeline::Take(const Sent& sent, std::string_view reply, const Failure& failure,
+                    uint64_t after, uint64_t now_ms) {
   const uint64_t id = sent.ids.front();
   if (sent.message != SIZE_MAX) return TakeMessage(id, sent.message, reply, now_ms);
   if (sent.ids.size() > 1) {
-    return reply.starts_with('-') ? FailSegment(sent, reply, now_ms)
+    return reply.starts_with('-') ? FailSegment(sent, reply, failure, now_ms)
                                   : TakeSegment(sent, reply, after, now_ms);
   }
   const auto kept = kept_.find(id);
   const bool has_messages = kept != kept_.end() && !kept->second.messages.empty();
   if (has_messages && !reply.starts_with('-')) return TakeSegment(sent, reply, after, now_ms);
-  End(id, reply, after, now_ms);
+  End(id, reply, failure, after, now_ms);
 }
 
 void Pipeline::TakeSegment(const Sent& sent, std::string_view reply, uint64_t after,
@@ -184,16 +179,19 @@ void Pipeline::TakeSegment(const Sent& sent, std::string_view reply, uint64_t af
 
 // After a timeout the parts keep the segment's deadline. Those whose replicas respond get more
 // time, and the others do not each wait for a timeout of their own (routing/request_timeouts.h).
-void Pipeline::FailSegment(const Sent& sent, std::string_view error, uint64_t now_ms) {
-  const bool lacks_quorum = IsError(error, kSegmentWithoutQuorum);
-  if (lacks_quorum || IsError(error, kSegmentRefused)) {
+void Pipeline::FailSegment(const Sent& sent, std::string_view error, const Failure& failure,
+                           uint64_t now_ms) {
+  if (failure.is_refused()) {
     for (const uint64_t id : sent.ids)
-      kept_.at(id).deadline_ms = lacks_quorum ? sent.deadline_ms : 0;
+      kept_.at(id).deadline_ms = failure.lacks_quorum() ? sent.deadline_ms : 0;
     return scheduler_.OnRefused(sent);
   }
   const auto need = static_cast<int>(node_.view().replicas() / 2 + 1);
-  const std::string unread = ErrorReply(NoQuorumRead(0, need), 2);
-  for (const uint64_t id : sent.ids) End(id, scheduler_.writes(id) ? error : unread, 0, now_ms);
+  const Failure unread = Failure::ReadTimeout(0, need);
+  for (const uint64_t id : sent.ids) {
+    scheduler_.writes(id) ? End(id, error, failure, 0, now_ms)
+                          : End(id, FailureReply(unread), unread, 0, now_ms);
+  }
 }
 
 void Pipeline::TakeReplies(uint64_t id, std::span<std::string_view> replies, uint64_t after,
@@ -203,7 +201,7 @@ void Pipeline::TakeReplies(uint64_t id, std::span<std::string_view> replies, uin
   if (kept.traced == 0) {
     for (std::string_view& reply : replies) ScriptTrace::Take(&reply);
   }
-  if (!kept.is_transaction) return End(id, replies.front(), after, now_ms);
+  if (!kept.is_transaction) return End(id, replies.front(), {}, after, now_ms);
   kept.after = after;
   kept.replies.assign(replies.begin(), replies.end());
   for (const auto& [place, command] : kept.messages)
@@ -225,18 +223,19 @@ void Pipeline::TakeMessage(uint64_t id, size_t place, std::string_view reply, ui
   std::string all;
   ReplyWriter(&all, kept.terms->protocol).Array(kept.replies.size());
   for (const std::string& each : kept.replies) all += each;
-  End(id, all, kept.after, now_ms);
+  End(id, all, {}, kept.after, now_ms);
 }
 
 // A node that is alone has one log, of which a crash keeps a beginning.
-void Pipeline::End(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms) {
+void Pipeline::End(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
+                   uint64_t now_ms) {
   if (const auto kept = kept_.extract(id)) bytes_ -= kept.mapped().bytes;
   if (after > node_.shared().store().durable() && !node_.is_alone() && scheduler_.writes(id)) {
     unsynced_.emplace(after, id);
   } else {
     scheduler_.OnEnded(id);
   }
-  owner_.OnAnswered(id, reply, after, now_ms);
+  owner_.OnAnswered(id, reply, failure, after, now_ms);
 }
 
 void Pipeline::OnDurable(uint64_t durable) {

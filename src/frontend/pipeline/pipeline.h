@@ -35,8 +35,8 @@ class Pipeline {
     // The reply to `request` is to be passed to OnReply.
     virtual void OnSubmitted(uint64_t request) = 0;
     // Once for each command. `reply` may leave when `after` is durable.
-    virtual void OnAnswered(uint64_t id, std::string_view reply, uint64_t after,
-                            uint64_t now_ms) = 0;
+    virtual void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure,
+                            uint64_t after, uint64_t now_ms) = 0;
     virtual void CountLookups(const Lookups& lookups) = 0;
 
    protected:
@@ -117,13 +117,16 @@ class Pipeline {
   GroupRequest GroupOf(const Sent& sent) const;
   void Submit(Scheduler::Segment segment, uint64_t now_ms);
   void Expect(Sent sent, const Submitted& submitted, std::string_view reply, uint64_t now_ms);
-  void Take(const Sent& sent, std::string_view reply, uint64_t after, uint64_t now_ms);
+  void Take(const Sent& sent, std::string_view reply, const Failure& failure, uint64_t after,
+            uint64_t now_ms);
   void TakeSegment(const Sent& sent, std::string_view reply, uint64_t after, uint64_t now_ms);
-  void FailSegment(const Sent& sent, std::string_view error, uint64_t now_ms);
+  void FailSegment(const Sent& sent, std::string_view error, const Failure& failure,
+                   uint64_t now_ms);
   void TakeReplies(uint64_t id, std::span<std::string_view> replies, uint64_t after,
                    uint64_t now_ms);
   void TakeMessage(uint64_t id, size_t place, std::string_view reply, uint64_t now_ms);
-  void End(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms);
+  void End(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
+           uint64_t now_ms);
 
   Node& node_;
   Owner& owner_;

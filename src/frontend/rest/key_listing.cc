@@ -32,7 +32,7 @@ void FillPage(HttpExchange& exchange, KeyPage page) {
   exchange.Run({scan}, [page = std::move(page)](HttpExchange& same, auto replies) mutable {
     ReplyNode& reply = replies.front();
     if (reply.type == ReplyNode::Type::kError) {
-      return same.Respond(ProblemResponse(ProblemOfRead(reply.text)));
+      return same.Respond(ProblemResponse(ProblemOfRead(reply.text, reply.failure)));
     }
     page.cursor = reply.items.at(0).text;
     for (ReplyNode& key : reply.items.at(1).items) page.keys.push_back(std::move(key.text));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 
 namespace kindred {
 namespace {
@@ -27,14 +28,13 @@ size_t KeyState::ValueBytes() const {
   return bytes;
 }
 
-HttpProblem ProblemOfRead(std::string_view error) {
-  HttpProblem problem = ProblemOfReply(error);
-  if (problem.status != 504) return problem;
-  return {503, "unavailable", std::string(error.substr(0, error.find(';'))) + "; nothing was done"};
+HttpProblem ProblemOfRead(std::string_view error, const Failure& failure) {
+  if (!failure.is_unknown()) return ProblemOfReply(error, failure);
+  return {503, "unavailable", RefusalText(failure)};
 }
 
 std::optional<HttpProblem> ParseKeyState(ReplyNode reply, int64_t wall_ms, KeyState* state) {
-  if (reply.type == ReplyNode::Type::kError) return ProblemOfRead(reply.text);
+  if (reply.type == ReplyNode::Type::kError) return ProblemOfRead(reply.text, reply.failure);
   if (reply.items.size() != 2) return ProblemOfRead(kUnreadable);
   KeyState parsed{std::move(reply.items[0].text), {}};
   for (ReplyNode& version : reply.items[1].items) {

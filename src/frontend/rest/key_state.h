@@ -30,7 +30,7 @@ struct KeyState {
 };
 
 // Of the error of a command that only reads. It is never 504.
-HttpProblem ProblemOfRead(std::string_view error);
+HttpProblem ProblemOfRead(std::string_view error, const Failure& failure = {});
 
 // Reads the reply of SIBLINGS key WITHMETA. The problem is its error, or 409 for another type.
 std::optional<HttpProblem> ParseKeyState(ReplyNode reply, int64_t wall_ms, KeyState* state);

@@ -139,7 +139,8 @@ void OperationRun::Inspect() {
 
 void OperationRun::OnInspected(Replies replies) {
   const size_t first = replies.size() - owners_.size();
-  if (first > 0 && IsError(replies[0])) return FailRound(begin_, ProblemOfRead(replies[0].text));
+  if (first > 0 && IsError(replies[0]))
+    return FailRound(begin_, ProblemOfRead(replies[0].text, replies[0].failure));
   for (size_t n = 0; n < owners_.size(); ++n) {
     const size_t i = owners_[n];
     KeyState state;
@@ -163,7 +164,8 @@ void OperationRun::OnInspected(Replies replies) {
 }
 
 void OperationRun::OnMulti(Replies replies) {
-  if (IsError(replies[0])) return FailRound(begin_, ProblemOfReply(replies[0].text));
+  if (IsError(replies[0]))
+    return FailRound(begin_, ProblemOfReply(replies[0].text, replies[0].failure));
   std::vector<Command> commands = CommandsToApply();
   commands.push_back({"EXEC"});
   Send(commands, Reads::kOfClient, &OperationRun::OnCommitted);
@@ -208,7 +210,8 @@ void OperationRun::OnCommitted(Replies replies) {
   const auto problem_of = std::ranges::any_of(owners_, is_write) ? ProblemOfReply : ProblemOfRead;
   for (size_t n = 0; n < replies.size(); ++n) {
     if (!IsError(replies[n])) continue;
-    return FailRound(n < owners_.size() ? owners_[n] : begin_, problem_of(replies[n].text));
+    return FailRound(n < owners_.size() ? owners_[n] : begin_,
+                     problem_of(replies[n].text, replies[n].failure));
   }
   if (replies.back().type != ReplyNode::Type::kNil)
     return OnApplied(std::move(replies.back().items));
@@ -221,7 +224,8 @@ void OperationRun::OnApplied(Replies replies) {
   for (size_t n = 0; n < owners_.size(); ++n) {
     const size_t i = owners_[n];
     if (operation(i).writes()) {
-      if (IsError(replies[n])) results_[i].problem = ProblemOfReply(replies[n].text);
+      if (IsError(replies[n]))
+        results_[i].problem = ProblemOfReply(replies[n].text, replies[n].failure);
       results_[i].deleted = replies[n].integer > 0 || hidden_.contains(i);
       results_[i].state.context = operation(i).context.value_or("");
     } else if (!sources_.contains(i)) {

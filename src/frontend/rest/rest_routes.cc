@@ -53,7 +53,7 @@ void ServeBatch(HttpExchange& exchange) {
 void RunForNumber(HttpExchange& exchange, const HttpExchange::Command& command, const char* name) {
   exchange.Run({command}, [name](HttpExchange& same, const HttpExchange::Replies& replies) {
     const ReplyNode& reply = replies.front();
-    same.Respond(reply.type == ReplyNode::Type::kError ? HttpErrorOfReply(reply.text)
+    same.Respond(reply.type == ReplyNode::Type::kError ? HttpErrorOfReply(reply.text, reply.failure)
                                                        : NumberResponse(name, reply.integer));
   });
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "resp/failure_text.h"
 #include "resp/reply_parser.h"
 
 namespace kindred {
@@ -29,7 +30,9 @@ std::string* ReplyChain::Open() {
   return out;
 }
 
-void ReplyChain::Written(uint64_t after) {
+void ReplyChain::Written(uint64_t after, const Failure& failure) {
+  if (failure && tags_failures_)
+    (slots_.empty() ? ready_ : slots_.back().bytes).insert(open_size_, FailureAttribute(failure));
   if (muted_) (slots_.empty() ? ready_ : slots_.back().bytes).resize(open_size_);
   if (slots_.empty()) {
     bytes_ += ready_.size() - open_size_;
@@ -50,7 +53,9 @@ void ReplyChain::Pending(uint64_t id, uint64_t after) {
   if (!muted_) slots_.push_back({false, after, {}});
 }
 
-bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes) {
+bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes,
+                         const Failure& failure) {
+  if (failure && tags_failures_) return OnReply(id, after, FailureAttribute(failure).append(bytes));
   auto place = places_.find(id);
   if (place == places_.end()) return false;
   if (place->second == kNowhere) {
@@ -94,7 +99,8 @@ void ReplyChain::MarkReady(uint64_t after) {
   }
 }
 
-void ReplyChain::GiveUp(uint64_t durable, std::string_view error) {
+void ReplyChain::GiveUp(uint64_t durable, std::string_view error, const Failure& failure) {
+  if (failure && tags_failures_) return GiveUp(durable, FailureAttribute(failure).append(error));
   size_t before = ready_.size();
   size_t kept = 0;
   while (!marks_.empty() && marks_.front().sequence <= durable) {

@@ -18,6 +18,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/failure.h"
 
 namespace kindred {
 
@@ -26,20 +27,23 @@ class ReplyChain {
   // Where the next reply that is known at once is to be appended; then Written(after) ends it. The
   // pointer is good until the next call of anything else.
   std::string* Open();
-  void Written(uint64_t after = 0);
+  void Written(uint64_t after = 0, const Failure& failure = {});
 
   // Instead of Written, with nothing appended: the reply of request `id` will come here. It waits
   // for `after`, besides what OnReply names.
   void Pending(uint64_t id, uint64_t after = 0);
 
   // The reply of a pending request. False if there is none of that id.
-  bool OnReply(uint64_t id, uint64_t after, std::string_view bytes);
+  bool OnReply(uint64_t id, uint64_t after, std::string_view bytes, const Failure& failure = {});
 
   // Appends to `out` what may leave when `durable` is durable.
   void TakeOutput(uint64_t durable, std::string* out);
 
   // Every reply that waits for more than `durable` becomes `error`, in RESP, and may leave.
-  void GiveUp(uint64_t durable, std::string_view error);
+  void GiveUp(uint64_t durable, std::string_view error, const Failure& failure = {});
+
+  // From now on a reply that tells of a failure has its FailureAttribute in front of it.
+  void TagFailures() { tags_failures_ = true; }
 
   // The sequence that the first bytes held back wait for; 0 if none wait for the disk.
   uint64_t WaitsFor() const { return marks_.empty() ? 0 : marks_.front().sequence; }
@@ -78,6 +82,7 @@ class ReplyChain {
   size_t bytes_ = 0;
   size_t open_size_ = 0;  // Of the string that Open returned.
   bool muted_ = false;
+  bool tags_failures_ = false;
 };
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include "clients/cluster_client.h"
 #include "clients/session_errors.h"
 #include "resp/errors.h"
+#include "resp/failure_text.h"
 #include "resp/look_ahead.h"
 #include "session/follow_up.h"
 #include "session/server.h"
@@ -112,9 +113,9 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   const bool is_step = transaction_->request != 0 && transaction_->request == reply.request;
   if (admission_ != nullptr && (is_try || is_step)) admission_->End(reply.request, now_ms);
   if (is_try) {
-    OnTried(reply.bytes, reply.after, now_ms);
+    OnTried(reply.bytes, reply.failure, reply.after, now_ms);
   } else if (is_step) {
-    TakeStep(reply.bytes, reply.after, now_ms);
+    TakeStep(reply.bytes, reply.failure, reply.after, now_ms);
     RunSteps(now_ms);
   } else {
     pipeline_.OnReply(reply, now_ms);
@@ -139,9 +140,8 @@ void Session::TakeOutput(uint64_t durable, std::string* out) {
 }
 
 void Session::GiveUpOnDisk(uint64_t durable) {
-  std::string error;
-  ReplyWriter(&error, protocol_).Error(kDiskLate);
-  chain_.GiveUp(durable, error);
+  const Failure failure{FailureReason::kDiskTimeout};
+  chain_.GiveUp(durable, FailureReply(failure), failure);
   pipeline_.OnDurable(UINT64_MAX);
 }
 
@@ -159,7 +159,7 @@ void Session::OnTick(uint64_t now_ms) {
   if (sleeps_until_ms_ == 0) return RunInput(now_ms);
   if (now_ms < sleeps_until_ms_) return;
   sleeps_until_ms_ = 0;
-  OnAnswered(kSleepRequest, "+OK\r\n", 0, now_ms);
+  OnAnswered(kSleepRequest, "+OK\r\n", {}, 0, now_ms);
   RunInput(now_ms);
 }
 

@@ -95,6 +95,8 @@ class Session final : private Pipeline::Owner {
 
   // The disk has not moved for as long as a request may take: what waits for it is unknown.
   void GiveUpOnDisk(uint64_t durable);
+  // For a gateway: see ReplyChain::TagFailures.
+  void TagFailures() { chain_.TagFailures(); }
 
   // Commands have arrived that did not run because too much output waited, and now they could: the
   // loop calls OnBytes with nothing once it has sent what it took.
@@ -269,7 +271,8 @@ class Session final : private Pipeline::Owner {
   std::string EndExec(Transaction& transaction, std::string_view reply, uint64_t after);
   void OnStarted(uint64_t id, uint64_t now_ms) override;
   void OnSubmitted(uint64_t request) override { new_requests_.push_back(request); }
-  void OnAnswered(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms) override;
+  void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
+                  uint64_t now_ms) override;
 
   // Admission control (session_admission.cc).
   Admission::Ticket TicketOf(const CommandRow& row, Args args);
@@ -283,9 +286,9 @@ class Session final : private Pipeline::Owner {
   void BeginBlocking(const CommandRow& row, Args args, const Consistency& consistency,
                      uint64_t now_ms);
   void TryBlocked(uint64_t now_ms);
-  void OnTried(std::string_view reply, uint64_t after, uint64_t now_ms);
+  void OnTried(std::string_view reply, const Failure& failure, uint64_t after, uint64_t now_ms);
   void TickBlocked(uint64_t now_ms);
-  void EndBlocked(std::string_view reply, uint64_t after);
+  void EndBlocked(std::string_view reply, const Failure& failure, uint64_t after);
   void LeaveLines(bool is_served);
   void NotePipeline(size_t command_bytes, size_t arrived_bytes);
 
@@ -310,7 +313,7 @@ class Session final : private Pipeline::Owner {
   void RunSteps(uint64_t now_ms);
   void RunSessionStep(size_t index, uint64_t now_ms);
   Submitted SubmitStep(std::string* reply, uint64_t now_ms);
-  void TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms);
+  void TakeStep(std::string_view reply, const Failure& failure, uint64_t after, uint64_t now_ms);
   void CountStep(uint64_t after);
   void CountQueued(const CommandRow& row, Args args, uint8_t db, std::string_view reply,
                    CommandTimer::Span span, uint64_t after);
@@ -362,7 +365,9 @@ class Session final : private Pipeline::Owner {
                      uint64_t now_ms) const;
   void LogDenied(AclLogEntry denial, uint64_t now_ms);
   void LogDenials(uint64_t now_ms);  // those of the transaction
-  void Answered(std::string_view reply, uint64_t after);
+  void Answered(std::string_view reply, uint64_t after, const Failure& failure = {});
+  // The same for the pending request `id`.
+  void AnsweredLater(uint64_t id, std::string_view reply, uint64_t after, const Failure& failure);
   void CountReply(std::string_view reply);
   void CountLookups(const Lookups& lookups) override;
 

@@ -9,6 +9,7 @@
 #include "command/blocking.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "resp/errors.h"
 #include "session/server.h"
 #include "session/session.h"
 
@@ -52,10 +53,11 @@ std::vector<std::string> WithKeys(const CommandRow& row, Args args,
 }
 
 // A client that waits already is not told that its key has another type, or no quorum, for a while.
-bool IsPassing(const CommandRow& row, std::string_view reply) {
-  if (reply.starts_with("-WRONGTYPE")) return !HasDestination(row) && row.name != "xreadgroup";
-  const bool is_refusal = reply.starts_with("-NOQUORUM") || reply.starts_with("-TRYAGAIN");
-  return is_refusal && (reply.ends_with("nothing was done\r\n") || (row.flags & kFlagWrite) == 0);
+bool IsPassing(const CommandRow& row, std::string_view reply, const Failure& failure) {
+  if (IsErrorReply(reply, kWrongType)) return !HasDestination(row) && row.name != "xreadgroup";
+  const bool is_refused_write =
+      failure.is_refused() && failure.reason != FailureReason::kReadTimeout;
+  return failure.is_transient() && (is_refused_write || (row.flags & kFlagWrite) == 0);
 }
 
 }  // namespace
@@ -104,19 +106,20 @@ void Session::TryBlocked(uint64_t now_ms) {
   std::string reply;
   const Submitted submitted =
       node_.Submit(RequestOf(*blocked_->row, args, blocked_->consistency, now_ms), &reply, now_ms);
-  if (submitted.done) return OnTried(reply, submitted.after, now_ms);
+  if (submitted.done) return OnTried(reply, submitted.failure, submitted.after, now_ms);
   blocked_->request = submitted.id;
   Expect(submitted.id, TicketOf(*blocked_->row, args), now_ms);
 }
 
-void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
+void Session::OnTried(std::string_view reply, const Failure& failure, uint64_t after,
+                      uint64_t now_ms) {
   Blocked& blocked = *blocked_;
   blocked.request = 0;
   const bool is_first = blocked.poll_ms == 0;
   const std::optional<BlockRequest> request = BlockRequest::OfReply(reply);
-  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply))) {
+  if (!request.has_value() && (is_first || !IsPassing(*blocked.row, reply, failure))) {
     LeaveLines(/*is_served=*/!reply.starts_with('-'));
-    return EndBlocked(reply, after);
+    return EndBlocked(reply, failure, after);
   }
   if (is_first) {
     if (request->timeout_ms != 0) blocked.until_ms = now_ms + request->timeout_ms;
@@ -125,7 +128,7 @@ void Session::OnTried(std::string_view reply, uint64_t after, uint64_t now_ms) {
     }
     client_.blocked = client_.awaits_element = true;
   }
-  const bool has_other_type = reply.starts_with("-WRONGTYPE");
+  const bool has_other_type = IsErrorReply(reply, kWrongType);
   if (!has_other_type || blocked.tried.keys.size() == 1)
     server_.waiters().OnFoundNothing(&client_, blocked.tried);
   if (blocked.alone != 0 || has_other_type) {
@@ -151,7 +154,7 @@ void Session::TickBlocked(uint64_t now_ms) {
         ? writer.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
         : writer.NilArray();
     LeaveLines(/*is_served=*/false);
-    return EndBlocked(reply, 0);
+    return EndBlocked(reply, {}, 0);
   }
   const bool is_due = now_ms >= blocked_->poll_at_ms;
   if (!client_.is_woken.exchange(false)) {
@@ -193,13 +196,13 @@ void Session::LeaveLines(bool is_served) {
   if (!keys.empty()) waiters.Hold(&client_, keys, last_waiter_);
 }
 
-void Session::EndBlocked(std::string_view reply, uint64_t after) {
+void Session::EndBlocked(std::string_view reply, const Failure& failure, uint64_t after) {
   client_.blocked = client_.awaits_element = false;
   if (reply.starts_with('-')) {  // The call has been counted already.
     server_.command_statistics().OfLoop(node_.loop()).Of(*blocked_->row).AddUntimed(0, 1, 0);
   }
   blocked_.reset();
-  if (chain_.OnReply(kBlockedRequest, after, reply)) CountReply(reply);
+  AnsweredLater(kBlockedRequest, reply, after, failure);
 }
 
 }  // namespace kindred

@@ -307,7 +307,7 @@ void Session::SubmitNow(const Request& request, std::optional<Footprint> footpri
       out->erase(before, reply.size() - follow_up->OnReply(reply).size());
       follow_up->Run(client_);
     }
-    Answered(std::string_view(*out).substr(before), submitted.after);
+    Answered(std::string_view(*out).substr(before), submitted.after, submitted.failure);
     if ((row.flags & kFlagReadonly) == 0 && submitted.after != 0 && !node_.is_alone())
       pipeline_.AddUnsynced(take_footprint(), submitted.after);
     return;
@@ -404,16 +404,23 @@ Session::Ran Session::Refuse(std::string_view error) {
   return Ran::kYes;
 }
 
-void Session::Answered(std::string_view reply, uint64_t after) {
+void Session::Answered(std::string_view reply, uint64_t after, const Failure& failure) {
   CountReply(reply);
+  if (failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
   timer_.Answered(reply, after);
-  chain_.Written(after);
+  chain_.Written(after, failure);
+}
+
+void Session::AnsweredLater(uint64_t id, std::string_view reply, uint64_t after,
+                            const Failure& failure) {
+  if (!chain_.OnReply(id, after, reply, failure)) return;
+  CountReply(reply);
+  if (failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
 }
 
 void Session::CountReply(std::string_view reply) {
   if (!reply.starts_with("-")) return;
   statistics_.Add(Counter::kErrors);
-  if (reply.ends_with("may still take effect\r\n")) statistics_.Add(Counter::kUnknownOutcomes);
   server_.errors().Add(reply.substr(1));
 }
 

@@ -141,7 +141,8 @@ void Session::OnStarted(uint64_t id, uint64_t now_ms) {
   if (const auto exec = execs_.find(id); exec != execs_.end()) exec->second->begun_ns = now_ns;
 }
 
-void Session::OnAnswered(uint64_t id, std::string_view reply, uint64_t after, uint64_t now_ms) {
+void Session::OnAnswered(uint64_t id, std::string_view reply, const Failure& failure,
+                         uint64_t after, uint64_t now_ms) {
   if (admission_ != nullptr) admission_->End(id, now_ms);
   std::string of_exec;
   if (const auto exec = execs_.extract(id)) {
@@ -153,7 +154,7 @@ void Session::OnAnswered(uint64_t id, std::string_view reply, uint64_t after, ui
   }
   timer_.OnReply(id, reply, after);
   window_.OnReply(reply.size());
-  if (chain_.OnReply(id, after, reply)) CountReply(reply);
+  AnsweredLater(id, reply, after, failure);
   if (waits_for_ == id) waits_for_ = 0;
 }
 

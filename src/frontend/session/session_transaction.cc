@@ -158,7 +158,7 @@ void Session::RunSteps(uint64_t now_ms) {
         roster_change_ != nullptr ? SubmitRosterChange(&reply, now_ms) : SubmitStep(&reply, now_ms);
     if (submitted.done) {
       CountLookups(submitted.lookups);
-      TakeStep(reply, submitted.after, now_ms);
+      TakeStep(reply, submitted.failure, submitted.after, now_ms);
       continue;
     }
     transaction.request = submitted.id;
@@ -189,6 +189,7 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   if (std::exchange(reply_when_heard_, false)) node_.announcer().Tell(&node_.outbox());
   if (roster_change_ != nullptr) return;  // The step goes on at the node.
   transaction.after = std::max(transaction.after, reply_after_);
+  transaction.failure = {};
   CountStep(reply_after_);
   ++transaction.done;
 }
@@ -224,10 +225,12 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   return node_.SubmitGroup(std::move(request), reply, now_ms);
 }
 
-void Session::TakeStep(std::string_view reply, uint64_t after, uint64_t now_ms) {
+void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t after,
+                       uint64_t now_ms) {
   Transaction& transaction = *transaction_;
   const Transaction::Step& step = transaction.steps[transaction.done];
   transaction.request = 0;
+  transaction.failure = failure;
   transaction.after = std::max(transaction.after, after);
   if (step.what == Transaction::Step::What::kCommand ||
       step.what == Transaction::Step::What::kSession) {
@@ -248,6 +251,7 @@ void Session::CountStep(uint64_t after) {
   const CommandTimer::Span span{transaction.begun_ns, server_.host().SteadyNs()};
   const auto count = [&](const Transaction::Queued& queued) {
     CountQueued(*queued.called, queued.args.args(), queued.db, queued.reply, span, after);
+    if (transaction.failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
   };
   switch (step.what) {
     case Transaction::Step::What::kRecords:
@@ -272,6 +276,7 @@ void Session::CountQueued(const CommandRow& row, Args args, uint8_t db, std::str
 void Session::EndSteps() {
   Transaction& transaction = *transaction_;
   const std::string reply = transaction.Reply(protocol_);
+  const Failure failure = transaction.outcome.empty() ? Failure() : transaction.failure;
   const uint64_t first = transaction.first_request, after = transaction.after;
   if (transaction.is_exec) {
     TellExec(transaction);
@@ -287,10 +292,10 @@ void Session::EndSteps() {
   }
   if (first == 0) {
     chain_.Open()->append(reply);
-    return Answered(reply, after);
+    return Answered(reply, after, failure);
   }
   timer_.OnReply(first, reply, after);
-  if (chain_.OnReply(first, after, reply)) CountReply(reply);
+  AnsweredLater(first, reply, after, failure);
 }
 
 // EXEC has ended: MONITOR is told of the commands that ran, in the order of the queue, and then of

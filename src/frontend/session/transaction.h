@@ -103,6 +103,7 @@ class Transaction {
   uint64_t after = 0;
   uint8_t traced = 0;   // See Request.
   std::string outcome;  // Instead of the replies: an error, or that a watch has failed.
+  Failure failure;      // Of the last step.
   std::vector<AclLogEntry> denials;  // For ACL LOG, once the first look at the watches is over.
 
   // Whether all its keys, watched ones included, are of one slot.

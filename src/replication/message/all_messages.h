@@ -34,13 +34,14 @@
   X(Relayed<Verdict>) X(CatchingUp) X(RemovalVote) X(StepAsk) X(StepTell) X(Writes) X(Acks) \
   X(ReportAsk) X(ReportTell) X(SnapshotFreeze) X(SnapshotRead) X(SnapshotTell) X(SnapshotKeep) \
   X(ClusterVersion) X(GroupAsk) X(GroupTell) X(HistoryAsk) X(HistoryTell) X(RangeRead) \
-  X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell)
+  X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \
+  X(ForwardFailed) X(ChangeFailed)
 // clang-format on
 
 namespace kindred {
 
 // Their numbers are 0 to kMessageTypes - 1.
-inline constexpr size_t kMessageTypes = 85;
+inline constexpr size_t kMessageTypes = 87;
 
 // Calls `visitor` with the struct that `message` holds.
 template <typename Visitor, typename MessageRef>

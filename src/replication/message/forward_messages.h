@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/failure.h"
 #include "causal/record.h"
 #include "message/message.h"
 #include "message/record_messages.h"
@@ -54,19 +55,25 @@ enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer
   kRefused = 1,  // nothing was done
   kUnknown = 2,  // it may still take effect
-  // Nothing was done here, as another node may have done it; or as this one does not hold the key:
-  // then `reply` is the epoch that it goes by, in digits.
+  // Nothing was done here, as another node may have done it; or as this one does not hold the key.
   kNotHere = 3,
   kWants = 4,  // nothing was done: a script wants more (`reply`: ScriptWants::Encode)
 };
+// The answer to a Forward. 0.2.0 also tells failures this way, by text (routing/legacy_failures.h).
 struct Forwarded {
   uint64_t id = 0;
   Outcome outcome = Outcome::kDone;
-  std::string reply;  // RESP bytes; an error text if refused or unknown
+  std::string reply;  // RESP bytes
   // kNotHere: the answering node's; it may do what is sent later. kDone: JobResult::group_time.
   uint64_t clock = 0;
   Lookups lookups = {};      // of the command
   bool is_recorded = false;  // extension: every other attempt gets the same answer
+};
+// In its place, if the outcome is kRefused, kUnknown or kNotHere. It has a reply only for
+// FailureReason::kRejected.
+struct ForwardFailed {
+  Forwarded answer;
+  Failure failure;
 };
 
 // To be passed on to the node `to`, to which the sender's link is broken. So is the answer, back.
@@ -82,6 +89,7 @@ KINDRED_MESSAGE_TYPE(Forward, 8);
 KINDRED_MESSAGE_TYPE(Forwarded, 9);
 KINDRED_MESSAGE_TYPE(Relayed<Forward>, 59);
 KINDRED_MESSAGE_TYPE(Relayed<Verdict>, 60);
+KINDRED_MESSAGE_TYPE(ForwardFailed, 85);
 
 }  // namespace kindred
 

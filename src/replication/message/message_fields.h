@@ -7,6 +7,7 @@
 
 #include "message/all_messages.h"
 #include "message/disaster_fields.h"
+#include "message/failure_fields.h"
 #include "message/field_codec.h"
 #include "message/node_fields.h"
 
@@ -236,6 +237,11 @@ void Fields(auto& io, Is<Forwarded> auto& forwarded) {
   io.Text("reply", forwarded.reply);
   io.Time("clock", forwarded.clock);
   io.Group("", forwarded.lookups);
+}
+
+void Fields(auto& io, Is<ForwardFailed> auto& failed) {
+  io.Group("", failed.answer);
+  io.Group("", failed.failure);
 }
 
 void Fields(auto& io, Is<Attempt> auto& attempt) {

@@ -61,6 +61,7 @@ struct Outbox {
     uint64_t after = 0;  // sequence: the client may see it when that is durable
     std::string bytes;   // RESP
     Lookups lookups = {};
+    Failure failure = {};  // of which `bytes` tell
   };
   struct Handover {  // the outcome of an operation for a request of another loop
     uint32_t loop = 0;
@@ -71,6 +72,7 @@ struct Outbox {
     Lookups lookups = {};
     uint64_t group_time = 0;   // see JobResult
     bool is_recorded = false;  // see Forwarded
+    Failure failure = {};
   };
   struct Load {  // a record that needs the disk: comes back as OnLoaded
     std::string key;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "message/message.h"
@@ -24,7 +25,7 @@ struct JoinAsk {
   uint64_t id = 0;
   NodeInfo node;
   std::string replaces = {};  // whose place it wants: the beginning of an id; empty: see members.h
-  uint8_t version = 0;        // extension: of the joiner's peer protocol, which 0.2.0 checks
+  uint8_t version = 0;        // extension: of the joiner's peer protocol
 };
 // The answer to it, and to a ChangeAsk.
 struct JoinTell {
@@ -32,6 +33,20 @@ struct JoinTell {
   std::string error;  // empty: `topology` has the node as a member
   std::string topology;
   std::string roster;  // the cluster's, which takes the place of the node's own
+};
+// Why a join, or another change of the topology, has failed.
+struct ChangeFailure {
+  std::string why = {};       // empty: it has not
+  bool is_transient = false;  // it may be tried again
+  bool is_unknown = false;    // it may take effect all the same
+
+  static ChangeFailure Transient(std::string why) { return {std::move(why), true}; }
+  std::string Text() const { return is_transient ? why + "; try again" : why; }
+};
+// In the place of a JoinTell with an error. 0.2.0 has only that (routing/legacy_failures.h).
+struct ChangeFailed {
+  uint64_t id = 0;
+  ChangeFailure failure;
 };
 // A client wants the whole cluster to be otherwise; asks the member that runs joins.
 struct ChangeAsk {
@@ -124,6 +139,7 @@ KINDRED_MESSAGE_TYPE(CleanTell, 57);
 KINDRED_MESSAGE_TYPE(RemovalVote, 62);
 KINDRED_MESSAGE_TYPE(SuccessorAsk, 81);
 KINDRED_MESSAGE_TYPE(SuccessorTell, 82);
+KINDRED_MESSAGE_TYPE(ChangeFailed, 86);
 
 }  // namespace kindred
 

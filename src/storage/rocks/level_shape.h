@@ -6,7 +6,7 @@
 // *Roomy* ones hold about eight memtables and a tenth of the data, and cost the least compaction.
 // Beside gigabytes of data that is little, and beside megabytes it does not matter. In between it
 // would be as much as the data, so there they are *tight*, and their files small: a compaction
-// needs room for all that it reads once more. docs/performance.md has what that brings and costs.
+// needs room for all that it reads once more. docs/capacity.md has what that brings and costs.
 
 #include <cstdint>
 #include <string>

@@ -61,12 +61,5 @@ TEST(Errors, NameTheCommandOrTheOption) {
             "ERR Protocol error: invalid bulk length");
 }
 
-TEST(Errors, NoQuorumTellsUnknownFromRefused) {
-  EXPECT_EQ(NoQuorumRefused(1, 2), "NOQUORUM 1 of 2 replicas answered; nothing was done");
-  EXPECT_EQ(NoQuorumUnknown(1, 2),
-            "NOQUORUM 1 of 2 replicas answered in time; the write may still take effect");
-  EXPECT_EQ(NoQuorumRead(0, 2), "NOQUORUM 0 of 2 replicas answered in time");
-}
-
 }  // namespace
 }  // namespace kindred

@@ -30,6 +30,7 @@ class RelayTest : public NodeFixture {
   Forwarded AnswerToPeer() {
     for (const Outbox::Answer& answer : ServeDisk().answers) {
       if (const auto* forwarded = answer.message.GetIf<Forwarded>()) return *forwarded;
+      if (const auto* failed = answer.message.GetIf<ForwardFailed>()) return failed->answer;
     }
     return {};
   }

@@ -54,7 +54,7 @@ class PipelineTest : public ThreeNodesGroups, private Pipeline::Owner {
  private:
   void OnStarted(uint64_t, uint64_t) override {}
   void OnSubmitted(uint64_t) override {}
-  void OnAnswered(uint64_t, std::string_view reply, uint64_t, uint64_t) override {
+  void OnAnswered(uint64_t, std::string_view reply, const Failure&, uint64_t, uint64_t) override {
     replies_.emplace_back(reply);
   }
   void CountLookups(const Lookups&) override {}
