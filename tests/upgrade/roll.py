@@ -2,6 +2,7 @@
 """roll.py RELEASED_BINARY [TEST...]: upgrades a loaded cluster of the last release to the binary in
 KINDRED_BINARY, node by node. No request may fail, and nothing may be lost."""
 
+import json
 import os
 import sys
 import threading
@@ -13,6 +14,7 @@ from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
 from large_collections import TYPES, element, fill, is_whole, pages_of  # noqa: E402
+from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
 
 RELEASED = ""
 KEYS = 20_000
@@ -20,8 +22,6 @@ WRITERS = 4
 MOVE = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
 # Each writer has a collection of each type. It begins with so many elements, on many pages.
 ELEMENTS = 5_000
-# What DUMP gives for the JSON document 1.
-JSON_PAYLOAD = bytes.fromhex("078145e25238df912c0305c001000a00e95ae05be30ef60e")
 
 
 def library(name: str) -> str:
@@ -88,6 +88,10 @@ class Writers:
             fill(client, kind, f"{kind}:{number}", ELEMENTS + turn + 1, ELEMENTS + turn)
         expect(element(turn), "lindex", f"list:{number}", turn)
         expect(turn, "zrank", f"zset:{number}", element(turn))
+        expect([turn + 1], "json.arrappend", f"document:{number}", "$", turn)
+        expect(1, "bf.add", f"filter:{number}", turn)
+        produce = ("xadd", f"produced:{number}", "idmp", "producer", turn, "*", "f", turn)
+        expect(client(*produce), *produce)
         if turn % 25 == 0:  # writes of many pages at once
             expect(1000, "zrangestore", f"part:{number}", f"zset:{number}", 0, 999)
             expect(900, "zremrangebyrank", f"part:{number}", 0, 899)
@@ -122,6 +126,7 @@ def fill_collections(server: Server, name: Any) -> None:
         for kind in TYPES:
             fill(client, kind, f"{kind}:{name}", ELEMENTS)
             assert pages_of(client, f"{kind}:{name}") > 1
+        write_redis8(client, name)
 
 
 def check_collections(servers: Any, name: Any, size: int = ELEMENTS) -> None:
@@ -129,6 +134,7 @@ def check_collections(servers: Any, name: Any, size: int = ELEMENTS) -> None:
         with server.client() as client:
             for kind in TYPES:
                 assert is_whole(client, kind, f"{kind}:{name}", size), (server.port, kind, name)
+            check_redis8(client, name)
 
 
 def put_for_tags(server: Server, name: str) -> dict[str, str]:
@@ -146,10 +152,7 @@ def check_tags_match_once(server: Server, tags: dict[str, str]) -> None:
 
 
 def check_http(servers: Any) -> None:
-    """Of the upgraded nodes. Some of the keys have an old node as their primary."""
     for server in servers:
-        if server.binary != BINARY:
-            continue
         for path in ("/metrics", "/console/cluster", "/console/slowlog", "/console/hot",
                      "/console/key?key=old:1", "/kv?limit=5"):
             assert request(server, "GET", path).status == 200, path
@@ -163,8 +166,10 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
     with cluster[0].client() as client:
         for start in range(0, KEYS, 1000):
             client.pipeline([("set", f"old:{i}", i) for i in range(start, start + 1000)])
-    for number in range(WRITERS):
-        fill_collections(cluster[0], number)
+        for number in range(WRITERS):
+            fill_collections(cluster[0], number)
+            client("json.set", f"document:{number}", "$", "[]")
+            client("bf.reserve", f"filter:{number}", 1e-9, 10_000)
     released_tags = put_for_tags(cluster[0], "tagged")
     oldest = protocols(cluster)
     names: list[str] = []
@@ -203,6 +208,10 @@ def test_a_loaded_cluster_is_upgraded_node_by_node(directory: str) -> None:
         for start in range(0, len(keys), 500):
             some = keys[start:start + 500]
             assert client("mget", *some) == [b"%d" % written[key] for key in some]
+        for number, rounds in enumerate(writers.rounds):
+            assert json.loads(client("json.get", f"document:{number}")) == list(range(rounds))
+            assert client("bf.mexists", f"filter:{number}", *range(rounds)) == [1] * rounds
+            assert client("xlen", f"produced:{number}") == rounds
     print(f"     {sum(writers.rounds)} rounds of requests, none failed")
 
 
@@ -224,7 +233,8 @@ def test_nodes_of_either_release_join_a_cluster_of_the_other(directory: str) -> 
         add_user_and_function(joiner, "after")
         check_roster([member, joiner], ["before", "after"])
         with joiner.client() as client:
-            assert client("dbsize") == 500 + len(TYPES) and client("incr", "key:7") == 8
+            assert client("dbsize") == 500 + len(TYPES) + len(redis8_keys("before"))
+            assert client("incr", "key:7") == 8
 
 
 def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
@@ -237,34 +247,22 @@ def test_each_release_opens_the_directory_of_the_other(directory: str) -> None:
         assert server.stop() == 0
 
 
-def test_newer_commands_wait_for_the_last_upgrade(directory: str) -> None:
+def test_all_types_work_through_either_release_while_they_are_mixed(directory: str) -> None:
     cluster = Cluster(directory)
     cluster[0].binary = RELEASED
-    commands = [command for key in range(12) for command in (
-        ("increx", key), ("digest", key), ("bitop", "one", key, key),
-        ("xdelex", f"stream{key}", "ids", 1, 1), ("xackdel", f"stream{key}", "g", "ids", 1, 1),
-        ("json.set", f"document{key}", "$", 1), ("bf.add", f"filter{key}", 1))]
-    with cluster.start()[1].client() as client:
-        for command in commands:
-            for replies in (client.pipeline([command]),
-                            client.pipeline([("multi",), command, ("exec",)])):
-                assert "needs a newer version" in str(replies[-1]), (command, replies)
-        for key in range(12):  # An older primary has its own error.
-            for command in (("xadd", f"s{key}", "idmpauto", "p", "*", "f", "v"),
-                            ("restore", f"d{key}", 0, JSON_PAYLOAD),
-                            ("eval", "redis.call('bf.add', KEYS[1], 1)", 1, f"f{key}")):
-                assert isinstance(client.pipeline([command])[0], ReplyError), command
-        assert client("dbsize") == 0
-        assert cluster[0].stop() == 0
-        cluster[0].binary = BINARY
-        cluster[0].start()
-        cluster.wait_ready()
-        wait_until(lambda: protocols(cluster) == {info(cluster[0], "kindred")["peer_protocol"]},
-                   10.0, "the end of the upgrade")
-        assert not any(isinstance(reply, ReplyError) for reply in client.pipeline(commands))
-    assert cluster[0].stop() == 0
-    cluster[0].binary = RELEASED
-    assert cluster[0].start().process.wait(10) != 0 and "in format 5" in cluster[0].log_text()
+    for server in cluster.start()[:2]:
+        fill_collections(server, server.port)
+        check_collections(cluster, server.port)
+        with server.client() as client:
+            for key in (f"{server.port}:{number}" for number in range(12)):
+                commands = [("increx", key), ("bitop", "one", key + "b", key),
+                            ("xadd", key + "s", "1-1", "f", "v"),
+                            ("xdelex", key + "s", "ids", 1, "1-1"), ("json.set", key + "j", "$", 1),
+                            ("eval", "return redis.call('bf.add', KEYS[1], 1)", 1, key + "f"),
+                            ("del", key, *(key + suffix for suffix in "bsjf"))]
+                wanted = [[1, 1], 1, b"1-1", [1], "OK", 1, 5]
+                assert [client(*command) for command in commands] == wanted
+                assert client.pipeline([("multi",), *commands, ("exec",)])[-1] == wanted
 
 
 def test_the_release_takes_the_contexts_of_an_upgraded_node(directory: str) -> None:

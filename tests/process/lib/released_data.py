@@ -16,12 +16,16 @@ import time
 
 from clock_faults import ServerWithClock
 from kindred import free_port, run_binary, temporary_directory
+from large_collections import pages_of
 from released_collections import FAR_MS, write_collections
+from released_redis8 import LAST_ROW, write_redis8
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released_data")
 # What each release has beyond strings, TTLs, siblings, flushes and users.
 FEATURES = {"274757f": set(), "e6e01cb": {"patches", "functions", "swapdb"},
-            "991f2197": {"patches", "functions", "swapdb", "collections", "backup"}}
+            "991f2197": {"patches", "functions", "swapdb", "collections", "backup"},
+            "ec3d8ae5": {"patches", "functions", "swapdb", "collections", "backup", "redis8",
+                         "detached"}}
 
 # The writer's clock is set back to this, so that no reader's clock is behind the data.
 WRITTEN_AT = 1_700_000_000
@@ -29,6 +33,8 @@ LARGE = random.Random(1).randbytes(12_000)
 PATCHED = LARGE[:100] + b"in a table" + LARGE[110:5000] + b"in the log" + LARGE[5010:] + b"the end"
 LIBRARY = ("#!lua name={0}\n"
            "redis.register_function('{0}_get', function(keys) return redis.call('get', keys[1]) end)")
+# A list that is trimmed to its last element just before the kill. Each has a page of its own.
+TRIMMED = [b"%1500d" % n for n in range(3000)]
 # Each kind of data is written twice, under these prefixes.
 PLACES = ("table", "log")
 
@@ -56,6 +62,8 @@ def write_place(client, place, features):
         client("function", "load", LIBRARY.format(place))
     if "collections" in features:
         write_collections(client, place)
+    if "redis8" in features:
+        write_redis8(client, place)
     client("select", 5)
     client("set", f"{place}:elsewhere", "in another database")
     client("select", 0)
@@ -78,6 +86,8 @@ def write_folder(server, features):
     with server.start().wait_ready().client() as client:
         write_place(client, "table", features)
         client("setrange", "patched", 100, "in a table")
+        if "detached" in features:
+            client("rpush", "trimmed", *TRIMMED)
     if "backup" in features:
         back_up(server, "full")
     assert server.stop() == 0
@@ -93,6 +103,9 @@ def write_folder(server, features):
         client("flushdb")
         if "swapdb" in features:
             client("swapdb", 5, 6)
+        if "detached" in features:
+            client("select", 0)
+            client("ltrim", "trimmed", -1, -1)
     server.kill()
 
 
@@ -105,6 +118,7 @@ def check_files(directory, features):
     # Now and then a change is written whole: run this again.
     copies = (bytes_of("blob") + bytes_of("log")).count(LARGE[-64:])
     assert "patches" not in features or copies == 1, "the large value was not patched"
+    assert "redis8" not in features or bytes_of("log").count(LAST_ROW) == 1, "nor was the document"
 
 
 def pack(directory, archive_name):
@@ -121,7 +135,9 @@ def main(release):
         check_files(server.directory, FEATURES[release])
         pack(server.directory, release)
         if "backup" in FEATURES[release]:
-            back_up(server.start().wait_ready(), "incremental")
+            with server.start().wait_ready().client() as client:
+                assert "detached" not in FEATURES[release] or pages_of(client, "trimmed") > 1
+            back_up(server, "incremental")
             pack(server.directory + "-backup", f"{release}-backup")
 
 

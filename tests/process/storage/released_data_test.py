@@ -5,14 +5,16 @@ import os
 import subprocess
 
 from kindred import ReplyError, Server, free_port, run, run_binary, wait_until
+from large_collections import pages_of
 from released_collections import change_and_undo, check_collections, collection_keys
-from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, strings
+from released_data import FAR_MS, FEATURES, FOLDER, PATCHED, PLACES, TRIMMED, strings
+from released_redis8 import change_redis8, check_redis8, redis8_keys
 
 BACKUPS = {f"{release}-backup": has for release, has in FEATURES.items() if "backup" in has}
 
 
-def collection_places(features):
-    return PLACES if "collections" in features else ()
+def places_with(feature, features):
+    return PLACES if feature in features else ()
 
 
 def live_values():
@@ -27,9 +29,15 @@ def live_values():
 def check_keys(client, values, features):
     assert dict(zip(values, client("mget", *values))) == values
     all_keys = list(values)
-    for place in collection_places(features):
+    for place in places_with("collections", features):
         check_collections(client, place)
         all_keys += collection_keys(place)
+    for place in places_with("redis8", features):
+        check_redis8(client, place)
+        all_keys += redis8_keys(place)
+    if "detached" in features:
+        assert client("lrange", "trimmed", 0, -1) == TRIMMED[-1:]
+        all_keys.append(b"trimmed")
     assert sorted(client("keys", "*")) == sorted(all_keys)
     wait_until(lambda: client("dbsize") == len(all_keys), what="expired keys are not counted")
     assert client("mget", "deleted", "table:expired", "log:expired") == [None] * 3
@@ -61,11 +69,17 @@ def check_users(server):
 def check(server, values, features):
     with server.client() as client:
         check_keys(client, values, features)
-        libraries = PLACES if "functions" in features else ()
+        libraries = places_with("functions", features)
         assert len(client("function", "list")) == len(libraries)
         for place in libraries:
             assert client("fcall", f"{place}_get", 1, f"{place}:text") == b"some text"
     check_users(server)
+
+
+def check_last_changes(server, features):
+    with server.client() as client:
+        for place in places_with("redis8", features):
+            change_redis8(client, place)
 
 
 def unpack(directory, name):
@@ -83,11 +97,14 @@ def open_and_go_on(directory, release):
     with server.client() as client:
         assert client("append", "patched", "!") == len(PATCHED) + 1
         assert client("incr", "table:counter") == 43
-        for place in collection_places(FEATURES[release]):
+        for place in places_with("collections", FEATURES[release]):
             change_and_undo(client, place)
+        if "detached" in FEATURES[release]:
+            wait_until(lambda: pages_of(client, "trimmed") == 1, 40.0, "trimmed pages are freed")
     values.update({b"patched": PATCHED + b"!", b"table:counter": b"43"})
     assert server.stop() == 0
     check(server.start().wait_ready(), values, FEATURES[release])
+    check_last_changes(server, FEATURES[release])
     assert server.stop() == 0
 
 
@@ -108,6 +125,7 @@ def test_the_backup_of_each_release_is_restored_whole_and_can_be_continued(direc
             code, out, err = run_binary(*command)
             assert code == 0, out + err
         check(server, live_values(), features)
+        check_last_changes(server, features)
 
 
 if __name__ == "__main__":
