@@ -11,7 +11,7 @@ set(KINDRED_SIDE_BY_SIDE
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
-  released_data install package surroundings config links subcommands command_list)
+  released_data older_peers install package surroundings config links subcommands command_list)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.
@@ -21,7 +21,7 @@ set(KINDRED_LONG
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery
-  backup:*under_load*,*under_writes
+  backup:*when_nodes_die,*under_writes
   batches:*contention_is*
   clock:*nor_does_it*,*one_clock_ahead*
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
@@ -34,7 +34,7 @@ set(KINDRED_LONG
   eviction:*replicas_agree*
   exactly_once:*fifty*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
-  forgetting:*while_a_node_was_away*,*stood_still*
+  forgetting:*stood_still*
   hostile:*takes_nothing,*many_slow_readers
   http:*slow_senders*,*silent_idle*
   import:*outlasts_a_lost_majority*
@@ -57,6 +57,6 @@ set(KINDRED_LONG
   script_keyspace:*many_keys_on_three*,*many_keys_of_one_slot
   sites:*repairs_a_node*,*large_hash*,*combines_keys*,*home_site_of_three,*second_site*
   staged_copies:*restore_is_staged*,*survives_the_death*,*keeps_changing*
-  succession:*a_scrub*,*while_clients_write,*not_a_second_one,*another_node_is_away
+  succession:*a_deep_repair*,*while_clients_write,*not_a_second_one,*another_node_is_away
   tools:*looks_at_the_keys,*cli_measures,*inserts_masses,*benchmark_runs*
   unread_replies:*slow_reader*,*by_tls,*transactions_and_mget)

@@ -31,7 +31,8 @@ def test_what_was_deleted_while_a_node_was_away_stays_deleted_and_goes_when_it_i
     away, other = cluster[0], cluster[1]
     keys = [f"key:{number}" for number in range(KEYS)]
     with other.client() as client:
-        client.pipeline([("set", key, "old") for key in keys])
+        sets = [("with", "w", "all", "set", key, "old") for key in keys]
+        assert client.pipeline(sets) == ["OK"] * KEYS
         away.kill()
         cluster.wait_ready(alive=2)
         assert client.pipeline([("del", key) for key in keys]) == [1] * KEYS
@@ -42,6 +43,8 @@ def test_what_was_deleted_while_a_node_was_away_stays_deleted_and_goes_when_it_i
     assert info(other, "kindred")["oldest_floor_held_by"].endswith(f",addr=127.0.0.1:{away.port}")
     away.start()
     cluster.wait_ready()
+    with away.client() as client:
+        assert client("exists", *keys[::30]) == 0  # only some, as a read also repairs
     for server in cluster:
         wait_until(lambda: settled(server) >= KEYS, 60.0, "all is gone from this node")
     assert "Tombstones" not in status(other)

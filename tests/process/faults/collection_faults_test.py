@@ -136,6 +136,27 @@ def test_queues_and_a_hash_survive_the_death_of_each_node_and_of_all(directory):
         workers.check(server)
 
 
+def test_collections_of_each_type_survive_the_death_of_all_nodes_at_once(directory):
+    cluster = Cluster(directory, 3, OPTIONS).start()
+    with Workers(cluster) as workers:
+        workers.work()
+        with cluster[0].client(timeout=40.0) as client:
+            for kind in TYPES:
+                fill(client, kind, f"whole {kind}", 200)
+                assert pages_of(client, f"whole {kind}") > 1
+        for server in cluster:
+            server.process.kill()
+        for server in cluster:
+            server.process.wait()
+        cluster.restart()
+        workers.work()
+    for server in cluster:
+        workers.check(server)
+        with server.client(timeout=40.0) as client:
+            for kind in TYPES:
+                assert is_whole(client, kind, f"whole {kind}", 200), (server.port, kind)
+
+
 def test_blocking_pops_lose_no_job_when_the_primary_dies(directory):
     cluster = Cluster(directory, 3, OPTIONS).start()
     with cluster[0].client(timeout=40.0) as client:

@@ -61,6 +61,14 @@ class FreshKeys(TimedClients):
                 allowed.add(value)
 
 
+class FewFreshKeys(FreshKeys):
+    """Leaves the cores time for other work."""
+
+    def step(self, client, number):
+        super().step(client, number)
+        self.stopping.wait(0.1)
+
+
 def in_portions(keys):
     return [keys[first:first + PORTION] for first in range(0, len(keys), PORTION)]
 
@@ -117,12 +125,12 @@ class Outcome:
         check_time(self.agreement_seconds, AGREEMENT_SECONDS, "the agreement of all replicas")
 
 
-def suffer(cluster, fault):
+def suffer(cluster, fault, clients=FreshKeys):
     """Runs the load at the first three nodes until `fault(cluster)` is over. That returns the nodes
     that are members and alive then."""
     for one, other in zip(cluster[:2], cluster[2:]):
         cluster.delay(one, other, LAG_SECONDS)
-    with FreshKeys(cluster[:3]) as load:
+    with clients(cluster[:3]) as load:
         before = load.watch(1.0)
         servers = fault(cluster)
         during = (before[1], time.monotonic())
@@ -180,6 +188,14 @@ def test_replicas_agree_after_a_leave(directory):
 def test_replicas_agree_after_a_join(directory):
     with RelayedCluster(directory, 3) as cluster:
         suffer(cluster, join).check()
+
+
+def test_replicas_agree_after_a_join_under_a_light_load(directory):
+    with RelayedCluster(directory, 3, ("--vnodes", 16)) as cluster:
+        outcome = suffer(cluster, join, FewFreshKeys)
+        assert any(cluster[3].port in ports and outcome.load.allowed[key] == {VALUE}
+                   for key, ports in outcome.owners.items()), "the new node has no key to compare"
+        outcome.check()
 
 
 def test_replicas_agree_after_a_partition_has_healed(directory):

@@ -96,23 +96,26 @@ class Bank(threading.Thread):
                 self.acknowledged.append(job)
 
 
-def test_backups_under_load_hold_whole_transactions_also_when_nodes_die(directory):
+def check_backups_under_load(directory, *backups):
+    """Each of `backups` is the number of the node to ask, and whether the third dies meanwhile."""
     cluster = cluster_in(directory, "a", 3)
     fill_strings(cluster[0], 5000)
     banks = [Bank(cluster[i % 2], f"bank{i}") for i in range(4)]
     wait_until(lambda: all(len(bank.acknowledged) > 30 for bank in banks), 60)
     promised = []
-    for asked, is_killed in ((0, False), (1, False), (2, False), (0, True), (2, True)):
+    for asked, is_killed in backups:
         promised.append({job for bank in banks for job in list(bank.acknowledged)})
+        command = ("backup", address(cluster[asked]), f"{directory}/b", "--rate", "250kb")
         if not is_killed:
-            succeeds("backup", address(cluster[asked]), f"{directory}/b")
+            succeeds(*command)
             continue
-        backup = started("backup", address(cluster[asked]), f"{directory}/b", "--rate", "250kb")
+        backup = started(*command)
         cluster[2].kill()
         output = backup.communicate(timeout=120)[0]
         assert backup.returncode == 0 and ("starting again" in output) == (asked == 2), output
         cluster[2].start()
         cluster.wait_ready()
+    assert len(promised[1]) > len(promised[0]) + len(banks), "no load during the full backup"
     for bank in banks:
         assert bank.is_alive()
         bank.goes_on = False
@@ -128,6 +131,14 @@ def test_backups_under_load_hold_whole_transactions_also_when_nodes_die(director
             assert acknowledged <= set(jobs)
             assert len(client("keys", "key:*")) == 5000
             client("flushall")
+
+
+def test_a_full_and_an_incremental_backup_under_load_hold_whole_transactions(directory):
+    check_backups_under_load(directory, (0, False), (2, False))
+
+
+def test_backups_under_load_hold_whole_transactions_also_when_nodes_die(directory):
+    check_backups_under_load(directory, (0, False), (1, False), (2, False), (0, True), (2, True))
 
 
 def test_an_increment_holds_only_the_changes_and_damage_is_found(directory):

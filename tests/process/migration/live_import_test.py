@@ -37,20 +37,38 @@ def test_verify_names_each_difference_and_changes_nothing(directory):
     assert run_all(node, ("lindex", "queue", -1)) == b"y"
 
 
+def break_links(running, source, target):
+    """The source takes a write while its link is cut. Then the target's replies are lost."""
+    source.cut()
+    running.wait_for("trying again")
+    run_all(source.server, ("incr", "while cut"))
+    source.heal()
+    running.wait_for("resumed")
+
+    target.lose = lambda reply: b"\r\n+OK\r\n+OK\r\n:" in reply  # that of an EXEC
+    wait_until(lambda: target.lost >= 3, 60)
+    target.lose = None
+
+
+def test_no_write_is_lost_or_repeated_when_either_link_breaks(directory):
+    redis, node = start_redis(directory), start_node(directory)
+    fill(redis)
+    with Link(redis) as source, Link(node) as target:
+        with writing(redis):
+            running = Import(directory, source, target, "--follow").wait_for("following")
+            break_links(running, source, target)
+        running.switch_over()
+    assert full_copies(redis) == 1
+    assert_equal(directory, node, redis)
+
+
 def test_no_write_is_lost_or_repeated_whatever_breaks(directory):
     redis, cluster = start_redis(directory), Cluster(directory).start()
     fill(redis)
     with Link(redis) as source, Link(cluster[0]) as target:
         with writing(redis):
             running = Import(directory, source, target, "--follow").wait_for("lag ")
-            source.cut()
-            running.wait_for("trying again")
-            source.heal()
-            running.wait_for("resumed")
-
-            target.lose = lambda reply: b"\r\n+OK\r\n+OK\r\n:" in reply  # that of an EXEC
-            wait_until(lambda: target.lost >= 3, 60)
-            target.lose = None
+            break_links(running, source, target)
 
             errors = info(cluster[0], "stats")["total_error_replies"]
             for node in cluster[1:]:

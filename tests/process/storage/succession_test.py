@@ -100,12 +100,15 @@ def test_a_damaged_log_is_healed_at_the_start_but_not_a_second_one(directory):
 
 def test_a_scrub_finds_damage_that_nobody_reads(directory):
     cluster = filled(directory, "--vnodes", 16)
-    code, output, _ = run_binary("repair", f"127.0.0.1:{cluster[0].port}", "--deep")
-    assert code == 0 and "no damage" in output and "none differed" in output, output
-
     path = damage_file(cluster[1], "*.sst")
     cluster[1].start("--scrub-interval", "4")
     wait_healed(cluster, cluster[1], path)
+
+
+def test_a_deep_repair_reports_damage_only_where_there_is_some(directory):
+    cluster = filled(directory, "--vnodes", 16)
+    code, output, _ = run_binary("repair", f"127.0.0.1:{cluster[0].port}", "--deep")
+    assert code == 0 and "no damage" in output and "none differed" in output, output
 
     path = damage_file(cluster[2], "*.blob")
     cluster[2].start()
