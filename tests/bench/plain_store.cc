@@ -2,8 +2,8 @@
 // nothing else. What Kindred is measured against where there is more data than memory (compare.py).
 //
 // To compare like with like it has Kindred's settings for RocksDB (compression, filters, the log),
-// as many libuv loops, and one thread that writes all that is queued as one group, with one sync.
-// `cache-bytes` is dealt out as there, but that the part for records at hand goes to blocks, too.
+// as many libuv loops, and one thread that writes all that is queued as one commit, with one sync.
+// `cache-bytes` is dealt out as there, but that the record cache's memory goes to blocks, too.
 // A SET is answered when it is synced. A GET looks its key up where its bytes arrived, and finds
 // what was written by then. It ends with its process.
 #include <netinet/in.h>
@@ -56,14 +56,14 @@ struct Client {
 };
 using ClientPtr = std::shared_ptr<Client>;
 
-// What one turn of a loop wants written, and who waits for it.
+// What one turn of a loop wants written, and the clients that wait for it.
 struct Turn {
   Loop* loop = nullptr;
   std::vector<std::pair<std::string, std::string>> sets;
   std::vector<ClientPtr> clients;
 };
 
-// Writes what is queued, as one group; while one sync runs the next group gathers.
+// Writes what is queued, as one commit; while one sync runs the next commit gathers.
 class Writer {
  public:
   explicit Writer(rocksdb::DB& db) : db_(db), thread_([this] { Run(); }) {}

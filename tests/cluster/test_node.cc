@@ -96,10 +96,10 @@ uint64_t TestNode::Submit(const Request& request, uint64_t now_ms, Done done) {
   return submitted.id;
 }
 
-void TestNode::SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done) {
+void TestNode::SubmitCompound(const CompoundRequest& request, uint64_t now_ms, Done done) {
   Arrive();
   std::string reply;
-  const Submitted submitted = node_->SubmitGroup(request, &reply, now_ms);
+  const Submitted submitted = node_->SubmitCompound(request, &reply, now_ms);
   OnSubmitted(submitted, std::move(reply), std::move(done), now_ms);
 }
 
@@ -113,7 +113,7 @@ void TestNode::ChangeUsers(std::function<std::string(const std::string&)> edit, 
                            uint64_t timeout_ms, Done done) {
   Arrive();
   RosterChange change;
-  change.edit = [edit = std::move(edit)](RosterParts* parts, ReplyWriter& reply) {
+  change.edit = [edit = std::move(edit)](RosterSections* parts, ReplyWriter& reply) {
     reply.Bulk(parts->users);
     parts->users = edit(parts->users);
     return true;

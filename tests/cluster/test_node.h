@@ -66,7 +66,7 @@ class TestNode {
   // `done` gets the reply when it may leave; never, if the node crashes before. Returns the
   // request's id, if it is in flight.
   uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
-  void SubmitGroup(const GroupRequest& request, uint64_t now_ms, Done done);
+  void SubmitCompound(const CompoundRequest& request, uint64_t now_ms, Done done);
   // For a client that calls the node itself, in `act`. It has to Expect what stays in flight.
   void Serve(const std::function<void()>& act, uint64_t now_ms);
   void Expect(uint64_t request, Done done) { done_[request] = std::move(done); }

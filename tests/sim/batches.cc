@@ -68,8 +68,8 @@ void Batches::Watch(size_t node, const std::string& key) {
     if (outcome != OpOutcome::kDone || !RecordOfReply(reply, &seen)) return;
     world_.After(world_.random().Below(5000), [this, node, key, seen] { Exec(node, key, seen); });
   };
-  world_.CommandGroup(node, {{"_record", key}}, Consistency(), timeout_ms_,
-                      calls_.Hear(node, exec));
+  world_.CompoundCommand(node, {{"_record", key}}, Consistency(), timeout_ms_,
+                         calls_.Hear(node, exec));
 }
 
 void Batches::Exec(size_t node, const std::string& key, const Record& seen) {
@@ -86,9 +86,9 @@ void Batches::Exec(size_t node, const std::string& key, const Record& seen) {
     }
   };
   const std::string next = std::to_string(std::stoll(value) + 1), name = world_.NameOf(key);
-  world_.CommandGroup(node, {{"get", "mw{t}b"}, {"set", is_counter ? key : "mw{t}c", next}},
-                      Consistency(), timeout_ms_, calls_.Hear(node, check),
-                      {{name, 0, WatchedState::Of(seen, 0)}});
+  world_.CompoundCommand(node, {{"get", "mw{t}b"}, {"set", is_counter ? key : "mw{t}c", next}},
+                         Consistency(), timeout_ms_, calls_.Hear(node, check),
+                         {{name, 0, WatchedState::Of(seen, 0)}});
 }
 
 }  // namespace kindred

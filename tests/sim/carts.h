@@ -1,6 +1,6 @@
-// Clients of two shopping carts, the set hcs and the hash hch, who often write with W ONE, and take
-// stand-ins. Each item is added once. In the end a cart has every item that was acknowledged and
-// that nobody has tried to remove, and none that was refused or removed.
+// Clients of two shopping carts, the set hcs and the hash hch, which often write with W ONE, and
+// take stand-ins. Each item is added once. In the end a cart has every item that was acknowledged
+// and that nobody has tried to remove, and none that was refused or removed.
 #ifndef KINDRED_TESTS_SIM_CARTS_H_
 #define KINDRED_TESTS_SIM_CARTS_H_
 

@@ -50,8 +50,8 @@ Cost CostOf(World& world, const std::string& name, int seconds) {
       const std::string key = "key:" + std::to_string(100'000 + i), value(100, 'v');
       const size_t node = i % world.size();
       if (name == "MULTI")
-        return world.CommandGroup(node, {{"set", key, value}, {"set", key + "b", value}}, {}, 1000,
-                                  count);
+        return world.CompoundCommand(node, {{"set", key, value}, {"set", key + "b", value}}, {},
+                                     1000, count);
       std::vector<std::string> args = {name, name == "INCR" ? key + "n" : key};
       if (name == "SET") args.push_back(value);
       world.Command(node, args, {}, 1000, count);

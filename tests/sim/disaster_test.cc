@@ -440,7 +440,7 @@ class RandomOperator {
     } else if (what == 1) {
       tell("recover");
       const auto lost = UnreachedMembers(op_.view(at));
-      // Who was only down may have served clients, and be the one that the runbook keeps.
+      // A node that was only down may have served clients, and be the one that the runbook keeps.
       has_lost_disks_ = has_lost_disks_ || 2 * lost.size() >= op_.view(at).members().size();
       for (uint32_t vnode : LossOfRecovery(op_.view(at).topology(), lost).at_risk)
         op_.at_risk.insert(vnode);

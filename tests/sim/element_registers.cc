@@ -94,14 +94,14 @@ void ElementRegisters::ReadAll(size_t node, bool is_hash, bool deletes) {
   if (!is_hash) read = {"zrange", key, "0", "-1", "withscores"};
   if (!deletes)
     return world_.Command(node, read, Consistency(), timeout_ms_, calls_.Hear(node, note));
-  world_.CommandGroup(node, {read, {"del", key}}, Consistency(), timeout_ms_,
-                      calls_.Hear(node, note));
+  world_.CompoundCommand(node, {read, {"del", key}}, Consistency(), timeout_ms_,
+                         calls_.Hear(node, note));
 }
 
 void ElementRegisters::Copy(size_t node, bool is_hash) {
   const std::string key = KeyOfRegisters(is_hash);
-  world_.CommandGroup(node, {{"rename", key, "kt{t}"}, {"rename", "kt{t}", key}}, Consistency(),
-                      timeout_ms_, calls_.Hear(node, [](OpOutcome, const ReplyNode&) {}));
+  world_.CompoundCommand(node, {{"rename", key, "kt{t}"}, {"rename", "kt{t}", key}}, Consistency(),
+                         timeout_ms_, calls_.Hear(node, [](OpOutcome, const ReplyNode&) {}));
 }
 
 }  // namespace kindred

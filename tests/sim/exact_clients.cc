@@ -58,8 +58,8 @@ void ExactClients::Send(uint32_t client, const TestNode::Done& done) {
       return send({"eval", "redis.call('incr', KEYS[1]) return redis.call('incr', ARGV[1])", "1",
                    Count(tag + "a"), Count(tag + "b")});
     default:
-      world_.CommandGroup(node, {{"incr", Count("x")}, {"incr", Count("y")}}, {}, kExactTimeoutMs,
-                          done);
+      world_.CompoundCommand(node, {{"incr", Count("x")}, {"incr", Count("y")}}, {},
+                             kExactTimeoutMs, done);
   }
 }
 

@@ -62,7 +62,7 @@ class ExpiringKeys {
     for (size_t node = 0; node < world_.size(); ++node) {
       if (!world_.node(node).up()) continue;
       Shared& shared = world_.node(node).shared();
-      shared.channels().Wish(~kWantsChanges, EventBit('E') | EventBit('x'));
+      shared.channels().SetInterests(~kWantsChanges, EventBit('E') | EventBit('x'));
       for (size_t listener = 0; listener < heard_.size(); ++listener) {
         if (listener == node || !world_.node(listener).up()) continue;
         Audience news{.life = world_.node(listener).shared().changes().life()};

@@ -28,7 +28,7 @@ class GossipWorld {
 
   // Each node has its rounds at moments of its own.
   void Run(uint64_t ms) {
-    for (const uint64_t end_ms = now_ms_ + ms; now_ms_ < end_ms; now_ms_ += kStepMs) {
+    for (const uint64_t end_ms = now_ms_ + ms; now_ms_ < end_ms; now_ms_ += kTickMs) {
       for (size_t i = 0; i < nodes_.size(); ++i) {
         if (now_ms_ < next_ms_[i]) continue;
         next_ms_[i] += Gossip::kRoundMs;
@@ -49,7 +49,7 @@ class GossipWorld {
   }
 
  private:
-  static constexpr uint64_t kStepMs = 20;
+  static constexpr uint64_t kTickMs = 20;
 
   const Gossip::Known& Of(const Gossip& gossip, size_t node) const {
     return gossip.nodes().at(members_[node]);

@@ -99,8 +99,8 @@ void JobQueue::Audit(size_t node) {
     for (const ReplyNode& token : lists.items.at(0).items) queued_.insert(token.text);
     for (const ReplyNode& token : lists.items.at(1).items) moved_.insert(token.text);
   };
-  world_.CommandGroup(node, {{"lrange", "kq{t}", "0", "-1"}, {"lrange", "kd{t}", "0", "-1"}},
-                      Consistency(), timeout_ms_, calls_.Hear(node, note));
+  world_.CompoundCommand(node, {{"lrange", "kq{t}", "0", "-1"}, {"lrange", "kd{t}", "0", "-1"}},
+                         Consistency(), timeout_ms_, calls_.Hear(node, note));
 }
 
 void JobQueue::Check() {

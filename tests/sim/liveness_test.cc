@@ -197,7 +197,7 @@ bool SeesABrokenLinkWithin(World& world, uint64_t us) {
 
 bool AClockBreaksALink(uint64_t seed, const Rules& rules) {
   World world(seed, ThreeServers(rules));
-  // After a restart its heartbeats are out of step with those of the others.
+  // After a restart its heartbeats are out of phase with those of the others.
   world.RunUntil(kSecondUs);
   world.RestartInOrder(1, world.random().Below(kSecondUs));
   world.RunUntil(world.now_us() + 3 * kSecondUs);

@@ -39,7 +39,8 @@ void Locks::Run(size_t node) {
                  });
 }
 
-// Whoever came later, and was answered while it held, has found another in its place, or nobody.
+// A client that came later, and was answered while it held, has found another in its place, or
+// nobody.
 bool Locks::EndedEarly(const Op& taken, const Op& later) {
   return later.start_us > taken.end_us && later.token != taken.token &&
          later.end_us + kToleranceUs < taken.start_us + kHeldMs * 1000;

@@ -1,6 +1,6 @@
-// Clients that take locks which end by themselves (SET NX PX), and look who has one. A lock holds
-// for as long as it was asked for, whatever the nodes' clocks say, and nobody is told of one that
-// has ended.
+// Clients that take locks which end by themselves (SET NX PX), and look which client has one. A
+// lock holds for as long as it was asked for, whatever the nodes' clocks say, and nobody is told of
+// one that has ended.
 #ifndef KINDRED_TESTS_SIM_LOCKS_H_
 #define KINDRED_TESTS_SIM_LOCKS_H_
 

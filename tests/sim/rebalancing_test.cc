@@ -42,11 +42,11 @@ class CountingClient {
   }
 
   void Transact() {
-    world_.CommandGroup(node_, {{"incr", key_ + "a"}, {"incr", key_ + "b"}}, {},
-                        kRebalancingTimeoutMs, [this](const std::string& reply) {
-                          Expect(reply, "*2\r\n" + count_ + count_);
-                          world_.After(1, [this] { Begin(); });
-                        });
+    world_.CompoundCommand(node_, {{"incr", key_ + "a"}, {"incr", key_ + "b"}}, {},
+                           kRebalancingTimeoutMs, [this](const std::string& reply) {
+                             Expect(reply, "*2\r\n" + count_ + count_);
+                             world_.After(1, [this] { Begin(); });
+                           });
   }
 
   void Expect(const std::string& reply, const std::string& right) {

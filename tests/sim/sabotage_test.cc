@@ -37,8 +37,9 @@ TEST_P(Sabotage, IsCaught) {
 // it in undecided_groups_test.cc. AskDecided is none, as a decision goes too late to be missed: see
 // GroupsThatNameADecision there. HintsUntilAck and HintsForAll are none either, as several
 // stand-ins keep each write: see stand_ins_test.cc. Nor is CleanFirst, as vnodes come back to a
-// node too rarely: see moving_test.cc. DiscoverFresh, ComputeFromDecided and DoubtEndsStep need
-// rare timings: batch_test.cc and vnode_step_test.cc tell their stories with and without them.
+// node too rarely: see moving_test.cc. DiscoverFresh, ComputeFromDecided and DoubtInvalidates need
+// rare timings: batch_test.cc and vnode_generation_test.cc tell their stories with and without
+// them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 // The rules of range streams have their stories in range_stream_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
@@ -46,40 +47,39 @@ TEST_P(Sabotage, IsCaught) {
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
-    testing::Values(Variant{"AckAfterSync", false, 2000},
-                    Variant{"NewActorAfterCrash", false, 4000}, Variant{"Grants", true, 4000},
-                    Variant{"QuorumBase", true, 4000}, Variant{"NoticeBrokenGrant", true, 8000},
-                    Variant{"Guard", true, 8000}, Variant{"OwnCopyLast", true, 2000},
-                    Variant{"LinksOnce", false, 8000}, Variant{"ConfirmUndecided", false, 4000},
-                    Variant{"SpreadDecidedOnly", false, 4000}, Variant{"WholeGroups", false, 2000},
-                    Variant{"ConcludeGroups", false, 2000}, Variant{"KeepUnchanged", false, 500},
-                    Variant{"HeedDecision", false, 1000}, Variant{"DropBeforeAsked", false, 4000},
-                    Variant{"AskDecisions", false, 2000}, Variant{"KeepDecisions", false, 4000},
-                    Variant{"LookTwice", false, 2000}, Variant{"RunOnce", false, 1000},
-                    Variant{"SlotsInOrder", false, 500}, Variant{"HandOverLast", false, 500},
-                    Variant{"PipelineBarriers", false, 500}, Variant{"StepUnderGrant", false, 1000},
-                    Variant{"HeedChanges", false, 1000}, Variant{"HeedClosed", false, 4000},
-                    Variant{"LeasesEnd", false, 1000}, Variant{"LeaseFromAsking", false, 4000},
-                    Variant{"LeasesHoldWrites", false, 2000},
-                    Variant{"LeasesHoldGrants", true, 8000},
-                    Variant{"LeasesHoldStarts", false, 8000},
-                    Variant{"MendDifferences", false, 100}, Variant{"SettleWithAll", false, 500},
-                    Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
-                    Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
-                    Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
-                    Variant{"EqualRoots", true, 2000}, Variant{"TellLeased", false, 2000},
-                    Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100},
-                    Variant{"BatchInOrder", false, 500}, Variant{"BatchWatches", false, 500},
-                    Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},
-                    Variant{"MarkReads", true, 2000}, Variant{"StepByRoots", false, 2000},
-                    Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000},
-                    Variant{"RestoreParts", false, 2000}, Variant{"CheckPages", false, 2000},
-                    Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
-                    Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
-                    Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
-                    Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
-                    Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
-                    Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500}),
+    testing::Values(
+        Variant{"AckAfterSync", false, 2000}, Variant{"NewActorAfterCrash", false, 4000},
+        Variant{"Grants", true, 4000}, Variant{"QuorumBase", true, 4000},
+        Variant{"NoticeBrokenGrant", true, 8000}, Variant{"Guard", true, 8000},
+        Variant{"OwnCopyLast", true, 2000}, Variant{"LinksOnce", false, 8000},
+        Variant{"ConfirmUndecided", false, 4000}, Variant{"SpreadDecidedOnly", false, 4000},
+        Variant{"WholeGroups", false, 2000}, Variant{"ConcludeGroups", false, 2000},
+        Variant{"KeepUnchanged", false, 500}, Variant{"HeedDecision", false, 1000},
+        Variant{"DropBeforeAsked", false, 4000}, Variant{"AskDecisions", false, 2000},
+        Variant{"KeepDecisions", false, 4000}, Variant{"LookTwice", false, 2000},
+        Variant{"RunOnce", false, 1000}, Variant{"SlotsInOrder", false, 500},
+        Variant{"HandOverLast", false, 500}, Variant{"PipelineBarriers", false, 500},
+        Variant{"ValidateGranted", false, 1000}, Variant{"HeedChanges", false, 1000},
+        Variant{"HeedClosed", false, 4000}, Variant{"LeasesEnd", false, 1000},
+        Variant{"LeaseFromAsking", false, 4000}, Variant{"LeasesHoldWrites", false, 2000},
+        Variant{"LeasesHoldGrants", true, 8000}, Variant{"LeasesHoldStarts", false, 8000},
+        Variant{"MendDifferences", false, 100}, Variant{"SettleWithAll", false, 500},
+        Variant{"FillFirst", false, 2000}, Variant{"WidenScripts", false, 100},
+        Variant{"HintsHoldFloors", false, 500}, Variant{"FillMoved", false, 1000},
+        Variant{"HoldDisplaced", false, 1000}, Variant{"StreamsInOrder", false, 100},
+        Variant{"EqualRoots", true, 2000}, Variant{"TellLeased", false, 2000},
+        Variant{"RosterByMajority", false, 100}, Variant{"RosterToldFirst", false, 100},
+        Variant{"BatchInOrder", false, 500}, Variant{"BatchWatches", false, 500},
+        Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},
+        Variant{"MarkReads", true, 2000}, Variant{"ValidateByRoots", false, 2000},
+        Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000},
+        Variant{"RestoreDeltas", false, 2000}, Variant{"CheckPages", false, 2000},
+        Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
+        Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
+        Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
+        Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
+        Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
+        Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -30,7 +30,7 @@ void SiblingsCheck::OnMessage(const Message& message) {
     for (const Guarded& write : writes->writes) OnMessage(write);
   } else if (const auto* guarded = message.GetIf<Guarded>()) {
     for (const Guarded::Item& item : guarded->items) {
-      if (item.change.what != Change::What::kPart && !item.is_marker()) {
+      if (item.change.what != Change::What::kDelta && !item.is_marker()) {
         OnVersion(VersionOf(item.dot, item.change, item.guarded, item.renamed, item.written));
       }
       for (const Version& version : item.kept) OnVersion(version);

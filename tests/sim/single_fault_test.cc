@@ -29,7 +29,7 @@ WorldOptions HealthyServers(size_t nodes, const Rules& rules) {
   return options;
 }
 
-// A third of a second of work for each hundred messages.
+// A third of a second of CPU time for each hundred messages.
 void SlowDown(World& world) {
   world.set_message_us(3000);
   for (int i = 0; i < 150; ++i)
@@ -90,7 +90,7 @@ TEST(NoMajority, IsReportedAfterOneTimeout) {
     for (const std::string key : {"a", "b", "c", "d"}) {
       world.Command(0, {"incr", key}, {}, 1000, count);
       world.Command(0, {"get", key}, {}, 1000, count);
-      world.CommandGroup(0, {{"incr", key + "1"}, {"incr", key + "2"}}, {}, 1000, count);
+      world.CompoundCommand(0, {{"incr", key + "1"}, {"incr", key + "2"}}, {}, 1000, count);
     }
     world.RunUntil(world.now_us() + 1'050'000);
     EXPECT_EQ(errors, 12u) << seed;

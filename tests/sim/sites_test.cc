@@ -49,8 +49,8 @@ class Sites : public testing::TestWithParam<uint64_t> {
     Consistency local;
     local.read = local.write = Level::LocalQuorum();
     auto reply = std::make_shared<std::string>();
-    world_->CommandGroup(node, std::move(commands), local, 1000,
-                         [reply](const std::string& text) { *reply = text; });
+    world_->CompoundCommand(node, std::move(commands), local, 1000,
+                            [reply](const std::string& text) { *reply = text; });
     return reply;
   }
   std::string Await(const std::shared_ptr<std::string>& reply) {
@@ -209,7 +209,7 @@ class Sites : public testing::TestWithParam<uint64_t> {
 TEST_P(Sites, BothSidesOfACutGoOnAndAgreeAfterwards) {
   Start(2, 6, 6);
   Words keys;
-  const auto work = [&](uint64_t us) {
+  const auto run_clients = [&](uint64_t us) {
     for (const uint64_t until_us = world_->now_us() + us; world_->now_us() < until_us;) {
       const size_t node = keys.size() % 6;
       keys.push_back("k" + std::to_string(keys.size()));
@@ -217,15 +217,15 @@ TEST_P(Sites, BothSidesOfACutGoOnAndAgreeAfterwards) {
       ASSERT_EQ(Local((node + 2) % 6, {"get", keys.back()}), Bulk("v"));
     }
   };
-  work(kOneSecondUs);
+  run_clients(kOneSecondUs);
   world_->SetSiteFault(0, {.drops = true});
-  work(60 * kOneSecondUs);
+  run_clients(60 * kOneSecondUs);
   for (size_t node : {0, 1}) {
     Local(node, {"set", "both", "from" + std::to_string(node)});
     Local(node, {"sadd", "cart", "from" + std::to_string(node)});
   }
   world_->SetSiteFault(0, {});
-  work(2 * kOneSecondUs);
+  run_clients(2 * kOneSecondUs);
   Pass(8 * kOneSecondUs);
   keys.insert(keys.end(), {"both", "cart"});
   for (const std::string& key : keys) {

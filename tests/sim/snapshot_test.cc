@@ -110,13 +110,13 @@ class SnapshotStory {
     const std::string id = "the transfer number " + std::to_string(payments_.size());
     const Payment& payment =
         payments_[id] = {Name("a", random.Below(kAccounts)), Name("a", random.Below(kAccounts))};
-    world_.CommandGroup(node,
-                        {{"decr", payment.from},
-                         {"incr", payment.to},
-                         {"rpush", Name("j", random.Below(kJournals)), id}},
-                        Consistency(), 300, [this, id](const std::string& reply) {
-                          if (reply.starts_with("*3")) acknowledged_.insert(id);
-                        });
+    world_.CompoundCommand(node,
+                           {{"decr", payment.from},
+                            {"incr", payment.to},
+                            {"rpush", Name("j", random.Below(kJournals)), id}},
+                           Consistency(), 300, [this, id](const std::string& reply) {
+                             if (reply.starts_with("*3")) acknowledged_.insert(id);
+                           });
   }
 
   void WriteOnce(size_t node) {

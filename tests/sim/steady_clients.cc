@@ -63,7 +63,7 @@ void SteadyClients::Send(size_t index) {
   auto commands = NextCommands(client);
   commands.size() == 1
       ? static_cast<void>(world_.Command(client.node, commands[0], {}, kSteadyTimeoutMs, done))
-      : world_.CommandGroup(client.node, commands, {}, kSteadyTimeoutMs, done);
+      : world_.CompoundCommand(client.node, commands, {}, kSteadyTimeoutMs, done);
 }
 
 void SteadyClients::OnReply(size_t index, const std::string& reply) {

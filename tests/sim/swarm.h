@@ -1,6 +1,6 @@
 // What a world may have beside the usual faults, by name. In a swarm (Groce and others, "Swarm
-// Testing", 2012) each seed draws it, so that faults and work meet which no list of options brings
-// together.
+// Testing", 2012) each seed draws it, so that faults and workloads meet which no list of options
+// brings together.
 #ifndef KINDRED_TESTS_SIM_SWARM_H_
 #define KINDRED_TESTS_SIM_SWARM_H_
 

@@ -82,7 +82,7 @@ void Transactions::Issue(size_t node, std::vector<std::vector<std::string>> comm
   if (one) {
     world_.Command(node, std::move(commands[0]), consistency, timeout_ms_, done);
   } else {
-    world_.CommandGroup(node, commands, consistency, timeout_ms_, done);
+    world_.CompoundCommand(node, commands, consistency, timeout_ms_, done);
   }
 }
 

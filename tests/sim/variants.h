@@ -59,7 +59,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"HandOverLast", &Rules::hand_over_last},
     {"PipelineBarriers", &Rules::pipeline_barriers},
     {"TellLeased", &Rules::tell_leased},
-    {"StepUnderGrant", &Rules::step_under_grant},
+    {"ValidateGranted", &Rules::validate_granted},
     {"HeedChanges", &Rules::heed_changes},
     {"HeedClosed", &Rules::heed_closed},
     {"LeasesEnd", &Rules::leases_end},
@@ -92,11 +92,11 @@ inline constexpr RuleName kRuleNames[] = {
     {"MarkReads", &Rules::mark_reads},
     {"MarkKnownOnly", &Rules::mark_known_only},
     {"ComputeFromDecided", &Rules::compute_from_decided},
-    {"StepByRoots", &Rules::step_by_roots},
-    {"DoubtEndsStep", &Rules::doubt_ends_step},
+    {"ValidateByRoots", &Rules::validate_by_roots},
+    {"DoubtInvalidates", &Rules::doubt_invalidates},
     {"QueueInOrder", &Rules::queue_in_order},
     {"AckOnlyTaken", &Rules::ack_only_taken},
-    {"RestoreParts", &Rules::restore_parts},
+    {"RestoreDeltas", &Rules::restore_deltas},
     {"CheckPages", &Rules::check_pages},
     {"VoidMissedPages", &Rules::void_missed_pages},
     {"FlushTrees", &Rules::flush_trees},
@@ -162,8 +162,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (!all.queue_in_order)
       options->batches = options->groups = options->slots = options->calm = true;
     const Rules& rules = options->rules;
-    const bool of_vnodes = !rules.step_by_roots || !rules.doubt_ends_step;
-    options->leases = of_vnodes || !rules.step_under_grant || !rules.heed_changes ||
+    const bool of_vnodes = !rules.validate_by_roots || !rules.doubt_invalidates;
+    options->leases = of_vnodes || !rules.validate_granted || !rules.heed_changes ||
                       !rules.heed_closed || !rules.leases_end || !rules.lease_from_asking ||
                       !rules.leases_hold_writes || !rules.leases_hold_grants ||
                       !rules.leases_hold_starts;
@@ -187,9 +187,10 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
         !rules.stream_merges)
       options->lost_disks = options->moves = options->healing = options->settling = true;
     options->clocks = !rules.share_time && !granters_only;
-    options->collections = !rules.restore_parts || !rules.check_pages || !rules.void_missed_pages ||
-                           !rules.flush_trees || !rules.confirm_owners || !rules.merge_edits ||
-                           !rules.stand_in_actors || !rules.heed_anchors || !rules.watch_sources;
+    options->collections = !rules.restore_deltas || !rules.check_pages ||
+                           !rules.void_missed_pages || !rules.flush_trees ||
+                           !rules.confirm_owners || !rules.merge_edits || !rules.stand_in_actors ||
+                           !rules.heed_anchors || !rules.watch_sources;
     if (!rules.prune_sources)
       options->collections = options->long_commands = options->healing = true;
     options->stand_ins = options->stand_ins || !rules.stand_in_actors;

@@ -289,8 +289,8 @@ GroupsCheck::Kind Workload::DrawGroup() {
 void Workload::IssueGroup(uint32_t client, size_t node, GroupsCheck::Kind kind) {
   const uint64_t id = ++last_call_;
   open_[id] = {0, 0, node, false, "g", false, 0, groups_.OnBegin(kind, world_.now_us())};
-  world_.CommandGroup(node, GroupsCheck::CommandsOf(kind, world_.random().Chance(0.5)), Plain(),
-                      kTimeoutMs, [this, id](const std::string& r) { OnReply(id, r); });
+  world_.CompoundCommand(node, GroupsCheck::CommandsOf(kind, world_.random().Chance(0.5)), Plain(),
+                         kTimeoutMs, [this, id](const std::string& r) { OnReply(id, r); });
   if (client != UINT32_MAX) Later(client);
 }
 

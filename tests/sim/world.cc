@@ -152,7 +152,7 @@ World::World(uint64_t seed, const WorldOptions& options)
     settings.reap_every_ms = 200;
     settings.unstaged_pages_max = OneOf<size_t>(pages, {1, 8, 1000});
     if (options.long_commands) {
-      settings.loop_steps_max = OneOf<uint64_t>(pages, {30, 150, 1000});
+      settings.loop_fuel_max = OneOf<uint64_t>(pages, {30, 150, 1000});
       settings.pruned_pages_max = OneOf<size_t>(pages, {2, 5});
     }
   }
@@ -464,7 +464,7 @@ void World::PauseNode(size_t index, uint64_t for_us) {
   Trace("pause " + std::to_string(index));
   paused_until_us_[index] = std::max(paused_until_us_[index], now_us_ + for_us);
   WhenRunning(index, [this, index, before_ms = NowMs(index)] {
-    nodes_[index]->shared().patience().OnTurn(before_ms, NowMs(index));
+    nodes_[index]->shared().timeout_extension().OnTurn(before_ms, NowMs(index));
   });
 }
 

@@ -204,10 +204,10 @@ class World {
   std::string NameOf(std::string key) const;
 
   // Several commands as one; more than one of them are a MULTI.
-  void CommandGroup(size_t index, std::vector<std::vector<std::string>> commands,
-                    const Consistency& consistency, uint64_t timeout_ms,
-                    std::function<void(const std::string& reply)> done,
-                    std::vector<GroupRequest::Watch> watches = {});
+  void CompoundCommand(size_t index, std::vector<std::vector<std::string>> commands,
+                       const Consistency& consistency, uint64_t timeout_ms,
+                       std::function<void(const std::string& reply)> done,
+                       std::vector<CompoundRequest::Watch> watches = {});
 
   // Stops a node as SIGTERM does, starts it again, and returns when it is back.
   void RestartInOrder(size_t index, uint64_t down_us);

@@ -55,15 +55,15 @@ std::string World::NameOf(std::string key) const {
   return key;
 }
 
-void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> commands,
-                         const Consistency& consistency, uint64_t timeout_ms,
-                         std::function<void(const std::string& reply)> done,
-                         std::vector<GroupRequest::Watch> watches) {
+void World::CompoundCommand(size_t index, std::vector<std::vector<std::string>> commands,
+                            const Consistency& consistency, uint64_t timeout_ms,
+                            std::function<void(const std::string& reply)> done,
+                            std::vector<CompoundRequest::Watch> watches) {
   for (auto& args : commands) {
     for (std::string& arg : args) arg = NameOf(std::move(arg));
   }
   std::vector<std::vector<std::string_view>> views;
-  GroupRequest request;
+  CompoundRequest request;
   views.reserve(commands.size());
   for (const auto& args : commands) views.emplace_back(args.begin(), args.end());
   for (const auto& args : views)
@@ -76,7 +76,7 @@ void World::CommandGroup(size_t index, std::vector<std::vector<std::string>> com
     own.read = own.write = Level::LocalQuorum();
   request.consistency = &own;
   request.deadline_ms = NowMs(index) + timeout_ms;
-  nodes_[index]->SubmitGroup(request, NowMs(index), std::move(done));
+  nodes_[index]->SubmitCompound(request, NowMs(index), std::move(done));
 }
 
 }  // namespace kindred

@@ -69,7 +69,7 @@ class RdbExport {
     buffer_.clear();
   }
 
-  absl::Status TryKey(const RecordKeyParts& key, uint8_t db, const Record& record) {
+  absl::Status TryKey(const RecordKeyFields& key, uint8_t db, const Record& record) {
     if (std::exchange(db_, db) != db) {
       out_.Raw(kSelectOpcode);
       out_.Length(db);
@@ -85,13 +85,13 @@ class RdbExport {
     return status_;
   }
 
-  bool IsWhole(const RecordKeyParts& key, const Record& record) {
+  bool IsWhole(const RecordKeyFields& key, const Record& record) {
     if (std::ranges::none_of(record.versions, IsCollection, &Version::kind)) return true;
     const ByteSink discard = [](std::string_view) { return absl::OkStatus(); };
     return RdbExport(files_, snapshot_, version_, discard, {}).TryToWrite(key, record);
   }
 
-  bool TryToWrite(const RecordKeyParts& key, const Record& record) {
+  bool TryToWrite(const RecordKeyFields& key, const Record& record) {
     try {
       WriteKey(key, record);
     } catch (const CommandError&) {
@@ -102,7 +102,7 @@ class RdbExport {
     return true;
   }
 
-  void WriteKey(const RecordKeyParts& key, const Record& record) {
+  void WriteKey(const RecordKeyFields& key, const Record& record) {
     summary_.with_siblings += HasConflict(record) ? 1 : 0;
     SnapshotPages pages(files_, key.slot);
     Draft draft(record, snapshot_.time_ms);
@@ -114,7 +114,7 @@ class RdbExport {
     WritePlainObject(*value, out_);
   }
 
-  void WriteCollection(const RecordKeyParts& key, const ValueView& value, PageSource& pages,
+  void WriteCollection(const RecordKeyFields& key, const ValueView& value, PageSource& pages,
                        const PageChanges& merged) {
     std::optional<Collection> collection;
     const auto open = [&]() -> Collection& {
@@ -168,16 +168,16 @@ std::vector<std::string> ExportSummary::Gaps() const {
 }
 
 std::string ExportSummary::Omitted() const {
-  std::vector<std::string> parts;
+  std::vector<std::string> phrases;
   const auto add = [&](std::string_view what, uint64_t count, const char* one, const char* many) {
     if (count > 0)
-      parts.push_back(fmt::format("the {} of {} {}", what, count, count == 1 ? one : many));
+      phrases.push_back(fmt::format("the {} of {} {}", what, count, count == 1 ? one : many));
   };
   add("field expiry", with_field_expiry, "hash", "hashes");
   add("consumers' active times", with_active_times, "stream", "streams");
   add("producers and XNACK marks", with_stream_state, "stream", "streams");
   add("older siblings", with_siblings, "key", "keys");
-  return fmt::format("{}", fmt::join(parts, ", "));
+  return fmt::format("{}", fmt::join(phrases, ", "));
 }
 
 absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,

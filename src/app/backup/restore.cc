@@ -99,7 +99,7 @@ absl::Status RestoreSiblings(std::string_view key, const Record& record, uint64_
 
 absl::Status RestoreAllSiblings(RecordFiles& files, const SnapshotSummary& snapshot,
                                 RetryingClient& target, const JobControl& control) {
-  const auto restore = [&](const RecordKeyParts& key, uint8_t db, const Record& record) {
+  const auto restore = [&](const RecordKeyFields& key, uint8_t db, const Record& record) {
     if (!HasConflict(record)) return absl::OkStatus();
     if (std::ranges::any_of(record.versions,
                             [](const Version& each) { return each.kind > Kind::kString; })) {

@@ -55,17 +55,17 @@ std::string_view TextOfReply(const redisReply& reply) {
 std::string LackOf(const redisReply& numbers) {
   const int64_t all = numbers.element[0]->integer, without_copy = numbers.element[2]->integer;
   const int64_t below_majority = numbers.element[1]->integer - without_copy;
-  std::vector<std::string> parts;
+  std::vector<std::string> phrases;
   if (without_copy > 0)
-    parts.push_back(fmt::format("the keys of {} of {} vnodes are missing", without_copy, all));
+    phrases.push_back(fmt::format("the keys of {} of {} vnodes are missing", without_copy, all));
   if (below_majority > 0) {
-    parts.push_back(fmt::format(
+    phrases.push_back(fmt::format(
         "{} of {} vnodes were read without a majority, so their keys may be out of date",
         below_majority, all));
   }
   // Then collections that lack pages are left out all the same.
-  if (parts.empty()) return "it was read with all majorities";
-  return fmt::format("{}", fmt::join(parts, "; "));
+  if (phrases.empty()) return "it was read with all majorities";
+  return fmt::format("{}", fmt::join(phrases, "; "));
 }
 
 bool HoldsCollection(std::string_view record_key, std::string_view bytes) {

@@ -16,7 +16,7 @@ namespace kindred {
 // Database by database. `visit` also gets the number by which clients name that; its error ends
 // the walk.
 using SnapshotKeyVisit =
-    absl::FunctionRef<absl::Status(const RecordKeyParts& key, uint8_t db, const Record& record)>;
+    absl::FunctionRef<absl::Status(const RecordKeyFields& key, uint8_t db, const Record& record)>;
 absl::Status ForEachSnapshotKey(RecordFiles& files, const SnapshotSummary& summary,
                                 SnapshotKeyVisit visit);
 

@@ -1,7 +1,7 @@
 #ifndef KINDRED_FOLLOW_SHARD_H_
 #define KINDRED_FOLLOW_SHARD_H_
 
-// One master's part of an import: what its thread works with, and what it tells the main thread.
+// The import of one master: its thread's state, and what it tells the main thread.
 
 #include <cstdint>
 #include <mutex>

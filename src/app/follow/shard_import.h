@@ -1,7 +1,7 @@
 #ifndef KINDRED_FOLLOW_SHARD_IMPORT_H_
 #define KINDRED_FOLLOW_SHARD_IMPORT_H_
 
-// The work of a shard's thread: a full copy of its master, and then, if it follows, that master's
+// What a shard's thread runs: a full copy of its master, and then, if it follows, that master's
 // writes. After a broken link it resumes at the checkpoint, or makes a new full copy if the
 // master's backlog no longer reaches there. Where PSYNC is denied, it scans.
 

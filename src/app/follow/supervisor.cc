@@ -105,10 +105,10 @@ absl::Status Supervisor::WaitForReplica(size_t index, const IsCancelled& is_inte
   const uint64_t deadline_ms = SteadyTimeMs() + kReplicaWaitMsMax;
   const auto offset = [&] { return masters_[index].offset.value_or(-1); };
   const int64_t wanted = source_.UpstreamOffset(masters_[index].address).value_or(offset() + 1);
-  const auto is_decided = [&] {
+  const auto is_wait_over = [&] {
     return offset() >= wanted || masters_[index].is_cut_off || SteadyTimeMs() > deadline_ms;
   };
-  absl::Status status = WaitUntil(is_decided, is_interrupted);
+  absl::Status status = WaitUntil(is_wait_over, is_interrupted);
   if (!status.ok() || offset() >= wanted) return status;
   return absl::CancelledError(
       "the source is a replica that is behind its master, or does not hear from it");
@@ -198,7 +198,7 @@ bool Supervisor::AnyIs(ShardPhase phase) const {
 }
 
 void Supervisor::ShowCopy() {
-  constexpr double kStepsPerKey = 100;  // for a source with a few large keys
+  constexpr double kUnitsPerKey = 100;  // for a source with a few large keys
   double done = 0, all = 0;
   uint64_t keys = 0;
   for (size_t i = 0; i < workers_.size(); ++i) {
@@ -209,8 +209,8 @@ void Supervisor::ShowCopy() {
     all += its_keys;
     keys += status.keys;
   }
-  reporter_.ShowProgress(static_cast<int64_t>(done * kStepsPerKey),
-                         static_cast<int64_t>(all * kStepsPerKey),
+  reporter_.ShowProgress(static_cast<int64_t>(done * kUnitsPerKey),
+                         static_cast<int64_t>(all * kUnitsPerKey),
                          fmt::format("{} keys copied", keys));
 }
 

@@ -59,7 +59,7 @@ absl::Status AwaitDurable(const Config& config, RocksStore& store, uint64_t sequ
   return absl::OkStatus();
 }
 
-// Whose place this node is to take, if it has not done so already.
+// The member that this node is to replace, if it has not done so already.
 absl::Status TakePlace(const Config& config, Identity* identity) {
   const std::string& gone = config.GetText("replace");
   if (gone.empty()) return absl::OkStatus();

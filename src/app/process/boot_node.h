@@ -1,8 +1,8 @@
 #ifndef KINDRED_PROCESS_BOOT_NODE_H_
 #define KINDRED_PROCESS_BOOT_NODE_H_
 
-// Who the node is that begins to live on this store: read from it, or drawn (state/boot.h), and
-// known to the disk before anybody else hears of it.
+// Loads or generates the identity of the node that starts on this store (state/boot.h), and makes
+// it durable before any peer learns it.
 //
 // The main thread, before the loops run.
 

@@ -26,7 +26,7 @@ constexpr milliseconds kFindLookEvery(5);
 constexpr milliseconds kFindAllMax(300);
 constexpr milliseconds kOtherLoopsDial(60);
 // A new cluster serves nobody before the other nodes of the list are in, as they can join only
-// while it holds no keys; but who does not come is not waited for longer than this.
+// while it holds no keys; but an absent node is not waited for longer than this.
 constexpr milliseconds kGatherMax(10000);
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace kindred {
 // With a Redis's settings: refuses a missing aclfile, without which everybody could come in.
 absl::Status CheckLeftByRedis(const Config& config);
 
-// Whether `dir` has any part of a store, even a damaged one.
+// Whether `dir` has any file of a store, even a damaged one.
 bool HoldsStore(const std::string& dir);
 
 // The RDB file, AOF or AOF manifest in `dir`; empty if there is none. Of several it is the one that

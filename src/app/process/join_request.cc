@@ -62,25 +62,25 @@ void SetOption(std::string_view name, const std::string& text, Config* config) {
 
 }  // namespace
 
-Config ConfigToJoin(Config config, const JoinRequest::Wish& wish) {
-  SetOption("join", wish.member, &config);
+Config ConfigToJoin(Config config, const JoinRequest::Target& join_target) {
+  SetOption("join", join_target.member, &config);
   SetOption("join-nodes", "0", &config);
-  SetOption("replace", wish.gone, &config);
+  SetOption("replace", join_target.gone, &config);
   return config;
 }
 
-std::optional<JoinRequest::Wish> TakeWish(JoinRequest& joins, const Server& server) {
-  auto wish = joins.Take();
-  if (!wish.has_value()) return std::nullopt;
-  const Config config = ConfigToJoin(server.config(), *wish);
+std::optional<JoinRequest::Target> TakeJoinTarget(JoinRequest& joins, const Server& server) {
+  auto join_target = joins.Take();
+  if (!join_target.has_value()) return std::nullopt;
+  const Config config = ConfigToJoin(server.config(), *join_target);
   const absl::Status reachable = CheckReachable(config.join()->front());
   if (!reachable.ok()) {
     joins.Fail(std::string(reachable.message()));
     Log(LogLevel::kWarning, "join failed, this node stays alone: {}", joins.trouble());
     return std::nullopt;
   }
-  Log(LogLevel::kNotice, "restarting to join the cluster of {}", wish->member);
-  return wish;
+  Log(LogLevel::kNotice, "restarting to join the cluster of {}", join_target->member);
+  return join_target;
 }
 
 }  // namespace kindred

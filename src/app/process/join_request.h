@@ -6,7 +6,7 @@
 // was started with `join`, in the same process (process/lives.h); if nothing comes of it, it
 // is alone again, and tells why.
 //
-// Any thread, but for TakeWish.
+// Any thread, but for TakeJoinTarget.
 
 #include <mutex>
 #include <optional>
@@ -20,19 +20,19 @@ namespace kindred {
 
 class JoinRequest {
  public:
-  struct Wish {
+  struct Target {
     std::string member;  // HOST:PEERPORT, or a list of them
     std::string gone;    // whose place is taken there; empty: it is a further node
   };
 
-  void Ask(Wish wish) {
+  void Ask(Target join_target) {
     std::lock_guard lock(mutex_);
-    wish_ = std::move(wish);
+    join_target_ = std::move(join_target);
     trouble_.clear();
   }
-  std::optional<Wish> Take() {
+  std::optional<Target> Take() {
     std::lock_guard lock(mutex_);
-    return std::exchange(wish_, std::nullopt);
+    return std::exchange(join_target_, std::nullopt);
   }
   // Why nothing has come of it, in one sentence.
   void Fail(std::string why) {
@@ -46,17 +46,17 @@ class JoinRequest {
 
  private:
   mutable std::mutex mutex_;
-  std::optional<Wish> wish_;  // guarded by mutex_
-  std::string trouble_;       // likewise
+  std::optional<Target> join_target_;  // guarded by mutex_
+  std::string trouble_;                // likewise
 };
 
-// The configuration of a node that does so. REQUIRES: the wish was checked (server/joining.h)
-Config ConfigToJoin(Config config, const JoinRequest::Wish& wish);
+// The configuration of a node that does so. REQUIRES: the target was checked (server/joining.h)
+Config ConfigToJoin(Config config, const JoinRequest::Target& join_target);
 
 // What this node is to give up being alone for. Nothing if nobody takes connections there: then it
 // stays alone, and the log is told why. Waits for up to two seconds for each address that the
 // member's name has. The main thread.
-std::optional<JoinRequest::Wish> TakeWish(JoinRequest& joins, const Server& server);
+std::optional<JoinRequest::Target> TakeJoinTarget(JoinRequest& joins, const Server& server);
 
 }  // namespace kindred
 

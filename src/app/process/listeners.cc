@@ -45,7 +45,7 @@ absl::Status Listeners::Open(const Config& config, bool has_secret) {
     if (!sockets.ok()) return sockets.status();
     clients_.push_back({place.face, place.tls, *std::move(sockets)});
   }
-  // Who knows no secret could be anybody, unless he is on this machine.
+  // Without a secret, only a peer on this machine can be trusted.
   auto peers = OpenPort(config, ports.peer, "peer-port",
                         config.GetBool("tls-cluster") ? "peer port with TLS" : "peer port",
                         /*loopback_only=*/!has_secret);

@@ -33,7 +33,7 @@ class Listeners {
   // Before AcceptClients.
   void SetHttpPort(GatewayPort port) { http_.port = std::move(port); }
 
-  // Whoever calls owns them.
+  // The caller owns them.
   std::vector<int> TakePeers() { return std::exchange(peers_, {}); }
   // From now on the loop accepts clients. Does nothing if it does so already.
   void AcceptClients(Loop& loop);

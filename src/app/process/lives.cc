@@ -18,8 +18,8 @@ absl::Status Lives::Run() {
 }
 
 std::optional<absl::Status> Lives::RunNode() {
-  ServerProcess life(role_ == Role::kJoiner ? ConfigToJoin(config_, wish_) : config_, identity_,
-                     store_files_, background_, joins_, role_);
+  ServerProcess life(role_ == Role::kJoiner ? ConfigToJoin(config_, join_target_) : config_,
+                     identity_, store_files_, background_, joins_, role_);
   absl::Status status = life.Run();
   if (life.wants_successor()) {
     Log(LogLevel::kWarning, "data is damaged: {}", std::string(status.message()));
@@ -30,9 +30,9 @@ std::optional<absl::Status> Lives::RunNode() {
     config_ = life.config();
     refill_ = life.refill();
     role_ = Role::kSuccessor;
-  } else if (life.wish().has_value()) {
+  } else if (life.join_target().has_value()) {
     config_ = life.config();
-    wish_ = *life.wish();
+    join_target_ = *life.join_target();
     role_ = Role::kJoiner;
   } else if (!life.has_failed_to_join()) {
     return status;
@@ -46,11 +46,11 @@ std::optional<absl::Status> Lives::RunNode() {
 
 std::optional<absl::Status> Lives::RunSuccessor() {
   const std::string dir = config_.data_dir();
-  const auto wish = refill_.has_value() ? *refill_ : WishOfSuccessor(dir);
-  absl::Status status = wish.status();
-  if (wish.ok()) {
-    ServerProcess life(ConfigToJoin(config_, *wish), identity_, store_files_, background_, joins_,
-                       role_);
+  const auto join_target = refill_.has_value() ? *refill_ : JoinTargetOfSuccessor(dir);
+  absl::Status status = join_target.status();
+  if (join_target.ok()) {
+    ServerProcess life(ConfigToJoin(config_, *join_target), identity_, store_files_, background_,
+                       joins_, role_);
     status = life.Run();
     if (life.told_to_end()) return status;
     if (life.has_failed_to_join() && life.may_be_member()) return {};

@@ -39,8 +39,8 @@ class Lives {
   Background& background_;
   JoinRequest joins_;
   Role role_ = Role::kNode;
-  JoinRequest::Wish wish_;                   // kJoiner
-  std::optional<JoinRequest::Wish> refill_;  // kSuccessor, if the old files are outdated
+  JoinRequest::Target join_target_;            // kJoiner
+  std::optional<JoinRequest::Target> refill_;  // kSuccessor, if the old files are outdated
 };
 
 }  // namespace kindred

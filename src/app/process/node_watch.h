@@ -3,8 +3,8 @@
 
 // Looks, several times a second, at what changes without a call: whether the disk takes writes and
 // has room, which the node has to know; what the wall clock says, which may be set at any time; how
-// far the node is filled, which links are broken, who is removed, what is cancelled, and which
-// hints were refused. What has changed is told to the log.
+// far the node is filled, which links are broken, which node is removed, what is cancelled, and
+// which hints were refused. What has changed is told to the log.
 //
 // The main thread.
 

@@ -25,12 +25,12 @@ class RefusedNode {
   // An error is one sentence for the user, and ends this life of the node.
   absl::Status Look(Shared& shared);
   // Then, if the process is to go on: what the successor asks for.
-  const std::optional<JoinRequest::Wish>& successor() const { return successor_; }
+  const std::optional<JoinRequest::Target>& successor() const { return successor_; }
 
  private:
   const std::string dir_;
   std::string told_;  // to the log: why it waits
-  std::optional<JoinRequest::Wish> successor_;
+  std::optional<JoinRequest::Target> successor_;
 };
 
 }  // namespace kindred

@@ -211,8 +211,8 @@ CommitListeners ServerProcess::ListenersOfStore() {
           }};
 }
 
-// What this node had written last, and not yet told all who read under its leases, shows from now
-// on. They have to have stopped.
+// What this node had written last, and not yet told all nodes that read under its leases, shows
+// from now on. They have to have stopped.
 void ServerProcess::LetLeasesEnd() const {
   auto lease_us = static_cast<uint64_t>(config_.GetNumber("read-lease-ms")) * 1000;
   if (lease_us != 0 && identity_.topology.HasSites()) lease_us = Leases::kFarMsMax * 1000;
@@ -239,7 +239,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   host_ = std::make_unique<ProcessHost>(*store_, tls_, memory_, joins_);
   server_ = std::make_unique<Server>(SessionCommandFamilies(), config_, *shared_, *host_,
                                      std::move(process));
-  saver_ = std::make_unique<BackgroundSaver>(BackgroundSaver::Parts{
+  saver_ = std::make_unique<BackgroundSaver>(BackgroundSaver::Deps{
       config_.GetText("dir"), config_.GetText("dbfilename"),
       [this] { return ConnectInternally(*loops_.back()); }, [this] { return store_->RoomBytes(); },
       [this] { return WriteCommandsOf(*server_); }});
@@ -261,11 +261,11 @@ void ServerProcess::StartLoops() {
                                std::vector<std::string>* values) {
     return store_->TryLoad(keys, values);
   };
-  const Loop::Parts parts{
+  const Loop::Deps deps{
       *server_,         *shared_,   *store_,      try_load, *workers_,
       *script_workers_, handshake_, *peer_trust_, tls_,     config_.GetBool("tls-cluster")};
   for (uint32_t i = 0; i < loops; ++i) {
-    loops_.push_back(std::make_unique<Loop>(parts, i, loops, RandomSeed()));
+    loops_.push_back(std::make_unique<Loop>(deps, i, loops, RandomSeed()));
   }
   loops_ready_.store(true, std::memory_order_release);
   const std::vector<int> peers = listeners_.TakePeers();
@@ -368,8 +368,8 @@ absl::Status ServerProcess::WaitForTheEnd() {
                       config_.GetText("dir")));
     }
     if (absl::Status status = refused_.Look(*shared_); !status.ok()) return status;
-    wish_ = TakeWish(joins_, *server_);
-    if (wish_.has_value()) return absl::OkStatus();
+    join_target_ = TakeJoinTarget(joins_, *server_);
+    if (join_target_.has_value()) return absl::OkStatus();
     watch_->Look();
     UpdateSentinel();
     wants_successor_ = role_ != Role::kDamaged && watch_->is_to_be_succeeded();

@@ -8,8 +8,8 @@
 // more, what is in flight is answered, what is queued is synced, and the mark of a clean shutdown
 // is written.
 //
-// Runs on the main thread, which has no other work than to wait for signals, to look at what has
-// changed, and to measure the process once a second.
+// Runs on the main thread, which only has to wait for signals, to look at what has changed, and to
+// measure the process once a second.
 
 #include <atomic>
 #include <cstdint>
@@ -58,13 +58,13 @@ class ServerProcess {
   // What Run has returned for, if it was not to end the process: this node, which was alone, is to
   // join others; or it was to, which has failed. Then it may be a member all the same, and has to
   // try until it knows.
-  const std::optional<JoinRequest::Wish>& wish() const { return wish_; }
+  const std::optional<JoinRequest::Target>& join_target() const { return join_target_; }
   bool has_failed_to_join() const { return is_try() && !has_cluster_ && !signals_.told_to_end(); }
   bool may_be_member() const { return may_be_member_; }
   // Or its files are damaged.
   bool wants_successor() const { return wants_successor_; }
-  // Or they are outdated; then this is whom its successor asks.
-  const std::optional<JoinRequest::Wish>& refill() const { return refused_.successor(); }
+  // Or they are outdated; then this is where its successor joins.
+  const std::optional<JoinRequest::Target>& refill() const { return refused_.successor(); }
   bool told_to_end() const { return signals_.told_to_end(); }
   // With what was changed while it ran.
   Config config() const { return server_ == nullptr ? config_ : server_->config(); }
@@ -101,7 +101,7 @@ class ServerProcess {
   const uint64_t began_us_;
 
   RefusedNode refused_{config_.data_dir()};
-  std::optional<JoinRequest::Wish> wish_;
+  std::optional<JoinRequest::Target> join_target_;
   bool has_cluster_ = false;  // or is one by itself
   bool may_be_member_ = false;
   bool wants_successor_ = false;

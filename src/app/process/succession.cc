@@ -41,21 +41,21 @@ bool HasReplicas(const std::string& dir) {
   return meta.ok() && HasCopies(StoredIdentity(*meta).topology);
 }
 
-absl::StatusOr<JoinRequest::Wish> WishOfSuccessor(const std::string& dir) {
+absl::StatusOr<JoinRequest::Target> JoinTargetOfSuccessor(const std::string& dir) {
   const auto meta = PeekAtMeta(dir);
   if (!meta.ok()) return meta.status();
   const Identity identity = StoredIdentity(*meta);
   if (absl::Status status = CheckCopiesAndRoom(identity.topology, dir); !status.ok()) return status;
   if (!identity.lived_before)
     return absl::DataLossError("the node's identity cannot be read from it");
-  JoinRequest::Wish wish{.member = {}, .gone = identity.self.id};
+  JoinRequest::Target join_target{.member = {}, .gone = identity.self.id};
   for (const NodeInfo& node : identity.topology.nodes()) {
     if (node.id == identity.self.id) continue;
     const bool is_ipv6 = node.host.find(':') != std::string::npos;
-    wish.member += fmt::format("{}{}:{}", wish.member.empty() ? "" : ",",
-                               is_ipv6 ? "[" + node.host + "]" : node.host, node.peer_port);
+    join_target.member += fmt::format("{}{}:{}", join_target.member.empty() ? "" : ",",
+                                      is_ipv6 ? "[" + node.host + "]" : node.host, node.peer_port);
   }
-  return wish;
+  return join_target;
 }
 
 void LogNoSuccessor(const absl::Status& why) {

@@ -24,8 +24,9 @@ absl::Status CheckMayBeSucceeded(Shared& shared, const std::string& dir);
 
 // Whether other nodes have copies of what is in `dir`. REQUIRES: its store is closed.
 bool HasReplicas(const std::string& dir);
-// Whom the successor of the node in `dir` is to ask, and for what. REQUIRES: its store is closed.
-absl::StatusOr<JoinRequest::Wish> WishOfSuccessor(const std::string& dir);
+// Where the successor of the node in `dir` is to join, and which member it replaces. REQUIRES: its
+// store is closed.
+absl::StatusOr<JoinRequest::Target> JoinTargetOfSuccessor(const std::string& dir);
 
 void LogNoSuccessor(const absl::Status& why);
 

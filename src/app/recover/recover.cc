@@ -100,7 +100,7 @@ absl::StatusOr<int> Force(RedisClient& client, const RecoveryFacts& facts,
   if (facts.is_needed()) {
     std::vector<std::string> command = {"KINDRED", "RECOVER", "FORCE"};
     command.insert(command.end(), options.nodes.begin(), options.nodes.end());
-    // So that nobody is given up who is not shown.
+    // So that only the nodes that were shown are given up.
     for (size_t i = 0; options.nodes.empty() && i < facts.lost.size(); ++i)
       command.push_back(facts.lost[i].id);
     if (const auto done = AskForChange(client, command); !done.ok()) return done.status();

@@ -52,15 +52,15 @@ Counts CountAgain(Store& store) {
   while (true) {
     const Page page = store.Scan(request);
     for (const Entry& entry : page) {
-      const auto parts = SplitRecordKey(entry.key);
+      const auto fields = SplitRecordKey(entry.key);
       ByteReader bytes(entry.value);
       Record record;
-      const bool counts_as_key = IsRecordKey(entry.key) && parts->db < kDatabases;
+      const bool counts_as_key = IsRecordKey(entry.key) && fields->db < kDatabases;
       if (!counts_as_key || !Record::Decode(bytes, &record)) continue;
-      record = DropUpTo(std::move(record), flushed[parts->db]);
+      record = DropUpTo(std::move(record), flushed[fields->db]);
       const Version* newest = Newest(record);
       if (newest == nullptr || newest->kind == Kind::kTombstone) continue;
-      counts.Apply({parts->slot, parts->db, 1, newest->expires_ms != kNever ? 1 : 0, false,
+      counts.Apply({fields->slot, fields->db, 1, newest->expires_ms != kNever ? 1 : 0, false,
                     newest->expires_ms});
     }
     if (page.next.empty()) return counts;
@@ -112,7 +112,7 @@ absl::Status RunSalvage(const std::string& dir) {
   for (const SalvagedLog& log : *logs) {
     fmt::print(
         "{}: kept {} intact write batches; missing: {}. The damaged file is now {}\n", log.path,
-        log.groups,
+        log.entries,
         log.changes == 0 ? "an unknown number of changes" : fmt::format("{} changes", log.changes),
         log.kept_as);
   }

@@ -64,8 +64,8 @@ absl::Status PrepareToReplace(const std::string& path) {
 
 }  // namespace
 
-BackgroundSaver::BackgroundSaver(Parts parts) : parts_(std::move(parts)) {
-  figures_.is_configured = !parts_.file_name.empty();
+BackgroundSaver::BackgroundSaver(Deps deps) : deps_(std::move(deps)) {
+  figures_.is_configured = !deps_.file_name.empty();
   figures_.last_save_s = UnixSeconds();
 }
 
@@ -103,7 +103,7 @@ bool BackgroundSaver::CancelSave() {
 }
 
 RdbSaver::Figures BackgroundSaver::figures() const {
-  const uint64_t writes = has_file() ? parts_.writes() : 0;
+  const uint64_t writes = has_file() ? deps_.writes() : 0;
   std::lock_guard lock(mutex_);
   Figures figures = figures_;
   figures.changes = writes - std::min(writes, saved_writes_);
@@ -117,8 +117,8 @@ absl::Status BackgroundSaver::MayGoOn(uint64_t bytes) {
   const uint64_t now_us = SteadyClockUs();
   if (now_us < had_room_us_ + kRoomCheckUs && bytes < kSaveLeavesBytes / 16)
     return absl::OkStatus();
-  if (parts_.room_bytes() < kSaveLeavesBytes + bytes) {
-    return absl::ResourceExhaustedError(fmt::format("there is not enough space in {}", parts_.dir));
+  if (deps_.room_bytes() < kSaveLeavesBytes + bytes) {
+    return absl::ResourceExhaustedError(fmt::format("there is not enough space in {}", deps_.dir));
   }
   had_room_us_ = now_us;
   return absl::OkStatus();
@@ -132,14 +132,14 @@ void BackgroundSaver::NoteOmitted(const ExportSummary& summary) {
 }
 
 void BackgroundSaver::RunSave(const Job& job) {
-  const uint64_t writes = parts_.writes();
+  const uint64_t writes = deps_.writes();
   const auto written = WriteFile();
   const std::string error(written.status().message());
   if (written.ok()) {
-    Log(LogLevel::kNotice, "saved {} keys in {}", written->keys, parts_.file_name);
+    Log(LogLevel::kNotice, "saved {} keys in {}", written->keys, deps_.file_name);
     NoteOmitted(*written);
   } else {
-    Log(LogLevel::kWarning, "{} was not saved: {}", parts_.file_name, error);
+    Log(LogLevel::kWarning, "{} was not saved: {}", deps_.file_name, error);
   }
   std::lock_guard lock(mutex_);
   if (!is_save_cancelled_ || written.ok()) figures_.last_error = error;
@@ -157,8 +157,8 @@ void BackgroundSaver::RunSave(const Job& job) {
 }
 
 absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
-  const std::string path = parts_.dir + "/" + parts_.file_name;
-  if (parts_.file_name.find('/') != std::string::npos)
+  const std::string path = deps_.dir + "/" + deps_.file_name;
+  if (deps_.file_name.find('/') != std::string::npos)
     return absl::InvalidArgumentError("dbfilename can't be a path, just a filename");
   if (absl::Status status = PrepareToReplace(path); !status.ok()) return status;
   auto file = NewFile::Create(path);
@@ -176,7 +176,7 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
     absl::Status status = MayGoOn(bytes.size());
     return status.ok() ? file->Append(bytes) : status;
   };
-  auto written = ExportCluster({parts_.connect}, parts_.dir, RdbVersion::kRedis70, append, control);
+  auto written = ExportCluster({deps_.connect}, deps_.dir, RdbVersion::kRedis70, append, control);
   if (!written.ok()) return written;
   // A Redis may have saved in the meantime.
   if (absl::Status status = PrepareToReplace(path); !status.ok()) return status;
@@ -202,7 +202,7 @@ void BackgroundSaver::RunStream(const Job& job) {
     const uint64_t now = UnixSeconds();
     return std::exchange(second, now) != now ? send("\n") : MayGoOn(0);
   };
-  const auto written = ExportCluster({parts_.connect, job.what == Job::What::kStream}, parts_.dir,
+  const auto written = ExportCluster({deps_.connect, job.what == Job::What::kStream}, deps_.dir,
                                      RdbVersion::kRedis70, send, control);
   if (written.ok()) {
     NoteOmitted(*written);

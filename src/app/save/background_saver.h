@@ -20,14 +20,14 @@ namespace kindred {
 
 class BackgroundSaver final : public RdbSaver {
  public:
-  struct Parts {
+  struct Deps {
     std::string dir;
     std::string file_name;  // empty: there is none
     std::function<absl::StatusOr<RedisClient>()> connect;
     std::function<uint64_t()> room_bytes;  // RocksStore::RoomBytes
     std::function<uint64_t()> writes;      // commands since the start
   };
-  explicit BackgroundSaver(Parts parts);
+  explicit BackgroundSaver(Deps deps);
   ~BackgroundSaver() override;
 
   // Cancels all jobs, and waits for their threads. REQUIRES: the loops still run
@@ -35,7 +35,7 @@ class BackgroundSaver final : public RdbSaver {
 
   bool Start(Job job) override;
   bool CancelSave() override;
-  bool has_file() const override { return !parts_.file_name.empty(); }
+  bool has_file() const override { return !deps_.file_name.empty(); }
   Figures figures() const override;
 
  private:
@@ -52,7 +52,7 @@ class BackgroundSaver final : public RdbSaver {
     bool is_busy = false;
   };
 
-  const Parts parts_;
+  const Deps deps_;
   std::atomic<bool> is_stopping_{false};
   std::atomic<bool> is_save_cancelled_{false};
   std::atomic<uint64_t> had_room_us_{0};
@@ -61,7 +61,7 @@ class BackgroundSaver final : public RdbSaver {
   Lane stream_;
   Figures figures_;
   uint64_t begun_s_ = 0;       // of the running save
-  uint64_t saved_writes_ = 0;  // Parts::writes when the last good save began
+  uint64_t saved_writes_ = 0;  // Deps::writes when the last good save began
 };
 
 }  // namespace kindred

@@ -1,7 +1,8 @@
 #ifndef KINDRED_TOOLS_INTERRUPT_H_
 #define KINDRED_TOOLS_INTERRUPT_H_
 
-// Ctrl-C, for who watches what nodes do by themselves: it ends the watching, with a last word.
+// Ctrl-C, for a tool that watches what nodes do by themselves: it ends the watching, with a last
+// word.
 //
 // The main thread.
 

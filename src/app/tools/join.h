@@ -2,7 +2,7 @@
 #define KINDRED_TOOLS_JOIN_H_
 
 // `kindred join` and `kindred replace`: has a node that runs alone and is empty join a cluster, or
-// take the place of a member that is gone for good, and waits until it has its part of the data.
+// take the place of a member that is gone for good, and waits until it has its data.
 
 #include <string>
 

@@ -36,11 +36,11 @@ std::string Reason(std::string_view state, std::string_view id) {
 }
 
 // What follows `name` and "=" in a field of several.
-std::string PartOf(const std::string& field, std::string_view name) {
-  std::istringstream parts(field);
-  for (std::string part; std::getline(parts, part, ',');) {
-    if (part.starts_with(name) && part.substr(name.size(), 1) == "=") {
-      return part.substr(name.size() + 1);
+std::string SubfieldOf(const std::string& field, std::string_view name) {
+  std::istringstream pairs(field);
+  for (std::string pair; std::getline(pairs, pair, ',');) {
+    if (pair.starts_with(name) && pair.substr(name.size(), 1) == "=") {
+      return pair.substr(name.size() + 1);
     }
   }
   return {};
@@ -54,10 +54,10 @@ std::string KeptHintsText(const std::vector<std::string>& told) {
   };
   std::map<std::string, Kept> by_node;
   for (const std::string& field : told) {
-    const std::string address = PartOf(field, "addr");
-    Kept& kept = by_node[address.empty() ? PartOf(field, "id") : address];
-    kept.hints += ParseInt64(PartOf(field, "hints")).value_or(0);
-    kept.age_s = std::max(kept.age_s, ParseInt64(PartOf(field, "age_sec")).value_or(0));
+    const std::string address = SubfieldOf(field, "addr");
+    Kept& kept = by_node[address.empty() ? SubfieldOf(field, "id") : address];
+    kept.hints += ParseInt64(SubfieldOf(field, "hints")).value_or(0);
+    kept.age_s = std::max(kept.age_s, ParseInt64(SubfieldOf(field, "age_sec")).value_or(0));
   }
   std::string text;
   for (const auto& [node, kept] : by_node) {

@@ -17,7 +17,7 @@ constexpr int kMemberTimeoutMs = 1000;
 constexpr std::chrono::milliseconds kMovesAskEvery(200);
 constexpr int kAskMembersEvery = 5;  // of these
 
-// Who does not answer has been told of before.
+// A member that does not answer has been reported before.
 void AskMembers(const HostAndPort& address, const ConnectionOptions& connection, Moves* moves) {
   auto face = ConnectToClusterFace(address, kMemberTimeoutMs, connection);
   if (!face.ok()) return;

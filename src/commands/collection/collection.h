@@ -58,8 +58,8 @@ class Collection {
   void set_due_ms(uint64_t due_ms) { pages_.head().due_ms = due_ms; }
   const CollectionHead& head() const { return pages_.head(); }
 
-  // Counts work beside that of its trees (PageSource::Spend).
-  void Spend(uint64_t steps) { pages_.Spend(steps); }
+  // Spends fuel beside that of its trees (PageSource::Spend).
+  void Spend(uint64_t fuel) { pages_.Spend(fuel); }
 
   AddHistory& history();
   // For the elements that this write adds to a hash or a set.

@@ -5,7 +5,7 @@
 //
 // It opens its keys, changes their collections in place, names its events and writes one reply. All
 // of that takes effect when it returns, and nothing if it throws (tree/tree_stop.h): Fail(error)
-// may be called at any point, also with a part of the reply written.
+// may be called at any point, also with some of the reply written.
 //
 // Values on the stack of one thread.
 #ifndef KINDRED_COLLECTION_COMMAND_KEYS_H_
@@ -41,7 +41,7 @@ class CommandKey {
   // Null: the key does not exist. Fails with WRONGTYPE if it is of another kind.
   Collection* Find(Kind kind);
   Collection& FindOrCreate(Kind kind);
-  // Find for who reads the key: a hit or a miss of INFO, and a `keymiss` event.
+  // Find for a command that reads the key: a hit or a miss of INFO, and a `keymiss` event.
   Collection* Read(Kind kind);
   // Only the counting.
   void CountLookup();

@@ -44,7 +44,7 @@ void NoteChange(const CommandRow& row, std::string_view key, uint8_t db, Draft& 
                              : note('e', std::string(row.event), StoredVersion(draft));
   }
   const std::string_view expiry = change.expires_ms == kNever ? "persist" : "expire";
-  const bool is_expiry_only = change.what == Change::What::kPart && change.bytes.empty();
+  const bool is_expiry_only = change.what == Change::What::kDelta && change.bytes.empty();
   if (is_expiry_only) return note('g', std::string(expiry));
   if (before == nullptr) NoteExpired(key, db, draft, events);
   if (before == nullptr) note('n', "new");

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "command/key_events.h"
-#include "command/parts.h"
+#include "command/per_key.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -41,7 +41,7 @@ void RunJoined(const CommandRow& row, Args args, KeyDrafts keys, const Call& cal
   std::vector<std::string> replies(range.count);
   for (size_t i = 0; i < range.count; ++i) {
     ReplyWriter writer(&replies[i], reply.protocol());
-    RunOnKey(row, PartArgs(args, range, i), *keys[i], call, false, writer);
+    RunOnKey(row, ArgsForKey(args, range, i), *keys[i], call, false, writer);
   }
   reply.Raw(JoinReplies(row.join, replies, reply.protocol()));
 }

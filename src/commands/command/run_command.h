@@ -19,8 +19,8 @@ void RunCommand(const CommandRow& row, Args args, KeyDrafts keys, const Call& ca
 void ReadKey(const CommandRow& row, const ValueView* value, Args args, const Call& call,
              ReplyWriter& reply);
 
-// A command on one key, or the part of one that is on this key. `buries`: to delete what is dead
-// counts, as it has siblings.
+// A command on one key, or what a multi-key command does to this key. `buries`: to delete what is
+// dead counts, as it has siblings.
 void RunOnKey(const CommandRow& row, Args args, Draft& draft, const Call& call, bool buries,
               ReplyWriter& reply);
 

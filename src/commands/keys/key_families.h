@@ -18,7 +18,7 @@ std::span<const CommandRow> KeyspaceCommands();   // SCAN, KEYS, DBSIZE, FLUSHAL
 std::span<const CommandRow> ExtensionCommands();  // SIBLINGS
 
 // Those that nodes find by their words, and clients by a command of the server's that they are a
-// part of: COMMAND tells that DEBUG has no keys, and DEBUG OBJECT has one.
+// subcommand of: COMMAND tells that DEBUG has no keys, and DEBUG OBJECT has one.
 std::span<const CommandRow> UnlistedCommands();
 const CommandRow& DebugObjectRow();
 // `_move key key DB db`: MOVE without its script, for a staged copy. It is never sent to a peer.

@@ -24,7 +24,7 @@ class EncodedTables {
   [[gnu::noinline]] bool Copy(lua_State* lua, int depth, const Reserve& reserve) const {
     // A walk passes over a table's empty slots uncounted, and any table may be the largest block.
     LuaMeter& meter = LuaMeter::Of(lua);
-    meter.Charge(lua, meter.largest_block() / kBlockBytesPerStep);
+    meter.Charge(lua, meter.largest_block() / kBlockBytesPerFuel);
     const auto known = spans_.find({lua_topointer(lua, -1), depth});
     if (known == spans_.end()) return false;
     std::string& out = reserve(known->second.size);
@@ -42,7 +42,7 @@ class EncodedTables {
  private:
   static constexpr size_t kBytesMin = 1024;   // shorter ones are walked again
   static constexpr size_t kSpansMax = 65536;  // beyond that all are forgotten
-  static constexpr size_t kBlockBytesPerStep = size_t{64} << 10;
+  static constexpr size_t kBlockBytesPerFuel = size_t{64} << 10;
 
   struct Span {
     size_t begin = 0;

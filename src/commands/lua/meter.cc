@@ -9,8 +9,8 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kStepsPerCheck = 1000;
-constexpr uint64_t kStepsPerUs = 300;
+constexpr size_t kFuelPerCheck = 1000;
+constexpr uint64_t kFuelPerUs = 300;
 // Between two checks, instructions may pass over about so many bytes of their operands.
 constexpr size_t kBytesPerTimedCheck = size_t{4} << 20;
 constexpr size_t kBytesPerCheck = size_t{64} << 20;
@@ -26,7 +26,7 @@ void LuaMeter::SetClock(uint64_t (*now_us)()) { clock_of_meters.store(now_us); }
 
 uint64_t LuaMeter::NowUs() const {
   const auto now_us = clock_of_meters.load(std::memory_order_relaxed);
-  return now_us != nullptr ? now_us() : steps_ / kStepsPerUs;
+  return now_us != nullptr ? now_us() : fuel_ / kFuelPerUs;
 }
 
 lua_State* LuaMeter::NewState() {
@@ -47,8 +47,8 @@ void LuaMeter::Start(lua_State* lua, const Limits& limits) {
   running_ = lua;
   bytes_max_ = bytes_ + limits.bytes_max;
   largest_block_ = 0;
-  steps_ = 0;
-  check_at_steps_ = kStepsPerCheck;
+  fuel_ = 0;
+  check_at_fuel_ = kFuelPerCheck;
   began_us_ = limits_.us_max == kNoLimit ? 0 : NowUs();
   stop_ = Stop::kNone;
   was_full_ = false;
@@ -61,16 +61,16 @@ void LuaMeter::Finish() {
   running_ = nullptr;
   held_bytes_ = 0;
   bytes_max_ = SIZE_MAX;
-  check_at_steps_ = kNoLimit;
+  check_at_fuel_ = kNoLimit;
 }
 
-bool LuaMeter::Poll(uint64_t steps) {
-  steps_ += steps;
+bool LuaMeter::Poll(uint64_t fuel) {
+  fuel_ += fuel;
   if (stop_ != Stop::kNone) return true;
   if (limits_.kill != nullptr && limits_.kill->load(std::memory_order_relaxed)) {
     stop_ = Stop::kKilled;
-  } else if (steps_ > limits_.steps_max) {
-    stop_ = Stop::kSteps;
+  } else if (fuel_ > limits_.fuel_max) {
+    stop_ = Stop::kFuel;
   } else if (limits_.us_max != kNoLimit && NowUs() - began_us_ > limits_.us_max) {
     stop_ = Stop::kClock;
   }
@@ -83,7 +83,7 @@ void LuaMeter::Check(lua_State* lua) {
     lua_pushliteral(lua, "the script was stopped");
     lua_error(lua);
   }
-  check_at_steps_ = steps_ + kStepsPerCheck;
+  check_at_fuel_ = fuel_ + kFuelPerCheck;
   if (bytes_ > collect_above_) Collect(lua);
   SetHook();
 }
@@ -91,7 +91,7 @@ void LuaMeter::Check(lua_State* lua) {
 void LuaMeter::SetHook() {
   const size_t bytes = limits_.us_max == kNoLimit ? kBytesPerCheck : kBytesPerTimedCheck;
   const auto count =
-      static_cast<int>(std::clamp<size_t>(bytes / (largest_block_ + 1), 1, kStepsPerCheck));
+      static_cast<int>(std::clamp<size_t>(bytes / (largest_block_ + 1), 1, kFuelPerCheck));
   // Setting a hook restarts its count, so an unchanged one is left alone.
   if (lua_gethookcount(running_) != count) {
     lua_sethook(running_, OnInstructions, LUA_MASKCOUNT, count);
@@ -100,7 +100,7 @@ void LuaMeter::SetHook() {
 
 void LuaMeter::OnInstructions(lua_State* lua, lua_Debug*) {
   LuaMeter& meter = Of(lua);
-  meter.steps_ += static_cast<uint64_t>(lua_gethookcount(lua));
+  meter.fuel_ += static_cast<uint64_t>(lua_gethookcount(lua));
   meter.Check(lua);
 }
 
@@ -147,7 +147,7 @@ bool LuaMeter::MayGrow(size_t growth, size_t block_bytes) {
     was_full_ = true;
     return false;
   }
-  steps_ += growth / kBytesPerStep;
+  fuel_ += growth / kBytesPerFuel;
   NoteBlock(block_bytes);
   if (block_bytes < kLargeBlockBytes) return true;
   lua_sethook(running_, OnInstructions, LUA_MASKCOUNT, 1);

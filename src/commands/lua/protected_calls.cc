@@ -84,9 +84,9 @@ int CoroutineWrap(lua_State* lua) {
 
 // A lua_Reader over a string_view. It ends the text early if the script has to stop.
 const char* ReadPiece(lua_State* lua, void* data, size_t* size) {
-  constexpr size_t kPieceBytes = 256, kStepsPerPiece = 64;
+  constexpr size_t kPieceBytes = 256, kFuelPerPiece = 64;
   std::string_view& rest = *static_cast<std::string_view*>(data);
-  if (LuaMeter::Of(lua).Poll(kStepsPerPiece)) rest = {};
+  if (LuaMeter::Of(lua).Poll(kFuelPerPiece)) rest = {};
   const std::string_view piece = rest.substr(0, kPieceBytes);
   rest.remove_prefix(piece.size());
   *size = piece.size();

@@ -1,6 +1,6 @@
 // Functions that clients have loaded (FUNCTION LOAD): libraries of Lua code, each of which
-// registers functions by name. All nodes have the same; their text travels and is stored as a part
-// of the roster (membership/roster.h).
+// registers functions by name. All nodes have the same; their text travels and is stored in the
+// roster (membership/roster.h).
 //
 //   text := code*          each as base/bytes.h has bytes, in the order of the libraries' names
 //

@@ -18,14 +18,14 @@ namespace {
 
 using Limits = LuaMeter::Limits;
 
-// How long a loop may be held up. 300,000 steps take about a millisecond.
+// How long a loop may be held up. 300,000 units of fuel last about a millisecond.
 constexpr Limits kLoopLimits = {kScriptMemoryBytesMax, 300'000, 10'000};
 constexpr Limits kCompileLimits = {kScriptMemoryBytesMax, 20'000'000, 50'000};
 constexpr Limits kLoadLimits = {kScriptMemoryBytesMax, 20'000'000, 500'000};
 constexpr Limits kReloadLimits = {kScriptMemoryBytesMax, 2'000'000'000};
 // A run that wants more than it has goes on only to find out what else it wants. On a worker it
-// ends after so many steps without a new key.
-constexpr uint64_t kGuessStepsMax = 10'000'000;
+// ends after so much fuel without a new key.
+constexpr uint64_t kGuessFuelMax = 10'000'000;
 constexpr int kCollectEvery = 50;  // uses
 
 Limits UntilKilled(const std::atomic<bool>* kill) {
@@ -304,11 +304,11 @@ void Interpreter::Call(const Script& script, ReplyWriter& reply) {
   WriteValue(lua, run_->protocol(), kScriptMemoryBytesMax, reply);
 }
 
-// A run that is stopped on a loop is repeated on a thread of its own. One that runs out of steps
+// A run that is stopped on a loop is repeated on a thread of its own. One that runs out of fuel
 // while it wants something may just have guessed wrongly, and gets another turn on the loop.
 void Interpreter::NoteStop(ScriptContext& context) {
   const LuaMeter::Stop stop = sandbox_->meter().stop();
-  if (stop == LuaMeter::Stop::kClock || (stop == LuaMeter::Stop::kSteps && context.wants.empty())) {
+  if (stop == LuaMeter::Stop::kClock || (stop == LuaMeter::Stop::kFuel && context.wants.empty())) {
     context.wants.time = true;
   }
 }
@@ -318,7 +318,7 @@ void Interpreter::OnCommand(lua_State* lua) {
   const ScriptContext& context = run_->context();
   if (context.stop != nullptr && !context.wants.empty() &&
       std::exchange(wanted_keys_, context.wants.keys.size()) != context.wants.keys.size()) {
-    meter.set_steps_max(meter.steps() + kGuessStepsMax);
+    meter.set_fuel_max(meter.fuel() + kGuessFuelMax);
   }
   meter.Check(lua);  // the command may have taken any time
 }

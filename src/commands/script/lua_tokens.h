@@ -7,8 +7,8 @@
 
 namespace kindred {
 
-// Parts of `source`; strings with their quotes or brackets. A number may be several. Any bytes are
-// taken: what is not closed reaches to the end.
+// Substrings of `source`; strings with their quotes or brackets. A number may be several. Any bytes
+// are taken: what is not closed reaches to the end.
 std::vector<std::string_view> LuaTokens(std::string_view source);
 
 // A name, a keyword or digits.

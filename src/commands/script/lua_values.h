@@ -20,8 +20,8 @@ void PushError(lua_State* lua, std::string_view text);
 void PushReply(lua_State* lua, std::string_view* bytes);
 
 // Takes the value from the top of the stack and writes it as a reply. `protocol`: what the script
-// has chosen with redis.setresp, which says what its booleans mean. Raises "not enough
-// memory" when the reply passes `bytes_max`, with a part of it written.
+// has chosen with redis.setresp, which says what its booleans mean. Raises "not enough memory" when
+// the reply passes `bytes_max`, with some of it written.
 void WriteValue(lua_State* lua, int protocol, size_t bytes_max, ReplyWriter& reply);
 
 // A number as redis.call passes it on: the shortest text that reads back the same, as in Redis 7.2.

@@ -25,7 +25,7 @@ struct ScriptCall {
   };
 
   std::string_view sha;
-  std::string_view source;      // empty: whoever runs it may know it, and says so if it does not
+  std::string_view source;      // empty: the node that runs it says so if it lacks the text
   bool is_function = false;     // FCALL: `sha` is the function's name
   bool read_only = false;       // EVAL_RO
   bool is_full = false;         // the client's node has no room for more data

@@ -82,8 +82,8 @@ struct ScriptContext {
   const std::string* ReplyTo(const ScriptQueries::Command& command);
 
   Scripts* scripts = nullptr;
-  // Null: it runs on a loop, and gives up after some steps. Else it takes the time that it needs,
-  // unless this becomes true.
+  // Null: it runs on a loop, and gives up when its fuel is spent. Else it takes the time that it
+  // needs, unless this becomes true.
   const std::atomic<bool>* stop = nullptr;
   ScriptQueries* queries = nullptr;  // null: none has been asked yet, or this is no coordinator
   std::vector<KeyDraft> drafts;      // with queries: all keys of the script's transaction

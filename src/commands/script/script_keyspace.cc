@@ -143,7 +143,7 @@ ScriptKeyspace::Page ScriptKeyspace::Scan(uint8_t db, const ScanOptions& options
   return page;
 }
 
-// Draws from a part of the keyspace that has more keys than have been drawn.
+// Draws from a range of the keyspace that has more keys than have been drawn.
 const std::string_view* ScriptKeyspace::RandomKey(uint8_t db) {
   View& view = ViewOf({db});
   const KeyListing& listing = *view.listing;

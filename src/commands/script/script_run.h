@@ -1,7 +1,7 @@
 // One run of a script, as the commands that it calls see it: its keys, its database, its random
 // numbers. See script_context.h for what becomes of keys that it was not given.
 //
-// A value on the stack of who runs the script.
+// A value on the stack of the thread that runs the script.
 #ifndef KINDRED_SCRIPT_SCRIPT_RUN_H_
 #define KINDRED_SCRIPT_SCRIPT_RUN_H_
 

@@ -12,13 +12,13 @@ constexpr std::string_view kFlags = "flags=";
 
 // What stands between the separators, but for nothing.
 std::vector<std::string_view> Split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
+  std::vector<std::string_view> tokens;
   while (!text.empty()) {
-    const std::string_view part = text.substr(0, text.find(separator));
-    if (!part.empty()) parts.push_back(part);
-    text.remove_prefix(std::min(part.size() + 1, text.size()));
+    const std::string_view token = text.substr(0, text.find(separator));
+    if (!token.empty()) tokens.push_back(token);
+    text.remove_prefix(std::min(token.size() + 1, text.size()));
   }
-  return parts;
+  return tokens;
 }
 
 // "#!lua flags=no-writes,allow-stale"

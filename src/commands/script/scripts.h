@@ -52,8 +52,8 @@ class Scripts {
   // one that does not exist that it does not. REQUIRES: as below, before any script runs.
   void set_commands(const CommandTable& commands) { commands_ = &commands; }
   const CommandTable* commands() const { return commands_; }
-  // Why the user of this name may not run a command; empty: he may. The name of one who may do
-  // anything is empty, and nobody asks.
+  // Why the user of this name may not run a command; empty if it is allowed. An unrestricted user
+  // has the empty name, and is not checked.
   using Permissions = std::function<std::string(std::string_view user, const CommandRow&, Args)>;
   void set_permissions(Permissions permissions) { permissions_ = std::move(permissions); }
   std::string Denied(std::string_view user, const CommandRow& row, Args args) const {
@@ -65,7 +65,7 @@ class Scripts {
   uint64_t AudienceOf(bool shard, std::string_view channel) const {
     return audience_ == nullptr ? 0 : audience_(shard, channel);
   }
-  // Who counts what scripts have called; null: nobody.
+  // Sets the function that counts what scripts have called; may be null.
   void set_counter(std::function<void(const ScriptTally&)> counter) {
     counter_ = std::move(counter);
   }

@@ -1,8 +1,9 @@
 // The scripts that run on threads of their own, as they take long, and how they are stopped: what a
 // script does is not seen before its end, so it can be ended at any time.
 //
-// They are in nobody's way. But who lowers the threshold wants to hear of those that are stuck, and
-// one that has no keys has none at which that would show: it makes the node busy, as on Redis.
+// They are in nobody's way. But an operator who lowers the threshold wants to hear of those that
+// are stuck, and one that has no keys has none at which that would show: it makes the node busy, as
+// on Redis.
 //
 // Threads: has its own lock; any thread.
 #ifndef KINDRED_SCRIPT_SLOW_SCRIPTS_H_

@@ -11,8 +11,8 @@
 namespace kindred {
 namespace {
 
-// A page with less than this part of its room is joined with a neighbour.
-constexpr size_t kSparseParts = 4;
+// A page with less than this fraction of its room is joined with a neighbour.
+constexpr size_t kSparseDivisor = 4;
 // Of a piece, so that every level has fewer entries than the one below, however long the keys.
 constexpr size_t kPieceEntriesMin = 2;
 
@@ -83,7 +83,7 @@ std::string EditInnerEntries(PageSet& pages, std::string_view node, const NodeEd
     }
     begin += size;
   } while (begin < edit.to && end < links.size());
-  if (!run.empty() && run.size() < pages.page_bytes() / kSparseParts) {
+  if (!run.empty() && run.size() < pages.page_bytes() / kSparseDivisor) {
     if (end < links.size()) {
       run += EntriesOf(ChildOf(pages, links[end++], level));
     } else if (first > 0) {
@@ -140,7 +140,7 @@ ChildRun FreeChild(PageSet& pages, const NodeEntry& link, std::string entries) {
 // Adds a run behind the others, and joins it with the last if one of the two is too small.
 void AddChildRun(PageSet& pages, uint8_t level, ChildRun run, std::vector<ChildRun>* runs) {
   const auto is_sparse = [&](const ChildRun& each) {
-    return each.unchanged == nullptr && each.entries.size() < pages.page_bytes() / kSparseParts;
+    return each.unchanged == nullptr && each.entries.size() < pages.page_bytes() / kSparseDivisor;
   };
   if (run.unchanged == nullptr && run.entries.empty()) return;
   if (runs->empty() || !(is_sparse(run) || is_sparse(runs->back())))

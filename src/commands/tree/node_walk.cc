@@ -7,7 +7,7 @@
 namespace kindred {
 namespace {
 
-// The part of [from, to) that lies in the `size` ranks from `begin` on, counted from there.
+// The subrange of [from, to) that lies in the `size` ranks from `begin` on, counted from there.
 std::pair<uint64_t, uint64_t> Within(uint64_t from, uint64_t to, uint64_t begin, uint64_t size) {
   return {std::clamp(from, begin, begin + size) - begin,
           std::clamp(to, begin, begin + size) - begin};

@@ -10,15 +10,15 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kStepsToFindPage = 24;
-constexpr uint64_t kStepsToWritePage = 2;
-constexpr uint64_t kReadBytesPerStep = 1024;
+constexpr uint64_t kFuelToFindPage = 24;
+constexpr uint64_t kFuelToWritePage = 2;
+constexpr uint64_t kReadBytesPerFuel = 1024;
 
 }  // namespace
 
 // No PageMissing, behind which commands go on. The run is void, so nobody sees the error.
-void PageSet::Spend(uint64_t steps) {
-  if (!source_.Spend(steps)) Fail("ERR the command takes too long");
+void PageSet::Spend(uint64_t fuel) {
+  if (!source_.Spend(fuel)) Fail("ERR the command takes too long");
 }
 
 std::string_view PageSet::Read(const PageLink& link) {
@@ -44,14 +44,14 @@ std::optional<std::string_view> PageSet::TryRead(const PageLink& link) {
     if (found == PageSource::Found::kDamaged) FailAsDamaged();
     if (found == PageSource::Found::kMissed) page->second = {};
     has_missed_ = has_missed_ || page->second.empty();
-    Spend(kStepsToFindPage + page->second.size() / kReadBytesPerStep);
+    Spend(kFuelToFindPage + page->second.size() / kReadBytesPerFuel);
   }
   if (page->second.empty()) return std::nullopt;
   return page->second;
 }
 
 PageLink PageSet::Write(uint64_t number, std::string bytes) {
-  Spend(number != 0 ? kStepsToWritePage : kStepsToFindPage);
+  Spend(number != 0 ? kFuelToWritePage : kFuelToFindPage);
   NameTree();
   const PageLink link{number != 0 ? number : head_.next_page++, 0, Hash64(bytes)};
   ++head_.pages;
@@ -75,7 +75,7 @@ void PageSet::Free(uint64_t number, size_t bytes) {
 void PageSet::CheckChanged(size_t pages) const {
   if (pages <= changed_max_) return;
   // It counts as long, so that it leaves a pipeline's segment. By itself it can be staged.
-  source_.Spend(pages * kStepsToWritePage);
+  source_.Spend(pages * kFuelToWritePage);
   Fail(std::string(kTooManyPagesChanged) + std::to_string(changed_max_) +
        " pages of a collection; nothing was done");
 }

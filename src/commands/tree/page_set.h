@@ -43,7 +43,7 @@ class PageSet {
   const CollectionHead& head() const { return head_; }
 
   // See PageSource::Spend. It fails the command if that is too much.
-  void Spend(uint64_t steps);
+  void Spend(uint64_t fuel);
 
   // Good until that page is freed. Throws PageMissing.
   std::string_view Read(const PageLink& link);

@@ -2,7 +2,7 @@
 // rank, or by its key, in O(log n). Its root lies in the value of the collection, and so does all
 // of a small tree. Its other nodes are pages, and so is each large value.
 //
-// The tree does not order anything. Whoever looks up keys inserts at the rank that keeps them
+// The tree does not order anything. A caller that looks up keys inserts at the rank that keeps them
 // ascending; equal keys may follow each other. A list leaves them all empty.
 //
 // A queue keeps its first and last leaves in the root too, so most pushes and pops touch no page.

@@ -1,6 +1,6 @@
-// How work on a collection ends early. These are Kindred's only exceptions: a page may be missing
-// at any step of any command, and nothing of such a run is kept. For commands they are caught by
-// CommandKeys::RunHandler (collection/command_keys.h).
+// How a command on a collection ends early. These are Kindred's only exceptions: a page may be
+// missing at any step of any command, and nothing of such a run is kept. For commands they are
+// caught by CommandKeys::RunHandler (collection/command_keys.h).
 #ifndef KINDRED_TREE_TREE_STOP_H_
 #define KINDRED_TREE_TREE_STOP_H_
 

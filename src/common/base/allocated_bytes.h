@@ -12,8 +12,8 @@ namespace kindred {
 
 constexpr size_t AllocatedBytes(size_t bytes) {
   if (bytes <= 8) return bytes == 0 ? 0 : 8;
-  const size_t step = std::max<size_t>(16, std::bit_floor(bytes - 1) / 4);
-  return (bytes + step - 1) / step * step;
+  const size_t granularity = std::max<size_t>(16, std::bit_floor(bytes - 1) / 4);
+  return (bytes + granularity - 1) / granularity * granularity;
 }
 
 }  // namespace kindred

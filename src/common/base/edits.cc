@@ -9,8 +9,8 @@ namespace {
 
 // No value is longer, so that a few wrong bytes cannot ask for all memory.
 constexpr uint64_t kOffsetMax = uint64_t{1} << 32;
-// What is the same is passed over in long steps, what differs is taken in short ones.
-constexpr size_t kLongStep = 4096, kShortStep = 32;
+// What is the same is passed over in long strides, what differs is taken in short ones.
+constexpr size_t kLongStride = 4096, kShortStride = 32;
 
 }  // namespace
 
@@ -39,16 +39,16 @@ std::optional<std::string> EditsBetween(std::string_view before, std::string_vie
                                         size_t bytes_max) {
   if (after.size() < before.size()) return {};
   const std::string_view common = after.substr(0, before.size());
-  const auto is_same = [&](size_t at, size_t step) {
-    return at < before.size() && before.substr(at, step) == common.substr(at, step);
+  const auto is_same = [&](size_t at, size_t stride) {
+    return at < before.size() && before.substr(at, stride) == common.substr(at, stride);
   };
   std::string edits;
   for (size_t at = before.data() == after.data() ? before.size() : 0; at < after.size();) {
-    while (is_same(at, kLongStep)) at += kLongStep;
-    while (is_same(at, kShortStep)) at += kShortStep;
+    while (is_same(at, kLongStride)) at += kLongStride;
+    while (is_same(at, kShortStride)) at += kShortStride;
     const size_t begin = at = std::min(at, before.size());
-    while (at < after.size() && at - begin <= bytes_max && !is_same(at, kShortStep))
-      at += kShortStep;
+    while (at < after.size() && at - begin <= bytes_max && !is_same(at, kShortStride))
+      at += kShortStride;
     const std::string_view differing = after.substr(begin, at - begin);
     if (edits.size() + differing.size() > bytes_max) return {};
     if (!differing.empty()) AddEdit(begin, differing, &edits);

@@ -1,8 +1,7 @@
-// How a collection, a page or a document is changed in part. A splice replaces some bytes by any
-// number of others.
+// The deltas of collections, pages and documents. A splice replaces some bytes by any number of
+// others.
 //
-//   splices := (offset:varint erased:varint inserted:bytes)*     each on what those before have
-//   left
+//   splices := (offset:varint erased:varint inserted:bytes)*     applied in order
 //
 // Pure functions, any thread.
 #ifndef KINDRED_BASE_SPLICES_H_

@@ -28,15 +28,15 @@ std::optional<std::string> FindRemovable(const ClusterView& view) {
 }  // namespace
 
 bool DeadNodeRemover::IsOverdue(const std::string& node_id, uint64_t now_ms) const {
-  const uint64_t after_ms = parts_.known_nodes.remove_after_ms();
-  return after_ms != 0 && std::ranges::any_of(parts_.known_nodes.all(), [&](const KnownNode& node) {
+  const uint64_t after_ms = deps_.known_nodes.remove_after_ms();
+  return after_ms != 0 && std::ranges::any_of(deps_.known_nodes.all(), [&](const KnownNode& node) {
            return node.id == node_id && node.is_dead && now_ms >= node.heard_ms + after_ms;
          });
 }
 
 void DeadNodeRemover::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  if (parts_.cluster.is_replaced()) return;
+  if (deps_.cluster.is_replaced()) return;
   const std::optional<std::string> down = FindRemovable(view);
   if (!down.has_value() || !IsOverdue(*down, turn.now_ms)) return;
   const RemovalVote vote{*down, view.epoch()};
@@ -55,7 +55,7 @@ void DeadNodeRemover::OnVote(Peer from, const RemovalVote& vote, const Turn& tur
   const auto agrees = [&](const auto& each) { return each.second.vote.node == vote.node; };
   const auto votes = static_cast<size_t>(std::ranges::count_if(votes_, agrees));
   if (2 * votes > view.members().size() && FindRemovable(view) == vote.node) {
-    parts_.members.Remove(vote.node, turn);
+    deps_.members.Remove(vote.node, turn);
   }
 }
 

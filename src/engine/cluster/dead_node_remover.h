@@ -1,9 +1,9 @@
 // Removes a member that stays dead (`remove-dead-after`), so that its keys get N copies again and
 // tombstones can be collected.
 //
-// Each node votes by its own setting, once a second, for a member of which gossip has brought no
-// news for that long. The member that runs joins counts the votes. With those of a majority of all
-// members it has the dead one leave, as KINDRED LEAVE would. Nobody votes unless
+// Once a second, each node votes to remove a member of which gossip has brought no news for as long
+// as its own setting says. The runner (cluster/members.h) counts the votes. With a majority of all
+// members it removes the dead one, as KINDRED LEAVE would. A node votes only if
 //
 //   - no other change of the cluster is under way, so that one node is removed at a time;
 //   - all other members are up and hold their data, or the move could not end;
@@ -27,12 +27,12 @@ namespace kindred {
 class DeadNodeRemover {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const ClusterState& cluster;
     const KnownNodes& known_nodes;
     Members& members;
   };
-  explicit DeadNodeRemover(const Parts& parts) : parts_(parts) {}
+  explicit DeadNodeRemover(const Deps& deps) : deps_(deps) {}
 
   void OnSecond(const Turn& turn);
   void OnVote(Peer from, const RemovalVote& vote, const Turn& turn);
@@ -45,7 +45,7 @@ class DeadNodeRemover {
 
   bool IsOverdue(const std::string& node_id, uint64_t now_ms) const;
 
-  const Parts parts_;
+  const Deps deps_;
   std::map<Peer, Vote> votes_;  // the last one of each member
 };
 

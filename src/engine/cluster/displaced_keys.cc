@@ -22,8 +22,8 @@ bool HasLiveVersion(const Record& record, uint64_t now_ms) {
 
 }  // namespace
 
-DisplacedKeys::DisplacedKeys(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
+DisplacedKeys::DisplacedKeys(const Deps& deps)
+    : deps_(deps), pages_(deps.waits, &deps.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 
@@ -39,11 +39,11 @@ void DisplacedKeys::OnTick(const Turn& turn) {
     if (!found.empty() && turn.now_ms < writes_end_ms_) return;
     if (!found.empty()) return End(std::move(found));
     step_ = Step::kWalks;
-    after_ = parts_.store.last_sequence();
+    after_ = deps_.store.last_sequence();
   }
-  if (step_ == Step::kSyncs && parts_.store.durable() >= after_) step_ = Step::kIsThrough;
+  if (step_ == Step::kSyncs && deps_.store.durable() >= after_) step_ = Step::kIsThrough;
   if (step_ != Step::kWalks || !pages_.MayRead(turn)) return;
-  if (parts_.disk.failed()) return;
+  if (deps_.disk.failed()) return;
   pages_.Read({.after = after_, .from = from_, .entries_max = kDisplacedPageEntries}, turn);
 }
 
@@ -53,10 +53,10 @@ void DisplacedKeys::Begin(const Turn& turn) {
   from_.clear();
   pages_.Discard();
   pages_.RestUntil(0);
-  after_ = parts_.store.last_sequence();
+  after_ = deps_.store.last_sequence();
   if (!turn.view->topology().colocation_change()->has_held) {
     step_ = Step::kWritesEnd;
-    writes_end_ms_ = turn.now_ms + std::min(parts_.settings.request_timeout_ms, kWritesEndMsMax);
+    writes_end_ms_ = turn.now_ms + std::min(deps_.settings.request_timeout_ms, kWritesEndMsMax);
     has_walked_ = has_dead_ = false;
   } else {
     step_ = has_walked_ && !has_dead_ ? Step::kSyncs : Step::kWalks;
@@ -70,9 +70,9 @@ std::optional<std::string> DisplacedKeys::FoundBy(uint64_t epoch) const {
 
 // What it still has of vnodes that it does not hold says nothing.
 bool DisplacedKeys::IsDisplaced(std::string_view record_key, const Turn& turn) const {
-  const auto parts = SplitRecordKey(record_key);
-  return parts.has_value() && parts->db != kOwnDatabase &&
-         turn.view->topology().Displaces(OwnerOf(parts->key, parts->db)) &&
+  const auto fields = SplitRecordKey(record_key);
+  return fields.has_value() && fields->db != kOwnDatabase &&
+         turn.view->topology().Displaces(OwnerOf(fields->key, fields->db)) &&
          turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key)).Has(kSelf);
 }
 
@@ -80,9 +80,9 @@ bool DisplacedKeys::IsDisplaced(std::string_view record_key, const Turn& turn) c
 // (ClusterState::IsDisplaced), and what has been written is in the store.
 std::string DisplacedKeys::FindInWork(const Turn& turn) {
   const auto is_displaced = [&](std::string_view key) { return IsDisplaced(key, turn); };
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
-    Primary& primary = parts_.primaries[index];
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    Stripe& stripe = deps_.stripes[index];
+    Primary& primary = deps_.primaries[index];
     std::lock_guard lock(stripe.mutex());
     std::vector<std::string> keys = primary.KeysInWork();
     for (const UndecidedGroup& group : stripe.undecided().All()) {
@@ -95,7 +95,7 @@ std::string DisplacedKeys::FindInWork(const Turn& turn) {
   const auto is_hinted = [&](std::string_view key) {
     return turn.view->topology().Displaces(SplitRecordKey(key)->key);
   };
-  return parts_.hints.FindKey(is_hinted).value_or(std::string());
+  return deps_.hints.FindKey(is_hinted).value_or(std::string());
 }
 
 void DisplacedKeys::OnScanned(const Page& page, const Turn& turn) {
@@ -111,7 +111,7 @@ void DisplacedKeys::OnScanned(const Page& page, const Turn& turn) {
 
 void DisplacedKeys::Look(const Entry& entry, const Turn& turn) {
   Record record = RecordOfEntry(entry);
-  record = DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(entry.key)));
+  record = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(entry.key)));
   const bool lives = HasLiveVersion(record, turn.time_ms);
   if (turn.view->topology().colocation_change()->has_held) {
     if (!lives) Free(entry.key, turn);
@@ -125,9 +125,9 @@ void DisplacedKeys::Look(const Entry& entry, const Turn& turn) {
 // As if nothing had ever been there: no node has anything else of it.
 void DisplacedKeys::Free(const std::string& key, const Turn& turn) {
   if (!IsDisplaced(key, turn)) return;  // any more
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+  Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = parts_.loader.FindOrDefer(
+  CachedRecord* entry = deps_.loader.FindOrDefer(
       stripe, key, [&] { return [this, key](const Turn& later) { Free(key, later); }; });
   const bool is_free =
       entry != nullptr && entry->pins == 0 && !HasLiveVersion(entry->record, turn.time_ms);
@@ -137,7 +137,7 @@ void DisplacedKeys::Free(const std::string& key, const Turn& turn) {
 void DisplacedKeys::End(std::string found) {
   found_ = std::move(found);
   has_walked_ = found_.empty();
-  after_ = parts_.store.last_sequence();
+  after_ = deps_.store.last_sequence();
   step_ = Step::kSyncs;
 }
 

@@ -1,12 +1,12 @@
-// Looks whether this node has a *displaced* key: one that gets another slot as it is changed which
-// keys share one (cluster/members_colocation.cc). It waits until writes of such keys have ended
-// that had begun, then walks once over all that is stored. Workers read it page by page, and
-// between two pages clients have the disk and the loop.
+// Checks whether this node stores a *displaced* key: one that new colocation patterns would put in
+// another slot (cluster/members_colocation.cc). It waits for writes of such keys that are in
+// flight, and then scans the store once. Workers read a page at a time, and clients are served in
+// between.
 //
-// When the new patterns hold, what is left of deleted keys at their old places goes: nobody would
-// look after it there. It takes another walk, and only where the first one has met some.
+// Once the new patterns apply, a second scan removes the tombstones of displaced keys, which would
+// never be collected in their old slots. It runs only if the first scan has found some.
 //
-// Part of loop 0's Members.
+// Owned by loop 0's Members.
 #ifndef KINDRED_CLUSTER_DISPLACED_KEYS_H_
 #define KINDRED_CLUSTER_DISPLACED_KEYS_H_
 
@@ -32,7 +32,7 @@ namespace kindred {
 class DisplacedKeys {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -44,7 +44,7 @@ class DisplacedKeys {
     Waits& waits;
     RecordLoader& loader;
   };
-  explicit DisplacedKeys(const Parts& parts);
+  explicit DisplacedKeys(const Deps& deps);
 
   void OnTick(const Turn& turn);
   // The record key of the first one that it has by this epoch; empty: it has none. Nothing: it is
@@ -62,7 +62,7 @@ class DisplacedKeys {
   void End(std::string found);
   void OnScanned(const Page& page, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   PacedWalk pages_;
   uint64_t epoch_ = 0;  // by which it looks; 0: nothing changes
   Step step_ = Step::kWritesEnd;

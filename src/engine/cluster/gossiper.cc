@@ -6,10 +6,10 @@
 
 namespace kindred {
 
-Gossiper::Gossiper(const Parts& parts, uint64_t seed)
-    : parts_(parts),
+Gossiper::Gossiper(const Deps& deps, uint64_t seed)
+    : deps_(deps),
       random_(seed),
-      gossip_(NumberOfNode(parts.cluster.self_id()), parts.changes.life()) {}
+      gossip_(NumberOfNode(deps.cluster.self_id()), deps.changes.life()) {}
 
 void Gossiper::OnSecond(const Turn& turn) {
   std::vector<uint64_t> members;
@@ -28,25 +28,25 @@ NodeDigest Gossiper::OwnDigest(const Turn& turn) const {
     if (view.PrimaryOf(vnode) == kSelf) vnodes.push_back(vnode);
   }
   int64_t keys = 0;
-  for (const Counts::Number& number : parts_.stripes.CountKeys(view.topology(), vnodes))
+  for (const Counts::Number& number : deps_.stripes.CountKeys(view.topology(), vnodes))
     keys += number.keys;
   NodeDigest own{.version = {},
                  .epoch = view.epoch(),
                  .keys = static_cast<uint64_t>(std::max<int64_t>(keys, 0)),
-                 .refuses_writes = parts_.disk.failed() || parts_.disk.full(),
+                 .refuses_writes = deps_.disk.failed() || deps_.disk.full(),
                  .is_filling = view.IsFilling(kSelf)};
-  for (const Hints::Figures& each : parts_.hints.figures()) {
+  for (const Hints::Figures& each : deps_.hints.figures()) {
     const bool is_oldest = own.oldest_hint_ms == 0 || each.since_ms < own.oldest_hint_ms;
     if (is_oldest) own.oldest_hint_ms = each.since_ms;
   }
   if (const auto floor =
-          OldestFloor(parts_.floors, parts_.stripes, view)) {  // which goes by the steady clock
+          OldestFloor(deps_.floors, deps_.stripes, view)) {  // which goes by the steady clock
     own.oldest_floor_ms = turn.time_ms - std::min(turn.now_ms - floor->at_ms, turn.time_ms);
   }
   return own;
 }
 
-// Whom it cannot reach others ask.
+// Members that this node cannot reach are left to the others.
 void Gossiper::AskSome(const Turn& turn) {
   std::vector<Peer> others;
   for (const Peer peer : turn.view->members()) {
@@ -77,7 +77,7 @@ void Gossiper::Publish(const Turn& turn) {
     const Gossip::Known& each = found->second;
     known.push_back({node.id, each.digest, each.heartbeats.last_ms(), each.is_dead(turn.now_ms)});
   }
-  parts_.known_nodes.Set(std::move(known));
+  deps_.known_nodes.Set(std::move(known));
 }
 
 }  // namespace kindred

@@ -1,4 +1,5 @@
-// Gossips with other members (membership/gossip.h): what this node is up to, and who is dead.
+// Runs the gossip protocol (membership/gossip.h): spreads this node's status, and learns which
+// members are dead.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_CLUSTER_GOSSIPER_H_
@@ -22,7 +23,7 @@ namespace kindred {
 class Gossiper {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Stripes& stripes;
     ClusterState& cluster;
     const DiskHealth& disk;
@@ -31,7 +32,7 @@ class Gossiper {
     Floors& floors;
     KnownNodes& known_nodes;
   };
-  Gossiper(const Parts& parts, uint64_t seed);
+  Gossiper(const Deps& deps, uint64_t seed);
 
   void OnSecond(const Turn& turn);
   void OnMessage(Peer from, LinkId link, const GossipAsk& ask, const Turn& turn);
@@ -42,7 +43,7 @@ class Gossiper {
   void AskSome(const Turn& turn);
   void Publish(const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   Random random_;
   Gossip gossip_;
 };

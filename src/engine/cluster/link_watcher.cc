@@ -14,11 +14,11 @@ constexpr uint64_t kUpdatesPerHeartbeat = 10;
 
 }  // namespace
 
-LinkWatcher::LinkWatcher(const Parts& parts)
-    : parts_(parts),
-      links_(NumberOfNode(parts.cluster.self_id()), parts.settings.heartbeat_ms,
-             parts.settings.suspect_after_ms, parts.settings.rules.link_grace,
-             parts.settings.rules.announce_links) {}
+LinkWatcher::LinkWatcher(const Deps& deps)
+    : deps_(deps),
+      links_(NumberOfNode(deps.cluster.self_id()), deps.settings.heartbeat_ms,
+             deps.settings.suspect_after_ms, deps.settings.rules.link_grace,
+             deps.settings.rules.announce_links) {}
 
 void LinkWatcher::OnHeartbeat(Peer from, LinkId link, const Turn& turn) {
   if (turn.loop != 0 || link == 0 || !turn.view->IsMember(from)) return;
@@ -28,11 +28,12 @@ void LinkWatcher::OnHeartbeat(Peer from, LinkId link, const Turn& turn) {
 
 void LinkWatcher::OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn) {
   // A link that carries a large value is busy, and not broken.
-  if (turn.loop != 0 || !turn.view->IsMember(from) || parts_.patience.MoreMs(turn.now_ms) > 0)
+  if (turn.loop != 0 || !turn.view->IsMember(from) ||
+      deps_.timeout_extension.MoreMs(turn.now_ms) > 0)
     return;
   links_.OnRoundTrip(turn.view->NumberOf(from), seen.clocks.asked_ms, turn.now_ms);
-  parts_.cluster.OnRoundTrip(from, turn.now_ms - std::min(turn.now_ms, seen.clocks.asked_ms),
-                             turn.now_ms);
+  deps_.cluster.OnRoundTrip(from, turn.now_ms - std::min(turn.now_ms, seen.clocks.asked_ms),
+                            turn.now_ms);
 }
 
 void LinkWatcher::OnReport(Peer from, LinkReport report, const Turn& turn) {
@@ -42,7 +43,7 @@ void LinkWatcher::OnReport(Peer from, LinkReport report, const Turn& turn) {
 }
 
 void LinkWatcher::OnTick(const Turn& turn) {
-  const Settings& settings = parts_.settings;
+  const Settings& settings = deps_.settings;
   if (turn.now_ms < update_at_ms_ || !settings.rules.route_around) return;
   update_at_ms_ = turn.now_ms + settings.heartbeat_ms / kUpdatesPerHeartbeat;
   Update(turn);
@@ -66,12 +67,12 @@ void LinkWatcher::Update(const Turn& turn) {
     const Peer peer = view.PeerOfNode(i);
     if (peer == kSelf) continue;
     neighbors.push_back({NumberOfNode(view.topology().nodes()[i].id), view.responds(peer),
-                         parts_.timings.heard_ms(peer), view.refuses_writes(peer),
+                         deps_.timings.heard_ms(peer), view.refuses_writes(peer),
                          view.stands_aside(peer), view.IsInOtherSite(peer)});
   }
   links_.Update(neighbors, turn.now_ms);
   std::erase_if(incoming_, [&](const auto& each) {
-    return turn.now_ms > each.second.heard_ms + parts_.settings.suspect_after_ms;
+    return turn.now_ms > each.second.heard_ms + deps_.settings.suspect_after_ms;
   });
 }
 
@@ -86,10 +87,10 @@ void LinkWatcher::Publish(const ClusterView& view) {
     if (from != kSelf || relay == links_.relays().end()) continue;
     cut.relay = view.PeerNumbered(relay->second).value_or(kSelf);
     // To mend a key takes up to three round trips.
-    cut.takes_copies = 4 * links_.round_trip_ms(link.to) <= parts_.settings.request_timeout_ms;
-    if (!view.responds(*to)) parts_.cluster.OnRefusesWrites(*to, link.refuses_writes);
+    cut.takes_copies = 4 * links_.round_trip_ms(link.to) <= deps_.settings.request_timeout_ms;
+    if (!view.responds(*to)) deps_.cluster.OnRefusesWrites(*to, link.refuses_writes);
   }
-  parts_.cluster.SetCuts(std::move(cuts));
+  deps_.cluster.SetCuts(std::move(cuts));
 }
 
 }  // namespace kindred

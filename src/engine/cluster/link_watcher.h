@@ -14,20 +14,20 @@
 #include "request/settings.h"
 #include "request/turn.h"
 #include "state/cluster_state.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 
 namespace kindred {
 
 class LinkWatcher {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     ClusterState& cluster;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     const PeerTimings& timings;
   };
-  explicit LinkWatcher(const Parts& parts);
+  explicit LinkWatcher(const Deps& deps);
 
   void OnHeartbeat(Peer from, LinkId link, const Turn& turn);
   void OnHeartbeatSeen(Peer from, const HeartbeatSeen& seen, const Turn& turn);
@@ -43,7 +43,7 @@ class LinkWatcher {
   void Update(const Turn& turn);
   void Publish(const ClusterView& view);
 
-  const Parts parts_;
+  const Deps deps_;
   BrokenLinks links_;
   std::map<LinkId, Incoming> incoming_;  // on which heartbeats have come lately
   LinkReport sent_;

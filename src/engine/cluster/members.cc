@@ -13,26 +13,26 @@ namespace kindred {
 
 template <typename AnyHeartbeat>
 AnyHeartbeat Members::HeartbeatOf(uint64_t id, uint64_t asked_ms, const Turn& turn) {
-  DotClock& clock = parts_.clock;
+  DotClock& clock = deps_.clock;
   return {id,
           turn.view->epoch(),
           clock.last(),
-          clock.decided(parts_.store.durable()),
-          parts_.flushes.flushed(),
-          parts_.roster.told(),
+          clock.decided(deps_.store.durable()),
+          deps_.flushes.flushed(),
+          deps_.roster.told(),
           turn.view->addresses(),
-          parts_.time.TellClocks(asked_ms, turn.now_ms),
+          deps_.time.TellClocks(asked_ms, turn.now_ms),
           turn.view->refuses_writes(kSelf),
-          parts_.decisions.own_parts_from_ms()};
+          deps_.decisions.own_parts_from_ms()};
 }
 
 template <typename AnyHeartbeat>
 void Members::Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
-  if (!parts_.clock.Hear(heartbeat.clock, turn.now_ms)) return;
-  parts_.clock.Learn(heartbeat.decided);
+  if (!deps_.clock.Hear(heartbeat.clock, turn.now_ms)) return;
+  deps_.clock.Learn(heartbeat.decided);
   for (uint8_t db = 0; db < std::min(heartbeat.flushed.size(), Stripe::kDatabases); ++db) {
-    parts_.flushes.Learn(db, heartbeat.flushed[db], turn);
+    deps_.flushes.Learn(db, heartbeat.flushed[db], turn);
   }
   if (heartbeat.epoch > turn.view->epoch()) {
     turn.out->sends.push_back({from, turn.loop, TopologyAsk{++last_id_}});
@@ -40,13 +40,13 @@ void Members::Learn(Peer from, const AnyHeartbeat& heartbeat, const Turn& turn) 
   // One loop listens, and asks, for all. Where addresses differ each side asks the other, and both
   // know the later ones then.
   if (turn.loop != 0) return;
-  parts_.cluster.OnRefusesWrites(from, heartbeat.refuses_writes);
+  deps_.cluster.OnRefusesWrites(from, heartbeat.refuses_writes);
   // Its clock may be ahead, and what it says of the future is nothing to count on.
-  parts_.decisions.OnPartsFrom(from, std::min(heartbeat.parts_from_ms, turn.time_ms));
+  deps_.decisions.OnPartsFrom(from, std::min(heartbeat.parts_from_ms, turn.time_ms));
   if (heartbeat.epoch == turn.view->epoch() && heartbeat.addresses != turn.view->addresses()) {
     turn.out->sends.push_back({from, 0, TopologyAsk{++last_id_}});
   }
-  if (heartbeat.roster > parts_.roster.snapshot().roster->version()) {
+  if (heartbeat.roster > deps_.roster.snapshot().roster->version()) {
     turn.out->sends.push_back({from, 0, RosterAsk{++last_id_}});
   }
 }
@@ -60,7 +60,7 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
   Learn(from, message, turn);
   if (turn.view->IsMember(from)) heartbeat_ms_[from] = turn.now_ms;
   // Also to a node that is about to join.
-  if (turn.loop == 0 && !turn.view->is_alone() && parts_.settings.rules.tell_version) {
+  if (turn.loop == 0 && !turn.view->is_alone() && deps_.settings.rules.tell_version) {
     turn.out->answers.push_back({link, 0, ClusterVersion{turn.view->peer_version()}});
   }
   turn.out->answers.push_back(
@@ -70,13 +70,13 @@ void Members::OnMessage(Peer from, LinkId link, Heartbeat message, const Turn& t
 // A node that joins compares its clock before it is a member, or it would name its first dots by
 // it.
 void Members::OnMessage(Peer from, LinkId, HeartbeatSeen message, const Turn& turn) {
-  if (message.roster.has_value() && turn.view->IsMember(from)) parts_.roster.Note(*message.roster);
-  parts_.cluster.OnClocks(from, message.clocks, message.clock, turn.now_ms);
+  if (message.roster.has_value() && turn.view->IsMember(from)) deps_.roster.Note(*message.roster);
+  deps_.cluster.OnClocks(from, message.clocks, message.clock, turn.now_ms);
   Learn(from, message, turn);
 }
 
 void Members::OnMessage(Peer, LinkId, DecidedNews message, const Turn&) {
-  parts_.clock.Learn(message.decided);
+  deps_.clock.Learn(message.decided);
 }
 
 // All that can be reached, which it returns.
@@ -95,13 +95,13 @@ void Members::OnTick(const Turn& turn) {
   const bool refuses_writes = turn.view->refuses_writes(kSelf);
   const bool is_news = refuses_writes != std::exchange(told_refuses_writes_, refuses_writes);
   if (is_news || turn.now_ms >= next_heartbeat_ms_) {
-    next_heartbeat_ms_ = turn.now_ms + parts_.settings.heartbeat_ms;
+    next_heartbeat_ms_ = turn.now_ms + deps_.settings.heartbeat_ms;
     TellMembers(HeartbeatOf<Heartbeat>(++last_id_, turn.now_ms, turn), turn);
   }
-  if (turn.loop == 0 && parts_.clock.TakeGuardedSent()) {
-    const DecidedNews news{parts_.clock.decided(parts_.store.durable())};
+  if (turn.loop == 0 && deps_.clock.TakeGuardedSent()) {
+    const DecidedNews news{deps_.clock.decided(deps_.store.durable())};
     if (!turn.view->is_large()) TellMembers(news, turn);
-    for (Peer peer : parts_.clock.TakeGuardedSentTo()) {
+    for (Peer peer : deps_.clock.TakeGuardedSentTo()) {
       if (peer != kSelf && turn.view->link_up(peer)) turn.out->sends.push_back({peer, 0, news});
     }
   }
@@ -129,42 +129,42 @@ void Members::OnMessage(Peer from, LinkId, TopologyTell message, const Turn& tur
   const auto topology = Topology::Decode(message.topology);
   if (!topology.ok()) return;
   // The nodes that were given up may have gone on, and have taken in others.
-  const bool may_be_theirs = !turn.view->IsMember(from) && parts_.guard.has_given_up_any();
+  const bool may_be_theirs = !turn.view->IsMember(from) && deps_.guard.has_given_up_any();
   if (may_be_theirs && join_state_ != JoinState::kAsking) return;
-  if (topology->IndexOf(parts_.cluster.self_id()).has_value()) {
-    parts_.cluster.Install(*topology);
+  if (topology->IndexOf(deps_.cluster.self_id()).has_value()) {
+    deps_.cluster.Install(*topology);
   } else if (turn.view->IsMember(from) && topology->epoch() > turn.view->epoch()) {
-    parts_.cluster.NoteReplaced();
+    deps_.cluster.NoteReplaced();
   }
 }
 
 void Members::OnMessage(Peer from, LinkId link, Install message, const Turn& turn) {
   OnMessage(from, link, TopologyTell{message.id, std::move(message.topology)}, turn);
   turn.out->answers.push_back(
-      {link, parts_.store.last_sequence(), Installed{message.id, parts_.cluster.view()->epoch()}});
+      {link, deps_.store.last_sequence(), Installed{message.id, deps_.cluster.view()->epoch()}});
 }
 
 void Members::OnMessage(Peer from, LinkId link, RosterAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
   turn.out->answers.push_back(
-      {link, 0, RosterTell{message.id, parts_.roster.snapshot().roster->Encode()}});
+      {link, 0, RosterTell{message.id, deps_.roster.snapshot().roster->Encode()}});
 }
 
 void Members::OnMessage(Peer from, LinkId, RosterTell message, const Turn& turn) {
   Roster roster;
   if (!turn.view->IsMember(from) || !Roster::Decode(message.roster, &roster)) return;
   // A version from a clock that is far ahead would win for as long.
-  if (parts_.clock.Hear(roster.time(), turn.now_ms)) parts_.roster.Take(std::move(roster));
+  if (deps_.clock.Hear(roster.time(), turn.now_ms)) deps_.roster.Take(std::move(roster));
 }
 
 // --- the node that joins
 
 uint64_t Members::KeysHere() const {
-  std::vector<uint32_t> vnodes(parts_.cluster.view()->topology().vnode_count());
+  std::vector<uint32_t> vnodes(deps_.cluster.view()->topology().vnode_count());
   std::iota(vnodes.begin(), vnodes.end(), 0);
   int64_t keys = 0;
   for (const Counts::Number& number :
-       parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes))
+       deps_.stripes.CountKeys(deps_.cluster.view()->topology(), vnodes))
     keys += number.keys;
   return static_cast<uint64_t>(std::max<int64_t>(keys, 0));
 }
@@ -185,8 +185,8 @@ void Members::AskToJoin(Peer seed, const Turn& turn) {
   Join(seed, turn);
   if (join_state_ != JoinState::kAsking) return;
   const Topology& topology = turn.view->topology();
-  const auto index = topology.IndexOf(parts_.cluster.self_id());
-  JoinAsk ask{++last_id_, topology.nodes()[*index], parts_.cluster.replaces(), kMessageVersion};
+  const auto index = topology.IndexOf(deps_.cluster.self_id());
+  JoinAsk ask{++last_id_, topology.nodes()[*index], deps_.cluster.replaces(), kMessageVersion};
   turn.out->sends.push_back({seed, turn.loop, std::move(ask)});
 }
 
@@ -221,8 +221,8 @@ void Members::OnMessage(Peer from, LinkId link, JoinTell message, const Turn& tu
   if (!topology.ok() || !Roster::Decode(message.roster, &roster))
     return OnMessage(from, link, ChangeFailed{message.id, {}}, turn);
   // First, as a member tells the others its roster, and they would take it for the later one.
-  parts_.roster.Adopt(std::move(roster));
-  parts_.cluster.Install(*topology);
+  deps_.roster.Adopt(std::move(roster));
+  deps_.cluster.Install(*topology);
   join_state_ = JoinState::kMember;
 }
 

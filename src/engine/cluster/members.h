@@ -1,19 +1,20 @@
-// Membership: heartbeats on every link, the topology and its epochs, the roster of users and its
-// versions, and how a node joins.
+// Cluster membership: heartbeats on every link, changes of the topology, and the spread of new
+// topologies and rosters.
 //
-// A join: the joiner asks any member; a member passes it to the one with the lowest id, which runs
-// one change of the cluster at a time. Data moves, and clients notice nothing (members_change.cc).
-// So it is when a node leaves, or clients want anything else to be otherwise
-// (members_requested.cc). Whoever sees a larger epoch in a heartbeat asks for the topology; so it
-// is with a later roster.
+// The *runner* makes one change of the topology at a time. It is the reachable member with the
+// lowest id, preferably one without a broken link. A joining node asks any member, which forwards
+// the request to the runner. Data is then rebalanced while clients are served (members_change.cc).
+// Leaves and an operator's other changes take the same path (members_requested.cc). A node that
+// sees a later epoch or roster in a heartbeat fetches it.
 //
-// But a node may take the place of a member whose disk was lost, whom it names, or whose very
-// address it has. Keys do not matter then, and writes go on: all other members see that they cannot
-// reach that one, and that its leases have ended, and the next epoch has the new node for it. It is
-// filled afterwards (maintenance/filler.h).
+// A joining node can also replace a member whose disk was lost, by naming it or by having its
+// address. The other members confirm that they cannot reach the old node, and its leases must have
+// expired. The next epoch gives its vnodes to the new node, which is filled afterwards
+// (maintenance/filler.h). Writes continue meanwhile.
 //
-// Which keys share a slot changes while no key is in the way (members_colocation.cc). A move can be
-// cancelled, and an operator can give up a lost majority (members_recovery.cc).
+// Colocation patterns change only if no stored key would change its slot (members_colocation.cc). A
+// move can be cancelled, and an operator can force a recovery from a lost majority
+// (members_recovery.cc).
 //
 // Owned by its loop's Node; joins are run by loop 0's alone.
 #ifndef KINDRED_CLUSTER_MEMBERS_H_
@@ -55,7 +56,7 @@ class Members {
   enum class JoinState : uint8_t { kNone, kAsking, kMember, kRefused };
 
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -72,10 +73,10 @@ class Members {
     RollbackGuard& guard;
     Router& router;
   };
-  Members(const Parts& parts, DisplacedKeys& displaced_keys, std::string_view stored_vote)
-      : parts_(parts),
+  Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote)
+      : deps_(deps),
         displaced_keys_(displaced_keys),
-        vote_(parts.store, parts.cluster, stored_vote) {}
+        vote_(deps.store, deps.cluster, stored_vote) {}
 
   // Asks the member when the link to it is up.
   void Join(Peer seed, const Turn& turn);
@@ -134,7 +135,7 @@ class Members {
   struct Joiner {
     LinkId link = 0;
     uint64_t ask_id = 0;
-    Peer passed_to = kSelf;  // who runs the join
+    Peer passed_to = kSelf;  // the runner of the join
     bool is_own = false;     // none: a client of this node wants it,
     bool is_nobody = false;  // or nobody has asked
     uint8_t version = 0;     // of the asker's peer protocol
@@ -147,7 +148,7 @@ class Members {
     uint64_t deadline_ms = 0;
     std::string gone = {};       // the member that is replaced,
     bool is_agreed = false;      // and all go by that, or nobody can object
-    bool reaches = false;        // one of them reaches who is said to be gone
+    bool reaches = false;        // one of them reaches the node to be replaced
     uint64_t install_at_ms = 0;  // when the leases of that one have ended
     std::set<Peer> open = {};    // members that have not answered the present step
     bool installed = false;      // it is the second one
@@ -156,7 +157,7 @@ class Members {
     Step step = Step::kNone;
     std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
     bool takes_all = false;       // each member has to answer
-    // Clients see the difference: who asked is answered when all members have it, or is told.
+    // Clients see the difference: the requester is answered when all members have it, or is told.
     bool is_for_all = false;
     // Not 0: members vote on it as the successor of this epoch (cluster/successor_vote.h).
     uint64_t from_epoch = 0;
@@ -218,7 +219,7 @@ class Members {
   static bool HasVoters(const ClusterView& view);
   void StartCancel(const Joiner& asker, Topology before, const Turn& turn);
   bool CancelIfBlocking(const Turn& turn);
-  // `named`: beginnings of the ids of the lost members; none: whoever is unreachable.
+  // `named`: beginnings of the ids of the lost members; none: all that are unreachable.
   void StartRecovery(const Joiner& asker, std::span<const std::string> named, const Turn& turn);
   void AskToGiveUp(Running::Step step, const Turn& turn);
   GiveUpTell GiveUp(const GiveUpAsk& ask, const Turn& turn);
@@ -234,7 +235,7 @@ class Members {
   static constexpr std::string_view kMemberIsDown =
       "a member is down, and all of them have to be up for this";
 
-  const Parts parts_;
+  const Deps deps_;
   DisplacedKeys& displaced_keys_;
   SuccessorVote vote_;
   std::map<Peer, uint64_t> heartbeat_ms_;  // when each has last sent one
@@ -251,14 +252,14 @@ class Members {
   ChangeFailure join_failure_;
   Peer seed_ = kSelf;
   std::optional<Running> running_;
-  std::map<uint64_t, Joiner> passed_on_;  // to who runs joins, by the number that the ask has there
+  std::map<uint64_t, Joiner> passed_on_;  // to the runner, by the id of the request there
   uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
-  Joiner paused_for_;                     // who wants to hear that they have come to rest
+  Joiner paused_for_;                     // the runner that waits for writes to drain
   std::map<Peer, Filled> filled_;         // what each has told last
   uint64_t asked_at_view_ = 0;            // its version, when it was last asked what is agreed on
   uint64_t look_at_moves_ms_ = 0;
   uint64_t moved_ms_ = 0;  // the next epoch may come; 0: not all have done what this one asks
-  // Who wants other patterns of keys, when these are known to all, from that epoch on.
+  // The requester of new colocation patterns, when these are known to all, from that epoch on.
   struct Colocating {
     Joiner asker;
     Colocation wanted;
@@ -273,7 +274,7 @@ class Members {
   };
   std::map<uint64_t, Changing> changing_;  // clients of this loop that wait, by request
   uint64_t last_request_ = 0;
-  uint64_t answer_until_ms_ = 0;  // who runs what a client of this node wants has so long; 0: none
+  uint64_t answer_until_ms_ = 0;  // deadline for the runner's answer to a local client; 0: none
 };
 
 }  // namespace kindred

@@ -1,20 +1,21 @@
-// How a cluster that holds keys comes to its next epoch while clients read and write
-// (topology/moves.h). Whoever runs joins runs this, too:
+// Online reconfiguration: takes a cluster to its next epoch while clients read and write
+// (topology/moves.h). The runner drives these steps:
 //
-//   0. A member refuses an epoch that gives it vnodes until it has freed those that it gave up
-//      before (maintenance/cleaner.h), and would take no writes meanwhile. So these are waited for.
-//   1. The nodes agree on the successor of their topology: a key of the own database has the latest
-//      one, and takes none but a later one (request/internal_commands.h). If two try it at the same
-//      time one wins, and the other installs that. While data moves they vote instead
+//   0. Wait for cleanup. A member refuses an epoch that gives it vnodes until it has freed those
+//      that it gave up before (maintenance/cleaner.h), and would accept no writes meanwhile.
+//   1. Agree on the next topology, by a conditional write to a key of the internal database that
+//      accepts only a later one (request/internal_commands.h). Of two concurrent proposals one
+//      wins, and the loser installs it. While data moves, the members use Paxos instead
 //      (cluster/successor_vote.h).
-//   2. Writes wait at all members, and those that have begun come to their end, so that none is
-//      refused for the epoch that it names. Nothing depends on that, or on a member that does not
-//      answer: what is written by one epoch is not taken by who goes by another.
-//   3. All install the next topology, and go on. Who has missed it hears of it by heartbeats.
+//   2. Pause new writes at all members and drain those in flight, so that none is refused for its
+//      epoch. Safety does not depend on this, or on every member answering: a replica refuses
+//      writes of another epoch.
+//   3. Install the topology at all members, and resume. A member that misses this learns of it from
+//      heartbeats.
 //
-// Who gets vnodes fills itself (maintenance/filler.h), and tells the runner when it has all of it.
-// When all have done so the second epoch comes in the same way. By then no lease is left that was
-// given by an older epoch than the first.
+// A node that gains vnodes fetches their data (maintenance/filler.h), and then reports to the
+// runner. When all have reported, the second epoch is installed in the same way. By then all leases
+// from before the first epoch have expired.
 #include <algorithm>
 #include <utility>
 
@@ -31,12 +32,12 @@ constexpr uint64_t kAgreeMs = 5000;         // so long they may take to agree,
 constexpr uint64_t kAskAgainMs = 50;        // and so soon it is tried again
 constexpr uint64_t kAtRestMs = 100;         // so long it is waited for writes that have begun,
 constexpr uint64_t kInstallMs = 500;        // and for members that do not answer
-constexpr uint64_t kPausedMs = 300;         // who hears no more goes on by himself
+constexpr uint64_t kPausedMs = 300;         // then a member resumes by itself
 constexpr uint64_t kFilledMs = 100;         // so often it is told
 constexpr uint64_t kInstallAtAllMs = 3000;  // where each of them matters
 
 // The other members that hold a vnode by `next` and do not hold it now.
-std::set<Peer> WhoGetsVnodes(const ClusterView& view, const Topology& next) {
+std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next) {
   std::set<Peer> getting;
   for (uint32_t vnode = 0; next.is_moving() && vnode < next.vnode_count(); ++vnode) {
     for (uint16_t node : next.NextReplicasOf(vnode)) {
@@ -63,8 +64,8 @@ void Members::BeginAgreeing(const Turn& turn) {
   running_->install_at_ms = turn.now_ms;
   running_->is_for_all = running_->next.databases() != turn.view->topology().databases();
   if (running_->is_for_all) running_->deadline_ms = UINT64_MAX;  // it may stand, and come later
-  if (parts_.settings.rules.clean_first) {
-    running_->unclean = WhoGetsVnodes(*turn.view, running_->next);
+  if (deps_.settings.rules.clean_first) {
+    running_->unclean = PeersGainingVnodes(*turn.view, running_->next);
   }
 }
 
@@ -77,7 +78,7 @@ bool Members::AskWhetherClean(const Turn& turn) {
 }
 
 void Members::OnMessage(Peer, LinkId link, CleanAsk message, const Turn& turn) {
-  turn.out->answers.push_back({link, 0, CleanTell{message.id, parts_.cluster.clean_epoch()}});
+  turn.out->answers.push_back({link, 0, CleanTell{message.id, deps_.cluster.clean_epoch()}});
 }
 
 void Members::OnMessage(Peer from, LinkId, CleanTell message, const Turn& turn) {
@@ -95,7 +96,7 @@ void Members::GoOnWithChange(const Turn& turn) {
   if (change.step == Running::Step::kAgrees) {
     if (turn.now_ms < change.install_at_ms) return;
     // Nor could this node install it (ClusterState::Install).
-    if (AskWhetherClean(turn) || !parts_.cluster.is_clean()) {
+    if (AskWhetherClean(turn) || !deps_.cluster.is_clean()) {
       change.install_at_ms = turn.now_ms + kAskAgainMs;
       return;
     }
@@ -114,8 +115,8 @@ void Members::GoOnWithChange(const Turn& turn) {
     change.id = ++last_id_;
     change.install_at_ms = turn.now_ms + kInstallMs;
     change.open = TellMembers(Install{change.id, change.next.Encode()}, turn);
-    // Most often only who goes is waited for, as the link to him does, too. All others hear of it
-    // in any case.
+    // Usually this waits only if a member leaves, since the link to it is about to close. All
+    // others hear of it in any case.
     const auto goes = [&](const NodeInfo& node) {
       return !change.next.IndexOf(node.id).has_value();
     };
@@ -130,7 +131,7 @@ void Members::GoOnWithChange(const Turn& turn) {
   }
   if (!change.open.empty() && waits) return;
   const Running done = *std::exchange(running_, std::nullopt);
-  parts_.cluster.Install(done.next);
+  deps_.cluster.Install(done.next);
   if (done.is_for_all && !done.open.empty()) {
     return AnswerJoin(done.joiner,
                       {"the change is applied, so do not repeat it; a member has not answered, and "
@@ -140,7 +141,7 @@ void Members::GoOnWithChange(const Turn& turn) {
   const auto& colocation = done.next.colocation_change();
   if (!colocation.has_value()) return AnswerJoin(done.joiner, {}, turn);
   if (done.joiner.is_nobody) return;
-  colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // who hears of the end
+  colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // answered at the end
 }
 
 void Members::AgreeOn(const Topology& next, const Turn& turn) {
@@ -154,15 +155,15 @@ void Members::AgreeOn(const Topology& next, const Turn& turn) {
     if (running_.has_value() && running_->from_epoch != 0) return;  // it was given up meanwhile
     only_asks ? OnToldAgreed(known, then) : OnAgreed(known, then);
   };
-  parts_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
-                        {.confirm = only_asks, .when_durable = true}, hear, turn);
+  deps_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
+                       {.confirm = only_asks, .when_durable = true}, hear, turn);
 }
 
 void Members::VoteOn(const Topology& next, const Turn& turn) {
   if (turn.view->epoch() != running_->from_epoch) return OnAgreed(turn.topology(), turn);
   const std::set<Peer>& survivors = running_->survivors;
   const bool cancels = survivors.empty() && !next.is_moving() && PlanMoved(turn.topology()) != next;
-  if (cancels && !parts_.settings.rules.vote_on_cancel) return OnAgreed(next, turn);
+  if (cancels && !deps_.settings.rules.vote_on_cancel) return OnAgreed(next, turn);
   const auto hear = [this, id = running_->id](const auto& chosen, const Turn& then) {
     if (running_.has_value() && running_->id == id) OnAgreed(chosen, then);
   };
@@ -180,7 +181,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   if (!replaces && change.step != Running::Step::kAgrees) return;
   if (stands.has_value() && *stands != change.next) {
     TellMembers(Install{++last_id_, stands->Encode()}, turn);
-    parts_.cluster.Install(*stands);
+    deps_.cluster.Install(*stands);
     return EndJoin(ChangeFailure::Transient("a concurrent change came first"), turn);
   }
   if (replaces) return OnAgreedToReplace(stands.has_value(), turn);
@@ -196,7 +197,7 @@ void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) 
   BeginPause(turn);
 }
 
-// Whoever ran a change may have died when it was agreed on, and nobody had installed it. The next
+// A runner may have died after its change was agreed on, and before any node installed it. The next
 // change would find that out, but databases are not to be swapped days after a client has asked.
 void Members::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
@@ -228,7 +229,7 @@ void Members::BeginPause(const Turn& turn) {
 
 void Members::Pause(const Turn& turn) {
   paused_until_ms_ = turn.now_ms + kPausedMs + 4 * turn.view->longest_round_trip_ms();
-  parts_.cluster.SetPaused(true);
+  deps_.cluster.SetPaused(true);
 }
 
 void Members::OnPause(LinkId link, const Freeze& message, const Turn& turn) {
@@ -238,9 +239,9 @@ void Members::OnPause(LinkId link, const Freeze& message, const Turn& turn) {
 }
 
 bool Members::IsAtRest() {
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
-    Primary& primary = parts_.primaries[index];
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    Stripe& stripe = deps_.stripes[index];
+    Primary& primary = deps_.primaries[index];
     std::lock_guard lock(stripe.mutex());
     if (!primary.IsAtRest()) return false;
   }
@@ -255,7 +256,7 @@ void Members::TickPause(const Turn& turn) {
   }
   if (turn.now_ms < paused_until_ms_) return;
   paused_until_ms_ = 0;
-  parts_.cluster.SetPaused(false);
+  deps_.cluster.SetPaused(false);
 }
 
 // --- the second epoch
@@ -264,7 +265,7 @@ void Members::OnMessage(Peer from, LinkId, Filled message, const Turn&) {
   filled_[from] = std::move(message);
 }
 
-// Whether all have what they are to get, and who leaves has delivered his hints, unless he is gone.
+// Whether all new replicas are filled, and each leaving node has delivered its hints or is gone.
 bool Members::AreAllFilled(const ClusterView& view) const {
   for (Peer peer : view.members()) {
     if (view.IsLeaving(peer) && !view.gone(peer) && !HasLooked(peer, view)) return false;
@@ -286,12 +287,12 @@ void Members::TickMoves(const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool is_due = view.topology().is_moving() && turn.now_ms >= look_at_moves_ms_;
   if (turn.loop != 0 || !is_due || running_.has_value()) return;
-  if (parts_.cluster.is_replaced()) return;  // its view stays the last one that it was a member of
+  if (deps_.cluster.is_replaced()) return;  // its view stays the last one that it was a member of
   look_at_moves_ms_ = turn.now_ms + kFilledMs;
   const bool leaves = view.IsLeaving(kSelf);
   const bool has_all =
-      parts_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
-  const bool is_filled = has_all && (!leaves || parts_.hints.IsEmpty());
+      deps_.cluster.filled_epoch() == view.epoch() || (leaves && !view.has_to_fill());
+  const bool is_filled = has_all && (!leaves || deps_.hints.IsEmpty());
   const Peer runner = RunnerOf(view);
   if (is_filled && runner != kSelf) {
     turn.out->sends.push_back({runner, turn.loop, Filled{view.epoch()}});

@@ -2,16 +2,16 @@
 // write. What is stored does not move, so no key may be *displaced*: have another slot by the new
 // patterns. It takes three epochs, which come like all others (members_change.cc):
 //
-//   1. The old patterns hold, the new ones are known, and nobody writes a displaced key any more
-//      (ClusterState::IsDisplaced). Each member lets such writes end that had begun, looks through
-//      what it stores, and tells the runner (cluster/displaced_keys.h). If one has such a key, or
-//      cannot be reached, so that nobody knows what it has, the old patterns stay.
-//   2. Nobody has one, and the new patterns hold. Nobody writes displaced keys yet: a majority may
-//      have missed this epoch, and would not find there what is written by it.
-//   3. There is no such majority. Only the new patterns are left.
+//   1. The old patterns apply, the new ones are known, and writes of displaced keys are blocked
+//      (ClusterState::IsDisplaced). Each member drains such writes, scans its store, and reports to
+//      the runner (cluster/displaced_keys.h). If a member has such a key or is unreachable, the
+//      change is aborted.
+//   2. The new patterns apply. Displaced keys stay blocked: a majority may have missed this epoch,
+//      and would look for them in their old slots.
+//   3. No such majority is left, and the old patterns are dropped.
 //
-// Each epoch is on the members' disks before they tell anything, so whoever dies goes on with it,
-// and whoever runs joins then brings it to its end.
+// A member reports only after the epoch is durable. So the change survives crashes, and the next
+// runner completes it.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -31,9 +31,9 @@ constexpr uint64_t kToldMs = 20;  // so often members tell what they have found
 constexpr size_t kShownBytesMax = 200;
 
 std::string IsInTheWay(std::string_view record_key, const Topology& topology) {
-  const auto parts = SplitRecordKey(record_key);
-  if (!parts.has_value()) return "a member has a key that would get another slot";
-  const std::string_view key = OwnerOf(parts->key, parts->db);
+  const auto fields = SplitRecordKey(record_key);
+  if (!fields.has_value()) return "a member has a key that would get another slot";
+  const std::string_view key = OwnerOf(fields->key, fields->db);
   return fmt::format(
       "key {}{} of database {} would get another slot, and stored keys cannot change slots",
       Quoted(key.substr(0, kShownBytesMax)), key.size() > kShownBytesMax ? "..." : "",
@@ -51,7 +51,7 @@ void Members::StartColocation(const Joiner& asker, Colocation colocation, const 
   StartChange(asker, PlanColocation(topology, std::move(colocation)), turn);
 }
 
-// Each member's part, and the runner's.
+// What each member does, and what the runner does.
 void Members::TickColocation(const Turn& turn) {
   if (turn.loop != 0) return;
   displaced_keys_.OnTick(turn);
@@ -96,7 +96,7 @@ void Members::GoOnWithColocation(const Turn& turn) {
       why_not.empty() ? PlanColocated(view.topology()) : PlanColocationEnd(view.topology()), turn);
 }
 
-// Who can be reached tells in a moment; the others need not, if no majority is left to them.
+// Reachable members report in a moment; the others need not, unless they form a majority.
 void Members::EndColocation(const Turn& turn) {
   const ClusterView& view = *turn.view;
   std::vector<Peer> told;
@@ -113,7 +113,7 @@ void Members::EndColocation(const Turn& turn) {
   moved_ms_ = 0;
 }
 
-// Who wanted it hears what has come of it. The turn may not know yet that it has begun.
+// Sends the outcome to the requester. The turn may not know yet that it has begun.
 void Members::AnswerColocation(const Turn& turn) {
   if (!colocating_.has_value() || turn.view->epoch() <= colocating_->epoch) return;
   Colocating ended = *std::exchange(colocating_, std::nullopt);

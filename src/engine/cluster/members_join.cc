@@ -30,8 +30,8 @@ std::string SaidOfNode(const NodeInfo& node, std::string_view what) {
   return fmt::format("node {} at {}:{} {}", node.id, node.host, node.peer_port, what);
 }
 
-// Whose place the joiner is to take: who it says, or else who was at its address. Nothing: it joins
-// as a further node. Only who is gone can be replaced.
+// The member that the joiner replaces: the one that it names, or else the one at its address.
+// Nothing: it joins as a further node. Only a member that is gone can be replaced.
 absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const ClusterView& view) {
   const std::vector<NodeInfo>& nodes = view.topology().nodes();
   const auto is_meant = [&](const NodeInfo& node) {
@@ -73,24 +73,24 @@ void Members::AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn
   const bool is_typed =
       std::min(joiner.version, turn.view->peer_version()) >= kTypedFailuresVersion;
   if (is_typed && !failure.why.empty()) {
-    return turn.out->answers.push_back({joiner.link, parts_.store.last_sequence(),
+    return turn.out->answers.push_back({joiner.link, deps_.store.last_sequence(),
                                         ChangeFailed{joiner.ask_id, std::move(failure)}});
   }
   JoinTell tell{joiner.ask_id, failure.Text(), {}, {}};
   if (tell.error.empty()) {
-    tell.topology = parts_.cluster.view()->topology().Encode();
-    tell.roster = parts_.roster.snapshot().roster->Encode();
+    tell.topology = deps_.cluster.view()->topology().Encode();
+    tell.roster = deps_.roster.snapshot().roster->Encode();
   }
-  turn.out->answers.push_back({joiner.link, parts_.store.last_sequence(), std::move(tell)});
+  turn.out->answers.push_back({joiner.link, deps_.store.last_sequence(), std::move(tell)});
 }
 
 void Members::OnMessage(Peer from, LinkId link, JoinAsk message, const Turn& turn) {
   const Peer runner = RunnerOf(*turn.view);
   const Joiner joiner{
       .link = link, .ask_id = message.id, .passed_to = runner, .version = message.version};
-  // Who is asked by others for a joiner is one of them, though he may not know it yet: he would
-  // take it into a cluster of his own.
-  const bool is_joiner = parts_.cluster.IdOf(from) == message.node.id;
+  // A node to which others forward a join belongs to their cluster, though it may not know that
+  // yet. It must not admit the joiner to a cluster of its own.
+  const bool is_joiner = deps_.cluster.IdOf(from) == message.node.id;
   if (!takes_joiners_ || (!is_joiner && !turn.view->IsMember(from))) {
     return AnswerJoin(joiner, ChangeFailure::Transient("a member is still starting"), turn);
   }
@@ -121,7 +121,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
     return put_off(std::string(replaced.status().message()));
   if (!replaced.ok()) return refuse(std::string(replaced.status().message()));
   const std::string gone = replaced->has_value() ? view.topology().nodes()[**replaced].id : "";
-  if (gone.empty()) {  // it gets its part while the others go on
+  if (gone.empty()) {  // it gets its data while the others go on
     if (view.topology().colocation_change().has_value()) {
       return put_off("colocate is being changed");
     }
@@ -147,7 +147,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
 void Members::SuspendLeases(const Turn& turn) {
   const uint64_t suspended_ms =
       ReplaceMs(turn.topology()) + Leases::AllEndedMs(turn.topology().HasSites());
-  parts_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
+  deps_.leases.Suspend(turn.steady_us + suspended_ms * 1000);
 }
 
 void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn) {
@@ -155,12 +155,13 @@ void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn
   if (message.pauses && !turn.view->IsMember(from) && !turn.view->is_alone()) return;
   if (message.pauses) return OnPause(link, message, turn);
   SuspendLeases(turn);
-  const bool reaches = turn.view->link_up(parts_.cluster.PeerOf(message.gone));
+  const bool reaches = turn.view->link_up(deps_.cluster.PeerOf(message.gone));
   turn.out->answers.push_back({link, 0, Frozen{message.id, turn.view->epoch(), reaches}});
 }
 
 void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
-  // Where their word stands for the agreement, that of who has a successor already does not.
+  // Where their word stands for the agreement, that of a member that has a successor already does
+  // not.
   if (running_.has_value() && running_->takes_all && message.epoch > turn.view->epoch()) return;
   if (!TakeAnswer(from, message.id)) return;
   running_->reaches = running_->reaches || message.reaches;
@@ -169,7 +170,7 @@ void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
 
 void Members::OnMessage(Peer from, LinkId, Installed message, const Turn& turn) {
   if (!TakeAnswer(from, message.id)) return;
-  parts_.cluster.Install(running_->next);
+  deps_.cluster.Install(running_->next);
   GoOn(turn);
 }
 
@@ -179,7 +180,7 @@ bool Members::TakeAnswer(Peer from, uint64_t id) {
 
 // Why the join cannot go on, now that all members have answered.
 std::string Members::ReasonAgainst(const Running& join, const Turn& turn) const {
-  const bool reaches = join.reaches || turn.view->link_up(parts_.cluster.PeerOf(join.gone));
+  const bool reaches = join.reaches || turn.view->link_up(deps_.cluster.PeerOf(join.gone));
   return reaches ? fmt::format("node {} may not be gone yet", join.gone) : "";
 }
 
@@ -206,7 +207,7 @@ void Members::GoOn(const Turn& turn) {
     return AgreeOn(running_->next, turn);
   }
   running_->installed = true;
-  parts_.cluster.Install(running_->next);
+  deps_.cluster.Install(running_->next);
   running_->open = TellMembers(Install{running_->id, running_->next.Encode()}, turn);
   GoOn(turn);
 }
@@ -221,7 +222,7 @@ void Members::OnAgreedToReplace(bool is_known, const Turn& turn) {
 
 void Members::EndJoin(ChangeFailure failure, const Turn& turn) {
   const Running join = *std::exchange(running_, std::nullopt);
-  // Once the next topology is installed anywhere it stands; whoever missed it learns of it by
+  // Once the next topology is installed anywhere it stands; a member that missed it learns of it by
   // heartbeats.
   AnswerJoin(join.joiner, join.installed ? ChangeFailure() : std::move(failure), turn);
 }

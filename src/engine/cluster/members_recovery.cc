@@ -9,8 +9,8 @@
 //
 //   1. The runner asks all members that it reaches, the survivors, whether they reach a lost one.
 //   2. If none does, each refuses the lost ones from now on, durably (rollback/rollback_guard.h).
-//   3. The leases that these held run out. Their grants end as any do: who takes over a vnode
-//      names later dots than the survivors have granted.
+//   3. The leases that these held run out. Their grants end as any do: a primary that takes over a
+//      vnode names later dots than the survivors have granted.
 //   4. All survivors agree on a topology without them (topology/recovery_plan.h), which is
 //      installed like any other.
 //
@@ -86,7 +86,7 @@ bool Members::CancelIfBlocking(const Turn& turn) {
   const bool may_cancel = view.topology().origin().has_value() && !view.topology().is_recovering();
   const bool blocks = may_cancel && !view.are_all_alive() && HasVoters(view) &&
                       LastingRedundancyOf(view).blocked_by_move > 0;
-  if (!blocks || !parts_.settings.rules.cancel_blocking) {
+  if (!blocks || !deps_.settings.rules.cancel_blocking) {
     blocked_.reset();
     return false;
   }
@@ -106,7 +106,7 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
   const auto put_off = [&](std::string why) {
     AnswerJoin(asker, ChangeFailure::Transient(std::move(why)), turn);
   };
-  if (const auto refusal = parts_.guard.refusal()) {
+  if (const auto refusal = deps_.guard.refusal()) {
     return refuse(fmt::format(
         "this node is outdated: recover at one that is not, such as that with the peer port {}",
         refusal->by));
@@ -129,7 +129,7 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
   if (is_stuck)
     EndJoin({.why = "a forced recovery has begun; it may still change", .is_unknown = true}, turn);
   if (running_.has_value()) return put_off("the cluster is being changed at this moment");
-  running_ = {asker, PlanRecovery(view.topology(), lost, parts_.settings.rules.recover_from_all), 0,
+  running_ = {asker, PlanRecovery(view.topology(), lost, deps_.settings.rules.recover_from_all), 0,
               turn.now_ms + kGiveUpMs};
   running_->from_epoch = view.epoch();
   running_->lost = std::move(lost);
@@ -156,7 +156,7 @@ void Members::OnMessage(Peer from, LinkId, const GiveUpTell& message, const Turn
     return EndJoin(
         {fmt::format(
             "node {} still reaches node {}, so that is not given up; stop it, and try again",
-            parts_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8))},
+            deps_.cluster.IdOf(from).value_or("").substr(0, 8), message.reached.substr(0, 8))},
         turn);
   }
   if (!running_->open.empty()) return;
@@ -168,7 +168,7 @@ void Members::OnMessage(Peer from, LinkId, const GiveUpTell& message, const Turn
 // --- each survivor
 
 GiveUpTell Members::GiveUp(const GiveUpAsk& ask, const Turn& turn) {
-  const uint64_t silent_ms = 2 * parts_.settings.suspect_after_ms;
+  const uint64_t silent_ms = 2 * deps_.settings.suspect_after_ms;
   std::vector<std::string> members;
   for (const std::string& id : ask.nodes) {
     const auto index = turn.topology().IndexOf(id);
@@ -177,16 +177,16 @@ GiveUpTell Members::GiveUp(const GiveUpAsk& ask, const Turn& turn) {
     const auto heard = heartbeat_ms_.find(peer);
     const bool has_called = heard != heartbeat_ms_.end() && turn.now_ms < heard->second + silent_ms;
     if (index.has_value() && (turn.view->link_up(peer) || has_called)) return {ask.id, id};
-    if (id.size() == parts_.cluster.self_id().size()) members.push_back(id);
+    if (id.size() == deps_.cluster.self_id().size()) members.push_back(id);
   }
-  if (ask.commits) parts_.guard.GiveUp(members);
+  if (ask.commits) deps_.guard.GiveUp(members);
   return {ask.id, {}};
 }
 
 void Members::OnMessage(Peer from, LinkId link, const GiveUpAsk& message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;
   GiveUpTell tell = GiveUp(message, turn);
-  turn.out->answers.push_back({link, parts_.store.last_sequence(), std::move(tell)});
+  turn.out->answers.push_back({link, deps_.store.last_sequence(), std::move(tell)});
 }
 
 }  // namespace kindred

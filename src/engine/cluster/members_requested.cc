@@ -1,7 +1,6 @@
-// What clients want to be otherwise in the whole cluster: CONFIG SET colocate, SWAPDB, and KINDRED
-// LEAVE, WEIGHT, ZONE, REPLICAS, REBALANCE, CANCEL and RECOVER FORCE. Whoever runs joins does it,
-// one change at a time, and the client is answered when it stands; data may move for long after
-// that.
+// Cluster-wide changes that clients request: CONFIG SET colocate, SWAPDB, and KINDRED LEAVE,
+// WEIGHT, ZONE, REPLICAS, REBALANCE, CANCEL and RECOVER FORCE. The runner applies one at a time.
+// The client is answered when the change is committed; data may move for long after that.
 #include <algorithm>
 #include <utility>
 
@@ -19,7 +18,7 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kOwnCommand = "kindred|";
-// The one who was asked to run it has told nothing for so long.
+// The runner has told nothing for so long.
 constexpr uint64_t kAnswerMs = 9000;
 
 // In the words of CONFIG SET where the session refuses it (clients/session_errors.h).
@@ -96,14 +95,14 @@ Submitted Members::SubmitChange(const Request& request, std::string* reply, cons
   const bool stands = colocates && words->back() == topology.colocation().text();
   if (stands && !topology.colocation_change().has_value()) {
     writer.Simple("OK");
-    return {.done = true, .after = parts_.store.last_sequence()};
+    return {.done = true, .after = deps_.store.last_sequence()};
   }
-  const auto number = parts_.requested_change.Request(*words);
+  const auto number = deps_.requested_change.Request(*words);
   if (!number.has_value()) {
     writer.Error(Refusal(colocates, "another client is changing it at this moment; try again"));
     return {.done = true};
   }
-  // Apart from the numbers of the node's other parts.
+  // Apart from the numbers of the node's other components.
   const uint64_t id = ++last_request_ | (uint64_t{7} << 61);
   changing_[id] = {*number, request.protocol, colocates};
   return {false, 0, id};
@@ -111,7 +110,7 @@ Submitted Members::SubmitChange(const Request& request, std::string* reply, cons
 
 void Members::TickRequested(const Turn& turn) {
   if (turn.loop == 0) {
-    if (auto wanted = parts_.requested_change.TakeNew()) {
+    if (auto wanted = deps_.requested_change.TakeNew()) {
       answer_until_ms_ = turn.now_ms + kAnswerMs;
       AskToChange(*std::move(wanted), turn);
     }
@@ -124,7 +123,7 @@ void Members::TickRequested(const Turn& turn) {
   }
   for (auto each = changing_.begin(); each != changing_.end();) {
     const auto [number, protocol, colocates] = each->second;
-    const auto error = parts_.requested_change.TakeOutcome(number);
+    const auto error = deps_.requested_change.TakeOutcome(number);
     if (!error.has_value()) {
       ++each;
       continue;
@@ -132,7 +131,7 @@ void Members::TickRequested(const Turn& turn) {
     std::string reply;
     ReplyWriter writer(&reply, protocol);
     error->empty() ? writer.Simple("OK") : writer.Error(Refusal(colocates, *error));
-    turn.out->replies.push_back({each->first, parts_.store.last_sequence(), std::move(reply)});
+    turn.out->replies.push_back({each->first, deps_.store.last_sequence(), std::move(reply)});
     each = changing_.erase(each);
   }
 }
@@ -148,10 +147,10 @@ void Members::AskToChange(std::vector<std::string> words, const Turn& turn) {
 
 void Members::EndOwnChange(std::string error) {
   answer_until_ms_ = 0;
-  parts_.requested_change.End(std::move(error));
+  deps_.requested_change.End(std::move(error));
 }
 
-// --- who runs it
+// --- the runner
 
 void Members::OnMessage(Peer from, LinkId link, ChangeAsk message, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;

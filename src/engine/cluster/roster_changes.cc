@@ -22,8 +22,8 @@ constexpr uint64_t kRestAfterFailureMs = 100;
 }  // namespace
 
 uint64_t RosterChanges::Submit(RosterChange change, const Turn& turn) {
-  const uint64_t id = parts_.broadcast.NewNumber();
-  change.deadline_ms += parts_.roster.snapshot().roster->text().size() / kRosterBytesPerMs;
+  const uint64_t id = deps_.broadcast.NewNumber();
+  change.deadline_ms += deps_.roster.snapshot().roster->text().size() / kRosterBytesPerMs;
   waiting_.push_back({id, std::move(change)});
   GoOn(turn);
   return id;
@@ -34,24 +34,24 @@ void RosterChanges::Insist(RosterChange change, const Turn& turn) {
   waiting_.push_back({0, std::move(change)});
   // The founder's users are a new cluster's first roster. It has to be there before any other node
   // is let in, or that would serve without a password for a moment.
-  const bool is_first = parts_.seeker.state() == Seeker::State::kFounded &&
-                        parts_.roster.snapshot().roster->time() == 0;
+  const bool is_first = deps_.seeker.state() == Seeker::State::kFounded &&
+                        deps_.roster.snapshot().roster->time() == 0;
   is_first ? ChangeHere(turn) : GoOn(turn);
 }
 
 bool RosterChanges::IsOrdered(const ClusterView& view) const {
-  return !view.is_alone() && parts_.settings.rules.roster_by_majority;
+  return !view.is_alone() && deps_.settings.rules.roster_by_majority;
 }
 
 // Returns the text of the next roster.
 std::string RosterChanges::Edit(const Roster& base, Batch& batch) {
-  RosterParts parts{std::string(base.users()), std::string(base.functions())};
+  RosterSections sections{std::string(base.users()), std::string(base.functions())};
   for (Pending& pending : batch) {
     pending.reply.clear();
     ReplyWriter reply(&pending.reply, pending.change.protocol);
-    pending.is_edited = pending.change.edit(&parts, reply);
+    pending.is_edited = pending.change.edit(&sections, reply);
   }
-  return Roster::Join(parts.users, parts.functions);
+  return Roster::Join(sections.users, sections.functions);
 }
 
 void RosterChanges::GoOn(const Turn& turn) {
@@ -63,25 +63,25 @@ void RosterChanges::GoOn(const Turn& turn) {
 void RosterChanges::ChangeHere(const Turn& turn) {
   Batch batch = std::exchange(waiting_, {});
   while (true) {
-    const CurrentRoster::Snapshot base = parts_.roster.snapshot();
+    const CurrentRoster::Snapshot base = deps_.roster.snapshot();
     std::string text = Edit(*base.roster, batch);
     if (text == base.roster->text()) break;
-    if (parts_.roster.Change(base.generation, std::move(text), turn.now_ms)) break;
+    if (deps_.roster.Change(base.generation, std::move(text), turn.now_ms)) break;
   }
   TellAndAnswer(std::move(batch), turn);
 }
 
 void RosterChanges::Propose(const Turn& turn) {
   proposed_ = std::exchange(waiting_, {});
-  const std::shared_ptr<const Roster> base = parts_.roster.snapshot().roster;
+  const std::shared_ptr<const Roster> base = deps_.roster.snapshot().roster;
   std::string text = Edit(*base, proposed_);
   std::shared_ptr<Roster> next;
   if (text != base->text()) {
-    const uint64_t time = std::max(parts_.clock.Name(turn.now_ms), base->time() + 1);
+    const uint64_t time = std::max(deps_.clock.Name(turn.now_ms), base->time() + 1);
     next = std::make_shared<Roster>(time, std::move(text));
   }
   const std::string bytes = next == nullptr ? std::string() : next->Encode();
-  const uint64_t timeout_ms = parts_.settings.request_timeout_ms + bytes.size() / kRosterBytesPerMs;
+  const uint64_t timeout_ms = deps_.settings.request_timeout_ms + bytes.size() / kRosterBytesPerMs;
   uint64_t ticket = kNoTicket;
   for (const Pending& pending : proposed_) {
     ticket = std::min(ticket, pending.ticket);
@@ -97,7 +97,7 @@ void RosterChanges::Propose(const Turn& turn) {
   };
   Job job{LocateCommand(turn.view->topology(), {&RosterRow(), args, kOwnDatabase}), Consistency(),
           proposal_deadline_ms_, 0, then};
-  parts_.router.Send(std::move(job), {.when_durable = true}, turn);
+  deps_.router.Send(std::move(job), {.when_durable = true}, turn);
 }
 
 void RosterChanges::OnProposed(const std::shared_ptr<Roster>& next, const JobResult& result,
@@ -107,15 +107,15 @@ void RosterChanges::OnProposed(const std::shared_ptr<Roster>& next, const JobRes
   const std::optional<std::string> later = result.Text();
   Roster stands;
   if (result.outcome == Outcome::kDone && result.reply.starts_with("+OK")) {
-    if (next != nullptr) parts_.roster.Take(std::move(*next));
+    if (next != nullptr) deps_.roster.Take(std::move(*next));
     TellAndAnswer(std::move(batch), turn);
     GoOn(turn);
   } else if (result.outcome == Outcome::kDone && result.reply.starts_with("+WAIT")) {
     rest_until_ms_ = turn.now_ms + kRestWhileReservedMs;
     TryAgain(std::move(batch), turn);
   } else if (later.has_value() && Roster::Decode(*later, &stands) &&
-             parts_.clock.Hear(stands.time(), turn.now_ms)) {
-    parts_.roster.Take(std::move(stands));
+             deps_.clock.Hear(stands.time(), turn.now_ms)) {
+    deps_.roster.Take(std::move(stands));
     TryAgain(std::move(batch), turn);
   } else {
     const bool is_error = result.reply.starts_with('-');
@@ -125,7 +125,7 @@ void RosterChanges::OnProposed(const std::shared_ptr<Roster>& next, const JobRes
 
 void RosterChanges::TryAgain(Batch batch, const Turn& turn) {
   for (Pending& pending : batch) {
-    if (pending.ticket == kNoTicket) pending.ticket = parts_.clock.Name(turn.now_ms);
+    if (pending.ticket == kNoTicket) pending.ticket = deps_.clock.Name(turn.now_ms);
   }
   std::ranges::move(waiting_, std::back_inserter(batch));
   waiting_ = std::move(batch);
@@ -154,18 +154,18 @@ void RosterChanges::TellAndAnswer(Batch batch, const Turn& turn) {
     if (pending.id != 0) deadline_ms = std::max(deadline_ms, pending.change.deadline_ms);
   }
   // A change that was late to get its turn waits for the members like any other.
-  deadline_ms = std::max(deadline_ms, turn.now_ms + parts_.settings.suspect_after_ms);
+  deadline_ms = std::max(deadline_ms, turn.now_ms + deps_.settings.suspect_after_ms);
   const auto answer = [answered = std::make_shared<Batch>(std::move(batch)),
-                       after = parts_.store.last_sequence()](bool, const Turn& later) {
+                       after = deps_.store.last_sequence()](bool, const Turn& later) {
     for (Pending& pending : *answered) {
       if (pending.id != 0)
         later.out->replies.push_back({pending.id, after, std::move(pending.reply)});
     }
   };
   if (!is_edited || turn.view->is_alone()) return answer(false, turn);
-  ScriptNews news{0, ScriptNews::What::kRoster, {parts_.roster.snapshot().roster->Encode()}};
-  if (!parts_.settings.rules.roster_told_first) deadline_ms = 0;
-  parts_.broadcast.Send(std::move(news), deadline_ms, answer, turn);
+  ScriptNews news{0, ScriptNews::What::kRoster, {deps_.roster.snapshot().roster->Encode()}};
+  if (!deps_.settings.rules.roster_told_first) deadline_ms = 0;
+  deps_.broadcast.Send(std::move(news), deadline_ms, answer, turn);
 }
 
 void RosterChanges::OnTick(const Turn& turn) {
@@ -190,8 +190,8 @@ void RosterChanges::OnSecond(const Turn& turn) {
   const bool is_idle = waiting_.empty() && proposal_deadline_ms_ == 0;
   if (!is_idle || !IsOrdered(*turn.view) || !IsBehindKey(turn)) return;
   RosterChange nothing;
-  nothing.edit = [](RosterParts*, ReplyWriter&) { return true; };
-  nothing.deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
+  nothing.edit = [](RosterSections*, ReplyWriter&) { return true; };
+  nothing.deadline_ms = turn.DeadlineMs(deps_.settings.request_timeout_ms);
   waiting_.push_back({0, std::move(nothing)});
   GoOn(turn);
 }
@@ -200,11 +200,11 @@ void RosterChanges::OnSecond(const Turn& turn) {
 bool RosterChanges::IsBehindKey(const Turn& turn) {
   std::string key;
   const uint32_t vnode = LocateKey(turn.view->topology(), kKeyOfRoster, kOwnDatabase, &key);
-  if (!turn.view->IsReplica(vnode) || parts_.loader.IsLoading(key)) return false;
-  const uint64_t known = parts_.roster.snapshot().roster->time();
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  if (!turn.view->IsReplica(vnode) || deps_.loader.IsLoading(key)) return false;
+  const uint64_t known = deps_.roster.snapshot().roster->time();
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
-  const CachedRecord* entry = parts_.loader.FindOrDefer(stripe, key, [this] {
+  const CachedRecord* entry = deps_.loader.FindOrDefer(stripe, key, [this] {
     return RecordLoader::Deferred([this](const Turn& later) { OnSecond(later); });
   });
   const Version* newest = entry == nullptr ? nullptr : Newest(entry->record);

@@ -1,4 +1,4 @@
-// Changes of the roster (users, passwords and functions), with the promise that a key has.
+// Linearizable changes of the roster (users, passwords and functions).
 //
 // The latest roster is the value of one key of the own database (request/roster_key.h), and a
 // change is a compare-and-set on it. The node edits the roster that it has and proposes the result.
@@ -39,7 +39,7 @@ namespace kindred {
 class RosterChanges {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -50,7 +50,7 @@ class RosterChanges {
     const Seeker& seeker;
     NewsBroadcast& broadcast;
   };
-  explicit RosterChanges(const Parts& parts) : parts_(parts) {}
+  explicit RosterChanges(const Deps& deps) : deps_(deps) {}
 
   // A client's change. The reply comes with the id that is returned, maybe within this turn.
   uint64_t Submit(RosterChange change, const Turn& turn);
@@ -82,7 +82,7 @@ class RosterChanges {
   void TellAndAnswer(Batch batch, const Turn& turn);
   bool IsBehindKey(const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   Batch waiting_;
   Batch proposed_;
   uint64_t proposal_deadline_ms_ = 0;  // 0: none is in flight

@@ -98,19 +98,19 @@ RosterChange ChangeOfFunctions(const Scripts& scripts, CurrentRoster& roster,
   const auto edit = std::make_shared<LibraryEdit>(request, roster.changed_libraries());
   RosterChange change;
   change.on_done = [edit](std::string*) { edit->OnDone(); };
-  change.edit = [&scripts, edit](RosterParts* parts, ReplyWriter& reply) {
-    auto libraries = FunctionLibraries::Decode(parts->functions, *scripts.libraries());
+  change.edit = [&scripts, edit](RosterSections* sections, ReplyWriter& reply) {
+    auto libraries = FunctionLibraries::Decode(sections->functions, *scripts.libraries());
     const auto loaded = edit->Apply(&libraries);
     std::string text = libraries.Encode();
     if (!loaded.ok()) {
       reply.Error(std::string(loaded.status().message()));
       return false;
     }
-    if (parts->users.size() + text.size() >= kRosterBytesMax) {
+    if (sections->users.size() + text.size() >= kRosterBytesMax) {
       reply.Error("ERR the libraries are too large together");
       return false;
     }
-    parts->functions = std::move(text);
+    sections->functions = std::move(text);
     loaded->empty() ? reply.Simple("OK") : reply.Bulk(*loaded);
     return true;
   };
@@ -125,13 +125,13 @@ Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, cons
   const std::string_view command = request.row->name;
   const bool kills = command.ends_with("|kill");
   if (command.starts_with("function|") && !kills) {
-    return {.id = parts_.roster_changes.Submit(
-                ChangeOfFunctions(parts_.scripts, parts_.roster, request), turn)};
+    return {.id = deps_.roster_changes.Submit(
+                ChangeOfFunctions(deps_.scripts, deps_.roster, request), turn)};
   }
   ScriptNews news;
   std::string answer;
   if (command == "script|load") {
-    const auto script = parts_.scripts.Add(request.args[2], /*stays=*/true);
+    const auto script = deps_.scripts.Add(request.args[2], /*stays=*/true);
     if (!script.ok()) {
       ReplyWriter(reply, request.protocol).Error(std::string(script.status().message()));
       return {.done = true};
@@ -143,13 +143,13 @@ Submitted ScriptLibrary::Submit(const Request& request, std::string* reply, cons
     news.what = kills ? ScriptNews::What::kKilled : ScriptNews::What::kFlushed;
     ReplyWriter(&answer, request.protocol).Simple("OK");
   }
-  const uint64_t id = parts_.broadcast.NewNumber();
+  const uint64_t id = deps_.broadcast.NewNumber();
   const bool has_to_kill = !Take(news, turn) && kills;
   const auto then = [id, has_to_kill, answer](bool killed, const Turn& later) {
     later.out->replies.push_back(
         {id, 0, has_to_kill && !killed ? ErrorReply(kNotBusy, 2) : answer});
   };
-  parts_.broadcast.Send(std::move(news), request.deadline_ms, then, turn);
+  deps_.broadcast.Send(std::move(news), request.deadline_ms, then, turn);
   return {.id = id};
 }
 
@@ -158,20 +158,20 @@ bool ScriptLibrary::Take(const ScriptNews& news, const Turn& turn) {
   switch (news.what) {
     case ScriptNews::What::kLoaded:
       for (const std::string& text : news.texts) {
-        const auto unused = parts_.scripts.Add(text, /*stays=*/true);
-        static_cast<void>(unused);  // whoever loaded it has found that it is one
+        const auto unused = deps_.scripts.Add(text, /*stays=*/true);
+        static_cast<void>(unused);  // the node that loaded it has checked it
       }
       return false;
     case ScriptNews::What::kFlushed:
-      parts_.scripts.Flush();
+      deps_.scripts.Flush();
       return false;
     case ScriptNews::What::kKilled:
-      return parts_.slow_scripts.Kill(turn.now_ms);
+      return deps_.slow_scripts.Kill(turn.now_ms);
     case ScriptNews::What::kRoster: {
       Roster roster;
       const bool is_one = !news.texts.empty() && Roster::Decode(news.texts.front(), &roster);
-      if (is_one && parts_.clock.Hear(roster.time(), turn.now_ms)) {
-        parts_.roster.Take(std::move(roster));
+      if (is_one && deps_.clock.Hear(roster.time(), turn.now_ms)) {
+        deps_.roster.Take(std::move(roster));
       }
       return false;
     }
@@ -182,13 +182,13 @@ bool ScriptLibrary::Take(const ScriptNews& news, const Turn& turn) {
 void ScriptLibrary::OnNews(Peer from, LinkId link, const ScriptNews& news, const Turn& turn) {
   if (!turn.view->IsMember(from)) return;  // as with any roster (Members::OnMessage)
   const bool killed = Take(news, turn);
-  const uint64_t after = news.what == ScriptNews::What::kRoster ? parts_.store.last_sequence() : 0;
+  const uint64_t after = news.what == ScriptNews::What::kRoster ? deps_.store.last_sequence() : 0;
   turn.out->answers.push_back({link, after, ScriptNewsHeard{news.id, killed}});
 }
 
 void ScriptLibrary::OnLinkUp(Peer peer, const Turn& turn) {
   if (turn.loop != 0) return;
-  ScriptNews news{0, ScriptNews::What::kLoaded, parts_.scripts.Stays()};
+  ScriptNews news{0, ScriptNews::What::kLoaded, deps_.scripts.Stays()};
   if (!news.texts.empty()) turn.out->sends.push_back({peer, turn.loop, std::move(news)});
 }
 

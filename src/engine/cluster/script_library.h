@@ -1,7 +1,7 @@
-// SCRIPT LOAD, FLUSH and KILL, and what changes the functions, for the whole cluster: all nodes
-// that can be reached hear of it before the client is answered. Who could not be reached is told of
-// the loaded scripts when it can be again; they are not on disk, as on Redis. The functions are, as
-// a part of the roster (cluster/roster_changes.h).
+// Broadcasts SCRIPT LOAD, FLUSH and KILL, and changes of functions. All reachable nodes have
+// applied the command before the client is answered. An unreachable node is sent the loaded scripts
+// when it returns. As in Redis, scripts are not persisted. Functions are, in the roster
+// (cluster/roster_changes.h).
 //
 // Owned by its loop's Node.
 #ifndef KINDRED_CLUSTER_SCRIPT_LIBRARY_H_
@@ -25,7 +25,7 @@ namespace kindred {
 class ScriptLibrary {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     DotClock& clock;
     CurrentRoster& roster;
@@ -34,7 +34,7 @@ class ScriptLibrary {
     NewsBroadcast& broadcast;
     RosterChanges& roster_changes;
   };
-  explicit ScriptLibrary(const Parts& parts) : parts_(parts) {}
+  explicit ScriptLibrary(const Deps& deps) : deps_(deps) {}
 
   static bool Has(const CommandRow& row) {
     return row.name.starts_with("script|") || row.name.starts_with("function|");
@@ -48,7 +48,7 @@ class ScriptLibrary {
  private:
   bool Take(const ScriptNews& news, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
 };
 
 }  // namespace kindred

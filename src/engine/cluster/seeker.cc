@@ -10,64 +10,63 @@ namespace kindred {
 namespace {
 
 constexpr char kVoteKey[] = "founding";
-// Between two attempts it waits longer and longer, by chance a bit more or less: of several who ask
-// at the same time each may be in the others' way.
+// Between two attempts it waits longer and longer, by chance a bit more or less: of several nodes
+// that ask at the same time each may be in the others' way.
 constexpr uint64_t kPauseMsMin = 100;
 constexpr uint64_t kPauseMsMax = 2000;
 // So long after a node has come the others are waited for before most of them found a cluster: one
 // of them may be in a cluster already.
-constexpr uint64_t kPatienceMs = 3000;
-constexpr uint64_t kPatienceWithAloneMs = 10000;  // it is asked again meanwhile
+constexpr uint64_t kFoundingDelayMs = 3000;
+constexpr uint64_t kFoundingDelayWithAloneMs = 10000;  // it is asked again meanwhile
 constexpr size_t kNobodyFounds = SIZE_MAX;
 // Longer than a join may take (cluster/members_join.cc).
 constexpr uint64_t kJoinMsMax = 10000;
 
 }  // namespace
 
-Seeker::Seeker(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
+Seeker::Seeker(const Deps& deps, uint64_t seed) : deps_(deps), random_(seed) {}
 Seeker::~Seeker() = default;
 
 void Seeker::Begin(bool seeks) {
-  parts_.members.set_takes_joiners(false);
+  deps_.members.set_takes_joiners(false);
   if (!seeks) return;
   state_ = State::kSeeking;
   std::string bytes;
   TopologyPaxos::Vote vote;
-  if (parts_.store.Load(Column::kMeta, kVoteKey, &bytes) == Found::kFound) {
+  if (deps_.store.Load(Column::kMeta, kVoteKey, &bytes) == Found::kFound) {
     TopologyPaxos::Vote::Decode(bytes, &vote);
   }
-  const Topology& alone = parts_.cluster.view()->topology();
-  founding_.emplace(alone.nodes()[*alone.IndexOf(parts_.cluster.self_id())], alone,
-                    std::move(vote));
+  const Topology& alone = deps_.cluster.view()->topology();
+  founding_.emplace(alone.nodes()[*alone.IndexOf(deps_.cluster.self_id())], alone, std::move(vote));
 }
 
 // One that is to take another's place is for a cluster that there is. And a node that is in one,
 // though it has not been told so itself yet, is asked again soon.
 bool Seeker::MayVote(const Turn& turn) const {
   return state_ == State::kSeeking && turn.view->members().size() == 1 &&
-         parts_.cluster.replaces().empty();
+         deps_.cluster.replaces().empty();
 }
 
 void Seeker::KeepVote(const TopologyPaxos::Vote& before) {
   if (founding_->vote() == before) return;
   Batch batch;
   batch.Put(Column::kMeta, kVoteKey, founding_->vote().Encode());
-  parts_.store.Commit(std::move(batch));
+  deps_.store.Commit(std::move(batch));
 }
 
 void Seeker::OnMessage(Peer, LinkId link, const FoundAsk& ask, const Turn& turn) {
   const bool is_member = state_ != State::kSeeking || turn.view->members().size() > 1;
   if (is_member) {
     std::string topology = turn.view->topology().Encode();
-    const uint64_t has_survived = parts_.guard.has_given_up_any() ? 1 : 0;
+    const uint64_t has_survived = deps_.guard.has_given_up_any() ? 1 : 0;
     turn.out->answers.push_back(
         {link, 0, FoundTell{ask.ballot, true, 0, has_survived, std::move(topology), {}}});
   } else if (MayVote(turn)) {
     const TopologyPaxos::Vote before = founding_->vote();
     FoundTell tell = founding_->OnAsk(ask);
     KeepVote(before);
-    turn.out->answers.push_back({link, parts_.store.last_sequence(), std::move(tell)});
-    // He may come to an end if nobody asks in between.
+    turn.out->answers.push_back({link, deps_.store.last_sequence(), std::move(tell)});
+    // The other proposer can finish if this node does not interrupt it.
     try_at_ms_ = std::max(try_at_ms_, turn.now_ms + kPauseMsMin + random_.Below(kPauseMsMin));
   }
 }
@@ -82,7 +81,7 @@ void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
   joins_ = from;
   may_be_member_ = true;
   join_until_ms_ = turn.now_ms + kJoinMsMax;
-  parts_.members.AskToJoin(from, turn);
+  deps_.members.AskToJoin(from, turn);
 }
 
 bool Seeker::IsToWaitFor(const FoundTell& member, const Turn& turn) {
@@ -92,18 +91,18 @@ bool Seeker::IsToWaitFor(const FoundTell& member, const Turn& turn) {
   const NodeInfo& node = topology->nodes().front();
   trouble_ = fmt::format("the node at {}:{} serves alone: start it with the same join, too",
                          node.host, node.peer_port);
-  found_at_ms_ = turn.now_ms + kPatienceWithAloneMs;
+  found_at_ms_ = turn.now_ms + kFoundingDelayWithAloneMs;
   return true;
 }
 
 void Seeker::OnSeedUp(Peer peer, const Turn& turn) {
   if (state_ != State::kSeeking || !seeds_.insert(peer).second) return;
-  found_at_ms_ = turn.now_ms + kPatienceMs;
+  found_at_ms_ = turn.now_ms + kFoundingDelayMs;
   pause_ms_ = kPauseMsMin;
   try_at_ms_ = std::min(try_at_ms_, turn.now_ms + random_.Below(kPauseMsMin));
 }
 
-// Who founds tells the others, as one of them may have nobody to ask.
+// The founder tells the others, as one of them may have no seed to ask.
 void Seeker::OnMemberUp(Peer peer, const Turn& turn) {
   if (state_ == State::kFounded) {
     turn.out->sends.push_back({peer, turn.loop, TopologyTell{0, turn.view->topology().Encode()}});
@@ -122,7 +121,7 @@ void Seeker::Ask(const FoundAsk& ask) {
   const TopologyPaxos::Vote before = founding_->vote();
   FoundTell tell = founding_->OnAsk(ask);
   KeepVote(before);
-  own_ = {parts_.store.last_sequence(), ask, std::move(tell)};
+  own_ = {deps_.store.last_sequence(), ask, std::move(tell)};
 }
 
 void Seeker::Count(const FoundTell& tell, const Turn& turn) {
@@ -131,14 +130,14 @@ void Seeker::Count(const FoundTell& tell, const Turn& turn) {
   const size_t nodes = nodes_ == 0 || waits ? kNobodyFounds : nodes_;
   if (const auto next = founding_->OnTell(tell, nodes)) Ask(*next);
   const std::optional<Topology>& founded = founding_->chosen();
-  // The others who are in it ask this node, and are told. One who is not in it is taken in later.
-  if (!founded.has_value() || !founded->IndexOf(parts_.cluster.self_id()).has_value()) return;
-  parts_.cluster.Install(*founded);
+  // Its other members ask this node, and are told. A node that is not in it is taken in later.
+  if (!founded.has_value() || !founded->IndexOf(deps_.cluster.self_id()).has_value()) return;
+  deps_.cluster.Install(*founded);
   state_ = State::kFounded;
 }
 
 void Seeker::LookAtJoin(const Turn& turn) {
-  const Members& members = parts_.members;
+  const Members& members = deps_.members;
   switch (members.join_state()) {
     case Members::JoinState::kMember:
       state_ = State::kJoined;
@@ -158,9 +157,9 @@ void Seeker::LookAtJoin(const Turn& turn) {
 }
 
 void Seeker::TryAgain(const Turn& turn) {
-  if (nodes_ == 1 && parts_.cluster.replaces().empty()) {
+  if (nodes_ == 1 && deps_.cluster.replaces().empty()) {
     state_ = State::kFounded;
-  } else if (std::string why = parts_.members.WhyNotToJoin(turn); !why.empty()) {
+  } else if (std::string why = deps_.members.WhyNotToJoin(turn); !why.empty()) {
     trouble_ = std::move(why);
     state_ = State::kRefused;
   } else {
@@ -175,7 +174,7 @@ void Seeker::OnTick(const Turn& turn) {
     if (turn.now_ms >= try_at_ms_) TryAgain(turn);
     return;
   }
-  if (parts_.store.durable() < own_->after) return;
+  if (deps_.store.durable() < own_->after) return;
   const Own own = *std::exchange(own_, std::nullopt);
   for (Peer seed : seeds_) turn.out->sends.push_back({seed, turn.loop, own.ask});
   try_at_ms_ = turn.now_ms + pause_ms_ / 2 + random_.Below(pause_ms_ + 1);

@@ -1,17 +1,15 @@
-// A node that looks for its cluster, through the addresses of the option join. Now and then it asks
-// every node that is linked there: one that is in a cluster is asked to take this node in; if there
-// is none, those who look for one as well found it (membership/topology_paxos.h). What others are
-// busy with passes, and they are asked again.
+// Seed discovery and cluster bootstrap. A node without a cluster polls the seeds in its option
+// `join`. If a seed belongs to a cluster, the node asks to join it. Otherwise the seeds found a new
+// cluster by Paxos (membership/topology_paxos.h). A busy seed is asked again later.
 //
-// One that was started without the option, and serves alone, is joined by who names nobody else. If
-// there are more in the list it is waited for until it is started with that list, too: or some
-// would join one such node, and some another. The only survivor of a forced recovery is a
-// cluster, though.
+// A standalone node, started without that option, is joined only by nodes that list no other seed.
+// Nodes with a longer list wait until it is restarted with that list; otherwise they could join
+// different standalone nodes. The only survivor of a forced recovery counts as a cluster.
 //
-// Until the edge has settled the users of a node that has started, it takes nobody in: a joiner
-// would get a roster that lets everybody in.
+// A node admits no joiner until its users have been set up after the start. The joiner would get a
+// roster without access control.
 //
-// Owned by its loop's Node; loop 0's alone has work.
+// Owned by its loop's Node; only that of loop 0 is active.
 #ifndef KINDRED_CLUSTER_SEEKER_H_
 #define KINDRED_CLUSTER_SEEKER_H_
 
@@ -41,13 +39,13 @@ class Seeker {
   };
 
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     ClusterState& cluster;
     const RollbackGuard& guard;
     Members& members;
   };
-  Seeker(const Parts& parts, uint64_t seed);
+  Seeker(const Deps& deps, uint64_t seed);
   ~Seeker();
 
   // This node has just started; `seeks`: it is alone, and is not to stay so. Before the loop runs,
@@ -56,7 +54,7 @@ class Seeker {
   // How many nodes are meant to found the cluster, this one included; 0: not known yet.
   void SetNodes(size_t nodes) { nodes_ = nodes; }
   // The users are settled: others may be taken in.
-  void Open() { parts_.members.set_takes_joiners(true); }
+  void Open() { deps_.members.set_takes_joiners(true); }
 
   State state() const { return state_; }
   // It has asked to be taken in, and nobody has said for sure that it is not: others may count on
@@ -89,7 +87,7 @@ class Seeker {
   void LookAtJoin(const Turn& turn);
   void TryAgain(const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   Random random_;
   State state_ = State::kNone;
   std::string trouble_;
@@ -99,7 +97,7 @@ class Seeker {
   std::set<Peer> voters_;  // and of them those that look for a cluster as well
   std::optional<Own> own_;
   bool may_be_member_ = false;
-  Peer joins_ = kSelf;          // who was asked to take this node in,
+  Peer joins_ = kSelf;          // the seed that was asked to admit this node,
   uint64_t join_until_ms_ = 0;  // and how long it is waited for
   uint64_t found_at_ms_ = 0;    // not sooner, unless all nodes of the list vote
   uint64_t try_at_ms_ = 0;

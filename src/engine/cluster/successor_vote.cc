@@ -38,7 +38,7 @@ FoundTell SuccessorVote::Answer(const FoundAsk& ask, const ClusterView& view) {
   return tell;
 }
 
-// Of two epochs, whoever has the earlier one hears of the later one by heartbeats.
+// Of two epochs, the node that has the earlier one hears of the later one by heartbeats.
 void SuccessorVote::OnAsk(Peer from, LinkId link, const SuccessorAsk& ask, const Turn& turn) {
   if (turn.loop != 0 || !turn.view->IsMember(from)) return;
   OnTick(turn);  // which ends a round of an earlier epoch

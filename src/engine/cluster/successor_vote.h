@@ -1,14 +1,14 @@
-// The vote on the successor of one topology, by Paxos among named members
+// Chooses the successor of one topology, by single-decree Paxos among named members
 // (membership/topology_paxos.h).
 //
-// As a rule the successor is written to a key. But while data moves, a key needs a majority of its
-// new replicas, too, so nobody could cancel a move whose new replicas are down. The members from
-// before the move vote instead, on whatever comes next: its end, its cancellation, or a further
-// change. The survivors of a forced recovery vote in the same way.
+// Normally the successor is written to a key. While data moves, that write needs a majority of the
+// key's new replicas too, so a move whose new replicas are down could not be cancelled. The members
+// from before the move therefore vote on the next topology, whether it completes, cancels or
+// changes the move. The survivors of a forced recovery vote in the same way.
 //
 //   meta  successor-vote -> [epoch u64] TopologyPaxos::Vote
 //
-// Part of loop 0's Members.
+// Owned by loop 0's Members.
 #ifndef KINDRED_CLUSTER_SUCCESSOR_VOTE_H_
 #define KINDRED_CLUSTER_SUCCESSOR_VOTE_H_
 

@@ -94,7 +94,7 @@ void Computation::RunOn(SharedDrafts& drafts, bool is_locked) {
   for (job_ = 0; job_ < runs_.size(); ++job_) {
     JobRun* const run = runs_[job_].get();
     NodePages pages(parts_.calls.pages(), view_->topology(), now_ms_, run->needs->choices, find);
-    if (!is_beside_ && !run->needs->is_long) pages.set_steps_max(parts_.settings.loop_steps_max);
+    if (!is_beside_ && !run->needs->is_long) pages.set_fuel_max(parts_.settings.loop_fuel_max);
     Call call = run->call;
     call.pages = &pages;
     if (!drafts.Run(*run->commands, call, {}, &run->reply) || pages.missed() > 0) is_void_ = true;

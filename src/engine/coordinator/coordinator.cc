@@ -106,7 +106,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
 
 Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Turn& turn) {
   const CommandRow& row = *request.row;
-  const GroupRequest::Command command{&row, request.args, request.db};
+  const CompoundRequest::Command command{&row, request.args, request.db};
   // A primary runs several keys of MSET and its like as one only in a MULTI.
   const bool as_multi = path == Path::kPrimary && row.join != Join::kOneKey;
   Job job{LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol),
@@ -172,8 +172,8 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
     ReplyWriter(reply, request.protocol).Error(error);
     return {.done = true};
   }
-  const GroupRequest::Command command{request.row, request.args, request.db};
-  GroupRequest group;
+  const CompoundRequest::Command command{request.row, request.args, request.db};
+  CompoundRequest group;
   group.commands = {command};
   group.protocol = request.protocol;
   group.consistency = request.consistency;
@@ -184,10 +184,10 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.traced = request.traced;
   group.caller = request.caller;
   group.connection = request.connection;
-  return SubmitGroup(group, turn);
+  return SubmitCompound(group, turn);
 }
 
-Submitted Coordinator::SubmitGroup(const GroupRequest& request, const Turn& turn) {
+Submitted Coordinator::SubmitCompound(const CompoundRequest& request, const Turn& turn) {
   const uint64_t id = parts_.ids.Next();
   Job job{LocateGroup(parts_, request, id, turn),
           *request.consistency,

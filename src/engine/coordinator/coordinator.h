@@ -29,8 +29,8 @@ class Coordinator {
 
   // See Node::Submit; the command is on keys.
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
-  // See Node::SubmitGroup.
-  Submitted SubmitGroup(const GroupRequest& request, const Turn& turn);
+  // See Node::SubmitCompound.
+  Submitted SubmitCompound(const CompoundRequest& request, const Turn& turn);
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
   size_t client_requests() const { return clients_.size(); }

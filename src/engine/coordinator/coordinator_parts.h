@@ -27,8 +27,8 @@
 #include "state/flush_watermarks.h"
 #include "state/info_counters.h"
 #include "state/min_replicas.h"
-#include "state/patience.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -42,7 +42,7 @@ struct CoordinatorParts {
   ClusterState& cluster;
   const ClusterTime& time;
   const DiskHealth& disk;
-  const Patience& patience;
+  const TimeoutExtension& timeout_extension;
   FlushWatermarks& flushes;
   Eviction& eviction;
   const MinReplicas& min_replicas;

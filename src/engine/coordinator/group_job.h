@@ -27,7 +27,7 @@ struct ScriptNeeds {
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
   bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
-  bool gives_way = false;                  // see GroupRequest
+  bool gives_way = false;                  // see CompoundRequest
   RunChoices choices;
 
   void AddKeys(std::span<const ScriptWants::Key> more) {

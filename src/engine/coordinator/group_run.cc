@@ -42,7 +42,7 @@ std::shared_ptr<const Commands> WithCalls(
     const Commands& before, const Topology& topology,
     absl::FunctionRef<void(size_t command, ScriptCall&)> edit) {
   std::deque<ScriptWords> words;
-  std::vector<GroupRequest::Command> commands;
+  std::vector<CompoundRequest::Command> commands;
   for (const Commands::Command& each : before.list) {
     commands.push_back({each.row, each.args.args(), each.db});
     ScriptCall call;
@@ -50,7 +50,7 @@ std::shared_ptr<const Commands> WithCalls(
     edit(commands.size() - 1, call);
     commands.back().args = words.emplace_back(call).args();
   }
-  std::vector<GroupRequest::Watch> watches;
+  std::vector<CompoundRequest::Watch> watches;
   for (const Commands::Watch& watch : before.watches) {
     const auto key = SplitRecordKey(before.keys[watch.key]);
     watches.push_back({key->key, key->db, watch.state});

@@ -45,7 +45,7 @@ void KeyDiscovery::DryRun(Call call) {
   RunChoices choices;
   NodePages pages(parts_.calls.pages(), view_->topology(), call.now_ms, choices,
                   [this](const std::string& record_key, uint32_t) {
-                    const RecordKeyParts key = *SplitRecordKey(record_key);
+                    const RecordKeyFields key = *SplitRecordKey(record_key);
                     return NodePages::Lookup{&RecordOf(key.key, key.db), true};
                   });
   call.pages = &pages;

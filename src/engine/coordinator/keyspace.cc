@@ -104,7 +104,7 @@ void Keyspace::OnLinkDown(Peer peer, const Turn& turn) {
 
 void Keyspace::OnTick(const Turn& turn) {
   for (const auto& [link, ask] : std::exchange(asked_counts_, {})) OnCountAsk(link, ask, turn);
-  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   ForJobs([&](Job& job) {
     if (job.deadline_ms <= over_ms) return OnDeadline(job, turn);
     if (job.what == Job::What::kFlush) GoOnWithFlush(job, turn);

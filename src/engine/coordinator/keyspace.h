@@ -41,8 +41,8 @@
 #include "state/dot_clock.h"
 #include "state/event_feed.h"
 #include "state/flush_watermarks.h"
-#include "state/patience.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -56,7 +56,7 @@ class Keyspace {
     Stripes& stripes;
     DotClock& clock;
     const DiskHealth& disk;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     Leases& leases;
     FlushWatermarks& flushes;
     EventFeed& events;

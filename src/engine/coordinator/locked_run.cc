@@ -159,7 +159,7 @@ void LockedRun::OnTick(const Turn& turn) {
       (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms)
                             : job_.deadline_ms) +
       keys_.size() / kLoadedKeysPerMs;
-  if (deadline_ms > turn.now_ms - parts_.patience.MoreMs(turn.now_ms)) {
+  if (deadline_ms > turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }
   awaits_ = Awaits::kNothing;

@@ -11,7 +11,7 @@
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -138,7 +138,7 @@ uint64_t OptimisticRun::ValuesMs() const {
   for (const Record& record : seen_) {
     for (const Version& version : record.versions) bytes += version.payload.size();
   }
-  if (bytes < Patience::kLargeBytes) return 0;
+  if (bytes < TimeoutExtension::kLargeBytes) return 0;
   return std::min(bytes / kValueBytesPerMs * std::min(tries_ + 1, kValueTriesMax), kPartsMsMax);
 }
 

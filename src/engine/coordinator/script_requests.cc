@@ -23,7 +23,7 @@ bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "e
 constexpr std::string_view kSortScript = "return redis.pcall(unpack(ARGV))";
 
 // The same SORT, called by a script.
-std::vector<std::string_view> SortAsScript(const GroupRequest::Command& sort) {
+std::vector<std::string_view> SortAsScript(const CompoundRequest::Command& sort) {
   const KeyRange keys = KeysOf(*sort.row, sort.args);
   std::vector<std::string_view> words = {"eval", kSortScript, keys.count == 1 ? "1" : "2"};
   for (size_t i = 0; i < keys.count; ++i) words.push_back(sort.args[keys.At(i)]);
@@ -60,8 +60,8 @@ struct OwnedCall {
   std::unique_ptr<ScriptWords> words;
 };
 
-OwnedCall CallOfScript(const CoordinatorParts& parts, const GroupRequest::Command& command,
-                       const GroupRequest& request, uint64_t id, const Turn& turn) {
+OwnedCall CallOfScript(const CoordinatorParts& parts, const CompoundRequest::Command& command,
+                       const CompoundRequest& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
   ScriptCall call;
@@ -118,12 +118,12 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
 }
 
 std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const GroupRequest& request, uint64_t id,
+                                            const CompoundRequest& request, uint64_t id,
                                             const Turn& turn) {
-  std::vector<GroupRequest::Command> commands = request.commands;
+  std::vector<CompoundRequest::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
   std::deque<std::vector<std::string_view>> sorts;
-  for (GroupRequest::Command& command : commands) {
+  for (CompoundRequest::Command& command : commands) {
     if (NeedsScript(*command.row, command.args))
       command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)),
                  command.db};

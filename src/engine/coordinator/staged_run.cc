@@ -69,7 +69,7 @@ void StagedRun::Begin(const Turn& turn) {
 void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
   seen_ms_ = turn.time_ms;
   if (seen_.size() == command_->keys.size()) return Run(turn);
-  const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
+  const RecordKeyFields key = *SplitRecordKey(command_->keys[seen_.size()]);
   const auto take = [this, is_pruned](std::vector<Record> records, const Turn& then) {
     // A merge would change pages of the source. Its primary stores it in a moment.
     if (NeedsMerge(records.front())) return BeginAnew(then);
@@ -85,7 +85,7 @@ void StagedRun::ReadNextKey(const Turn& turn, bool is_pruned) {
 
 // Otherwise the reaper would change the key meanwhile, and a copy would count pages that it lacks.
 void StagedRun::PruneNextKey(const Dot& tree, const Turn& turn) {
-  const RecordKeyParts key = *SplitRecordKey(command_->keys[seen_.size()]);
+  const RecordKeyFields key = *SplitRecordKey(command_->keys[seen_.size()]);
   const std::string page = AnchorOf(tree, key.key);
   const std::string_view args[] = {ReapRow().name, key.key, page};
   const auto go_on = [this, tree](std::string_view reply, const Turn& then) {
@@ -156,7 +156,7 @@ void StagedRun::Fetch(Step next, Step last, const Turn& turn) {
 
 // It is asked for once only: a late repeat could bring back an anchor that the reaper has deleted.
 void StagedRun::MakeAnchor(const Turn& turn) {
-  const RecordKeyParts owner = *SplitRecordKey(command_->keys[result_.made.value_or(0)]);
+  const RecordKeyFields owner = *SplitRecordKey(command_->keys[result_.made.value_or(0)]);
   owner_ = owner.key;
   page_db_ = owner.db | kPageFlag;
   anchor_ = AnchorOf(tree_, owner_);
@@ -196,16 +196,16 @@ void StagedRun::ReadAnchor(const Turn& turn) {
 void StagedRun::Commit(const Record& anchor, const Turn& turn) {
   std::deque<std::string> bytes;
   std::deque<std::array<std::string_view, 3>> args;
-  std::vector<GroupRequest::Command> writes;
+  std::vector<CompoundRequest::Command> writes;
   const auto write = [&](std::string_view name, uint8_t db, const Change& change) {
     args.push_back({ChangeRow().name, name, bytes.emplace_back(BytesOf(change))});
     writes.push_back({&ChangeRow(), args.back(), db});
   };
   write(anchor_, page_db_, Change::Delete());
-  std::vector<GroupRequest::Watch> watches = {
+  std::vector<CompoundRequest::Watch> watches = {
       {anchor_, page_db_, WatchedState::Of(anchor, turn.time_ms)}};
   for (size_t i = 0; i < seen_.size(); ++i) {
-    const RecordKeyParts key = *SplitRecordKey(command_->keys[i]);
+    const RecordKeyFields key = *SplitRecordKey(command_->keys[i]);
     if (DependsOn(i)) watches.push_back({key.key, key.db, WatchedState::Of(seen_[i], seen_ms_)});
     if (result_.changes[i].what != Change::What::kNone) write(key.key, key.db, result_.changes[i]);
   }
@@ -318,7 +318,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
   Job part = Part(job_.commands, hear, turn);
   if (as_multi) {
     const Commands::Command& only = command_->list.front();
-    const GroupRequest::Command command{only.row, only.args.args(), only.db};
+    const CompoundRequest::Command command{only.row, only.args.args(), only.db};
     part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
   }
   std::make_shared<GroupRun>(parts_, transactions_, std::move(part))->Run(turn);

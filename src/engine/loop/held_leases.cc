@@ -13,22 +13,23 @@ constexpr uint64_t kFarKeptUs = 10'000'000;  // after the last read
 
 }  // namespace
 
-// The step first: if it is the record's, then it is one of the view that is looked at afterwards.
+// The generation first: if it is the record's, then it is one of the view that is looked at
+// afterwards.
 bool HeldLeases::Cover(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                        const Turn& turn) {
-  const bool is_in_step =
-      entry.in_step == parts_.steps.Of(vnode) ||
-      (parts_.steps.IsWhole(vnode) && entry.pins == 0 && stripe.UndecidedOf(entry).empty());
-  return is_in_step && parts_.steps.view_version() == turn.view->version() && IsSettled(entry) &&
-         Covers(vnode, turn);
+  const bool is_validated =
+      entry.generation == deps_.generations.Of(vnode) ||
+      (deps_.generations.IsWhole(vnode) && entry.pins == 0 && stripe.UndecidedOf(entry).empty());
+  return is_validated && deps_.generations.view_version() == turn.view->version() &&
+         IsSettled(entry) && Covers(vnode, turn);
 }
 
 // A version that is not decided may yet be overtaken by one that a majority has, and this node not.
 bool HeldLeases::IsSettled(CachedRecord& entry) const {
-  if (entry.settled || !parts_.settings.rules.confirm_undecided) return true;
+  if (entry.settled || !deps_.settings.rules.confirm_undecided) return true;
   const Version* newest = Newest(entry.record);
   entry.settled = newest == nullptr || !newest->guarded ||
-                  parts_.clock.IsDecided(newest->dot, parts_.store.durable());
+                  deps_.clock.IsDecided(newest->dot, deps_.store.durable());
   return entry.settled;
 }
 
@@ -36,20 +37,20 @@ bool HeldLeases::IsSettled(CachedRecord& entry) const {
 // all readers, too.
 bool HeldLeases::Covers(uint32_t vnode, const Turn& turn) {
   const auto vouchers = turn.view->VouchersOf(vnode);
-  if (parts_.settings.lease_ms == 0 || vouchers.size() != 1) return false;
+  if (deps_.settings.lease_ms == 0 || vouchers.size() != 1) return false;
   Held& held = Of(vouchers.front());
   held.used_us = turn.steady_us;
   const bool is_closed = std::ranges::binary_search(held.closed, vnode);
   if (turn.steady_us >= held.ask_again_us && (is_closed || EndsSoon(held, turn))) {
     held.wanted = wanted_ = true;
   }
-  const bool lasts = turn.steady_us < held.until_us || !parts_.settings.rules.leases_end;
-  return held.until_us != 0 && lasts && !is_closed && !parts_.leases.IsSuspended(turn.steady_us);
+  const bool lasts = turn.steady_us < held.until_us || !deps_.settings.rules.leases_end;
+  return held.until_us != 0 && lasts && !is_closed && !deps_.leases.IsSuspended(turn.steady_us);
 }
 
 bool HeldLeases::EndsSoon(const Held& held, const Turn& turn) const {
   const uint64_t renewal_us = turn.view->round_trip_ms(held.peer) * 1000 * 5 / 4;
-  return held.until_us < turn.steady_us + renewal_us + parts_.settings.lease_ms * 1000 / 4;
+  return held.until_us < turn.steady_us + renewal_us + deps_.settings.lease_ms * 1000 / 4;
 }
 
 void HeldLeases::OnTick(const Turn& turn) {
@@ -68,13 +69,13 @@ HeldLeases::Held& HeldLeases::Of(Peer peer) {
   return held_.back();
 }
 
-bool HeldLeases::WantsEndTurn() const { return wanted_ || parts_.steps.WantsToHear(); }
+bool HeldLeases::WantsEndTurn() const { return wanted_ || deps_.generations.WantsToHear(); }
 
-// Whose log is slow asks for none: it could not say in time that it has taken a write.
+// A node whose log is slow asks for none: it could not say in time that it has taken a write.
 void HeldLeases::EndTurn(const Turn& turn) {
-  for (Peer peer : parts_.steps.TakeToHear()) Of(peer).wanted = true;
+  for (Peer peer : deps_.generations.TakeToHear()) Of(peer).wanted = true;
   wanted_ = false;
-  const bool lease = parts_.settings.lease_ms != 0 && !parts_.disk.log_is_slow(turn.now_ms);
+  const bool lease = deps_.settings.lease_ms != 0 && !deps_.disk.log_is_slow(turn.now_ms);
   for (Held& held : held_) {
     if (!std::exchange(held.wanted, false) || !turn.view->link_up(held.peer)) continue;
     held.question = ++last_question_;
@@ -83,24 +84,23 @@ void HeldLeases::EndTurn(const Turn& turn) {
         turn.steady_us + kNonePauseUs + 2 * turn.view->round_trip_ms(held.peer) * 1000;
     turn.out->sends.push_back(
         {held.peer, turn.loop,
-         LeaseAsk{held.question, parts_.steps.Known(held.peer), lease, turn.view->epoch()}});
+         LeaseAsk{held.question, deps_.generations.Known(held.peer), lease, turn.view->epoch()}});
   }
 }
 
 std::optional<uint64_t> HeldLeases::OnLease(Peer from, Lease&& lease, const Turn& turn) {
-  parts_.clock.Learn(lease.decided);
-  if (!parts_.settings.rules.heed_changes) {
+  deps_.clock.Learn(lease.decided);
+  if (!deps_.settings.rules.heed_changes) {
     lease.all = false;
     lease.changed.clear();
   }
-  if (!parts_.settings.rules.heed_closed) lease.closed.clear();
-  if (!parts_.steps.Hear(from, lease)) return {};
+  if (!deps_.settings.rules.heed_closed) lease.closed.clear();
+  if (!deps_.generations.Hear(from, lease)) return {};
   Held& held = Of(from);
   if (held.question != lease.id) return {};
-  const uint64_t begin_us =
-      parts_.settings.rules.lease_from_asking ? held.asked_us : turn.steady_us;
+  const uint64_t begin_us = deps_.settings.rules.lease_from_asking ? held.asked_us : turn.steady_us;
   if (lease.lease_us != 0) {
-    held.until_us = begin_us + Leases::ReaderPart(lease.lease_us);
+    held.until_us = begin_us + Leases::UsableUs(lease.lease_us);
     held.ask_again_us = held.asked_us + kPauseUs;
     held.closed = std::move(lease.closed);
     std::ranges::sort(held.closed);

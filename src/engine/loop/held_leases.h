@@ -1,17 +1,17 @@
 #ifndef KINDRED_LOOP_HELD_LEASES_H_
 #define KINDRED_LOOP_HELD_LEASES_H_
 
-// As a reader: the leases that other nodes have given to this one (replica/leases.h is the giver's
-// side). As long as the one lasts of who vouches for a vnode, this node's own records of it that
-// are in step (state/steps.h) are what a majority would answer, and reads of them ask nobody.
+// The holder's side of read leases (replica/leases.h is the grantor's). While this node holds a
+// lease from the replica that vouches for a vnode, its validated records of that vnode
+// (state/cache_generations.h) are what a quorum read would return. It then serves reads locally.
 //
-// A lease counts from when it was asked for, and a quarter of it is left unused, so that the two
-// nodes' clocks may differ by a third in how fast they run. Times are microseconds of this
-// process's steady clock, read when what is handled has arrived: a process that stood still finds
-// its leases ended. Only the freshness of reads rests on that clock.
+// A lease is counted from its request, and its last quarter is not used, so the two clocks' rates
+// may differ by a third. Times are microseconds of the steady clock, read after the input has
+// arrived, so a paused process finds its leases expired. Only the freshness of reads depends on
+// that clock.
 //
-// There are leases only where one peer vouches, that is with up to three replicas. With five, a
-// read of three could show a write that a fourth, who reads under a lease, has not got.
+// Leases are used only where one peer completes a majority, that is with up to three replicas. With
+// five, a quorum of three could return a write that a fourth replica, reading under a lease, lacks.
 //
 // Owned by its loop's Node; each loop asks for its own.
 
@@ -26,9 +26,9 @@
 #include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/settings.h"
+#include "state/cache_generations.h"
 #include "state/disk_health.h"
 #include "state/dot_clock.h"
-#include "state/steps.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -36,15 +36,15 @@ namespace kindred {
 class HeldLeases {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     DotClock& clock;
     const DiskHealth& disk;
-    Steps& steps;
+    CacheGenerations& generations;
     Leases& leases;
   };
-  explicit HeldLeases(const Parts& parts) : parts_(parts) {}
+  explicit HeldLeases(const Deps& deps) : deps_(deps) {}
 
   // Whether the own record is what a majority has, and will have for the length of this turn. Notes
   // which lease it would take. REQUIRES: the lock of the entry's stripe.
@@ -80,7 +80,7 @@ class HeldLeases {
 
   bool EndsSoon(const Held& held, const Turn& turn) const;
 
-  const Parts parts_;
+  const Deps deps_;
   uint64_t last_question_ = 0;
   std::vector<Held> held_;  // few
   bool wanted_ = false;     // some of them is

@@ -1,4 +1,4 @@
-// The numbers by which answers find what waits for them in one loop. They rise.
+// Correlation ids, which match answers to the jobs of one loop. They increase.
 //
 // Owned by its loop.
 #ifndef KINDRED_LOOP_JOB_IDS_H_

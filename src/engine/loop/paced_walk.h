@@ -1,7 +1,7 @@
 // Reads the store in the background, one page at a time. After each page it rests as the pacer says
 // (repair/pacer.h). Its owner says where each page begins.
 //
-// Owned by a part of one loop.
+// Owned by a background job of one loop.
 #ifndef KINDRED_LOOP_PACED_WALK_H_
 #define KINDRED_LOOP_PACED_WALK_H_
 
@@ -15,7 +15,7 @@ namespace kindred {
 
 class PacedWalk {
  public:
-  // Both outlive it. Without a pacer it does not rest: for work that has to keep up with clients.
+  // Both outlive it. Without a pacer it does not rest: for a job that has to keep up with clients.
   PacedWalk(Waits& waits, Pacer* pacer, Waits::ThenWithPage on_page)
       : waits_(waits), pacer_(pacer), on_page_(std::move(on_page)) {}
   PacedWalk(const PacedWalk&) = delete;

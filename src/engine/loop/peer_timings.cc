@@ -23,12 +23,12 @@ void PeerTimings::Probe(Peer peer, const Turn& turn) {
   send_heartbeat_(peer, turn);
 }
 
-// A quantile by small steps: up by 99 when an answer was slower, down by one when it was not.
+// A quantile by small increments: up by 99 when an answer was slower, down by one when it was not.
 void PeerTimings::NoteLatency(Peer peer, uint64_t ms) {
   if (peer >= slow_ms_.size()) slow_ms_.resize(peer + 1u, 1.0);
   double& slow = slow_ms_[peer];
-  const double step = std::max(slow, 1.0) * 0.002;
-  slow += static_cast<double>(ms) > slow ? 99 * step : -step;
+  const double increment = std::max(slow, 1.0) * 0.002;
+  slow += static_cast<double>(ms) > slow ? 99 * increment : -increment;
 }
 
 uint64_t PeerTimings::HedgeMs(Peer peer, const ClusterView& view) const {

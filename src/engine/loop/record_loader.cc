@@ -24,9 +24,10 @@ void RecordLoader::OnLoaded(const std::string& key, Found found, std::string_vie
   {
     Stripe& stripe = stripes_.OfVnode(turn.view->VnodeOfRecordKey(key));
     std::lock_guard lock(stripe.mutex());
-    // Otherwise those who wait find what has taken its place, or have that loaded.
+    // Otherwise the waiters find what has taken its place, or have that loaded.
     const bool is_current = stripe.loads().End(key, loading.mapped().ticket);
-    // Those who wait for a damaged record run into their deadlines: it must not pass for missing.
+    // Requests that wait for a damaged record run into their deadlines: it must not pass for
+    // missing.
     if (is_current && !stripe.OnLoaded(key, found, value)) return;
   }
   for (const Deferred& again : loading.mapped().waiting) again(turn);

@@ -1,4 +1,4 @@
-// What goes on when the disk, a worker or the clock has got further.
+// Callbacks that wait for the disk, a worker thread or a timer.
 //
 // Owned by its loop.
 #ifndef KINDRED_LOOP_WAITS_H_

@@ -1,18 +1,16 @@
-// Has replicas compared within a moment when there is a reason to think that they differ, so that
-// the periodic comparison is only a safety net. The reasons:
+// Triggers anti-entropy repair as soon as replicas are likely to differ, so that the periodic run
+// is only a safety net. The triggers:
 //
-//   - A replica has missed writes of this node (replica/missed_writes.h). As soon as it takes
-//   writes
-//     again, the keys that are known are mended, and then their vnodes are compared.
-//   - The vnodes were dealt anew. Writes of the old epoch were dropped by nodes that had the new
-//   one.
+//   - A replica has missed writes of this node (replica/missed_writes.h). When it accepts writes
+//     again, the known keys are repaired, and then their vnodes are compared.
+//   - Vnodes were reassigned. Nodes in the new epoch have dropped writes of the old one.
 //   - A member was lost. Its last writes may have reached only some of the other replicas.
-//   - A comparison has found a difference. Copies are not acknowledged, so the vnode is looked at
-//     again. The pauses grow, as a key that is written all the time always differs.
+//   - A comparison has found a difference. Copies are not acknowledged, so the vnode is compared
+//     again, with backoff: a key that is written all the time always differs.
 //
-// These comparisons also mend what only the peer lacks, since the peer knows nothing of them.
+// These comparisons also repair what only the peer lacks, since the peer does not run its own.
 //
-// Part of loop 0's Healer.
+// Owned by loop 0's Healer.
 #ifndef KINDRED_MAINTENANCE_CATCH_UP_H_
 #define KINDRED_MAINTENANCE_CATCH_UP_H_
 
@@ -28,15 +26,15 @@
 #include "replica/changes.h"
 #include "request/settings.h"
 #include "request/turn.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 
 namespace kindred {
 
 class CatchUp {
  public:
   // All of them outlive it.
-  CatchUp(const Settings& settings, const Patience& patience, Changes& changes)
-      : settings_(settings), patience_(patience), changes_(changes) {}
+  CatchUp(const Settings& settings, const TimeoutExtension& timeout_extension, Changes& changes)
+      : settings_(settings), timeout_extension_(timeout_extension), changes_(changes) {}
 
   void OnLinkDown(Peer peer) { lost_.insert(peer); }
   // A comparison with the peer has found a key of the vnode to differ.
@@ -69,7 +67,7 @@ class CatchUp {
   void WantAllReplicas(uint32_t vnode, const ClusterView& view);
 
   const Settings& settings_;
-  const Patience& patience_;
+  const TimeoutExtension& timeout_extension_;
   Changes& changes_;
   std::map<Peer, Plan> plans_;
   std::set<Peer> lost_;  // since the last tick

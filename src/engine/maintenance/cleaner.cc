@@ -16,15 +16,15 @@ constexpr uint32_t kCleanerPageEntries = 1000;
 
 }  // namespace
 
-Cleaner::Cleaner(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
+Cleaner::Cleaner(const Deps& deps)
+    : deps_(deps), pages_(deps.waits, &deps.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 
 // Where nothing is given up nothing has to be looked at.
 void Cleaner::OnEpoch(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool was_clean = epoch_ != 0 && parts_.cluster.clean_epoch() == epoch_;
+  const bool was_clean = epoch_ != 0 && deps_.cluster.clean_epoch() == epoch_;
   const std::vector<bool> held = std::exchange(holds_, {});
   bool gives_up = held.size() != view.topology().vnode_count();
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
@@ -33,7 +33,7 @@ void Cleaner::OnEpoch(const Turn& turn) {
   }
   Begin(epoch_ == 0 ? 0 : turn.now_ms + kCleanerRestMs);
   epoch_ = view.epoch();
-  if (was_clean && !gives_up) parts_.cluster.set_clean_epoch(epoch_);
+  if (was_clean && !gives_up) deps_.cluster.set_clean_epoch(epoch_);
 }
 
 void Cleaner::Begin(uint64_t at_ms) {
@@ -47,19 +47,19 @@ void Cleaner::Begin(uint64_t at_ms) {
 void Cleaner::OnTick(const Turn& turn) {
   const ClusterView& view = *turn.view;
   if (view.epoch() != epoch_) OnEpoch(turn);
-  if (!pages_.MayRead(turn) || parts_.disk.failed()) return;
-  if (parts_.cluster.clean_epoch() == epoch_) return;
+  if (!pages_.MayRead(turn) || deps_.disk.failed()) return;
+  if (deps_.cluster.clean_epoch() == epoch_) return;
   const uint32_t vnodes = view.topology().vnode_count();
   while (vnode_ < vnodes && holds_[vnode_]) ++vnode_;
   if (vnode_ == vnodes) {
     if (leaves_some_) return Begin(turn.now_ms + kCleanerAgainMs);
     DropGroups(turn);
-    return parts_.cluster.set_clean_epoch(epoch_);
+    return deps_.cluster.set_clean_epoch(epoch_);
   }
   uint32_t end = vnode_ + 1;
   while (end < vnodes && !holds_[end]) ++end;
   if (from_.empty()) from_ = SlotStart(view.topology().SlotsOf(vnode_).first);
-  as_of_ = parts_.store.last_sequence();
+  as_of_ = deps_.store.last_sequence();
   const std::string until = SlotStart(view.topology().SlotsOf(end - 1).second + 1u);
   pages_.Read({.after = as_of_, .from = from_, .until = until, .entries_max = kCleanerPageEntries},
               turn);
@@ -74,10 +74,10 @@ void Cleaner::OnScanned(const Page& page, const Turn& turn) {
   OnTick(turn);
 }
 
-// What becomes of them those decide who hold the keys now.
+// The keys' new replicas conclude these groups.
 void Cleaner::DropGroups(const Turn& turn) {
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    Stripe& stripe = deps_.stripes[index];
     std::lock_guard lock(stripe.mutex());
     for (const UndecidedGroup& group : stripe.undecided().All()) {
       if (!holds_[turn.view->VnodeOfRecordKey(group->items.front().key)]) stripe.DropGroup(*group);
@@ -90,7 +90,7 @@ void Cleaner::Free(const Page& page, const Turn& turn) {
   for (const Entry& each : page) {
     const uint32_t vnode = turn.view->VnodeOfRecordKey(each.key);
     if (holds_[vnode]) continue;
-    Stripe& stripe = parts_.stripes.OfVnode(vnode);
+    Stripe& stripe = deps_.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
     CachedRecord* entry = stripe.FindAsOf(as_of_, each.key, each.value);
     const bool is_free = entry != nullptr && entry->pins == 0;

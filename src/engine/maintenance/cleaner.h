@@ -1,7 +1,8 @@
-// Frees what this node has of vnodes that it holds no longer (topology/moves.h). As long as there
-// is any of it, the node is given no vnode back: what it would bring along may be dead since.
+// Cleanup after rebalancing: deletes the data of vnodes that this node no longer holds
+// (topology/moves.h). Until it is done the node is given no vnode back, because the stale records
+// could resurrect deleted keys.
 //
-// Part of loop 0's Node.
+// Owned by loop 0's Node.
 #ifndef KINDRED_MAINTENANCE_CLEANER_H_
 #define KINDRED_MAINTENANCE_CLEANER_H_
 
@@ -22,7 +23,7 @@ namespace kindred {
 class Cleaner {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     Stripes& stripes;
     ClusterState& cluster;
@@ -30,7 +31,7 @@ class Cleaner {
     Pacer& pacer;
     Waits& waits;
   };
-  explicit Cleaner(const Parts& parts);
+  explicit Cleaner(const Deps& deps);
 
   void OnTick(const Turn& turn);
 
@@ -41,7 +42,7 @@ class Cleaner {
   void DropGroups(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   PacedWalk pages_;
   uint64_t epoch_ = 0;       // by which it looks; 0: it has not begun
   std::vector<bool> holds_;  // by vnode

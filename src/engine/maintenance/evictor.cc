@@ -31,28 +31,28 @@ constexpr uint64_t kScarceBytes = 64 << 10;  // and a twentieth of the limit, ab
 
 }  // namespace
 
-Evictor::Evictor(const Parts& parts)
-    : parts_(parts),
-      counter_({parts.store, parts.stripes, parts.flushes, parts.pacer, parts.waits}),
-      victims_({parts.store, parts.stripes, parts.flushes, parts.waits},
+Evictor::Evictor(const Deps& deps)
+    : deps_(deps),
+      counter_({deps.store, deps.stripes, deps.flushes, deps.pacer, deps.waits}),
+      victims_({deps.store, deps.stripes, deps.flushes, deps.waits},
                [this](const Turn& turn) { OnVictimsFound(turn); }) {}
 
 void Evictor::OnTick(const Turn& turn) {
   if (turn.loop != 0) return;
   may_evict_ = std::clamp<size_t>(kPerMs * (turn.now_ms - now_ms_), kPerTickMin, kPerTickMax);
   now_ms_ = turn.now_ms;
-  Eviction& eviction = parts_.eviction;
+  Eviction& eviction = deps_.eviction;
   Heed(eviction.settings(), turn);
   CountUses(turn);
   counter_.OnTick(settings_.bytes_max != 0, turn);
-  eviction.set_kept_bytes(parts_.stripes.KeptBytes());
+  eviction.set_kept_bytes(deps_.stripes.KeptBytes());
   if (settings_.bytes_max == 0) return;
   if (Excess() == 0) {
     room_ms_ = turn.now_ms;
     victims_.LookAgain();
   }
   if (gone_bytes_ >= kWorthFreeing && turn.now_ms >= gone_ms_ + kQuietMs) {
-    parts_.store.FreeDeleted();
+    deps_.store.FreeDeleted();
     gone_bytes_ = 0;
   }
   const uint64_t ask_until_ms = asked_ms_ + kUseAnswerMs + turn.view->longest_round_trip_ms();
@@ -78,8 +78,8 @@ void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
   victims_.Set(settings);
   if (settings.bytes_max != 0) return;
   // The last tick under the old limit may have set these after the limit was removed.
-  parts_.eviction.set_recount(Eviction::Recount::kNot);
-  parts_.eviction.set_room(Eviction::Room::kSome);
+  deps_.eviction.set_recount(Eviction::Recount::kNot);
+  deps_.eviction.set_room(Eviction::Room::kSome);
 }
 
 // --- how keys are used
@@ -87,7 +87,7 @@ void Evictor::Heed(const EvictionSettings& settings, const Turn& turn) {
 void Evictor::CountUses(const Turn& turn) {
   if (turn.now_ms < count_uses_ms_) return;
   count_uses_ms_ = turn.now_ms + kUsesMs;
-  if (const By by = parts_.eviction.TakeAsked(); by != By::kNothing) {
+  if (const By by = deps_.eviction.TakeAsked(); by != By::kNothing) {
     asked_by_ = by;
     asked_until_ms_ = turn.now_ms + kAskedMs;
   }
@@ -97,8 +97,8 @@ void Evictor::CountUses(const Turn& turn) {
   if (by == KeyUses::By::kNothing && counted_by_ == by) return;
   counted_by_ = by;
   const KeyUses::Rules rules{by, settings_.lfu_log_factor, settings_.lfu_decay_minutes};
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    Stripe& stripe = deps_.stripes[index];
     std::lock_guard lock(stripe.mutex());
     stripe.uses().Set(rules, turn.now_ms);
   }
@@ -106,7 +106,7 @@ void Evictor::CountUses(const Turn& turn) {
 
 void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
   const By by = ask.by_frequency ? By::kFrequency : By::kTime;
-  parts_.eviction.NoteAsked(by);
+  deps_.eviction.NoteAsked(by);
   UseTell tell{ask.id, {}};
   for (const std::string& key : ask.keys) {
     tell.worth.push_back(victims_.WorthOf(key, by, turn));
@@ -117,7 +117,7 @@ void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
 // --- how much there is
 
 uint64_t Evictor::Excess() const {
-  const uint64_t kept = parts_.eviction.kept_bytes() + Eviction::kLeastRecordBytes;
+  const uint64_t kept = deps_.eviction.kept_bytes() + Eviction::kLeastRecordBytes;
   return kept - std::min(kept, settings_.bytes_max);
 }
 
@@ -152,7 +152,7 @@ void Evictor::OnVictimsFound(const Turn& turn) {
 // True: some went at once, and more may.
 bool Evictor::Go(const Turn& turn) {
   const bool may = settings_.by != By::kNothing && may_evict_ > 0 && asked_.empty() &&
-                   going_.size() < kGoingMax && !parts_.disk.failed() &&
+                   going_.size() < kGoingMax && !deps_.disk.failed() &&
                    !turn.view->IsFilling(kSelf);
   const uint64_t wanted = may ? Wanted(turn) : 0;
   if (wanted == 0) return false;
@@ -226,28 +226,28 @@ bool Evictor::Evict(const Turn& turn) {
     going_bytes_ += key.bytes;
     EvictKey(key.record_key, turn);
   }
-  parts_.eviction.set_kept_bytes(parts_.stripes.KeptBytes());
+  deps_.eviction.set_kept_bytes(deps_.stripes.KeptBytes());
   return count > 0;
 }
 
 void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
-  const auto parts = SplitRecordKey(record_key);
-  CHECK(parts.has_value());
-  const std::string_view args[] = {EvictRow().name, parts->key,
+  const auto fields = SplitRecordKey(record_key);
+  CHECK(fields.has_value());
+  const std::string_view args[] = {EvictRow().name, fields->key,
                                    settings_.only_volatile ? "volatile" : "any"};
   const Consistency consistency;
   const Request request{
-      .row = &EvictRow(), .args = args, .db = parts->db, .consistency = &consistency};
+      .row = &EvictRow(), .args = args, .db = fields->db, .consistency = &consistency};
   std::string reply;
   Submitted at_once;
-  if (parts_.own_copy.Answer(request, KeysOf(*request.row, args), &reply, &at_once, turn)) {
+  if (deps_.own_copy.Answer(request, KeysOf(*request.row, args), &reply, &at_once, turn)) {
     return OnEvicted(record_key, reply.starts_with(":1"));
   }
   const auto hear = [this, record_key](JobResult&& result, const Turn&) {
     OnEvicted(record_key, result.outcome == Outcome::kDone && result.reply.starts_with(":1"));
   };
-  parts_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear,
-                        turn);
+  deps_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear,
+                       turn);
 }
 
 void Evictor::OnEvicted(const std::string& record_key, bool is_gone) {
@@ -257,7 +257,7 @@ void Evictor::OnEvicted(const std::string& record_key, bool is_gone) {
   if (is_gone) {
     gone_bytes_ += found->second;
     gone_ms_ = now_ms_;
-    parts_.eviction.NoteEvicted();
+    deps_.eviction.NoteEvicted();
   }
   going_.erase(found);
 }

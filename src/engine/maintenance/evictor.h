@@ -1,9 +1,9 @@
-// Makes room where this node keeps more data than it may (state/eviction.h): evicts the keys that
-// are worth least (maintenance/victims.h), with each tick as many as are too many.
+// Evicts keys while this node's data exceeds its limit (state/eviction.h). Each tick removes the
+// excess, beginning with the keys that the policy ranks lowest (maintenance/victims.h).
 //
-// Clients read from all replicas, so these are asked about the keys that are to go. Then a key goes
-// as if a client deleted it, through its primary: replicas agree, and forget it
-// (maintenance/settler.h).
+// Clients read from all replicas, so the others are first asked how much the candidates are used. A
+// key is then deleted through its primary, like a client's DEL. The replicas therefore agree, and
+// the tombstone is collected as usual (maintenance/settler.h).
 //
 //     this node                          each other replica
 //       |--- UseAsk keys ------------------->|
@@ -11,8 +11,8 @@
 //       |
 //       |--- _evict key ---> its primary, which may be this node
 //
-// Every node with a limit sees to what it holds itself, whoever is the primary. So the smallest
-// limit of a key's replicas holds for all of them.
+// A node enforces its limit on all keys that it holds, whichever node is their primary. So the
+// smallest limit among a key's replicas applies to all of them.
 //
 // Each loop's Node has one, which answers others; that of loop 0 evicts.
 #ifndef KINDRED_MAINTENANCE_EVICTOR_H_
@@ -43,7 +43,7 @@ namespace kindred {
 class Evictor {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     Stripes& stripes;
     const DiskHealth& disk;
@@ -54,7 +54,7 @@ class Evictor {
     OwnCopy& own_copy;
     Router& router;
   };
-  explicit Evictor(const Parts& parts);
+  explicit Evictor(const Deps& deps);
 
   void OnTick(const Turn& turn);
   void OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn);
@@ -78,7 +78,7 @@ class Evictor {
   void EvictKey(const std::string& record_key, const Turn& turn);
   void OnEvicted(const std::string& record_key, bool is_gone);
 
-  const Parts parts_;
+  const Deps deps_;
   KeptCounter counter_;
   Victims victims_;
   EvictionSettings settings_;
@@ -94,7 +94,7 @@ class Evictor {
   size_t to_go_ = 0;
   uint32_t spared_above_ = 0;  // this worth
   uint64_t last_ask_ = 0;
-  std::map<Peer, std::vector<uint32_t>> asked_;  // who has not answered yet, of which of them
+  std::map<Peer, std::vector<uint32_t>> asked_;  // the candidates that each peer has yet to rate
   uint64_t asked_ms_ = 0;
   uint64_t in_vain_ms_ = 0;  // spent on the last asks, which have found hardly a key to evict
 

@@ -24,9 +24,9 @@ void Filler::TakeDue(uint64_t now_ms, std::deque<std::string>* keys) {
 }
 
 void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   const bool waits = turn.view->topology().is_moving() ? rules.fill_moved : rules.fill_first;
-  if (!waits) return parts_.cluster.EndFilling(turn.view->epoch());
+  if (!waits) return deps_.cluster.EndFilling(turn.view->epoch());
   if (turn.view->epoch() != epoch_) {
     epoch_ = turn.view->epoch();
     anti_entropy.Restart();  // a walk of the last epoch leaves out what this node is to get
@@ -34,7 +34,7 @@ void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
     filled_from_.clear();
     complete_.reset();
   }
-  if (parts_.cluster.filled_epoch() == epoch_) return;
+  if (deps_.cluster.filled_epoch() == epoch_) return;
   if (is_idle) filled_from_.merge(compared_);
   const bool is_at_rest = anti_entropy.IsAtRest();
   bool is_open = false;
@@ -46,8 +46,8 @@ void Filler::OnTick(AntiEntropy& anti_entropy, bool is_idle, const Turn& turn) {
     if (is_at_rest && !compared_.contains(peer)) anti_entropy.CompareWith(peer);
   }
   if (is_open || !is_idle || !HasEnough(*turn.view)) return;
-  if (!complete_.has_value()) complete_ = parts_.store.last_sequence();
-  if (parts_.store.durable() >= *complete_) parts_.cluster.EndFilling(turn.view->epoch());
+  if (!complete_.has_value()) complete_ = deps_.store.last_sequence();
+  if (deps_.store.durable() >= *complete_) deps_.cluster.EndFilling(turn.view->epoch());
 }
 
 // What a majority has acknowledged, with this node's earlier life or without this node, one of

@@ -1,23 +1,21 @@
-// How a node gets what it is to hold: one that has taken the place of another whose disk was lost,
-// and one that vnodes move to (topology/moves.h). Until then it does not count as one that holds
-// them (quorum/replica_set.h), though it takes what is written, grants and answers. What the others
-// have acknowledged before they knew of it may be on any majority of them, so two things have to
-// come from one at least of each.
+// Bootstraps a new replica: a node that replaces a lost disk, or that vnodes move to
+// (topology/moves.h). Until it is filled it does not count as a holder (quorum/replica_set.h),
+// though it accepts writes, grants and answers. An earlier write or grant may be on any majority of
+// the old replicas, so it fetches two things from at least one node of every such majority.
 //
-// The records: this node compares what it holds with each of them (repair/anti_entropy.h), and
-// streams what it lacks (maintenance/range_stream.h). It reads each key that still differs at all
-// that can be reached, and takes what they tell. What is not known to
-// be decided, and groups that are kept aside, the primary brings to an end first; then the key is
-// read again.
+// Records: it runs anti-entropy with each source (repair/anti_entropy.h), and streams what it lacks
+// (maintenance/range_stream.h). A key that still differs is read from all reachable replicas and
+// merged. If it has a version or a group that is not known to be decided, the primary resolves that
+// first, and the key is read again.
 //
-// The promises: to whom they have granted a vnode, and up to when; their fences and their flushes.
+// Promises: each source's grants, fences and flush watermarks.
 //
-// Each answers that only when it goes by the same epoch, and from then on heeds no word of an older
-// one. When all of it is durable this node says so. In the place of a lost disk it counts then, and
-// the others hear of it like of a new address; else the next epoch may come (members_change.cc).
-// Where it dies on the way it begins anew, and finds little to do.
+// A source answers only in the same epoch, and refuses older epochs from then on. When everything
+// is durable, this node announces it. A replacement counts from that moment, and the news spreads
+// like a change of address. A move can go on to its second epoch (cluster/members_change.cc). After
+// a crash the filling restarts, and skips the data that has arrived.
 //
-// Part of loop 0's Healer.
+// Owned by loop 0's Healer.
 #ifndef KINDRED_MAINTENANCE_FILLER_H_
 #define KINDRED_MAINTENANCE_FILLER_H_
 
@@ -40,12 +38,12 @@ namespace kindred {
 class Filler {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     ClusterState& cluster;
   };
-  explicit Filler(const Parts& parts) : parts_(parts) {}
+  explicit Filler(const Deps& deps) : deps_(deps) {}
 
   // The walk with the peer has come to its end; keys that it has found may still be on their way.
   void OnCompared(Peer peer) { compared_.insert(peer); }
@@ -62,7 +60,7 @@ class Filler {
  private:
   bool HasEnough(const ClusterView& view) const;
 
-  const Parts parts_;
+  const Deps deps_;
   uint64_t epoch_ = 0;  // by which it is filled
   std::set<Peer> compared_;
   std::set<Peer> filled_from_;

@@ -13,7 +13,7 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kHealerPageEntries = 1000;
-// Who is asked about a page, and holds some more, is to answer with one.
+// A peer that holds a few more keys in a page's range should still answer with one page.
 constexpr uint32_t kAnswerEntries = 1500;
 constexpr size_t kMendedMax = 128;    // keys at a time
 constexpr size_t kFilledMax = 32;     // the same where nothing is urgent, and it may take hours
@@ -26,8 +26,8 @@ SlotDigests::Item DigestItemOf(const Entry& entry, const FlushWatermarks& flushe
   return DigestItemOf(entry.key, DropUpTo(std::move(record), flushes.flushed(DbOf(entry.key))));
 }
 
-// What has died while a replica was away could not go (maintenance/settler.h). Who counts these
-// slots for the comparison finds it.
+// What has died while a replica was away could not go (maintenance/settler.h). Counting these slots
+// again for the comparison finds it.
 void ForgetSlotsWithDead(Stripes& stripes) {
   for (uint32_t index = 0; index < stripes.size(); ++index) {
     Stripe& stripe = stripes[index];
@@ -38,35 +38,34 @@ void ForgetSlotsWithDead(Stripes& stripes) {
 
 }  // namespace
 
-Healer::Healer(const Parts& parts, uint32_t loop)
-    : parts_(parts),
+Healer::Healer(const Deps& deps, uint32_t loop)
+    : deps_(deps),
       loop_(loop),
-      anti_entropy_(*this, parts.settings.streamed_keys_min),
-      filler_({parts.settings, parts.store, parts.cluster}),
-      catch_up_(parts.settings, parts.patience, parts.changes),
-      stream_({parts.settings, parts.store, parts.stripes, parts.clock, parts.cluster, parts.disk,
-               parts.patience, parts.pacer, parts.lease_keeper, parts.counters, parts.waits},
+      anti_entropy_(*this, deps.settings.streamed_keys_min),
+      filler_({deps.settings, deps.store, deps.cluster}),
+      catch_up_(deps.settings, deps.timeout_extension, deps.changes),
+      stream_({deps.settings, deps.store, deps.stripes, deps.clock, deps.cluster, deps.disk,
+               deps.timeout_extension, deps.pacer, deps.lease_keeper, deps.counters, deps.waits},
               std::bind_front(&Healer::OnStreamed, this)),
-      scrubber_(
-          {parts.settings, parts.store, parts.clock, parts.pacer, parts.counters, parts.waits}),
-      pages_(parts.waits, &parts.pacer,
+      scrubber_({deps.settings, deps.store, deps.clock, deps.pacer, deps.counters, deps.waits}),
+      pages_(deps.waits, &deps.pacer,
              [this](Page&& page, const Turn& turn) { OnScanned(page, turn); }) {}
 
 void Healer::OnLinkUp(Peer peer) {
-  if (parts_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
+  if (deps_.settings.anti_entropy_ms == 0 || loop_ != 0) return;
   CompareWithReturned(peer);
 }
 
 void Healer::CompareWithReturned(Peer peer) {
-  ForgetSlotsWithDead(parts_.stripes);
+  ForgetSlotsWithDead(deps_.stripes);
   anti_entropy_.CompareWith(peer);
   returned_.insert(peer);
-  parts_.counters.set_returned_peers(returned_.size());
+  deps_.counters.set_returned_peers(returned_.size());
 }
 
-// Who has not counted for a while has missed what was written then, though its links were up. Who
-// has lost its disk sees to itself until it is filled. With each view keys may have another
-// primary, which has not kept in mind what of them is dead.
+// A replica that has not counted for a while has missed what was written then, though its links
+// were up. A node that has lost its disk repairs itself until it is filled. With each view keys may
+// have another primary, which has not kept in mind what of them is dead.
 //
 // A node of another site lags until it has been compared with. After a start it is not known what
 // it has missed, so its lag counts from then.
@@ -78,31 +77,31 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
     if (!view.alive(peer) || view.IsFilling(peer)) {
       passed_over_.insert(peer);
       if (view.IsInOtherSite(peer))
-        parts_.changes.missed_writes().HoldLag(peer, has_started ? now_ms : UINT64_MAX);
+        deps_.changes.missed_writes().HoldLag(peer, has_started ? now_ms : UINT64_MAX);
     } else if (passed_over_.erase(peer) > 0) {
       CompareWithReturned(peer);
     }
   }
   std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
-  if (passed_over_.empty()) ForgetSlotsWithDead(parts_.stripes);
+  if (passed_over_.empty()) ForgetSlotsWithDead(deps_.stripes);
 }
 
 bool Healer::IsFilling(const ClusterView& view) const {
-  return view.has_to_fill() && parts_.cluster.filled_epoch() != view.epoch();
+  return view.has_to_fill() && deps_.cluster.filled_epoch() != view.epoch();
 }
 
 // A node that is being filled compares everything anyway, and needs a moment in which nothing is
 // left to mend. So no other comparison is begun until it has all.
 void Healer::TickComparisons(const Turn& turn) {
   catch_up_.OnTick(turn);
-  const uint64_t every_ms = parts_.settings.anti_entropy_ms;
+  const uint64_t every_ms = deps_.settings.anti_entropy_ms;
   if (every_ms == 0) return;
   NoteReturns(*turn.view, turn.now_ms);
 
   const size_t room = kMendedMax - std::min(kMendedMax, to_mend_.size());
   const auto stored = [&] { return StoredKeys(turn.topology()); };
   for (std::string& key : catch_up_.TakeKeys(room, stored, turn)) {
-    if (parts_.settings.rules.mend_differences) to_mend_.push_back(std::move(key));
+    if (deps_.settings.rules.mend_differences) to_mend_.push_back(std::move(key));
   }
   if (IsFilling(*turn.view)) return;
   // A repair that a client waits for has to come to its end, too.
@@ -119,7 +118,7 @@ uint64_t Healer::StoredKeys(const Topology& topology) {
   std::vector<uint32_t> vnodes(topology.vnode_count());
   std::iota(vnodes.begin(), vnodes.end(), 0);
   uint64_t keys = 0;
-  for (const Counts::Number& number : parts_.stripes.CountKeys(topology, vnodes))
+  for (const Counts::Number& number : deps_.stripes.CountKeys(topology, vnodes))
     keys += static_cast<uint64_t>(number.keys);
   return keys;
 }
@@ -137,12 +136,12 @@ void Healer::OnTick(const Turn& turn) {
   if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle(), turn);
   anti_entropy_.OnTick(turn.now_ms);
   stream_.OnTick(turn);
-  parts_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
+  deps_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());
   // A comparison may also end with its link, without OnCompared.
   std::erase_if(returned_, [&](Peer peer) {
     return !turn.view->IsMember(peer) || anti_entropy_.vnodes_left() == 0;
   });
-  parts_.counters.set_returned_peers(returned_.size());
+  deps_.counters.set_returned_peers(returned_.size());
   MendKeys(fills, turn);
   TickRequested(turn);
 }
@@ -155,14 +154,14 @@ void Healer::MendKeys(bool fills, const Turn& turn) {
     const std::string key = std::move(to_mend_.front());
     to_mend_.pop_front();
     ++mending_;
-    parts_.reader.Mend(key, std::bind_front(&Healer::OnMended, this), turn);
+    deps_.reader.Mend(key, std::bind_front(&Healer::OnMended, this), turn);
   }
 }
 
 void Healer::Scrub(const Turn& turn) {
   const auto vnode = IsCounting() ? std::nullopt : scrubber_.TakeVnode();
   if (vnode.has_value() && *vnode < turn.topology().vnode_count()) {
-    std::lock_guard lock(parts_.stripes.OfVnode(*vnode).mutex());
+    std::lock_guard lock(deps_.stripes.OfVnode(*vnode).mutex());
     BeginCounts(*vnode, /*verifies=*/true);
   }
   scrubber_.OnTick(turn);
@@ -171,29 +170,29 @@ void Healer::Scrub(const Turn& turn) {
 // --- what clients ask for
 
 void Healer::TickRequested(const Turn& turn) {
-  if (const auto report = parts_.requested_repair.TakeNew()) BeginRequested(*report, turn);
+  if (const auto report = deps_.requested_repair.TakeNew()) BeginRequested(*report, turn);
   if (!requested_.has_value()) return;
   RepairReport& report = requested_->report;
   report.vnodes_to_scrub = requested_->is_comparing ? 0 : scrubber_.vnodes_left();
-  report.wrong_digests = parts_.counters.wrong_digests() - requested_->wrong_digests_before;
+  report.wrong_digests = deps_.counters.wrong_digests() - requested_->wrong_digests_before;
   if (!requested_->is_comparing) {
-    if (scrubber_.vnodes_left() > 0 || IsCounting()) return parts_.requested_repair.Tell(report);
+    if (scrubber_.vnodes_left() > 0 || IsCounting()) return deps_.requested_repair.Tell(report);
     CompareForRequested(turn);
   }
   report.vnodes_left = anti_entropy_.vnodes_left();
   report.vnodes = std::max(report.vnodes, report.vnodes_left);
   report.healed =
-      std::min(report.differing, parts_.counters.healed_keys() - requested_->healed_before);
+      std::min(report.differing, deps_.counters.healed_keys() - requested_->healed_before);
   report.is_running = !anti_entropy_.IsAtRest() || !IsIdle() || !filler_.IsIdle();
   if (!report.is_running) return EndRequested();
-  parts_.requested_repair.Tell(report);
+  deps_.requested_repair.Tell(report);
 }
 
 void Healer::BeginRequested(const RepairReport& report, const Turn& turn) {
   requested_ = Requested{};
   requested_->report = report;
-  requested_->healed_before = parts_.counters.healed_keys();
-  requested_->wrong_digests_before = parts_.counters.wrong_digests();
+  requested_->healed_before = deps_.counters.healed_keys();
+  requested_->wrong_digests_before = deps_.counters.wrong_digests();
   if (!report.is_deep) return CompareForRequested(turn);
   scrubber_.WantAll(turn.topology().vnode_count());
 }
@@ -212,18 +211,18 @@ void Healer::EndRequested() {
   report.nodes_away = requested_->open.size();
   const std::vector<uint32_t> vnodes(requested_->vnodes.begin(), requested_->vnodes.end());
   for (const Counts::Number& number :
-       parts_.stripes.CountKeys(parts_.cluster.view()->topology(), vnodes)) {
+       deps_.stripes.CountKeys(deps_.cluster.view()->topology(), vnodes)) {
     report.keys += static_cast<uint64_t>(number.keys);
   }
-  parts_.requested_repair.Tell(report);
+  deps_.requested_repair.Tell(report);
   requested_.reset();
 }
 
 // Before this node took another's place it held nothing with anybody, and that was soon compared.
 void Healer::OnCompared(Peer peer) {
   returned_.erase(peer);
-  parts_.changes.missed_writes().ReleaseLag(peer);
-  if (parts_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
+  deps_.changes.missed_writes().ReleaseLag(peer);
+  if (deps_.cluster.view()->has_to_fill()) filler_.OnCompared(peer);
   if (!requested_.has_value() || requested_->open.erase(peer) == 0) return;
   ++requested_->report.nodes;
   const std::vector<uint32_t> shared = VnodesSharedWith(peer);
@@ -235,14 +234,14 @@ void Healer::OnCompared(Peer peer) {
 // What follows looks at the latest view, and not the loop's: that one may be replaced only
 // between turns, as the turn refers to it.
 
-// Who is only silent may be busy, and is waited for; his link ends if that takes too long.
+// A silent peer may be busy, and is waited for; its link is closed if that takes too long.
 bool Healer::IsReachable(Peer peer) const {
-  const auto view = parts_.cluster.view();
+  const auto view = deps_.cluster.view();
   return view->link_up(peer) && (!view->IsCutOff(peer) || IsFilling(*view));
 }
 
 std::vector<uint32_t> Healer::VnodesSharedWith(Peer peer) {
-  const auto view = parts_.cluster.view();
+  const auto view = deps_.cluster.view();
   std::vector<uint32_t> shared;
   for (uint32_t vnode = 0; vnode < view->topology().vnode_count(); ++vnode) {
     const ReplicaSet& replicas = view->ReplicasOf(vnode);
@@ -252,8 +251,8 @@ std::vector<uint32_t> Healer::VnodesSharedWith(Peer peer) {
 }
 
 std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
-  const auto [first, last] = parts_.cluster.view()->topology().SlotsOf(vnode);
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  const auto [first, last] = deps_.cluster.view()->topology().SlotsOf(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   if (auto sums = stripe.digests().Of(first, last)) return VnodeDigests{first, *std::move(sums)};
   BeginCounts(vnode, /*verifies=*/false);
@@ -262,8 +261,8 @@ std::optional<VnodeDigests> Healer::DigestsOf(uint32_t vnode) {
 
 // One walk for each run of slots, so that the others are not read. REQUIRES: the stripe's lock.
 void Healer::BeginCounts(uint32_t vnode, bool verifies) {
-  const auto [first, last] = parts_.cluster.view()->topology().SlotsOf(vnode);
-  SlotDigests& digests = parts_.stripes.OfVnode(vnode).digests();
+  const auto [first, last] = deps_.cluster.view()->topology().SlotsOf(vnode);
+  SlotDigests& digests = deps_.stripes.OfVnode(vnode).digests();
   std::vector<Walk> walks;
   for (uint32_t slot = first; slot <= last; ++slot) {
     const uint64_t count = digests.BeginCount(static_cast<uint16_t>(slot), verifies);
@@ -283,32 +282,32 @@ bool Healer::IsCounting() const {
 // What an older version has written lacks the times at which keys expire. Where that is so a vnode
 // is counted anew, one after the other.
 void Healer::CountUntimed() {
-  for (; timed_stripes_ < parts_.stripes.size(); ++timed_stripes_) {
+  for (; timed_stripes_ < deps_.stripes.size(); ++timed_stripes_) {
     std::optional<uint16_t> slot;
     {
-      Stripe& stripe = parts_.stripes[timed_stripes_];
+      Stripe& stripe = deps_.stripes[timed_stripes_];
       std::lock_guard lock(stripe.mutex());
       for (const auto& [where, number] : stripe.counts().all()) {
         if (number.untimed != 0) slot = std::min(slot.value_or(where.first), where.first);
       }
     }
     if (!slot.has_value()) continue;
-    DigestsOf(parts_.cluster.view()->topology().VnodeOf(*slot));
+    DigestsOf(deps_.cluster.view()->topology().VnodeOf(*slot));
     return;
   }
 }
 
-// What a flush has ended is still on the disk. Who counts a vnode frees it.
+// What a flush has ended is still on the disk. Counting a vnode frees it.
 void Healer::CountFlushed() {
-  if (const uint32_t flushes = parts_.flushes.count(); flushes != flushes_) {
+  if (const uint32_t flushes = deps_.flushes.count(); flushes != flushes_) {
     flushes_ = flushes;
     to_free_ = 0;
   }
-  const uint32_t vnodes = parts_.cluster.view()->topology().vnode_count();
+  const uint32_t vnodes = deps_.cluster.view()->topology().vnode_count();
   if (to_free_ > vnodes) return;
   while (to_free_ < vnodes && walks_.size() < kCountedAhead) DigestsOf(to_free_++);
   if (to_free_ < vnodes || !walks_.empty()) return;
-  parts_.store.FreeDeleted();
+  deps_.store.FreeDeleted();
   ++to_free_;
 }
 
@@ -318,14 +317,14 @@ void Healer::Read(uint64_t id, const std::string& from, const std::string& until
 
 // While it is filled, a node reads its own site first.
 bool Healer::IsNear(Peer peer) const {
-  const auto view = parts_.cluster.view();
+  const auto view = deps_.cluster.view();
   return IsFilling(*view) && view->has_sites() && !view->IsInOtherSite(peer);
 }
 
 bool Healer::Stream(uint64_t id, uint32_t vnode, const std::string& from,
                     const std::string& until) {
-  const auto view = parts_.cluster.view();
-  if (!parts_.settings.rules.mend_differences) return false;
+  const auto view = deps_.cluster.view();
+  if (!deps_.settings.rules.mend_differences) return false;
   Peer source = anti_entropy_.peer();
   const ReplicaSet& replicas = view->ReplicasOf(vnode);
   for (Peer peer : replicas) {
@@ -345,21 +344,21 @@ void Healer::OnStreamed(uint64_t id, const std::string& next, uint64_t healed, c
 // If it has been written since the page was read it is in memory, and looked at again. What the
 // peer lacks it finds itself, if it compares as well; if it has not, the next look mends it.
 void Healer::Mend(const RangeTell::Item& theirs) {
-  const uint32_t vnode = parts_.cluster.view()->VnodeOfRecordKey(theirs.key);
+  const uint32_t vnode = deps_.cluster.view()->VnodeOfRecordKey(theirs.key);
   catch_up_.OnDifference(anti_entropy_.peer(), vnode);
   if (theirs.hash == 0 && !requested_.has_value() && !anti_entropy_.IsNamed(vnode)) return;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Find(theirs.key);
   const bool is_same = entry != nullptr && HashOf(theirs.key, entry->record) == theirs.hash;
-  if (is_same || !parts_.settings.rules.mend_differences) return;
+  if (is_same || !deps_.settings.rules.mend_differences) return;
   to_mend_.push_back(theirs.key);
-  if (!parts_.cluster.view()->HasToFill(vnode)) parts_.counters.NoteDiffering();
+  if (!deps_.cluster.view()->HasToFill(vnode)) deps_.counters.NoteDiffering();
   if (requested_.has_value()) ++requested_->report.differing;
 }
 
 bool Healer::IsBusy() const {
-  const bool waits = catch_up_.is_being_mended() && !IsFilling(*parts_.cluster.view());
+  const bool waits = catch_up_.is_being_mended() && !IsFilling(*deps_.cluster.view());
   return waits || to_mend_.size() >= kToMendMax;
 }
 
@@ -367,9 +366,9 @@ bool Healer::IsBusy() const {
 bool Healer::IsIdle() const { return to_mend_.empty() && mending_ == 0; }
 
 void Healer::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
-  const auto view = parts_.cluster.view();
+  const auto view = deps_.cluster.view();
   if (!view->HasToFill(vnode)) return;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   if (!view->ReplicasOf(vnode).Counts(kSelf)) stripe.Heed(vnode, promises);
   to_mend_.insert(to_mend_.end(), promises.kept.begin(), promises.kept.end());
@@ -377,27 +376,27 @@ void Healer::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
 
 void Healer::OnMended(const std::string& key, KeyReader::Mended mended, const Turn& turn) {
   --mending_;
-  if (mended.is_done) parts_.counters.NoteHealed();
+  if (mended.is_done) deps_.counters.NoteHealed();
   const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
   if (!turn.view->HasToFill(vnode)) return;
   if (!mended.is_filled) return filler_.ReadAgain(key, turn.now_ms);
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Borrow(key);
   const size_t bytes = entry == nullptr ? 0 : StoredBytesOf(key, entry->record);
-  parts_.counters.NoteFilled(1, bytes);
+  deps_.counters.NoteFilled(1, bytes);
   stream_.Charge(bytes, turn.now_ms);
 }
 
 void Healer::Send(Peer to, Message message) {
-  const auto view = parts_.cluster.view();
+  const auto view = deps_.cluster.view();
   if (auto* digests = message.GetIf<DigestAsk>()) {
     digests->at_epoch = view->epoch();
     digests->fills = view->has_to_fill();
   } else {
     message.Get<RangeAsk>().at_epoch = view->epoch();
   }
-  parts_.out.sends.push_back({to, loop_, std::move(message)});
+  deps_.out.sends.push_back({to, loop_, std::move(message)});
 }
 
 // --- what peers ask
@@ -410,12 +409,12 @@ void Healer::OnDigestAsk(LinkId link, const DigestAsk& ask, const Turn& turn) {
   DigestTell tell{ask.id, !digests.has_value(), {}, {}};
   if (digests.has_value() && digests->Sum() != ask.digest) tell.slots = digests->slots;
   if (digests.has_value() && ask.fills) {
-    Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
+    Stripe& stripe = deps_.stripes.OfVnode(ask.vnode);
     std::lock_guard lock(stripe.mutex());
     tell.promises = stripe.PromisesOf(ask.vnode, turn.view->topology());
   }
-  if (tell.promises && parts_.guard.is_on() && parts_.settings.rules.inherit_marks)
-    tell.marks = parts_.guard.MarksOf(turn.view->ReplicasOf(ask.vnode), *turn.view);
+  if (tell.promises && deps_.guard.is_on() && deps_.settings.rules.inherit_marks)
+    tell.marks = deps_.guard.MarksOf(turn.view->ReplicasOf(ask.vnode), *turn.view);
   turn.out->answers.push_back({link, 0, std::move(tell)});
 }
 
@@ -425,15 +424,15 @@ void Healer::OnRangeAsk(LinkId link, const RangeAsk& ask, const Turn& turn) {
   ReadPage(turn);
 }
 
-// What a flush has ended must not be taken from others who have missed it.
+// What a flush has ended must not be taken from replicas that have missed it.
 void Healer::OnDigestTell(Peer from, const DigestTell& tell, const Turn& turn) {
   // Behind a fence that is far ahead this node would take no write.
-  if (tell.promises && !parts_.clock.MayHear(tell.promises->fence, turn.now_ms)) return;
+  if (tell.promises && !deps_.clock.MayHear(tell.promises->fence, turn.now_ms)) return;
   const size_t dbs = tell.promises.has_value() ? tell.promises->flushed.size() : 0;
   for (size_t db = 0; db < std::min(dbs, Stripe::kDatabases); ++db) {
-    parts_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
+    deps_.flushes.Learn(static_cast<uint8_t>(db), tell.promises->flushed[db], turn);
   }
-  parts_.guard.Witness(tell.marks);
+  deps_.guard.Witness(tell.marks);
   anti_entropy_.OnDigestTell(from, tell, turn.now_ms);
   GoOn(turn);
 }
@@ -447,7 +446,7 @@ void Healer::GoOn(const Turn& turn) {
 // --- reading
 
 void Healer::Start(Walk walk) {
-  walk.after = parts_.store.last_sequence();
+  walk.after = deps_.store.last_sequence();
   // Behind the one that is under way, if a peer waits for it.
   const bool next = walk.counts.empty() && !walks_.empty();
   walks_.insert(next ? walks_.begin() + 1 : walks_.end(), std::move(walk));
@@ -462,7 +461,7 @@ void Healer::ReadPage(const Turn& turn) {
 }
 
 void Healer::OnScanned(const Page& page, const Turn& turn) {
-  parts_.counters.NoteCompared(page.size());
+  deps_.counters.NoteCompared(page.size());
   if (walks_.front().counts.empty()) {
     const Walk walk = std::move(walks_.front());
     walks_.pop_front();
@@ -485,17 +484,17 @@ void Healer::OnScanned(const Page& page, const Turn& turn) {
 KeyHashes Healer::HashesOf(const Page& page) const {
   KeyHashes hashes;
   for (const Entry& entry : page) {
-    const uint64_t hash = DigestItemOf(entry, parts_.flushes).hash;
+    const uint64_t hash = DigestItemOf(entry, deps_.flushes).hash;
     if (hash != 0) hashes.push_back({entry.key, hash});
   }
   return hashes;
 }
 
 void Healer::Count(Walk& walk, const Page& page) {
-  const uint32_t vnode = parts_.cluster.view()->topology().VnodeOf(walk.counts.front().first);
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  const uint32_t vnode = deps_.cluster.view()->topology().VnodeOf(walk.counts.front().first);
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::vector<SlotDigests::Item> items;  // before others have to wait for the lock
-  for (const Entry& entry : page) items.push_back(DigestItemOf(entry, parts_.flushes));
+  for (const Entry& entry : page) items.push_back(DigestItemOf(entry, deps_.flushes));
   std::vector<const Entry*> flushed;
   std::lock_guard lock(stripe.mutex());
   for (size_t i = 0; i < page.size(); ++i) {
@@ -511,12 +510,12 @@ void Healer::Count(Walk& walk, const Page& page) {
     if (!page.next.empty()) {
       stripe.CountedUpTo(count, slot, page.next);
     } else if (!stripe.EndCount(count, slot)) {
-      parts_.counters.NoteWrongDigest();
-      parts_.changes.missed_writes().Add(kSelf, vnode);
+      deps_.counters.NoteWrongDigest();
+      deps_.changes.missed_writes().Add(kSelf, vnode);
     }
   }
   walk.from = page.next;
-  walk.after = parts_.store.last_sequence();
+  walk.after = deps_.store.last_sequence();
 }
 
 }  // namespace kindred

@@ -1,13 +1,13 @@
-// This node's part in anti-entropy (repair/anti_entropy.h): counts what its vnodes hold, tells
-// peers who compare with it, and mends keys of which replicas hold different records. A count also
-// brings what older versions have not kept: when keys expire, on average.
+// Runs anti-entropy at this node (repair/anti_entropy.h): computes the digests of its vnodes,
+// answers its peers' comparisons, and repairs keys whose replicas differ. Computing a digest also
+// yields the keys' average expiry time, which older stores lack.
 //
-// Each loop's Node has one, which answers; that of loop 0 also looks for what is to be mended:
-// whenever a peer can be reached again or counts again, every `anti_entropy_ms`, and when a client
-// asks for it (repair/requested_repair.h). Then this node also mends what it finds the peers to
-// lack; else each sees to itself, so that no key is mended twice. A node that has lost its disk
-// gets all that it is to hold in the same way (maintenance/filler.h). Known misses are repaired
-// without waiting for any of this (maintenance/catch_up.h).
+// Each loop's Node has one, which answers peers. That of loop 0 also starts comparisons: when a
+// peer becomes reachable or counts again, every `anti_entropy_ms`, and on a client's request
+// (repair/requested_repair.h). A requested repair also sends what the peers lack. Otherwise each
+// node repairs only itself, so that no key is repaired twice. The same mechanism fills a new
+// replica (maintenance/filler.h). Writes that are known to be missed are repaired at once
+// (maintenance/catch_up.h).
 #ifndef KINDRED_MAINTENANCE_HEALER_H_
 #define KINDRED_MAINTENANCE_HEALER_H_
 
@@ -44,14 +44,14 @@ namespace kindred {
 class Healer : private AntiEntropy::Host {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
     DotClock& clock;
     ClusterState& cluster;
     const DiskHealth& disk;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     Pacer& pacer;
     LeaseKeeper& lease_keeper;
     Changes& changes;
@@ -63,7 +63,7 @@ class Healer : private AntiEntropy::Host {
     Waits& waits;
     KeyReader& reader;
   };
-  Healer(const Parts& parts, uint32_t loop);
+  Healer(const Deps& deps, uint32_t loop);
 
   void OnLinkUp(Peer peer);
   void OnLinkDown(Peer peer) {
@@ -94,7 +94,8 @@ class Healer : private AntiEntropy::Host {
     uint64_t after = 0;  // this sequence has to be seen
     // Of a vnode that is counted: the counts of its slots.
     std::vector<std::pair<uint16_t, uint64_t>> counts;
-    // Of one page: who has asked about it. No question: anti_entropy_ wants it, by this number.
+    // Of one page: the link and the request that asked for it. No question: anti_entropy_ wants it,
+    // by this number.
     LinkId link = 0;
     std::optional<RangeAsk> ask;
     uint64_t id = 0;
@@ -102,7 +103,7 @@ class Healer : private AntiEntropy::Host {
   // What a client has asked for.
   struct Requested {
     RepairReport report;
-    std::set<Peer> open;        // with whom all is still to be compared
+    std::set<Peer> open;        // peers still to be compared with in full
     std::set<uint32_t> vnodes;  // that were compared
     uint64_t healed_before = 0;
     uint64_t wrong_digests_before = 0;
@@ -111,13 +112,13 @@ class Healer : private AntiEntropy::Host {
 
   bool IsReachable(Peer peer) const override;
   uint64_t RoundTripMs(Peer peer) const override {
-    return parts_.cluster.view()->round_trip_ms(peer);
+    return deps_.cluster.view()->round_trip_ms(peer);
   }
   std::vector<uint32_t> VnodesSharedWith(Peer peer) override;
   std::optional<VnodeDigests> DigestsOf(uint32_t vnode) override;
   void Read(uint64_t id, const std::string& from, const std::string& until) override;
   bool IsNear(Peer peer) const override;
-  bool HasToFill(uint32_t vnode) const override { return parts_.cluster.view()->HasToFill(vnode); }
+  bool HasToFill(uint32_t vnode) const override { return deps_.cluster.view()->HasToFill(vnode); }
   bool Stream(uint64_t id, uint32_t vnode, const std::string& from,
               const std::string& until) override;
   void EndStreams() override { stream_.Clear(); }
@@ -153,7 +154,7 @@ class Healer : private AntiEntropy::Host {
   void ReadPage(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   const uint32_t loop_;
   AntiEntropy anti_entropy_;
   Filler filler_;

@@ -16,8 +16,8 @@ constexpr size_t kLookedAtMax = 1000;  // hints for one node at a time
 constexpr int kNumberShift = 13;
 
 bool IsWellFormed(const Hint& hint) {
-  const auto parts = SplitRecordKey(hint.key);
-  return parts.has_value() && parts->db < Stripe::kDatabases && !hint.targets.empty() &&
+  const auto fields = SplitRecordKey(hint.key);
+  return fields.has_value() && fields->db < Stripe::kDatabases && !hint.targets.empty() &&
          !hint.record.versions.empty() &&
          std::ranges::all_of(hint.targets,
                              [](const std::string& id) { return id.size() == kIdBytes; });
@@ -25,19 +25,18 @@ bool IsWellFormed(const Hint& hint) {
 
 }  // namespace
 
-HintKeeper::HintKeeper(const Parts& parts)
-    : parts_(parts), delivery_(parts.settings.hint_rate_bytes) {}
+HintKeeper::HintKeeper(const Deps& deps) : deps_(deps), delivery_(deps.settings.hint_rate_bytes) {}
 
 void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
-  if (!IsWellFormed(hint) || !parts_.clock.HearRecord(hint.record, turn.now_ms)) return;
+  if (!IsWellFormed(hint) || !deps_.clock.HearRecord(hint.record, turn.now_ms)) return;
   const Version& newest = hint.record.versions.front();
-  const bool is_dead = newest.dot.time <= parts_.flushes.flushed(DbOf(hint.key));
+  const bool is_dead = newest.dot.time <= deps_.flushes.flushed(DbOf(hint.key));
   std::optional<uint64_t> after;
-  if (!is_dead && !parts_.disk.failed() && !parts_.disk.full()) {
-    const uint32_t stripe = parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(hint.key));
-    std::lock_guard lock(parts_.stripes[stripe].mutex());
-    if (parts_.cluster.IsDisplaced(hint.key)) return;
-    after = parts_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
+  if (!is_dead && !deps_.disk.failed() && !deps_.disk.full()) {
+    const uint32_t stripe = deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(hint.key));
+    std::lock_guard lock(deps_.stripes[stripe].mutex());
+    if (deps_.cluster.IsDisplaced(hint.key)) return;
+    after = deps_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
   }
   if (after.has_value()) {
     turn.out->answers.push_back({link, *after, Ack{hint.id}});
@@ -45,36 +44,36 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   }
   Nack nack;
   nack.id = hint.id;
-  nack.clock = parts_.clock.last();
+  nack.clock = deps_.clock.last();
   nack.db = DbOf(hint.key);
-  nack.flushed = parts_.flushes.flushed(nack.db);
+  nack.flushed = deps_.flushes.flushed(nack.db);
   turn.out->answers.push_back({link, 0, std::move(nack)});
 }
 
 void HintKeeper::OnAck(uint64_t id) {
   const auto sent = delivery_.OnAnswer(id >> kNumberShift);
-  if (sent.has_value()) parts_.hints.Drop(sent->target, sent->key, sent->number);
+  if (sent.has_value()) deps_.hints.Drop(sent->target, sent->key, sent->number);
 }
 
 void HintKeeper::OnNack(const Nack& nack, const Turn& turn) {
   delivery_.OnAnswer(nack.id >> kNumberShift);
-  parts_.clock.Hear(nack.clock, turn.now_ms);
+  deps_.clock.Hear(nack.clock, turn.now_ms);
 }
 
 void HintKeeper::OnTick(const Turn& turn) {
-  if (turn.loop != 0 || parts_.hints.IsEmpty()) return;
+  if (turn.loop != 0 || deps_.hints.IsEmpty()) return;
   delivery_.OnTick(turn.now_ms);
-  for (const std::string& target : parts_.hints.Targets()) Deliver(target, turn);
+  for (const std::string& target : deps_.hints.Targets()) Deliver(target, turn);
   if (turn.now_ms < give_up_at_ms_) return;
   give_up_at_ms_ = turn.now_ms + kGiveUpEveryMs;
-  parts_.hints.GiveUpLate(turn.time_ms);
+  deps_.hints.GiveUpLate(turn.time_ms);
 }
 
 void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
   for (size_t i = 0; i < kLookedAtMax; ++i) {
     const auto behind = delivery_.NextAfter(target, turn.now_ms);
     if (!behind.has_value()) return;
-    auto due = parts_.hints.Next(target, *behind);
+    auto due = deps_.hints.Next(target, *behind);
     if (!due.has_value()) return delivery_.OnEnd(target, turn.now_ms);
     const auto to = AddresseeOf(target, due->key, turn);
     if (to == kSelf) DeliverHere(*due, turn);
@@ -82,11 +81,11 @@ void HintKeeper::Deliver(const std::string& target, const Turn& turn) {
       delivery_.PassOver(target, std::move(due->key));
       continue;
     }
-    // All that was let go of is younger than it, as whoever lets go asks for hints first
+    // All that was let go of is younger than it, as the Settler asks for hints first
     // (maintenance/settler.h): so it is as good as if it was gathered now.
-    const uint64_t as_of = parts_.clock.Peek(turn.now_ms);
-    if (!parts_.settings.rules.hints_until_ack) {
-      parts_.hints.Drop(target, due->key, due->number);
+    const uint64_t as_of = deps_.clock.Peek(turn.now_ms);
+    if (!deps_.settings.rules.hints_until_ack) {
+      deps_.hints.Drop(target, due->key, due->number);
     }
     const uint64_t id = delivery_.OnSent({target, due->key, due->number}, due->bytes, turn.now_ms);
     turn.out->sends.push_back({*to, turn.loop,
@@ -107,22 +106,22 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
     return view.TakesCopies(peer) && !view.refuses_writes(peer) ? std::optional(peer)
                                                                 : std::nullopt;
   }
-  if (!parts_.settings.rules.hints_for_all) ids.resize(1);
-  parts_.hints.Readdress(target, key, ids);
+  if (!deps_.settings.rules.hints_for_all) ids.resize(1);
+  deps_.hints.Readdress(target, key, ids);
   return std::nullopt;
 }
 
 // The hint goes from the same log that the record has come into before.
 void HintKeeper::DeliverHere(Hints::Due due, const Turn& turn) {
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(due.key));
+  Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(due.key));
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = parts_.loader.FindOrDefer(
+  CachedRecord* entry = deps_.loader.FindOrDefer(
       stripe, due.key, [&] { return [this, due](const Turn& then) { DeliverHere(due, then); }; });
   const bool stays = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(due.key)).Stays(kSelf);
-  if (entry == nullptr || !stays || !parts_.hints.Has(due.key)) return;
-  const Replicate copy{0, due.key, std::move(due.record), parts_.clock.Peek(turn.now_ms)};
-  if (parts_.loader.TakeCopy(stripe, *entry, copy, turn).message.Is<Ack>()) {
-    parts_.hints.Drop(parts_.cluster.self_id(), due.key, due.number);
+  if (entry == nullptr || !stays || !deps_.hints.Has(due.key)) return;
+  const Replicate copy{0, due.key, std::move(due.record), deps_.clock.Peek(turn.now_ms)};
+  if (deps_.loader.TakeCopy(stripe, *entry, copy, turn).message.Is<Ack>()) {
+    deps_.hints.Drop(deps_.cluster.self_id(), due.key, due.number);
   }
 }
 

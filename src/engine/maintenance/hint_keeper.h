@@ -1,6 +1,6 @@
-// This node as a stand-in: takes hints for replicas that are away (replica/hints.h), and delivers
-// them when these are back, as copies that are merged. Each is kept until its replica has it
-// durably.
+// Hinted handoff. As a stand-in of a sloppy quorum, this node stores hints for unreachable replicas
+// (replica/hints.h). It delivers them when the replica returns, which merges them like any copy. A
+// hint is kept until its replica has it durably.
 //
 //     primary              stand-in                        replica
 //        |--- Hint key --------->| logs and syncs             :  is away
@@ -9,9 +9,9 @@
 //                                |<-------------------- Ack --|  has it on its disk
 //                                | drops the hint
 //
-// A hint is one of its write's W copies, and must not end at a node that has another one, or lets
-// the key go. So where its replica has been replaced, or is not to hold the key any more, it is for
-// all that are.
+// A hint is one of its write's W copies, so it must not end at a node that has another of them or
+// is about to drop the key. If its replica has been replaced or is losing the key, the hint is
+// delivered to all nodes that are to hold the key.
 //
 // Each loop's Node has one, which takes hints; that of loop 0 also delivers them.
 #ifndef KINDRED_MAINTENANCE_HINT_KEEPER_H_
@@ -37,7 +37,7 @@ namespace kindred {
 class HintKeeper {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Stripes& stripes;
     DotClock& clock;
@@ -47,7 +47,7 @@ class HintKeeper {
     FlushWatermarks& flushes;
     RecordLoader& loader;
   };
-  explicit HintKeeper(const Parts& parts);
+  explicit HintKeeper(const Deps& deps);
 
   void OnHint(LinkId link, const Hint& hint, const Turn& turn);
   // Of what was delivered. Refused is what a flush has killed, which then goes by itself, or what
@@ -62,7 +62,7 @@ class HintKeeper {
                                   const Turn& turn);
   void DeliverHere(Hints::Due due, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   HintDelivery delivery_;
   uint64_t give_up_at_ms_ = 0;
 };

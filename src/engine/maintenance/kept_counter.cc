@@ -20,16 +20,16 @@ size_t BytesOf(const Entry& entry, const FlushWatermarks& flushes) {
 
 }  // namespace
 
-KeptCounter::KeptCounter(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, &parts.pacer, [this](Page&& page, const Turn& turn) {
+KeptCounter::KeptCounter(const Deps& deps)
+    : deps_(deps), pages_(deps.waits, &deps.pacer, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 
 void KeptCounter::OnTick(bool wanted, const Turn& turn) {
   if (pages_.is_reading()) return;  // what is read is of no use to another walk
   if (is_begun_ != wanted) {
-    for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-      Stripe& stripe = parts_.stripes[index];
+    for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+      Stripe& stripe = deps_.stripes[index];
       std::lock_guard lock(stripe.mutex());
       wanted ? stripe.kept().Begin() : stripe.kept().Stop();
     }
@@ -40,21 +40,21 @@ void KeptCounter::OnTick(bool wanted, const Turn& turn) {
   }
   if (!is_begun_ || is_counted_ || !pages_.MayRead(turn)) return;
   pages_.Read(
-      {.after = parts_.store.last_sequence(), .from = next_key_, .entries_max = kCountPageEntries},
+      {.after = deps_.store.last_sequence(), .from = next_key_, .entries_max = kCountPageEntries},
       turn);
 }
 
 void KeptCounter::OnScanned(const Page& page, const Turn& turn) {
   if (!is_begun_) return;
-  std::vector<std::vector<std::pair<uint8_t, size_t>>> by_stripe(parts_.stripes.size());
+  std::vector<std::vector<std::pair<uint8_t, size_t>>> by_stripe(deps_.stripes.size());
   for (const Entry& entry : page) {
     if (DbOf(entry.key) == kOwnDatabase) continue;
     const uint32_t vnode = turn.view->topology().VnodeOf(SplitRecordKey(entry.key)->slot);
-    by_stripe[parts_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key),
-                                                          BytesOf(entry, parts_.flushes));
+    by_stripe[deps_.stripes.IndexOf(vnode)].emplace_back(DbOf(entry.key),
+                                                         BytesOf(entry, deps_.flushes));
   }
-  for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-    Stripe& stripe = parts_.stripes[index];
+  for (uint32_t index = 0; index < deps_.stripes.size(); ++index) {
+    Stripe& stripe = deps_.stripes[index];
     std::lock_guard lock(stripe.mutex());
     for (const auto& [db, of_record] : by_stripe[index]) stripe.kept().Count(db, of_record);
     stripe.kept().Pass(page.next);

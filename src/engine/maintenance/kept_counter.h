@@ -1,5 +1,5 @@
-// Counts how much data this node keeps, once there is a limit to it: a walk over all records, page
-// by page, so that clients have the disk, too. Behind it each stripe knows of its own changes
+// Measures this node's data once a limit is set. It scans all records a page at a time, so that
+// clients share the disk. Each stripe tracks the changes of keys that the scan has passed
 // (replica/kept_bytes.h).
 //
 // Owned by loop 0's Evictor.
@@ -21,14 +21,14 @@ namespace kindred {
 class KeptCounter {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     Stripes& stripes;
     FlushWatermarks& flushes;
     Pacer& pacer;
     Waits& waits;
   };
-  explicit KeptCounter(const Parts& parts);
+  explicit KeptCounter(const Deps& deps);
 
   // `wanted`: somebody has to know.
   void OnTick(bool wanted, const Turn& turn);
@@ -40,7 +40,7 @@ class KeptCounter {
  private:
   void OnScanned(const Page& page, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   bool is_begun_ = false;
   bool is_counted_ = false;
   PacedWalk pages_;

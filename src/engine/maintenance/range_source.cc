@@ -28,32 +28,32 @@ bool IsWithinVnode(const RangeRead& read, const Topology& topology) {
 // the fence of that tombstone is above `as_of`.
 void RangeSource::OnRangeRead(LinkId link, const RangeRead& read, const Turn& turn) {
   RangeFrame frame{.id = read.id,
-                   .as_of = parts_.clock.Peek(turn.now_ms),
-                   .pace = parts_.pacer.NoteWork(),
+                   .as_of = deps_.clock.Peek(turn.now_ms),
+                   .pace = deps_.pacer.NoteActivity(),
                    .at_epoch = read.at_epoch};
   if (!IsWithinVnode(read, turn.topology()) || !turn.view->IsReplica(read.vnode))
     return turn.out->answers.push_back({link, 0, std::move(frame)});
-  const uint64_t sequence = parts_.store.last_sequence();
+  const uint64_t sequence = deps_.store.last_sequence();
   auto answer = [this, link, read, sequence, frame](Page&& page, const Turn& then) mutable {
     AddPage(read, sequence, std::move(page), &frame);
     then.out->answers.push_back({link, 0, std::move(frame)});
   };
-  parts_.waits.UntilScanned({.after = sequence,
-                             .from = read.from,
-                             .until = read.until,
-                             .entries_max = std::clamp(read.entries_max, 1u, kSourceEntriesMax),
-                             .bytes_max = std::min(read.bytes_max, kSourceBytesMax)},
-                            std::move(answer), turn);
+  deps_.waits.UntilScanned({.after = sequence,
+                            .from = read.from,
+                            .until = read.until,
+                            .entries_max = std::clamp(read.entries_max, 1u, kSourceEntriesMax),
+                            .bytes_max = std::min(read.bytes_max, kSourceBytesMax)},
+                           std::move(answer), turn);
 }
 
 void RangeSource::AddPage(const RangeRead& read, uint64_t sequence, Page&& page,
                           RangeFrame* frame) {
   const auto may_spread = [this](const Version& version) {
-    return MaySpread(version, parts_.settings.rules, parts_.clock, parts_.store);
+    return MaySpread(version, deps_.settings.rules, deps_.clock, deps_.store);
   };
   if (!read.wants_hashes) frame->items.reserve(page.size());
   for (Entry& entry : page) {
-    Record record = DropUpTo(RecordOfEntry(entry), parts_.flushes.flushed(DbOf(entry.key)));
+    Record record = DropUpTo(RecordOfEntry(entry), deps_.flushes.flushed(DbOf(entry.key)));
     const bool is_decided = std::ranges::all_of(record.versions, may_spread);
     if (record.empty() || (!is_decided && !IsShown(read.vnode, sequence, entry.key, record)))
       continue;
@@ -69,9 +69,9 @@ void RangeSource::AddPage(const RangeRead& read, uint64_t sequence, Page&& page,
 // A primary's own copy is on the disk before it counts, and may be taken back.
 bool RangeSource::IsShown(uint32_t vnode, uint64_t sequence, const std::string& key,
                           const Record& stored) {
-  const bool has_own_write = stored.context.TimeOf(parts_.clock.actor()) != 0;
-  if (!has_own_write || !parts_.settings.rules.stream_shown) return true;
-  Stripe& stripe = parts_.stripes.OfVnode(vnode);
+  const bool has_own_write = stored.context.TimeOf(deps_.clock.actor()) != 0;
+  if (!has_own_write || !deps_.settings.rules.stream_shown) return true;
+  Stripe& stripe = deps_.stripes.OfVnode(vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* entry = stripe.Borrow(key);
   return entry != nullptr ? entry->record.context.CoversAll(stored.context)

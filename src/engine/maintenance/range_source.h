@@ -22,7 +22,7 @@ namespace kindred {
 class RangeSource {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -31,7 +31,7 @@ class RangeSource {
     Pacer& pacer;
     Waits& waits;
   };
-  explicit RangeSource(const Parts& parts) : parts_(parts) {}
+  explicit RangeSource(const Deps& deps) : deps_(deps) {}
 
   void OnRangeRead(LinkId link, const RangeRead& read, const Turn& turn);
 
@@ -40,7 +40,7 @@ class RangeSource {
   void AddPage(const RangeRead& read, uint64_t sequence, Page&& page, RangeFrame* frame);
   bool IsShown(uint32_t vnode, uint64_t sequence, const std::string& key, const Record& stored);
 
-  const Parts parts_;
+  const Deps deps_;
 };
 
 }  // namespace kindred

@@ -70,14 +70,14 @@ std::optional<std::set<Peer>> WitnessesFor(const RangeStream::Range& range,
 void RangeStream::OnTick(const Turn& turn) {
   if (!caught_up_.empty() && !IsActive(turn.now_ms)) {
     caught_up_.clear();
-    parts_.counters.set_catching_up({});
+    deps_.counters.set_catching_up({});
   }
   Uncache();
   const auto is_late = [&](const Streams::value_type& each) {
     const Stream& stream = each.second;
     return !stream.asked.empty() &&
            (stream.read.at_epoch != turn.view->epoch() ||
-            turn.now_ms >= stream.deadline_ms + parts_.patience.MoreMs(turn.now_ms));
+            turn.now_ms >= stream.deadline_ms + deps_.timeout_extension.MoreMs(turn.now_ms));
   };
   for (auto late = std::ranges::find_if(streams_, is_late); late != streams_.end();
        late = std::ranges::find_if(streams_, is_late)) {
@@ -125,12 +125,12 @@ void RangeStream::AskSource(Stream& stream, const Turn& turn) {
   const size_t far = WindowFactor(turn.view->round_trip_ms(range.source));
   const size_t scale = std::clamp<size_t>(window_ / streams_.size(), 1, far);
   const uint64_t bytes = std::min(window_ == 1 ? kFirstFrameBytes : scale * kFrameBytes,
-                                  far * parts_.settings.move_rate_bytes / kFramesPerSecondMin);
+                                  far * deps_.settings.move_rate_bytes / kFramesPerSecondMin);
   stream.read = {.id = ++last_read_,
                  .vnode = range.vnode,
                  .from = range.from,
                  .until = range.until,
-                 .entries_max = static_cast<uint32_t>(far * parts_.settings.frame_entries_max),
+                 .entries_max = static_cast<uint32_t>(far * deps_.settings.frame_entries_max),
                  .bytes_max = static_cast<uint32_t>(bytes),
                  .at_epoch = turn.view->epoch()};
   stream.awaits = Awaits::kFrame;
@@ -143,7 +143,7 @@ void RangeStream::Ask(Stream& stream, const std::set<Peer>& peers, const RangeRe
                       const Turn& turn) {
   stream.asked = peers;
   stream.asked_ms = turn.now_ms;
-  stream.deadline_ms = turn.DeadlineMs(2 * parts_.settings.request_timeout_ms);
+  stream.deadline_ms = turn.DeadlineMs(2 * deps_.settings.request_timeout_ms);
   for (Peer peer : peers) {
     turn.out->sends.push_back({peer, turn.loop, read});
     if (!turn.view->link_up(peer)) stream.deadline_ms = 0;
@@ -172,7 +172,7 @@ void RangeStream::OnRecords(Streams::iterator found, RangeFrame&& frame, const T
   Stream& stream = found->second;
   if (!FitsRead(frame, stream.read)) return End(found, turn);
   FitWindow(stream, turn);
-  const uint32_t pace = std::clamp(frame.pace, Pacer::kFloor, parts_.pacer.NoteWork());
+  const uint32_t pace = std::clamp(frame.pace, Pacer::kFloor, deps_.pacer.NoteActivity());
   frame_cost_us_ = CostUs(frame.items.size(), BytesOfFrame(frame), pace);
   charged_until_us_ += frame_cost_us_;
   charged_until_us_ -= stream.charged_us;
@@ -183,7 +183,7 @@ void RangeStream::OnRecords(Streams::iterator found, RangeFrame&& frame, const T
 
   auto& items = stream.frame.items;
   if (std::ranges::all_of(items, &RangeFrame::Item::is_decided) ||
-      !parts_.settings.rules.stream_witnesses)
+      !deps_.settings.rules.stream_witnesses)
     return ReadOwn(found, turn);
   const auto witnesses = WitnessesFor(stream.range, *turn.view);
   if (!witnesses.has_value())
@@ -205,26 +205,26 @@ void RangeStream::OnRecords(Streams::iterator found, RangeFrame&& frame, const T
 void RangeStream::ReadOwn(Streams::iterator found, const Turn& turn) {
   Stream& stream = found->second;
   stream.awaits = Awaits::kDisk;
-  stream.sequence = parts_.store.last_sequence();
-  if (stream.frame.items.empty() || !parts_.settings.rules.stream_merges)
+  stream.sequence = deps_.store.last_sequence();
+  if (stream.frame.items.empty() || !deps_.settings.rules.stream_merges)
     return OnOwn(found, {}, turn);
   const auto on_page = [this, id = stream.read.id](Page&& own, const Turn& then) {
     if (const auto read = FindRead(id); read != streams_.end()) OnOwn(read, own, then);
     AskForFrames(then);
   };
-  parts_.waits.UntilScanned({.after = stream.sequence,
-                             .from = stream.range.from,
-                             .until = stream.frame.next,
-                             .entries_max = kOtherPageFactor * stream.read.entries_max,
-                             .bytes_max = kOtherPageFactor * stream.read.bytes_max},
-                            on_page, turn);
+  deps_.waits.UntilScanned({.after = stream.sequence,
+                            .from = stream.range.from,
+                            .until = stream.frame.next,
+                            .entries_max = kOtherPageFactor * stream.read.entries_max,
+                            .bytes_max = kOtherPageFactor * stream.read.bytes_max},
+                           on_page, turn);
 }
 
 void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& turn) {
   Stream& stream = found->second;
   const uint32_t vnode = stream.range.vnode;
   if (stream.read.at_epoch != turn.view->epoch() || !turn.view->ReplicasOf(vnode).Has(kSelf) ||
-      parts_.disk.failed() || parts_.disk.full())
+      deps_.disk.failed() || deps_.disk.full())
     return End(found, turn);
   if (!own.next.empty()) {
     stream.frame.next = own.next;
@@ -236,11 +236,11 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
   stream.awaits = Awaits::kTurn;
   Uncache();
   if (turn.view->HasToFill(vnode)) {
-    if (changed > 0) parts_.counters.NoteFilled(changed, bytes);
+    if (changed > 0) deps_.counters.NoteFilled(changed, bytes);
   } else {
     stream.healed += changed;
-    parts_.counters.NoteDiffering(changed);
-    parts_.counters.NoteHealed(changed);
+    deps_.counters.NoteDiffering(changed);
+    deps_.counters.NoteHealed(changed);
     if (changed > 0) NoteCaughtUp(vnode, bytes, turn.now_ms);
   }
   stream.range.from = std::exchange(stream.frame, {}).next;
@@ -249,11 +249,11 @@ void RangeStream::OnOwn(Streams::iterator found, const Page& own, const Turn& tu
 }
 
 size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn) {
-  const Rules& rules = parts_.settings.rules;
+  const Rules& rules = deps_.settings.rules;
   std::erase_if(stream.frame.items, [&](const RangeFrame::Item& item) {
-    return !parts_.clock.HearRecord(item.record, turn.now_ms);
+    return !deps_.clock.HearRecord(item.record, turn.now_ms);
   });
-  Stripe& stripe = parts_.stripes.OfVnode(stream.range.vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(stream.range.vnode);
   std::lock_guard lock(stripe.mutex());
   if (stream.frame.as_of < stripe.fence() && rules.stream_fences) return 0;
   Uncommitted added{.vnode = stream.range.vnode, .keys = {}};
@@ -263,7 +263,7 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
   for (RangeFrame::Item& item : stream.frame.items) {
     while (stored != own.end() && stored->key < item.key) ++stored;
     if (IsFlushed(item.record, stripe.flushed(DbOf(item.key))) ||
-        parts_.cluster.IsDisplaced(item.key))
+        deps_.cluster.IsDisplaced(item.key))
       continue;
     const bool is_stored = stored != own.end() && stored->key == item.key;
     const bool is_cached = stripe.cache().UseOf(item.key).has_value();
@@ -282,7 +282,7 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
   for (const Stripe::Writing& each : writings) pinned.push_back(each.entry);
   if (!writings.empty()) {
     added.sequence = Stripe::WriteAll(std::move(writings));
-    parts_.lease_keeper.NoteChange(stream.range.vnode);
+    deps_.lease_keeper.NoteChange(stream.range.vnode);
   }
   for (CachedRecord* entry : pinned) --entry->pins;
   uncommitted_.push_back(std::move(added));
@@ -290,22 +290,22 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
 }
 
 void RangeStream::NoteCaughtUp(uint32_t vnode, size_t bytes, uint64_t now_ms) {
-  const InfoCounters::CatchingUp before = parts_.counters.catching_up();
+  const InfoCounters::CatchingUp before = deps_.counters.catching_up();
   const uint64_t since_ms = caught_up_.empty() ? now_ms : before.since_ms;
   caught_up_.insert(vnode);
-  parts_.counters.set_catching_up({since_ms, caught_up_.size(), before.bytes + bytes});
+  deps_.counters.set_catching_up({since_ms, caught_up_.size(), before.bytes + bytes});
 }
 
 // Copies must not take the place of what clients use. But a record that leaves the cache voids the
 // pages that were read before it was written (Stripe::FindAsOf).
 void RangeStream::Uncache() {
-  uint64_t up_to = parts_.store.durable();
+  uint64_t up_to = deps_.store.durable();
   for (const auto& [id, stream] : streams_) {
     if (stream.awaits == Awaits::kDisk) up_to = std::min(up_to, stream.sequence);
   }
   for (; !uncommitted_.empty() && uncommitted_.front().sequence <= up_to;
        uncommitted_.pop_front()) {
-    Stripe& stripe = parts_.stripes.OfVnode(uncommitted_.front().vnode);
+    Stripe& stripe = deps_.stripes.OfVnode(uncommitted_.front().vnode);
     std::lock_guard lock(stripe.mutex());
     for (const std::string& key : uncommitted_.front().keys) stripe.Uncache(key, up_to);
   }
@@ -320,12 +320,12 @@ void RangeStream::FitWindow(const Stream& stream, const Turn& turn) {
                                kNearWindowMax * WindowFactor(round_trip_ms));
 }
 
-// Small records are bound by the processors before they reach the rate, so below the full pace
-// they are held to that share of the work.
+// Small records are bound by the processors before they reach the rate, so below the full pace they
+// are held to that fraction of the CPU time.
 uint64_t RangeStream::CostUs(size_t entries, size_t bytes, uint32_t pace) const {
-  const uint64_t rate_us = bytes * 1'000'000 / parts_.settings.move_rate_bytes;
+  const uint64_t rate_us = bytes * 1'000'000 / deps_.settings.move_rate_bytes;
   if (pace == Pacer::kFull) return rate_us;
-  return std::max(rate_us, Pacer::WorkUs(entries, bytes)) * Pacer::kFull / pace;
+  return std::max(rate_us, Pacer::CpuCostUs(entries, bytes)) * Pacer::kFull / pace;
 }
 
 void RangeStream::AddCost(uint64_t us, uint64_t now_ms) {

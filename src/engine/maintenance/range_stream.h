@@ -1,5 +1,6 @@
-// Copies ranges of records from other replicas, frame by frame. It is a head start for the
-// comparison that asks for it (repair/anti_entropy.h): whatever it leaves out, that finds.
+// Streams ranges of records from other replicas, a frame at a time. It is the bulk path of
+// anti-entropy (repair/anti_entropy.h), whose comparison afterwards finds anything that the stream
+// has skipped.
 //
 //     this node                            the source            a witness
 //       |--- RangeRead from, until ---------->|                     |
@@ -18,7 +19,7 @@
 // A stream has one frame in flight, and several streams run at once: as many as arrive without
 // queueing on the link. A stream ends at a frame that brings little news, and at any trouble.
 //
-// Part of loop 0's Healer.
+// Owned by loop 0's Healer.
 #ifndef KINDRED_MAINTENANCE_RANGE_STREAM_H_
 #define KINDRED_MAINTENANCE_RANGE_STREAM_H_
 
@@ -41,8 +42,8 @@
 #include "state/dot_clock.h"
 #include "state/info_counters.h"
 #include "state/lease_keeper.h"
-#include "state/patience.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -50,14 +51,14 @@ namespace kindred {
 class RangeStream {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
     DotClock& clock;
     ClusterState& cluster;
     const DiskHealth& disk;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     Pacer& pacer;
     LeaseKeeper& lease_keeper;
     InfoCounters& counters;
@@ -72,8 +73,7 @@ class RangeStream {
   using OnEnded =
       std::function<void(uint64_t id, const std::string& next, uint64_t healed, const Turn& turn)>;
 
-  RangeStream(const Parts& parts, OnEnded on_ended)
-      : parts_(parts), on_ended_(std::move(on_ended)) {}
+  RangeStream(const Deps& deps, OnEnded on_ended) : deps_(deps), on_ended_(std::move(on_ended)) {}
 
   // It begins with the next call that has a turn.
   void Add(uint64_t id, Range range) { streams_[id].range = std::move(range); }
@@ -131,7 +131,7 @@ class RangeStream {
   uint64_t CostUs(size_t entries, size_t bytes, uint32_t pace) const;
   void AddCost(uint64_t us, uint64_t now_ms);
 
-  const Parts parts_;
+  const Deps deps_;
   const OnEnded on_ended_;
   Streams streams_;  // by their owner's ids
   uint64_t last_read_ = 0;

@@ -46,8 +46,8 @@ Level LevelOfDeletions(const ClusterView& view, uint32_t vnode) {
 
 }  // namespace
 
-Reaper::Reaper(const Parts& parts)
-    : parts_(parts), walk_(parts.waits, nullptr, [this](Page&& page, const Turn& turn) {
+Reaper::Reaper(const Deps& deps)
+    : deps_(deps), walk_(deps.waits, nullptr, [this](Page&& page, const Turn& turn) {
         slot_.has_value() ? OnPage(page, turn) : OnProbed(page);
       }) {}
 
@@ -67,7 +67,7 @@ void Reaper::OnTick(const Turn& turn) {
           turn);
     return;
   }
-  walk_.Read({.after = parts_.store.last_sequence(),
+  walk_.Read({.after = deps_.store.last_sequence(),
               .from = from_,
               .until = RecordKeyOf({static_cast<uint16_t>(*slot_ + 1), 0, 0, {}}),
               .entries_max = kReapedTogetherMax},
@@ -77,13 +77,13 @@ void Reaper::OnTick(const Turn& turn) {
 void Reaper::TakeSlots(const Turn& turn) {
   take_at_ms_ = turn.now_ms + kTakeSlotsMs;
   bool has_collections = false;
-  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
-    std::lock_guard lock(parts_.stripes[i].mutex());
-    wanted_.merge(parts_.stripes[i].TakeSlotsToReap());
-    has_collections = has_collections || parts_.stripes[i].has_collections();
+  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
+    std::lock_guard lock(deps_.stripes[i].mutex());
+    wanted_.merge(deps_.stripes[i].TakeSlotsToReap());
+    has_collections = has_collections || deps_.stripes[i].has_collections();
   }
   if (!has_collections) return;
-  const uint64_t every_ms = parts_.settings.reap_every_ms;
+  const uint64_t every_ms = deps_.settings.reap_every_ms;
   if (view_version_ != turn.view->version()) {
     view_version_ = turn.view->version();
     pass_at_ms_ = std::min(pass_at_ms_, turn.now_ms + std::min(kPassAfterChangeMs, every_ms));
@@ -108,7 +108,7 @@ bool Reaper::IsLivePage(const Entry& entry) const {
   if (!record.has_value() || !IsRecordKey(entry.key) || !IsPageDb(key->db) ||
       !PageName::Decode(key->key).has_value())
     return false;
-  const Record rest = DropUpTo(*std::move(record), parts_.flushes.flushed(DbOf(entry.key)));
+  const Record rest = DropUpTo(*std::move(record), deps_.flushes.flushed(DbOf(entry.key)));
   return std::ranges::count(rest.versions, Kind::kPage, &Version::kind) > 0;
 }
 
@@ -124,35 +124,35 @@ void Reaper::OnPage(const Page& entries, const Turn& turn) {
 
 // If the node that stages the tree dies, nothing tells of that: it has to be looked at again.
 void Reaper::AskAnchor(const Turn& turn) {
-  if (!parts_.settings.rules.heed_anchors) return AskOwner(turn);
-  const RecordKeyParts page = *SplitRecordKey(pages_.front());
+  if (!deps_.settings.rules.heed_anchors) return AskOwner(turn);
+  const RecordKeyFields page = *SplitRecordKey(pages_.front());
   const PageName name = *PageName::Decode(page.key);
   const std::string anchor = AnchorOf(name.tree, name.owner);
   const std::string_view args[] = {UnstageRow().name, anchor};
   const auto hear = [this](JobResult&& result, const Turn& then) {
     if (result.reply == ":1\r\n") return AskOwner(then);
     if (result.reply == ":0\r\n")
-      pass_at_ms_ = std::min(pass_at_ms_, then.now_ms + parts_.settings.decide_ms);
+      pass_at_ms_ = std::min(pass_at_ms_, then.now_ms + deps_.settings.decide_ms);
     OnToldOfTree(result.reply, then);
   };
-  parts_.router.SendOwn(LocateCommand(turn.topology(), {&UnstageRow(), args, page.db}),
-                        {.when_durable = true}, hear, turn);
+  deps_.router.SendOwn(LocateCommand(turn.topology(), {&UnstageRow(), args, page.db}),
+                       {.when_durable = true}, hear, turn);
 }
 
 void Reaper::AskOwner(const Turn& turn) {
-  const RecordKeyParts page = *SplitRecordKey(pages_.front());
+  const RecordKeyFields page = *SplitRecordKey(pages_.front());
   const std::string_view args[] = {ReapRow().name, OwnerOf(page.key, page.db), page.key};
   const auto reap = LocateCommand(turn.topology(), {&ReapRow(), args, WithoutPageFlag(page.db)});
-  if (!parts_.settings.rules.confirm_owners) return OnToldOfTree(OwnWordOnTree(*reap), turn);
+  if (!deps_.settings.rules.confirm_owners) return OnToldOfTree(OwnWordOnTree(*reap), turn);
   const auto hear = [this](JobResult&& result, const Turn& then) {
     OnToldOfTree(result.reply, then);
   };
-  parts_.router.SendOwn(reap, {.when_durable = true}, hear, turn);
+  deps_.router.SendOwn(reap, {.when_durable = true}, hear, turn);
 }
 
 // What this node's copy would answer, for the simulator's sabotage.
 std::string Reaper::OwnWordOnTree(const Commands& reap) {
-  Stripe& stripe = parts_.stripes.OfVnode(reap.vnode);
+  Stripe& stripe = deps_.stripes.OfVnode(reap.vnode);
   std::lock_guard lock(stripe.mutex());
   const CachedRecord* const owner = stripe.Find(reap.keys.front());
   if (owner == nullptr) return {};
@@ -175,21 +175,21 @@ void Reaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
 // With `_evict`, since a full disk takes that.
 void Reaper::DeletePages(const Turn& turn) {
   std::deque<std::array<std::string_view, 3>> args;
-  std::vector<GroupRequest::Command> deletions;
+  std::vector<CompoundRequest::Command> deletions;
   for (const std::string& record_key : pages_) {
-    const RecordKeyParts page = *SplitRecordKey(record_key);
+    const RecordKeyFields page = *SplitRecordKey(record_key);
     args.push_back({EvictRow().name, page.key, "any"});
     deletions.push_back({&EvictRow(), args.back(), page.db});
   }
   const auto hear = [this](JobResult&& result, const Turn& then) {
     if (!result.reply.starts_with('*')) return TryLater(then);
-    parts_.counters.NoteReaped(pages_.size());
+    deps_.counters.NoteReaped(pages_.size());
     GoOnBehind(pages_.back());
   };
   const auto commands = LocateCommands(turn.topology(), deletions, {}, true, 2);
-  Job job{commands, {}, turn.DeadlineMs(parts_.settings.request_timeout_ms), 0, hear};
+  Job job{commands, {}, turn.DeadlineMs(deps_.settings.request_timeout_ms), 0, hear};
   job.consistency.write = LevelOfDeletions(*turn.view, commands->vnode);
-  parts_.router.Send(std::move(job), {}, turn);
+  deps_.router.Send(std::move(job), {}, turn);
 }
 
 void Reaper::GoOnBehind(std::string record_key) {
@@ -200,7 +200,7 @@ void Reaper::GoOnBehind(std::string record_key) {
 void Reaper::TryLater(const Turn& turn) {
   wanted_.insert(*std::exchange(slot_, std::nullopt));
   pages_.clear();
-  walk_.RestUntil(turn.now_ms + std::min(kReapAgainMs, parts_.settings.reap_every_ms));
+  walk_.RestUntil(turn.now_ms + std::min(kReapAgainMs, deps_.settings.reap_every_ms));
 }
 
 }  // namespace kindred

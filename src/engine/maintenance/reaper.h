@@ -1,11 +1,11 @@
-// Deletes the pages of collections that are gone. DEL, an overwrite, expiry and eviction change
-// only the owner's value, so they cost the same for any size.
+// Garbage collection of the pages of deleted collections. DEL, an overwrite, expiry and eviction
+// change only the owner's value, so they cost the same for any size.
 //
-// At the primary of a slot it walks from the pages to their owners. It has the owner confirmed by a
-// majority (`_reap`). If no version names the tree, it deletes the pages by ordinary writes. It
-// looks at a slot when a tree of it has been replaced, and at all of them now and then and when the
-// cluster has changed, for what a restart or a change of primary has made it miss.
-// It leaves a tree alone while that is being staged (request/staged_trees.h).
+// The primary of a slot scans its pages, and confirms each owner with a majority (`_reap`). If no
+// version refers to the tree, its pages are deleted by ordinary writes. A slot is scanned when one
+// of its trees has been replaced. All slots are scanned periodically and after a change of the
+// cluster, since a restart or failover loses that trigger. Staged trees are skipped
+// (request/staged_trees.h).
 //
 // If the tree lives and has detached pages (tree/detached.h), each `_reap` deletes some of them.
 //
@@ -31,7 +31,7 @@ namespace kindred {
 class Reaper {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -40,7 +40,7 @@ class Reaper {
     Waits& waits;
     Router& router;
   };
-  explicit Reaper(const Parts& parts);
+  explicit Reaper(const Deps& deps);
 
   void OnTick(const Turn& turn);
 
@@ -57,7 +57,7 @@ class Reaper {
   void GoOnBehind(std::string record_key);
   void TryLater(const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   PacedWalk walk_;
   std::set<uint16_t> wanted_;
   uint32_t next_of_all_ = UINT32_MAX;  // slot of the pass over all; beyond the last: none runs

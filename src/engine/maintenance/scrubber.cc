@@ -24,11 +24,11 @@ void Scrubber::OnTick(const Turn& turn) {
 
 // Each node is at another place of the ring, by the half of its actor that names it.
 void Scrubber::WantWhatIsDue(const Turn& turn) {
-  const uint64_t interval_ms = parts_.settings.scrub_ms;
-  if (interval_ms == 0 || !parts_.clock.knows_time()) return;
+  const uint64_t interval_ms = deps_.settings.scrub_ms;
+  if (interval_ms == 0 || !deps_.clock.knows_time()) return;
   const uint32_t vnodes = turn.topology().vnode_count();
   const uint64_t step = turn.time_ms % interval_ms * vnodes / interval_ms;
-  const auto due = static_cast<uint32_t>((step + (parts_.clock.actor() >> 32)) % vnodes);
+  const auto due = static_cast<uint32_t>((step + (deps_.clock.actor() >> 32)) % vnodes);
   // A clock that is set back by a little must not make all the others due.
   const uint32_t passed = (due + vnodes - due_.value_or(due) % vnodes) % vnodes;
   for (uint32_t i = 0; i < passed && passed <= (vnodes + 1) / 2; ++i)
@@ -39,7 +39,7 @@ void Scrubber::WantWhatIsDue(const Turn& turn) {
 void Scrubber::VerifyNextFile(const Turn& turn) {
   is_verifying_ = true;
   const auto file = std::make_shared<std::optional<VerifiedFile>>();
-  const auto verify = [&store = parts_.store, file, share = *vnode_,
+  const auto verify = [&store = deps_.store, file, share = *vnode_,
                        shares = turn.topology().vnode_count(),
                        after = file_] { *file = store.VerifyFile(share, shares, after); };
   const auto go_on = [this, file](const Turn& then) {
@@ -51,10 +51,10 @@ void Scrubber::VerifyNextFile(const Turn& turn) {
     file_ = (*file)->number;
     has_verified_ = file_ == 0;
     if (has_verified_) return;
-    parts_.counters.NoteScrubbed((*file)->bytes);
-    rest_until_ms_ = then.now_ms + parts_.pacer.RestMs(0, (*file)->bytes);
+    deps_.counters.NoteScrubbed((*file)->bytes);
+    rest_until_ms_ = then.now_ms + deps_.pacer.RestMs(0, (*file)->bytes);
   };
-  parts_.waits.UntilComputed(verify, go_on, turn);
+  deps_.waits.UntilComputed(verify, go_on, turn);
 }
 
 std::optional<uint32_t> Scrubber::TakeVnode() {

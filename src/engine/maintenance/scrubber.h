@@ -1,11 +1,11 @@
-// Reads all that this node stores, so that damage is found while the other copies are whole. A step
-// checks the checksums of a share of the store's files, and counts one vnode's digests anew, which
-// decodes its records. The store reports damage as it does for any other read.
+// Scrubbing: reads all that this node stores, so that corruption is found while the other copies
+// are intact. Each step verifies the checksums of some of the store's files, and recomputes one
+// vnode's digests, which decodes its records. The store reports corruption as for any other read.
 //
 // The steps are spread over `scrub_ms` by the cluster's time, so a restart loses no place. An
 // operator can have all of them run at once.
 //
-// Part of loop 0's Healer.
+// Owned by loop 0's Healer.
 #ifndef KINDRED_MAINTENANCE_SCRUBBER_H_
 #define KINDRED_MAINTENANCE_SCRUBBER_H_
 
@@ -26,7 +26,7 @@ namespace kindred {
 class Scrubber {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     const DotClock& clock;
@@ -34,7 +34,7 @@ class Scrubber {
     InfoCounters& counters;
     Waits& waits;
   };
-  explicit Scrubber(const Parts& parts) : parts_(parts) {}
+  explicit Scrubber(const Deps& deps) : deps_(deps) {}
 
   void WantAll(uint32_t vnodes);
   size_t vnodes_left() const { return wanted_.size(); }
@@ -47,7 +47,7 @@ class Scrubber {
   void WantWhatIsDue(const Turn& turn);
   void VerifyNextFile(const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   std::set<uint32_t> wanted_;
   std::optional<uint32_t> due_;    // the last one
   std::optional<uint32_t> vnode_;  // of the step that runs

@@ -25,21 +25,21 @@ bool HasWatchedKeys(Stripes& stripes) {
 }  // namespace
 
 Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
-  return parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+  return deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
 }
 
 CachedRecord* Settler::Find(Stripe& stripe, const std::string& key) {
-  return parts_.loader.FindOrDefer(stripe, key, [] { return [](const Turn&) {}; });
+  return deps_.loader.FindOrDefer(stripe, key, [] { return [](const Turn&) {}; });
 }
 
 void Settler::Take(Stripe& stripe, const Turn& turn) {
   std::vector<std::string> keys = stripe.TakeToSettle();
-  if (parts_.settings.settle_after_ms != 0 && !keys.empty()) Wait(std::move(keys), 0, turn);
+  if (deps_.settings.settle_after_ms != 0 && !keys.empty()) Wait(std::move(keys), 0, turn);
 }
 
 void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn) {
   if (keys.empty()) return;
-  uint64_t at_ms = turn.DeadlineMs(parts_.settings.settle_after_ms);
+  uint64_t at_ms = turn.DeadlineMs(deps_.settings.settle_after_ms);
   if (turn.view->is_large()) at_ms += kPollEveryMs - at_ms % kPollEveryMs;
   Waiting* last = waiting_.empty() ? nullptr : &waiting_.back();
   if (last == nullptr || last->at_ms != at_ms || last->tries != tries) {
@@ -50,7 +50,7 @@ void Settler::Wait(std::vector<std::string> keys, uint32_t tries, const Turn& tu
 
 // When keys were dead that are looked at now for the last of so many tries, and one more.
 uint64_t Settler::NoticedMs(uint32_t tries, const Turn& turn) const {
-  return turn.now_ms - std::min(turn.now_ms, (tries + 1) * parts_.settings.settle_after_ms);
+  return turn.now_ms - std::min(turn.now_ms, (tries + 1) * deps_.settings.settle_after_ms);
 }
 
 // The keys are tried once more, unless this was the last time.
@@ -58,8 +58,8 @@ void Settler::OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, 
   for (const std::string& key : keys) {
     if (tries + 1 < kSettleTriesMax) break;
     const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
-    parts_.floors.Hold(vnode, NoticedMs(tries, turn), by);
-    parts_.missed_writes.Add(by, vnode);  // or this node has missed a Settle
+    deps_.floors.Hold(vnode, NoticedMs(tries, turn), by);
+    deps_.missed_writes.Add(by, vnode);  // or this node has missed a Settle
   }
   Wait(std::move(keys), tries + 1, turn);
 }
@@ -72,7 +72,7 @@ void Settler::Postpone(const std::string& key, const Turn& turn) {
 }
 
 void Settler::OnTick(const Turn& turn) {
-  if (parts_.disk.failed()) return;
+  if (deps_.disk.failed()) return;
   while (!waiting_.empty() && turn.now_ms >= waiting_.front().at_ms) {
     const Waiting waiting = std::move(waiting_.front());
     waiting_.pop_front();
@@ -80,16 +80,16 @@ void Settler::OnTick(const Turn& turn) {
   }
   for (auto each = rounds_.begin(); each != rounds_.end();) {
     const bool is_over = turn.now_ms >= each->second.until_ms &&
-                         parts_.store.durable() >= each->second.own_mark_after;
+                         deps_.store.durable() >= each->second.own_mark_after;
     if (is_over) End(each->second, turn);
     each = is_over ? rounds_.erase(each) : std::next(each);
   }
 }
 
-// Who may keep hints of what these replicas hold.
+// The nodes that may keep hints of what these replicas hold.
 std::vector<Peer> Settler::OthersThan(const ReplicaSet& replicas, const ClusterView& view) const {
   std::vector<Peer> others;
-  if (!parts_.settings.rules.hints_hold_floors) return others;
+  if (!deps_.settings.rules.hints_hold_floors) return others;
   std::ranges::copy_if(view.members(), std::back_inserter(others),
                        [&](Peer peer) { return peer != kSelf && !replicas.Has(peer); });
   return others;
@@ -97,7 +97,7 @@ std::vector<Peer> Settler::OthersThan(const ReplicaSet& replicas, const ClusterV
 
 void Settler::Begin(const Waiting& waiting, const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool takes_all = parts_.settings.rules.settle_with_all;
+  const bool takes_all = deps_.settings.rules.settle_with_all;
   std::vector<std::string> keys = waiting.keys, again;
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
@@ -108,14 +108,14 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
     if (replicas.size() == 1) continue;
     const PeerList alive = view.AliveOf(replicas);
     const bool enough = takes_all ? alive.size() == replicas.size() : replicas.IsMajority(alive);
-    if (!enough) {  // until who is away comes back (Healer)
-      parts_.floors.Hold(vnode, NoticedMs(waiting.tries, turn));
+    if (!enough) {  // until the absent replica returns (Healer)
+      deps_.floors.Hold(vnode, NoticedMs(waiting.tries, turn));
       continue;
     }
     const std::vector<Peer> others = OthersThan(replicas, view);
     const auto away = std::ranges::find_if_not(others, [&](Peer p) { return view.link_up(p); });
     if (away != others.end()) {
-      parts_.floors.Hold(vnode, NoticedMs(waiting.tries, turn), *away);
+      deps_.floors.Hold(vnode, NoticedMs(waiting.tries, turn), *away);
       continue;
     }
     if (view.PrimaryOf(vnode) != kSelf) continue;
@@ -151,8 +151,8 @@ void Settler::Begin(const Waiting& waiting, const Turn& turn) {
 }
 
 RollbackGuard::OwnMark Settler::OwnMark() {
-  const bool marks = parts_.guard.is_on() && parts_.settings.rules.mark_tombstones;
-  return marks ? parts_.guard.MarkNow() : RollbackGuard::OwnMark();
+  const bool marks = deps_.guard.is_on() && deps_.settings.rules.mark_tombstones;
+  return marks ? deps_.guard.MarkNow() : RollbackGuard::OwnMark();
 }
 
 void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
@@ -162,7 +162,7 @@ void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
     round.poll = poll;
     if (own.mark.position != 0) round.marks.push_back(own.mark);
     round.own_mark_after = own.after;
-    round.fence = parts_.clock.Name(turn.now_ms) + 1;
+    round.fence = deps_.clock.Name(turn.now_ms) + 1;
     round.until_ms = turn.now_ms + kSettleAnswerMs;
     const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
     for (Peer peer : round.replicas) {
@@ -186,7 +186,7 @@ void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
     const auto& [id, round] = *each;
     if (round.poll == 0 || round.poll != tell.id) return;
     if (std::ranges::count(round.silent, from) == 0) continue;
-    if (tell.others.empty() || !parts_.settings.rules.heed_polls) {
+    if (tell.others.empty() || !deps_.settings.rules.heed_polls) {
       OnSettleTell(from, {id, {}, tell.clock}, turn);
     } else {
       turn.out->sends.push_back(
@@ -195,14 +195,14 @@ void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
   }
 }
 
-// Who holds all of it says so when it is durable already, and forgets nothing of it by a crash.
+// A replica confirms the records only when they are durable, so that a crash cannot lose them.
 // Hints that are still on their way here come from before the key was buried, and are refused from
 // now on; those that were dropped must not come back.
 void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
-  if (!parts_.clock.Hear(ask.clock, turn.now_ms)) return;
-  parts_.hints.RefuseBefore(parts_.clock.Name(turn.now_ms));
+  if (!deps_.clock.Hear(ask.clock, turn.now_ms)) return;
+  deps_.hints.RefuseBefore(deps_.clock.Name(turn.now_ms));
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
-  if (ask.items.empty() && (!parts_.hints.IsEmpty() || HasWatchedKeys(parts_.stripes)))
+  if (ask.items.empty() && (!deps_.hints.IsEmpty() || HasWatchedKeys(deps_.stripes)))
     answer->tell.others.push_back(0);
   for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
   SendIfWhole(*answer, turn);
@@ -211,14 +211,14 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
 // A record that has to be loaded is waited for: by the next try it may have left the memory again.
 void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
                      const std::shared_ptr<Answer>& answer, const Turn& turn) {
-  bool may_go = !parts_.hints.Has(item.key);
+  bool may_go = !deps_.hints.Has(item.key);
   Stripe& stripe = StripeOf(item.key, turn);
   if (!turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(item.key)).Has(kSelf)) {
     std::lock_guard lock(stripe.mutex());
     if (item.digest != 0) stripe.watched().OnTombstone(item.key, item.digest);
   } else if (may_go) {
     std::lock_guard lock(stripe.mutex());
-    const CachedRecord* entry = parts_.loader.FindOrDefer(stripe, item.key, [&] {
+    const CachedRecord* entry = deps_.loader.FindOrDefer(stripe, item.key, [&] {
       return [this, item, index, answer, epoch = turn.view->dealt_epoch()](const Turn& then) {
         if (then.view->dealt_epoch() == epoch) LookAt(item, index, answer, then);
       };
@@ -232,17 +232,16 @@ void Settler::LookAt(const SettleAsk::Item& item, uint32_t index,
 
 void Settler::SendIfWhole(Answer& answer, const Turn& turn) {
   if (--answer.open > 0) return;
-  answer.tell.clock = parts_.clock.Name(turn.now_ms);
+  answer.tell.clock = deps_.clock.Name(turn.now_ms);
   const RollbackGuard::OwnMark own = OwnMark();
   answer.tell.mark = own.mark;
   turn.out->answers.push_back(
-      {answer.link, std::max(parts_.hints.sequence(), own.after), std::move(answer.tell)});
+      {answer.link, std::max(deps_.hints.sequence(), own.after), std::move(answer.tell)});
 }
 
 bool Settler::HasAll(const Round& round) const {
   const size_t others = round.replicas.size() - 1;
-  const size_t need =
-      parts_.settings.rules.settle_with_all ? others : round.replicas.Majority() - 1;
+  const size_t need = deps_.settings.rules.settle_with_all ? others : round.replicas.Majority() - 1;
   return round.told.size() >= need && round.silent.empty();
 }
 
@@ -250,7 +249,7 @@ void Settler::OnSettleTell(Peer from, const SettleTell& tell, const Turn& turn) 
   const auto found = rounds_.find(tell.id);
   if (found == rounds_.end()) return OnPolled(from, tell, turn);
   Round& round = found->second;
-  if (round.told.Has(from) || HasAll(round) || !parts_.clock.Hear(tell.clock, turn.now_ms)) {
+  if (round.told.Has(from) || HasAll(round) || !deps_.clock.Hear(tell.clock, turn.now_ms)) {
     return;
   }
   std::vector<std::string> again;
@@ -266,7 +265,7 @@ void Settler::OnSettleTell(Peer from, const SettleTell& tell, const Turn& turn) 
     round.marks.push_back(tell.mark);
   round.fence = std::max(round.fence, tell.clock + 1);
   // Copies that are under way now are not to be refused, so the fence stays behind.
-  if (HasAll(round)) round.until_ms = turn.now_ms + parts_.settings.settle_rest_ms;
+  if (HasAll(round)) round.until_ms = turn.now_ms + deps_.settings.settle_rest_ms;
 }
 
 void Settler::End(Round& round, const Turn& turn) {
@@ -292,10 +291,10 @@ void Settler::End(Round& round, const Turn& turn) {
 
 void Settler::OnSettle(const Settle& settle, const Turn& turn) {
   if (settle.of_epoch != turn.view->dealt_epoch()) return;  // it has waited for a record
-  if (parts_.disk.failed() || !parts_.clock.Hear(settle.fence, turn.now_ms) ||
-      !parts_.guard.Witness(settle.marks)) {
+  if (deps_.disk.failed() || !deps_.clock.Hear(settle.fence, turn.now_ms) ||
+      !deps_.guard.Witness(settle.marks)) {
     for (const SettleAsk::Item& item : settle.items) {
-      parts_.missed_writes.Add(kSelf, turn.view->VnodeOfRecordKey(item.key));
+      deps_.missed_writes.Add(kSelf, turn.view->VnodeOfRecordKey(item.key));
     }
     return;
   }
@@ -304,11 +303,11 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
     by_vnode[turn.view->VnodeOfRecordKey(item.key)].push_back(&item);
   }
   for (const auto& [vnode, items] : by_vnode) {
-    Stripe& stripe = parts_.stripes.OfVnode(vnode);
+    Stripe& stripe = deps_.stripes.OfVnode(vnode);
     std::lock_guard lock(stripe.mutex());
     CachedRecords entries;
     for (const SettleAsk::Item* item : items) {
-      CachedRecord* entry = parts_.loader.FindOrDefer(stripe, item->key, [&] {
+      CachedRecord* entry = deps_.loader.FindOrDefer(stripe, item->key, [&] {
         return [this, one = Settle{{*item}, settle.fence, settle.of_epoch}](const Turn& t) {
           OnSettle(one, t);
         };
@@ -325,8 +324,8 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
     for (CachedRecord* entry : entries) --entry->pins;
     if (entries.empty()) continue;
     stripe.Settle(entries, vnode, settle.fence);
-    parts_.floors.Release(vnode);
-    parts_.counters.NoteSettled(entries.size());
+    deps_.floors.Release(vnode);
+    deps_.counters.NoteSettled(entries.size());
   }
 }
 

@@ -1,23 +1,22 @@
-// Lets go of what is dead: a deleted or expired key is kept as a tombstone until all of its
-// replicas have that, as whoever lacks it would bring back what it buried. Likewise for actors of
-// which a record has no version any more. tests/models/forgetting.py has the rules as a model that
-// runs:
+// Tombstone garbage collection. A deleted or expired key is kept as a tombstone until all its
+// replicas have that, because a replica without it would resurrect the value. Actors without a
+// version are pruned from a record's context in the same way. tests/models/forgetting.py checks the
+// rules:
 //
-//   1. The key's primary asks *all* replicas whether they hold just its record, durably.
-//   2. If so each lets go of it, some time later, if it has not changed since (Stripe::Settle).
-//   3. With it each keeps a *fence*: a time above the clocks of those who said so. What was told of
-//      the key before then may come from somebody who still had what was buried. So nothing that
-//      was named or gathered before the fence is taken.
-//   4. A copy is as old as the oldest word in it.
-//   5. Who reads leaves out what was told before the fence of another who has told.
-//   6. All other nodes are asked, too, whether they keep a hint of the key (replica/hints.h): it
-//      could bring back what was buried, or be refused though nobody else has what it holds.
-//      A large cluster asks them for many rounds at once whether they keep any hints: a *poll*,
-//      which is a SettleAsk without items. Only a node that does is asked about the keys, and one
-//      whose clients watch absent keys (session/absence_watch.h).
-//   7. With the fence each keeps the marks of their disks (rollback/rollback_guard.h). A disk that
-//   goes
-//      back to before the tombstone is refused then.
+//   1. The key's primary asks *all* replicas whether they durably hold exactly its record.
+//   2. If so, each collects it a little later, unless it has changed (Stripe::Settle).
+//   3. Each also stores a *fence*: a time above the clocks of the nodes that agreed. An older
+//      message may carry the deleted value, so writes and copies from before the fence are refused.
+//   4. A copy is as old as the oldest answer that was merged into it.
+//   5. A read ignores an answer that is older than the fence in another replica's answer.
+//   6. All other nodes are asked whether they have a hint for the key (replica/hints.h). It could
+//      resurrect the value, or be refused although it is the only copy of a write. A large cluster
+//      instead asks once for many rounds whether they have any hints: a *poll*, which is a
+//      SettleAsk without items. Only nodes with hints, or whose clients watch absent keys
+//      (session/absence_watch.h), are then asked about the keys.
+//   7. With the fence, each replica stores the marks of the others' disks
+//      (rollback/rollback_guard.h). A disk that is rolled back to before the tombstone is then
+//      refused.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|
@@ -25,9 +24,9 @@
 //       |         a second                   |
 //       |--- Settle keys, digests, fence --->|
 //
-// What has died comes from the stripes. Where a replica is away it stays: when that is back slots
-// that hold something dead are counted anew, which finds it (Healer). What is kept so, and for
-// whom, is told by state/floors.h.
+// The stripes report new tombstones. While a replica is down, they are kept. When it returns, the
+// Healer rescans the slots with tombstones, which reports them again. state/floors.h tells which
+// replica holds up the collection.
 //
 // Each loop's Node has one, for its own stripes.
 #ifndef KINDRED_MAINTENANCE_SETTLER_H_
@@ -58,7 +57,7 @@ namespace kindred {
 class Settler {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Stripes& stripes;
     DotClock& clock;
@@ -71,7 +70,7 @@ class Settler {
     RollbackGuard& guard;
     RecordLoader& loader;
   };
-  explicit Settler(const Parts& parts) : parts_(parts) {}
+  explicit Settler(const Deps& deps) : deps_(deps) {}
 
   // Takes over what the stripe has noticed. REQUIRES: its lock.
   void Take(Stripe& stripe, const Turn& turn);
@@ -91,7 +90,7 @@ class Settler {
     ReplicaSet replicas;
     std::vector<SettleAsk::Item> items;
     PeerList told;
-    std::vector<Peer> silent;  // of those who are no replicas
+    std::vector<Peer> silent;  // among the nodes that are not replicas
     uint64_t fence = 0;
     uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
     uint32_t tries = 0;
@@ -124,7 +123,7 @@ class Settler {
   CachedRecord* Find(Stripe& stripe, const std::string& key);
   Stripe& StripeOf(const std::string& key, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   std::deque<Waiting> waiting_;  // by time
   std::map<uint64_t, Round> rounds_;
   uint64_t last_id_ = 0;

@@ -33,8 +33,8 @@ bool MayBeEditedElsewhere(const Record& record, const Turn& turn) {
 
 }  // namespace
 
-Sweeper::Sweeper(const Parts& parts)
-    : parts_(parts), pages_(parts.waits, nullptr, [this](Page&& page, const Turn& turn) {
+Sweeper::Sweeper(const Deps& deps)
+    : deps_(deps), pages_(deps.waits, nullptr, [this](Page&& page, const Turn& turn) {
         OnScanned(page, turn);
       }) {}
 
@@ -43,9 +43,9 @@ Sweeper::Sweeper(const Parts& parts)
 // would spread to the primary, and nobody would tell of it.
 bool Sweeper::Pauses(const Turn& turn) const {
   const ClusterView& view = *turn.view;
-  if (parts_.cluster.stands_down() && parts_.events.DeliveryIn(view) != nullptr) return true;
+  if (deps_.cluster.stands_down() && deps_.events.DeliveryIn(view) != nullptr) return true;
   const auto is_stranger = [&](Peer peer) {
-    return peer != kSelf && (!view.link_up(peer) || parts_.channels.LifeOf(peer) == 0);
+    return peer != kSelf && (!view.link_up(peer) || deps_.channels.LifeOf(peer) == 0);
   };
   return alone_ms_ != 0 && turn.now_ms < alone_ms_ + EventDelivery::kMeetingMs &&
          std::ranges::any_of(view.members(), is_stranger);
@@ -55,15 +55,15 @@ void Sweeper::OnTick(const Turn& turn) {
   if (turn.view->is_alone()) alone_ms_ = turn.now_ms;
   if (Pauses(turn)) next_ms_ = turn.now_ms + kIdleMs;
   if (scanning_) return;
-  if (parts_.eviction.TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
+  if (deps_.eviction.TakeWantsSweep() || turn.now_ms >= next_ms_) return BeginExpired(turn);
   if (turn.now_ms >= decisions_ms_ && !turn.view->is_alone()) BeginDecisions(turn);
 }
 
 void Sweeper::BeginDecisions(const Turn& turn) {
   decisions_ms_ = turn.now_ms + kDecisionsMs;
-  const bool keeps = parts_.settings.rules.keep_decisions;
+  const bool keeps = deps_.settings.rules.keep_decisions;
   const uint64_t needed_ms =
-      keeps ? parts_.decisions.PartsFromMs(turn.view->members()) : turn.time_ms;
+      keeps ? deps_.decisions.PartsFromMs(turn.view->members()) : turn.time_ms;
   if (needed_ms == 0) return;
   from_ = ExpiryKey(kExpiryOfDone, {});
   until_ms_ = kExpiryOfDone + needed_ms - 1;
@@ -91,9 +91,9 @@ void Sweeper::BeginExpired(const Turn& turn) {
 
 bool Sweeper::TakeHasMergesDue() {
   bool has_any = false;
-  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
-    std::lock_guard lock(parts_.stripes[i].mutex());
-    has_any = parts_.stripes[i].TakeHasMergesDue() || has_any;
+  for (uint32_t i = 0; i < deps_.stripes.size(); ++i) {
+    std::lock_guard lock(deps_.stripes[i].mutex());
+    has_any = deps_.stripes[i].TakeHasMergesDue() || has_any;
   }
   return has_any;
 }
@@ -110,7 +110,7 @@ void Sweeper::AskForTrim(const std::string& record_key, const Turn& turn) {
   lacks_majority_ = lacks_majority_ || !has_majority;
   if (!has_majority || turn.view->PrimaryOf(vnode) != kSelf) return;
   ++open_;
-  parts_.router.SendOwn(
+  deps_.router.SendOwn(
       CommandOnRecord(turn.topology(), TrimRow(), record_key), {},
       [this](JobResult&&, const Turn& then) { OnOneDone(then); }, turn);
 }
@@ -118,10 +118,10 @@ void Sweeper::AskForTrim(const std::string& record_key, const Turn& turn) {
 // A pass goes as far as keys had expired when it began, so that it ends, however many expire
 // meanwhile.
 void Sweeper::NextPage(const Turn& turn) {
-  scanning_ = parts_.eviction.active_expiry() && !parts_.disk.failed() && !Pauses(turn);
+  scanning_ = deps_.eviction.active_expiry() && !deps_.disk.failed() && !Pauses(turn);
   if (scanning_) {
     // It need not wait for what has been written last, least of all by the page before.
-    page_sequence_ = parts_.store.durable();
+    page_sequence_ = deps_.store.durable();
     pages_.Read({.after = page_sequence_,
                  .expiry = true,
                  .from = from_,
@@ -143,7 +143,7 @@ void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
     if (std::exchange(lacks_majority_, false)) {
       next_ms_ = std::max(next_ms_, 2 * turn.now_ms - began_ms_);
     }
-    return parts_.eviction.set_swept_ms(began_ms_);
+    return deps_.eviction.set_swept_ms(began_ms_);
   }
   from_ = entries.back().key + '\0';  // behind it
   ++open_;
@@ -158,9 +158,9 @@ void Sweeper::OnOneDone(const Turn& turn) {
 }
 
 bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
-  if ((parts_.channels.wished() & EventBit('x')) == 0) return false;
+  if ((deps_.channels.wanted_events() & EventBit('x')) == 0) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(record_key));
-  return parts_.settings.rules.expire_by_write && parts_.events.DeliveryIn(*turn.view) != nullptr &&
+  return deps_.settings.rules.expire_by_write && deps_.events.DeliveryIn(*turn.view) != nullptr &&
          DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
 }
 
@@ -170,19 +170,19 @@ void Sweeper::Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Tu
 
 // False: it has to be written.
 bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
-  const auto parts = SplitExpiryKey(expired.key);
-  if (!parts.has_value()) return true;
-  const std::string key(parts->record_key);
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
+  const auto fields = SplitExpiryKey(expired.key);
+  if (!fields.has_value()) return true;
+  const std::string key(fields->record_key);
+  Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
   CachedRecord* entry = is_told ? nullptr : stripe.FindAsOf(as_of, key, expired.value);
   if (entry == nullptr) {
-    entry = parts_.loader.FindOrDefer(stripe, key, [&] {
+    entry = deps_.loader.FindOrDefer(stripe, key, [&] {
       return [this, expired, is_told](const Turn& later) { Sweep(expired, 0, is_told, later); };
     });
   }
   if (entry == nullptr) return true;
-  const uint64_t ms = parts->expires_ms;
+  const uint64_t ms = fields->expires_ms;
   const Version* live = NewestLive(entry->record, turn.time_ms);
   const bool has_fields_due = live != nullptr && CollectionHead::Of(*live).due_ms == ms;
   if (has_fields_due || (ms == kMergeDueMs && IsMergeDue(entry->record))) {
@@ -209,17 +209,17 @@ bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const
   if (!stripe.BuryExpired(*entry, by_write || ms >= kExpiryOfDone ? ms : turn.time_ms)) {
     stripe.DropExpiryEntry(expired.key);
   } else if (DbOf(key) != kOwnDatabase) {
-    parts_.counters.NoteExpired();
+    deps_.counters.NoteExpired();
     if (ends && !by_write) TellExpired(key, version, turn);
   }
   return true;
 }
 
 void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
-  const auto parts = SplitExpiryKey(expiry_key);
-  const uint64_t ms = parts->expires_ms;
+  const auto fields = SplitExpiryKey(expiry_key);
+  const uint64_t ms = fields->expires_ms;
   left_ms_ = std::min(left_ms_, ms);
-  const uint32_t vnode = turn.view->VnodeOfRecordKey(parts->record_key);
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(fields->record_key);
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
   if (!replicas.IsMajority(turn.view->AliveOf(replicas))) {
     lacks_majority_ = true;
@@ -229,12 +229,12 @@ void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
   if (!is_primary && ms + kLeftToPrimaryMs > pass_ms_) return;
   const auto hear = [this, expiry_key, is_primary](JobResult&& result, const Turn& then) {
     if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, 0, true, then);
-    if (result.reply == ":1\r\n" && is_primary) parts_.counters.NoteExpired();
+    if (result.reply == ":1\r\n" && is_primary) deps_.counters.NoteExpired();
     OnOneDone(then);
   };
   ++open_;
-  parts_.router.SendOwn(
-      CommandOnRecord(turn.topology(), ExpireRow(), parts->record_key, std::to_string(ms)), {},
+  deps_.router.SendOwn(
+      CommandOnRecord(turn.topology(), ExpireRow(), fields->record_key, std::to_string(ms)), {},
       hear, turn);
 }
 
@@ -242,25 +242,25 @@ void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
 void Sweeper::TellExpired(std::string_view record_key, uint64_t version, const Turn& turn) {
   const uint32_t vnode = turn.view->VnodeOfRecordKey(record_key);
   KeyEvents events;
-  if (parts_.events.ListenTo(&events) == nullptr || turn.view->PrimaryOf(vnode) != kSelf) return;
-  const auto parts = SplitRecordKey(record_key);
-  events.push_back({std::string(parts->key), parts->db, 'x', "expired", version});
-  parts_.events.TellEvents(events, 0, parts_.stripes.LaneOfVnode(vnode), turn.out);
+  if (deps_.events.ListenTo(&events) == nullptr || turn.view->PrimaryOf(vnode) != kSelf) return;
+  const auto fields = SplitRecordKey(record_key);
+  events.push_back({std::string(fields->key), fields->db, 'x', "expired", version});
+  deps_.events.TellEvents(events, 0, deps_.stripes.LaneOfVnode(vnode), turn.out);
 }
 
 // An eviction whose outcome was unknown is told if the key is gone.
 void Sweeper::CheckDoubted(const Turn& turn) {
-  for (const KeyEvent& event : parts_.events.delivery().TakeDoubted()) {
+  for (const KeyEvent& event : deps_.events.delivery().TakeDoubted()) {
     const std::string_view args[] = {RecordRow().name, event.key};
     const auto read = LocateCommand(turn.topology(), {&RecordRow(), args, event.db});
     const auto hear = [this, event, vnode = read->vnode](JobResult&& result, const Turn& then) {
       Record record;
-      if (!RecordOfReply(result.reply, &record)) return parts_.events.delivery().AddDoubted(event);
+      if (!RecordOfReply(result.reply, &record)) return deps_.events.delivery().AddDoubted(event);
       const Version* newest = Newest(record);
       if (newest != nullptr && newest->kind != Kind::kTombstone) return;
-      parts_.events.TellEvents({event}, 0, parts_.stripes.LaneOfVnode(vnode), then.out);
+      deps_.events.TellEvents({event}, 0, deps_.stripes.LaneOfVnode(vnode), then.out);
     };
-    parts_.router.SendOwn(read, {.writes = false, .confirm = true}, hear, turn);
+    deps_.router.SendOwn(read, {.writes = false, .confirm = true}, hear, turn);
   }
 }
 

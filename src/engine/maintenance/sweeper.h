@@ -1,24 +1,23 @@
-// Buries what has expired: walks the `expiry` column up to now, a bounded number of entries at a
-// time, and turns expired versions into tombstones of the same dot. Every replica does this for
-// itself; nothing is sent, because expired and buried count as equal everywhere.
+// Active expiry: scans the `expiry` column up to the present, a bounded number of entries at a
+// time, and turns expired versions into tombstones with the same dot. Each replica does so
+// independently. Nothing is sent, because an expired version and its tombstone compare as equal.
 //
-// While somebody wants `expired` events that will not do: replicas do not agree on who the primary
-// is at that moment, and one that has missed a write would tell of a key that lives. Then the
-// primary deletes the key by a guarded write (_expire), and the write that replaces an expired
-// value, this one or a client's, tells the event. The other replicas leave the key alone, and ask
-// the primary if it is still there after a while. Without a majority the event waits. A key with a
-// live sibling is not deleted: each replica buries it when the primary has told.
+// `expired` notifications need more: replicas may disagree on the primary, and one that has missed
+// a write would report a live key. While they are enabled, the primary deletes the key by a guarded
+// write (_expire). The write that replaces the expired value, this one or a client's, emits the
+// event. The other replicas leave the key alone, and ask the primary if it is still there after a
+// while. Without a majority the event is delayed. A key with a live sibling is not deleted: each
+// replica expires the version after the primary has emitted the event.
 //
-// RocksDB passes over what was deleted one by one, so each pass begins where the last one ended.
-// It begins some seconds earlier, for what has come in late, as often as that costs little time.
-// What comes later still waits for the pass from the column's start that there is once a minute,
-// and after a pause.
+// RocksDB skips deleted entries one by one, so each pass resumes where the last one ended. While
+// that is cheap, it starts some seconds earlier, to find entries that arrived late. A full pass,
+// once a minute and after a pause, finds the rest.
 //
 // A hash with expired fields, and a key whose siblings are to be merged, have an entry too. The
 // primary then writes the key by `_trim`.
 //
-// The same is done with decisions that nobody needs any more (state/decisions.h), which end by what
-// the members tell, and not by the clock.
+// The sweeper also collects the decisions of transactions (state/decisions.h). They expire when the
+// members report that no part needs them, and not by the clock.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_MAINTENANCE_SWEEPER_H_
@@ -50,7 +49,7 @@ namespace kindred {
 class Sweeper {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
@@ -65,7 +64,7 @@ class Sweeper {
     RecordLoader& loader;
     Router& router;
   };
-  explicit Sweeper(const Parts& parts);
+  explicit Sweeper(const Deps& deps);
 
   void OnTick(const Turn& turn);
 
@@ -88,7 +87,7 @@ class Sweeper {
   void CheckDoubted(const Turn& turn);
   void OnScanned(const Page& entries, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   PacedWalk pages_;
   bool scanning_ = false;
   uint64_t page_sequence_ = 0;        // was durable when the page was asked for

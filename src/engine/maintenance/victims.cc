@@ -39,9 +39,9 @@ KeyUses::By CountedBy(EvictionSettings::By by) {
   return by == EvictionSettings::By::kFrequency ? KeyUses::By::kFrequency : KeyUses::By::kTime;
 }
 
-Victims::Victims(const Parts& parts, Waits::Then on_page)
-    : parts_(parts),
-      pages_(parts.waits, nullptr,
+Victims::Victims(const Deps& deps, Waits::Then on_page)
+    : deps_(deps),
+      pages_(deps.waits, nullptr,
              [this, on_page = std::move(on_page)](Page&& page, const Turn& turn) {
                OnScanned(page, turn);
                on_page(turn);
@@ -58,7 +58,7 @@ void Victims::Set(const EvictionSettings& settings) {
 }
 
 uint32_t Victims::WorthOf(const std::string& record_key, By by, const Turn& turn) const {
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(record_key));
+  Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(record_key));
   std::lock_guard lock(stripe.mutex());
   const auto use = stripe.cache().UseOf(record_key);
   const bool is_known = use.has_value() && stripe.uses().by() == CountedBy(by);
@@ -66,7 +66,7 @@ uint32_t Victims::WorthOf(const std::string& record_key, By by, const Turn& turn
 }
 
 void Victims::Heed(const std::string& record_key, uint32_t worth, const Turn& turn) {
-  Stripe& stripe = parts_.stripes.OfVnode(turn.view->VnodeOfRecordKey(record_key));
+  Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(record_key));
   std::lock_guard lock(stripe.mutex());
   if (!stripe.cache().UseOf(record_key).has_value()) return;
   stripe.Find(record_key)->use = stripe.uses().UseOf(worth);
@@ -95,8 +95,8 @@ std::vector<Victims::Key> Victims::Take(size_t count, const Turn& turn) {
 // --- in memory
 
 bool Victims::FindInMemory(const Turn& turn) {
-  for (uint32_t i = 0; i < parts_.stripes.size() && turn.now_ms >= on_disk_until_ms_; ++i) {
-    Stripe& stripe = parts_.stripes[next_stripe_++ % parts_.stripes.size()];
+  for (uint32_t i = 0; i < deps_.stripes.size() && turn.now_ms >= on_disk_until_ms_; ++i) {
+    Stripe& stripe = deps_.stripes[next_stripe_++ % deps_.stripes.size()];
     std::lock_guard lock(stripe.mutex());
     if (FindInStripe(stripe, turn)) return true;
   }
@@ -157,7 +157,7 @@ void Victims::ReadPage(size_t wanted, const Turn& turn) {
   }
   const size_t entries = GoesByUse() ? wanted * settings_.samples : wanted;
   pages_.Read(
-      {.after = parts_.store.durable(),
+      {.after = deps_.store.durable(),
        .expiry = settings_.only_volatile,
        .from = next_key_,
        .entries_max = static_cast<uint32_t>(std::clamp<size_t>(entries, kPageMin, kPageMax))},
@@ -189,7 +189,7 @@ void Victims::LookAt(std::string_view record_key, const std::string& bytes, cons
   ByteReader in(bytes);
   if (!SplitRecordKey(record_key).has_value() || !Record::Decode(in, &record)) return;
   if (FlaggedDbOf(record_key) >= kDatabases) return;  // also a page: it goes with its owner
-  record = DropUpTo(std::move(record), parts_.flushes.flushed(DbOf(record_key)));
+  record = DropUpTo(std::move(record), deps_.flushes.flushed(DbOf(record_key)));
   if (!MayGo(NewestLive(record, turn.time_ms), settings_.only_volatile)) return;
 
   Key key{std::string(record_key), KeptBytesOf(record_key, record), 0};

@@ -1,11 +1,11 @@
-// Finds the keys that are to be evicted first (maintenance/evictor.h).
+// Selects the candidates for eviction (maintenance/evictor.h).
 //
-// By use: where the keys of a stripe are in memory, but for a few, it looks at all of them, and
-// keeps those at hand that are worth least, one of so many as the settings say. Where many are not,
-// these go first, and are found on the disk: it reads a few records after the others there. They
-// lie in the order of their keys' hashes, so that neighbours are as good as drawn.
+// LRU and LFU: if nearly all keys of a stripe are cached, it ranks them all and keeps the lowest
+// fraction, which the settings give. Otherwise uncached keys go first, and are sampled by reading a
+// few consecutive records from the disk. Records are ordered by hash, so neighbours are a random
+// sample.
 //
-// Other policies, too, have it read from the disk: any keys, or those that expire next.
+// The random and TTL policies also read from the disk: any keys, or those that expire next.
 //
 // Owned by loop 0's Evictor.
 #ifndef KINDRED_MAINTENANCE_VICTIMS_H_
@@ -40,14 +40,14 @@ class Victims {
   };
 
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     Stripes& stripes;
     FlushWatermarks& flushes;
     Waits& waits;
   };
   // `on_page` is called when a page has been looked at.
-  Victims(const Parts& parts, Waits::Then on_page);
+  Victims(const Deps& deps, Waits::Then on_page);
 
   void Set(const EvictionSettings& settings);
   bool GoesByUse() const { return settings_.by == By::kTime || settings_.by == By::kFrequency; }
@@ -74,7 +74,7 @@ class Victims {
   void Choose(const Turn& turn);
   void OnScanned(const Page& page, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   EvictionSettings settings_;
   std::vector<Key> at_hand_;  // the next one last
   uint64_t found_ms_ = 0;

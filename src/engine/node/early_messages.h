@@ -1,6 +1,6 @@
-// Requests of peers that go by a later epoch than this node. The nodes do not come to an epoch in
-// the same moment, and who has come to it goes on at once: what he sends to the others waits here
-// until they have it, too, instead of being lost.
+// Buffers requests from peers that are in a later epoch than this node. Nodes install an epoch at
+// different moments, and each uses it at once. Its requests wait here until this node has that
+// epoch too, instead of being dropped.
 //
 // Plain state; each Node has its own.
 #ifndef KINDRED_NODE_EARLY_MESSAGES_H_
@@ -26,7 +26,7 @@ class EarlyMessages {
   };
 
   bool empty() const { return early_.empty(); }
-  // Until then whoever has sent it waits for an answer.
+  // Until then its sender waits for an answer.
   void Keep(Early early, uint64_t epoch);
   // This link of the peer has come in the place of all earlier ones, whose messages are not to be
   // heard any more.

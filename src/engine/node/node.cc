@@ -8,7 +8,7 @@
 #include "replica/valid_messages.h"
 #include "resp/reply_parser.h"
 #include "routing/legacy_failures.h"
-#include "state/kept_wishes.h"
+#include "state/stored_interests.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -35,13 +35,13 @@ uint64_t TimeMs(const DotClock& clock, uint64_t now_ms) {
 
 void Node::OnSecond(uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  shared_.stripes().history().ForgetOld(now_ms - shared_.patience().MoreMs(now_ms));
+  shared_.stripes().history().ForgetOld(now_ms - shared_.timeout_extension().MoreMs(now_ms));
   far_counts_.OnSecond(turn);
   gossiper_.OnSecond(turn);
   members_.OnSecond(turn);
   remover_.OnSecond(turn);
   roster_changes_.OnSecond(turn);
-  announcer_.Tell(turn.out);  // wishes that have run out
+  announcer_.Tell(turn.out);  // interests that have run out
   SettleHandovers(turn);
 }
 
@@ -153,17 +153,18 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
   turn.out->answers.push_back({link, 0, published});
 }
 
-Submitted Node::SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms) {
+Submitted Node::SubmitCompound(CompoundRequest request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   const DatabaseMap& databases = turn.topology().databases();
-  for (GroupRequest::Command& command : request.commands) command.db = databases.Stored(command.db);
-  for (GroupRequest::Watch& watch : request.watches) {
+  for (CompoundRequest::Command& command : request.commands)
+    command.db = databases.Stored(command.db);
+  for (CompoundRequest::Watch& watch : request.watches) {
     watch.db = databases.Stored(watch.db);
     // After a swap the client has seen nothing of the key that has this name.
     if (watch.seen_in.value_or(watch.db) != watch.db) watch.state = {{}, 0, watch.state.existed};
   }
-  return Settled(coordinator_.SubmitGroup(request, turn), reply, turn);
+  return Settled(coordinator_.SubmitCompound(request, turn), reply, turn);
 }
 
 bool Node::MayJoinSegment(const Request& request, uint64_t now_ms) {
@@ -448,7 +449,7 @@ void Node::OnHandover(Outbox::Handover handover, uint64_t now_ms) {
 
 void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
   shared_.cluster().OnLinkUp(peer, loop_, now_ms);
-  shared_.steps().WantToHear(peer);
+  shared_.generations().WantToHear(peer);
   const Turn turn = TurnAt(now_ms);
   shared_.primaries().ForLoop(loop_, [](Stripe&, Primary& primary) { primary.OnLinkUp(); });
   members_.OnLinkUp(peer, turn);
@@ -462,7 +463,7 @@ void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
 void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   shared_.cluster().OnLinkDown(peer, loop_);
   shared_.changes().OnLinkDown(peer, loop_);
-  shared_.steps().Forget(peer);
+  shared_.generations().Forget(peer);
   held_leases_.OnLinkDown(peer);
   const Turn turn = TurnAt(now_ms);
   router_.OnLinkDown(peer, turn);

@@ -62,7 +62,7 @@ class Node {
   void LookAhead(std::span<const Message> messages);
 
   // Several commands as one.
-  Submitted SubmitGroup(GroupRequest request, std::string* reply, uint64_t now_ms);
+  Submitted SubmitCompound(CompoundRequest request, std::string* reply, uint64_t now_ms);
   // Whether the command may run in a group with `is_segment`, with the same result as by itself.
   bool MayJoinSegment(const Request& request, uint64_t now_ms);
   // A number that no request of this loop has or will have.
@@ -171,7 +171,7 @@ class Node {
   const uint32_t loop_;
   Outbox outbox_;
 
-  // The parts of this loop, layer by layer; node_wiring.cc says what each is handed.
+  // The components of this loop, layer by layer; node_wiring.cc says what each is handed.
   LoopView view_;
   JobIds ids_;
   Waits waits_;

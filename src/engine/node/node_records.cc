@@ -173,7 +173,7 @@ void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Tur
     // What shows is the same here and at the writer.
     CachedRecord* entry = held->entries().front();
     if (shows)
-      shared_.lease_keeper().JoinStepAfterWrite(*entry, *vnode, *turn.view, from, *standing);
+      shared_.lease_keeper().ValidateAfterWrite(*entry, *vnode, *turn.view, from, *standing);
   }
   // At once, while the ack waits for the disk.
   if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});

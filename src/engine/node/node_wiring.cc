@@ -1,7 +1,7 @@
-// What each part of a loop is handed: parts of Shared, and those of the same loop that come before
-// it.
+// The dependencies of each component of a loop: members of Shared, and earlier components of the
+// same loop.
 #include "node/node.h"
-#include "state/kept_wishes.h"
+#include "state/stored_interests.h"
 
 namespace kindred {
 
@@ -15,24 +15,24 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       timings_(shared.settings(),
                [this](Peer peer, const Turn& turn) { members_.SendHeartbeat(peer, turn); }),
       held_leases_({shared.settings(), shared.store(), shared.clock(), shared.disk(),
-                    shared.steps(), shared.leases()}),
+                    shared.generations(), shared.leases()}),
       step_joiner_({shared.settings(), shared.stripes(), shared.primaries(), shared.clock(),
-                    shared.changes(), shared.steps()}),
+                    shared.changes(), shared.generations()}),
       own_copy_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                  shared.disk(), shared.calls(), shared.events(), loader_, held_leases_,
                  step_joiner_, shared.decisions()}),
       router_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
-               shared.clock(), shared.cluster(), shared.patience(), shared.disk(),
+               shared.clock(), shared.cluster(), shared.timeout_extension(), shared.disk(),
                shared.counters(), ids_, waits_, loader_, timings_}),
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
-               shared.clock(), shared.cluster(), shared.patience(), shared.changes(),
-               shared.steps(), shared.hints(), shared.flushes(), ids_, loader_, timings_,
+               shared.clock(), shared.cluster(), shared.timeout_extension(), shared.changes(),
+               shared.generations(), shared.hints(), shared.flushes(), ids_, loader_, timings_,
                step_joiner_, own_copy_, router_, shared.calls(), waits_}),
       concluder_({shared.settings(), shared.stripes(), shared.primaries(), shared.decisions(),
                   loader_, waits_, router_, reader_}),
       keyspace_({shared.settings(), shared.store(), shared.stripes(), shared.clock(), shared.disk(),
-                 shared.patience(), shared.leases(), shared.flushes(), shared.events(), waits_,
-                 concluder_},
+                 shared.timeout_extension(), shared.leases(), shared.flushes(), shared.events(),
+                 waits_, concluder_},
                 seed),
       coordinator_({shared.settings(),
                     shared.commands(),
@@ -42,7 +42,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     shared.cluster(),
                     shared.time(),
                     shared.disk(),
-                    shared.patience(),
+                    shared.timeout_extension(),
                     shared.flushes(),
                     shared.eviction(),
                     shared.min_replicas(),
@@ -63,7 +63,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     keyspace_,
                     shared.counters()}),
       far_counts_(shared.counters()),
-      snapshot_rounds_({shared.snapshots(), shared.patience(), shared.pacer(), ids_, waits_}),
+      snapshot_rounds_(
+          {shared.snapshots(), shared.timeout_extension(), shared.pacer(), ids_, waits_}),
       snapshots_({shared.settings(), shared.clock(), shared.time(), ids_, snapshot_rounds_}),
       sweeper_({shared.settings(), shared.store(), shared.stripes(), shared.cluster(),
                 shared.disk(), shared.decisions(), shared.eviction(), shared.channels(),
@@ -73,7 +74,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       evictor_({shared.store(), shared.stripes(), shared.disk(), shared.flushes(),
                 shared.eviction(), shared.pacer(), waits_, own_copy_, router_}),
       healer_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),
-               shared.cluster(), shared.disk(), shared.patience(), shared.pacer(),
+               shared.cluster(), shared.disk(), shared.timeout_extension(), shared.pacer(),
                shared.lease_keeper(), shared.changes(), shared.flushes(), shared.counters(),
                shared.requested_repair(), shared.guard(), outbox_, waits_, reader_},
               loop),
@@ -98,7 +99,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       gossiper_({shared.stripes(), shared.cluster(), shared.disk(), shared.changes(),
                  shared.hints(), shared.floors(), shared.known_nodes()},
                 seed),
-      link_watcher_({shared.settings(), shared.cluster(), shared.patience(), timings_}),
+      link_watcher_({shared.settings(), shared.cluster(), shared.timeout_extension(), timings_}),
       remover_({shared.cluster(), shared.known_nodes(), members_}),
       broadcast_(loop),
       roster_changes_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),
@@ -107,7 +108,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                        shared.slow_scripts(), broadcast_, roster_changes_}),
       announcer_(shared.channels(), loop, shared.changes().life()),
       publisher_(shared.channels(), loop) {
-  if (loop == 0) RestoreWishes(shared.channels(), shared.cluster(), shared.store());
+  if (loop == 0) RestoreInterests(shared.channels(), shared.cluster(), shared.store());
 }
 
 Node::~Node() = default;

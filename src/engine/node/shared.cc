@@ -24,17 +24,18 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       disk_(store, settings.hedge_ms_max),
       stripes_(settings_, store, identity),
       time_(settings_, store, clock_),
-      cluster_({settings_, store, stripes_, time_, steps_, disk_, patience_}, identity),
+      cluster_({settings_, store, stripes_, time_, generations_, disk_, timeout_extension_},
+               identity),
       guard_(settings_, store, cluster_, identity),
       stored_vote_(identity.successor_vote),
-      lease_keeper_(settings_, changes_, steps_, leases_),
+      lease_keeper_(settings_, changes_, generations_, leases_),
       events_(settings_.rules, cluster_, channels_, scripts_),
       flushes_({store, stripes_, clock_, hints_, events_}, identity),
       roster_({store, clock_, cluster_, scripts_}, identity.roster),
       calls_(settings_, time_, eviction_, stripes_, clock_, flushes_),
-      primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, patience_, changes_, steps_,
-                  leases_, lease_keeper_, hints_, decisions_, calls_, scripts_, channels_,
-                  events_}) {
+      primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, timeout_extension_,
+                  changes_, generations_, leases_, lease_keeper_, hints_, decisions_, calls_,
+                  scripts_, channels_, events_}) {
   eviction_.set_active_expiry(settings.active_expiry);
   scripts_.set_commands(commands_);
   scripts_.set_libraries(identity.roster.functions());

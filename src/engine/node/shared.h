@@ -1,6 +1,6 @@
 // Owns what all loops of one process share. Made once, by the edge or the simulator, before the
-// first Node. The layers below node/ do not know it: each object there is handed the parts that it
-// uses.
+// first Node. The layers below node/ do not know it: each object there is handed the members that
+// it uses.
 //
 // Any thread. Each part has its own lock; which may be taken under which: docs/architecture.md,
 // "Threads".
@@ -24,6 +24,7 @@
 #include "script/scripts.h"
 #include "script/slow_scripts.h"
 #include "snapshot/held_snapshots.h"
+#include "state/cache_generations.h"
 #include "state/call_maker.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
@@ -40,10 +41,9 @@
 #include "state/known_nodes.h"
 #include "state/lease_keeper.h"
 #include "state/min_replicas.h"
-#include "state/patience.h"
 #include "state/requested_change.h"
-#include "state/steps.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -60,10 +60,10 @@ class Shared {
   const CommandTable& commands() const { return commands_; }
   Store& store() { return store_; }
   Changes& changes() { return changes_; }
-  Steps& steps() { return steps_; }
+  CacheGenerations& generations() { return generations_; }
   Leases& leases() { return leases_; }
   Hints& hints() { return hints_; }
-  Patience& patience() { return patience_; }
+  TimeoutExtension& timeout_extension() { return timeout_extension_; }
   Pacer& pacer() { return pacer_; }
   Eviction& eviction() { return eviction_; }
   MinReplicas& min_replicas() { return min_replicas_; }
@@ -103,10 +103,10 @@ class Shared {
   Store& store_;
   // Each is handed only some of those before it.
   Changes changes_;
-  Steps steps_;
+  CacheGenerations generations_;
   Leases leases_;
   Hints hints_;
-  Patience patience_;
+  TimeoutExtension timeout_extension_;
   Pacer pacer_;
   Eviction eviction_;
   MinReplicas min_replicas_;

@@ -58,7 +58,7 @@ void BatchRun::RunOne(Operation& operation) {
     operation.choices.seed = operation.request ^ parts_.node.clock.actor();
   NodePages pages(parts_.node.calls.pages(), turn_.topology(), turn_.now_ms, operation.choices,
                   [this](const std::string& record_key, uint32_t) { return FindPage(record_key); });
-  pages.set_steps_max(parts_.node.settings.loop_steps_max);
+  pages.set_fuel_max(parts_.node.settings.loop_fuel_max);
   const bool counts = parts_.replier.Prepare(operation, drafts_, how, turn_, guess, &pages);
   if (pages.is_long()) return OnLong(operation);
   if (pages.missed() > 0 && parts_.node.settings.rules.void_missed_pages) {

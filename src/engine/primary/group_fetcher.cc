@@ -48,7 +48,7 @@ UndecidedGroup GroupFetcher::OnTell(GroupTell&& tell, const Turn& turn) {
 
 void GroupFetcher::OnTick(const Turn& turn) {
   std::erase_if(fetches_, [&](const Fetch& each) {
-    return each.until_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms ||
+    return each.until_ms + parts_.timeout_extension.MoreMs(turn.now_ms) <= turn.now_ms ||
            (each.group == nullptr && !turn.view->link_up(each.asked));
   });
 }

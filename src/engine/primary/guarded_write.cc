@@ -41,9 +41,10 @@ void GuardedWrite::Send(std::vector<Change> patches, const Turn& turn) {
   write.lane = parts_.stripes.LaneOfVnode(vnode_);
   for (size_t i = 0; i < entries_.size(); ++i) {
     const Guarded::Item& item = message_->items[i];
-    steps_.push_back(std::exchange(entries_[i]->in_step, 0));
+    generations_.push_back(std::exchange(entries_[i]->generation, 0));
     // If it was in step it will be when it is decided, and need not be looked up with each ack.
-    const bool stays = steps_.back() != 0 && steps_.back() == parts_.steps.Of(vnode_);
+    const bool stays =
+        generations_.back() != 0 && generations_.back() == parts_.generations.Of(vnode_);
     const bool is_wanted = !stays || targets.size() < replicas_.size();
     write.keys.push_back({KeyNumber(item.key), is_wanted ? item.key : std::string(), item.dot});
   }
@@ -88,7 +89,7 @@ void GuardedWrite::LogOwn(const Turn& turn) {
   } else if (!last) {
     stripe_.ShowGroup(entries_, *message_);
   } else if (replicas_.size() > 1) {
-    sequence_ = stripe_.LogGroup(entries_, message_, patches_);
+    sequence_ = stripe_.LogEntry(entries_, message_, patches_);
     turn.out->syncs.push_back({message_->id, sequence_});
   }
 }
@@ -173,7 +174,7 @@ bool GuardedWrite::IsOverByFlush(const Turn& turn) const {
 // Others may have more of its keys than this node shows.
 void GuardedWrite::Doubt() {
   grants_.Doubt(vnode_);
-  if (parts_.settings.rules.doubt_ends_step) parts_.steps.Leave(vnode_);
+  if (parts_.settings.rules.doubt_invalidates) parts_.generations.Leave(vnode_);
 }
 
 void GuardedWrite::Settle(const Turn& turn) {
@@ -193,7 +194,7 @@ void GuardedWrite::Settle(const Turn& turn) {
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = own ? grants_.SinceOf(vnode_) : 0;
     entries_[i]->settled = own;
-    entries_[i]->in_step = own ? steps_[i] : 0;
+    entries_[i]->generation = own ? generations_[i] : 0;
     parts_.clock.Settle(message_->items[i].dot.time, true, own ? sequence_ : 0);
   }
   if (!message_->IsKeptAside()) return;

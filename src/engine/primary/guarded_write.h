@@ -91,7 +91,7 @@ class GuardedWrite {
   uint64_t since_ = 0;  // of the grant under which it was sent
   // What the own records were in step with. While the write is on its way others may all have it
   // that this node has not heard of.
-  absl::InlinedVector<uint64_t, 1> steps_;
+  absl::InlinedVector<uint64_t, 1> generations_;
   uint64_t sequence_ = 0;
   bool withdrawn_ = false;
   bool kept_ = false;

@@ -51,7 +51,7 @@ class HeldGrants {
   // Something is to be written in the vnode. False: it waits, and the owner will hear of it.
   bool Want(uint32_t vnode, uint64_t work, const Turn& turn);
   // Somebody reads a vnode that not all replicas have granted to this node, its primary: then no
-  // lease covers it (state/steps.h).
+  // lease covers it (state/cache_generations.h).
   void WantForReads(uint32_t vnode, const Turn& turn);
   // Another has the vnode, or asks for it.
   void GiveUp(uint32_t vnode, const Turn& turn);

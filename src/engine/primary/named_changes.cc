@@ -52,7 +52,7 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
   auto& [message, entries, patches, history] = *named;
   // Who lacks something is sent the whole.
   const auto travels_in_part = [&](size_t i) {
-    return changes[i].what == Change::What::kPart && !base.Differs(i);
+    return changes[i].what == Change::What::kDelta && !base.Differs(i);
   };
   bool in_parts = false;
   for (size_t i = 0; i < changes.size(); ++i) in_parts = in_parts || travels_in_part(i);

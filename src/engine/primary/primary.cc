@@ -249,7 +249,7 @@ void Primary::OnTick(const Turn& turn) {
     each = works_.upper_bound(number);
   }
   if (parts_.cluster.is_replaced()) PassOnWaiting(turn);
-  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
     replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
   }
@@ -285,7 +285,7 @@ void Primary::Tick(Work& work, const Turn& turn) {
   if (holds_up) LookAt(turn.now_ms);
   const bool gives_up = holds_up && !work.replicas.IsMajority(turn.view->AliveOf(work.replicas));
   const uint64_t over_ms =
-      gives_up ? UINT64_MAX : turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+      gives_up ? UINT64_MAX : turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   const bool is_kept = work.state == State::kWrite && work.write->kept();
   for (const OperationPtr& operation : work.batch) {
     if (operation->answered) continue;

@@ -102,7 +102,7 @@ void Primary::Compute(Work& work, bool validated, const Turn& turn) {
 
   // `expired` is told even if the write's outcome stays unknown. So a majority has to confirm
   // that no other primary has given the key more time.
-  const bool is_heard = (parts_.channels.wished() & EventBit('x')) != 0;
+  const bool is_heard = (parts_.channels.wanted_events() & EventBit('x')) != 0;
   if (is_heard && TellsExpiry(work.batch)) {
     if (MayHaveRival(work, turn)) return RewriteFirst(work, turn);
     if (!work.has_asked) return AskOthers(work, State::kCheck, turn);

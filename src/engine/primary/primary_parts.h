@@ -8,6 +8,7 @@
 #include "replica/leases.h"
 #include "request/settings.h"
 #include "script/scripts.h"
+#include "state/cache_generations.h"
 #include "state/call_maker.h"
 #include "state/cluster_state.h"
 #include "state/decisions.h"
@@ -15,9 +16,8 @@
 #include "state/dot_clock.h"
 #include "state/event_feed.h"
 #include "state/lease_keeper.h"
-#include "state/patience.h"
-#include "state/steps.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -29,9 +29,9 @@ struct PrimaryParts {
   DotClock& clock;
   ClusterState& cluster;
   const DiskHealth& disk;
-  const Patience& patience;
+  const TimeoutExtension& timeout_extension;
   Changes& changes;
-  Steps& steps;
+  CacheGenerations& generations;
   Leases& leases;
   LeaseKeeper& lease_keeper;
   Hints& hints;

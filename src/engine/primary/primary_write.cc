@@ -203,7 +203,7 @@ void Primary::JoinStep(const Changes::Write::Key& written, Peer from, const Stan
   const Version* newest = Newest(entry->record);
   const auto parts = SplitRecordKey(written.key);
   if (newest == nullptr || newest->dot != written.dot || !parts.has_value()) return;
-  parts_.lease_keeper.JoinStepAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot),
+  parts_.lease_keeper.ValidateAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot),
                                          *turn.view, from, standing);
 }
 

@@ -35,7 +35,7 @@ bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
 }  // namespace
 
 bool Replier::IsLate(const Operation& operation, const Turn& turn) const {
-  return operation.deadline_ms + parts_.patience.MoreMs(turn.now_ms) <= turn.now_ms;
+  return operation.deadline_ms + parts_.timeout_extension.MoreMs(turn.now_ms) <= turn.now_ms;
 }
 
 bool Replier::WouldStart(const Operation& operation, const Turn& turn) const {

@@ -49,12 +49,12 @@ Record LoadPage(Stripe& stripe, const std::string& record_key) {
   return DecodeStoredRecord(bytes).value_or(Record());
 }
 
-void RunOnWorker(const NodePages::Parts& parts, Stripe& stripe, LongRun* run) {
+void RunOnWorker(const NodePages::Deps& parts, Stripe& stripe, LongRun* run) {
   SharedDrafts drafts(parts.settings.rules, run->call.now_ms);
   for (const LongRun::Input& input : run->inputs) drafts.Add(input.record_key, input.record);
   Record page;
   const auto find = [&](const std::string& record_key, uint32_t) -> NodePages::Lookup {
-    const RecordKeyParts key = *SplitRecordKey(record_key);
+    const RecordKeyFields key = *SplitRecordKey(record_key);
     if (const auto place = drafts.Find(key.key, key.db)) return {&drafts[*place].record(), true};
     page = LoadPage(stripe, record_key);
     return {&page};

@@ -165,7 +165,7 @@ Peer ClusterView::FindPrimary(uint32_t number, const ReplicaSet& replicas) const
     const bool has_to_write = passes_over || !replicas.Has(peer);
     return alive(peer) && !IsFilling(peer) && (!has_to_write || !refuses_writes(peer));
   };
-  // Most often it is a replica, and who comes behind them takes long to find.
+  // Most often it is a replica, and the rest of the preference list takes long to find.
   const auto holders = topology_->ReplicasOf(number);
   const auto holder = std::ranges::find_if(holders, leads);
   if (holder != holders.end()) return members_[*holder];
@@ -182,7 +182,7 @@ PeerList ClusterView::OrderToAsk(uint32_t vnode) const {
   absl::InlinedVector<uint16_t, 8> order(now.begin(), now.end());
   std::ranges::copy_if(next, std::back_inserter(order),
                        [&](uint16_t node) { return std::ranges::count(now, node) == 0; });
-  // While data moves those come first who count twice, and last those who have little yet.
+  // While data moves, nodes in both replica sets come first, and those with little data yet last.
   const auto rank = [&](uint16_t node) {
     const bool holds = std::ranges::count(now, node) > 0,
                stays = std::ranges::count(next, node) > 0;
@@ -218,16 +218,16 @@ PeerList ClusterView::FindVouchers(const Vnode& vnode) const {
 }
 
 uint32_t ClusterView::VnodeOfRecordKey(std::string_view record_key) const {
-  const auto parts = SplitRecordKey(record_key);
-  CHECK(parts.has_value());
-  return topology_->VnodeOf(parts->slot & (kSlots - 1));
+  const auto fields = SplitRecordKey(record_key);
+  CHECK(fields.has_value());
+  return topology_->VnodeOf(fields->slot & (kSlots - 1));
 }
 
 std::optional<uint32_t> ClusterView::CommonVnode(std::span<const std::string> record_keys) const {
   std::optional<uint32_t> common;
   for (const std::string& key : record_keys) {
-    const auto parts = SplitRecordKey(key);
-    if (!parts.has_value() || !IsFlaggedDb(parts->db)) return {};
+    const auto fields = SplitRecordKey(key);
+    if (!fields.has_value() || !IsFlaggedDb(fields->db)) return {};
     const uint32_t vnode = VnodeOfRecordKey(key);
     if (common.value_or(vnode) != vnode) return {};
     common = vnode;

@@ -1,5 +1,5 @@
-// Who is a member and who is alive, as this process sees it: an immutable snapshot of the topology
-// and of liveness, replaced as a whole when either changes. Loops look at one snapshot a turn.
+// This process's view of the cluster: an immutable snapshot of the topology and of the members'
+// liveness, replaced as a whole when either changes. A loop uses one snapshot for a whole turn.
 #ifndef KINDRED_REQUEST_CLUSTER_VIEW_H_
 #define KINDRED_REQUEST_CLUSTER_VIEW_H_
 
@@ -33,7 +33,7 @@ class ClusterView {
   struct Cut {
     Peer from = kSelf;
     Peer to = kSelf;
-    Peer relay = kSelf;         // of a link of this node: who passes commands on; kSelf: nobody
+    Peer relay = kSelf;  // of a link of this node: the node that relays commands; kSelf: none
     bool takes_copies = false;  // of such a link: it is slow, but quick enough for a repair
 
     bool operator==(const Cut&) const = default;
@@ -79,7 +79,8 @@ class ClusterView {
   bool are_all_alive() const { return are_all_alive_; }  // of the members
   // There is no other member.
   bool is_alone() const { return members_.size() == 1; }
-  // Then news of a write goes only to whom it concerns, or writes would cost more with every node.
+  // Then news of a write goes only to the nodes that it concerns, or writes would cost more with
+  // every node.
   bool is_large() const { return members_.size() >= 10; }
   std::span<const Peer> members() const { return members_; }  // in the order of topology().nodes()
   Peer PeerOfNode(size_t node_index) const { return members_[node_index]; }
@@ -113,14 +114,14 @@ class ClusterView {
   PeerList ReachableOf(const ReplicaSet& replicas) const;
   std::optional<Peer> FirstAliveOf(uint32_t vnode) const;  // of its replicas
 
-  // The replicas but for this node, in the order in which it asks them for a record: whoever comes
-  // next after it among the members first. So a node asks few others, its questions and their
+  // The replicas but for this node, in the order in which it asks them for a record: the one that
+  // comes next after it among the members first. So a node asks few others, its questions and their
   // answers travel together, and where clients are spread no node is asked much more than another.
   // Nearer sites come before farther ones.
   const PeerList& AskedFor(uint32_t vnode) const { return vnodes_[vnode].asked; }
-  // Who vouches for this node's records of the vnode: with this node a majority of its replicas,
-  // the primary first unless that is this node. Empty: not all that it takes are alive, or this
-  // node holds none.
+  // The peers that vouch for this node's records of the vnode: with this node a majority of its
+  // replicas, the primary first unless that is this node. Empty: not all that it takes are alive,
+  // or this node holds none.
   const PeerList& VouchersOf(uint32_t vnode) const { return vnodes_[vnode].vouchers; }
   // The first live node of the preference list; whose disk refuses writes is passed over, as long
   // as a majority of the replicas can take them. While links are broken it is the replica with the
@@ -147,7 +148,7 @@ class ClusterView {
   static constexpr uint64_t kRoundTripsOfRequest = 8;
   uint64_t extra_timeout_ms() const { return kRoundTripsOfRequest * longest_round_trip_ms_; }
 
-  // Where all that is said of a vnode lies, for who wants to have it at hand.
+  // The memory of a vnode's entry, for prefetching.
   std::span<const std::byte> MemoryOf(uint32_t vnode) const {
     return std::as_bytes(std::span(&vnodes_[vnode], 1));
   }

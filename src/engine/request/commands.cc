@@ -63,9 +63,10 @@ bool Commands::Queues() const { return HoldsKeys() && list.front().row == &Queue
 
 bool Commands::IsLocatedBy(const Topology& topology) const {
   const auto is_there = [&](std::string_view key) {
-    const auto parts = SplitRecordKey(key);
-    return parts.has_value() && (parts->db == kOwnDatabase ||
-                                 parts->slot == topology.SlotOf(OwnerOf(parts->key, parts->db)));
+    const auto fields = SplitRecordKey(key);
+    return fields.has_value() &&
+           (fields->db == kOwnDatabase ||
+            fields->slot == topology.SlotOf(OwnerOf(fields->key, fields->db)));
   };
   return located_by == 0 || located_by == topology.colocation().digest() ||
          std::ranges::all_of(keys, is_there);

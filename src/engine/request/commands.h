@@ -1,8 +1,7 @@
-// Commands on keys of one slot that run as one: all of them see the keys as they are at one moment,
-// and what they change changes at that moment, or not at all. Most often it is one command on one
-// key; a command on several keys is one as well, and MULTI ... EXEC is many.
+// Commands on keys of one slot that run atomically and in isolation. Usually that is one command on
+// one key. It can also be a multi-key command, or the commands of MULTI ... EXEC.
 //
-// Immutable once it is made; whoever is on the way of a request shares it.
+// Immutable after construction, and shared along the request's path.
 #ifndef KINDRED_REQUEST_COMMANDS_H_
 #define KINDRED_REQUEST_COMMANDS_H_
 

@@ -30,9 +30,9 @@ void TellRecord(const Record& record, Args, const Call&, ReplyWriter& reply) {
   reply.Bulk(bytes);
 }
 
-// Whether a change of a part was made for a value like this one.
+// Whether a delta was made for a value like this one.
 bool FitsValue(Change change, const ValueView* value) {
-  if (change.what != Change::What::kPart) return true;
+  if (change.what != Change::What::kDelta) return true;
   if (value == nullptr) return false;
   Version version;
   version.kind = value->kind;

@@ -1,4 +1,4 @@
-// Where a topology has keys, and those of commands. Pure functions.
+// Maps keys and commands to their slots and vnodes in a topology. Pure functions.
 #ifndef KINDRED_REQUEST_LOCATE_H_
 #define KINDRED_REQUEST_LOCATE_H_
 
@@ -19,12 +19,12 @@ uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
                    std::string* record_key);
 
 std::shared_ptr<Commands> LocateCommands(const Topology& topology,
-                                         std::span<const GroupRequest::Command> commands,
-                                         std::span<const GroupRequest::Watch> watches, bool multi,
-                                         int protocol, std::string decision = {});
+                                         std::span<const CompoundRequest::Command> commands,
+                                         std::span<const CompoundRequest::Watch> watches,
+                                         bool multi, int protocol, std::string decision = {});
 // One that comes by itself.
 std::shared_ptr<const Commands> LocateCommand(const Topology& topology,
-                                              const GroupRequest::Command& command,
+                                              const CompoundRequest::Command& command,
                                               int protocol = 2);
 // The same on the key of a record, with one more argument unless that is empty.
 std::shared_ptr<const Commands> CommandOnRecord(const Topology& topology, const CommandRow& row,

@@ -1,5 +1,5 @@
 // Commands on collections that take longer than an event loop may be held up. Their first run is
-// stopped after Settings::loop_steps_max. A worker then runs them on copies of their records, with
+// stopped after Settings::loop_fuel_max. A worker then runs them on copies of their records, with
 // this node's pages (primary/worker_run.h). The records name each page by its hash, so the result
 // is right wherever the keys still have those records.
 //

@@ -26,7 +26,7 @@
 namespace kindred {
 
 struct Operation {
-  // Who asked: a request of a loop.
+  // Its origin: a request of a loop.
   uint32_t loop = 0;
   uint64_t request = 0;
   Peer sender = kSelf;  // the node that has forwarded it

@@ -40,12 +40,12 @@ struct Request {
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
-  uint64_t connection = 0;                          // the client's id; 0: the node's own work
+  uint64_t connection = 0;                          // the client's id; 0: the node's own request
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
 };
 
 // Commands of a client that are to run as one (coordinator/group_run.h).
-struct GroupRequest {
+struct CompoundRequest {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
     Args args;                        // whose number fits the row; views, as those of a Request
@@ -77,9 +77,9 @@ struct GroupRequest {
 
 // A change of the users or of the functions (cluster/roster_changes.h).
 struct RosterChange {
-  // Edits the parts and writes the reply. False: the reply is an error, and the parts are as they
-  // were. It runs again if others have changed the roster meanwhile, so it owns what it needs.
-  std::function<bool(RosterParts* parts, ReplyWriter& reply)> edit;
+  // Edits the sections and writes the reply. False: the reply is an error, and the sections are as
+  // they were. It runs again if others have changed the roster meanwhile, so it owns what it needs.
+  std::function<bool(RosterSections* sections, ReplyWriter& reply)> edit;
   // The change has taken effect. It may replace the reply, and may be null.
   std::function<void(std::string* reply)> on_done;
   int protocol = 2;

@@ -20,7 +20,7 @@ struct Rules {
   Rule new_actor_after_crash = true;
   Rule grants = true;               // 1: guarded dots only below a granted time
   Rule quorum_base = true;          // 2: the first touch of a key reads a quorum
-  Rule granters_base = true;        // 2: only those count that have granted to who reads
+  Rule granters_base = true;        // 2: only replicas that have granted to the reader count
   Rule equal_roots = true;          // 2: a vnode is fresh only where they hold the same of it
   Rule notice_broken_grant = true;  // 2: a grant that was broken makes keys stale
   Rule guard = true;                // 3: replicas refuse what was computed from less than they know
@@ -32,11 +32,11 @@ struct Rules {
   Rule conclude_groups = true;      // a group of unknown outcome is concluded as a whole
   Rule outline_groups = true;       // a large one is fetched once, not sent for each of its keys
   // Transactions on keys of several vnodes (state/decisions.h).
-  Rule keep_unchanged = true;        // a part is kept only if its keys are as they were read
+  Rule keep_unchanged = true;        // a part is prepared only if its keys are unchanged
   Rule heed_decision = true;         // what its coordinator has asked for counts only if it stands
-  Rule drop_before_asked = true;     // he says "dropped" only if he has not asked for "done"
-  Rule ask_decisions = true;         // who doubts writes "dropped", and heeds what stands;
-  Rule ask_decided = true;           // then he asks a majority again
+  Rule drop_before_asked = true;     // it says "dropped" only if it has not asked for "done"
+  Rule ask_decisions = true;         // a node in doubt writes "dropped", and heeds what stands;
+  Rule ask_decided = true;           // then it asks a majority again
   Rule keep_decisions = true;        // "done" stays until nobody keeps a part
   Rule look_twice = true;            // what is only read is read again, until nothing has changed
   Rule run_once = true;              // of two nodes that were sent a command one runs it
@@ -66,7 +66,7 @@ struct Rules {
   Rule return_to_front = true;  // a batch that has missed records keeps its place
   Rule mark_reads = true;       // keys that were only read get a dot (primary/named_changes.h)
   Rule mark_known_only = true;  // it is no marker if it would cover a write of unknown outcome
-  Rule restore_parts = true;    // a group that was logged as its changes is whole after a start
+  Rule restore_deltas = true;   // a group that was logged as its changes is whole after a start
   // Collections (value/pages.h, merging/merge_siblings.h).
   Rule check_pages = true;        // a page counts only with the hash that its parent has
   Rule void_missed_pages = true;  // a run that has missed a page is repeated with it
@@ -77,7 +77,7 @@ struct Rules {
   Rule heed_anchors = true;       // a staged tree is reaped only when its anchor is gone
   Rule watch_sources = true;      // it is committed only if what it was made from is unchanged
   Rule prune_sources = true;      // its source has no detached pages, which it would count
-  Rule decide_pops = true;        // a blocking pop is decided at its client's node
+  Rule decide_pops = true;        // a blocking pop commits at its client's node
   // Snapshots (snapshot/cluster_snapshot.h).
   Rule freeze_stores = true;       // nothing becomes durable until all nodes have taken theirs
   Rule snapshot_majority = true;   // each vnode is read from a majority
@@ -90,25 +90,25 @@ struct Rules {
   Rule stream_shown = true;      // without a primary's own copy that it may take back
   Rule stream_fences = true;     // a frame that was read before the fence is refused
   Rule stream_merges = true;     // with the records that are only on the disk, too
-  // Leases (state/steps.h, replica/leases.h).
-  Rule step_under_grant = true;    // records join a step only where all have granted to the primary
-  Rule step_by_roots = true;       // a whole vnode joins only where the roots are equal,
-  Rule doubt_ends_step = true;     // and leaves when others may have more of it than its primary
-  Rule heed_changes = true;        // a change at who has given the lease ends the step
+  // Leases (state/cache_generations.h, replica/leases.h).
+  Rule validate_granted = true;    // validation needs the grants of all to the primary
+  Rule validate_by_roots = true;   // a whole vnode joins only where the roots are equal,
+  Rule doubt_invalidates = true;   // and leaves when others may have more of it than its primary
+  Rule heed_changes = true;        // a change at the lease's grantor ends the generation
   Rule heed_closed = true;         // a lease leaves vnodes out of which the reader lacks a write
   Rule tell_leased = true;         // one replica's word does for a read only if a lease covers it
   Rule leases_end = true;          // a reader uses a lease only as long as it lasts,
   Rule lease_from_asking = true;   // counted from when it was asked for
-  Rule leases_hold_writes = true;  // a write waits for who may read what was before it
+  Rule leases_hold_writes = true;  // a write waits for the lease holders
   Rule leases_hold_grants = true;  // a vnode is granted to another only when nobody counts on it
-  Rule leases_hold_starts = true;  // who starts anew may have given some that it has forgotten
+  Rule leases_hold_starts = true;  // a restarted node may have given some and forgotten them
   Rule mend_differences = true;    // what anti-entropy finds is mended
   Rule settle_with_all = true;  // only of what all replicas hold is let go (maintenance/settler.h)
   Rule widen_scripts = true;    // a run of a script that lacked a key counts for nothing
-  Rule fill_first = true;  // who has lost its disk counts when it is filled (maintenance/filler.h)
+  Rule fill_first = true;  // a replacement counts only when it is filled (maintenance/filler.h)
   // Moving data (cluster/members_change.cc).
   Rule fill_moved = true;          // the old replicas go when the new ones are filled
-  Rule clean_first = true;         // nobody gets a vnode back as long as he has something of it
+  Rule clean_first = true;         // a node gets a vnode back only after its cleanup
   Rule hold_displaced = true;      // nobody writes a key while it may get another slot
   Rule hints_until_ack = true;     // a hint is kept until its replica has it durably
   Rule hints_hold_floors = true;   // nothing is let go of of which somebody keeps a hint
@@ -175,7 +175,7 @@ struct Settings {
   uint64_t suspect_after_ms = 600;  // without a word on a link
   uint64_t grant_ms = 2000;         // how far ahead guarded times are asked for, at most,
   uint64_t grant_first_ms = 100;    // and after a take-over
-  uint64_t grant_tenure_ms = 100;   // so long a vnode is left to who has taken it from us
+  uint64_t grant_tenure_ms = 100;   // so long a vnode is left to a node that took it from us
   uint64_t lease_ms = 0;            // that readers' leases last; 0: there are none
   uint64_t anti_entropy_ms = 0;     // how often replicas are compared; 0: never
   // So long a record has been dead before it goes; 0: it stays. Longer than any request takes.
@@ -195,7 +195,7 @@ struct Settings {
   uint64_t mark_ms = 0;   // how often the disk is marked (rollback/rollback_guard.h); 0: never
   uint64_t max_clock_drift_ms = 60000;
   size_t page_bytes = 2048;                   // of collections (tree/tree.h)
-  uint64_t loop_steps_max = 65'536;           // of a command on collections (request/long_run.h)
+  uint64_t loop_fuel_max = 65'536;            // of a command on collections (request/long_run.h)
   size_t unstaged_pages_max = 4096;           // of a copy (coordinator/staged_run.h)
   size_t pruned_pages_max = kPrunedPagesMax;  // by one write (tree/detached.h)
   uint64_t reap_every_ms = 3'600'000;         // how often the reaper looks at all slots

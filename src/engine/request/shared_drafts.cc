@@ -141,11 +141,11 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& rep
     call.db = command.db;
     keys.clear();
     for (size_t key : command.keys) keys.push_back(&At(touched_[key]).draft);
-    // Of a command that was split this is a part, and the whole has been looked at.
-    const bool is_part = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
-    if (is_part && &row == &ExpireRow()) {
+    // Of a command that was split this is one key, and the whole has been looked at.
+    const bool is_on_one_key = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
+    if (is_on_one_key && &row == &ExpireRow()) {
       RunExpire(command.args.args(), *keys.front(), call, reply);
-    } else if (is_part) {
+    } else if (is_on_one_key) {
       RunOnKey(row, command.args.args(), *keys.front(), call, how_.buries, reply);
     } else {
       const bool has_wanted = call.script != nullptr && !call.script->wants.empty();

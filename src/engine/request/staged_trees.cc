@@ -10,9 +10,9 @@ namespace kindred {
 namespace {
 
 // A peer may send anything.
-bool IsOnPages(Args args, size_t step, const Call& call) {
+bool IsOnPages(Args args, size_t stride, const Call& call) {
   bool are_pages = IsPageDb(call.db);
-  for (size_t i = 1; i < args.size(); i += step)
+  for (size_t i = 1; i < args.size(); i += stride)
     are_pages = are_pages && PageName::Decode(args[i]).has_value();
   return are_pages;
 }

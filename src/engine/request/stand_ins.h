@@ -1,9 +1,10 @@
-// Who takes part in a request on a key of whose replicas no majority can be reached: the replicas
-// that can, and in the place of the others the next nodes of the preference list, as *stand-ins*.
-// They keep hints (replica/hints.h), and count for plain writes, and for reads.
+// The nodes of a sloppy quorum, for a key without a reachable majority: its reachable replicas, and
+// for each other one the next node of the preference list, as a *stand-in*. Stand-ins store hints
+// (replica/hints.h), and count for plain writes and for reads.
 //
-// As long as a majority can be reached nobody stands in, or the key would not be in one piece any
-// more. So who is away has to be so for a while: a link that breaks is most often back at once.
+// While a majority is reachable there are no stand-ins, since quorums would no longer intersect. A
+// replica must also have been unreachable for a while, because a broken link usually reconnects at
+// once.
 //
 // A plain value.
 #ifndef KINDRED_REQUEST_STAND_INS_H_
@@ -19,7 +20,7 @@ struct StandIns {
   PeerList replicas;        // that can be reached, and count
   PeerList away;            // that cannot
   PeerList others;          // the stand-ins; this node first, if it is one
-  bool is_lasting = false;  // whoever is away has been so for a while
+  bool is_lasting = false;  // the absent replicas have been so for a while
 
   // For a write these are as many as are away at most, and whose disk takes it; for a read all that
   // may keep something.

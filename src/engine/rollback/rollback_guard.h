@@ -1,20 +1,20 @@
-// Keeps a node out whose disk has gone back in time, as after a restored snapshot or on a copy of a
-// directory. It has forgotten acks and grants, and holds keys whose tombstones are gone.
-// tests/models/disasters.py has the rules as a model that runs:
+// Rollback detection: fences off a node whose disk has gone back in time, such as a restored
+// snapshot or a copied directory. That node has forgotten acks and grants, and holds keys whose
+// tombstones have been collected. tests/models/disasters.py checks the rules:
 //
-//   1. A node tells its members a *mark* of its history (timelines/timelines.h), when that mark
-//      and all before it are synced. They store it.
+//   1. A node sends the members a *mark* of its history (timelines/timelines.h), once everything up
+//      to the mark is synced. They store it.
 //   2. Each start continues the history on a new timeline.
-//   3. A replica stores the marks of all who have agreed to it before it collects a tombstone
-//      (maintenance/settler.h). A node that is filled takes over the marks of its sources.
-//   4. A link opens only if the history of each end contains the mark that the other end has of it.
-//      A node that one member refuses takes no link at all. But the word of a member that this node
-//      refuses itself ends only their own link, so a stray copy cannot stop a cluster.
+//   3. Before a replica collects a tombstone, it stores the marks of all nodes that agreed
+//      (maintenance/settler.h). A node that is filled inherits the marks of its sources.
+//   4. A link opens only if each end's history contains the mark that the other end has of it. A
+//      node that one member refuses accepts no link at all. But if the refusal is mutual, only that
+//      link is closed, so a stray copy cannot stop a cluster.
 //
 // An operator can declare an *amnesty*, which voids all marks, and spreads with links and marks.
 // Nodes that a forced recovery has given up are refused in the same place, for ever.
 //
-// What this node was told of itself is not stored: after a restart it is told again.
+// A node does not store that it was refused: after a restart it is refused again.
 //
 // Any thread; one lock, which is taken under none of the others.
 #ifndef KINDRED_ROLLBACK_ROLLBACK_GUARD_H_

@@ -19,7 +19,7 @@ namespace {
 // WatchedState::written travels in the context, under an actor that no node has.
 constexpr uint64_t kWrittenActor = 0;
 
-bool MayBeForwarded(const GroupRequest::Command& command) {
+bool MayBeForwarded(const CompoundRequest::Command& command) {
   const CommandRow* row = command.row;
   if (row == nullptr || !row->ArityFits(command.args.size()) || !IsFlaggedDb(command.db)) {
     return false;
@@ -30,7 +30,7 @@ bool MayBeForwarded(const GroupRequest::Command& command) {
 }
 
 // The handler of a command that comes by itself relies on the check of its row (SharedDrafts).
-bool PassesCheck(const GroupRequest::Command& command) {
+bool PassesCheck(const CompoundRequest::Command& command) {
   if (command.row->check == nullptr || command.row->kind >= RowKind::kManyKeys) return true;
   std::string unused;
   ReplyWriter writer(&unused, 2);
@@ -112,14 +112,14 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   const bool is_empty = forward.commands.empty() && forward.watches.empty();
   if (!level.has_value() || is_empty || forward.protocol < 2 || forward.protocol > 3) return {};
   absl::InlinedVector<absl::InlinedVector<std::string_view, 6>, 1> words(forward.commands.size());
-  absl::InlinedVector<GroupRequest::Command, 1> list;
+  absl::InlinedVector<CompoundRequest::Command, 1> list;
   for (const Forward::Command& command : forward.commands) {
     auto& args = words[list.size()];
     args.assign(command.args.begin(), command.args.end());
     list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
     if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
   }
-  std::vector<GroupRequest::Watch> watches;
+  std::vector<CompoundRequest::Watch> watches;
   for (const Forward::Watch& watch : forward.watches) {
     const auto parts = SplitRecordKey(watch.key);
     if (!parts.has_value() || WithoutPageFlag(parts->db) >= Stripe::kDatabases) return {};

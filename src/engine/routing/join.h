@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "command/parts.h"
+#include "command/per_key.h"
 #include "message/forward_messages.h"
 
 namespace kindred {

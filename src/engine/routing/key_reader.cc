@@ -257,10 +257,10 @@ void KeyReader::Answer(Reading& reading, const Record& record, uint64_t after, c
                        bool has_waited) {
   std::vector<std::string> missed, missed_before;
   while (true) {
-    const uint64_t steps_max = reading.stays_on_loop ? UINT64_MAX : parts_.settings.loop_steps_max;
+    const uint64_t fuel_max = reading.stays_on_loop ? UINT64_MAX : parts_.settings.loop_fuel_max;
     std::optional<JobResult> result =
         parts_.own_copy.AnswerWith(*reading.job.commands, record, after,
-                                   reading.id ^ parts_.clock.actor(), steps_max, &missed, turn);
+                                   reading.id ^ parts_.clock.actor(), fuel_max, &missed, turn);
     if (!result.has_value()) return AnswerOnWorker(reading, record, after, turn);
     if (missed.empty()) return End(reading, *std::move(result), turn);
     if (missed == missed_before && has_waited) return Begin(reading, turn);

@@ -124,7 +124,7 @@ bool OwnCopy::AnswerKey(const Request& request, Args args, std::string_view key,
     call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
                                 FinderIn(stripe));
     // The longer way begins again, in the same turn.
-    pages->set_steps_max(parts_.settings.loop_steps_max / 4);
+    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
   }
   if (writes) {
     KeyEvents events;
@@ -284,7 +284,7 @@ std::optional<Record> OwnCopy::WithDoneParts(const Stripe& stripe,
 }
 
 std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record& record,
-                                             uint64_t after, uint64_t seed, uint64_t steps_max,
+                                             uint64_t after, uint64_t seed, uint64_t fuel_max,
                                              std::vector<std::string>* missed, const Turn& turn) {
   const Commands::Command& command = read.list.front();
   JobResult result{.after = after};
@@ -298,7 +298,7 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
   KeyEvents misses;
   RunChoices choices{seed};
   NodePages pages(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
-  pages.set_steps_max(steps_max);
+  pages.set_fuel_max(fuel_max);
   call.pages = &pages;
   {
     std::unique_lock lock(stripe.mutex(), std::defer_lock);

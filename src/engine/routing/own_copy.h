@@ -81,9 +81,9 @@ class OwnCopy {
                   const Turn& turn);
 
   // Runs a read on a record that others have told, in place of this node's. The result is void if
-  // it has `missed` pages, which are this node's. Nothing: it takes more than `steps_max`.
+  // it has `missed` pages, which are this node's. Nothing: it takes more than `fuel_max`.
   std::optional<JobResult> AnswerWith(const Commands& read, const Record& record, uint64_t after,
-                                      uint64_t seed, uint64_t steps_max,
+                                      uint64_t seed, uint64_t fuel_max,
                                       std::vector<std::string>* missed, const Turn& turn);
 
  private:

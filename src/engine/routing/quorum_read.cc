@@ -51,7 +51,7 @@ void QuorumRead::AskMore(uint32_t count, uint64_t question, uint32_t lane, const
     ask.step =
         leased_ && !turn.view->VouchersOf(vnode_).empty() && !parts_.changes.HasUndecided(key_);
   }
-  step_ = ask.step ? parts_.steps.Of(vnode_) : 0;
+  step_ = ask.step ? parts_.generations.Of(vnode_) : 0;
   const auto send = [&](Peer peer) {
     if (count == 0 || asked_.Has(peer) || !replicas_.Has(peer) || !turn.view->link_up(peer)) return;
     --count;
@@ -123,7 +123,7 @@ void QuorumRead::JoinStep(const Turn& turn) {
   if (!as_asked || parts_.changes.HasUndecided(key_)) return;
   if (!stripe.UndecidedOf(*entry).empty()) return;
   if (!parts_.step_joiner.Joins(vnode_, step_, told_, turn)) return;
-  entry->in_step = step_;
+  entry->generation = step_;
   entry->settled = true;
 }
 

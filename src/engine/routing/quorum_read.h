@@ -1,6 +1,6 @@
 // A read of one key by a quorum of its replicas: this node's own copy first, one record and
 // otherwise digests. Who is slow is hedged by the next one. It also puts the own record into step,
-// where all who vouch for it have the same (state/steps.h).
+// where all who vouch for it have the same (state/cache_generations.h).
 //
 // Owned by its coordinator's request.
 #ifndef KINDRED_ROUTING_QUORUM_READ_H_

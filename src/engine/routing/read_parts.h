@@ -13,12 +13,12 @@
 #include "routing/own_copy.h"
 #include "routing/router.h"
 #include "routing/step_joiner.h"
+#include "state/cache_generations.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
 #include "state/flush_watermarks.h"
-#include "state/patience.h"
-#include "state/steps.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -30,9 +30,9 @@ struct ReadParts {
   Primaries& primaries;
   DotClock& clock;
   ClusterState& cluster;
-  const Patience& patience;
+  const TimeoutExtension& timeout_extension;
   Changes& changes;
-  Steps& steps;
+  CacheGenerations& generations;
   Hints& hints;
   FlushWatermarks& flushes;
   JobIds& ids;

@@ -12,16 +12,19 @@
 #include "routing/job.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 
 namespace kindred {
 
 class RequestTimeouts {
  public:
   // All of them outlive it.
-  RequestTimeouts(const Settings& settings, const ClusterState& cluster, const Patience& patience,
-                  const DiskHealth& disk)
-      : settings_(settings), cluster_(cluster), patience_(patience), disk_(disk) {}
+  RequestTimeouts(const Settings& settings, const ClusterState& cluster,
+                  const TimeoutExtension& timeout_extension, const DiskHealth& disk)
+      : settings_(settings),
+        cluster_(cluster),
+        timeout_extension_(timeout_extension),
+        disk_(disk) {}
 
   // The option can be changed while the node runs.
   void set_timeout_ms(uint64_t ms) { timeout_ms_ = ms; }
@@ -33,7 +36,7 @@ class RequestTimeouts {
     return deadline_ms + (renews ? (settings_.request_timeouts_max - 1) * timeout_ms_ : 0);
   }
   bool IsOver(uint64_t deadline_ms, const Turn& turn) const {
-    return deadline_ms <= turn.now_ms - patience_.MoreMs(turn.now_ms);
+    return deadline_ms <= turn.now_ms - timeout_extension_.MoreMs(turn.now_ms);
   }
   bool IsBelowCeiling(const Job& job, const Turn& turn) const;
   // Whether the job is to go on beyond its first deadline.
@@ -50,7 +53,7 @@ class RequestTimeouts {
 
   const Settings& settings_;
   const ClusterState& cluster_;
-  const Patience& patience_;
+  const TimeoutExtension& timeout_extension_;
   const DiskHealth& disk_;
   uint64_t timeout_ms_ = settings_.request_timeout_ms;
 };

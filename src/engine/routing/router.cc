@@ -36,7 +36,7 @@ bool MayChangeSlot(const Commands& commands, const ClusterState& cluster, const 
 
 Router::Router(const Parts& parts)
     : parts_(parts),
-      timeouts_(parts.settings, parts.cluster, parts.patience, parts.disk),
+      timeouts_(parts.settings, parts.cluster, parts.timeout_extension, parts.disk),
       routed_(parts.ids),
       site_barrier_(parts.stripes, parts.loader, parts.ids) {}
 Router::~Router() = default;

@@ -43,8 +43,8 @@
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
 #include "state/info_counters.h"
-#include "state/patience.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -61,7 +61,7 @@ class Router {
     Primaries& primaries;
     DotClock& clock;
     ClusterState& cluster;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     const DiskHealth& disk;
     InfoCounters& counters;
     JobIds& ids;

@@ -44,7 +44,7 @@ bool Router::IsSilent(Peer peer, const Turn& turn) const {
 bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
   if (!turn.view->alive(routed.target)) return true;
   // It may be sent, or store, something large.
-  if (parts_.patience.MoreMs(turn.now_ms) > 0) return false;
+  if (parts_.timeout_extension.MoreMs(turn.now_ms) > 0) return false;
   const Settings& settings = parts_.settings;
   const uint64_t heard_ms = std::max(routed.sent_ms, parts_.timings.heard_ms(routed.target));
   const uint64_t away_ms = turn.view->round_trip_ms(routed.target);
@@ -121,7 +121,7 @@ void Router::OnLinkDown(Peer peer, const Turn& turn) {
 
 void Router::OnTick(const Turn& turn) {
   std::vector<uint64_t> ended, late, silent;
-  const uint64_t over_ms = turn.now_ms - parts_.patience.MoreMs(turn.now_ms);
+  const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   for (const auto& [id, routed] : routed_) {
     const Job& job = routed->job;
     const bool is_awaited = routed->place == JobPlace::kForwarded && !routed->is_for_peer;

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "command/parts.h"
+#include "command/per_key.h"
 #include "request/locate.h"
 
 namespace kindred {
@@ -49,7 +49,7 @@ void SplitRun::GoOn(const Turn& turn) {
 }
 
 void SplitRun::BeginPart(size_t index, const Turn& turn) {
-  const std::vector<std::string_view> args = PartArgs(args_.args(), keys_, index);
+  const std::vector<std::string_view> args = ArgsForKey(args_.args(), keys_, index);
   const Request part{.row = &row_,
                      .args = args,
                      .db = db_,

@@ -36,8 +36,8 @@ bool StepJoiner::Joins(uint32_t vnode, uint64_t step, std::span<const std::pair<
     granted = granted && its->second.holder == holder && (peer != primary || its->second.holds);
   }
   if (!granted) parts_.primaries.OfVnode(vnode).WantGrantForReads(vnode, turn);
-  if (!granted && parts_.settings.rules.step_under_grant) return false;
-  return parts_.steps.Join(vnode, turn.view->version(), standings) == step;
+  if (!granted && parts_.settings.rules.validate_granted) return false;
+  return parts_.generations.Join(vnode, turn.view->version(), standings) == step;
 }
 
 std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
@@ -47,7 +47,7 @@ std::optional<uint64_t> StepJoiner::RootOf(uint32_t vnode, const Turn& turn) {
 void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   const PeerList& vouchers = turn.view->VouchersOf(vnode);
   const bool may_ask = vouchers.size() == 1 && turn.view->link_up(vouchers.front());
-  if (!may_ask || parts_.steps.IsWhole(vnode)) return;
+  if (!may_ask || parts_.generations.IsWhole(vnode)) return;
   Asked& asked = asked_[vnode];
   if (turn.now_ms < asked.again_ms) return;
   asked.again_ms = turn.now_ms + turn.view->round_trip_ms(vouchers.front()) +
@@ -56,7 +56,7 @@ void StepJoiner::WantWhole(uint32_t vnode, const Turn& turn) {
   const std::optional<uint64_t> root = RootOf(vnode, turn);
   if (!root.has_value() || parts_.changes.HasAbandoned(vnode)) return;
   asked.id = ++last_id_;
-  asked.step = parts_.steps.Of(vnode);
+  asked.step = parts_.generations.Of(vnode);
   turn.out->sends.push_back(
       {vouchers.front(), turn.loop, StepAsk{asked.id, vnode, *root, turn.view->epoch()}});
 }
@@ -66,7 +66,7 @@ void StepJoiner::OnAsk(Peer from, LinkId link, const StepAsk& ask, const Turn& t
   Stripe& stripe = parts_.stripes.OfVnode(ask.vnode);
   std::lock_guard lock(stripe.mutex());
   StepTell tell{ask.id, ask.vnode};
-  if (RootOf(ask.vnode, turn) == ask.root || !parts_.settings.rules.step_by_roots) {
+  if (RootOf(ask.vnode, turn) == ask.root || !parts_.settings.rules.validate_by_roots) {
     tell.step = Tell(from, ask.vnode, turn);
   }
   turn.out->answers.push_back({link, stripe.store().last_sequence(), tell});
@@ -79,7 +79,7 @@ void StepJoiner::OnTell(Peer from, const StepTell& tell, const Turn& turn) {
   std::lock_guard lock(parts_.stripes.OfVnode(tell.vnode).mutex());
   const std::pair<Peer, Step> told[] = {{from, *tell.step}};
   if (!Joins(tell.vnode, asked->second.step, told, turn)) return;
-  parts_.steps.JoinWhole(tell.vnode, asked->second.step);
+  parts_.generations.JoinWhole(tell.vnode, asked->second.step);
   asked->second.times = 0;
 }
 

@@ -1,6 +1,7 @@
-// Brings this node's records into step (state/steps.h), so that a lease is enough to read them. A
-// single record joins when a quorum read finds it equal. A whole vnode joins when its root is that
-// of the replica that vouches for it; then absent and cold keys are read without a message, too.
+// Brings this node's records into step (state/cache_generations.h), so that a lease is enough to
+// read them. A single record joins when a quorum read finds it equal. A whole vnode joins when its
+// root is that of the replica that vouches for it; then absent and cold keys are read without a
+// message, too.
 //
 // Owned by its loop. All methods but OnAsk and OnTell: REQUIRES: the lock of the vnode's stripe.
 #ifndef KINDRED_ROUTING_STEP_JOINER_H_
@@ -16,8 +17,8 @@
 #include "replica/changes.h"
 #include "request/settings.h"
 #include "request/turn.h"
+#include "state/cache_generations.h"
 #include "state/dot_clock.h"
-#include "state/steps.h"
 #include "state/stripes.h"
 
 namespace kindred {
@@ -31,7 +32,7 @@ class StepJoiner {
     Primaries& primaries;
     DotClock& clock;
     Changes& changes;
-    Steps& steps;
+    CacheGenerations& generations;
   };
 
   explicit StepJoiner(const Parts& parts) : parts_(parts) {}

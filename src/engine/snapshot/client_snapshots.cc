@@ -67,7 +67,7 @@ std::string EncodeSnapshotPage(RecordsByKey records, uint64_t time_ms) {
 
 Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
   const Args args = request.args;
-  const uint64_t id = parts_.ids.Next();
+  const uint64_t id = deps_.ids.Next();
   const auto found = open_.find(request.connection);
   const bool is_partial = args.size() == 4 && SameWord(args[3], "partial");
   if (found != open_.end() && found->second.is_busy) {
@@ -88,10 +88,9 @@ Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
 void ClientSnapshots::Begin(uint64_t connection, uint64_t request, bool is_partial,
                             const Turn& turn) {
   End(connection, turn);
-  const uint64_t name =
-      Hash64(std::to_string(parts_.clock.Name(turn.now_ms)), parts_.clock.actor());
-  const auto snapshot = std::make_shared<ClusterSnapshot>(parts_.rounds, parts_.settings.rules,
-                                                          name, turn, is_partial);
+  const uint64_t name = Hash64(std::to_string(deps_.clock.Name(turn.now_ms)), deps_.clock.actor());
+  const auto snapshot =
+      std::make_shared<ClusterSnapshot>(deps_.rounds, deps_.settings.rules, name, turn, is_partial);
   open_[connection] = {snapshot, turn.time_ms, turn.now_ms + kSnapshotIdleMs,
                        turn.now_ms + kSnapshotRenewMs};
   const auto answer = [this, connection, request, is_partial](bool is_taken, const Turn& then) {
@@ -107,7 +106,7 @@ void ClientSnapshots::Begin(uint64_t connection, uint64_t request, bool is_parti
     ReplyWriter writer(&reply, 2);
     writer.Array(is_partial ? 5 : 4);
     writer.Integer(static_cast<int64_t>(open.time_ms));
-    writer.Integer(static_cast<int64_t>(parts_.time.set_back_ms()));
+    writer.Integer(static_cast<int64_t>(deps_.time.set_back_ms()));
     writer.Bulk(databases);
     std::string digests;
     for (const uint64_t digest : open.snapshot->SlotDigests()) ByteWriter(&digests).U64(digest);

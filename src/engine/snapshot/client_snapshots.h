@@ -36,14 +36,14 @@ inline constexpr CommandRow kSnapshotRow = {
 class ClientSnapshots {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     DotClock& clock;
     const ClusterTime& time;
     JobIds& ids;
     SnapshotRounds& rounds;
   };
-  explicit ClientSnapshots(const Parts& parts) : parts_(parts) {}
+  explicit ClientSnapshots(const Deps& deps) : deps_(deps) {}
 
   Submitted Submit(const Request& request, const Turn& turn);
   void OnDisconnect(uint64_t connection);
@@ -62,7 +62,7 @@ class ClientSnapshots {
   void Next(uint64_t connection, uint64_t request, Args numbers, const Turn& turn);
   void End(uint64_t connection, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   std::map<uint64_t, Open> open_;  // by connection
 };
 

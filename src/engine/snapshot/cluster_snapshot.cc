@@ -289,7 +289,7 @@ absl::StatusOr<RecordsByKey> ClusterSnapshot::MergePages(const PeerList& asked, 
   RecordsByKey records;
   const SnapshotTell* last = nullptr;
   bool is_whole = true;
-  pace_ = rounds_.pacer().NoteWork();
+  pace_ = rounds_.pacer().NoteActivity();
   for (Peer peer : asked) {
     if (!answers.contains(peer)) {
       silent_.insert(peer);

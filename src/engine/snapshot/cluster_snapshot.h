@@ -1,4 +1,4 @@
-// A snapshot of the whole cluster at one moment, as its coordinator takes and reads it.
+// The coordinator of a consistent, point-in-time snapshot of the whole cluster.
 //
 //   1. Freeze. Each reachable node takes a snapshot of its store, and from then on reports nothing
 //      more as durable. To the rest of the node that is a slow disk.

@@ -1,5 +1,6 @@
-// This node's part in snapshots of the cluster (cluster_snapshot.h). If a coordinator falls silent,
-// the store thaws after half a request timeout, and its snapshot is released after a minute.
+// The participant's side of cluster snapshots (cluster_snapshot.h). If the coordinator falls
+// silent, the store thaws after half a request timeout, and its snapshot is released after a
+// minute.
 //
 // Any thread; one lock.
 #ifndef KINDRED_SNAPSHOT_HELD_SNAPSHOTS_H_

@@ -39,8 +39,8 @@ std::vector<Guarded> UndecidedIn(const Recovery::Inputs& inputs, const ClusterVi
   std::set<std::string> names;
   for (const auto& each : inputs) {
     const auto complete = [&](Guarded::Item& item) {
-      return item.change.what != Change::What::kPart ||
-             CompleteStoredPart(StoredIn(each.second, item.key), &item);
+      return item.change.what != Change::What::kDelta ||
+             CompleteStoredDelta(StoredIn(each.second, item.key), &item);
     };
     for (const auto& stored : StoredIdentity(each.second.meta).groups) {
       Guarded group = *stored;

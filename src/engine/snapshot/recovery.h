@@ -1,7 +1,7 @@
-// What the cluster would make of the writes that were in flight, had it lost its power at the
-// moment of a snapshot: undecided groups are taken or dropped whole (primary/conclusion.h), the
-// parts of a transaction follow its decision (state/decisions.h), hints are delivered, and flushes
-// apply.
+// Crash recovery on a snapshot: resolves the writes that were in flight as the cluster would after
+// a power failure. Undecided groups are applied or dropped whole (primary/conclusion.h), prepared
+// parts follow their transaction's decision (state/decisions.h), hints are delivered, and flushes
+// are applied.
 //
 // A plain value.
 #ifndef KINDRED_SNAPSHOT_RECOVERY_H_

@@ -15,7 +15,7 @@ constexpr uint64_t kSnapshotAnswerMs = 10'000;
 template <typename Question>
 void SnapshotRounds::Begin(Round round, Question question, const Turn& turn) {
   std::erase_if(round.open, [&](Peer peer) { return peer != kSelf && !turn.view->responds(peer); });
-  question.id = parts_.ids.Next();
+  question.id = deps_.ids.Next();
   const std::set<Peer>& open = rounds_.emplace(question.id, std::move(round)).first->second.open;
   for (Peer peer : open) {
     if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, question});
@@ -25,7 +25,7 @@ void SnapshotRounds::Begin(Round round, Question question, const Turn& turn) {
 
 void SnapshotRounds::Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then,
                          const Turn& turn) {
-  const uint64_t ms = freeze.thaws ? kSnapshotAnswerMs : parts_.held.frozen_ms_max() / 2;
+  const uint64_t ms = freeze.thaws ? kSnapshotAnswerMs : deps_.held.frozen_ms_max() / 2;
   Begin({peers, turn.now_ms + ms, std::move(then)}, freeze, turn);
 }
 
@@ -37,7 +37,7 @@ void SnapshotRounds::Ask(const std::set<Peer>& peers, SnapshotRead read, Then th
 void SnapshotRounds::Tell(const std::set<Peer>& peers, const SnapshotKeep& keep, const Turn& turn) {
   for (Peer peer : peers) {
     if (peer == kSelf) {
-      parts_.held.OnKeep(keep, turn.now_ms);
+      deps_.held.OnKeep(keep, turn.now_ms);
     } else if (turn.view->link_up(peer)) {
       turn.out->sends.push_back({peer, turn.loop, keep});
     }
@@ -45,7 +45,7 @@ void SnapshotRounds::Tell(const std::set<Peer>& peers, const SnapshotKeep& keep,
 }
 
 void SnapshotRounds::OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn& turn) {
-  HeldSnapshots& held = parts_.held;
+  HeldSnapshots& held = deps_.held;
   const bool ok =
       freeze.thaws ? held.Thaw(freeze.snapshot) : held.Freeze(freeze.snapshot, turn.now_ms);
   Answer(link, {freeze.id, ok && freeze.epoch == turn.view->epoch()}, turn);
@@ -53,12 +53,12 @@ void SnapshotRounds::OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn
 
 void SnapshotRounds::OnAsk(LinkId link, const SnapshotRead& read, const Turn& turn) {
   const auto tell = std::make_shared<SnapshotTell>();
-  parts_.waits.UntilComputed([&held = parts_.held, read, tell] { *tell = held.Read(read); },
-                             [this, link, tell](const Turn& then) {
-                               tell->pace = parts_.pacer.NoteWork();
-                               Answer(link, std::move(*tell), then);
-                             },
-                             turn);
+  deps_.waits.UntilComputed([&held = deps_.held, read, tell] { *tell = held.Read(read); },
+                            [this, link, tell](const Turn& then) {
+                              tell->pace = deps_.pacer.NoteActivity();
+                              Answer(link, std::move(*tell), then);
+                            },
+                            turn);
 }
 
 void SnapshotRounds::Answer(LinkId link, SnapshotTell&& tell, const Turn& turn) {
@@ -83,12 +83,13 @@ void SnapshotRounds::OnLinkDown(Peer peer) {
 }
 
 void SnapshotRounds::OnTick(const Turn& turn) {
-  if (turn.loop == 0) parts_.held.OnTick(turn.now_ms);
+  if (turn.loop == 0) deps_.held.OnTick(turn.now_ms);
   std::vector<uint64_t> over;
   for (auto& [id, round] : rounds_) {
     std::erase_if(round.open,
                   [&](Peer peer) { return peer != kSelf && !turn.view->responds(peer); });
-    const bool is_late = turn.now_ms >= round.deadline_ms + parts_.patience.MoreMs(turn.now_ms);
+    const bool is_late =
+        turn.now_ms >= round.deadline_ms + deps_.timeout_extension.MoreMs(turn.now_ms);
     if (round.open.empty() || is_late) over.push_back(id);
   }
   for (uint64_t id : over) End(id, turn);

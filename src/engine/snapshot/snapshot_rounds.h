@@ -14,7 +14,7 @@
 #include "loop/waits.h"
 #include "repair/pacer.h"
 #include "snapshot/held_snapshots.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 
 namespace kindred {
 
@@ -24,21 +24,21 @@ class SnapshotRounds {
   using Then = std::function<void(Answers&&, const Turn&)>;
 
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     HeldSnapshots& held;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
     Pacer& pacer;
     JobIds& ids;
     Waits& waits;
   };
-  explicit SnapshotRounds(const Parts& parts) : parts_(parts) {}
+  explicit SnapshotRounds(const Deps& deps) : deps_(deps) {}
 
   // `then` is called, maybe at once, when each peer has answered or failed, or the time is over.
   void Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then, const Turn& turn);
   void Ask(const std::set<Peer>& peers, SnapshotRead read, Then then, const Turn& turn);
   void Tell(const std::set<Peer>& peers, const SnapshotKeep& keep, const Turn& turn);
 
-  Pacer& pacer() { return parts_.pacer; }
+  Pacer& pacer() { return deps_.pacer; }
 
   // Link 0: this node asks itself.
   void OnAsk(LinkId link, const SnapshotFreeze& freeze, const Turn& turn);
@@ -60,7 +60,7 @@ class SnapshotRounds {
   void Answer(LinkId link, SnapshotTell&& tell, const Turn& turn);
   void End(uint64_t id, const Turn& turn);
 
-  const Parts parts_;
+  const Deps deps_;
   std::map<uint64_t, Round> rounds_;
 };
 

@@ -147,8 +147,8 @@ uint64_t DrawActor(const std::string& node_id, Random& random) {
   return (static_cast<uint64_t>(prefix) << 32) | std::max<uint64_t>(low, 1);
 }
 
-// The topology with this node at its present address, and `self` as it stands there. Whoever it
-// links to learns the address and tells the others.
+// The topology with this node at its present address, and `self` as it stands there. Each peer that
+// it links to learns the address and tells the others.
 absl::StatusOr<Topology> Readdressed(const Topology& topology, uint64_t now_ms, NodeInfo* self) {
   const auto index = topology.IndexOf(self->id);
   if (!index.has_value()) return absl::DataLossError("the stored topology lacks this node");

@@ -1,5 +1,5 @@
-// How a node starts and stops: what it is, is read from the `meta` column of its store, or drawn on
-// the first start.
+// A node's start and shutdown. Its identity and persistent state are read from the `meta` column of
+// its store, or generated on the first start.
 //
 //   meta  identity      -> [1][node id][actor u64]
 //         topology      -> Topology::Encode
@@ -15,8 +15,7 @@
 //         peer-versions -> PeerVersions::Encode
 //         successor-vote -> cluster/successor_vote.h; timelines/witness_state.h has further entries
 //         digests-life  -> [1][life u64]: the last life that has kept the digests of slots. A
-//         release
-//                          that does not keep them begins a life without it.
+//                          release that does not keep them begins a life without it.
 //
 // A node that starts without the clean-shutdown mark draws a new actor, because it may have told
 // others about writes that its own disk has lost. An actor's upper half names the node: the first
@@ -57,7 +56,7 @@ struct Booted {
 absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t now_ms,
                             Random& random);
 
-// Who a node is by the entries of its column `meta`, as far as they tell.
+// A node's identity by the entries of its column `meta`, as far as they tell.
 Identity StoredIdentity(std::span<const Entry> meta);
 
 // A node that was alone, and is to join others, brings nothing along: by what it remembers of its

@@ -26,7 +26,7 @@ class CallMaker {
         stripes_(stripes),
         pages_{settings, clock, flushes} {}
 
-  const NodePages::Parts& pages() const { return pages_; }
+  const NodePages::Deps& pages() const { return pages_; }
 
   Call Make(uint8_t db, Lookups* lookups, const Turn& turn) const {
     Call call;
@@ -48,7 +48,7 @@ class CallMaker {
   const ClusterTime& time_;
   const Eviction& eviction_;
   Stripes& stripes_;
-  const NodePages::Parts pages_;
+  const NodePages::Deps pages_;
 };
 
 }  // namespace kindred

@@ -11,16 +11,16 @@
 
 namespace kindred {
 
-ClusterState::ClusterState(const Parts& parts, const Identity& identity)
-    : parts_(parts),
+ClusterState::ClusterState(const Deps& deps, const Identity& identity)
+    : deps_(deps),
       self_(identity.self),
       replaces_(identity.replaces),
       topology_(std::make_shared<const Topology>(identity.topology)),
       peer_ids_({identity.self.id}),
       peer_versions_(identity.peer_versions),
-      liveness_(parts.settings.loops, parts.settings.suspect_after_ms) {
+      liveness_(deps.settings.loops, deps.settings.suspect_after_ms) {
   RebuildViewLocked();  // no other thread knows of it yet
-  parts_.stripes.SetAlone(view_->has_single_copies());
+  deps_.stripes.SetAlone(view_->has_single_copies());
 }
 
 std::shared_ptr<const ClusterView> ClusterState::view() const {
@@ -51,7 +51,7 @@ void ClusterState::RebuildViewLocked() {
   for (const NodeInfo& node : topology_->nodes()) peer_of(node);
   liveness_.Expect(peer_ids_.size());
   std::vector<ClusterView::PeerState> states(peer_ids_.size());
-  aside_ = parts_.time.Aside(peer_ids_.size());
+  aside_ = deps_.time.Aside(peer_ids_.size());
   bool others = false;
   for (size_t i = 1; i < states.size(); ++i) {
     const auto peer = static_cast<Peer>(i);
@@ -69,8 +69,8 @@ void ClusterState::RebuildViewLocked() {
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
   view_ = std::make_shared<const ClusterView>(
       topology_, peer_of, std::move(states), version, IsPausedLocked(),
-      peer_versions_.Lowest(*topology_, self_.id, parts_.settings.unknown_peer_version), cuts_);
-  parts_.steps.OnView(view_);
+      peer_versions_.Lowest(*topology_, self_.id, deps_.settings.unknown_peer_version), cuts_);
+  deps_.generations.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
 
@@ -83,7 +83,7 @@ void ClusterState::OnPeerVersion(std::string_view node_id, uint8_t version) {
   std::lock_guard lock(mutex_);
   // That of a node that joins is stored with the topology that has it.
   if (!peer_versions_.Set(node_id, version) || !topology_->IndexOf(node_id).has_value()) return;
-  parts_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
+  deps_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
   RebuildViewLocked();
 }
 
@@ -92,7 +92,7 @@ void ClusterState::OnClusterVersion(Peer from, uint8_t version) {
   if (view_->is_alone()) version_to_join_ = version;
   if (version <= view_->peer_version() || !view_->IsMember(from)) return;
   if (!peer_versions_.Raise(*topology_, version)) return;
-  parts_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
+  deps_.store.Commit(PeerVersionsBatch(peer_versions_, *topology_));
   RebuildViewLocked();
 }
 
@@ -126,15 +126,15 @@ uint64_t ClusterState::HeardMs(Peer peer) const {
 
 void ClusterState::OnLivenessTick(uint32_t lane, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  const bool is_silent = liveness_.OnTick(now_ms - parts_.patience.MoreMs(now_ms), lane);
+  const bool is_silent = liveness_.OnTick(now_ms - deps_.timeout_extension.MoreMs(now_ms), lane);
   const bool is_new =
-      NoteRefusesWritesLocked(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down());
+      NoteRefusesWritesLocked(kSelf, deps_.disk.failed() || deps_.disk.full() || stands_down());
   if (is_silent || is_new) RebuildViewLocked();
 }
 
 void ClusterState::OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  if (!view_->IsInOtherSite(peer) || !parts_.settings.rules.follow_links) return;
+  if (!view_->IsInOtherSite(peer) || !deps_.settings.rules.follow_links) return;
   if (liveness_.OnRoundTrip(peer, ms, now_ms)) RebuildViewLocked();
 }
 
@@ -147,7 +147,7 @@ void ClusterState::SetCuts(std::vector<ClusterView::Cut> cuts) {
 
 void ClusterState::SetStandsDown(bool stands_down) {
   stands_down_.store(stands_down, std::memory_order_relaxed);
-  OnRefusesWrites(kSelf, parts_.disk.failed() || parts_.disk.full() || stands_down);
+  OnRefusesWrites(kSelf, deps_.disk.failed() || deps_.disk.full() || stands_down);
 }
 
 bool ClusterState::NoteRefusesWritesLocked(Peer peer, bool refuses) {
@@ -161,26 +161,26 @@ void ClusterState::OnRefusesWrites(Peer peer, bool refuses) {
 
 void ClusterState::OnWallClock(uint64_t wall_ms, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
-  parts_.time.OnWallClock(wall_ms, topology_->nodes().size(), now_ms);
+  deps_.time.OnWallClock(wall_ms, topology_->nodes().size(), now_ms);
   FollowClocksLocked();
 }
 
 void ClusterState::OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms) {
-  if (!parts_.settings.rules.share_time) return;
+  if (!deps_.settings.rules.share_time) return;
   std::lock_guard lock(mutex_);
   if (!view_->is_alone() && !view_->IsMember(from)) return;
-  parts_.time.OnClocks(from, told, named, topology_->nodes().size(), now_ms);
+  deps_.time.OnClocks(from, told, named, topology_->nodes().size(), now_ms);
   FollowClocksLocked();
 }
 
 void ClusterState::FollowClocksLocked() {
-  if (view_->paused() != IsPausedLocked() || parts_.time.Aside(aside_.size()) != aside_) {
+  if (view_->paused() != IsPausedLocked() || deps_.time.Aside(aside_.size()) != aside_) {
     RebuildViewLocked();
   }
 }
 
 uint64_t ClusterState::Install(const Topology& topology) {
-  // Who runs the change by which he leaves is told by nobody else.
+  // A runner that removes itself is told by no other node.
   if (!topology.IndexOf(self_.id).has_value()) {
     if (topology.epoch() > view()->epoch()) NoteReplaced();
     return 0;
@@ -188,7 +188,7 @@ uint64_t ClusterState::Install(const Topology& topology) {
   // No change of a cluster gives it other vnodes.
   if (!view()->is_alone() && topology.vnode_count() != view()->topology().vnode_count()) return 0;
   if (topology.nodes().size() > 1 && view()->members().size() == 1) {
-    parts_.stripes.KnowThatAllIsEmpty(topology);
+    deps_.stripes.KnowThatAllIsEmpty(topology);
   }
   uint64_t sequence = 0;
   {
@@ -200,7 +200,7 @@ uint64_t ClusterState::Install(const Topology& topology) {
     if (is_newer) paused_ = false;
     sequence = InstallLocked(std::move(next));
   }
-  parts_.stripes.SetAlone(view()->has_single_copies());
+  deps_.stripes.SetAlone(view()->has_single_copies());
   return sequence;
 }
 
@@ -209,7 +209,7 @@ uint64_t ClusterState::Install(const Topology& topology) {
 bool ClusterState::GetsVnodesBack(const Topology& next) const {
   const auto self = next.IndexOf(self_.id), before = topology_->IndexOf(self_.id);
   if (!next.is_moving() || !self.has_value() || topology_->nodes().size() == 1) return false;
-  if (clean_epoch() == topology_->epoch() || !parts_.settings.rules.clean_first) return false;
+  if (clean_epoch() == topology_->epoch() || !deps_.settings.rules.clean_first) return false;
   const auto holds = [](const Topology& topology, uint32_t vnode, std::optional<size_t> node) {
     const auto is_it = [&](uint16_t index) { return node == size_t{index}; };
     return std::ranges::any_of(topology.ReplicasOf(vnode), is_it) ||
@@ -240,18 +240,18 @@ Topology ClusterState::WithOwnAddress(const Topology& topology) const {
   return PlanAddress(topology, self);
 }
 
-// Whoever goes by it finds it in the log: what he does later is not durable without it.
+// The topology is logged first, so nothing that is done under it is durable without it.
 uint64_t ClusterState::InstallLocked(Topology topology) {
   for (size_t peer = 1; peer < peer_ids_.size(); ++peer) {
-    if (!topology.IndexOf(peer_ids_[peer])) parts_.time.Forget(static_cast<Peer>(peer));
+    if (!topology.IndexOf(peer_ids_[peer])) deps_.time.Forget(static_cast<Peer>(peer));
   }
   topology_ = std::make_shared<const Topology>(std::move(topology));
   // A member whose link has not told yet must not switch off what the cluster uses.
   const uint8_t version = view_->is_alone() ? version_to_join_ : view_->peer_version();
-  if (version > parts_.settings.unknown_peer_version) peer_versions_.Raise(*topology_, version);
+  if (version > deps_.settings.unknown_peer_version) peer_versions_.Raise(*topology_, version);
   Batch batch = PeerVersionsBatch(peer_versions_, *topology_);
   std::ranges::move(TopologyBatch(*topology_).changes, std::back_inserter(batch.changes));
-  const uint64_t sequence = parts_.store.Commit(std::move(batch));
+  const uint64_t sequence = deps_.store.Commit(std::move(batch));
   RebuildViewLocked();
   return sequence;
 }
@@ -275,9 +275,9 @@ void ClusterState::EndFilling(uint64_t epoch) {
 }
 
 bool ClusterState::IsDisplacedNow(std::string_view record_key) const {
-  const auto parts = SplitRecordKey(record_key);
-  return parts_.settings.rules.hold_displaced && parts.has_value() && parts->db != kOwnDatabase &&
-         view()->topology().Displaces(OwnerOf(parts->key, parts->db));
+  const auto fields = SplitRecordKey(record_key);
+  return deps_.settings.rules.hold_displaced && fields.has_value() && fields->db != kOwnDatabase &&
+         view()->topology().Displaces(OwnerOf(fields->key, fields->db));
 }
 
 }  // namespace kindred

@@ -1,7 +1,7 @@
-// The topology, who is alive, and this node's own place among the members. Loops read it through
-// the view, an immutable snapshot that is replaced whenever any of it changes.
+// The topology, the members' liveness, and this node's own membership. Loops read them through the
+// view, an immutable snapshot that is replaced on every change.
 //
-// Any thread; one lock. Which may be taken under which: docs/architecture.md, "Threads".
+// Any thread; one lock. For the lock order see docs/architecture.md, "Threads".
 #ifndef KINDRED_STATE_CLUSTER_STATE_H_
 #define KINDRED_STATE_CLUSTER_STATE_H_
 
@@ -19,12 +19,12 @@
 #include "membership/peer_versions.h"
 #include "request/cluster_view.h"
 #include "request/settings.h"
+#include "state/cache_generations.h"
 #include "state/cluster_time.h"
 #include "state/disk_health.h"
 #include "state/identity.h"
-#include "state/patience.h"
-#include "state/steps.h"
 #include "state/stripes.h"
+#include "state/timeout_extension.h"
 #include "store/store.h"
 
 namespace kindred {
@@ -32,16 +32,16 @@ namespace kindred {
 class ClusterState {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     Store& store;
     Stripes& stripes;
     ClusterTime& time;
-    Steps& steps;
+    CacheGenerations& generations;
     const DiskHealth& disk;
-    const Patience& patience;
+    const TimeoutExtension& timeout_extension;
   };
-  ClusterState(const Parts& parts, const Identity& identity);
+  ClusterState(const Deps& deps, const Identity& identity);
 
   const std::string& self_id() const { return self_.id; }
 
@@ -68,7 +68,7 @@ class ClusterState {
   // A member has told which version all members speak.
   void OnClusterVersion(Peer from, uint8_t version);
 
-  // The members' clocks. Whose is off, or waits, counts as little as who is suspect.
+  // The members' clocks. A member whose clock is off, or that waits, is treated as suspect.
   void OnWallClock(uint64_t wall_ms, uint64_t now_ms);  // this node's own
   void OnClocks(Peer from, const Clocks& told, uint64_t named, uint64_t now_ms);
 
@@ -88,8 +88,8 @@ class ClusterState {
   void OnAddress(const NodeInfo& node);
   void SetPaused(bool paused);  // see ClusterView
   // Whether the key gets, or has just got, another slot (Topology::Displaces): then nobody writes
-  // it. Who is about to asks under the lock of its stripe. So who has seen such a topology, and has
-  // had all of these locks since, knows that no such write begins here any more.
+  // it. A writer checks this under the lock of the key's stripe. So a thread that has seen such a
+  // topology, and has had all of these locks since, knows that no such write begins here any more.
   bool IsDisplaced(std::string_view record_key) const {
     return displaces_.load(std::memory_order_acquire) && IsDisplacedNow(record_key);
   }
@@ -120,13 +120,13 @@ class ClusterState {
   void RebuildViewLocked();
   void FollowClocksLocked();
   bool NoteRefusesWritesLocked(Peer peer, bool refuses);  // whether that is new
-  bool IsPausedLocked() const { return paused_ || parts_.time.is_meeting(); }
+  bool IsPausedLocked() const { return paused_ || deps_.time.is_meeting(); }
   Topology WithOwnAddress(const Topology& topology) const;
   uint64_t InstallLocked(Topology topology);
   bool GetsVnodesBack(const Topology& next) const;
   bool IsDisplacedNow(std::string_view record_key) const;
 
-  const Parts parts_;
+  const Deps deps_;
   const NodeInfo self_;
   const std::string replaces_;
   std::atomic<bool> stands_down_{false};

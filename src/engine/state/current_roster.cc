@@ -41,8 +41,8 @@ void NoteChangedLibraries(const FunctionLibraries::Map& before, const FunctionLi
 
 }  // namespace
 
-CurrentRoster::CurrentRoster(const Parts& parts, const Roster& stored)
-    : parts_(parts), roster_(std::make_shared<const Roster>(stored)) {}
+CurrentRoster::CurrentRoster(const Deps& deps, const Roster& stored)
+    : deps_(deps), roster_(std::make_shared<const Roster>(stored)) {}
 
 CurrentRoster::Snapshot CurrentRoster::snapshot() const {
   std::lock_guard lock(mutex_);
@@ -50,7 +50,7 @@ CurrentRoster::Snapshot CurrentRoster::snapshot() const {
 }
 
 std::optional<RosterVersion> CurrentRoster::told() const {
-  if (parts_.cluster.view()->is_alone()) return std::nullopt;
+  if (deps_.cluster.view()->is_alone()) return std::nullopt;
   std::lock_guard lock(mutex_);
   if (roster_->time() == 0) return std::nullopt;
   return roster_->version();
@@ -59,18 +59,18 @@ std::optional<RosterVersion> CurrentRoster::told() const {
 uint64_t CurrentRoster::StoreLocked(Roster roster) {
   NoteDeletedUsers(roster_->users(), roster.users(), deleted_users_);
   roster_ = std::make_shared<const Roster>(std::move(roster));
-  const auto libraries = parts_.scripts.libraries();
-  parts_.scripts.set_libraries(roster_->functions());
-  NoteChangedLibraries(libraries->all(), parts_.scripts.libraries()->all(), changed_libraries_);
+  const auto libraries = deps_.scripts.libraries();
+  deps_.scripts.set_libraries(roster_->functions());
+  NoteChangedLibraries(libraries->all(), deps_.scripts.libraries()->all(), changed_libraries_);
   generation_.fetch_add(1, std::memory_order_release);
-  return parts_.store.Commit(RosterBatch(*roster_));
+  return deps_.store.Commit(RosterBatch(*roster_));
 }
 
 std::optional<uint64_t> CurrentRoster::Change(uint64_t generation, std::string text,
                                               uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   if (generation != generation_.load(std::memory_order_relaxed)) return std::nullopt;
-  const uint64_t time = std::max(parts_.clock.Name(now_ms), roster_->time() + 1);
+  const uint64_t time = std::max(deps_.clock.Name(now_ms), roster_->time() + 1);
   return StoreLocked(Roster(time, std::move(text)));
 }
 
@@ -90,7 +90,7 @@ void CurrentRoster::Take(Roster roster) {
 }
 
 void CurrentRoster::Adopt(Roster roster) {
-  const bool alone = parts_.cluster.view()->is_alone();
+  const bool alone = deps_.cluster.view()->is_alone();
   std::lock_guard lock(mutex_);
   if (alone ? roster != *roster_ : roster.version() > roster_->version()) {
     StoreLocked(std::move(roster));

@@ -24,13 +24,13 @@ namespace kindred {
 class CurrentRoster {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     DotClock& clock;
     const ClusterState& cluster;
     Scripts& scripts;
   };
-  CurrentRoster(const Parts& parts, const Roster& stored);
+  CurrentRoster(const Deps& deps, const Roster& stored);
 
   // The roster, and a number that grows with each change of it and is cheap to compare first.
   struct Snapshot {
@@ -39,7 +39,8 @@ class CurrentRoster {
   };
   Snapshot snapshot() const;
   uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
-  // What others are told of it. Nothing while this node is alone: whom it joins keeps his own.
+  // What others are told of it. Nothing while this node is alone: a cluster that it joins keeps its
+  // own.
   std::optional<RosterVersion> told() const;
   // Makes the next version, stored in the same step, unless the roster has changed since
   // `generation`. Returns the batch's sequence.
@@ -59,7 +60,7 @@ class CurrentRoster {
  private:
   uint64_t StoreLocked(Roster roster);
 
-  const Parts parts_;
+  const Deps deps_;
   std::atomic<uint64_t> generation_{1};
   ExpectedRepeats changed_libraries_;
   ExpectedRepeats deleted_users_;

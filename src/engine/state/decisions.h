@@ -1,23 +1,28 @@
-// Transactions on keys of several vnodes, where there are several nodes. The primary of each vnode
-// keeps its *part* aside, as an undecided group, at a majority of its replicas, and the keys wait.
-// One *decision* says what becomes of all parts: a key of the own database, written once.
+// Two-phase commit, with optimistic concurrency control, for transactions on keys of several vnodes
+// in a cluster. The participants are the vnodes' primaries. Each prepares its *part* by storing it
+// as an undecided group at a majority of its replicas, which locks the keys. The commit record is
+// the *decision*: a write-once key of the internal database that says "done" (commit) or "dropped"
+// (abort). It is replicated like any key, so a failed coordinator does not block the participants.
 //
-//   1. The coordinator has read the keys and run the commands (coordinator/optimistic_run.h). It
-//      asks for all parts at once. One is kept only if its keys are as they were read. Keys on
-//      which it has lately lost to others it has *held* first (coordinator/transaction_parts.h).
-//      Transactions must not wait for each other in a circle. So one *queues* for such keys vnode
-//      by vnode, in their order, and any other part of it gives way at once: it lets go of all, and
-//      begins anew. Large and slow ones, and all before peer protocol 27, instead have all keys
-//      held at once, and give way to those that have begun earlier. A part that does not queue
-//      goes ahead of waiting commands, since they may wait for another part of its transaction.
-//   2. When all are kept it writes "done", if nothing stands there, and tells the primaries.
-//   3. Who meets a part and hears nothing writes "dropped", if nothing stands there, and heeds what
-//      does. Then he asks a majority again, and concludes the part like any group of which nobody
-//      knew the outcome (primary/conclusion.h): the decision may have gone as all had heard of it.
-//   4. The coordinator says that all is dropped only if it has not asked for "done".
-//   5. "Done" can be written for a minute. It goes when no node keeps a part that old any more,
-//      which all tell with their heartbeats. So where nothing stands later all was dropped, or is
-//      known to all.
+//   1. Prepare. The coordinator reads the keys, runs the commands (coordinator/optimistic_run.h),
+//      and sends all parts at once. A part is prepared only if its keys are unchanged.
+//   2. Commit. When all parts are prepared, the coordinator writes "done" unless a decision exists,
+//      and sends the outcome to the primaries.
+//   3. Recovery. A node that finds a prepared part and hears no outcome writes "dropped" unless a
+//      decision exists, and follows the stored one. It then reads a majority again and concludes
+//      the part like any undecided group (primary/conclusion.h), because the decision may have been
+//      collected after all replicas had applied it.
+//   4. Abort. The coordinator aborts on its own only if it has not tried to write "done".
+//   5. Garbage collection. "Done" can be written for a minute. It is removed when heartbeats show
+//      that no node has a prepared part that old. So a decision that is missing later was an abort,
+//      or has been applied everywhere.
+//
+// Keys on which the coordinator has recently had conflicts are locked (*held*) before they are read
+// (coordinator/transaction_parts.h). To avoid deadlock, a transaction *queues* for them in the
+// order of their vnodes. If any other of its parts meets a lock, it releases all and restarts.
+// Large and slow transactions instead lock all keys at once, and yield to older ones. A part that
+// does not queue overtakes waiting commands, which may be waiting for another part of its
+// transaction.
 //
 // tests/models/decisions.py runs 2 to 5, and shows what goes wrong without each of its rules.
 #ifndef KINDRED_STATE_DECISIONS_H_

@@ -1,11 +1,12 @@
-// Names the times of dots for the whole node, and knows which guarded versions are decided: our
-// own, because each guarded dot is in flight from when it is named until its write is settled, and
-// others', because they tell: with heartbeats, leases, and soon after each write (DecidedNews).
+// The node's hybrid logical clock, which issues the times of dots. It also tracks which guarded
+// versions are decided. A local dot is in flight from its issue until its write has an outcome.
+// Other nodes send their watermarks with heartbeats, with leases, and soon after each write
+// (DecidedNews).
 //
-// Dots are named after the cluster's time (membership/cluster_clock.h), and keys expire by it. All
-// methods take the node's steady time, now_ms, and the clock knows how far the other one is ahead
-// of that. A member that has just started does not, and its own clock may be wrong: until it is
-// told it names times that just follow those that it knows.
+// Dots and expiry follow the cluster's time (membership/cluster_clock.h). Methods take the node's
+// steady time, now_ms, and add an offset. A member that has just started does not know the offset,
+// and its wall clock may be wrong. Until it learns the time, it issues times just above those that
+// it has seen.
 //
 // Threads: has its own lock; every loop may call every method.
 #ifndef KINDRED_STATE_DOT_CLOCK_H_
@@ -96,7 +97,7 @@ class DotClock {
   }
 
  private:
-  // Who does not know the time yet takes what others name after it.
+  // A node that does not know the cluster's time yet accepts any.
   bool IsTooFarAhead(uint64_t time, uint64_t now_ms) const {
     return knows_time_.load(std::memory_order_relaxed) && clock_.TooFarAhead(time, TimeMs(now_ms));
   }

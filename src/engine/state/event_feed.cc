@@ -39,14 +39,14 @@ void EventFeed::TellEvents(const KeyEvents& events, uint64_t writer, uint32_t la
 }
 
 uint64_t EventFeed::TagParts(uint64_t writer) {
-  if ((channels_.wished() & kWantsChanges) == 0) return writer;
+  if ((channels_.wanted_events() & kWantsChanges) == 0) return writer;
   return PartTag(writer, Hash64(cluster_.self_id(), 0) + ++tagged_commands_);
 }
 
 void EventFeed::TellEndOfParts(uint64_t writer, uint64_t keys, const Turn& turn) {
   if (CommandOfTag(writer) == 0) return;
   const KeysChanged end{.writer = EndTag(writer, keys)};
-  for (Peer peer : channels_.PeersThatWish(kWantsChanges)) {
+  for (Peer peer : channels_.PeersInterestedIn(kWantsChanges)) {
     if (peer == kSelf) {
       turn.out->changed.push_back(end);
     } else {
@@ -69,7 +69,7 @@ void EventFeed::TellEventsOfUnknown(const KeyEvents& events, uint32_t lane, cons
 }
 
 void EventFeed::ForgetCopies(const Turn& turn) {
-  if ((channels_.own_wishes().events & kWantsChanges) == 0) return;
+  if ((channels_.own_interests().events & kWantsChanges) == 0) return;
   turn.out->changed.push_back({.all = true});
 }
 

@@ -24,12 +24,11 @@ class EventFeed {
   EventFeed(const Rules& rules, const ClusterState& cluster, ChannelDirectory& channels,
             Scripts& scripts);
 
-  // A script has ended: who has subscribed gets what it has published, and the log what it has
-  // said.
+  // A script has ended: subscribers get what it has published, and the log what it has said.
   void OnScriptEnded(const ScriptContext& script, uint32_t loop, Outbox* out);
   // Where a command is to write down what becomes of keys; null: nobody wants to hear of it.
   KeyEvents* ListenTo(KeyEvents* events) const {
-    return channels_.wished() == 0 ? nullptr : events;
+    return channels_.wanted_events() == 0 ? nullptr : events;
   }
   // It has taken effect (channels/change_feed.h).
   void TellEvents(const KeyEvents& events, uint64_t writer, uint32_t lane, Outbox* out);

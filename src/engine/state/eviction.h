@@ -1,6 +1,6 @@
-// How much data this node may keep, what is to go when there is more, and what has come of it. The
-// edge sets the first, loop 0's Evictor tells the rest, and whoever has a command that adds data
-// looks whether there is room (state/room.h).
+// This node's data limit, eviction policy and eviction statistics. The server sets the limit and
+// the policy, and loop 0's Evictor reports the rest. Commands that add data check for room first
+// (state/room.h).
 //
 // Any thread.
 #ifndef KINDRED_STATE_EVICTION_H_

@@ -1,7 +1,6 @@
-// Up to when vnodes have let go of what is dead (maintenance/settler.h): their *floors*. One that
-// moves with the time is not told here. One that stands still is held by a replica that is away, or
-// does not count, or says again and again that it has not the same as the others; tombstones pile
-// up above it.
+// The *floor* of a vnode is the watermark of its tombstone collection (maintenance/settler.h). Only
+// stalled floors are recorded here. A floor stalls while a replica is down, does not count, or
+// keeps differing from the others. Tombstones then accumulate above it.
 //
 // Any thread.
 #ifndef KINDRED_STATE_FLOORS_H_

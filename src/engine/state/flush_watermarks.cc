@@ -6,17 +6,17 @@
 
 namespace kindred {
 
-FlushWatermarks::FlushWatermarks(const Parts& parts, const Identity& identity) : parts_(parts) {
+FlushWatermarks::FlushWatermarks(const Deps& deps, const Identity& identity) : deps_(deps) {
   for (uint8_t db = 0; db < Stripe::kDatabases; ++db) {
     flushed_[db] = identity.flushed[db];
     flush_clocks_[db] = identity.life;
-    parts_.hints.Flush(db, identity.flushed[db]);
+    deps_.hints.Flush(db, identity.flushed[db]);
   }
 }
 
 FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time, uint64_t now_ms) {
   std::lock_guard flushing(mutex_);
-  FlushedUpTo result{0, parts_.store.last_sequence()};
+  FlushedUpTo result{0, deps_.store.last_sequence()};
   std::vector<uint8_t> behind;
   for (uint8_t db = 0; db < Stripe::kDatabases; ++db) {
     if (((dbs >> db) & 1) == 0) continue;
@@ -28,21 +28,21 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
   }
   if (behind.empty()) return result;
   std::vector<std::unique_lock<std::mutex>> locks;
-  Stripes& stripes = parts_.stripes;
+  Stripes& stripes = deps_.stripes;
   locks.reserve(stripes.size());
   for (uint32_t i = 0; i < stripes.size(); ++i) locks.emplace_back(stripes[i].mutex());
-  const uint64_t clock = parts_.clock.last();
-  parts_.clock.Hear(time, now_ms);
+  const uint64_t clock = deps_.clock.last();
+  deps_.clock.Hear(time, now_ms);
   for (uint8_t db : behind) {
     // Durable before anything shows it: the stripes' batches are queued behind it. And no slot
     // is counted between it and their flushes.
-    result.after = parts_.store.Commit(FlushedBatch(db, time));
+    result.after = deps_.store.Commit(FlushedBatch(db, time));
     flush_clocks_[db] = clock;
     for (uint32_t i = 0; i < stripes.size(); ++i) {
       result.after = std::max(result.after, stripes[i].Flush(db, time));
     }
     flushed_[db].store(time, std::memory_order_release);
-    parts_.hints.Flush(db, time);
+    deps_.hints.Flush(db, time);
   }
   flushes_.fetch_add(1, std::memory_order_release);
   result.clock = std::max(result.clock, clock);
@@ -51,9 +51,9 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
 
 void FlushWatermarks::Learn(uint8_t db, uint64_t time, const Turn& turn) {
   if (db >= Stripe::kDatabases || time <= flushed(db)) return;
-  if (!parts_.clock.MayHear(time, turn.now_ms)) return;
+  if (!deps_.clock.MayHear(time, turn.now_ms)) return;
   Flush(static_cast<uint16_t>(1u << db), time, turn.now_ms);
-  parts_.events.ForgetCopies(turn);
+  deps_.events.ForgetCopies(turn);
 }
 
 std::vector<uint64_t> FlushWatermarks::flushed() const {

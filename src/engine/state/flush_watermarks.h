@@ -24,14 +24,14 @@ namespace kindred {
 class FlushWatermarks {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     Store& store;
     Stripes& stripes;
     DotClock& clock;
     Hints& hints;
     EventFeed& events;
   };
-  FlushWatermarks(const Parts& parts, const Identity& identity);
+  FlushWatermarks(const Deps& deps, const Identity& identity);
 
   // Raises the flush watermark of these databases, a bit set, in all stripes at one moment. Until
   // then nothing later than `clock` was named or taken here: if that is not above the watermark,
@@ -49,7 +49,7 @@ class FlushWatermarks {
   uint32_t count() const { return flushes_.load(std::memory_order_acquire); }  // in this life
 
  private:
-  const Parts parts_;
+  const Deps deps_;
   std::array<std::atomic<uint64_t>, Stripe::kDatabases + 1> flushed_{};  // the own one's stays 0
   std::atomic<uint32_t> flushes_{0};
   std::mutex mutex_;

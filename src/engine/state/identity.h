@@ -1,4 +1,5 @@
-// What a node is after its start: read from its directory or drawn (state/boot.h). A plain value.
+// A node's identity and persistent state, as loaded or generated at its start (state/boot.h). A
+// plain value.
 #ifndef KINDRED_STATE_IDENTITY_H_
 #define KINDRED_STATE_IDENTITY_H_
 

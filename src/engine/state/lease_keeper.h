@@ -1,7 +1,7 @@
-// Keeps what this node has promised with its read leases (replica/leases.h, state/steps.h): whoever
-// writes, merges a copy or grants a vnode goes through it.
+// Enforces the read leases that this node has given (replica/leases.h, state/cache_generations.h).
+// Every write, merge of a copy and grant of a vnode goes through it.
 //
-// Any thread. It has no state beside that of its parts, which have their own locks.
+// Any thread. It has no state of its own, and its dependencies have their own locks.
 #ifndef KINDRED_STATE_LEASE_KEEPER_H_
 #define KINDRED_STATE_LEASE_KEEPER_H_
 
@@ -14,48 +14,51 @@
 #include "replica/stripe.h"
 #include "request/settings.h"
 #include "request/turn.h"
-#include "state/steps.h"
+#include "state/cache_generations.h"
 
 namespace kindred {
 
 class LeaseKeeper {
  public:
   // All of them outlive it.
-  LeaseKeeper(const Settings& settings, Changes& changes, Steps& steps, Leases& leases)
-      : settings_(settings), changes_(changes), steps_(steps), leases_(leases) {}
+  LeaseKeeper(const Settings& settings, Changes& changes, CacheGenerations& generations,
+              Leases& leases)
+      : settings_(settings), changes_(changes), generations_(generations), leases_(leases) {}
 
   // Something has happened to the vnode that other replicas may not know of.
   void NoteChange(uint32_t vnode) {
     changes_.Note(vnode);
-    steps_.Leave(vnode);
+    generations_.Leave(vnode);
   }
 
-  // Those who may read under a lease what was before the write.
+  // The peers that may read under a lease what was before the write.
   void AddReaders(const ReplicaSet& replicas, const Turn& turn, WriteTally* tally) {
     for (const Leases::Reader& reader : leases_.ReadersOf(replicas, turn.steady_us)) {
       tally->AddReader(reader.peer, reader.until_us);
     }
   }
-  // Whether somebody but `to`, who is to be granted the vnode, may answer its records under a lease
-  // that this node gave. REQUIRES: the stripe's lock, as below.
+  // Whether a node other than `to`, which is to be granted the vnode, may answer its records under
+  // a lease that this node gave. REQUIRES: the stripe's lock, as below.
   bool IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn);
-  // It is about to be granted: false, if it may not be yet. Who reads it is told.
+  // It is about to be granted: false, if it may not be yet. Its lease holders are told.
   bool EndLeases(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn);
 
   // The entry's record is the same at `from`, which has taken it as a guarded write or sent it as
-  // one, when its standing was this. It is in step if that is all whose word it takes.
-  void JoinStepAfterWrite(CachedRecord& entry, uint32_t vnode, const ClusterView& view, Peer from,
+  // one, when its standing was this. It is validated if `from` is the only replica that has to
+  // vouch for it.
+  void ValidateAfterWrite(CachedRecord& entry, uint32_t vnode, const ClusterView& view, Peer from,
                           const Standing& standing) {
     const PeerList& vouchers = view.VouchersOf(vnode);
     if (vouchers.size() != 1 || vouchers.front() != from) return;
     const std::pair<Peer, Standing> told[] = {{from, standing}};
-    if (const auto step = steps_.Join(vnode, view.version(), told)) entry.in_step = *step;
+    if (const auto generation = generations_.Join(vnode, view.version(), told))
+      entry.generation = *generation;
   }
 
  private:
   const Settings& settings_;
   Changes& changes_;
-  Steps& steps_;
+  CacheGenerations& generations_;
   Leases& leases_;
 };
 

@@ -1,6 +1,6 @@
-// Redis's min-replicas-to-write: so many replicas of a key have to be alive besides its primary, or
-// this node takes no write of it from its clients. It is a look beforehand; how many a write waits
-// for is its W.
+// Redis's min-replicas-to-write: this node refuses a client's write unless that many replicas of
+// the key are alive besides its primary. It is checked before the write; W says how many acks the
+// write waits for.
 //
 // Threads: any.
 #ifndef KINDRED_STATE_MIN_REPLICAS_H_

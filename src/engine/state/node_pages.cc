@@ -17,7 +17,7 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   for (size_t i = 0; lookup.record != nullptr && i < lookup.record->versions.size(); ++i) {
     const Version& version = lookup.record->versions[i];
     if (version.kind != Kind::kPage) continue;
-    if (Hash64(version.payload) != hash && parts_.settings.rules.check_pages) continue;
+    if (Hash64(version.payload) != hash && deps_.settings.rules.check_pages) continue;
     *bytes = version.payload;
     return Found::kYes;
   }
@@ -27,9 +27,9 @@ PageSource::Found NodePages::Read(const PageName& name, uint8_t db, uint64_t has
   return Found::kMissed;
 }
 
-bool NodePages::Spend(uint64_t steps) {
-  steps_ += steps;
-  if (steps_ > steps_max_) ++refusals_;
+bool NodePages::Spend(uint64_t fuel) {
+  fuel_ += fuel;
+  if (fuel_ > fuel_max_) ++refusals_;
   return !is_long();
 }
 
@@ -39,9 +39,9 @@ Dot NodePages::NameTree() {
   Dot& tree = choices_.trees[named_++];
   uint64_t flushed = 0;
   for (uint8_t db = 0; db < kDatabases; ++db)
-    flushed = std::max(flushed, parts_.flushes.flushed(db));
-  if (tree.time <= flushed) tree = {parts_.clock.actor(), parts_.clock.Name(now_ms_)};
-  if (!parts_.settings.rules.flush_trees) tree.time |= uint64_t{1} << 63;
+    flushed = std::max(flushed, deps_.flushes.flushed(db));
+  if (tree.time <= flushed) tree = {deps_.clock.actor(), deps_.clock.Name(now_ms_)};
+  if (!deps_.settings.rules.flush_trees) tree.time |= uint64_t{1} << 63;
   return tree;
 }
 

@@ -1,5 +1,5 @@
-// The pages that one run of commands reads at this node, and those that it misses. Whoever runs the
-// commands says where records are looked for.
+// The pages that one run of commands reads at this node, and those that it misses. The caller says
+// where records are looked up.
 //
 // A value on the stack of one thread.
 #ifndef KINDRED_STATE_NODE_PAGES_H_
@@ -24,7 +24,7 @@ namespace kindred {
 class NodePages final : public PageSource {
  public:
   // All of them outlive it.
-  struct Parts {
+  struct Deps {
     const Settings& settings;
     DotClock& clock;
     const FlushWatermarks& flushes;
@@ -36,9 +36,9 @@ class NodePages final : public PageSource {
   using Finder = std::function<Lookup(const std::string& record_key, uint32_t vnode)>;
 
   // `topology` and `choices` outlive it.
-  NodePages(const Parts& parts, const Topology& topology, uint64_t now_ms, RunChoices& choices,
+  NodePages(const Deps& deps, const Topology& topology, uint64_t now_ms, RunChoices& choices,
             Finder finder)
-      : parts_(parts),
+      : deps_(deps),
         topology_(topology),
         now_ms_(now_ms),
         choices_(choices),
@@ -47,14 +47,14 @@ class NodePages final : public PageSource {
 
   Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) override;
   size_t missed() const override { return missed_.size() + refusals_; }
-  bool Spend(uint64_t steps) override;
+  bool Spend(uint64_t fuel) override;
   Dot NameTree() override;
-  size_t page_bytes() const override { return parts_.settings.page_bytes; }
+  size_t page_bytes() const override { return deps_.settings.page_bytes; }
   Random& random() override { return random_; }
 
   // For a run on an event loop.
-  void set_steps_max(uint64_t steps) { steps_max_ = steps; }
-  // It has wanted more steps than that.
+  void set_fuel_max(uint64_t fuel) { fuel_max_ = fuel; }
+  // It has wanted more fuel than that.
   bool is_long() const { return refusals_ > 0; }
 
   std::vector<std::string>& missed_keys() { return missed_; }  // record keys
@@ -62,14 +62,14 @@ class NodePages final : public PageSource {
   bool has_met_wrong() const { return has_met_wrong_; }
 
  private:
-  const Parts parts_;
+  const Deps deps_;
   const Topology& topology_;
   const uint64_t now_ms_;
   RunChoices& choices_;
   const Finder finder_;
   Random random_;
   size_t named_ = 0;
-  uint64_t steps_ = 0, steps_max_ = UINT64_MAX;
+  uint64_t fuel_ = 0, fuel_max_ = UINT64_MAX;
   size_t refusals_ = 0;
   std::vector<std::string> missed_;
   bool has_met_wrong_ = false;

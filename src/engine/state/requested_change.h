@@ -1,6 +1,6 @@
-// A change of the whole cluster that a client wants: which keys share a slot (CONFIG SET colocate),
-// or what topology/moves.h has words for. Here sessions of all loops meet the Members of loop 0,
-// which has the cluster agree.
+// A cluster-wide change that a client has requested: CONFIG SET colocate, or one of
+// topology/moves.h. It is the mailbox between the sessions of all loops and loop 0's Members, which
+// runs the change.
 //
 // Any thread.
 #ifndef KINDRED_STATE_REQUESTED_CHANGE_H_
@@ -33,7 +33,7 @@ class RequestedChange {
     return found.empty() ? std::nullopt : std::optional(std::move(found.mapped()));
   }
 
-  // For who does it: what has just been asked for; and that it is over.
+  // For Members: what has just been asked for; and that it is over.
   std::optional<std::vector<std::string>> TakeNew() {
     std::lock_guard lock(mutex_);
     return std::exchange(wanted_, std::nullopt);
@@ -48,7 +48,7 @@ class RequestedChange {
   bool is_running_ = false;  // guarded by mutex_, as all below
   uint64_t last_number_ = 0;
   std::optional<std::vector<std::string>> wanted_;
-  std::map<uint64_t, std::string> outcomes_;  // that nobody has taken; each has somebody who will
+  std::map<uint64_t, std::string> outcomes_;  // not yet taken; a session waits for each
 };
 
 }  // namespace kindred

@@ -1,11 +1,11 @@
-// Which requests on a link have to arrive in their order (message/pieces.h):
+// Assigns the requests of a link to FIFO streams (message/pieces.h). There is one stream for
 //
-//   - all about one stripe's writes and grants (rule 5 in primary/primary.h),
-//   - commands for the primary of one vnode, as a transaction's parts follow each other,
-//   - what is published.
+//   - the writes and grants of each stripe (rule 5 in primary/primary.h),
+//   - the commands forwarded for each vnode, since a transaction's parts must stay in order,
+//   - published messages.
 //
-// Between these there is no order, as there is none between the links of several loops. Reads
-// have none either. Nothing passes any other request.
+// Streams may overtake each other, as the links of different loops do. Reads are unordered. Any
+// other request is a barrier that nothing overtakes.
 #ifndef KINDRED_STATE_STREAMS_H_
 #define KINDRED_STATE_STREAMS_H_
 

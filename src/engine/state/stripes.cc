@@ -42,10 +42,10 @@ Stripes::Stripes(const Settings& settings, Store& store, const Identity& identit
   for (const auto& [vnode, fence] : identity.fences) OfVnode(vnode).RestoreFence(fence);
   for (const auto& [vnode, grant] : identity.grants) OfVnode(vnode).grants().Restore(vnode, grant);
   for (const UndecidedGroup& group : identity.groups) {
-    const auto is_part = [](const Guarded::Item& item) {
-      return item.change.what == Change::What::kPart;
+    const auto is_delta = [](const Guarded::Item& item) {
+      return item.change.what == Change::What::kDelta;
     };
-    if (!settings.rules.restore_parts && std::ranges::any_of(group->items, is_part)) continue;
+    if (!settings.rules.restore_deltas && std::ranges::any_of(group->items, is_delta)) continue;
     of_slot(SplitRecordKey(group->items.front().key)->slot).RestoreStoredGroup(*group);
   }
   for (const DigestChange& digest : identity.digests) {

@@ -39,20 +39,20 @@ void Acl::ReadLocked() {
 
 RosterChange Acl::ChangeOf(Edit edit, Answer answer) const {
   RosterChange change;
-  change.edit = [this, edit = std::move(edit), answer = std::move(answer)](RosterParts* parts,
+  change.edit = [this, edit = std::move(edit), answer = std::move(answer)](RosterSections* sections,
                                                                            ReplyWriter& reply) {
-    AclUsers users = AclUsers::FromRoster(commands_, parts->users);
+    AclUsers users = AclUsers::FromRoster(commands_, sections->users);
     if (const std::optional<std::string> error = edit(&users)) {
       reply.Error(*error);
       return false;
     }
     std::string text = users.ToRoster();
-    if (text.size() + parts->functions.size() >= kRosterBytesMax) {
+    if (text.size() + sections->functions.size() >= kRosterBytesMax) {
       reply.Error(
           fmt::format("ERR the users' rules are longer than {} bytes together", kRosterBytesMax));
       return false;
     }
-    parts->users = std::move(text);
+    sections->users = std::move(text);
     answer ? answer(reply) : reply.Simple("OK");
     return true;
   };

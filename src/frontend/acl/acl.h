@@ -1,9 +1,9 @@
 #ifndef KINDRED_ACL_ACL_H_
 #define KINDRED_ACL_ACL_H_
 
-// Who may do what, for all sessions of the process: the users that the cluster's roster names, read
-// once for each version of it, and what was denied lately. A change is an edit of the roster,
-// which a node orders with all others (cluster/roster_changes.h).
+// Access control for all sessions of the process: the users that the cluster's roster names, read
+// once for each version of it, and what was denied lately. A change is an edit of the roster, which
+// a node orders with all others (cluster/roster_changes.h).
 //
 // Any thread; one lock, under which the roster's may be taken. A session compares the generation
 // before each command and asks for the users only when it has moved.
@@ -58,7 +58,8 @@ class Acl {
   // Until it is called with null, this node's users are the roster's after `edit`.
   void Override(Edit edit);
 
-  // Why the user of this name may not run a command, for who calls it from a script; empty: he may.
+  // Why the user of this name may not run a command, for calls from scripts; empty if it is
+  // allowed.
   std::string WhyDenied(std::string_view name, const CommandRow& row, Args args);
 
   const CommandTable& commands() const { return commands_; }

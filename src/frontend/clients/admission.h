@@ -1,5 +1,5 @@
-// Admission control: bounds the work that one loop's clients have in flight, so that an overload
-// waits at their sockets and the queues inside the cluster stay short.
+// Admission control: bounds the commands that one loop's clients have in flight, so that an
+// overload waits at their sockets and the queues inside the cluster stay short.
 //
 // The limit follows the time that requests take: it shrinks with each slow one, and grows with each
 // quick one while it is in the way. Connections that find no room get turns, round robin.

@@ -190,7 +190,7 @@ void Clients::set_memory_bytes_max(uint64_t bytes) {
 void Clients::NoteMemory(Client& client) {
   const uint64_t before = Load(client.counted_bytes_);
   const uint64_t now = Load(client.no_evict) ? 0 : MemoryBytes(client);
-  if (std::max(before, now) - std::min(before, now) < kCountedStepBytes) return;
+  if (std::max(before, now) - std::min(before, now) < kRecountBytes) return;
   client.counted_bytes_.store(now, std::memory_order_relaxed);
   memory_bytes_.fetch_add(now - before, std::memory_order_relaxed);  // modulo 2^64
   if (now > before && HoldTooMuch()) Evict();

@@ -1,7 +1,7 @@
 #ifndef KINDRED_CLIENTS_CLIENTS_H_
 #define KINDRED_CLIENTS_CLIENTS_H_
 
-// Who is connected, for CLIENT LIST, CLIENT KILL and INFO and for the limit on connections. A
+// The connected clients, for CLIENT LIST, CLIENT KILL and INFO and for the limit on connections. A
 // session owns its Client and keeps it registered while it lives; the others see it through the
 // registry.
 
@@ -74,7 +74,7 @@ struct Client {
   std::atomic<bool> changes_users{false};
   std::atomic<bool> no_evict{false};  // CLIENT NO-EVICT and NO-TOUCH.
   std::atomic<bool> no_touch{false};
-  // CLIENT TRACKING: 0 if it is off, 't', 'B' (BCAST) or 'R' (whom it redirects to is gone).
+  // CLIENT TRACKING: 0 if it is off, 't', 'B' (BCAST) or 'R' (its redirect target is gone).
   std::atomic<char> tracking{0};
   std::atomic<int64_t> redirect{-1};
 
@@ -104,7 +104,7 @@ struct Client {
 
  private:
   friend class Clients;
-  std::atomic<uint64_t> counted_bytes_{0};  // Its part of Clients::memory_bytes_.
+  std::atomic<uint64_t> counted_bytes_{0};  // Included in Clients::memory_bytes_.
   ClientWords words_;                       // Guarded by the registry's lock.
 };
 
@@ -150,7 +150,7 @@ class Clients {
   std::string Those(const std::vector<uint64_t>& ids, uint64_t now_ms) const;
 
   // Tells those that fit to go, all but the one with the id `self`. How many that were, and whether
-  // `self`, who has to see to itself, fits too.
+  // `self`, which has to see to itself, fits too.
   struct Killed {
     size_t others = 0;
     bool self = false;
@@ -162,7 +162,8 @@ class Clients {
   void set_memory_bytes_max(uint64_t bytes);
   // The memory that the client holds may have changed: called by its loop at the end of a turn.
   void NoteMemory(Client& client);
-  // They hold more than half of what they may: there is room left for those who take their replies.
+  // They hold more than half of what they may: there is room left for clients that take their
+  // replies.
   bool short_of_memory() const {
     const uint64_t max = memory_bytes_max_.load(std::memory_order_relaxed);
     return max > 0 && memory_bytes_.load(std::memory_order_relaxed) > max / 2;
@@ -188,9 +189,9 @@ class Clients {
   Figures figures() const;
 
  private:
-  // A client is counted anew when its memory has changed by so much, so that those who hold little
-  // do not write to what all loops share.
-  static constexpr uint64_t kCountedStepBytes = uint64_t{16} << 10;
+  // A client is counted anew when its memory has changed by so much, so that clients that hold
+  // little do not write to what all loops share.
+  static constexpr uint64_t kRecountBytes = uint64_t{16} << 10;
 
   static constexpr uint64_t kGrowthBytesPerMs = uint64_t{256} << 10;
   // However much it was, the next may grow after the time for this.

@@ -2,10 +2,10 @@
 #define KINDRED_CLIENTS_SUBSCRIBERS_H_
 
 // Which of this node's clients subscribe to what, and what was published for them, or tells them
-// that a key has changed (clients/tracking.h): a message lies here, once for all who get it, until
+// that a key has changed (clients/tracking.h): a message lies here, once for all receivers, until
 // each client's loop has taken it and written it down.
 //
-// Any thread; one lock. Who is subscribed at other nodes: channels/channel_directory.h.
+// Any thread; one lock. For subscribers at other nodes see channels/channel_directory.h.
 
 #include <array>
 #include <cstdint>
@@ -29,13 +29,13 @@
 
 namespace kindred {
 
-// For a client that keeps copies of keys, or to whom another has this told (clients/tracking.h).
+// For a client that keeps copies of keys, or that another redirects to (clients/tracking.h).
 struct CopiesNotice {
   explicit CopiesNotice(KeysChanged what, bool for_another = false, uint64_t gone = 0)
       : changed(std::move(what)), redirected(for_another), broken_redirect(gone) {}
   KeysChanged changed;
   bool redirected = false;
-  uint64_t broken_redirect = 0;  // not 0: this client is gone, to whom it was to be told
+  uint64_t broken_redirect = 0;  // not 0: the redirect target, which is gone
 };
 
 class Subscribers {
@@ -49,8 +49,8 @@ class Subscribers {
   // The client gets nothing any more, not even what lies here. Returns what it had subscribed to.
   std::array<Names, kChannelKinds> Leave(Client* client);
 
-  // For all who have subscribed to its channel, or to a pattern that fits. A client for whom more
-  // than `bytes_max` would lie here is disconnected; 0: there is no limit.
+  // For all clients that have subscribed to its channel, or to a pattern that fits. A client for
+  // which more than `bytes_max` would lie here is disconnected; 0: there is no limit.
   // Clients of the cluster port get it only by subscriptions that `on_cluster_port` accepts, if
   // that is given.
   using Accepts = std::function<bool(ChannelKind kind, std::string_view name)>;
@@ -62,7 +62,7 @@ class Subscribers {
   // Appends what lies here for the client.
   void Take(Client* client, int protocol, std::string* out);
 
-  // Disconnects those who have subscribed to what they may not.
+  // Disconnects clients that have subscribed to what they may not.
   using May = std::function<bool(const Client& client, ChannelKind kind, std::string_view name)>;
   void Disconnect(const May& may);
 

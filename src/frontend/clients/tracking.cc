@@ -32,7 +32,7 @@ bool Tracking::Begin(Client* client, const TrackingOptions& options, uint64_t wr
   trackers_[client->id] = {client, options, writer};
   client->tracking.store(options.broadcast ? 'B' : 't', std::memory_order_relaxed);
   client->redirect.store(static_cast<int64_t>(options.redirect), std::memory_order_relaxed);
-  directory_.Wish(kWantsChanges, kWantsChanges);
+  directory_.SetInterests(kWantsChanges, kWantsChanges);
   return true;
 }
 
@@ -54,7 +54,7 @@ void Tracking::EndLocked(Client* client) {
   if (trackers_.erase(client->id) == 0 || !trackers_.empty()) return;
   readers_.clear();
   items_ = 0;
-  directory_.Wish(kWantsChanges, 0);
+  directory_.SetInterests(kWantsChanges, 0);
 }
 
 void Tracking::Remember(const Client& client, const std::vector<std::string_view>& keys) {

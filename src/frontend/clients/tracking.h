@@ -36,7 +36,7 @@ struct TrackingOptions {
   bool opt_in = false;    // only what CLIENT CACHING YES precedes is remembered
   bool opt_out = false;   // all but what CLIENT CACHING NO precedes
   bool no_loop = false;   // it does not want to hear of its own changes
-  uint64_t redirect = 0;  // who is told instead; 0: nobody
+  uint64_t redirect = 0;  // the client that is told instead; 0: none
   std::set<std::string, std::less<>> prefixes = {};
 
   bool RemembersReads(bool caching) const {
@@ -108,7 +108,7 @@ class Tracking {
 
   mutable std::mutex mutex_;
   std::map<uint64_t, Tracker> trackers_;  // by the client's id; guarded by mutex_, as below
-  std::map<uint64_t, Client*> targets_;   // to whom somebody redirects
+  std::map<uint64_t, Client*> targets_;   // of redirects
   ByName<Readers> readers_;               // by key
   size_t items_ = 0;
   uint64_t changes_ = 0;

@@ -9,7 +9,7 @@ namespace kindred {
 namespace {
 
 // So long after the last waiter the other nodes go on telling of pushes: a worker comes back.
-constexpr uint32_t kWishSeconds = 10;
+constexpr uint32_t kInterestSeconds = 10;
 constexpr uint32_t kLossesMax = 3;
 constexpr uint32_t kTurnSeconds = 2;
 
@@ -23,8 +23,8 @@ void Waiters::Add(Client* client, std::vector<std::string> keys, uint8_t db, std
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::lock_guard lock(mutex_);
-  if (std::exchange(wish_seconds_left_, kWishSeconds) == 0)
-    directory_.Wish(kWantsPushes, kWantsPushes);
+  if (std::exchange(interest_seconds_left_, kInterestSeconds) == 0)
+    directory_.SetInterests(kWantsPushes, kWantsPushes);
   const uint64_t number = ++last_number_;
   for (const std::string& key : keys) {
     Line& joined = lines_[key][line];
@@ -54,7 +54,7 @@ void Waiters::Remove(Client* client, const std::optional<Key>& filled) {
   ReleaseServedLocked();
   const auto starves = [](const auto& each) { return each.second.losses >= kLossesMax; };
   if (waiter.losses < kLossesMax || std::ranges::any_of(waiters_, starves)) return;
-  if (std::exchange(turn_seconds_left_, 0) != 0) directory_.Wish(kWantsTurn, 0);
+  if (std::exchange(turn_seconds_left_, 0) != 0) directory_.SetInterests(kWantsTurn, 0);
 }
 
 Waiters::Try Waiters::NextTry(Client* client) const {
@@ -159,13 +159,14 @@ void Waiters::WakeLocked(const std::string& key) {
 void Waiters::OnLost(Client* client) {
   std::lock_guard lock(mutex_);
   if (++waiters_.at(client).losses < kLossesMax) return;
-  if (std::exchange(turn_seconds_left_, kTurnSeconds) == 0) directory_.Wish(kWantsTurn, kWantsTurn);
+  if (std::exchange(turn_seconds_left_, kTurnSeconds) == 0)
+    directory_.SetInterests(kWantsTurn, kWantsTurn);
 }
 
 bool Waiters::OthersWantTurn() const {
-  if ((directory_.wished() & kWantsTurn) == 0) return false;
+  if ((directory_.wanted_events() & kWantsTurn) == 0) return false;
   std::lock_guard lock(mutex_);
-  return turn_seconds_left_ == 0;  // who wants one itself does not hold back
+  return turn_seconds_left_ == 0;  // a node that wants one itself does not hold back
 }
 
 void Waiters::OnChanged(const KeysChanged& changed) {
@@ -177,9 +178,9 @@ void Waiters::OnSecond() {
   std::lock_guard lock(mutex_);
   for (auto& [client, held] : held_) ++held.seconds;
   ReleaseServedLocked();
-  if (turn_seconds_left_ > 0 && --turn_seconds_left_ == 0) directory_.Wish(kWantsTurn, 0);
-  if (!waiters_.empty() || wish_seconds_left_ == 0) return;
-  if (--wish_seconds_left_ == 0) directory_.Wish(kWantsPushes, 0);
+  if (turn_seconds_left_ > 0 && --turn_seconds_left_ == 0) directory_.SetInterests(kWantsTurn, 0);
+  if (!waiters_.empty() || interest_seconds_left_ == 0) return;
+  if (--interest_seconds_left_ == 0) directory_.SetInterests(kWantsPushes, 0);
 }
 
 }  // namespace kindred

@@ -54,7 +54,8 @@ class Waiters {
 
   // The client stays where it is until Remove.
   void Add(Client* client, std::vector<std::string> keys, uint8_t db, std::string line);
-  // `filled`: it has moved its element there. Who is held for it is held for that key, too.
+  // `filled`: it has moved its element there. A client that is held for it is held for that key,
+  // too.
   void Remove(Client* client, const std::optional<Key>& filled = {});
   // With those of its keys in whose line it is the first. REQUIRES: it has been added.
   Try NextTry(Client* client) const;
@@ -113,7 +114,7 @@ class Waiters {
   absl::flat_hash_map<Client*, Waiter> waiters_;
   std::map<Client*, Held> held_;
   uint64_t writes_ = 0;
-  uint32_t wish_seconds_left_ = 0;
+  uint32_t interest_seconds_left_ = 0;
   uint32_t turn_seconds_left_ = 0;
 };
 

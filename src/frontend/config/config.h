@@ -2,9 +2,9 @@
 #define KINDRED_CONFIG_CONFIG_H_
 
 // The values of all options (config/options.h), and what else Redis's files may say. Filled by the
-// defaults, then the file, then the command line; whoever comes later wins. A plain value without
-// locks: before the server starts it belongs to main, afterwards session/server.h keeps one behind
-// its lock.
+// defaults, then the file, then the command line; the later one wins. A plain value without locks:
+// before the server starts it belongs to main, afterwards session/server.h keeps one behind its
+// lock.
 
 #include <cstdint>
 #include <optional>
@@ -79,7 +79,7 @@ class Config {
   // The same for a row of AllOptions().
   const std::string& TextOf(const OptionRow& row) const;
 
-  // As CONFIG GET shows it: sizes in bytes, but for parts of the memory; auto as a number.
+  // As CONFIG GET shows it: sizes in bytes, but for percentages of the memory; auto as a number.
   std::string ShownValueOf(const OptionRow& row) const;
 
   // Reads a file in one of the two formats: Redis's (config/redis_file.h), or TOML

@@ -19,7 +19,7 @@ namespace kindred {
 // `doc` is the reason: a sentence without its full stop, the same for all rows that share it.
 std::span<const OptionRow> IdleOptionRows();
 
-// What Redis's files may say and a Kindred refuses, as to go on would betray who wrote it.
+// What Redis's files may say and a Kindred refuses, as to go on would betray their author.
 struct RefusedSetting {
   std::string_view name;
   std::string_view alias;

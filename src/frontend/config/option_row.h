@@ -10,7 +10,7 @@ namespace kindred {
 enum class OptionType : uint8_t {
   kInteger,
   kBytes,  // A size: 1048576, 1mb, 1m, as in Redis.
-  kShare,  // A size, or a part of the memory that there is: 25%.
+  kShare,  // A size, or a percentage of the memory that there is: 25%.
   kBool,   // yes or no; true and false in the file.
   kEnum,   // One of `values`.
   kLevel,  // 1..N, ONE, QUORUM, ALL, auto.

@@ -364,7 +364,7 @@ const OptionRow* FindOption(std::string_view name) {
 }
 
 std::string_view NearestOption(std::string_view name) {
-  // A bound on the work, not on names: none is as long.
+  // A bound on the cost, not on names: none is as long.
   std::string lower = AsLower(name.substr(0, 64));
   std::string_view nearest;
   // Of what differs by more nobody would think that it was meant.

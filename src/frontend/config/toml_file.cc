@@ -13,7 +13,7 @@
 namespace kindred {
 namespace {
 
-// An entry beyond these is refused. toml++ recurses once for each part of a dotted key.
+// An entry beyond these is refused. toml++ recurses once for each component of a dotted key.
 constexpr size_t kEntryLinesMax = 2000;
 constexpr ptrdiff_t kEntryDotsMax = 10000;
 
@@ -26,8 +26,8 @@ constexpr std::string_view kFalseQuotes[] = {"\u2018", "\u2019", "\u201C", "\u20
 constexpr std::string_view kNoSections = "sections are not used here: write `name = value`";
 constexpr std::string_view kNoEntry = "this is not a line `name = value`";
 
-bool HasText(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
+bool HasText(std::string_view text, std::string_view needle) {
+  return text.find(needle) != std::string_view::npos;
 }
 
 std::string_view From(std::string_view text, size_t at) {
@@ -74,8 +74,8 @@ std::string Unmasked(std::string_view text) {
 
 // Empty unless `unquoted` has something that only looks like a space or an opening quote.
 std::string_view WhyMisleading(std::string_view unquoted) {
-  const auto has = [&](std::string_view part) { return HasText(unquoted, part); };
-  const auto begins = [&](std::string_view part) { return unquoted.starts_with(part); };
+  const auto has = [&](std::string_view needle) { return HasText(unquoted, needle); };
+  const auto begins = [&](std::string_view needle) { return unquoted.starts_with(needle); };
   if (std::ranges::any_of(kFalseSpaces, has) || begins("\xA0")) {
     return "there is a no-break space or another invisible character: use a plain space";
   }
@@ -83,7 +83,7 @@ std::string_view WhyMisleading(std::string_view unquoted) {
   return {};
 }
 
-// The parts of a line `name = word rest`, in which no quote or array begins the name or the word.
+// The fields of a line `name = word rest`, in which no quote or array begins the name or the word.
 struct UnquotedLine {
   std::string_view name;
   std::string_view word;

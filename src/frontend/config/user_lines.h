@@ -20,7 +20,8 @@ class UserLines : public Files {
  public:
   // `files` outlives it.
   UserLines(Files& files, const Config& config) : files_(files), lines_(config.user_lines()) {
-    // As on Redis the default user has the password of requirepass, unless a line is about him.
+    // As on Redis the default user has the password of requirepass, unless a line is about that
+    // user.
     const std::string& password = config.GetText("requirepass");
     if (lines_.empty() || password.empty() || lines_.find("user default ") != std::string::npos) {
       return;

@@ -88,8 +88,8 @@ size_t HttpConnection::held_bytes() const {
 
 bool HttpConnection::WantsBytes() const { return input_.size() < kHttpWaitingBytesMax; }
 
-bool HttpConnection::Advance(Step& step) {
-  step_ = &step;
+bool HttpConnection::Advance(Io& io) {
+  io_ = &io;
   bool has_more = false;
   switch (phase_) {
     case Phase::kReading:
@@ -99,12 +99,12 @@ bool HttpConnection::Advance(Step& step) {
       has_more = Continue();
       break;
     case Phase::kLingering:
-      if (step.now_ms >= since_ms_ + kHttpLingerMs) phase_ = Phase::kClosed;
+      if (io.now_ms >= since_ms_ + kHttpLingerMs) phase_ = Phase::kClosed;
       break;
     case Phase::kClosed:
       break;
   }
-  step_ = nullptr;
+  io_ = nullptr;
   return has_more;
 }
 
@@ -123,12 +123,12 @@ bool HttpConnection::Read() {
   // Some clients send an empty line after a body.
   if (!reader_) input_.erase(0, input_.find_first_not_of("\r\n"));
   // At most one response waits for a client, and the time for the next request begins after it.
-  if (!reader_ && (step_->backed_up || !input_.empty())) since_ms_ = now_ms();
-  if (!reader_ && step_->backed_up) return false;
+  if (!reader_ && (io_->backed_up || !input_.empty())) since_ms_ = now_ms();
+  if (!reader_ && io_->backed_up) return false;
   if (!reader_ && input_.empty()) {
     if (arrival_.surplus && now_ms() >= since_ms_ + kHttpSurplusMs) Respond(RejectSurplus());
-    const uint64_t patience_ms = has_responded_ ? kHttpIdleMs : kHttpRequestMs;
-    if (now_ms() >= since_ms_ + patience_ms) phase_ = Phase::kClosed;
+    const uint64_t timeout_ms = has_responded_ ? kHttpIdleMs : kHttpRequestMs;
+    if (now_ms() >= since_ms_ + timeout_ms) phase_ = Phase::kClosed;
     return false;
   }
   if (!reader_) reader_.emplace();
@@ -161,7 +161,7 @@ bool HttpConnection::Read() {
 void HttpConnection::OnHead(bool has_body) {
   if (std::optional<HttpResponse> refusal = Admit()) return Respond(*std::move(refusal));
   if (route_->access == HttpAccess::kAnybody) return Handle();
-  if (has_body && AwaitsContinue(request_)) step_->output += "HTTP/1.1 100 Continue\r\n\r\n";
+  if (has_body && AwaitsContinue(request_)) io_->output += "HTTP/1.1 100 Continue\r\n\r\n";
 }
 
 std::optional<HttpResponse> HttpConnection::Admit() {
@@ -172,7 +172,7 @@ std::optional<HttpResponse> HttpConnection::Admit() {
   route_ = std::get<const HttpRoute*>(found);
   session_->ResetState();
   if (route_->access == HttpAccess::kAnybody) return std::nullopt;
-  if (step_->lacks_certificate) {
+  if (io_->lacks_certificate) {
     return HttpError(403, "forbidden", "a client certificate is required (tls-auth-clients)");
   }
   if (arrival_.surplus) return RejectSurplus();
@@ -202,7 +202,7 @@ void HttpConnection::Handle() {
 void HttpConnection::Run(const std::vector<Command>& commands, Then then) {
   CHECK(!commands.empty());
   CHECK(route_->access == HttpAccess::kUser);
-  ReplyWriter writer(&step_->commands, 2);
+  ReplyWriter writer(&io_->commands, 2);
   for (const Command& command : commands) {
     writer.Array(command.size());
     for (const std::string& arg : command) writer.Bulk(arg);
@@ -230,7 +230,7 @@ bool HttpConnection::Continue() {
     return true;
   }
   CHECK(then_ != nullptr);
-  TakeReplies(step_->replies);
+  TakeReplies(io_->replies);
   if (replies_.size() < replies_wanted_) return false;
   reply_bytes_ = 0;
   std::exchange(then_, nullptr)(*this, std::exchange(replies_, {}));
@@ -264,9 +264,8 @@ std::string HttpConnection::Encode(const HttpResponse& response, bool keep_alive
 // that came while the node was loading, as it would never learn that this has ended.
 void HttpConnection::Respond(HttpResponse response) {
   const bool is_all_read = reader_.has_value() && reader_->is_complete();
-  const bool keep_alive =
-      is_all_read && reader_->keep_alive() && has_logged_in_ && !step_->draining;
-  step_->output += Encode(UnderConditions(request_, std::move(response)), keep_alive);
+  const bool keep_alive = is_all_read && reader_->keep_alive() && has_logged_in_ && !io_->draining;
+  io_->output += Encode(UnderConditions(request_, std::move(response)), keep_alive);
   if (keep_alive) {
     phase_ = Phase::kReading;
   } else {

@@ -34,7 +34,7 @@ class HttpConnection final : public Gateway, private HttpExchange {
 
   void Open(Session& session, RunOnWorker run_on_worker, uint64_t now_ms) override;
   void OnBytes(std::string_view bytes) override;
-  bool Advance(Step& step) override;
+  bool Advance(Io& io) override;
   std::string Displace() override;
   bool surplus() const override { return arrival_.surplus; }
   size_t held_bytes() const override;
@@ -52,7 +52,7 @@ class HttpConnection final : public Gateway, private HttpExchange {
 
   const HttpRequest& request() const override { return request_; }
   Session& session() override { return *session_; }
-  uint64_t now_ms() const override { return step_->now_ms; }
+  uint64_t now_ms() const override { return io_->now_ms; }
   bool loading() const override { return arrival_.loading; }
   void Respond(HttpResponse response) override;
   void Run(const std::vector<Command>& commands, Then then) override;
@@ -71,7 +71,7 @@ class HttpConnection final : public Gateway, private HttpExchange {
   const GatewayPort::Arrival arrival_;
   Session* session_ = nullptr;
   RunOnWorker run_on_worker_;
-  Step* step_ = nullptr;  // During Advance.
+  Io* io_ = nullptr;  // During Advance.
 
   Phase phase_ = Phase::kReading;
   uint64_t since_ms_ = 0;  // When the request began to arrive, or the wait for it, or lingering.

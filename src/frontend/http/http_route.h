@@ -43,8 +43,8 @@ class HttpExchange {
   // `then` gets one RESP2 reply for each; errors are among them. REQUIRES: !commands.empty()
   virtual void Run(const std::vector<Command>& commands, Then then) = 0;
 
-  // Calls `make` on a worker thread, for work that would delay the loop's other clients. It may use
-  // the Server, but neither the exchange nor its session.
+  // Calls `make` on a worker thread, for a task that would delay the loop's other clients. It may
+  // use the Server, but neither the exchange nor its session.
   virtual void RespondFromWorker(std::function<HttpResponse()> make) = 0;
 
  protected:

@@ -1,7 +1,7 @@
 #ifndef KINDRED_HTTP_PERCENT_ENCODING_H_
 #define KINDRED_HTTP_PERCENT_ENCODING_H_
 
-// Any bytes as a part of a URL (RFC 3986 section 2.1). Pure functions.
+// Any bytes as a component of a URL (RFC 3986 section 2.1). Pure functions.
 
 #include <optional>
 #include <string>

@@ -26,7 +26,7 @@ class Session;
 // its authority replaces Host (RFC 9112, section 3.2).
 std::optional<HttpResponse> ResolveTarget(HttpRequest* request, bool tls);
 
-// Refuses a body that is not the whole, plain value: a part of it, or a compressed one.
+// Refuses a body that is not the whole, plain value: a range of it, or a compressed one.
 std::optional<HttpResponse> CheckContent(const HttpRequest& request);
 
 // `patterns`: globs of the allowed names. IP addresses and localhost need none.

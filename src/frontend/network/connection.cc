@@ -68,7 +68,7 @@ void Connection::Run(std::string_view bytes) {
   heard_ms_ = loop_.now_ms();
   session_->OnBytes(bytes, heard_ms_);
   turn_bytes_ += bytes.size();
-  loop_.OnPartOfCommand(session_->client().buffered_bytes.load(std::memory_order_relaxed));
+  loop_.OnPartialCommand(session_->client().buffered_bytes.load(std::memory_order_relaxed));
   if (session_->ReadingPaused() || turn_bytes_ >= kClientTurnBytesMax) stream_.StopReading();
   TakeNewRequests();
   loop_.Touch(*this);
@@ -171,7 +171,7 @@ bool Connection::Flush(uint64_t durable) {
   }
   size_t given = 0;
   while (!broken_ && !waits) {
-    // Before the write, as on Redis: the hard limit is one for those who read quickly too.
+    // Before the write, as on Redis: the hard limit is one for clients that read quickly too.
     if (TakesTooLittle(loop_.now_ms())) return false;
     session_->TakeOutput(durable, &output_);
     given += output_.size();
@@ -209,8 +209,8 @@ bool Connection::IsHeld(uint64_t unsent) {
          now_ms - taken_ms_ < kClientHeldMsMax;
 }
 
-// Whether they wait for a moment, as replies that are not taken need new memory. Whoever listens to
-// all commands waits for longer: what it has not been given has a bound (clients/monitors.h).
+// Whether they wait for a moment, as replies that are not taken need new memory. A MONITOR client
+// waits for longer: what it has not been given has a bound (clients/monitors.h).
 bool Connection::IsPaced(uint64_t unsent) {
   if (unsent <= kClientUnsentBytesPause || loop_.draining()) return false;
   return session_->client().monitor || !loop_.server().clients().MayGrow(loop_.now_ms());

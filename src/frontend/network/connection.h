@@ -35,8 +35,8 @@ namespace kindred {
 inline constexpr size_t kClientUnsentBytesPause = size_t{1} << 20;
 inline constexpr size_t kClientHeldBytesMax = size_t{16} << 20;
 inline constexpr uint64_t kClientHeldMsMax = 2000;
-// Whoever has sent or been given so much goes on after the others. libuv would take two megabytes
-// in one go, and the client's system even more.
+// A client that has sent or been given so much goes on after the others. libuv would take two
+// megabytes in one go, and the client's system even more.
 inline constexpr size_t kClientTurnBytesMax = size_t{256} << 10;
 // For the handshake of TLS, whatever the client is or is not.
 inline constexpr uint64_t kClientHandshakeMsMax = 10000;

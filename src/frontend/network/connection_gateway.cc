@@ -5,7 +5,7 @@ namespace kindred {
 namespace {
 
 // Then it is the turn of other clients.
-constexpr size_t kGatewayStepsPerTurn = 32;
+constexpr size_t kGatewayCallsPerTurn = 32;
 
 }  // namespace
 
@@ -16,17 +16,17 @@ void Connection::FeedGateway(std::string_view bytes) {
   loop_.Touch(*this);
 }
 
-// Returns whether another step may get further.
+// Returns whether another call may get further.
 bool Connection::AdvanceGateway(uint64_t durable) {
-  Gateway::Step step{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0,
-                     stream_.lacks_certificate()};
+  Gateway::Io io{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0,
+                 stream_.lacks_certificate()};
   StartWaiting(durable);
-  session_->TakeOutput(durable, &step.replies);
-  const bool has_more = gateway_->Advance(step);
-  stream_.Send(&step.output);
-  if (step.commands.empty() && !session_->WantsToRun()) return has_more;
+  session_->TakeOutput(durable, &io.replies);
+  const bool has_more = gateway_->Advance(io);
+  stream_.Send(&io.output);
+  if (io.commands.empty() && !session_->WantsToRun()) return has_more;
   loop_.OnArrival();
-  session_->OnBytes(step.commands, step.now_ms);
+  session_->OnBytes(io.commands, io.now_ms);
   TakeNewRequests();
   loop_.OnInput();
   return true;
@@ -39,7 +39,7 @@ bool Connection::FlushGateway(uint64_t durable) {
   if (unsent == 0 || unsent < client.unsent_bytes) taken_ms_ = loop_.now_ms();
 
   bool has_more = true;
-  for (size_t steps = 0; has_more && steps < kGatewayStepsPerTurn; ++steps) {
+  for (size_t steps = 0; has_more && steps < kGatewayCallsPerTurn; ++steps) {
     has_more = AdvanceGateway(durable);
   }
   if (has_more || session_->WaitsForTurn()) loop_.RunNextTurn(*this);

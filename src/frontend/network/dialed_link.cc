@@ -145,14 +145,14 @@ void DialedLink::OnFrameBytes(std::string_view bytes) {
   });
   if (!sane) Fail("the peer sent a malformed message");
   if (up_) host_.OnBusy(frames_->TakeBusyBytes());
-  if (up_ && frames_->awaited_bytes() > 0) host_.OnPart(*this, frames_->awaited_bytes());
+  if (up_ && frames_->awaited_bytes() > 0) host_.OnPartialMessage(*this, frames_->awaited_bytes());
   host_.OnInput();
 }
 
 void DialedLink::OnSent() {
   if (!up_) return;
   heard_ms_ = Now();
-  host_.OnPart(*this, stream_->unsent_bytes() + frames_->waiting_bytes());
+  host_.OnPartialMessage(*this, stream_->unsent_bytes() + frames_->waiting_bytes());
 }
 
 void DialedLink::OnEnd(int error) {

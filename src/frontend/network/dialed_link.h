@@ -52,7 +52,7 @@ class DialedLink final : private TcpStream::Owner {
     // The peer has said to be busy with so many bytes; 0: it has not.
     virtual void OnBusy(size_t bytes) = 0;
     // Some of what is that long, or waits to be sent, has come or gone, and more is to follow.
-    virtual void OnPart(DialedLink& link, size_t bytes) = 0;
+    virtual void OnPartialMessage(DialedLink& link, size_t bytes) = 0;
     // After the messages of one read.
     virtual void OnInput() = 0;
 

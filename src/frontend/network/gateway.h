@@ -29,7 +29,7 @@ class Gateway {
   using RunOnWorker = std::function<void(std::function<void()> task)>;
 
   // The input and the output of one call of Advance.
-  struct Step {
+  struct Io {
     uint64_t now_ms = 0;
     bool draining = false;           // The node is shutting down.
     bool backed_up = false;          // The client has not taken all earlier output.
@@ -47,7 +47,7 @@ class Gateway {
   virtual void OnBytes(std::string_view bytes) = 0;
   // Called whenever something has happened, and once a second. True: it may get further if it is
   // called again.
-  virtual bool Advance(Step& step) = 0;
+  virtual bool Advance(Io& io) = 0;
   // A surplus connection is displaced. Returns what the client is still to be told.
   virtual std::string Displace() = 0;
 

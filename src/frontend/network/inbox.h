@@ -36,7 +36,7 @@ struct SendsEvent {
 struct HandoverEvent {
   Outbox::Handover handover;
 };
-// Records that were looked up together. Those that were left out come later (Loop::Parts).
+// Records that were looked up together. Those that were left out come later (Loop::Deps).
 struct LoadedEvent {
   std::vector<std::string> keys;
   std::vector<Found> found;

@@ -8,7 +8,7 @@
 namespace kindred {
 
 bool LinkDemand::Lets(const Message& message, uint64_t now_ms) {
-  // That nobody subscribes to anything is news only to who may have been told otherwise.
+  // That nobody subscribes to anything is news only to a peer that may have been told otherwise.
   const auto* audience = message.GetIf<Audience>();
   const bool is_news =
       audience != nullptr ? !audience->IsNothing() || used_ms_ != 0 : !message.Is<Heartbeat>();

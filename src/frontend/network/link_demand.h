@@ -1,7 +1,7 @@
-// Whether a link is needed. In a large cluster only the first loop keeps one to each member, by
-// which it is known who is there. Those of the other loops *rest* while they have nothing to carry
-// but heartbeats: there is no connection, and they count as up as long as the first loop's is. A
-// message *wakes* one, and waits until it is dialed.
+// Opens links on demand. In a large cluster only the first loop stays connected to every member,
+// for failure detection. A link of another loop *rests* while it would carry only heartbeats: it
+// has no connection, and counts as up while the first loop's link is. A message *wakes* it, and
+// waits until it is connected.
 //
 // Plain state of one link; owned by its loop.
 #ifndef KINDRED_NETWORK_LINK_DEMAND_H_

@@ -32,7 +32,7 @@ class LinkFrames {
 
   // What the peer has said to be busy with, since the last call; 0: nothing.
   size_t TakeBusyBytes() { return reader_.TakeBusyBytes(); }
-  // How long the message is that arrives in parts; 0: none does.
+  // How long the message is that has partly arrived; 0: none does.
   size_t awaited_bytes() const { return reader_.AwaitedBytes(); }
 
   // Gives the messages some at a time, in their order; they may be moved from. False if these are

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "fmt/format.h"
 #include "session/server.h"
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 #include "system/start_thread.h"
 #include "system/wall_clock.h"
 
@@ -42,13 +42,13 @@ uv_loop_t* Init(uv_loop_t* loop) {
 
 }  // namespace
 
-Loop::Loop(const Parts& parts, uint32_t index, uint32_t loops, uint64_t seed)
-    : parts_(parts),
+Loop::Loop(const Deps& deps, uint32_t index, uint32_t loops, uint64_t seed)
+    : deps_(deps),
       index_(index),
       loops_(loops),
       inbox_(Init(&uv_), [this] { OnWake(); }),
-      node_(parts.shared, index, seed),
-      links_(*this, parts.handshake, index, loops, seed + 1),
+      node_(deps.shared, index, seed),
+      links_(*this, deps.handshake, index, loops, seed + 1),
       short_inputs_(read_buffer_, node_),
       view_version_(UINT64_MAX) {
   // Once before the loop sleeps, for what timers did, and once after it has read.
@@ -101,7 +101,7 @@ void Loop::Join() {
 uint64_t Loop::now_ms() {
   if (now_ms_ != 0) return now_ms_;
   now_ms_ = SteadyTimeMs();
-  parts_.shared.patience().OnTurn(std::exchange(turn_ms_, now_ms_), now_ms_);
+  deps_.shared.timeout_extension().OnTurn(std::exchange(turn_ms_, now_ms_), now_ms_);
   return now_ms_;
 }
 
@@ -203,13 +203,13 @@ void Loop::SetTick(uint64_t period_ms) {
 void Loop::OnTick() {
   OnArrival();
   TellPacer();
-  parts_.shared.patience().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
-  node_.SetRequestTimeout(parts_.server.request_timeout_ms());
+  deps_.shared.timeout_extension().OnLook(std::exchange(ticked_ms_, now_ms()), now_ms());
+  node_.SetRequestTimeout(deps_.server.request_timeout_ms());
   node_.OnTick(now_ms());
   DrainOutbox();
-  if (parts_.shared.cluster().view_version() != view_version_) {
-    view_version_ = parts_.shared.cluster().view_version();
-    links_.FitMembers(*parts_.shared.cluster().view());
+  if (deps_.shared.cluster().view_version() != view_version_) {
+    view_version_ = deps_.shared.cluster().view_version();
+    links_.FitMembers(*deps_.shared.cluster().view());
   }
   links_.OnTick(uv_now(&uv_));
   if (seeds_ != nullptr) TickSearch();
@@ -234,20 +234,20 @@ void Loop::TellPacer() {
     ++waits.count;
     waits.sum_ms += now_ms() - std::min(now_ms(), std::max(ticked_ms_, busy_since_ms_) + kTickMs);
   }
-  parts_.shared.pacer().NoteWaits(waits.count, waits.sum_ms, now_ms());
+  deps_.shared.pacer().NoteWaits(waits.count, waits.sum_ms, now_ms());
 }
 
 // A reply that waits for a disk that fails is an error after the request timeout. One that does not
 // fail is only slow, as it may well be with large writes, and is waited for longer.
 void Loop::WatchDisk() {
-  const uint64_t durable = parts_.store.durable();
+  const uint64_t durable = deps_.store.durable();
   if (gate_.WaitsFor() == 0 || durable != disk_durable_) {
     disk_durable_ = durable;
     disk_moved_ms_ = uv_now(&uv_);
     return;
   }
-  const uint64_t patience = parts_.shared.disk().failed() ? 1 : kPatienceWithDisk;
-  if (uv_now(&uv_) < disk_moved_ms_ + patience * parts_.server.request_timeout_ms()) return;
+  const uint64_t patience = deps_.shared.disk().failed() ? 1 : kPatienceWithDisk;
+  if (uv_now(&uv_) < disk_moved_ms_ + patience * deps_.server.request_timeout_ms()) return;
   disk_moved_ms_ = uv_now(&uv_);
   for (const auto& [id, connection] : connections_) connection->GiveUpOnDisk(durable);
 }
@@ -280,7 +280,7 @@ void Loop::EndTurn() {
   RunShortInputs();
   RunAdmitted();
   while (true) {
-    const uint64_t durable = parts_.store.durable();
+    const uint64_t durable = deps_.store.durable();
     if (node_.WantsEndTurn()) {
       node_.EndTurn(now_ms());
       DrainOutbox();
@@ -295,7 +295,7 @@ void Loop::EndTurn() {
     }
     inbox_.WaitFor(gate_.WaitsFor());
     // The disk may have got there between the first look and the wish to be woken.
-    if (gate_.WaitsFor() == 0 || gate_.WaitsFor() > parts_.store.durable()) break;
+    if (gate_.WaitsFor() == 0 || gate_.WaitsFor() > deps_.store.durable()) break;
   }
   if (draining_) NoteDrained();
   now_ms_ = 0;
@@ -365,7 +365,7 @@ void Loop::RunWaiting() {
     found->second->wants_turn = false;
     found->second->OnTurn();
     OnInput();
-    FlushConnections(parts_.store.durable());
+    FlushConnections(deps_.store.durable());
   } while (!waiting_.empty() && uv_hrtime() < until_ns);
   if (waiting_.empty()) uv_idle_stop(&next_turn_);
 }

@@ -47,7 +47,7 @@ namespace kindred {
 class Loop final : public LoopHost {
  public:
   // All of it outlives the loops.
-  struct Parts {
+  struct Deps {
     Server& server;
     Shared& shared;
     Store& store;
@@ -64,7 +64,7 @@ class Loop final : public LoopHost {
     bool peers_use_tls = false;
   };
 
-  Loop(const Parts& parts, uint32_t index, uint32_t loops, uint64_t seed);
+  Loop(const Deps& deps, uint32_t index, uint32_t loops, uint64_t seed);
   ~Loop();
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
@@ -118,14 +118,14 @@ class Loop final : public LoopHost {
   uv_loop_t* uv() override { return &uv_; }
   ReadBuffer& read_buffer() override { return read_buffer_; }
   Node& node() override { return node_; }
-  Server& server() override { return parts_.server; }
+  Server& server() override { return deps_.server; }
   Admission& admission() override { return admission_; }
-  Shared& shared() override { return parts_.shared; }
-  const PeerTrust& peer_trust() const override { return parts_.peer_trust; }
+  Shared& shared() override { return deps_.shared; }
+  const PeerTrust& peer_trust() const override { return deps_.peer_trust; }
   bool draining() const override { return draining_; }
   uint64_t now_ms() override;
   void OnClientBytes(Connection& connection, std::string_view bytes) override;
-  void OnPartOfCommand(size_t bytes) override { links_.OnMoving(bytes); }
+  void OnPartialCommand(size_t bytes) override { links_.OnMoving(bytes); }
   void Touch(Connection& connection) override;
   void RunNextTurn(Connection& connection) override;
   void Expect(uint64_t request, Connection& connection) override;
@@ -188,7 +188,7 @@ class Loop final : public LoopHost {
   void NoteDrained();
   void CloseAll();
 
-  const Parts parts_;
+  const Deps deps_;
   const uint32_t index_;
   const uint32_t loops_;
   const std::vector<std::unique_ptr<Loop>>* all_ = nullptr;  // constant from Start on

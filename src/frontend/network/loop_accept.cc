@@ -25,7 +25,7 @@ constexpr uint64_t kMembersFirstMs = 1000;
 void Loop::AddClient(ClientEvent event) {
   const uint64_t id = ++last_connection_;
   std::unique_ptr<TlsSession> tls;
-  if (event.tls) tls = event.gateway != nullptr ? parts_.tls.ForGateway() : parts_.tls.ForClient();
+  if (event.tls) tls = event.gateway != nullptr ? deps_.tls.ForGateway() : deps_.tls.ForClient();
   auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway),
                                                  event.is_internal);
   if (!connection->Open(event.socket, std::move(tls))) return;
@@ -58,9 +58,8 @@ void Loop::ListenForClients(const std::vector<int>& listeners, Face face, bool t
     client_acceptors_.push_back(std::make_unique<Acceptor>(
         &uv_, listener, [this, face, tls](int socket, const sockaddr_storage& from) {
           if (is_loading_) return TurnAway(socket, tls, fmt::format("-{}\r\n", kHasNoCluster));
-          if (auto why =
-                  parts_.server.Admit(IsLoopback(reinterpret_cast<const sockaddr*>(&from)))) {
-            parts_.server.statistics().OfLoop(index_).Add(Counter::kRejected);
+          if (auto why = deps_.server.Admit(IsLoopback(reinterpret_cast<const sockaddr*>(&from)))) {
+            deps_.server.statistics().OfLoop(index_).Add(Counter::kRejected);
             return TurnAway(socket, tls, fmt::format("-{}\r\n", *why));
           }
           DealClient({socket, face, tls});
@@ -98,7 +97,7 @@ void Loop::TurnAway(int socket, bool tls, std::string error) {
     return;
   }
   auto client = std::make_unique<TurnedAway>(&uv_, read_buffer_);
-  if (client->Open(socket, parts_.tls.ForClient(), std::move(error))) {
+  if (client->Open(socket, deps_.tls.ForClient(), std::move(error))) {
     turned_away_.push_back(std::move(client));
   }
 }
@@ -124,12 +123,12 @@ void Loop::AddIncomingLink(int socket) {
     close(socket);
     return;
   }
-  auto link = std::make_unique<IncomingLink>(&uv_, read_buffer_, parts_.handshake,
-                                             parts_.peer_trust, [this](PeerEvent event) {
+  auto link = std::make_unique<IncomingLink>(&uv_, read_buffer_, deps_.handshake, deps_.peer_trust,
+                                             [this](PeerEvent event) {
                                                const uint32_t loop = event.peer.lane % loops_;
                                                (*all_)[loop]->inbox_.Post(std::move(event));
                                              });
-  auto tls = parts_.peers_use_tls ? parts_.tls.FromPeer() : nullptr;
+  auto tls = deps_.peers_use_tls ? deps_.tls.FromPeer() : nullptr;
   if (link->Open(socket, std::move(tls))) incoming_.push_back(std::move(link));
 }
 
@@ -153,7 +152,7 @@ void Loop::TellRefusal(const IncomingLink& link) {
 }
 
 std::unique_ptr<TlsSession> Loop::NewTlsToPeer() const {
-  return parts_.peers_use_tls ? parts_.tls.ToPeer() : nullptr;
+  return deps_.peers_use_tls ? deps_.tls.ToPeer() : nullptr;
 }
 
 void Loop::TellTlsTrouble(const std::string& address, const std::string& why) {

@@ -42,7 +42,7 @@ class LoopHost {
   // The connection has read something, which runs now or at the end of the turn.
   virtual void OnClientBytes(Connection& connection, std::string_view bytes) = 0;
   // So much of a client's command has arrived, and it is not whole.
-  virtual void OnPartOfCommand(size_t bytes) = 0;
+  virtual void OnPartialCommand(size_t bytes) = 0;
   // The connection has something to do at the end of the turn.
   virtual void Touch(Connection& connection) = 0;
   // It has run as many commands as it may in a turn, and has more.

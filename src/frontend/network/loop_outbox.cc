@@ -23,7 +23,7 @@ void Loop::DrainOutbox() {
     server().TellChanged(&taken_.changed);
     RouteSends(taken_.sends);
     for (Outbox::Answer& answer : taken_.answers) {
-      if (answer.after <= parts_.store.durable()) {
+      if (answer.after <= deps_.store.durable()) {
         links_.Answer(answer.link, answer.message);
       } else {
         gate_.Add(answer.after, std::move(answer));
@@ -77,7 +77,7 @@ void Loop::Route(Outbox::Reply reply) {
 }
 
 void Loop::RunOnWorker(std::function<void()> task) {
-  if (!parts_.workers.Post(task)) for_workers_.push_back(std::move(task));
+  if (!deps_.workers.Post(task)) for_workers_.push_back(std::move(task));
 }
 
 // Where too many wait already it runs here: that is no worse than what others wait for.
@@ -86,7 +86,7 @@ void Loop::RunTask(Outbox::Task task) {
     task.run();
     inbox_.Post(ComputedEvent{task.request});
   };
-  if (!parts_.script_workers.Post(run)) run();
+  if (!deps_.script_workers.Post(run)) run();
 }
 
 // What one turn wants is looked up by one task, and wakes the loop once: that saves a change of
@@ -97,7 +97,7 @@ void Loop::LoadOnWorkers() {
     const auto first = std::make_move_iterator(load_.begin() + static_cast<std::ptrdiff_t>(from));
     RunOnWorker([this, keys = std::vector<std::string>(first, first + count)] {
       LoadedEvent loaded{keys, {}, {}};
-      loaded.found = parts_.try_load(keys, &loaded.values);
+      loaded.found = deps_.try_load(keys, &loaded.values);
       inbox_.Post(std::move(loaded));
     });
   }
@@ -117,14 +117,14 @@ void Loop::OnLoaded(const LoadedEvent& event) {
 void Loop::LoadAlone(std::string key) {
   RunOnWorker([this, key = std::move(key)] {
     LoadedEvent loaded{{key}, {Found::kMissing}, {{}}};
-    loaded.found.front() = parts_.store.Load(Column::kRecords, key, &loaded.values.front());
+    loaded.found.front() = deps_.store.Load(Column::kRecords, key, &loaded.values.front());
     inbox_.Post(std::move(loaded));
   });
 }
 
 void Loop::ScanOnWorker(Outbox::Scan scan) {
   RunOnWorker([this, scan = std::move(scan)] {
-    inbox_.Post(ScannedEvent{scan.ticket, ReadPage(parts_.store, scan)});
+    inbox_.Post(ScannedEvent{scan.ticket, ReadPage(deps_.store, scan)});
   });
 }
 

@@ -9,8 +9,8 @@
 
 #include "fmt/format.h"
 #include "session/server.h"
-#include "state/patience.h"
 #include "state/streams.h"
+#include "state/timeout_extension.h"
 #include "system/log.h"
 
 namespace kindred {
@@ -68,7 +68,7 @@ void PeerLinks::FitMembers(const ClusterView& view) {
   is_linked_to_all_ = all_linked;
   std::erase_if(dialed_, [&view, all_linked](const Dialed& dialed) {
     if (view.members().size() <= 1) return false;
-    // Who is linked to everybody needs no other way into the cluster.
+    // A node that is linked to all members needs no seed.
     if (dialed.peer == kSelf) return all_linked;
     // A node that has left still answers the commands that it was sent, and then ends the link.
     return !view.IsMember(dialed.peer) && !dialed.link->up();
@@ -185,20 +185,20 @@ void PeerLinks::OnMessage(DialedLink& link, Message&& message) {
 }
 
 void PeerLinks::OnMoving(size_t bytes) {
-  if (bytes < Patience::kLargeBytes) return;
+  if (bytes < TimeoutExtension::kLargeBytes) return;
   const uint64_t now_ms = loop_.now_ms();
-  loop_.shared().patience().OnLargeMoved(bytes, now_ms);
+  loop_.shared().timeout_extension().OnLargeMoved(bytes, now_ms);
   if (now_ms < say_busy_at_ms_) return;
   say_busy_at_ms_ = now_ms + kSayBusyEveryMs;
   for (Dialed& dialed : dialed_) dialed.link->SayBusy(bytes);
 }
 
 void PeerLinks::OnBusy(size_t bytes) {
-  loop_.shared().patience().OnLargeMoved(bytes, loop_.now_ms());
+  loop_.shared().timeout_extension().OnLargeMoved(bytes, loop_.now_ms());
 }
 
-// Who takes a large message, or sends one, is there, though it can say nothing else meanwhile.
-void PeerLinks::OnPart(DialedLink& link, size_t bytes) {
+// A peer that receives or sends a large message is alive, though it can say nothing else meanwhile.
+void PeerLinks::OnPartialMessage(DialedLink& link, size_t bytes) {
   OnMoving(bytes);
   for (const Dialed& dialed : dialed_) {
     if (dialed.link.get() != &link || dialed.peer == kSelf) continue;
@@ -255,7 +255,7 @@ void PeerLinks::OnPeerEvent(PeerEvent event) {
     accepted_.erase(opened.id());
     return;
   }
-  // Whoever dials is there to be dialed.
+  // A peer that dials is up, so it can be dialed.
   if (DialedLink* ours = LinkTo(peer); ours != nullptr) ours->DialSoon();
 }
 
@@ -297,7 +297,7 @@ void PeerLinks::FollowFirstLink(Dialed& dialed) {
 }
 
 void PeerLinks::Tick(Dialed& dialed, uint64_t steady_ms) {
-  const uint64_t more_ms = loop_.shared().patience().MoreMs(loop_.now_ms());
+  const uint64_t more_ms = loop_.shared().timeout_extension().MoreMs(loop_.now_ms());
   const uint64_t unused_ms = kLinkUnusedMsMax + loop_.server().request_timeout_ms() + more_ms;
   if (may_rest_ && !dialed.link->has_more() && dialed.demand.IsUnusedFor(unused_ms, steady_ms)) {
     dialed.demand.Rest();

@@ -1,9 +1,9 @@
 #ifndef KINDRED_NETWORK_PEER_LINKS_H_
 #define KINDRED_NETWORK_PEER_LINKS_H_
 
-// All links of one loop: those that it dials, one to each other member (in a large cluster while
-// they are needed: network/link_demand.h), and those that peers have
-// dialed for this lane. Feeds what arrives to the loop's Node.
+// All links of one loop: one that it dials to each other member (on demand in a large cluster:
+// network/link_demand.h), and those that peers have dialed for this lane. Passes incoming messages
+// to the loop's Node.
 //
 // Owned by its loop.
 
@@ -70,7 +70,7 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
   void OnLinkDown(DialedLink& link, const std::string& why, bool refused) override;
   void OnMessage(DialedLink& link, Message&& message) override;
   void OnBusy(size_t bytes) override;
-  void OnPart(DialedLink& link, size_t bytes) override;
+  void OnPartialMessage(DialedLink& link, size_t bytes) override;
   void OnInput() override;
   void OnRequests(AcceptedLink& link, std::span<Message> messages) override;
   void OnAcceptedInput(AcceptedLink& link) override;

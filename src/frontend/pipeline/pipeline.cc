@@ -35,8 +35,8 @@ uint64_t Pipeline::AddWaiting(const Request& request, Footprint command, uint64_
 }
 
 uint64_t Pipeline::AddWaiting(const Request& request,
-                              std::span<const GroupRequest::Command> commands, Footprint footprint,
-                              uint64_t now_ms) {
+                              std::span<const CompoundRequest::Command> commands,
+                              Footprint footprint, uint64_t now_ms) {
   footprint.is_ordered = true;
   footprint.hands_over = false;
   const auto reads_record = [](const auto& each) { return each.row->kind == RowKind::kRecordRead; };
@@ -93,11 +93,11 @@ void Pipeline::Submit(Scheduler::Segment segment, uint64_t now_ms) {
   const Submitted submitted =
       sent.ids.size() == 1 && !first.is_transaction
           ? node_.Submit(RequestOf(first, first.commands.front(), sent.deadline_ms), &reply, now_ms)
-          : node_.SubmitGroup(GroupOf(sent), &reply, now_ms);
+          : node_.SubmitCompound(CompoundOf(sent), &reply, now_ms);
   Expect(std::move(sent), submitted, reply, now_ms);
 }
 
-Request Pipeline::RequestOf(const Kept& kept, const GroupRequest::Command& command,
+Request Pipeline::RequestOf(const Kept& kept, const CompoundRequest::Command& command,
                             uint64_t deadline_ms) const {
   const Terms& terms = *kept.terms;
   return {.row = command.row,
@@ -115,25 +115,25 @@ Request Pipeline::RequestOf(const Kept& kept, const GroupRequest::Command& comma
           .traced = kept.traced};
 }
 
-GroupRequest Pipeline::GroupOf(const Sent& sent) const {
+CompoundRequest Pipeline::CompoundOf(const Sent& sent) const {
   const Terms& terms = *kept_.at(sent.ids.front()).terms;
-  GroupRequest group;
+  CompoundRequest compound;
   for (const uint64_t id : sent.ids) {
     const Kept& kept = kept_.at(id);
-    group.commands.insert(group.commands.end(), kept.commands.begin(), kept.commands.end());
-    group.traced |= kept.traced;
+    compound.commands.insert(compound.commands.end(), kept.commands.begin(), kept.commands.end());
+    compound.traced |= kept.traced;
   }
-  group.multi = true;
-  group.is_segment = sent.ids.size() > 1;
-  group.gives_way = sent.gives_way();
-  group.protocol = terms.protocol;
-  group.consistency = &terms.consistency;
-  group.deadline_ms = sent.deadline_ms;
-  group.user = terms.user;
-  group.writer = terms.writer;
-  group.caller = caller_;
-  group.connection = terms.connection;
-  return group;
+  compound.multi = true;
+  compound.is_segment = sent.ids.size() > 1;
+  compound.gives_way = sent.gives_way();
+  compound.protocol = terms.protocol;
+  compound.consistency = &terms.consistency;
+  compound.deadline_ms = sent.deadline_ms;
+  compound.user = terms.user;
+  compound.writer = terms.writer;
+  compound.caller = caller_;
+  compound.connection = terms.connection;
+  return compound;
 }
 
 void Pipeline::Expect(Sent sent, const Submitted& submitted, std::string_view reply,
@@ -177,7 +177,7 @@ void Pipeline::TakeSegment(const Sent& sent, std::string_view reply, uint64_t af
   }
 }
 
-// After a timeout the parts keep the segment's deadline. Those whose replicas respond get more
+// After a timeout the commands keep the segment's deadline. Those whose replicas respond get more
 // time, and the others do not each wait for a timeout of their own (routing/request_timeouts.h).
 void Pipeline::FailSegment(const Sent& sent, std::string_view error, const Failure& failure,
                            uint64_t now_ms) {

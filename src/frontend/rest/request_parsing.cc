@@ -111,7 +111,7 @@ std::string_view RequiredText(const Json& object, const char* name) {
   return *text;
 }
 
-// --- the parts of an operation
+// --- the fields of an operation
 
 // A number may stand in the body or in the query.
 std::optional<int64_t> NumberOf(const char* name, const Json& body, Field in_query, int64_t min,

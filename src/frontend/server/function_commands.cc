@@ -1,4 +1,4 @@
-// FUNCTION: the libraries of functions that the cluster knows. What changes them is the node's work
+// FUNCTION: the libraries of functions that the cluster knows. What changes them is run by the node
 // (cluster/script_library.h).
 #include <algorithm>
 

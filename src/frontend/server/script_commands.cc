@@ -1,5 +1,5 @@
-// SCRIPT: the scripts that are known, by their digests. What all nodes have to hear of is the
-// node's work (cluster/script_library.h).
+// SCRIPT: the scripts that are known, by their digests. What all nodes have to hear of is run by
+// the node (cluster/script_library.h).
 #include "command/handler_tools.h"
 #include "server/command_families.h"
 #include "server/help.h"

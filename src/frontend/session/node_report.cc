@@ -16,7 +16,7 @@ namespace {
 // Of the slow log or the hot keys, in a report.
 constexpr size_t kReportedEntriesMax = 128;
 
-double Rounded(double number, double parts) { return std::round(number * parts) / parts; }
+double Rounded(double number, double scale) { return std::round(number * scale) / scale; }
 
 // Where the key's writes run; empty if the node is no member of anything yet.
 std::string PrimaryAddressOf(uint16_t slot, const ClusterView& view) {

@@ -104,7 +104,7 @@ std::string_view NamesTls(std::span<const std::string_view> names_and_values) {
   return {};
 }
 
-// Whom to look after, if keys that are dead cannot go.
+// Names the replica that holds up the collection of tombstones.
 void FillFloor(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   const auto floor = OldestFloor(shared.floors(), shared.stripes(), view);
   if (!floor.has_value()) return;
@@ -374,7 +374,7 @@ void Server::PublishConfigLocked() {
   normal_limit_.Set(config_.buffer_limits().normal());
   pubsub_limit_.Set(config_.buffer_limits().pubsub());
   const std::string events = config_.GetText("notify-keyspace-events");
-  shared_.channels().Wish(~kWishesOfClients, ParseEventClasses(events).value());
+  shared_.channels().SetInterests(~kInterestsOfClients, ParseEventClasses(events).value());
   tracking_.set_keys_max(static_cast<uint64_t>(config_.GetNumber("tracking-table-max-keys")));
   clients_.set_memory_bytes_max(config_.client_memory_bytes_max(memory_limit_bytes_));
   acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
@@ -429,7 +429,7 @@ ChannelDirectory::Counts Server::SubscribersToldOn(Face face) const {
       [view = shared_.cluster().view()](Peer peer) { return peer == kSelf || view->alive(peer); };
 }
 
-// Who may not listen any more to what he has subscribed to is disconnected.
+// Disconnects clients that have lost the permission for one of their subscriptions.
 void Server::EndDeniedSubscriptions(const AclUsers& users) {
   subscribers_.Disconnect([&](const Client& client, ChannelKind kind, std::string_view name) {
     const auto user = users.Find(clients_.WordsOf(client).user);

@@ -322,7 +322,7 @@ class Session final : private Pipeline::Owner {
   void NoteTransaction();
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
 
-  // Whose permissions a script has; empty: all.
+  // The user whose permissions a script has; empty: all.
   std::string_view ScriptUser() {
     return user_.MayDoAnything() ? std::string_view() : user_.user().name;
   }
@@ -357,8 +357,8 @@ class Session final : private Pipeline::Owner {
   // it any more. Then its reply says so, and LogDenials will.
   bool IsDeniedAtExec(SessionUser& user, size_t index, uint64_t now_ms);
   bool MayRunAllQueued();
-  // That for all of a transaction that runs in groups.
-  void CheckGroups(uint64_t now_ms);
+  // That for all of a transaction that runs as compound requests.
+  void CheckCompounds(uint64_t now_ms);
   AclLogEntry Denial(const AclVerdict& verdict, const AclUser& user, const CommandRow& row,
                      Args args, uint64_t now_ms) const;
   AclLogEntry Denial(AclReason reason, std::string_view object, std::string_view user,

@@ -62,10 +62,10 @@ bool Session::MayRunAllQueued() {
   return user_.Refresh() && std::ranges::all_of(transaction_->queue, is_allowed);
 }
 
-// A group runs before what the session answers. So who each of its commands belongs to has to be
+// A compound runs before what the session answers. So who each of its commands belongs to has to be
 // known beforehand, which depends on nothing but names and passwords; and whether a SELECT is
 // denied, as what follows it then stays where it is.
-void Session::CheckGroups(uint64_t now_ms) {
+void Session::CheckCompounds(uint64_t now_ms) {
   SessionUser user = user_;
   for (size_t i = 0; i < transaction_->queue.size(); ++i) {
     const Transaction::Queued& queued = transaction_->queue[i];

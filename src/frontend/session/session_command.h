@@ -21,7 +21,7 @@ class Session;
 using SessionHandler = void (*)(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms);
 
 struct SessionCommand {
-  CommandRow row;  // Of kind kSession, or kKeyspace: the node's work, without `run`.
+  CommandRow row;  // Of kind kSession, or kKeyspace: run by the node, without `run`.
   // Null for a mere container, and for what the session itself runs: WITH, WATCH, EXEC.
   SessionHandler run = nullptr;
   bool has_subcommands = false;

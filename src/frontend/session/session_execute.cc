@@ -21,7 +21,7 @@ namespace {
 constexpr size_t kBytesPerMillisecond = 4096;
 
 // What HTTP says at once that is no command. A web page can have its visitor's browser send
-// requests to ports of his machine, with commands in their bodies.
+// requests to ports of the local machine, with commands in their bodies.
 bool IsOfHttp(std::string_view word) { return SameWord(word, "post") || SameWord(word, "host:"); }
 
 // The Sentinel port serves no data. No other port knows SENTINEL: some clients take any server that

@@ -46,7 +46,8 @@ std::unique_ptr<FollowUp> Session::PlanFollowUp(const CommandRow& row, Args args
   return follow_up.empty() ? nullptr : std::make_unique<FollowUp>(std::move(follow_up));
 }
 
-// Either all commands get one or none does, as a group asks all of its scripts for the same trace.
+// Either all commands get one or none does, as a compound request asks all of its scripts for the
+// same trace.
 void Session::PlanFollowUpsOfExec() {
   const auto begins_tracking = [this](const Transaction::Queued& queued) {
     const std::string_view name = queued.called->name;

@@ -67,20 +67,22 @@ void Session::Pend(uint64_t id, const Admission::Ticket& ticket, uint64_t now_ms
   if (admission_ != nullptr) admission_->Begin(id, ticket, now_ms);
 }
 
-// It is one group and perhaps messages, and nothing has to happen before the next command is read.
+// It is one compound request and perhaps messages, and nothing has to happen before the next
+// command is read.
 bool Session::MayExecInPipeline() {
   const Transaction& transaction = *transaction_;
   if (!transaction.watches.empty() || server_.monitors().any() ||
       transaction.queued_bytes >= Scheduler::kBytesMax || (tracking_.no_loop && tracks_reads()))
     return false;
   const auto fits = [this](const Transaction::Queued& queued) {
-    if (!queued.InGroup()) return queued.command == nullptr && queued.row->channel_use != 0;
+    if (!queued.InCompound()) return queued.command == nullptr && queued.row->channel_use != 0;
     return !server_.waiters().any() ||
            !FollowUp(server_, *queued.called, queued.args.args(), db_, false, last_waiter_)
                 .runs_alone();
   };
   return std::ranges::all_of(transaction.queue, fits) &&
-         std::ranges::any_of(transaction.queue, &Transaction::Queued::InGroup) && MayRunAllQueued();
+         std::ranges::any_of(transaction.queue, &Transaction::Queued::InCompound) &&
+         MayRunAllQueued();
 }
 
 void Session::ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms) {
@@ -88,7 +90,7 @@ void Session::ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms) 
       std::exchange(transaction_, std::make_unique<Transaction>());
   const ClusterView& view = node_.view();
   Footprint footprint;
-  std::vector<GroupRequest::Command> commands;
+  std::vector<CompoundRequest::Command> commands;
   for (const Transaction::Queued& queued : transaction->queue) {
     commands.push_back({queued.row, queued.args.args(), queued.db});
     footprint.Add(*queued.row, queued.args.args(), queued.db, view.topology(), view.is_alone());

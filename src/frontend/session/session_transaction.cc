@@ -91,8 +91,8 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
     BeginUntold(row, args);
     transaction.is_exec = true;
     transaction.word = args[0];
-    if (!is_pipelined) CheckGroups(now_ms);
-    transaction.PlanGroups(db_, face() == Face::kPlain);
+    if (!is_pipelined) CheckCompounds(now_ms);
+    transaction.PlanCompounds(db_, face() == Face::kPlain);
     PlanFollowUpsOfExec();
     if (is_pipelined) {
       ExecInPipeline(row, args, now_ms);
@@ -214,7 +214,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
     request.deadline_ms = deadline_ms;
     return node_.Submit(request, reply, now_ms);
   }
-  GroupRequest request = transaction.GroupOfStep();
+  CompoundRequest request = transaction.CompoundOfStep();
   request.protocol = protocol_;
   request.consistency = &consistency_;
   request.deadline_ms = deadline_ms;
@@ -222,7 +222,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   request.caller = AsScriptCaller();
   request.connection = client_.id;
   if (tracking_.no_loop) request.writer = writer();
-  return node_.SubmitGroup(std::move(request), reply, now_ms);
+  return node_.SubmitCompound(std::move(request), reply, now_ms);
 }
 
 void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t after,
@@ -236,14 +236,14 @@ void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t 
       step.what == Transaction::Step::What::kSession) {
     transaction.queue[step.index].reply = reply;
   } else {
-    transaction.TakeGroupReply(reply, server_.shared().clock().TimeMs(now_ms));
+    transaction.TakeCompoundReply(reply, server_.shared().clock().TimeMs(now_ms));
   }
   CountStep(after);
   ++transaction.done;
 }
 
 // The step at `done` has been answered, which may be told when `after` is durable: each command of
-// the queue that ran in it counts like one that came by itself. Those of a group begin and end
+// the queue that ran in it counts like one that came by itself. Those of a compound begin and end
 // together, so each of them took as long as all.
 void Session::CountStep(uint64_t after) {
   Transaction& transaction = *transaction_;
@@ -256,7 +256,7 @@ void Session::CountStep(uint64_t after) {
   switch (step.what) {
     case Transaction::Step::What::kRecords:
       return;
-    case Transaction::Step::What::kGroup:
+    case Transaction::Step::What::kCompound:
       if (!transaction.outcome.empty()) return;  // None of them ran.
       for (const Transaction::Queued* queued : transaction.CommandsOf(step)) count(*queued);
       return;

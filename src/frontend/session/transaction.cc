@@ -53,7 +53,7 @@ bool Transaction::WasAbsentKeyWritten() const {
   });
 }
 
-void Transaction::PlanGroups(uint8_t db, bool may_select) {
+void Transaction::PlanCompounds(uint8_t db, bool may_select) {
   SetDatabases(db, may_select);
   steps.clear();
   size_t begin = 0;
@@ -67,15 +67,15 @@ void Transaction::PlanGroups(uint8_t db, bool may_select) {
   PlanPart(begin, queue.size(), written);
 }
 
-// What stands from `begin` to before `end`: a group, and behind it what has no keys.
+// What stands from `begin` to before `end`: a compound, and behind it what has no keys.
 // `written`: something before it writes; returned is whether that is so behind it.
 bool Transaction::PlanPart(size_t begin, size_t end, bool written) {
-  Step group{Step::What::kGroup, begin, {}, end, !written};
-  for (size_t i = 0; i < watches.size() && !written; ++i) group.watched.push_back(i);
-  const std::vector<Queued*> commands = CommandsOf(group);
-  if (!commands.empty() || !group.watched.empty()) steps.push_back(std::move(group));
+  Step compound{Step::What::kCompound, begin, {}, end, !written};
+  for (size_t i = 0; i < watches.size() && !written; ++i) compound.watched.push_back(i);
+  const std::vector<Queued*> commands = CommandsOf(compound);
+  if (!commands.empty() || !compound.watched.empty()) steps.push_back(std::move(compound));
   for (size_t i = begin; i < end; ++i) {
-    if (!queue[i].InGroup() && !queue[i].denied) steps.push_back(StepOf(i));
+    if (!queue[i].InCompound() && !queue[i].denied) steps.push_back(StepOf(i));
   }
   return written || std::any_of(commands.begin(), commands.end(),
                                 [](const Queued* queued) { return queued->Writes(); });
@@ -115,39 +115,39 @@ std::vector<Transaction::Step> Transaction::StepsBySlot(Step::What what, size_t 
   return by_order;
 }
 
-GroupRequest Transaction::GroupOfStep() {
+CompoundRequest Transaction::CompoundOfStep() {
   const Step& step = steps[done];
-  GroupRequest group;
-  group.multi = true;
-  group.traced = traced;
+  CompoundRequest compound;
+  compound.multi = true;
+  compound.traced = traced;
   if (step.what == Step::What::kRecords) {
     record_args_.clear();
     record_args_.reserve(step.watched.size());
     for (size_t i : step.watched) {
       record_args_.push_back({RecordRow().name, watches[i].key});
-      group.commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
+      compound.commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
     }
-    return group;
+    return compound;
   }
   for (const Queued* queued : CommandsOf(step)) {
-    group.commands.push_back({queued->row, queued->args.args(), queued->db});
+    compound.commands.push_back({queued->row, queued->args.args(), queued->db});
   }
   for (size_t i : step.watched) {
     const Watched& watched = watches[i];
-    group.watches.push_back({watched.key, watched.db, watched.state, watched.seen_in});
+    compound.watches.push_back({watched.key, watched.db, watched.state, watched.seen_in});
   }
-  return group;
+  return compound;
 }
 
 std::vector<Transaction::Queued*> Transaction::CommandsOf(const Step& step) {
   std::vector<Queued*> commands;
   for (size_t i = step.index; i < step.end; ++i) {
-    if (queue[i].InGroup()) commands.push_back(&queue[i]);
+    if (queue[i].InCompound()) commands.push_back(&queue[i]);
   }
   return commands;
 }
 
-void Transaction::TakeGroupReply(std::string_view reply, uint64_t time_ms) {
+void Transaction::TakeCompoundReply(std::string_view reply, uint64_t time_ms) {
   const Step& step = steps[done];
   const bool is_error = reply.starts_with('-');
   if (IsNil(reply) || (is_error && step.ends_all)) {

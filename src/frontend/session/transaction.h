@@ -4,15 +4,15 @@
 // What a session knows of MULTI and WATCH: the commands that are queued, the keys that are watched
 // and what they were, and, while EXEC or WATCH runs, its steps.
 //
-// EXEC is one group: all or nothing, and never seen half done. A command over the whole keyspace
-// (DBSIZE, FLUSHALL) cannot be in a group, and has to see what stands before it in the queue, and
-// nothing of what stands behind: so it parts the queue, and what is before it and behind it is a
-// group each. Until something has been written the watched keys are looked at with each group, also
-// where it has no commands: so nothing is written once one of them has changed, and the
-// transaction's own writes do not count.
+// EXEC is one *compound* request: all or nothing, and never seen half done. A command over the
+// whole keyspace (DBSIZE, FLUSHALL) cannot be in a compound, and has to see what stands before it
+// in the queue, and nothing of what stands behind: so it parts the queue, and what is before it and
+// behind it is a compound each. Until something has been written the watched keys are looked at
+// with each compound, also where it has no commands: so nothing is written once one of them has
+// changed, and the transaction's own writes do not count.
 //
-// PUBLISH does not part the queue: what it says is told when the group that it stands in is done,
-// so that whoever hears it sees what was written.
+// PUBLISH does not part the queue: what it says is told when the compound that it stands in is
+// done, so that whoever hears it sees what was written.
 //
 // Owned by its session.
 
@@ -49,9 +49,9 @@ class Transaction {
     bool denied = false;                  // At EXEC, by rules that changed: it does not run.
     std::unique_ptr<FollowUp> follow_up;  // May be null.
 
-    // Whether it is one of those that run in groups, if the transaction does; and whether it is one
-    // that parts them.
-    bool InGroup() const {
+    // Whether it is one of those that run in compounds, if the transaction does; and whether it is
+    // one that parts them.
+    bool InCompound() const {
       return command == nullptr && row->kind != RowKind::kKeyspace && !denied;
     }
     bool Parts() const {
@@ -67,20 +67,20 @@ class Transaction {
     uint8_t db = 0;
     std::shared_ptr<AbsenceWatch> absence;  // Null once the key has been found to exist.
     WatchedState state;
-    uint8_t seen_in = 0;  // See GroupRequest::Watch.
+    uint8_t seen_in = 0;  // See CompoundRequest::Watch.
     Record record = {};   // As it was, without its payloads.
   };
   struct Step {
     enum class What {
-      kRecords,  // The records of keys that are to be watched.
-      kGroup,    // Commands of the queue on keys, as one.
-      kCommand,  // One command of the queue by itself.
-      kSession,  // One that the session answers.
+      kRecords,   // The records of keys that are to be watched.
+      kCompound,  // Commands of the queue on keys, as one.
+      kCommand,   // One command of the queue by itself.
+      kSession,   // One that the session answers.
     };
     What what;
-    size_t index = 0;             // In the queue; of a kGroup where its part of it begins.
+    size_t index = 0;             // In the queue; of a kCompound where its part of it begins.
     std::vector<size_t> watched;  // Keys of one slot.
-    size_t end = 0;               // kGroup: where its part of the queue ends.
+    size_t end = 0;               // kCompound: where its part of the queue ends.
     bool ends_all = true;         // An error is all that is answered: nothing was written before.
   };
 
@@ -111,15 +111,15 @@ class Transaction {
   // Whether this node has seen a write of a key that was absent when it was watched.
   bool WasAbsentKeyWritten() const;
   // The steps of EXEC. `db`: the session's; `may_select`: SELECT works.
-  void PlanGroups(uint8_t db, bool may_select);
+  void PlanCompounds(uint8_t db, bool may_select);
   // The steps of WATCH, for the watches from `from` on.
   void PlanWatch(size_t from, const Topology& topology);
-  // The group of the step at `done`, which must be one of the first three.
-  GroupRequest GroupOfStep();
-  // The commands of a step that is a kGroup.
+  // The compound of the step at `done`, which must be one of the first three.
+  CompoundRequest CompoundOfStep();
+  // The commands of a step that is a kCompound.
   std::vector<Queued*> CommandsOf(const Step& step);
   // Takes the reply to it. REQUIRES: it is whole.
-  void TakeGroupReply(std::string_view reply, uint64_t time_ms);
+  void TakeCompoundReply(std::string_view reply, uint64_t time_ms);
   std::string Reply(int protocol) const;
 
   // As after DISCARD.
@@ -131,7 +131,7 @@ class Transaction {
   void SetDatabases(uint8_t db, bool may_select);
   bool PlanPart(size_t begin, size_t end, bool written);
 
-  std::vector<std::array<std::string_view, 2>> record_args_;  // Of the group that is made.
+  std::vector<std::array<std::string_view, 2>> record_args_;  // Of the compound that is made.
 };
 
 }  // namespace kindred

@@ -31,15 +31,15 @@ void LoopHotKeys::Add(const CommandRow& row, Args args, uint8_t db, const Topolo
   const uint64_t commands = sampler_.Took(now_ms);
   const KeyRange keys = KeysOf(row, args);
   if (keys.count == 0 || !UsesKeys(row, args)) return;
-  const size_t step = (keys.count + kKeysOfCommandMax - 1) / kKeysOfCommandMax;
+  const size_t stride = (keys.count + kKeysOfCommandMax - 1) / kKeysOfCommandMax;
   std::lock_guard lock(mutex_);
-  for (size_t i = turn_++ % step; i < keys.count; i += step) {
+  for (size_t i = turn_++ % stride; i < keys.count; i += stride) {
     const std::string_view key = args[keys.At(i)];
     table_.Add({.key = key,
                 .db = row.db_of_key == nullptr ? db : row.db_of_key(args, i, db),
                 .slot = topology.SlotOf(key),
                 .writes = (KeyUseOf(row, args, i) & kWrites) != 0,
-                .times = static_cast<double>(commands * step)},
+                .times = static_cast<double>(commands * stride)},
                now_ms);
   }
 }

@@ -32,7 +32,7 @@ size_t HotTable::MakePlace(const Use& use, uint64_t hash) {
   return place;
 }
 
-// Once a second: so it costs nothing, and nobody sees the steps.
+// Once a second: so it costs nothing, and nobody sees the jumps.
 void HotTable::Fade(uint64_t now_ms) {
   const uint64_t seconds = (now_ms - std::min(now_ms, faded_ms_)) / 1000;
   if (seconds == 0) return;

@@ -7,8 +7,8 @@
 // count with it, as it may have been used so often before. What a key has inherited is not told of
 // it. So
 //
-//   - a key with more than one of kKeysMax parts of all uses always has a place, and
-//   - what is told of a key is no more than its uses, and less by one such part at most.
+//   - a key with more than 1/kKeysMax of all uses always has a place, and
+//   - what is told of a key is no more than its uses, and less by that fraction at most.
 //
 // All counts fade alike, which changes nothing about that (Cormode, Korn and Tirthapura,
 // "Exponentially Decayed Aggregates on Data Streams", 2008): after a minute 1/400 is left.

@@ -1,16 +1,16 @@
-// What a node holds of each slot, as one number: the sum of a hash of each record. Where two
-// replicas have the same number they hold the same versions, so what one of them lacks is found
-// without looking at all records (repair/anti_entropy.h).
+// The digest of each slot: the sum of its records' hashes. These are the leaves of the hash tree
+// that anti-entropy compares (repair/anti_entropy.h). Replicas with equal digests hold the same
+// versions, so only slots that differ are read.
 //
-// A slot is counted when somebody asks for it first, and followed from then on. While it is counted
-// writes go on: what they have made of a record is counted, and not what the walk has read of it.
-// So at its end a count has the totals of one moment, and whoever keeps other sums of the records
-// can set those right. It holds only the keys of one page of the walk, however large the slot is.
+// A slot is *counted*, by a scan, when its digest is first needed, and is updated incrementally
+// from then on. Writes continue during the scan, and a written record overrides what the scan has
+// read. The result is therefore exact for one moment, and can correct other totals over the
+// records. A count holds only the keys of one page, however large the slot is.
 //
-// Each write comes here, and waits for memory that nobody else needs. So changes are gathered, and
-// many are added to their sums together, which waits for all of that at once.
+// Updating a sum for each write would cost a CPU cache miss. So updates are batched, and their
+// misses overlap.
 //
-// Part of a stripe; guarded by its lock.
+// Owned by a stripe; guarded by its lock.
 #ifndef KINDRED_MERKLE_SLOT_DIGESTS_H_
 #define KINDRED_MERKLE_SLOT_DIGESTS_H_
 

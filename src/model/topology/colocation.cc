@@ -45,7 +45,7 @@ absl::StatusOr<Colocation> Colocation::Parse(std::string_view text) {
   return colocation;
 }
 
-std::string_view Colocation::HashedPartOf(std::string_view key) const {
+std::string_view Colocation::HashInputOf(std::string_view key) const {
   const std::string_view tag = HashTag(key);
   if (tag.size() != key.size()) return tag;
   for (const std::string& pattern : patterns_) {
@@ -57,8 +57,8 @@ std::string_view Colocation::HashedPartOf(std::string_view key) const {
 
 // Both hash its tag, or a beginning of it.
 bool Colocation::PlacesAlike(const Colocation& other, std::string_view key) const {
-  const std::string_view part = HashedPartOf(key), others = other.HashedPartOf(key);
-  return part.size() == others.size() || SlotOfHashed(part) == SlotOfHashed(others);
+  const std::string_view ours = HashInputOf(key), others = other.HashInputOf(key);
+  return ours.size() == others.size() || SlotOfHashed(ours) == SlotOfHashed(others);
 }
 
 }  // namespace kindred

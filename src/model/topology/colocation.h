@@ -1,14 +1,14 @@
 #ifndef KINDRED_TOPOLOGY_COLOCATION_H_
 #define KINDRED_TOPOLOGY_COLOCATION_H_
 
-// Which keys share a slot though they have no hash tag: those that begin alike, as a list of
-// patterns says. In a pattern each * stands for the shortest run of characters up to what follows
-// it. Of the first pattern that a key begins with, what it matches is hashed in the key's place:
+// Prefix patterns that put keys without a hash tag in the same slot. Each * matches the shortest
+// run of characters up to what follows it. The first pattern that matches a prefix of the key
+// applies, and that prefix is hashed instead of the key:
 //
 //   bull:*:   bull:mail:wait and bull:mail:active, by bull:mail:
 //
-// Hash tags go first, so that cluster-aware clients stay right about them. A plain value; a part of
-// the topology, as all nodes have to agree on it.
+// Hash tags take precedence, so that cluster-aware clients route them correctly. A plain value. It
+// is stored in the topology, because all nodes have to agree on it.
 
 #include <cstdint>
 #include <string>
@@ -39,9 +39,9 @@ class Colocation {
   uint64_t digest() const { return digest_; }
 
   // What is hashed of the key.
-  std::string_view HashedPartOf(std::string_view key) const;
+  std::string_view HashInputOf(std::string_view key) const;
   uint16_t SlotOf(std::string_view key) const {
-    return patterns_.empty() ? KeySlot(key) : SlotOfHashed(HashedPartOf(key));
+    return patterns_.empty() ? KeySlot(key) : SlotOfHashed(HashInputOf(key));
   }
 
   // Whether the other patterns have the key in the same slot.

@@ -1,6 +1,6 @@
-// Under which number the keys of each database are stored. Clients *name* databases; record keys,
-// counts and flushes have *stored* numbers. The two are the same until SWAPDB exchanges what two
-// names stand for, so that no key has to be touched. A plain value.
+// Maps the database numbers that clients *name* to the *stored* numbers in record keys, counts and
+// flushes. It is the identity until SWAPDB exchanges two entries, which touches no key. A plain
+// value.
 #ifndef KINDRED_TOPOLOGY_DATABASE_MAP_H_
 #define KINDRED_TOPOLOGY_DATABASE_MAP_H_
 

@@ -1,11 +1,10 @@
-// How a cluster that holds keys changes: a node joins or leaves, or gets another weight or zone, or
-// keys get another number of replicas. It takes two epochs. In the first one each vnode has, beside
-// its replicas, those that it is to have. These are filled meanwhile (maintenance/filler.h), and
-// what is written goes to all; a quorum is one among those that the vnode has and one among those
-// that it will have, so that whoever still goes by the one or the other meets it. When all of it is
-// there the second epoch does without those that go.
+// Plans rebalancing: a node joins, leaves or changes its weight or zone, or the replication factor
+// changes. A *move* takes two epochs, like Raft's joint consensus. In the first, each vnode has its
+// old and its new replicas. The new ones are filled (maintenance/filler.h), and writes go to both
+// sets. A request needs a quorum of each set, so it intersects the quorums of the epochs before and
+// after. When all data has arrived, the second epoch keeps only the new replicas.
 //
-// What is wanted may change in between: those that a vnode has stay until the second epoch.
+// The target may change during a move. The old replicas stay until the second epoch.
 //
 // Pure functions.
 #ifndef KINDRED_TOPOLOGY_MOVES_H_
@@ -35,7 +34,8 @@ absl::StatusOr<Topology> PlanCancel(const Topology& topology);
 
 // What an administrator wants, in words:
 //   leave NODE | weight NODE NUMBER | zone NODE ZONE | replicas NUMBER | rebalance | cancel
-// where a node is named by its id, or by the beginning of it. Errors are one sentence for him.
+// where a node is named by its id, or by the beginning of it. Errors are one sentence for the
+// client.
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words);
 
 // What a change moves, for each node: replicas of vnodes.

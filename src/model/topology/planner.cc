@@ -12,8 +12,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "topology/assignment.h"
+#include "topology/node_pools.h"
 #include "topology/shares.h"
-#include "topology/zone_groups.h"
 
 namespace kindred {
 
@@ -112,14 +112,14 @@ Topology Plan(const Topology& topology, std::vector<NodeInfo> nodes, uint32_t re
               const std::string& primary_zone) {
   const uint32_t replicas = std::min(replicas_wanted, static_cast<uint32_t>(nodes.size()));
   const Assignment now = Renumbered(topology, nodes);
-  std::vector<ZoneGroup> groups = GroupByZone(nodes, replicas, primary_zone, now.front());
-  for (ZoneGroup& group : groups) {
+  std::vector<NodePool> pools = PoolsByZone(nodes, replicas, primary_zone, now.front());
+  for (NodePool& pool : pools) {
     std::vector<NodeInfo> members;
-    members.reserve(group.nodes.size());
-    for (uint16_t index : group.nodes) members.push_back(nodes[index]);
-    group.dealt = Deal(topology, members, group.replicas);
+    members.reserve(pool.nodes.size());
+    for (uint16_t index : pool.nodes) members.push_back(nodes[index]);
+    pool.dealt = Deal(topology, members, pool.replicas);
   }
-  std::vector<uint16_t> flat = JoinGroups(groups, nodes, primary_zone, now);
+  std::vector<uint16_t> flat = JoinPools(pools, nodes, primary_zone, now);
   const uint64_t epoch = topology.epoch() + 1;
   return Topology(epoch, replicas_wanted, topology.vnode_count(), std::move(nodes), std::move(flat),
                   epoch, topology.colocation(), {}, {}, topology.databases(), primary_zone);

@@ -14,7 +14,7 @@
 //      ever a tenth more than have to.
 //
 // With fewer zones than replicas, or with a primary zone, each zone gets a fixed number of every
-// vnode's replicas, and rules 2 and 3 hold within it (topology/zone_groups.h).
+// vnode's replicas, and rules 2 and 3 hold within it (topology/node_pools.h).
 
 #include <cstdint>
 #include <string>

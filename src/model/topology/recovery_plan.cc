@@ -43,8 +43,8 @@ std::vector<bool> LostNodesOf(const Topology& topology, std::span<const std::str
   return is_lost;
 }
 
-// Who holds the vnode until it has moved, and in how many seats. Without the seat of a node that
-// was filling, a majority of the rest still meets every majority that there was.
+// The nodes that hold the vnode until it has moved, and in how many seats. Without the seat of a
+// node that was filling, a majority of the rest still meets every majority that there was.
 std::pair<std::vector<uint16_t>, uint32_t> HoldersOf(Remains remains, bool asks_all) {
   std::vector<uint16_t> holders = std::move(remains.whole);
   if (holders.size() >= remains.majority()) return {holders, remains.seats - remains.filling_seats};

@@ -1,10 +1,10 @@
-// A forced recovery: the topology without nodes that are lost for good, though the others are no
-// majority of some vnodes.
+// Plans a forced recovery from the loss of a quorum: the topology without nodes that are lost for
+// good, even though some vnodes have no surviving majority.
 //
-// It is a move (topology/moves.h) from the surviving replicas. Where these are no majority, an
-// acknowledged write may be on any one of them. So the vnode gets as many empty *seats* as it takes
-// for all of them, and only all, to be a majority. Reads, grants, the conclusion of groups and the
-// filling of new replicas then meet all that is left, by their usual rules.
+// It is a move (topology/moves.h) from the surviving replicas. Where they are a minority, an
+// acknowledged write may be on only one of them. The vnode is therefore padded with empty *seats*
+// until a majority takes all survivors. Reads, grants, the conclusion of groups and the filling of
+// new replicas then see every surviving copy, by their usual rules.
 //
 // Pure functions.
 #ifndef KINDRED_TOPOLOGY_RECOVERY_PLAN_H_
@@ -22,7 +22,7 @@ namespace kindred {
 // A recovery skips so many epochs: the lost nodes may have agreed on some that no survivor knows.
 inline constexpr uint64_t kRecoverySkippedEpochs = 1000;
 
-// Vnodes, ascending. Each list is part of the one before it.
+// Vnodes, ascending. Each list is a subset of the one before it.
 struct RecoveryLoss {
   std::vector<uint32_t> without_majority;
   std::vector<uint32_t> at_risk;       // a majority is lost, so acknowledged writes may be

@@ -1,9 +1,9 @@
 #ifndef KINDRED_TOPOLOGY_REPLICA_COUNTS_H_
 #define KINDRED_TOPOLOGY_REPLICA_COUNTS_H_
 
-// How many replicas each node has got while vnodes are dealt, and who still lacks some. Who lacks
-// most is found without a look at all nodes, as a plan asks for it at every vnode. Plain data with
-// one owner.
+// The number of replicas that each node has been assigned so far, and its deficit. The planner asks
+// for the largest deficit at every vnode, so that is found without scanning all nodes. Plain data
+// with one owner.
 
 #include <algorithm>
 #include <cstdint>

@@ -34,7 +34,7 @@ void ShareIfPage(Change* change) {
 
 void Change::Add(Change next) {
   if (next.what == What::kNone) return;
-  if (next.what != What::kPart || what == What::kNone) {
+  if (next.what != What::kDelta || what == What::kNone) {
     *this = std::move(next);
     return ShareIfPage(this);
   }
@@ -42,7 +42,7 @@ void Change::Add(Change next) {
   expires_ms = next.expires_ms;
   if (next.bytes.empty()) return;
   std::string both = CopyFor(next.bytes, bytes);
-  if (what == What::kPart) {
+  if (what == What::kDelta) {
     both += next.bytes.str();
   } else {
     const bool fits = Operate(kind, next.bytes, &both);
@@ -52,7 +52,7 @@ void Change::Add(Change next) {
 }
 
 bool Change::Complete(const Version* newest) {
-  if (what != What::kPart) return true;
+  if (what != What::kDelta) return true;
   if (newest == nullptr || newest->kind != kind) return false;
   if (bytes.empty()) {
     bytes = newest->payload;
@@ -68,7 +68,7 @@ bool Change::Complete(const Version* newest) {
 
 void Change::Encode(ByteWriter& out) const {
   out.U8(static_cast<uint8_t>(what));
-  if (what != What::kPut && what != What::kPart) return;
+  if (what != What::kPut && what != What::kDelta) return;
   out.U8(static_cast<uint8_t>(kind));
   out.U64(expires_ms);
   out.Bytes(bytes);
@@ -79,7 +79,7 @@ bool Change::Decode(ByteReader& in, Change* out) {
   if (!in.ok() || what > static_cast<uint8_t>(What::kDelete)) return false;
   *out = {};
   out->what = static_cast<What>(what);
-  if (out->what != What::kPut && out->what != What::kPart) return true;
+  if (out->what != What::kPut && out->what != What::kDelta) return true;
   out->kind = static_cast<Kind>(in.U8());
   out->expires_ms = in.U64();
   out->bytes.Assign(in.Bytes());
@@ -119,8 +119,8 @@ void Draft::Take(Change next, bool buries) {
   if (next.what == Change::What::kNone) return;
   if (next.what == Change::What::kDelete && !exists_ && !buries) return;
   exists_ = next.what != Change::What::kDelete;
-  if (next.what != Change::What::kPart) has_unmerged_edits_ = false;
-  const bool leaves_pages = !pages_.pages.empty() && next.what != Change::What::kPart &&
+  if (next.what != Change::What::kDelta) has_unmerged_edits_ = false;
+  const bool leaves_pages = !pages_.pages.empty() && next.what != Change::What::kDelta &&
                             CollectionHead::Of(next.kind, next.bytes).tree != pages_.tree;
   if (leaves_pages) {
     pages_ = {};

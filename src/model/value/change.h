@@ -1,7 +1,7 @@
-// What a write does to a key: it gives it a value, changes a part of the one that it has, or
+// What a write does to a key: it gives it a value, applies a *delta* to the one that it has, or
 // deletes it. A command's handler returns it, the primary sends it to the other replicas, and all
-// of them make the key's next version of it. A part travels as it is, however large the value;
-// whoever has not got the value that it was made for asks for the whole.
+// of them make the key's next version of it. A delta travels as it is, however large the value; a
+// replica that lacks its base asks for the whole value.
 //
 // A plain value; whoever holds it owns it.
 #ifndef KINDRED_VALUE_CHANGE_H_
@@ -19,12 +19,12 @@ namespace kindred {
 
 struct Change {
   // The numbers are part of the messages.
-  enum class What : uint8_t { kNone = 0, kPut = 1, kPart = 2, kDelete = 3 };
+  enum class What : uint8_t { kNone = 0, kPut = 1, kDelta = 2, kDelete = 3 };
 
   What what = What::kNone;
-  Kind kind = Kind::kTombstone;  // kPut, kPart: of the value
-  uint64_t expires_ms = kNever;  // kPut, kPart: of the value from now on; absolute
-  SharedBytes bytes;             // kPut: the value's; kPart: operations of its type, maybe none
+  Kind kind = Kind::kTombstone;  // kPut, kDelta: of the value
+  uint64_t expires_ms = kNever;  // kPut, kDelta: of the value from now on; absolute
+  SharedBytes bytes;             // kPut: the value's; kDelta: operations of its type, maybe none
 
   static Change None() { return {}; }
   // Returned also where there is no value: a newest version that is dead may hide siblings that a
@@ -34,16 +34,16 @@ struct Change {
     return {What::kPut, value.kind, value.expires_ms, std::move(value.payload)};
   }
   static Change Expire(const ValueView& value, uint64_t expires_ms) {
-    return {What::kPart, value.kind, expires_ms, {}};
+    return {What::kDelta, value.kind, expires_ms, {}};
   }
   static Change Elements(const ValueView& value, std::string operations) {
-    return {What::kPart, value.kind, value.expires_ms, std::move(operations)};
+    return {What::kDelta, value.kind, value.expires_ms, std::move(operations)};
   }
 
   // Does `next` behind this one. REQUIRES: it was made for what this one makes.
   void Add(Change next);
 
-  // Makes a part the whole value that comes of it. False: it was made for another one.
+  // Turns a delta into the whole value that results from it. False: it was made for another one.
   bool Complete(const Version* newest);
 
   bool operator==(const Change&) const = default;
@@ -53,7 +53,7 @@ struct Change {
   static bool Decode(ByteReader& in, Change* out);
 };
 
-// The version that a change makes. REQUIRES: it is no part, and changes something.
+// The version that a change makes. REQUIRES: it is no delta, and changes something.
 Version VersionOf(const Dot& dot, Change change, bool guarded, bool renamed = false,
                   uint64_t written = 0);
 // The change that makes this version whatever was there.
@@ -82,8 +82,8 @@ class Draft {
   bool has_unmerged_edits() const { return has_unmerged_edits_; }
   void NoteUnmergedEdits() { has_unmerged_edits_ = true; }
 
-  // Of the collection that it holds now; they go when another value is taken. Who takes the change
-  // has to write these with it.
+  // Of the collection that it holds now; they go when another value is taken. The caller that takes
+  // the change has to write these with it.
   const PageChanges& pages() const { return pages_; }
   // Behind the change that they belong to.
   void TakePages(PageChanges next);

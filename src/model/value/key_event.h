@@ -27,7 +27,7 @@ inline constexpr uint32_t kWantsPushes = uint32_t{1} << 30;
 // One of them has lost several elements in a row to the clients of quicker nodes.
 inline constexpr uint32_t kWantsTurn = uint32_t{1} << 29;
 // What clients ask for, and not the configuration.
-inline constexpr uint32_t kWishesOfClients = kWantsChanges | kWantsPushes | kWantsTurn;
+inline constexpr uint32_t kInterestsOfClients = kWantsChanges | kWantsPushes | kWantsTurn;
 
 struct KeyEvent {
   std::string key;

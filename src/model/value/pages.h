@@ -60,9 +60,9 @@ class PageSource {
   virtual Found Read(const PageName& name, uint8_t db, uint64_t hash, SharedBytes* bytes) = 0;
   // How often it has answered kMissed.
   virtual size_t missed() const = 0;
-  // Counts work, in steps of up to about a microsecond. False: the run takes too long for this
-  // thread. That counts as a miss, and the run is repeated on a worker (request/long_run.h).
-  virtual bool Spend(uint64_t /*steps*/) { return true; }
+  // Spends *fuel*, of which a unit is up to about a microsecond. False: the run takes too long for
+  // this thread. That counts as a miss, and the run is repeated on a worker (request/long_run.h).
+  virtual bool Spend(uint64_t /*fuel*/) { return true; }
   virtual Dot NameTree() = 0;
   // The size at which a page is split.
   virtual size_t page_bytes() const = 0;

@@ -1,6 +1,6 @@
-// The types of values: what a type is called, and how a value of it is changed in part. What else
-// can be done with one its commands know. A new type is a Kind, a row here and its commands; nodes,
-// replicas and messages pass its values on without looking.
+// The types of values: what a type is called, and how a delta is applied to a value of it. What
+// else can be done with one its commands know. A new type is a Kind, a row here and its commands;
+// nodes, replicas and messages pass its values on without looking.
 #ifndef KINDRED_VALUE_TYPE_H_
 #define KINDRED_VALUE_TYPE_H_
 

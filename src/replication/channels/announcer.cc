@@ -18,9 +18,9 @@ void Announcer::Change(ChannelKind kind, std::string_view name, int by) {
 
 void Announcer::Tell(Outbox* out) {
   std::vector<Topic> topics = std::exchange(untold_, {});
-  const uint64_t wishes = directory_.own_wishes().version;
-  if ((topics.empty() && wishes == told_wishes_) || linked_.empty()) return;
-  told_wishes_ = wishes;
+  const uint64_t interests = directory_.own_interests().version;
+  if ((topics.empty() && interests == told_interests_) || linked_.empty()) return;
+  told_interests_ = interests;
   std::ranges::sort(topics);
   topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
   std::vector<Peer> peers;
@@ -31,7 +31,7 @@ void Announcer::Tell(Outbox* out) {
 void Announcer::Send(const std::vector<Peer>& peers, std::vector<Topic> topics, bool anew,
                      Outbox* out) {
   Audience news{.life = life_, .loop = loop_, .anew = anew};
-  news.wishes = directory_.own_wishes();
+  news.interests = directory_.own_interests();
   size_t bytes = 0;
   const auto send = [&] {
     news.id = ++last_news_;

@@ -1,17 +1,18 @@
 #ifndef KINDRED_CHANNELS_ANNOUNCER_H_
 #define KINDRED_CHANNELS_ANNOUNCER_H_
 
-// Tells the other nodes what the clients of one loop subscribe to, and what this node wants to hear
-// of keys (ChannelDirectory::Wish): each change at once, and all of it anew when the loop's link to
-// a node has come up, as the node may have missed something or forgotten everything.
+// Propagates the subscriptions of one loop's clients, and this node's interest in key events
+// (ChannelDirectory::SetInterests), to the other nodes. Each change is sent at once. The full state
+// is sent when the loop's link to a node comes up, since that node may have missed changes or
+// restarted.
 //
 //    client          B                           A
 //      |- SUBSCRIBE ->|---- Audience {c: 1} ----->| (directory)
 //      |              |<--- AudienceSeen ---------|
 //      |<- subscribe -|                           |
 //
-// A client hears that it has subscribed when every node that can be reached knows: whatever is
-// published after that, anywhere, reaches it. Nodes that are suspect are not waited for.
+// A subscription is confirmed when every reachable node has acknowledged it, so the client gets all
+// that is published afterwards on any node. Suspect nodes are not waited for.
 //
 // Owned by its loop's Node.
 
@@ -65,7 +66,7 @@ class Announcer {
   struct Waiting {
     uint64_t deadline_ms = 0;
     std::string reply;
-    std::map<Peer, uint64_t> open;  // who has still to see which news
+    std::map<Peer, uint64_t> open;  // the news that each peer has yet to acknowledge
   };
   struct Linked {
     uint64_t told = 0;  // the last news that it was sent,
@@ -74,7 +75,7 @@ class Announcer {
 
   void Change(ChannelKind kind, std::string_view name, int by);
   void Send(const std::vector<Peer>& peers, std::vector<Topic> topics, bool anew, Outbox* out);
-  // Replies do not wait any more for those of whom `is_over` says so.
+  // Replies do not wait any more for peers of which `is_over` says so.
   template <typename IsOver>
   void Settle(const IsOver& is_over, Outbox* out);
 
@@ -83,7 +84,7 @@ class Announcer {
   const uint64_t life_;
   std::map<Topic, uint64_t> clients_;
   std::vector<Topic> untold_;
-  uint64_t told_wishes_ = 0;  // the version
+  uint64_t told_interests_ = 0;  // the version
   uint64_t last_news_ = 0;
   std::map<Peer, Linked> linked_;
   uint64_t last_request_ = 0;

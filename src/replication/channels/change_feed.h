@@ -1,13 +1,11 @@
-// Tells of what has become of keys: one stream, from the primary of each key, to all nodes whose
-// clients want to hear of it.
+// The feed of key changes, from each key's primary to all interested nodes. It has two forms:
 //
-//   - As Redis's keyspace notifications, which are messages on channels that their names tell:
-//     __keyspace@0__:KEY says "set", and __keyevent@0__:set says KEY.
-//   - As KeysChanged, to nodes of whose clients some keep copies of what they have read, or are
-//   blocked.
+//   - Redis's keyspace notifications: "set" is published on __keyspace@0__:KEY, and KEY on
+//     __keyevent@0__:set.
+//   - KeysChanged messages, for nodes with clients that use client-side caching or are blocked.
 //
-// Nodes say what they want with what their clients subscribe to (channels/announcer.h). Where
-// nobody wants anything, commands write nothing down.
+// Nodes announce their interests with their subscriptions (channels/announcer.h). While no node is
+// interested, commands record no events.
 #ifndef KINDRED_CHANNELS_CHANGE_FEED_H_
 #define KINDRED_CHANNELS_CHANGE_FEED_H_
 

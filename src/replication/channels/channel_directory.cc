@@ -18,10 +18,10 @@ void ChannelDirectory::OnNews(Peer from, const Audience& news) {
   if (news.life < life) return;
   if (news.life > life) {
     ForgetLocked([from](const AtLoop& at) { return at.peer == from; });
-    wishes_.erase(from);
+    interests_.erase(from);
     life = news.life;
   }
-  SetWishesLocked(from, news.wishes);
+  SetInterestsLocked(from, news.interests);
   if (news.anew) {
     ForgetLocked([&](const AtLoop& at) { return at.peer == from && at.loop == news.loop; });
   }
@@ -36,37 +36,37 @@ uint64_t ChannelDirectory::LifeOf(Peer peer) const {
   return found == lives_.end() ? 0 : found->second;
 }
 
-void ChannelDirectory::Wish(uint32_t mask, uint32_t events) {
+void ChannelDirectory::SetInterests(uint32_t mask, uint32_t events) {
   std::lock_guard lock(mutex_);
-  Wishes next = wishes_[kSelf];
+  EventInterests next = interests_[kSelf];
   next.events = (next.events & ~mask) | events;
-  if (next.events == wishes_[kSelf].events) return;
+  if (next.events == interests_[kSelf].events) return;
   ++next.version;
-  SetWishesLocked(kSelf, next);
+  SetInterestsLocked(kSelf, next);
 }
 
-Wishes ChannelDirectory::WishesOf(Peer peer) const {
+EventInterests ChannelDirectory::InterestsOf(Peer peer) const {
   std::lock_guard lock(mutex_);
-  const auto found = wishes_.find(peer);
-  return found == wishes_.end() ? Wishes{} : found->second;
+  const auto found = interests_.find(peer);
+  return found == interests_.end() ? EventInterests{} : found->second;
 }
 
-std::vector<Peer> ChannelDirectory::PeersThatWish(uint32_t events) const {
+std::vector<Peer> ChannelDirectory::PeersInterestedIn(uint32_t events) const {
   std::vector<Peer> peers;
   std::lock_guard lock(mutex_);
-  for (const auto& [peer, wishes] : wishes_) {
-    if ((wishes.events & events) != 0) peers.push_back(peer);
+  for (const auto& [peer, interests] : interests_) {
+    if ((interests.events & events) != 0) peers.push_back(peer);
   }
   return peers;
 }
 
 // A node's loops tell of them on links of their own, so an older word may come later.
-void ChannelDirectory::SetWishesLocked(Peer peer, const Wishes& wishes) {
-  Wishes& known = wishes_[peer];
-  if (wishes.version > known.version) known = wishes;
-  uint64_t wished = 0;
-  for (const auto& [other, its] : wishes_) wished |= its.events;
-  wished_.store(static_cast<uint32_t>(wished), std::memory_order_relaxed);
+void ChannelDirectory::SetInterestsLocked(Peer peer, const EventInterests& interests) {
+  EventInterests& known = interests_[peer];
+  if (interests.version > known.version) known = interests;
+  uint64_t wanted_events = 0;
+  for (const auto& [other, its] : interests_) wanted_events |= its.events;
+  wanted_events_.store(static_cast<uint32_t>(wanted_events), std::memory_order_relaxed);
 }
 
 void ChannelDirectory::SetLocked(const AtLoop& at, ChannelKind kind, std::string_view name) {

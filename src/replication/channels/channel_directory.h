@@ -1,15 +1,15 @@
 #ifndef KINDRED_CHANNELS_CHANNEL_DIRECTORY_H_
 #define KINDRED_CHANNELS_CHANNEL_DIRECTORY_H_
 
-// Who listens to what, in the whole cluster: for each channel and pattern how many clients of which
-// node, and what each node wants to hear of keys that change. So a message travels to the nodes
-// that have subscribers for it, and to no others; and PUBSUB is answered without asking anybody.
-// Every loop of every node tells the others of its own clients (channels/announcer.h).
+// The cluster's pub/sub routing table: the number of subscribers of each channel and pattern at
+// each node, and each node's interest in key events. A message is sent only to nodes with
+// subscribers, and PUBSUB is answered locally. Each loop of each node announces its own clients
+// (channels/announcer.h).
 //
-// What a node has told stays until it tells otherwise, also while it is away: whoever asks says
-// which nodes count.
+// A node's entries stay until it updates them, even while it is down. The caller says which nodes
+// count.
 //
-// Any thread; one lock, which nobody takes to publish while nobody subscribes.
+// Any thread; one lock, which publishing does not take while there are no subscribers.
 
 #include <array>
 #include <atomic>
@@ -49,12 +49,12 @@ class ChannelDirectory {
   uint64_t LifeOf(Peer peer) const;
 
   // What this node wants to hear of keys, of what is in `mask`; the rest stays as it is.
-  void Wish(uint32_t mask, uint32_t events);
-  Wishes WishesOf(Peer peer) const;
-  Wishes own_wishes() const { return WishesOf(kSelf); }
+  void SetInterests(uint32_t mask, uint32_t events);
+  EventInterests InterestsOf(Peer peer) const;
+  EventInterests own_interests() const { return InterestsOf(kSelf); }
   // What any node wants; and those that want some of `events`.
-  uint32_t wished() const { return wished_.load(std::memory_order_relaxed); }
-  std::vector<Peer> PeersThatWish(uint32_t events) const;
+  uint32_t wanted_events() const { return wanted_events_.load(std::memory_order_relaxed); }
+  std::vector<Peer> PeersInterestedIn(uint32_t events) const;
 
   // The nodes whose clients a message reaches, in their order, and how many these are. One that
   // subscribes to the channel and to a pattern that fits is reached twice.
@@ -78,16 +78,16 @@ class ChannelDirectory {
   void SetLocked(const AtLoop& at, ChannelKind kind, std::string_view name);
   template <typename Voids>
   void ForgetLocked(const Voids& voids);
-  void SetWishesLocked(Peer peer, const Wishes& wishes);
+  void SetInterestsLocked(Peer peer, const EventInterests& interests);
   static uint64_t Sum(const Where& where, const Counts& counts);
   const ByName<Where>& Of(ChannelKind kind) const { return names_[static_cast<size_t>(kind)]; }
 
   std::atomic<bool> empty_{true};
-  std::atomic<uint32_t> wished_{0};
+  std::atomic<uint32_t> wanted_events_{0};
   mutable std::mutex mutex_;
   std::array<ByName<Where>, kChannelKinds> names_;  // by ChannelKind; guarded by mutex_, as below
   std::map<Peer, uint64_t> lives_;                  // in which each node has told what is here
-  std::map<Peer, Wishes> wishes_;
+  std::map<Peer, EventInterests> interests_;
 };
 
 }  // namespace kindred

@@ -20,7 +20,7 @@ Publisher::Begun Publisher::Begin(const What& what, const Alive& alive, Outbox* 
       out->publishes.push_back({publish});
       continue;
     }
-    // Who is suspect may get it, but is not waited for.
+    // A suspect node may get it, but is not waited for.
     out->sends.push_back({peer, loop_, publish});
     if (alive(peer)) open.waits_for.push_back(peer);
   }

@@ -1,11 +1,11 @@
 #ifndef KINDRED_CHANNELS_PUBLISHER_H_
 #define KINDRED_CHANNELS_PUBLISHER_H_
 
-// The messages that clients of one loop publish: each goes once to every node that has subscribers
-// for it, and to this node's own. It is answered, with how many clients it has reached, when these
-// nodes have it. So whoever waits for the answer before publishing the next, over whatever
-// connection, has all subscribers get the two in this order; so do messages of one connection, as
-// they take the same link. And nobody publishes faster than the slowest node takes it.
+// Fans out what one loop's clients publish: once to every node with subscribers, and to local
+// subscribers. PUBLISH returns the number of receivers when those nodes have acknowledged it. So
+// subscribers see two messages in order if the second was published after the reply to the first,
+// on any connection. Messages of one connection share a link, and are always in order. The wait
+// also gives backpressure from the slowest node.
 //
 // Owned by its loop's Node.
 
@@ -62,7 +62,7 @@ class Publisher {
   };
   using Requests = std::map<uint64_t, Open>;
 
-  // Those of whom `is_over` says so are not waited for any more. True: that was the last.
+  // Peers of which `is_over` says so are not waited for any more. True: that was the last.
   template <typename IsOver>
   static bool Close(Requests::value_type& request, const IsOver& is_over, Outbox* out);
   template <typename IsOver>

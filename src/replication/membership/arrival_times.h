@@ -1,8 +1,7 @@
-// How surprising it is that nothing has been heard of a node for so long: the phi-accrual failure
-// detector of Hayashibara, Défago, Yared and Katayama, 2004. It learns how far apart a node's
-// heartbeats come, and *phi* says how unlikely a longer pause is: 1 is one in ten, 8 one in a
-// hundred million, if pauses were distributed normally. So a slow network makes it patient, and a
-// quick one makes it quick.
+// The phi-accrual failure detector (Hayashibara, Défago, Yared and Katayama, 2004). It learns the
+// intervals between a node's heartbeats, which it takes to be normally distributed. *Phi* says how
+// unlikely the present silence is: 1 is one in ten, 8 one in a hundred million. The time to detect
+// a failure thus adapts to the network.
 //
 // Plain state.
 #ifndef KINDRED_MEMBERSHIP_ARRIVAL_TIMES_H_

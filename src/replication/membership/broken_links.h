@@ -22,7 +22,7 @@
 // heartbeat. Such a member gets a *grace* of a few heartbeats, in which no link to it is found
 // broken.
 //
-// Only liveness depends on this. Guarded writes are safe whoever acts as the primary.
+// Only liveness depends on this. Guarded writes are safe whichever node acts as the primary.
 //
 // Plain state; its owner carries the reports. Nodes are named by NumberOfNode.
 #ifndef KINDRED_MEMBERSHIP_BROKEN_LINKS_H_

@@ -6,7 +6,7 @@
 namespace kindred {
 namespace {
 
-constexpr int64_t kStepMs = 1000;             // clocks that run do not come to differ by more
+constexpr int64_t kJumpMs = 1000;             // clocks that run do not come to differ by more
 constexpr int64_t kNamedAheadMs = 10'000;     // grants have nodes name times that are to come
 constexpr uint64_t kRoundTripMaxMs = 2000;    // an answer that was longer on its way tells nothing
 constexpr uint64_t kBestForMs = 10'000;       // a more exact reading stands in for later ones
@@ -19,17 +19,17 @@ constexpr int64_t kSetBackMaxMs = 172'800'000;  // more than any wrong time zone
 int64_t Middle(std::vector<int64_t> values) {
   std::ranges::sort(values);
   const int64_t lower = values[(values.size() - 1) / 2], upper = values[values.size() / 2];
-  return upper - lower > kStepMs ? lower : lower + (upper - lower) / 2;
+  return upper - lower > kJumpMs ? lower : lower + (upper - lower) / 2;
 }
 
-// Whether more than half of them are more than a step behind `time`.
+// Whether more than half of them are more than kJumpMs behind `time`.
 bool AreBehind(const std::vector<int64_t>& values, int64_t time) {
-  const auto behind = [time](int64_t value) { return value + kStepMs < time; };
+  const auto behind = [time](int64_t value) { return value + kJumpMs < time; };
   return 2 * static_cast<size_t>(std::ranges::count_if(values, behind)) > values.size();
 }
 
-// That of `members`, of whom some are not known. These, and the middle two of an even number, leave
-// it open: then it is as near to `time` as the others allow.
+// That of `members`, of which some are not known. These, and the middle two of an even number,
+// leave it open: then it is as near to `time` as the others allow.
 int64_t MiddleNear(std::vector<int64_t> values, size_t members, int64_t time) {
   std::ranges::sort(values);
   const size_t all = std::max(members, values.size()), unknown = all - values.size();
@@ -96,7 +96,8 @@ std::vector<int64_t> ClusterClock::Walls(uint64_t now_ms) const {
   return walls;
 }
 
-// What those take the time for who know; of a node that is alone its own word is enough.
+// The cluster's time according to each node that knows it; of a node that is alone its own word is
+// enough.
 std::vector<int64_t> ClusterClock::Times(uint64_t now_ms) const {
   std::vector<int64_t> times;
   const bool is_alone = peers_.empty() && updated_ms_ != 0;
@@ -144,7 +145,7 @@ void ClusterClock::Update(uint64_t now_ms) {
   const int64_t until_now_ms = times.empty() ? FirstTime(walls, now_ms) : Middle(times);
   const int64_t nearest_ms = MiddleNear(walls, members_, until_now_ms);
   middle_ms_ = TrustedWall(walls, nearest_ms);
-  const bool was_set_back = until_now_ms > middle_ms_ + kStepMs;
+  const bool was_set_back = until_now_ms > middle_ms_ + kJumpMs;
   const int64_t next_ms = was_set_back ? until_now_ms : nearest_ms;
   const bool has_met = !times.empty() || walls.size() >= members_ || now_ms >= met_ms_ + kMeetMs;
   // What this node alone has taken for the time was wrong from the start.

@@ -1,20 +1,18 @@
-// The time that the nodes of a cluster share: keys expire by it and dots are named after it, so
-// that one wrong clock ends no lock early and names nothing of the far future.
+// Clock synchronization: the time that a cluster's nodes share, for expiry and for dots. One wrong
+// wall clock can neither expire a lock early nor date a version in the far future.
 //
-// It is the middle one of the members' wall clocks, as heartbeats tell them. Each node works it out
-// for itself, as a distance from its own steady time, which cannot be set; so it goes on when
-// nobody can be reached. It never goes back by a step: where the wall clocks were set back it is
-// ahead of them from then on, and runs on as before. Of an even number of clocks the middle two may
-// be far apart: then what the nodes have taken the time for until now decides between them, and if
-// they have just met, the earlier one. So it is with clocks that a node does not know yet, as it
-// has just started: they may be anywhere. Where those whom it meets first have just started, too,
-// it waits a moment for the others, one of whom may know the time.
+// The time is the median of the members' wall clocks, which heartbeats carry. Each node keeps it as
+// an offset from its own steady clock, so it advances during a partition. It never jumps back: if
+// the wall clocks are set back, it stays ahead of them. The median is ambiguous if the two middle
+// clocks are far apart, or if some clocks are not known yet. The cluster's previous time then
+// breaks the tie, and without one the earlier clock wins. A starting node that has met only other
+// starting nodes waits briefly for the rest, which may know the time.
 //
-// A member's clock that is too far from the middle one is *off*. A member may also remember times
-// that are so far ahead that others would refuse what it names after them: it *waits* until they
-// have come. Either way it stands aside, which it knows itself, too. Where a cluster begins, its
-// time is one that no member has to wait for. If the stored times lie between two clocks, either
-// may be the wrong one. The time then goes on from what is stored, so that no key expires early.
+// A member's clock is *off* if it is too far from the median. A member *waits* if its stored times
+// are so far ahead that others would refuse its dots. In both cases it is treated as suspect, by
+// itself too. A new cluster starts at a time for which no member has to wait. If the stored times
+// lie between two clocks, either may be wrong. The time then continues from the stored ones, so
+// that no key expires early.
 //
 // Plain state; the caller holds a lock. now_ms is always this node's steady time.
 #ifndef KINDRED_MEMBERSHIP_CLUSTER_CLOCK_H_
@@ -45,8 +43,7 @@ class ClusterClock {
 
   // How many nodes the cluster has, with this one; not all of their clocks may be known.
   void set_members(size_t members) { members_ = members; }
-  // It is none of them any more. Its machine's clock may go on to count for who has taken its
-  // place.
+  // It is none of them any more. Its machine's clock may go on to count for its replacement.
   void Forget(Peer peer) { peers_.erase(peer); }
 
   // This node's own: its wall clock, and the latest time that it has named or heard.

@@ -54,7 +54,7 @@ GossipTell Gossip::OnTell(const GossipTell& tell, uint64_t now_ms) {
   return answer;
 }
 
-// Who is no member is of no interest. Of this node nobody has a later digest than itself.
+// Digests of non-members are ignored. Of this node nobody has a later digest than itself.
 void Gossip::Learn(const NodeDigest& digest, uint64_t now_ms) {
   const auto found = nodes_.find(digest.version.node);
   if (found == nodes_.end() || !digest.version.IsLaterThan(found->second.digest.version)) return;

@@ -1,6 +1,6 @@
-// What the nodes of a cluster know of each other, also of those that they cannot reach themselves.
-// Every second each node tells what it is up to, and compares with a few others, picked at random,
-// what both know of all:
+// Push-pull gossip, by which each node learns the status of all members, including those that it
+// cannot reach. Every second a node updates its own digest, and reconciles all digests with a few
+// random peers:
 //
 //   one                                   another
 //    | GossipAsk: which digests I have ----> |
@@ -8,10 +8,10 @@
 //    |    of yours are later than mine       |
 //    | GossipTell: these --------------------> |
 //
-// The later digest of a node is right (Demers and others, "Epidemic Algorithms for Replicated
-// Database Maintenance", 1987). So news reaches n nodes in about log n rounds, whoever dies
-// meanwhile, and a node of which nobody has news any more is dead (membership/arrival_times.h).
-// Whom this node itself can reach it judges sooner (membership/liveness.h).
+// The later digest of a node wins (Demers and others, "Epidemic Algorithms for Replicated Database
+// Maintenance", 1987). An update reaches n nodes in about log n rounds, even if some fail. A node
+// is marked dead when its digest stops advancing (membership/arrival_times.h). Direct heartbeats
+// detect an unreachable peer sooner (membership/liveness.h).
 //
 // Plain state; its owner carries the messages and picks the others.
 #ifndef KINDRED_MEMBERSHIP_GOSSIP_H_
@@ -49,8 +49,8 @@ class Gossip {
   // `self`: NumberOfNode of this one; `generation`: as in NodeVersion.
   Gossip(uint64_t self, uint64_t generation) : self_(self), generation_(generation) {}
 
-  // A round begins: this node's own digest, whose version is filled in here, and who are members
-  // now, sorted. What was known of others goes.
+  // A round begins: this node's own digest, whose version is filled in here, and the current
+  // members, sorted. What was known of others goes.
   void Tell(NodeDigest own, std::span<const uint64_t> members, uint64_t now_ms);
 
   GossipAsk Ask() const;

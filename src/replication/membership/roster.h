@@ -24,7 +24,7 @@ namespace kindred {
 inline constexpr size_t kRosterBytesMax = size_t{16} << 20;
 
 // The two parts of a roster's text, while it is edited.
-struct RosterParts {
+struct RosterSections {
   std::string users;
   std::string functions;
 };

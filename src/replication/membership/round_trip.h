@@ -1,7 +1,7 @@
-// The distance to a node of another site, measured by heartbeats. Timeouts grow by it.
+// The round-trip time to a node of another site, measured by heartbeats. Timeouts grow by it.
 //
-// It is the shortest round trip of the last two seconds or so: a busy node is not far away. It
-// changes only in large steps, because each change replaces the cluster view.
+// It is the minimum over about two seconds, so that load is not mistaken for distance. Small
+// changes are ignored, because each change replaces the cluster view.
 //
 // A plain value.
 #ifndef KINDRED_MEMBERSHIP_ROUND_TRIP_H_

@@ -83,7 +83,7 @@ std::optional<FoundAsk> TopologyPaxos::OnTell(const FoundTell& tell, size_t node
   return asked_;
 }
 
-// Of those who have promised.
+// Of the acceptors that have promised.
 std::string TopologyPaxos::Proposal() const {
   const auto latest =
       std::ranges::max_element(told_, {}, [](const auto& each) { return each.second.accepted; });

@@ -1,25 +1,24 @@
-// One decision on a topology, by Paxos (Lamport, "Paxos Made Simple"). So nodes that know only each
-// other's addresses found one cluster, and never two, though each of them may be late, killed,
-// started again or cut off. cluster/successor_vote.h has its other use.
+// Single-decree Paxos on a topology (Lamport, "Paxos Made Simple"). Nodes that know only each
+// other's addresses use it to bootstrap exactly one cluster, despite delays, crashes and
+// partitions. cluster/successor_vote.h has its other use.
 //
-//   asker                          each node of the list, the asker too
-//     | FoundAsk ballot --------------> |  promises to take part in no lower ballot
-//     | <-- FoundTell promised, accepted |
-//     |  of a majority: their topology, or the one that one of them has accepted
-//     | FoundAsk ballot, topology ----> |  accepts it, unless it has promised a higher ballot
-//     | <--------- FoundTell accepted -- |
-//     |  of a majority: this is the cluster
+//   proposer                         each acceptor: the listed nodes, the proposer too
+//     |--- FoundAsk ballot ------------->|  prepare: it promises to refuse lower ballots
+//     |<-- FoundTell promised, accepted -|
+//     |  with a majority: propose a topology of these nodes, unless one was accepted before
+//     |--- FoundAsk ballot, topology --->|  accept, unless it has promised a higher ballot
+//     |<-- FoundTell accepted -----------|
+//     |  with a majority: the topology is chosen
 //
-// Who is in a cluster says so instead, and is asked to take the asker in. So do those learn of the
-// decision who were not there. tests/models/founding.py has the rules, and what comes of it if one
-// is left out:
+// A node that is already in a cluster says so instead, and the proposer asks to join. That is how
+// absent nodes learn the outcome. tests/models/founding.py shows what goes wrong without each rule:
 //
-//   F1 a majority is one of the whole list, not of who answers;
-//   F2 what a node has promised or accepted is durable before it says so;
-//   F3 the asker accepts his topology first, durably, so that no ballot is used for two;
-//   F4 who has promised a ballot takes part in no lower one;
-//   F5 what one of the majority has accepted is proposed again: that of the highest ballot;
-//   F6 who does not know yet that he is in the cluster takes nobody in (cluster/seeker.h).
+//   F1 a majority is counted over the whole list, not over the nodes that answer;
+//   F2 an acceptor makes its promise or acceptance durable before it answers;
+//   F3 the proposer accepts its own topology first, durably, so that no ballot has two values;
+//   F4 an acceptor refuses ballots below the one that it has promised;
+//   F5 if any of the majority has accepted a topology, that of the highest ballot is proposed;
+//   F6 a node that does not yet know that it is a member admits no joiner (cluster/seeker.h).
 //
 // Plain state; its owner carries the messages and keeps the vote.
 #ifndef KINDRED_MEMBERSHIP_TOPOLOGY_PAXOS_H_
@@ -76,7 +75,7 @@ class TopologyPaxos {
   std::string wanted_;                     // Topology::Encode; empty: a cluster is founded
   uint64_t highest_ = 0;                   // ballot that others have told of
   FoundAsk asked_;                         // ballot 0: nothing
-  std::map<std::string, FoundTell> told_;  // by node: who has promised, or accepted, what is asked
+  std::map<std::string, FoundTell> told_;  // by node: its promise, or its acceptance
   std::optional<Topology> chosen_;
 };
 

@@ -17,12 +17,12 @@ enum class ChannelKind : uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
 inline constexpr size_t kChannelKinds = 3;
 
 // What a node wants to hear of keys: bits of value/key_event.h. The latest version holds.
-struct Wishes {
+struct EventInterests {
   uint64_t version = 0;  // 0: it has never wanted anything
   uint64_t events = 0;
 };
 
-// How many clients of one of the teller's loops have subscribed to what, and the node's wishes;
+// How many clients of one of the teller's loops have subscribed to what, and the node's interests;
 // answered unless that is nothing.
 struct Audience {
   struct Item {
@@ -35,9 +35,9 @@ struct Audience {
   uint32_t loop = 0;
   bool anew = false;  // void is what this loop has told before
   std::vector<Item> items = {};
-  Wishes wishes = {};
+  EventInterests interests = {};
 
-  bool IsNothing() const { return items.empty() && wishes.version == 0; }
+  bool IsNothing() const { return items.empty() && interests.version == 0; }
 };
 struct AudienceSeen {
   uint64_t id = 0;

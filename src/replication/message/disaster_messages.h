@@ -12,7 +12,7 @@
 
 namespace kindred {
 
-// The part of a disk's history that one start of its node has written (timelines/timelines.h).
+// The stretch of a disk's history that one start of its node has written (timelines/timelines.h).
 struct Timeline {
   uint64_t id = 0;     // random
   uint64_t begin = 0;  // the position at which it was started

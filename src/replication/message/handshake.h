@@ -1,8 +1,9 @@
 #ifndef KINDRED_MESSAGE_HANDSHAKE_H_
 #define KINDRED_MESSAGE_HANDSHAKE_H_
 
-// The opening of a link between two nodes, as two state machines without I/O: each is fed what has
-// arrived, appends what is to be sent, and says how it stands.
+// The handshake of a link between two nodes, with mutual challenge-response authentication. Each
+// side is a state machine without I/O: it consumes received bytes, appends bytes to send, and
+// reports its state.
 //
 //   dialer                                             accepter
 //     | hello: cluster, itself, actor, lane, nonce ------> |
@@ -11,15 +12,14 @@
 //     | <-------------------------------------------confirm |
 //   ready
 //
-// Either side may say `refusal` instead, with a sentence for the log, and close. The link is
-// refused if one side is too old for the other, if the clusters differ, or if only one side has a
-// secret, or another one; and if a node has dialed itself or not the one that it expected. If the
-// cluster has a secret each proves to know it without sending it: a proof is the HMAC, keyed by the
-// secret, of the role and of all that was said before, both nonces included. So a proof serves
-// this one link in this one direction and no other. Without a secret proofs are empty.
+// Either side may send `refusal` instead, with a reason for the log, and close. A link is refused
+// if the protocol versions are incompatible, if the cluster ids or secrets differ, or if a node has
+// dialed itself or an unexpected node. The secret is never sent. A proof is an HMAC, keyed by the
+// secret, of the sender's role and the transcript, which includes both nonces. So it cannot be
+// replayed on another link or reflected. Without a secret, proofs are empty.
 //
-// With proof and confirm, each side tells the history of its disk (message/link_vetter.h). The
-// proofs cover these, too, as a node gives up its data on their word.
+// `proof` and `confirm` also carry the history of each side's disk (message/link_vetter.h). The
+// HMAC covers it, because it can make a node discard its data.
 //
 // Owned by the loop that owns the link. The nonces come from the caller, and must be random.
 

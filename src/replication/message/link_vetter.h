@@ -1,5 +1,5 @@
-// Who decides, at the end of a handshake, whether two nodes may be linked, given the histories of
-// their disks. The other node has proven by then that it knows the cluster's secret.
+// The rollback check at the end of a handshake: whether two nodes may be linked, given the
+// histories of their disks. The peer has proven by then that it knows the cluster's secret.
 //
 // Called by every loop.
 #ifndef KINDRED_MESSAGE_LINK_VETTER_H_

@@ -738,9 +738,9 @@ void Fields(auto& io, Is<Audience::Item> auto& item) {
   io.Number("clients", item.clients);
 }
 
-void Fields(auto& io, Is<Wishes> auto& wishes) {
-  io.Id(wishes.version);
-  io.Count("wishes", wishes.events);
+void Fields(auto& io, Is<EventInterests> auto& interests) {
+  io.Id(interests.version);
+  io.Count("wishes", interests.events);
 }
 
 void Fields(auto& io, Is<Audience> auto& news) {
@@ -749,7 +749,7 @@ void Fields(auto& io, Is<Audience> auto& news) {
   io.Number("loop", news.loop);
   io.Flag("anew", news.anew);
   io.List("", news.items, kAsFields);
-  io.Group("", news.wishes);
+  io.Group("", news.interests);
 }
 
 void Fields(auto& io, Is<AudienceSeen> auto& seen) { io.Id(seen.id); }

@@ -1,7 +1,7 @@
-// Large messages of a link, which leave in pieces so that small ones pass between them; and the
-// small ones that must not, as they belong to the same *stream*: what has to arrive in its order.
+// Avoids head-of-line blocking on a link: a large message is sent in pieces, and small ones are
+// interleaved. Messages of the same *stream* must arrive in order, so they queue behind it.
 //
-// Part of a link; owned by its loop.
+// Owned by a link, and used by its loop alone.
 #ifndef KINDRED_MESSAGE_PIECES_H_
 #define KINDRED_MESSAGE_PIECES_H_
 

@@ -1,6 +1,6 @@
-// The small writes that one turn has for one link, such as the parts of a transaction. They travel
-// as one message, and those that the replica takes are answered by one ack, so both ends handle a
-// message for each turn instead of one for each key. A plain value of whoever owns the link.
+// Coalesces the small writes that one turn has for one link, such as the parts of a transaction.
+// They travel as one message, and one ack covers those that the replica accepts. Both ends thus
+// handle a message per turn instead of one per key. A plain value, held by the link's owner.
 #ifndef KINDRED_MESSAGE_WRITE_BUNDLE_H_
 #define KINDRED_MESSAGE_WRITE_BUNDLE_H_
 

@@ -1,12 +1,12 @@
-// Who holds a vnode, as the vnodes were dealt in one epoch of the topology. A request takes the set
-// when it begins, names that epoch in every message about it, and asks the set, and nobody else,
-// what a quorum is.
+// The replicas of a vnode in one epoch, and the definition of their quorums. A request takes the
+// set when it begins, names that epoch in all its messages, and counts quorums only through the
+// set.
 //
-// A replica whose disk was lost does not *count* until it is filled (maintenance/filler.h): it is
-// sent what is written, but neither its word nor its copy helps a majority. With it two of three
-// could agree of whom one has forgotten what it had acknowledged.
+// A replica whose disk was lost does not *count* until it is filled (maintenance/filler.h). It
+// receives writes, but has no vote. Otherwise two majorities could intersect only in a node that
+// has forgotten what it acknowledged.
 //
-// While data moves a vnode has two sets: those that hold it, and those that will
+// While data moves, a vnode has old and new replicas, and needs a quorum of each
 // (topology/moves.h).
 //
 // A plain value.
@@ -52,8 +52,8 @@ class PeerList {
 class ReplicaSet {
  public:
   ReplicaSet() = default;  // nobody
-  // In preference order. `filling`: those of them that do not count yet. `next`: who holds the
-  // vnode when data has moved; empty: the same. `seats`: see Topology::SeatsOf; 0: the replicas.
+  // In preference order. `filling`: those of them that do not count yet. `next`: the vnode's
+  // replicas when data has moved; empty: the same. `seats`: see Topology::SeatsOf; 0: the replicas.
   ReplicaSet(uint64_t epoch, const PeerList& replicas, const PeerList& filling = {},
              const PeerList& next = {}, uint32_t seats = 0)
       : epoch_(epoch),
@@ -96,7 +96,7 @@ class ReplicaSet {
   }
   Peer first() const { return replicas_.front(); }
 
-  // Whether these, of whom none is named twice, are a strict majority of the replicas; while data
+  // Whether these, of which none is named twice, are a strict majority of the replicas; while data
   // moves, of those that there are and of those that there will be.
   bool IsMajority(std::span<const Peer> who) const {
     return CountIn(holders_, who) >= Majority() &&
@@ -107,8 +107,8 @@ class ReplicaSet {
     return need < Majority() ? CountIn(holders_, who) >= need
                              : Count(who) >= need && IsMajority(who);
   }
-  // The same for who have taken a write. Beyond a majority the copy of one who is being filled is
-  // as good as any: it is there when he is first asked.
+  // The same for replicas that have taken a write. Beyond a majority the copy of a node that is
+  // being filled is as good as any: it is there when that node is first asked.
   bool SufficeToKeep(std::span<const Peer> who, uint32_t need) const {
     return who.size() >= need && Suffice(who, std::min(need, Majority()));
   }
@@ -130,7 +130,7 @@ class ReplicaSet {
     const auto place = static_cast<uint32_t>(std::find(begin(), end(), peer) - begin());
     return place < size() ? uint32_t{1} << place : 0;
   }
-  // Who is filled in the place of a lost disk has none, whatever it will hold.
+  // A node that is being filled to replace a lost disk has no vote, whatever it will hold.
   uint32_t voters() const { return (holders_ | next_) & ~uint32_t{filling_}; }
   uint32_t CountIn(uint32_t which, std::span<const Peer> who) const {
     return static_cast<uint32_t>(std::count_if(

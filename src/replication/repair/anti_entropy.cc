@@ -8,9 +8,9 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kStepsMax = 16;       // vnodes that are looked at together
-constexpr uint64_t kAskAgainMs = 500;  // a question whose answer is lost
-constexpr uint64_t kCountingMs = 10;   // so long somebody is given to count
+constexpr size_t kComparisonsMax = 16;  // vnodes that are looked at together
+constexpr uint64_t kAskAgainMs = 500;   // a question whose answer is lost
+constexpr uint64_t kCountingMs = 10;    // so long somebody is given to count
 
 }  // namespace
 
@@ -50,7 +50,7 @@ void AntiEntropy::Restart() {
 void AntiEntropy::EndWalk() {
   peer_.reset();
   vnodes_.clear();
-  steps_.clear();
+  comparisons_.clear();
   host_.EndStreams();
 }
 
@@ -69,7 +69,7 @@ std::optional<Peer> AntiEntropy::NextPeer() const {
 }
 
 size_t AntiEntropy::vnodes_left() const {
-  size_t left = vnodes_.size() + steps_.size();
+  size_t left = vnodes_.size() + comparisons_.size();
   for (const auto& [peer, wanted] : wanted_) left += wanted.all.value_or(wanted.vnodes.size());
   return left;
 }
@@ -82,126 +82,128 @@ void AntiEntropy::OnTick(uint64_t now_ms) {
     if (!next.has_value()) return;
     BeginWalk(*next);
   }
-  const size_t steps_max = kStepsMax * WindowFactor(host_.RoundTripMs(*peer_));
-  while (steps_.size() < steps_max && !vnodes_.empty()) {
-    steps_[++last_id_].vnode = vnodes_.back();
+  const size_t comparisons_max = kComparisonsMax * WindowFactor(host_.RoundTripMs(*peer_));
+  while (comparisons_.size() < comparisons_max && !vnodes_.empty()) {
+    comparisons_[++last_id_].vnode = vnodes_.back();
     vnodes_.pop_back();
   }
-  for (auto& [id, step] : steps_) {
-    if (now_ms >= step.ask_at_ms) Ask(id, step, now_ms);
+  for (auto& [id, comparison] : comparisons_) {
+    if (now_ms >= comparison.ask_at_ms) Ask(id, comparison, now_ms);
   }
-  if (steps_.empty()) {
+  if (comparisons_.empty()) {
     if (walk_.all.has_value()) host_.OnCompared(*peer_);
     EndWalk();
   }
 }
 
-void AntiEntropy::Ask(uint64_t id, Step& step, uint64_t now_ms) {
-  if (step.runs.empty()) {
-    const auto digests = host_.DigestsOf(step.vnode);
-    step.ask_at_ms = now_ms + kCountingMs;
+void AntiEntropy::Ask(uint64_t id, Comparison& comparison, uint64_t now_ms) {
+  if (comparison.runs.empty()) {
+    const auto digests = host_.DigestsOf(comparison.vnode);
+    comparison.ask_at_ms = now_ms + kCountingMs;
     if (!digests.has_value()) return;
-    host_.Send(*peer_, DigestAsk{id, step.vnode, digests->Sum()});
-  } else if (step.ask.has_value()) {
-    host_.Send(*peer_, *step.ask);
+    host_.Send(*peer_, DigestAsk{id, comparison.vnode, digests->Sum()});
+  } else if (comparison.ask.has_value()) {
+    host_.Send(*peer_, *comparison.ask);
   } else {
-    return Read(id, step);
+    return Read(id, comparison);
   }
-  step.ask_at_ms = now_ms + kAskAgainMs;
+  comparison.ask_at_ms = now_ms + kAskAgainMs;
 }
 
-void AntiEntropy::Read(uint64_t id, Step& step) {
+void AntiEntropy::Read(uint64_t id, Comparison& comparison) {
   if (host_.IsBusy()) return;
-  step.ask_at_ms = UINT64_MAX;  // OnRead goes on
-  host_.Read(id, step.from, SlotStart(step.runs.back().second + 1u));
+  comparison.ask_at_ms = UINT64_MAX;  // OnRead goes on
+  host_.Read(id, comparison.from, SlotStart(comparison.runs.back().second + 1u));
 }
 
-bool AntiEntropy::Stream(uint64_t id, Step& step, const std::string& at_least_until) {
-  if (step.from < step.streamed_until ||
-      !host_.Stream(id, step.vnode, step.from, SlotStart(step.runs.front().second + 1u)))
+bool AntiEntropy::Stream(uint64_t id, Comparison& comparison, const std::string& at_least_until) {
+  if (comparison.from < comparison.streamed_until ||
+      !host_.Stream(id, comparison.vnode, comparison.from,
+                    SlotStart(comparison.runs.front().second + 1u)))
     return false;
-  step.streamed_until = at_least_until;
-  step.ask.reset();
-  step.ours.clear();
-  step.ask_at_ms = UINT64_MAX;  // OnStreamed goes on
+  comparison.streamed_until = at_least_until;
+  comparison.ask.reset();
+  comparison.ours.clear();
+  comparison.ask_at_ms = UINT64_MAX;  // OnStreamed goes on
   return true;
 }
 
 void AntiEntropy::OnStreamed(uint64_t id, const std::string& next, uint64_t now_ms) {
-  const auto found = steps_.find(id);
-  if (found == steps_.end()) return;
-  Step& step = found->second;
-  step.streamed_until = std::max(step.streamed_until, next);
-  step.runs.clear();
-  step.ask_at_ms = 0;
+  const auto found = comparisons_.find(id);
+  if (found == comparisons_.end()) return;
+  Comparison& comparison = found->second;
+  comparison.streamed_until = std::max(comparison.streamed_until, next);
+  comparison.runs.clear();
+  comparison.ask_at_ms = 0;
   OnTick(now_ms);
 }
 
 void AntiEntropy::OnRead(uint64_t id, KeyHashes ours, const std::string& next, uint64_t now_ms) {
-  const auto found = steps_.find(id);
-  if (found == steps_.end()) return;
-  Step& step = found->second;
+  const auto found = comparisons_.find(id);
+  if (found == comparisons_.end()) return;
+  Comparison& comparison = found->second;
   const std::string until =
-      next.empty() ? SlotStart(step.runs.back().second + 1u) : EndOfPage(ours, next);
-  step.ask = RangeAsk{id, CutIntoRanges(step.from, ours), until};
-  step.ours = std::move(ours);
-  step.ask_at_ms = 0;
+      next.empty() ? SlotStart(comparison.runs.back().second + 1u) : EndOfPage(ours, next);
+  comparison.ask = RangeAsk{id, CutIntoRanges(comparison.from, ours), until};
+  comparison.ours = std::move(ours);
+  comparison.ask_at_ms = 0;
   OnTick(now_ms);
 }
 
-AntiEntropy::Step* AntiEntropy::StepOf(Peer from, uint64_t id) {
-  const auto found = steps_.find(id);
-  return peer_ != from || found == steps_.end() ? nullptr : &found->second;
+AntiEntropy::Comparison* AntiEntropy::ComparisonOf(Peer from, uint64_t id) {
+  const auto found = comparisons_.find(id);
+  return peer_ != from || found == comparisons_.end() ? nullptr : &found->second;
 }
 
 void AntiEntropy::OnDigestTell(Peer from, const DigestTell& tell, uint64_t now_ms) {
-  Step* step = StepOf(from, tell.id);
-  if (step == nullptr || !step->runs.empty()) return;
+  Comparison* comparison = ComparisonOf(from, tell.id);
+  if (comparison == nullptr || !comparison->runs.empty()) return;
   if (tell.is_counting) {
-    step->ask_at_ms -= kAskAgainMs - kCountingMs;
+    comparison->ask_at_ms -= kAskAgainMs - kCountingMs;
     return;
   }
-  if (tell.promises.has_value()) host_.Heed(step->vnode, *tell.promises);
-  const auto ours = host_.DigestsOf(step->vnode);
+  if (tell.promises.has_value()) host_.Heed(comparison->vnode, *tell.promises);
+  const auto ours = host_.DigestsOf(comparison->vnode);
   for (size_t i = 0; ours.has_value() && i < tell.slots.size() && i < ours->slots.size(); ++i) {
     const auto slot = static_cast<uint16_t>(ours->first_slot + i);
-    if (tell.slots[i] == ours->slots[i] || SlotStart(slot + 1u) <= step->from) continue;
-    if (step->runs.empty() || step->runs.back().second + 1 != slot)
-      step->runs.emplace_back(slot, slot);
-    step->runs.back().second = slot;
+    if (tell.slots[i] == ours->slots[i] || SlotStart(slot + 1u) <= comparison->from) continue;
+    if (comparison->runs.empty() || comparison->runs.back().second + 1 != slot)
+      comparison->runs.emplace_back(slot, slot);
+    comparison->runs.back().second = slot;
   }
-  std::ranges::reverse(step->runs);
-  step->ask_at_ms = 0;
-  if (step->runs.empty()) {
-    steps_.erase(tell.id);
+  std::ranges::reverse(comparison->runs);
+  comparison->ask_at_ms = 0;
+  if (comparison->runs.empty()) {
+    comparisons_.erase(tell.id);
   } else {
-    step->from = std::max(step->from, SlotStart(step->runs.back().first));
-    if (step->streamed_until.empty() && host_.HasToFill(step->vnode))
-      Stream(tell.id, *step, step->from);
+    comparison->from = std::max(comparison->from, SlotStart(comparison->runs.back().first));
+    if (comparison->streamed_until.empty() && host_.HasToFill(comparison->vnode))
+      Stream(tell.id, *comparison, comparison->from);
   }
   OnTick(now_ms);
 }
 
 void AntiEntropy::OnRangeTell(Peer from, const RangeTell& tell, uint64_t now_ms) {
-  Step* step = StepOf(from, tell.id);
-  if (step == nullptr || !step->ask.has_value() || tell.from != step->from) return;
-  const KeyHashes differing = DifferencesOf(*step->ask, step->ours, tell);
-  const std::string until = tell.next.empty() ? step->ask->until : tell.next;
+  Comparison* comparison = ComparisonOf(from, tell.id);
+  if (comparison == nullptr || !comparison->ask.has_value() || tell.from != comparison->from)
+    return;
+  const KeyHashes differing = DifferencesOf(*comparison->ask, comparison->ours, tell);
+  const std::string until = tell.next.empty() ? comparison->ask->until : tell.next;
   const auto theirs = static_cast<size_t>(
       std::ranges::count_if(differing, [](const RangeTell::Item& item) { return item.hash != 0; }));
-  if (theirs >= streamed_keys_min_ && IsWorthStreaming(theirs, step->ours.size()) &&
-      Stream(tell.id, *step, until))
+  if (theirs >= streamed_keys_min_ && IsWorthStreaming(theirs, comparison->ours.size()) &&
+      Stream(tell.id, *comparison, until))
     return;
   for (const RangeTell::Item& item : differing) host_.Mend(item);
-  step->from = until;
-  step->ask.reset();
-  step->ours.clear();
-  step->ask_at_ms = 0;
-  if (step->from == SlotStart(step->runs.back().second + 1u)) {
-    step->runs.pop_back();
-    if (!step->runs.empty()) step->from = SlotStart(step->runs.back().first);
+  comparison->from = until;
+  comparison->ask.reset();
+  comparison->ours.clear();
+  comparison->ask_at_ms = 0;
+  if (comparison->from == SlotStart(comparison->runs.back().second + 1u)) {
+    comparison->runs.pop_back();
+    if (!comparison->runs.empty()) comparison->from = SlotStart(comparison->runs.back().first);
   }
-  if (step->runs.empty()) steps_.erase(tell.id);
+  if (comparison->runs.empty()) comparisons_.erase(tell.id);
   OnTick(now_ms);
 }
 

@@ -1,7 +1,6 @@
-// Finds the keys of which another replica holds another record, though nobody reads them: it
-// compares the vnodes that both hold, then the slots of those that differ, then ranges of keys in
-// these, then the keys of the ranges that differ. Those are read and mended like what a client
-// reads (routing/key_reader.h).
+// Anti-entropy: finds the keys on which two replicas differ, even if no client reads them. It
+// descends a hash tree, from the vnodes that both hold to slots, key ranges and keys, and follows
+// only digests that differ. The keys that it finds go through read repair (routing/key_reader.h).
 //
 //     this node                          a peer
 //       |--- DigestAsk vnode, digest ----->|
@@ -9,13 +8,13 @@
 //       |--- RangeAsk ranges, digests ---->|   of its slots that differ, page by page
 //       |<-- RangeTell keys, hashes -------|   of ranges that differ (repair/key_ranges.h)
 //
-// Where this node lacks much, it has a range streamed instead (maintenance/range_stream.h): a vnode
-// that it has to fill, and what follows a page that differs in many keys. Then it compares the
-// slots again, from where it was.
+// Where this node lacks much, the range is streamed instead (maintenance/range_stream.h): for a
+// vnode that it has to fill, and after a page with many differences. The comparison then resumes
+// where it was.
 //
-// A walk compares with one peer, a few vnodes at a time, and the next one begins when what it has
-// found is mended, so that it does not find that again. Questions that are lost are asked again; a
-// peer that cannot be reached has to wait until the others have had their turn.
+// A walk compares with one peer, a few vnodes at a time. The next walk begins when the repairs are
+// done, so that it does not find the same keys. Lost requests are retried. An unreachable peer is
+// postponed until after the others.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_REPAIR_ANTI_ENTROPY_H_
@@ -82,7 +81,8 @@ class AntiEntropy {
     virtual void EndStreams() {}
     // A key of which the peer has this record, and this node another one.
     virtual void Mend(const RangeTell::Item& theirs) = 0;
-    // What the peer keeps to in a vnode that it has told of; only who has lost its disk is told.
+    // What the peer keeps to in a vnode that it has told of; only a node that has lost its disk is
+    // told.
     virtual void Heed(uint32_t /*vnode*/, const DigestTell::Promises& /*promises*/) {}
     // There is as much to mend as can be for now; and nothing is left of it.
     virtual bool IsBusy() const = 0;
@@ -117,11 +117,11 @@ class AntiEntropy {
   // Of the walk, while the host is asked to mend: its peer, and whether the vnode was named.
   Peer peer() const { return *peer_; }
   bool IsNamed(uint32_t vnode) const { return walk_.vnodes.contains(vnode); }
-  // Nobody is left to compare with who can be reached.
+  // No reachable peer is left to compare with.
   bool IsAtRest() const { return !peer_.has_value() && !NextPeer().has_value(); }
 
  private:
-  struct Step {
+  struct Comparison {
     uint32_t vnode = 0;
     // The slots that differ: the first and the last one of each run of them. The last run, which is
     // the lowest, is looked at. None: not known yet.
@@ -136,11 +136,11 @@ class AntiEntropy {
     std::optional<size_t> all;  // how many vnodes that is; nothing: not all are wanted
     std::set<uint32_t> vnodes;  // that were named
   };
-  using Steps = std::map<uint64_t, Step>;
-  void Ask(uint64_t id, Step& step, uint64_t now_ms);
-  void Read(uint64_t id, Step& step);
-  bool Stream(uint64_t id, Step& step, const std::string& at_least_until);
-  Step* StepOf(Peer from, uint64_t id);
+  using Comparisons = std::map<uint64_t, Comparison>;
+  void Ask(uint64_t id, Comparison& comparison, uint64_t now_ms);
+  void Read(uint64_t id, Comparison& comparison);
+  bool Stream(uint64_t id, Comparison& comparison, const std::string& at_least_until);
+  Comparison* ComparisonOf(Peer from, uint64_t id);
   std::optional<Peer> NextPeer() const;
   void BeginWalk(Peer peer);
   void EndWalk();
@@ -153,7 +153,7 @@ class AntiEntropy {
   std::vector<uint32_t> vnodes_;  // that it has to look at, the next one last
   Peer last_peer_ = kSelf;
   uint64_t last_id_ = 0;
-  Steps steps_;  // by the number of their questions
+  Comparisons comparisons_;  // by the number of their questions
 };
 
 }  // namespace kindred

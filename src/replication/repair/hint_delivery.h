@@ -1,6 +1,6 @@
-// Says when hints go to the nodes that they are for: in the order of their keys, so many at a time
-// for each, and so many bytes a second for all. What nobody answers is sent again, when the others
-// have had their turn. It knows nothing of what is sent (maintenance/hint_keeper.h).
+// Schedules hinted handoff: in key order, with a window for each target and one limit on bytes per
+// second for all. An unacknowledged hint is retried after the others. The caller does the sending
+// (maintenance/hint_keeper.h).
 //
 // Plain state without I/O; one loop's Node owns it.
 #ifndef KINDRED_REPAIR_HINT_DELIVERY_H_

@@ -19,7 +19,7 @@ std::string Between(const std::string& before, const std::string& key) {
 }
 
 // Those in [from, until); an empty `until` is the end.
-Items Part(Items items, const std::string& from, const std::string& until) {
+Items ItemsBetween(Items items, const std::string& from, const std::string& until) {
   const auto begin = std::ranges::lower_bound(items, from, {}, &RangeTell::Item::key);
   const auto end = until.empty()
                        ? items.end()
@@ -71,7 +71,7 @@ RangeTell TellRanges(const RangeAsk& ask, const KeyHashes& ours, const std::stri
     const std::string& from = ask.ranges[i].from;
     if (!next.empty() && from >= next) break;
     const bool is_whole = next.empty() || EndOf(ask, i) <= next;
-    const Items items = Part(ours, from, EndOf(ask, i));
+    const Items items = ItemsBetween(ours, from, EndOf(ask, i));
     if (is_whole && DigestOf(items) == ask.ranges[i].digest) continue;
     tell.ranges.push_back({i, {items.begin(), items.end()}});
   }
@@ -84,8 +84,8 @@ KeyHashes DifferencesOf(const RangeAsk& ask, const KeyHashes& ours, const RangeT
     if (range.number >= ask.ranges.size()) continue;
     const std::string& end = EndOf(ask, range.number);
     const bool is_cut = !tell.next.empty() && tell.next < end;
-    Compare(Part(ours, ask.ranges[range.number].from, is_cut ? tell.next : end), range.items,
-            &differing);
+    Compare(ItemsBetween(ours, ask.ranges[range.number].from, is_cut ? tell.next : end),
+            range.items, &differing);
   }
   return differing;
 }

@@ -1,6 +1,6 @@
-// How two replicas find the few keys of a part of the ring of which they hold different records,
-// without telling each other all of them: one cuts what it holds into ranges and sends a digest of
-// each; the other answers with the keys of those ranges that differ.
+// The lowest level of anti-entropy: finds the few keys on which two replicas differ without
+// exchanging all keys. One replica splits its keys into ranges and sends a digest of each. The
+// other answers with its keys in the ranges that differ.
 //
 //     asker holds    a b c | d e f | g h i      RangeAsk:  digests of 3 ranges
 //     the other      a b c | d e'f | g h i      RangeTell: range 1: d e' f
@@ -26,11 +26,11 @@ std::vector<RangeAsk::Range> CutIntoRanges(const std::string& from, const KeyHas
 // A short text that is above the last key of `ours` and not above `next`, which comes after it.
 std::string EndOfPage(const KeyHashes& ours, const std::string& next);
 
-// The answer of who holds `ours` of what was asked; it has not read on from `next`, unless that is
-// empty.
+// The answer of a replica that holds `ours` of what was asked; it has not read on from `next`,
+// unless that is empty.
 RangeTell TellRanges(const RangeAsk& ask, const KeyHashes& ours, const std::string& next);
 
-// What the asker, who holds `ours`, finds to differ: as the other has it.
+// What the asker, which holds `ours`, finds to differ: as the other has it.
 KeyHashes DifferencesOf(const RangeAsk& ask, const KeyHashes& ours, const RangeTell& tell);
 
 }  // namespace kindred

@@ -1,11 +1,11 @@
-// The pace of this node's background work: moves, repairs, scrubbing, backups and the other walks
-// over its data. It is full while clients are unharmed, and falls to a floor while they are not.
+// Throttles this node's background jobs by its clients' latency: moves, repairs, scrubbing, backups
+// and other scans. The pace follows additive increase and multiplicative decrease.
 //
-// Clients are harmed if they wait longer on average than they do without background work. Then the
-// pace is halved: down to kMildFloor, and further only if they wait more than twice as long.
-// Otherwise it grows slowly. While there are clients, work begins slowly, too.
+// It is halved when the mean latency is higher than without background jobs: down to kMildFloor,
+// and further only if the latency has more than doubled. Otherwise it grows slowly. While there are
+// clients, a job also starts slowly.
 //
-// The edge tells how long clients wait. Threads: any.
+// The loops report the latency. Threads: any.
 #ifndef KINDRED_REPAIR_PACER_H_
 #define KINDRED_REPAIR_PACER_H_
 
@@ -25,19 +25,19 @@ class Pacer {
   static constexpr uint32_t kFloor = 4;
   static constexpr uint64_t kWindowMs = 100;  // after each the pace is set
 
-  // About how long a node works on a page of records.
-  static uint64_t WorkUs(size_t entries, size_t bytes) { return 3 * entries + bytes / 256; }
+  // About how long a node spends on a page of records.
+  static uint64_t CpuCostUs(size_t entries, size_t bytes) { return 3 * entries + bytes / 256; }
 
   uint32_t percent() const { return percent_.load(std::memory_order_relaxed); }
-  // A step of background work has been done here. Returns the pace for the next one.
-  uint32_t NoteWork() {
+  // A step of a background job has been done here. Returns the pace for the next one.
+  uint32_t NoteActivity() {
     has_worked_.store(true, std::memory_order_relaxed);
     return percent();
   }
   // The same for a page of a walk. Returns how long the walk rests.
   uint64_t RestMs(size_t entries, size_t bytes) {
-    const uint32_t pace = NoteWork();
-    return WorkUs(entries, bytes) * (kFull - pace) / pace / 1000;
+    const uint32_t pace = NoteActivity();
+    return CpuCostUs(entries, bytes) * (kFull - pace) / pace / 1000;
   }
   // With each tick of a loop, also if there were no clients.
   void NoteWaits(uint64_t count, uint64_t sum_ms, uint64_t now_ms);
@@ -51,7 +51,7 @@ class Pacer {
   std::mutex mutex_;                     // guards the rest
   uint64_t window_end_ms_ = 0;
   uint64_t clients_ms_ = 0;  // when there last were some
-  uint64_t worked_ms_ = 0;
+  uint64_t active_ms_ = 0;
   uint64_t harmed_ms_ = 0;
   uint64_t count_ = 0;
   uint64_t sum_ms_ = 0;

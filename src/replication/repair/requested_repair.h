@@ -1,6 +1,6 @@
-// A comparison with all other replicas that a client has asked for (KINDRED REPAIR), and how far it
-// is: here sessions of all loops meet the Healer of loop 0, which does it. There is one at a time;
-// who asks for another meanwhile is told of that one.
+// A full repair that a client has requested (KINDRED REPAIR), and its progress. It is the mailbox
+// between the sessions of all loops and loop 0's Healer, which runs it. One runs at a time, and a
+// second request is given the progress of the first.
 //
 // Any thread.
 #ifndef KINDRED_REPAIR_REQUESTED_REPAIR_H_
@@ -45,7 +45,7 @@ class RequestedRepair {
     return report_;
   }
 
-  // For who does it: one that has just been asked for, and what has become of it.
+  // For the Healer: one that has just been asked for, and what has become of it.
   std::optional<RepairReport> TakeNew() {
     std::lock_guard lock(mutex_);
     if (!is_new_) return std::nullopt;

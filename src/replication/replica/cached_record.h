@@ -1,6 +1,7 @@
-// A record of the cache that somebody works on, or has lately (replica/record_cache.h).
+// The unpacked form of a cached record, for one that is in use or was recently
+// (replica/record_cache.h).
 //
-// Part of a stripe; guarded by its lock.
+// Owned by a stripe; guarded by its lock.
 #ifndef KINDRED_REPLICA_CACHED_RECORD_H_
 #define KINDRED_REPLICA_CACHED_RECORD_H_
 
@@ -40,8 +41,9 @@ struct CachedRecord {
   uint64_t logged_sequence = 0;  // of the last batch that touched the key
   // As a primary: known to be fresh under the grant held since then; 0: not.
   uint64_t fresh_since = 0;
-  // The step of its vnode in which it was the same at enough replicas (state/steps.h); 0: in none.
-  uint64_t in_step = 0;
+  // The generation of its vnode in which it was the same at enough replicas
+  // (state/cache_generations.h); 0: in none.
+  uint64_t generation = 0;
 
  private:
   friend class RecordCache;

@@ -1,5 +1,6 @@
 // What has happened at this node that other replicas may not know of: what it tells with the leases
-// that it gives (replica/leases.h), for their steps (state/steps.h). Three things count:
+// that it gives (replica/leases.h), for their steps (state/cache_generations.h). Three things
+// count:
 //   - a change: a vnode has been granted to another, or a record was changed by anything but a
 //     guarded write of the vnode's holder;
 //   - behind: as a primary, this node has sent a guarded write, and the replica has not answered

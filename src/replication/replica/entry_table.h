@@ -1,10 +1,9 @@
-// A hash table of pointers: where the entries of a cache are, in 14 to 18 bytes for each. It knows
-// nothing of what they point to but a hash, which lies beside them: so it grows without waiting for
-// the entries' memory, and a look-up meets hardly any other entry.
+// The index of a cache: an open-addressing hash table of pointers, at 14 to 18 bytes each. A hash
+// is stored beside each pointer, so growing touches no entry, and a lookup rarely touches a wrong
+// one.
 //
-// Pointers stand in the order of their hashes, each at the place where its hash would be if all
-// were spread evenly, or behind those before it. So their order depends on nothing else, and who
-// walks over all of them can go on where he was after some have come or gone.
+// It uses linear probing, and keeps the pointers sorted by hash. Their order depends on nothing
+// else, so an iteration can resume after insertions and removals.
 //
 // A plain value; it owns nothing.
 #ifndef KINDRED_REPLICA_ENTRY_TABLE_H_

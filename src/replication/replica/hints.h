@@ -1,13 +1,13 @@
-// What this node keeps for replicas that are away, as a *stand-in*: records of unguarded writes of
-// which a majority of the key's replicas could not hear. They lie apart from the records that it
-// holds as a replica, so that nobody takes them for a replica's word, and wait in memory and on the
-// disk until the replica that they are for has them durably (maintenance/hint_keeper.h).
+// The hints that this node stores as a *stand-in* of a sloppy quorum: records of unguarded writes
+// that could not reach a majority of their replicas. They are separate from its own records, so
+// that they never pass for a replica's answer. A hint stays in memory and on disk until its target
+// has it durably (maintenance/hint_keeper.h).
 //
 //   column hints := [node id, 40 bytes][record key] -> format:u8 flags:u8 since:u64 record
 //   flags        := bit 0: no replica had it, either
 //
-// There are bounds. What does not fit is refused, so that it does not count for the write. What
-// has waited for too long goes if a replica has had it, too: the others get it from that one.
+// The store is bounded. A hint that does not fit is refused, and does not count towards W. An old
+// hint is dropped only if a replica also got the write, which can then repair the others.
 //
 // Any thread; it has its own lock.
 #ifndef KINDRED_REPLICA_HINTS_H_

@@ -30,7 +30,7 @@ void KeptBytes::Pass(std::string_view next_key) {
 
 void KeptBytes::Add(uint8_t db, int64_t bytes) {
   by_db_[db] += bytes;
-  // Only who has the lock writes it.
+  // Only the lock's holder writes it.
   total_.store(total_.load(std::memory_order_relaxed) + bytes, std::memory_order_relaxed);
 }
 

@@ -1,7 +1,6 @@
-// How much data a stripe keeps: a total that each change of a record moves. A walk over what is
-// stored begins it (maintenance/kept_counter.h); until that ends it knows only the keys that the
-// walk has passed. An estimate: what is written between the reading of a page and its counting is
-// missed.
+// The size of a stripe's data, as a running total. A scan initializes it
+// (maintenance/kept_counter.h), and until that ends it covers only the keys scanned. It is an
+// estimate: it misses writes between the reading of a page and its counting.
 //
 // Guarded by the stripe's lock, but for total().
 #ifndef KINDRED_REPLICA_KEPT_BYTES_H_

@@ -1,15 +1,15 @@
-// How lately, or how often, keys are used: by that eviction chooses (maintenance/evictor.h). A
-// record in memory has 24 bits for it, as objects have on Redis. They are one of these, and after a
-// change from one to the other they settle by and by:
+// LRU and LFU statistics for eviction (maintenance/evictor.h). A cached record has 24 bits for
+// them, like an object in Redis. They hold one of the following, and adapt gradually when the
+// policy changes:
 //
 //   time       tenths of a second on a clock of this machine
 //   frequency  a counter up to 255 that grows the more slowly the larger it is; above it the minute
 //              in which it was looked at last, since when it has lost one for each `decay_minutes`
 //
-// What others are told is a key's *worth*: the larger the longer it is to be kept, and 0 for one
-// that is not in memory, as nobody has used it lately.
+// Replicas exchange a key's *worth*: the higher, the later it is evicted. An uncached key has not
+// been used recently, and is worth 0.
 //
-// Part of a stripe; guarded by its lock.
+// Owned by a stripe; guarded by its lock.
 #ifndef KINDRED_REPLICA_KEY_USES_H_
 #define KINDRED_REPLICA_KEY_USES_H_
 

@@ -2,9 +2,9 @@
 #define KINDRED_REPLICA_LEASES_H_
 
 // What this node has promised to readers: while a lease that it gave lasts, the reader answers
-// records that are in step with it (state/steps.h) and asks nobody. The idea is that of "Paxos
-// Quorum Leases" by Moraru, Andersen and Kaminsky, 2014. Until the lease has ended, or the reader
-// has heard what is new, this node
+// records that are validated against it (state/cache_generations.h) and asks nobody. The idea is
+// that of "Paxos Quorum Leases" by Moraru, Andersen and Kaminsky, 2014. Until the lease has ended,
+// or the reader has heard what is new, this node
 //   - shows, answers and tells no guarded write of its own (Primary::MayBeReadStale). A reader says
 //     that he has heard of it before his disk has it, so the end of a lease is waited for only
 //     where he is gone;
@@ -41,7 +41,7 @@ class Leases {
   static uint64_t AllEndedMs(bool has_sites) { return LongestMs(has_sites) / 2 * 3; }
   // A reader's clock and this node's may differ by a third in how fast they run: a reader uses
   // three quarters of a lease, from when it asked.
-  static constexpr uint64_t ReaderPart(uint64_t lease_us) { return lease_us / 4 * 3; }
+  static constexpr uint64_t UsableUs(uint64_t lease_us) { return lease_us / 4 * 3; }
 
   struct Reader {
     Peer peer = kSelf;

@@ -1,7 +1,7 @@
-// The records that are on their way from the disk. While one is, another loop may come by it
-// sooner, change it, and lose it from the cache again: what arrives then is out of date.
+// Tracks the records that are being loaded from the disk, to detect stale loads. Meanwhile another
+// loop may load the same record, change it, and evict it from the cache.
 //
-// Part of a stripe; guarded by its lock.
+// Owned by a stripe; guarded by its lock.
 #ifndef KINDRED_REPLICA_LOADS_H_
 #define KINDRED_REPLICA_LOADS_H_
 

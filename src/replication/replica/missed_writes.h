@@ -1,6 +1,6 @@
-// What other replicas may lack of the writes that this node has run, until maintenance/catch_up.h
-// takes it to repair it. Vnodes are always remembered, and keys as far as there is room: a key can
-// be mended without reading the rest of its slot.
+// The writes of this node that other replicas may have missed, until maintenance/catch_up.h repairs
+// them. Their vnodes are always recorded. Their keys are while there is room, since a known key can
+// be repaired without reading its whole slot.
 //
 // It is in memory only. Replicas compare with each other when one of them is lost.
 //
@@ -33,7 +33,7 @@ class MissedWrites {
   void Add(Peer peer, uint32_t vnode, std::string_view record_key = {},
            uint64_t sent_ms = UINT64_MAX);
 
-  // For whom there is something.
+  // The peers that have missed writes.
   std::vector<Peer> peers() const;
   size_t keys_of(Peer peer) const;
   // By peer: the earliest `sent_ms` since its vnodes were last taken, or the time that is held.

@@ -73,8 +73,8 @@ PackedRecord* PackedRecord::Make(const CachedRecord& entry, SharedNumbers& grant
   packed->settled_ = entry.settled;
   packed->is_plain_ = only != nullptr;
   packed->use_ = entry.use;
-  const bool is_short = entry.in_step <= std::numeric_limits<uint32_t>::max();
-  packed->in_step_ = is_short ? static_cast<uint32_t>(entry.in_step) : 0;
+  const bool is_short = entry.generation <= std::numeric_limits<uint32_t>::max();
+  packed->generation_ = is_short ? static_cast<uint32_t>(entry.generation) : 0;
   packed->grant_ = grants.NameOf(entry.fresh_since);
   packed->size_ = static_cast<uint16_t>(size);
   packed->key_size_ = static_cast<uint8_t>(key.size());
@@ -102,7 +102,7 @@ void PackedRecord::Open(const SharedNumbers& grants, CachedRecord* entry) const 
   entry->used = used_;
   entry->settled = settled_;
   entry->use = use_;
-  entry->in_step = in_step_;
+  entry->generation = generation_;
   entry->fresh_since = grants.Of(grant_);
   const char* from = begin() + key_size_;
   const char* end = reinterpret_cast<const char*>(this) + size_;

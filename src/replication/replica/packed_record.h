@@ -1,6 +1,6 @@
-// A record of the cache that nobody works on: its key, its versions, and what is worth to be
-// remembered of it, in one allocation. With a key of 16 bytes and a value of 100 that takes 160
-// bytes, and an open one (replica/cached_record.h) 368.
+// The compact form of an idle cached record: its key, versions and metadata in one allocation. With
+// a key of 16 bytes and a value of 100 it takes 160 bytes, where the unpacked form
+// (replica/cached_record.h) takes 368.
 //
 //   packed := header key record
 //   record := actor:u64 time:u64 [expires_ms:u64] payload    one version, which is all it has seen
@@ -8,7 +8,7 @@
 //
 // It lies in memory only, and its numbers are those of the machine.
 //
-// Part of a stripe; guarded by its lock.
+// Owned by a stripe; guarded by its lock.
 #ifndef KINDRED_REPLICA_PACKED_RECORD_H_
 #define KINDRED_REPLICA_PACKED_RECORD_H_
 
@@ -72,9 +72,9 @@ class [[gnu::packed]] PackedRecord {
   uint64_t : 2;
   uint32_t use_ : KeyUses::kBits;
   uint32_t kind_ : 8;
-  uint32_t in_step_;  // 0 also where the number is longer
-  uint16_t grant_;    // the name of fresh_since
-  uint16_t size_;     // of all
+  uint32_t generation_;  // 0 also where the number is longer
+  uint16_t grant_;       // the name of fresh_since
+  uint16_t size_;        // of all
   uint8_t key_size_;
 };
 static_assert(sizeof(PackedRecord) == 21);

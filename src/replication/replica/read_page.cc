@@ -24,8 +24,8 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   }
   std::vector<std::string_view> keys;
   for (const Entry& entry : page) {
-    const auto parts = SplitExpiryKey(entry.key);
-    keys.push_back(parts.has_value() ? parts->record_key : std::string_view());
+    const auto fields = SplitExpiryKey(entry.key);
+    keys.push_back(fields.has_value() ? fields->record_key : std::string_view());
   }
   std::vector<std::string> records = store.LoadAll(Column::kRecords, keys);
   for (size_t i = 0; i < page.size(); ++i) page[i].value = std::move(records[i]);

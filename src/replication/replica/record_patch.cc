@@ -10,7 +10,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kPatchedBytesMin = 8u << 10;
-constexpr size_t kEditedPart = 8;  // at most one of so many bytes
+constexpr size_t kEditedDivisor = 8;  // at most one of so many bytes
 // To come to a patch costs a reader about as much as so many bytes do.
 constexpr size_t kPatchCostBytes = 512;
 // To move so many bytes in memory costs a reader about as much as to read one.
@@ -52,7 +52,7 @@ bool IsWholeDue(const Record& after, size_t patch_cost) {
 std::optional<std::string> PatchOfDocument(const Record& before, const Record& after) {
   const SharedBytes& value = after.versions.front().payload;
   const auto change =
-      SplicesBetween(before.versions.front().payload, value, value.size() / kEditedPart);
+      SplicesBetween(before.versions.front().payload, value, value.size() / kEditedDivisor);
   if (!change.has_value() ||
       IsWholeDue(after, change->splices.size() + change->moved_bytes / kMovedBytesPerByte))
     return {};
@@ -68,7 +68,7 @@ std::optional<std::string> PatchBetween(const Record& before, const Record& afte
   if (after.versions.front().kind == Kind::kJson) return PatchOfDocument(before, after);
   const SharedBytes& value = after.versions.front().payload;
   const auto edits =
-      EditsBetween(before.versions.front().payload, value, value.size() / kEditedPart);
+      EditsBetween(before.versions.front().payload, value, value.size() / kEditedDivisor);
   if (!edits.has_value() || IsWholeDue(after, edits->size())) return {};
   return MakePatch(HeadOf(before), HeadOf(after), *edits);
 }

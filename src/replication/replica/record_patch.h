@@ -1,5 +1,5 @@
-// What the store is told of a large record that has changed a little (store/patch.h), whatever its
-// type, and whichever way the change has come. A pure function.
+// Computes the patch (store/patch.h) that is stored for a small change of a large record, whatever
+// its type and the source of the change. A pure function.
 #ifndef KINDRED_REPLICA_RECORD_PATCH_H_
 #define KINDRED_REPLICA_RECORD_PATCH_H_
 
@@ -11,7 +11,7 @@
 namespace kindred {
 
 // What makes the stored form of `after` of that of `before`. Nothing: it is to be written whole.
-// That is also so now and then for a small change, as who reads the record has to go through all
+// That is also so now and then for a small change, as a reader of the record has to go through all
 // patches since: on average when these are as large as the record.
 std::optional<std::string> PatchBetween(const Record& before, const Record& after);
 

@@ -55,7 +55,7 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
   const bool takes =
       !flushed && MayTake(stripe, entry, vnode, item.dot, item.base, rules, guarded.concluded);
   // A part was made for one value, which an expiry may have buried here already.
-  const bool needs_base = item.change.what == Change::What::kPart || item.is_marker();
+  const bool needs_base = item.change.what == Change::What::kDelta || item.is_marker();
   const bool has_base = !needs_base || entry.record.context == item.base;
   if (takes && has_base && item.change.Complete(Newest(entry.record))) return {};
   Answered refusal = Refuse(stripe, entry, guarded.id, clock);
@@ -70,8 +70,8 @@ std::optional<Answered> ReasonAgainst(const Stripe& stripe, const CachedRecord& 
 
 // The changes of a group as they came, if some are parts.
 std::vector<Change> PatchesOf(const Guarded& guarded) {
-  const auto is_part = [](const auto& item) { return item.change.what == Change::What::kPart; };
-  if (!guarded.IsKeptAside() || std::ranges::none_of(guarded.items, is_part)) return {};
+  const auto is_delta = [](const auto& item) { return item.change.what == Change::What::kDelta; };
+  if (!guarded.IsKeptAside() || std::ranges::none_of(guarded.items, is_delta)) return {};
   std::vector<Change> patches;
   for (const Guarded::Item& item : guarded.items) patches.push_back(item.change);
   return patches;

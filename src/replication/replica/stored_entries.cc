@@ -17,8 +17,8 @@ std::string_view OwnerOf(std::string_view key, uint8_t db) {
 }
 
 bool IsRecordKey(std::string_view key) {
-  const auto parts = SplitRecordKey(key);
-  return parts.has_value() && parts->slot < kSlots && IsFlaggedDb(parts->db);
+  const auto fields = SplitRecordKey(key);
+  return fields.has_value() && fields->slot < kSlots && IsFlaggedDb(fields->db);
 }
 
 std::optional<Record> DecodeStoredRecord(std::string_view bytes) {

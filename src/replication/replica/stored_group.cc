@@ -21,7 +21,7 @@ bool IsWhole(const Change& change) {
 
 void EncodeItem(const Guarded::Item& item, Change change, bool has_form, ByteWriter& out) {
   if (has_form) out.U8(static_cast<uint8_t>(change.what));
-  if (change.what == Change::What::kPart) change.what = Change::What::kPut;
+  if (change.what == Change::What::kDelta) change.what = Change::What::kPut;
   if (item.is_marker()) change = Change::Delete();
   out.Bytes(item.key);
   item.base.Encode(out);
@@ -42,7 +42,7 @@ bool DecodeItem(ByteReader& in, bool has_form, Guarded::Item* item) {
   item->written = version.written;
   item->change = ChangeOf(version);
   if (form == Change::What::kNone) item->change = Change::None();
-  if (form == Change::What::kPart && version.kind != Kind::kTombstone) item->change.what = form;
+  if (form == Change::What::kDelta && version.kind != Kind::kTombstone) item->change.what = form;
   if (has_form && item->change.what != form) return false;
   const uint64_t kept = in.Varint();
   for (uint64_t i = 0; i < kept && in.ok(); ++i) {
@@ -97,7 +97,7 @@ bool DecodeGroup(std::string_view bytes, Guarded* group) {
   return in.ok() && in.AtEnd() && HasValidItems(*group);
 }
 
-bool CompleteStoredPart(std::string_view stored_record, Guarded::Item* item) {
+bool CompleteStoredDelta(std::string_view stored_record, Guarded::Item* item) {
   const Record base = DropUpTo(DecodeStoredRecord(stored_record).value_or(Record()), item->flushed);
   return base.context == item->base && item->change.Complete(Newest(base));
 }

@@ -4,8 +4,8 @@
 //   group := format:u8 count:varint item... decision:bytes
 //   item  := form:u8 key:bytes base version kept:varint version... flushed:u64
 //
-// The form is that of the item's change. The version of a marker is a tombstone. That of a part has
-// the operations in place of the value, and is complete only together with the key's stored record.
+// The form is that of the item's change. The version of a marker is a tombstone. That of a delta
+// has the operations in place of the value, and is complete only with the key's stored record.
 // Format 3 is written only for groups with one of these two; 2 has no forms, and 1 no decision.
 #ifndef KINDRED_REPLICA_STORED_GROUP_H_
 #define KINDRED_REPLICA_STORED_GROUP_H_
@@ -23,11 +23,11 @@ std::string MetaKeyOfGroup(const Guarded& group);
 // `patches`: by item, what is stored in place of its change; may be empty.
 std::string EncodeGroup(const Guarded& group, std::span<const Change> patches = {});
 
-// Its changes may be parts.
+// Its changes may be deltas.
 bool DecodeGroup(std::string_view bytes, Guarded* group);
 
-// Makes a part whole. False: `stored_record` is not the one that it was made for.
-bool CompleteStoredPart(std::string_view stored_record, Guarded::Item* item);
+// Turns a delta into the whole value. False: `stored_record` is not the one that it was made for.
+bool CompleteStoredDelta(std::string_view stored_record, Guarded::Item* item);
 
 }  // namespace kindred
 

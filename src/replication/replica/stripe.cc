@@ -279,12 +279,12 @@ Counts Stripe::UncommittedCounts() const {
 
 void Stripe::Keep(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
                   std::span<const Change> patches) {
-  for (CachedRecord* entry : entries) entry->in_step = 0;
+  for (CachedRecord* entry : entries) entry->generation = 0;
   undecided_.Add(group);
-  groups_sequence_ = LogGroup(entries, group, patches);
+  groups_sequence_ = LogEntry(entries, group, patches);
 }
 
-uint64_t Stripe::LogGroup(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+uint64_t Stripe::LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
                           std::span<const Change> patches) {
   CHECK(entries.size() == group->items.size());
   watched_.OnProposed(*group);
@@ -309,11 +309,11 @@ void Stripe::LogWhole(std::string_view key, Batch* batch) {
 void Stripe::RestoreStoredGroup(Guarded group) {
   bool has_parts = false;
   for (Guarded::Item& item : group.items) {
-    if (item.change.what != Change::What::kPart) continue;
+    if (item.change.what != Change::What::kDelta) continue;
     has_parts = true;
     std::string bytes;
     store_.Load(Column::kRecords, item.key, &bytes);
-    if (!CompleteStoredPart(bytes, &item)) return DropGroup(group);
+    if (!CompleteStoredDelta(bytes, &item)) return DropGroup(group);
   }
   const auto whole = std::make_shared<const Guarded>(std::move(group));
   undecided_.Add(whole);

@@ -90,7 +90,7 @@ class Stripe {
             std::span<const Change> patches = {});
   // A primary's own group goes into the log only: others are not to hear of it as long as it may
   // turn out that nobody has taken it. After a crash it is kept, as if it had been restored.
-  uint64_t LogGroup(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
+  uint64_t LogEntry(std::span<CachedRecord* const> entries, const UndecidedGroup& group,
                     std::span<const Change> patches = {});
   void RestoreGroup(const UndecidedGroup& group) { undecided_.Add(group); }
   // The same for one that was read from the store at the start. Blocks on the disk.

@@ -27,7 +27,7 @@ Guarded::Item OutlineOf(const Guarded::Item& write) {
   Guarded::Item outline;
   outline.key = write.key;
   outline.dot = write.dot;
-  outline.change = {Change::What::kPart, Kind::kString, kNever, {}};
+  outline.change = {Change::What::kDelta, Kind::kString, kNever, {}};
   return outline;
 }
 

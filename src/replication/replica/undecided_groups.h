@@ -44,7 +44,7 @@ bool IsLargeGroup(const Guarded& group);
 // that does not know outlines refuses the message, and cannot take one for the group.
 Guarded::Item OutlineOf(const Guarded::Item& write);
 inline bool IsOutline(const Guarded& told) {
-  return told.items.front().change.what == Change::What::kPart;
+  return told.items.front().change.what == Change::What::kDelta;
 }
 
 // By the names of groups.

@@ -11,8 +11,8 @@ bool IsValidEntry(Column column, std::string_view key, std::string_view value) {
     case Column::kRecords:
       return IsRecordKey(key) && DecodeStoredRecord(value).has_value();
     case Column::kExpiry: {
-      const auto parts = SplitExpiryKey(key);
-      return parts.has_value() && IsRecordKey(parts->record_key);
+      const auto fields = SplitExpiryKey(key);
+      return fields.has_value() && IsRecordKey(fields->record_key);
     }
     case Column::kHints:
       return Hints::IsValidEntry(key, value);

@@ -125,8 +125,8 @@ bool HasValidItems(const Guarded& group) {
 }
 
 bool IsValidKeptGroup(const Guarded& group) {
-  const auto is_part = [](const auto& item) { return item.change.what == Change::What::kPart; };
-  return HasValidItems(group) && std::ranges::none_of(group.items, is_part);
+  const auto is_delta = [](const auto& item) { return item.change.what == Change::What::kDelta; };
+  return HasValidItems(group) && std::ranges::none_of(group.items, is_delta);
 }
 
 }  // namespace kindred

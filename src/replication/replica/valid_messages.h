@@ -16,7 +16,7 @@ bool IsValidMessage(const Message& message);
 
 // For a group of writes that a replica keeps aside: it holds whole values only.
 bool IsValidKeptGroup(const Guarded& group);
-// The same, but its changes may be parts.
+// The same, but its changes may be deltas.
 bool HasValidItems(const Guarded& group);
 
 }  // namespace kindred

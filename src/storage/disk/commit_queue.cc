@@ -53,8 +53,8 @@ void CommitQueue::Gather(size_t batches, TimePoint deadline) {
   awaited_ = 1;
 }
 
-CommitGroup CommitQueue::Take(TimePoint deadline) {
-  CommitGroup group;
+PendingCommit CommitQueue::Take(TimePoint deadline) {
+  PendingCommit commit;
   std::unique_lock lock(mutex_);
   auto ready = [&] { return closed_ || woken_ || !batches_.empty(); };
   if (deadline == TimePoint::max()) {
@@ -63,16 +63,16 @@ CommitGroup CommitQueue::Take(TimePoint deadline) {
     pushed_.wait_until(lock, deadline, ready);
   }
   woken_ = false;
-  group.batches.swap(batches_);
-  group.bytes = std::exchange(waiting_bytes_, 0);
-  group.last_sequence = queued_sequence_;
-  return group;
+  commit.batches.swap(batches_);
+  commit.bytes = std::exchange(waiting_bytes_, 0);
+  commit.last_sequence = queued_sequence_;
+  return commit;
 }
 
-void CommitQueue::Done(const CommitGroup& group) {
+void CommitQueue::Done(const PendingCommit& commit) {
   {
     std::lock_guard lock(mutex_);
-    bytes_ -= group.bytes;
+    bytes_ -= commit.bytes;
     if (bytes_ == 0) large_bytes_ = 0;
   }
   done_.notify_all();

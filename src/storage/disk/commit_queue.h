@@ -21,7 +21,7 @@
 namespace kindred {
 
 // What was queued at one moment, in order.
-struct CommitGroup {
+struct PendingCommit {
   std::vector<Batch> batches;
   uint64_t last_sequence = 0;
   size_t bytes = 0;
@@ -44,8 +44,8 @@ class CommitQueue {
   // For the consumer. Waits until there is something, until `deadline`, until the queue is closed,
   // or for a Wake; what it returns is empty in the latter three cases. Its bytes count against the
   // bound until Done.
-  CommitGroup Take(TimePoint deadline);
-  void Done(const CommitGroup& group);
+  PendingCommit Take(TimePoint deadline);
+  void Done(const PendingCommit& commit);
   // There is something else to do for the consumer.
   void Wake();
 
@@ -65,7 +65,7 @@ class CommitQueue {
   std::vector<Batch> batches_;
   size_t awaited_ = 1;            // batches; the consumer is not woken for fewer
   size_t waiting_bytes_ = 0;      // of batches_
-  size_t bytes_ = 0;              // of batches_ and of groups that are taken and not done
+  size_t bytes_ = 0;              // of batches_ and of commits that are taken and not done
   size_t large_bytes_ = 0;        // of the largest large batch since there were none
   uint64_t last_sequence_ = 0;    // given out
   uint64_t queued_sequence_ = 0;  // of the last batch that was not dropped

@@ -24,16 +24,16 @@ constexpr auto kSyncEvery = std::chrono::seconds(1);
 constexpr auto kRetryEvery = std::chrono::milliseconds(100);
 // So long does a thread that is to stop hope for a failing disk.
 constexpr int kRetriesWhenStopping = 10;
-// A buffer that one huge group has blown up is not kept.
+// A buffer that one huge commit has blown up is not kept.
 constexpr size_t kBatchBytesKept = 16u << 20;
 // So much may be announced and not synced; a sync comes early then.
 constexpr size_t kUnsyncedBytesMax = 64u << 20;
 
 rocksdb::Slice BytesSlice(const std::string& bytes) { return {bytes.data(), bytes.size()}; }
 
-// Groups of writes pass through there, and are as durable as other writes.
-bool ChangesMeta(const CommitGroup& group) {
-  for (const Batch& batch : group.batches) {
+// Undecided groups pass through there, and are as durable as other writes.
+bool ChangesMeta(const PendingCommit& commit) {
+  for (const Batch& batch : commit.batches) {
     for (const Batch::Change& change : batch.changes) {
       if (change.column == Column::kMeta && !change.key.starts_with(kUndecidedGroupPrefix)) {
         return true;
@@ -43,14 +43,14 @@ bool ChangesMeta(const CommitGroup& group) {
   return false;
 }
 
-// The group is atomic, so nothing is written that a later change of its key replaces. Walking
+// The commit is atomic, so nothing is written that a later change of its key replaces. Walking
 // backwards meets that first.
-std::vector<const Batch::Change*> LastingChanges(const CommitGroup& group) {
+std::vector<const Batch::Change*> LastingChanges(const PendingCommit& commit) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
   std::vector<const Batch::Change*> lasting;
-  replaced[static_cast<size_t>(Column::kRecords)].reserve(group.batches.size());
-  lasting.reserve(group.batches.size());
-  for (auto batch = group.batches.rbegin(); batch != group.batches.rend(); ++batch) {
+  replaced[static_cast<size_t>(Column::kRecords)].reserve(commit.batches.size());
+  lasting.reserve(commit.batches.size());
+  for (auto batch = commit.batches.rbegin(); batch != commit.batches.rend(); ++batch) {
     for (auto change = batch->changes.rbegin(); change != batch->changes.rend(); ++change) {
       auto& keys = replaced[static_cast<size_t>(change->column)];
       const bool lasts = change->what == Batch::What::kPatch ? !keys.contains(change->key)
@@ -72,10 +72,10 @@ rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* c
 
 // The changes of all, in their order, as wal/log_format.h has them.
 rocksdb::WriteBatch Join(const std::vector<rocksdb::WriteBatch>& batches) {
-  std::string bytes(kGroupHeaderBytes, '\0');
+  std::string bytes(kLogEntryHeaderBytes, '\0');
   uint32_t count = 0;
   for (const rocksdb::WriteBatch& batch : batches) {
-    bytes.append(batch.Data(), kGroupHeaderBytes);
+    bytes.append(batch.Data(), kLogEntryHeaderBytes);
     count += batch.Count();
   }
   for (size_t i = 0; i < 4; ++i) bytes[8 + i] = static_cast<char>(count >> (8 * i));
@@ -115,27 +115,27 @@ std::string CommitThread::error() const {
 }
 
 void CommitThread::Run() {
-  bool disk_works = true;
-  while (disk_works && !queue_.closed()) {
+  bool is_disk_usable = true;
+  while (is_disk_usable && !queue_.closed()) {
     if (gathering_.batches > 1) {
       queue_.Gather(gathering_.batches, gathering_since_ + gathering_.longest);
     }
-    disk_works = CommitOnce();
+    is_disk_usable = CommitOnce();
     SyncIfDue();
   }
   // What was pushed before the queue was closed.
-  if (disk_works && CommitOnce()) Finish();
+  if (is_disk_usable && CommitOnce()) Finish();
 }
 
 bool CommitThread::CommitOnce() {
   // Also when there is nothing to write: whoever wants to write next should find the disk well.
   if (!database_.failure().ok() && !TryUntilDone(rocksdb::Status::OK)) return false;
-  CommitGroup group = queue_.Take(sync_due_);
-  if (group.batches.empty()) return true;
-  BuildBatch(group);
-  bool sync = settings_.fsync == AppendFsync::kAlways || ChangesMeta(group);
-  const size_t batches = group.batches.size();
-  if (group.bytes > kBatchBytesKept) group.batches.clear();  // before RocksDB makes a third copy
+  PendingCommit commit = queue_.Take(sync_due_);
+  if (commit.batches.empty()) return true;
+  BuildBatch(commit);
+  bool sync = settings_.fsync == AppendFsync::kAlways || ChangesMeta(commit);
+  const size_t batches = commit.batches.size();
+  if (commit.bytes > kBatchBytesKept) commit.batches.clear();  // before RocksDB makes a third copy
   const TimePoint begun = Clock::now();
   if (!WriteBatchToDisk(sync)) return false;
   const TimePoint ended = Clock::now();
@@ -145,30 +145,30 @@ bool CommitThread::CommitOnce() {
   gathering_ = sync ? NextGathering(batches, queue_.waiting(), took) : Gathering();
   gathering_since_ = begun;
   stored_keys_.OnWritten(written_keys_);
-  freezes_.WaitUntilNone();  // a snapshot that is taken after this has the group
-  Announce(group.last_sequence);
-  queue_.Done(group);
-  if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
+  freezes_.WaitUntilNone();  // a snapshot that is taken after this has the commit
+  Announce(commit.last_sequence);
+  queue_.Done(commit);
+  if (commit.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch();
   return true;
 }
 
-void CommitThread::BuildBatch(const CommitGroup& group) {
-  if (group.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch(group.bytes + kBatchBytesKept);
+void CommitThread::BuildBatch(const PendingCommit& commit) {
+  if (commit.bytes > kBatchBytesKept) batch_ = rocksdb::WriteBatch(commit.bytes + kBatchBytesKept);
   batch_.Clear();
   const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
   CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
   written_keys_.clear();
-  for (const Batch::Change* change : LastingChanges(group)) {
+  for (const Batch::Change* change : LastingChanges(commit)) {
     if (change->column == Column::kRecords && change->what != Batch::What::kDelete) {
       written_keys_.push_back(StoredKeys::HashOf(change->key));
     }
     const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change->column), *change);
     CHECK(status.ok());
   }
-  KeepHighestFormat(group);
+  KeepHighestFormat(commit);
   std::vector<CountChange> counts;
   std::vector<DigestChange> digests;
-  for (const Batch& batch : group.batches) {
+  for (const Batch& batch : commit.batches) {
     counts.insert(counts.end(), batch.counts.begin(), batch.counts.end());
     digests.insert(digests.end(), batch.digests.begin(), batch.digests.end());
   }
@@ -177,9 +177,9 @@ void CommitThread::BuildBatch(const CommitGroup& group) {
 }
 
 // Each stripe raises the format by itself, so a lower one may come behind a higher one.
-void CommitThread::KeepHighestFormat(const CommitGroup& group) {
+void CommitThread::KeepHighestFormat(const PendingCommit& commit) {
   bool is_written = false;
-  for (const Batch& batch : group.batches) {
+  for (const Batch& batch : commit.batches) {
     for (const Batch::Change& change : batch.changes) {
       if (change.column != Column::kMeta || change.key != kFormatKey) continue;
       format_ = std::max(format_, change.value);
@@ -213,7 +213,7 @@ bool CommitThread::TryUntilDone(const std::function<rocksdb::Status()>& step) {
   }
 }
 
-// Who writes is to stop long before that (RocksStore::RoomBytes). What comes all the same, and
+// Writers are to stop long before that (RocksStore::RoomBytes). What comes all the same, and
 // deletions, go on until this.
 rocksdb::Status CommitThread::CheckReserve() const {
   const uint64_t least = LeastFreeBytes(settings_);
@@ -263,7 +263,7 @@ rocksdb::Status CommitThread::Mend() {
   return status;
 }
 
-// Into the new log, as the pages of the old one may be gone. As one group, since each alone would
+// Into the new log, as the pages of the old one may be gone. As one commit, since each alone would
 // bring back what later ones have replaced.
 rocksdb::Status CommitThread::WriteUnsynced() {
   rocksdb::WriteOptions options;

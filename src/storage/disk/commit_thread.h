@@ -2,16 +2,16 @@
 #define KINDRED_DISK_COMMIT_THREAD_H_
 
 // The one thread that writes to RocksDB. It takes all batches that are queued, writes them as one
-// atomic group, syncs the log once, and announces the sequence up to which everything is durable.
-// While it syncs the next group gathers, and goes on doing so for a moment (disk/gathering.h).
+// atomic commit, syncs the log once, and announces the sequence up to which everything is durable.
+// While it syncs the next commit gathers, and goes on doing so for a moment (disk/gathering.h).
 //
-// What durable means is the setting's choice: with `always` the group is synced; with `everysec`
+// What durable means is the setting's choice: with `always` the commit is synced; with `everysec`
 // and `no` it has been handed to the operating system, which outlives the process but not the
-// power, and is synced within about a second, or when the system likes. A group that changes `meta`
-// is synced in any case: a promise about grants or a new actor must not be forgotten.
+// power, and is synced within about a second, or when the system likes. A commit that changes
+// `meta` is synced in any case: a promise about grants or a new actor must not be forgotten.
 //
-// When the disk fails a group, or has less than the settings' reserve free, nothing of it is
-// announced. The thread says so once, and tries the same group again every 100 ms, which is
+// When the disk fails a commit, or has less than the settings' reserve free, nothing of it is
+// announced. The thread says so once, and tries the same commit again every 100 ms, which is
 // harmless however much of it has reached the log; when the disk takes it, all goes on. Until then
 // durable() stands still and the queue fills up. After an error of RocksDB, also of its work in the
 // background, the database is opened again first (disk/database.h), as soon as the disk takes
@@ -49,12 +49,12 @@
 namespace kindred {
 
 struct CommitListeners {
-  std::function<void(uint64_t durable)> on_durable;  // once per group
+  std::function<void(uint64_t durable)> on_durable;  // once per commit
   // When the disk begins to fail, and when it turns out to be bad.
   std::function<void(const std::string& error)> on_error;
-  // After each group: how long the disk took for it, with the sync if there was one.
+  // After each commit: how long the disk took for it, with the sync if there was one.
   std::function<void(std::chrono::microseconds took, bool synced)> on_written = {};
-  // After each sync of the log, with or without a group: how long it took.
+  // After each sync of the log, with or without a commit: how long it took.
   std::function<void(std::chrono::microseconds took)> on_synced = {};
 };
 
@@ -88,8 +88,8 @@ class CommitThread {
 
   void Run();
   bool CommitOnce();  // false: the disk failed, and the thread is to stop
-  void BuildBatch(const CommitGroup& group);
-  void KeepHighestFormat(const CommitGroup& group);
+  void BuildBatch(const PendingCommit& commit);
+  void KeepHighestFormat(const PendingCommit& commit);
   bool WriteBatchToDisk(bool sync);
   bool TryUntilDone(const std::function<rocksdb::Status()>& step);
   rocksdb::Status CheckReserve() const;
@@ -120,7 +120,7 @@ class CommitThread {
   std::vector<uint64_t> written_keys_;  // hashes of the records that the batch gives a value
   rocksdb::WriteBatch batch_;
   std::string format_;                     // the highest that it has written
-  Gathering gathering_;                    // how long the next group gathers,
+  Gathering gathering_;                    // how long the next commit gathers,
   TimePoint gathering_since_{};            // counted from here
   TimePoint sync_due_ = TimePoint::max();  // when what was written without a sync gets one
   bool all_synced_ = true;

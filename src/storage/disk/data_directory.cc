@@ -29,8 +29,8 @@ constexpr uint64_t kBytesToOpen = 8u << 20;
 
 absl::Status Refuse(const std::string& sentence) { return absl::FailedPreconditionError(sentence); }
 
-bool Contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
+bool Contains(std::string_view text, std::string_view needle) {
+  return text.find(needle) != std::string_view::npos;
 }
 
 // RocksDB tells these apart in its message only.

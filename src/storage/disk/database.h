@@ -93,11 +93,11 @@ class Database {
   std::function<void()> on_failure_;    // guarded by on_failure_mutex_
   std::atomic<bool> reopening_{false};  // keeps readers from holding a Reopen up for ever
   mutable std::shared_mutex mutex_;
-  OpenDatabase open_;  // written under mutex_, by the one who writes
+  OpenDatabase open_;  // written under mutex_, by the writing thread
   // Guarded by mutex_, and by snapshots_mutex_ where that is shared.
   mutable std::mutex snapshots_mutex_;
   std::map<uint64_t, std::shared_ptr<rocksdb::ManagedSnapshot>> snapshots_;
-  // Of the one who writes.
+  // Owned by the writing thread.
   LevelShape shape_;             // of the records
   uint64_t unfitted_bytes_ = 0;  // written since that was looked at
 };

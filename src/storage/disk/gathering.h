@@ -1,10 +1,10 @@
 #ifndef KINDRED_DISK_GATHERING_H_
 #define KINDRED_DISK_GATHERING_H_
 
-// How long the next group of writes gathers before it is synced. Fewer syncs, with fewer and fuller
-// messages after them, are worth more than a moment; but a moment in which nobody comes is lost.
+// How long the next commit gathers before it is synced. Fewer syncs, with fewer and fuller messages
+// after them, are worth more than a moment; but a moment in which nobody comes is lost.
 //
-// Writers who wait for their answers come back after each sync: the group gathers until as many
+// Writers who wait for their answers come back after each sync: the commit gathers until as many
 // wait as shared the last one, or 16, and at most until four times as long after that sync's
 // beginning as it took. Who was alone waits for nobody. Where at least eight shared a sync and
 // others came while it went on, there is always somebody on his way: then it gathers until 16 wait,

@@ -12,15 +12,15 @@ namespace fs = std::filesystem;
 
 void RemoveLeftovers(const std::string& dir, rocksdb::DB& db,
                      const std::vector<rocksdb::ColumnFamilyHandle*>& columns) {
-  std::set<std::string> parts;
+  std::set<std::string> live_files;
   for (rocksdb::ColumnFamilyHandle* column : columns) {
     rocksdb::ColumnFamilyMetaData files;
     db.GetColumnFamilyMetaData(column, &files);
     for (const rocksdb::LevelMetaData& level : files.levels) {
-      for (const auto& table : level.files) parts.insert(fs::path(table.name).filename());
+      for (const auto& table : level.files) live_files.insert(fs::path(table.name).filename());
     }
     for (const auto& blobs : files.blob_files) {
-      parts.insert(fs::path(blobs.blob_file_name).filename());
+      live_files.insert(fs::path(blobs.blob_file_name).filename());
     }
   }
   std::error_code error;
@@ -28,7 +28,7 @@ void RemoveLeftovers(const std::string& dir, rocksdb::DB& db,
   for (const fs::directory_entry& entry : fs::directory_iterator(dir, error)) {
     const std::string name = entry.path().filename();
     const bool is_table = name.ends_with(".sst") || name.ends_with(".blob");
-    if (is_table && !parts.contains(name)) leftovers.push_back(entry.path());
+    if (is_table && !live_files.contains(name)) leftovers.push_back(entry.path());
   }
   for (const fs::path& path : leftovers) fs::remove(path, error);
 }

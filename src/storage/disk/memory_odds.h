@@ -29,7 +29,7 @@ class MemoryOdds {
   static constexpr int32_t kWorth = kAll / 4;
   static constexpr int32_t kLooks = 64;  // that count, more or less
 
-  std::atomic<int32_t> found_{kAll};  // this part of them
+  std::atomic<int32_t> found_{kAll};  // this fraction of them
   std::atomic<uint32_t> passed_over_{0};
 };
 

@@ -22,7 +22,7 @@ class Mending {
   static constexpr Duration kTrustAfter = std::chrono::seconds(60);
   static constexpr Duration kWaitMin = std::chrono::seconds(1);
   static constexpr Duration kWaitMax = std::chrono::seconds(60);
-  // Who has come back so often is bad.
+  // A disk that has failed again so often is bad.
   static constexpr int kRelapsesMax = 3;
 
   // `failure` is what the database says.

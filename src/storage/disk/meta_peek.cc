@@ -44,9 +44,9 @@ class ColumnCopy : public rocksdb::WriteBatch::Handler {
 
   rocksdb::Status AddLog(const std::string& path) {
     LogReader reader(path);
-    LogGroup group;
-    while (reader.Next(&group)) {
-      rocksdb::Status status = rocksdb::WriteBatch(std::move(group.bytes)).Iterate(this);
+    LogEntry entry;
+    while (reader.Next(&entry)) {
+      rocksdb::Status status = rocksdb::WriteBatch(std::move(entry.bytes)).Iterate(this);
       if (!status.ok()) return status;
     }
     if (reader.status().ok()) return {};

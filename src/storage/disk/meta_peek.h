@@ -5,7 +5,7 @@
 // the disk, and changes nothing. Any thread.
 //
 // RocksDB reads the tables, and we the logs. Its own way past damage, kSkipAnyCorruptedRecords,
-// takes the checksum of a group that was cut short into that of the next one, and fails then
+// takes the checksum of an entry that was cut short into that of the next one, and fails then
 // (7.8, log::Reader::ReadRecord).
 
 #include <rocksdb/status.h>

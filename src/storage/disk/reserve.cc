@@ -12,14 +12,14 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kBytes = 32u << 20;
-constexpr uint64_t kPartOfDisk = 8;
+constexpr uint64_t kDiskDivisor = 8;
 
 std::string PathIn(const std::string& dir) { return dir + "/" + kReserveName; }
 
 uint64_t BytesFor(const std::string& dir) {
   struct statvfs disk;
   if (statvfs(dir.c_str(), &disk) != 0) return 0;
-  return std::min<uint64_t>(kBytes, disk.f_blocks * disk.f_frsize / kPartOfDisk);
+  return std::min<uint64_t>(kBytes, disk.f_blocks * disk.f_frsize / kDiskDivisor);
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ constexpr std::chrono::milliseconds kWhileReopening(20);
 // Reads that failed and wait are tried again within this, so without one all can be read.
 constexpr int64_t kForgetReadErrorMs = 3000;
 constexpr int64_t kTellEveryMs = 60'000;
-// Who asks for small records together waits for no more than this of others.
+// A caller that asks for small records together waits for no more than this of others.
 constexpr uint64_t kLoadedTogetherBytes = 256u << 10;
 
 rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }

@@ -8,7 +8,7 @@
 // In the column `meta` the name "format" and those of disk/summary_log.h are the store's own.
 //
 // A read that RocksDB cannot answer (a bad block, a wrong checksum) is tried again each second, and
-// never answered "missing": that would be a lie that spreads to the other replicas. Who asked is
+// never answered "missing": that would be a lie that spreads to the other replicas. The client is
 // served by them, or told in time that nobody answers. While such reads wait the store is not
 // healthy. Before the start, when nobody else could be asked, it ends the process. An entry that
 // RocksSettings::is_valid refuses counts as a wrong checksum, in all reads but Get.
@@ -81,7 +81,7 @@ class RocksStore : public Store {
   }
 
   // Whether the disk took what was last written to it, and gives what is read. While it does not,
-  // Commit blocks as soon as the queue is full: who can refuse a write should ask first.
+  // Commit blocks as soon as the queue is full: a caller that can refuse a write should ask first.
   bool healthy() const { return commit_thread_->healthy() && !cannot_be_read(); }
   // It is not, as a file holds other bytes than were written.
   bool is_damaged() const;

@@ -39,21 +39,21 @@ bool Sync(const std::string& path) {
   return synced;
 }
 
-// Copies what is whole. Returns the number of groups.
+// Copies what is whole. Returns the number of entries.
 absl::StatusOr<uint64_t> CopyWhole(const std::string& from, const std::string& to) {
   std::ofstream file(to, std::ios::binary | std::ios::trunc);
   LogReader reader(from);
   LogWriter writer;
-  LogGroup group;
-  uint64_t groups = 0;
-  while (file && reader.Next(&group)) {
-    file << writer.Append(group.bytes);
-    ++groups;
+  LogEntry entry;
+  uint64_t entries = 0;
+  while (file && reader.Next(&entry)) {
+    file << writer.Append(entry.bytes);
+    ++entries;
   }
   if (!reader.status().ok()) return reader.status();
   file.close();
   if (!file || !Sync(to)) return Failed(to);
-  return groups;
+  return entries;
 }
 
 // The damaged log keeps its bytes under a second name, before the copy takes the first.
@@ -78,9 +78,9 @@ absl::StatusOr<std::vector<SalvagedLog>> SalvageLogs(const std::string& dir,
   }
   for (SalvagedLog& log : logs) {
     const std::string copy = log.path + ".dbtmp";
-    const auto groups = CopyWhole(log.path, copy);
-    if (!groups.ok()) return groups.status();
-    log.groups = *groups;
+    const auto entries = CopyWhole(log.path, copy);
+    if (!entries.ok()) return entries.status();
+    log.entries = *entries;
     if (absl::Status status = Replace(log, copy); !status.ok()) return status;
   }
   return logs;

@@ -2,7 +2,7 @@
 #define KINDRED_DISK_SALVAGE_H_
 
 // Makes a data directory that was refused for a damaged log fit to be opened. Each such log is
-// replaced by a copy with all its groups that are whole, also those behind the damage, and is kept
+// replaced by a copy with all its entries that are whole, also those behind the damage, and is kept
 // beside it under another name. Whatever is interrupted can be done again.
 //
 // Blocks on the disk. One thread, while no other process has the directory.
@@ -19,7 +19,7 @@ namespace kindred {
 struct SalvagedLog {
   std::string path;
   std::string kept_as;   // the damaged one
-  uint64_t groups = 0;   // that are whole
+  uint64_t entries = 0;  // that are whole
   uint64_t changes = 0;  // that are missing: entries of the database
 };
 

@@ -113,7 +113,7 @@ void StoredKeys::Renew() {
   next_ = nullptr;
 }
 
-// Errors are for those to meet who read the keys.
+// Errors are left to the readers of the keys.
 bool StoredKeys::Scan(BloomFilter& filter) const {
   ScanRequest request;
   do {

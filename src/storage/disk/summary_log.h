@@ -1,5 +1,5 @@
-// Keeps a summary of the records in step with them: each group's changes are written with it, and
-// now and then the summary itself. In the column `meta`, for a summary called NAME:
+// Keeps a summary of the records consistent with them: each commit's changes are written with it,
+// and now and then the summary itself. In the column `meta`, for a summary called NAME:
 //
 //   "NAME"                       -> u8(1) u64(generation) summary
 //   "NAME-log/" u64(position)    -> u8(1) u64(generation) changes
@@ -50,12 +50,12 @@ class SummaryLog {
   using Summary = typename Format::Summary;
   using Change = typename Format::Change;
 
-  // Reads the summary as of the last durable group. `meta` is the column of that name, here and
+  // Reads the summary as of the last durable commit. `meta` is the column of that name, here and
   // below.
   absl::Status Load(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* meta,
                     rocksdb::ReadOptions options = {});
 
-  // Takes part in the group that `batch` will write. Nothing if there are no changes.
+  // Takes part in the commit that `batch` will write. Nothing if there are no changes.
   void Append(const std::vector<Change>& changes, rocksdb::ColumnFamilyHandle* meta,
               rocksdb::WriteBatch* batch);
   void AppendSnapshot(rocksdb::ColumnFamilyHandle* meta, rocksdb::WriteBatch* batch);

@@ -10,7 +10,7 @@ constexpr size_t kExpiresBytes = 8;
 
 }  // namespace
 
-void MakeRecordKey(const RecordKeyParts& parts, std::string* out) {
+void MakeRecordKey(const RecordKeyFields& parts, std::string* out) {
   out->clear();
   out->reserve(kRecordKeyPrefixBytes + parts.key.size());
   ByteWriter writer(out);
@@ -20,15 +20,15 @@ void MakeRecordKey(const RecordKeyParts& parts, std::string* out) {
   writer.Raw(parts.key);
 }
 
-std::string RecordKeyOf(const RecordKeyParts& parts) {
+std::string RecordKeyOf(const RecordKeyFields& parts) {
   std::string record_key;
   MakeRecordKey(parts, &record_key);
   return record_key;
 }
 
-std::optional<RecordKeyParts> SplitRecordKey(std::string_view record_key) {
+std::optional<RecordKeyFields> SplitRecordKey(std::string_view record_key) {
   ByteReader reader(record_key);
-  RecordKeyParts parts;
+  RecordKeyFields parts;
   parts.slot = reader.U16();
   parts.place = reader.U32();
   parts.db = reader.U8();
@@ -46,9 +46,9 @@ std::string ExpiryKey(uint64_t expires_ms, std::string_view record_key) {
   return expiry_key;
 }
 
-std::optional<ExpiryKeyParts> SplitExpiryKey(std::string_view expiry_key) {
+std::optional<ExpiryKeyFields> SplitExpiryKey(std::string_view expiry_key) {
   ByteReader reader(expiry_key);
-  ExpiryKeyParts parts;
+  ExpiryKeyFields parts;
   parts.expires_ms = reader.U64();
   if (!reader.ok()) return std::nullopt;
   parts.record_key = expiry_key.substr(kExpiresBytes);

@@ -36,7 +36,7 @@ inline constexpr char kFormatOfRedis8 = 5;
 // In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).
 inline constexpr uint64_t kMergeDueMs = 1;
 
-struct RecordKeyParts {
+struct RecordKeyFields {
   uint16_t slot = 0;
   uint32_t place = 0;
   uint8_t db = 0;
@@ -44,8 +44,8 @@ struct RecordKeyParts {
 };
 
 // Replaces `*out` by the record key of `parts`.
-void MakeRecordKey(const RecordKeyParts& parts, std::string* out);
-std::string RecordKeyOf(const RecordKeyParts& parts);
+void MakeRecordKey(const RecordKeyFields& parts, std::string* out);
+std::string RecordKeyOf(const RecordKeyFields& parts);
 
 inline constexpr uint8_t kPageFlag = 0x80;
 inline constexpr uint32_t kPagePlace = UINT32_MAX;
@@ -65,15 +65,15 @@ inline bool IsPageKey(std::string_view record_key) { return IsPageDb(FlaggedDbOf
 
 // The parts of a record key; `key` is a view into `record_key`. Nothing if it is too short to be
 // one.
-std::optional<RecordKeyParts> SplitRecordKey(std::string_view record_key);
+std::optional<RecordKeyFields> SplitRecordKey(std::string_view record_key);
 
 std::string ExpiryKey(uint64_t expires_ms, std::string_view record_key);
 // The two halves of an expiry key; the record key is a view into `expiry_key`.
-struct ExpiryKeyParts {
+struct ExpiryKeyFields {
   uint64_t expires_ms = 0;
   std::string_view record_key;
 };
-std::optional<ExpiryKeyParts> SplitExpiryKey(std::string_view expiry_key);
+std::optional<ExpiryKeyFields> SplitExpiryKey(std::string_view expiry_key);
 
 }  // namespace kindred
 

@@ -33,16 +33,16 @@ class Walk {
     cut_sequence_ = next_sequence_;
   }
 
-  void OnGroup(const std::string& path, const LogGroup& group) {
-    if (next_sequence_ > 0 && group.sequence > next_sequence_) {
-      OnHole(path, group.offset);
-      hole_.changes += group.sequence - next_sequence_;
+  void OnEntry(const std::string& path, const LogEntry& entry) {
+    if (next_sequence_ > 0 && entry.sequence > next_sequence_) {
+      OnHole(path, entry.offset);
+      hole_.changes += entry.sequence - next_sequence_;
     }
     // This was written after a crash, whose torn tail the hole is: it goes on where that was cut
     // off.
-    if (group.sequence <= cut_sequence_) hole_ = {};
-    next_sequence_ = group.sequence + group.count;
-    if (!hole_.path.empty() && group.all_synced_before) {
+    if (entry.sequence <= cut_sequence_) hole_ = {};
+    next_sequence_ = entry.sequence + entry.count;
+    if (!hole_.path.empty() && entry.all_synced_before) {
       damage_.push_back(std::exchange(hole_, LogDamage()));
     }
   }
@@ -50,7 +50,7 @@ class Walk {
   std::vector<LogDamage> TakeDamage() { return std::move(damage_); }
 
  private:
-  uint64_t next_sequence_ = 0;  // that the next group should have; 0: it is the first
+  uint64_t next_sequence_ = 0;  // that the next entry should have; 0: it is the first
   LogDamage hole_;              // which a crash may have left; without a path: there is none
   uint64_t cut_sequence_ = 0;   // that would have been next where it begins
   std::vector<LogDamage> damage_;
@@ -72,13 +72,13 @@ std::vector<LogFile> LogsIn(const std::string& dir) {
 absl::StatusOr<std::vector<LogDamage>> FindLogDamage(const std::string& dir,
                                                      uint64_t first_number) {
   Walk walk;
-  LogGroup group;
+  LogEntry entry;
   for (const LogFile& log : LogsIn(dir)) {
     if (log.number < first_number) continue;
     LogReader reader(log.path);
-    while (reader.Next(&group)) {
+    while (reader.Next(&entry)) {
       if (reader.hole().has_value()) walk.OnHole(log.path, *reader.hole());
-      walk.OnGroup(log.path, group);
+      walk.OnEntry(log.path, entry);
     }
     if (!reader.status().ok()) return reader.status();
     if (reader.hole().has_value()) walk.OnHole(log.path, *reader.hole());

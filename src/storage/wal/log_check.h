@@ -2,11 +2,11 @@
 #define KINDRED_WAL_LOG_CHECK_H_
 
 // Tells damage to RocksDB's logs from what a crash may leave. RocksDB reads them up to the first
-// group that is not whole, and cuts off what comes behind. That is right for the torn tail of a
+// entry that is not whole, and cuts off what comes behind. That is right for the torn tail of a
 // crash, which nobody was told of. But a damaged byte in the middle would cost all later writes,
 // without a word.
 //
-// A hole is damage if a group behind it notes that what came before was synced
+// A hole is damage if an entry behind it notes that what came before was synced
 // (wal/log_format.h). A hole is also where the numbers of the changes jump, as RocksDB passes over
 // a page of zeros. They do not jump where a log goes on after a crash.
 //

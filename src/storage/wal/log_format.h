@@ -7,17 +7,17 @@
 //   log      := blocks of 32 KiB; the last may be shorter
 //   block    := fragment* and fewer than 7 zeros, as no fragment begins in the last 6 bytes
 //   fragment := u32(masked CRC-32C of type and data) u16(length of data) u8(type) data
-//   group    := the data of one kFull fragment, or of a kFirst, any kMiddle and a kLast
+//   entry    := the data of one kFull fragment, or of a kFirst, any kMiddle and a kLast
 //             = u64(sequence) u32(count) changes
 //
-// A group is one write of the commit thread. It has `count` changes, whose numbers begin at
-// `sequence`; the next group's begin where they end. A group's changes begin with a note, which
+// An entry is one write of the commit thread. It has `count` changes, whose numbers begin at
+// `sequence`; the next entry's begin where they end. An entry's changes begin with a note, which
 // only the log has:
 //
-//   note     := u8(3) u8(1) u8(1: all groups before this one were synced; 0: that is not known)
+//   note     := u8(3) u8(1) u8(1: all entries before this one were synced; 0: that is not known)
 //
-// So a group that is not whole was lost by the disk, and not only cut short by a crash, if one
-// behind it says 1. Logs of older versions have no notes; by default they synced each group.
+// So an entry that is not whole was lost by the disk, and not only cut short by a crash, if one
+// behind it says 1. Logs of older versions have no notes; by default they synced each entry.
 //
 // Source: RocksDB 7.8, db/log_format.h and db/write_batch.cc.
 
@@ -29,11 +29,11 @@ namespace kindred {
 
 inline constexpr size_t kLogBlockBytes = size_t{32} << 10;
 inline constexpr size_t kFragmentHeaderBytes = 7;
-inline constexpr size_t kGroupHeaderBytes = 12;
+inline constexpr size_t kLogEntryHeaderBytes = 12;
 
 enum class FragmentType : uint8_t { kZero = 0, kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
-// What a group notes, for rocksdb::WriteBatch::PutLogData before all else.
+// What an entry notes, for rocksdb::WriteBatch::PutLogData before all else.
 inline constexpr std::string_view kAllSyncedBefore{"\1", 1};
 inline constexpr std::string_view kMaybeNotSyncedBefore{"\0", 1};
 

@@ -19,15 +19,15 @@ uint64_t LittleEndian(std::string_view bytes) {
   return number;
 }
 
-// False: too short to be a group.
-bool Parse(LogGroup* group) {
-  const std::string_view bytes = group->bytes;
-  if (bytes.size() < kGroupHeaderBytes) return false;
-  group->sequence = LittleEndian(bytes.substr(0, 8));
-  group->count = static_cast<uint32_t>(LittleEndian(bytes.substr(8, 4)));
-  const std::string_view changes = bytes.substr(kGroupHeaderBytes);
+// False: too short to be an entry.
+bool Parse(LogEntry* entry) {
+  const std::string_view bytes = entry->bytes;
+  if (bytes.size() < kLogEntryHeaderBytes) return false;
+  entry->sequence = LittleEndian(bytes.substr(0, 8));
+  entry->count = static_cast<uint32_t>(LittleEndian(bytes.substr(8, 4)));
+  const std::string_view changes = bytes.substr(kLogEntryHeaderBytes);
   const bool has_note = changes.starts_with("\3\1");
-  group->all_synced_before = !has_note || changes.substr(2).starts_with(kAllSyncedBefore);
+  entry->all_synced_before = !has_note || changes.substr(2).starts_with(kAllSyncedBefore);
   return true;
 }
 
@@ -46,9 +46,9 @@ void LogReader::Fail() {
   status_ = absl::DataLossError(fmt::format("{} cannot be read: {}", path_, std::strerror(errno)));
 }
 
-bool LogReader::Next(LogGroup* group) {
+bool LogReader::Next(LogEntry* entry) {
   hole_.reset();
-  group->bytes.clear();
+  entry->bytes.clear();
   bool begun = false;
   uint64_t holes = holes_;
   Fragment fragment;
@@ -56,23 +56,23 @@ bool LogReader::Next(LogGroup* group) {
     const bool begins =
         fragment.type == FragmentType::kFull || fragment.type == FragmentType::kFirst;
     const bool goes_on = begun && holes == holes_ && !begins;
-    if (begun && !goes_on) NoteHole(group->offset);
+    if (begun && !goes_on) NoteHole(entry->offset);
     begun = begins || goes_on;
     if (!begun) NoteHole(fragment.offset);
     if (begins) {
-      group->offset = fragment.offset;
-      group->bytes.clear();
+      entry->offset = fragment.offset;
+      entry->bytes.clear();
     }
     holes = holes_;
     if (!begun) continue;
-    group->bytes.append(fragment.data);
+    entry->bytes.append(fragment.data);
     const bool ends = fragment.type == FragmentType::kFull || fragment.type == FragmentType::kLast;
     if (!ends) continue;
-    if (Parse(group)) return true;
-    NoteHole(group->offset);
+    if (Parse(entry)) return true;
+    NoteHole(entry->offset);
     begun = false;
   }
-  if (begun) NoteHole(group->offset);
+  if (begun) NoteHole(entry->offset);
   return false;
 }
 

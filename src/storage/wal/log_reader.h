@@ -1,7 +1,7 @@
 #ifndef KINDRED_WAL_LOG_READER_H_
 #define KINDRED_WAL_LOG_READER_H_
 
-// Reads the groups of one of RocksDB's logs (wal/log_format.h) that are whole, also those behind
+// Reads the entries of one of RocksDB's logs (wal/log_format.h) that are whole, also those behind
 // damage, where RocksDB itself would stop.
 //
 // Threads: one.
@@ -16,7 +16,7 @@
 
 namespace kindred {
 
-struct LogGroup {
+struct LogEntry {
   uint64_t offset = 0;    // where it begins in the file
   uint64_t sequence = 0;  // of its first change
   uint32_t count = 0;     // of its changes
@@ -31,10 +31,10 @@ class LogReader {
   LogReader(const LogReader&) = delete;
   LogReader& operator=(const LogReader&) = delete;
 
-  // The next whole group; false at the end of the file, or if it cannot be read.
-  bool Next(LogGroup* group);
+  // The next whole entry; false at the end of the file, or if it cannot be read.
+  bool Next(LogEntry* entry);
 
-  // Where the first bytes lie, since the last whole group, that belong to no whole one. Zeros
+  // Where the first bytes lie, since the last whole entry, that belong to no whole one. Zeros
   // count, too: there are some behind what was written, and where a page was lost.
   std::optional<uint64_t> hole() const { return hole_; }
 

@@ -16,7 +16,7 @@ FragmentType TypeOf(bool first, bool last) {
 
 }  // namespace
 
-std::string LogWriter::Append(std::string_view group) {
+std::string LogWriter::Append(std::string_view entry) {
   std::string out;
   bool first = true;
   bool last = false;
@@ -26,9 +26,9 @@ std::string LogWriter::Append(std::string_view group) {
       position_ = 0;
     }
     const size_t room = kLogBlockBytes - position_ - kFragmentHeaderBytes;
-    const std::string_view data = group.substr(0, room);
-    group.remove_prefix(data.size());
-    last = group.empty();
+    const std::string_view data = entry.substr(0, room);
+    entry.remove_prefix(data.size());
+    last = entry.empty();
     const FragmentType type = TypeOf(first, last);
     AppendLittleEndian(FragmentChecksum(type, data), 4, &out);
     AppendLittleEndian(static_cast<uint32_t>(data.size()), 2, &out);

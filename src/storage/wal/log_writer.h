@@ -1,7 +1,7 @@
 #ifndef KINDRED_WAL_LOG_WRITER_H_
 #define KINDRED_WAL_LOG_WRITER_H_
 
-// Puts groups into the form of RocksDB's logs (wal/log_format.h). RocksDB writes its logs itself;
+// Puts entries into the form of RocksDB's logs (wal/log_format.h). RocksDB writes its logs itself;
 // this is for the new copy of a damaged one.
 //
 // Threads: one.
@@ -15,7 +15,7 @@ namespace kindred {
 class LogWriter {
  public:
   // Returns what comes next in the file.
-  std::string Append(std::string_view group);
+  std::string Append(std::string_view entry);
 
  private:
   size_t position_ = 0;  // in the block

@@ -31,13 +31,13 @@ uint64_t Interleaved(uint32_t column, uint32_t row) {
   return SpreadBits(column) << 1 | SpreadBits(row);
 }
 
-// An axis goes from -max to max degrees, in 2^level parts.
-uint32_t PartOfAxis(double degrees, double max, int level) {
+// An axis goes from -max to max degrees, in 2^level cells.
+uint32_t CellOfAxis(double degrees, double max, int level) {
   return static_cast<uint32_t>(std::ldexp((degrees + max) / (2 * max), level));
 }
 
-double DegreesOfPart(double part, double max, int level) {
-  return std::ldexp(part, -level) * (2 * max) - max;
+double DegreesOfCell(double index, double max, int level) {
+  return std::ldexp(index, -level) * (2 * max) - max;
 }
 
 double ScoreOfCellNumber(uint64_t number, int level) {
@@ -67,7 +67,7 @@ std::string GeoPoint::Geohash() const {
   constexpr int kDigitBits = 5;
   constexpr int kLevel = GeoCell::kLevelMax;
   const uint64_t bits =
-      Interleaved(PartOfAxis(longitude, kLongitudeMax, kLevel), PartOfAxis(latitude, 90, kLevel));
+      Interleaved(CellOfAxis(longitude, kLongitudeMax, kLevel), CellOfAxis(latitude, 90, kLevel));
   std::string text;
   for (int shift = 2 * kLevel - kDigitBits; shift >= 0; shift -= kDigitBits)
     text += kDigits[(bits >> shift) % kDigits.size()];
@@ -85,23 +85,23 @@ double GeoPoint::MetersTo(const GeoPoint& other) const {
 }
 
 GeoCell GeoCell::Of(const GeoPoint& point, int level) {
-  return {PartOfAxis(point.longitude, GeoPoint::kLongitudeMax, level),
-          PartOfAxis(point.latitude, GeoPoint::kLatitudeMax, level), level};
+  return {CellOfAxis(point.longitude, GeoPoint::kLongitudeMax, level),
+          CellOfAxis(point.latitude, GeoPoint::kLatitudeMax, level), level};
 }
 
 GeoPoint GeoCell::SouthWest() const {
-  return {DegreesOfPart(column, GeoPoint::kLongitudeMax, level),
-          DegreesOfPart(row, GeoPoint::kLatitudeMax, level)};
+  return {DegreesOfCell(column, GeoPoint::kLongitudeMax, level),
+          DegreesOfCell(row, GeoPoint::kLatitudeMax, level)};
 }
 
 GeoPoint GeoCell::NorthEast() const {
-  return {DegreesOfPart(column + 1.0, GeoPoint::kLongitudeMax, level),
-          DegreesOfPart(row + 1.0, GeoPoint::kLatitudeMax, level)};
+  return {DegreesOfCell(column + 1.0, GeoPoint::kLongitudeMax, level),
+          DegreesOfCell(row + 1.0, GeoPoint::kLatitudeMax, level)};
 }
 
 GeoCell GeoCell::Neighbor(int east, int north) const {
-  const auto moved = [&](uint32_t part, int by) {
-    return by == 0 ? part : (part + static_cast<uint32_t>(by)) % (uint32_t{1} << level);
+  const auto moved = [&](uint32_t index, int by) {
+    return by == 0 ? index : (index + static_cast<uint32_t>(by)) % (uint32_t{1} << level);
   };
   return {moved(column, east), moved(row, north), level};
 }

@@ -105,8 +105,8 @@ uint64_t SortedSetOperands::IntersectionSize(uint64_t limit) {
   const uint64_t candidates = operands.front()->size();
   if (limit == 0 || limit > candidates) limit = candidates;
   uint64_t count = 0;
-  for (uint64_t from = 0, step = limit; from < candidates && count < limit; step *= 2) {
-    const uint64_t to = std::min(from + step, candidates);
+  for (uint64_t from = 0, stride = limit; from < candidates && count < limit; stride *= 2) {
+    const uint64_t to = std::min(from + stride, candidates);
     operands.front()->Scan(from, to, [&](std::string_view member, double score) {
       if (CommonScore(operands, member, score).has_value()) ++count;
     });

@@ -101,7 +101,7 @@ struct XclaimRequest {
       } else if (i + 1 < args.size() && ParseOption(args[i], args[i + 1], now_ms)) {
         ++i;
       } else {
-        Fail(fmt::format("ERR Unrecognized XCLAIM option '{}'", QuotedPart(args[i])));
+        Fail(fmt::format("ERR Unrecognized XCLAIM option '{}'", QuotedPrefix(args[i])));
       }
     }
   }

@@ -32,7 +32,7 @@ struct XnackRequest {
       } else if (SameWord(args[i], "force")) {
         is_forced = true;
       } else {
-        Fail(fmt::format("ERR Unrecognized XNACK option '{}'", QuotedPart(args[i])));
+        Fail(fmt::format("ERR Unrecognized XNACK option '{}'", QuotedPrefix(args[i])));
       }
     }
     if (texts.empty()) Fail("ERR syntax error, expected IDS keyword");

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kIdTextBytesMax = 127;
 
 // Unlike other integers, those of an id may begin with white space, a plus sign and zeros.
-std::optional<uint64_t> ParseIdPart(std::string_view text) {
+std::optional<uint64_t> ParseIdNumber(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
   if (text.starts_with('+')) text.remove_prefix(1);
   uint64_t number = 0;
@@ -41,9 +41,9 @@ uint64_t ReadOrdered(ByteReader& in) {
 std::optional<StreamId> StreamId::Parse(std::string_view text, uint64_t missing_sequence) {
   if (text.size() > kIdTextBytesMax) return std::nullopt;
   const size_t dash = text.find('-');
-  const std::optional<uint64_t> first = ParseIdPart(text.substr(0, dash));
+  const std::optional<uint64_t> first = ParseIdNumber(text.substr(0, dash));
   const std::optional<uint64_t> second =
-      dash == std::string_view::npos ? missing_sequence : ParseIdPart(text.substr(dash + 1));
+      dash == std::string_view::npos ? missing_sequence : ParseIdNumber(text.substr(dash + 1));
   if (!first.has_value() || !second.has_value()) return std::nullopt;
   return StreamId{*first, *second};
 }

@@ -65,15 +65,15 @@ ConsumerGroup GroupOfKey(CommandKey& key, std::string_view name, std::string_vie
       return *std::move(group);
     }
   }
-  Fail(fmt::format("NOGROUP No such key '{}' or consumer group '{}'{}", QuotedPart(key.name()),
-                   QuotedPart(name), error_end));
+  Fail(fmt::format("NOGROUP No such key '{}' or consumer group '{}'{}", QuotedPrefix(key.name()),
+                   QuotedPrefix(name), error_end));
 }
 
 ConsumerGroup GroupOfStream(Stream stream, std::string_view key, std::string_view name) {
   std::optional<ConsumerGroup> group = ConsumerGroup::Find(stream, name);
   if (group.has_value()) return *std::move(group);
-  Fail(fmt::format("NOGROUP No such consumer group '{}' for key name '{}'", QuotedPart(name),
-                   QuotedPart(key)));
+  Fail(fmt::format("NOGROUP No such consumer group '{}' for key name '{}'", QuotedPrefix(name),
+                   QuotedPrefix(key)));
 }
 
 StreamConsumer FindOrCreateConsumer(CommandKey& key, ConsumerGroup& group, std::string_view name,

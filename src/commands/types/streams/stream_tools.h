@@ -53,7 +53,7 @@ void ReplyEntry(const StreamEntry& entry, ReplyWriter& reply, size_t more = 0);
 void ReplyEntries(Stream stream, RankRange ranks, Tree::Order order, ReplyWriter& reply);
 
 // What an error quotes of a client's word: up to its first zero byte.
-inline std::string_view QuotedPart(std::string_view word) {
+inline std::string_view QuotedPrefix(std::string_view word) {
   return word.substr(0, word.find('\0'));
 }
 // For a subcommand with arguments that it does not take. `container` is in capitals.

@@ -8,13 +8,13 @@ namespace kindred {
 namespace {
 
 // What is shorter travels whole, which also a replica can take that has missed the write before.
-constexpr size_t kInPartsBytesMin = 256;
+constexpr size_t kDeltaBytesMin = 256;
 
 }  // namespace
 
 Change EditString(const ValueView* value, size_t offset, std::string_view bytes) {
   const ValueView old = value != nullptr ? *value : ValueView{};
-  if (old.payload.size() >= kInPartsBytesMin) {
+  if (old.payload.size() >= kDeltaBytesMin) {
     std::string edits;
     AddEdit(offset, bytes, &edits);
     return Change::Elements(old, std::move(edits));
@@ -27,7 +27,7 @@ Change EditString(const ValueView* value, size_t offset, std::string_view bytes)
 
 Change EditString(const ValueView& old, Value next) {
   if (next.payload == old.payload) return Change::None();
-  if (old.payload.size() < kInPartsBytesMin) return Change::Put(std::move(next));
+  if (old.payload.size() < kDeltaBytesMin) return Change::Put(std::move(next));
   auto edits = EditsBetween(old.payload, next.payload, next.payload.size() / 2);
   return edits.has_value() ? Change::Elements(old, *std::move(edits))
                            : Change::Put(std::move(next));

@@ -8,7 +8,7 @@
 namespace kindred {
 namespace {
 
-std::string PartsOfUrl(std::string_view text) {
+std::string FieldsOfUrl(std::string_view text) {
   const auto url = ParseRedisUrl(text);
   if (!url.ok()) return "refused";
   return fmt::format("{}|{}|{}|{}|{}", url->tls, url->credentials.user, url->credentials.password,
@@ -16,16 +16,16 @@ std::string PartsOfUrl(std::string_view text) {
 }
 
 TEST(RedisUrl, HasTheFormsOfRedisCli) {
-  EXPECT_EQ(PartsOfUrl("redis://host"), "false|||host|6379");
-  EXPECT_EQ(PartsOfUrl("rediss://me:p:@w@host:1/0"), "true|me|p:@w|host|1");
-  EXPECT_EQ(PartsOfUrl("redis://pw@[::1]/"), "false||pw|::1|6379");
-  EXPECT_EQ(PartsOfUrl("redis://:pw@[::1]:2"), "false||pw|::1|2");
+  EXPECT_EQ(FieldsOfUrl("redis://host"), "false|||host|6379");
+  EXPECT_EQ(FieldsOfUrl("rediss://me:p:@w@host:1/0"), "true|me|p:@w|host|1");
+  EXPECT_EQ(FieldsOfUrl("redis://pw@[::1]/"), "false||pw|::1|6379");
+  EXPECT_EQ(FieldsOfUrl("redis://:pw@[::1]:2"), "false||pw|::1|2");
 }
 
 TEST(RedisUrl, RefusesOtherForms) {
   for (const char* text : {"redis://", "http://h", "redis://h/3", "redis://h:0", "redis://h:x",
                            "redis://%4@h", "redis://%zz@h", "redis://h?db=1"}) {
-    EXPECT_EQ(PartsOfUrl(text), "refused") << text;
+    EXPECT_EQ(FieldsOfUrl(text), "refused") << text;
   }
 }
 

@@ -18,10 +18,10 @@ class LuaLimitsTest : public ScriptFixture {
 
   void LeaveTheLoop() { stop_ = &killed_; }
 
-  void ExpectError(const std::string& script, std::string_view part) {
+  void ExpectError(const std::string& script, std::string_view needle) {
     const ReplyNode reply = Eval(script);
     EXPECT_EQ(reply.type, ReplyNode::Type::kError) << script;
-    EXPECT_NE(reply.text.find(part), std::string::npos) << script << ": " << reply.text;
+    EXPECT_NE(reply.text.find(needle), std::string::npos) << script << ": " << reply.text;
   }
 
   std::atomic<bool> killed_ = false;
@@ -133,10 +133,10 @@ TEST_F(LuaLimitsTest, RecursionIsBounded) {
 }
 
 // With a limit of 16 MB. Returns the error, or "ok".
-std::string RunInSmallSandbox(const std::string& script, uint64_t steps_max = LuaMeter::kNoLimit) {
+std::string RunInSmallSandbox(const std::string& script, uint64_t fuel_max = LuaMeter::kNoLimit) {
   LuaSandbox sandbox;
   const auto error = sandbox.Protected([&] {
-    sandbox.meter().Start(sandbox.lua(), {.bytes_max = size_t{16} << 20, .steps_max = steps_max});
+    sandbox.meter().Start(sandbox.lua(), {.bytes_max = size_t{16} << 20, .fuel_max = fuel_max});
     if (!CompileText(sandbox.lua(), script, "=")) lua_error(sandbox.lua());
     lua_call(sandbox.lua(), 0, 0);
   });
@@ -159,11 +159,11 @@ TEST_F(LuaLimitsTest, EveryWayToBuildAStringStopsAtTheMemoryLimit) {
   EXPECT_EQ(RunInSmallSandbox("local _ = ('x'):rep(15 * 2^20)"), "ok");
 }
 
-TEST_F(LuaLimitsTest, TablesThatExpandExponentiallyReachTheMemoryLimitInFewSteps) {
+TEST_F(LuaLimitsTest, TablesThatExpandExponentiallyReachTheMemoryLimitWithLittleFuel) {
   for (const std::string script : {"local t = {} for i = 1, 5 do t[i] = t end cmsgpack.pack(t)",
                                    "local t = {} t[t], t.a, t.b = t, t, t cmsgpack.pack(t)",
                                    "cmsgpack.pack(wide)", "cjson.encode(wide)"}) {
-    const std::string error = RunInSmallSandbox(kWide + script, /*steps_max=*/500'000);
+    const std::string error = RunInSmallSandbox(kWide + script, /*fuel_max=*/500'000);
     EXPECT_TRUE(error.ends_with("not enough memory")) << script << ": " << error;
   }
 }

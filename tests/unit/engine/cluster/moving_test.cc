@@ -15,7 +15,7 @@ namespace {
 
 class Moving : public NodeFixture {
  protected:
-  // This node is one of four, and so holds a part of the vnodes.
+  // This node is one of four, and so holds some of the vnodes.
   Topology OneOfFour(char first_peer_id = '1') {
     Start(1);
     NodeInfo self = InfoAt(7001);

@@ -10,7 +10,7 @@ constexpr Peer kOther = 1, kGone = 2;
 
 class ReplaceTest : public NodeFixture {
  protected:
-  // With a third peer, who wants to join. This node has the lowest id: it runs joins.
+  // With a third peer, which wants to join. This node has the lowest id: it runs joins.
   void StartWithout(Peer gone) {
     before_peer_ids_ = 'c';
     Start(3);
@@ -31,7 +31,7 @@ class ReplaceTest : public NodeFixture {
     }
     return "nothing";
   }
-  // The members hear of who takes its place before anybody goes by that.
+  // The members hear of its replacement before anybody goes by that.
   void Agree() {
     const auto forwards = Sent<Forward>();
     ASSERT_EQ(forwards.size(), 1u);

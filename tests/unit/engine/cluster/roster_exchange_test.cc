@@ -19,8 +19,8 @@ class RosterExchangeTest : public NodeFixture {
   }
   RosterChange SettingUsers(const std::string& text) const {
     RosterChange change;
-    change.edit = [text](RosterParts* parts, ReplyWriter& reply) {
-      parts->users = text;
+    change.edit = [text](RosterSections* sections, ReplyWriter& reply) {
+      sections->users = text;
       reply.Simple("OK");
       return true;
     };

@@ -20,11 +20,11 @@ class AloneTest : public NodeFixture {
   }
   // Runs them as one. Empty: there is no reply yet.
   std::string RunGroup(const std::vector<Words>& commands,
-                       std::vector<GroupRequest::Watch> watches = {}) {
+                       std::vector<CompoundRequest::Watch> watches = {}) {
     std::vector<std::vector<std::string_view>> args;
     args.reserve(commands.size());
     for (const Words& words : commands) args.emplace_back(words.begin(), words.end());
-    GroupRequest request;
+    CompoundRequest request;
     for (const auto& each : args) {
       request.commands.push_back({NodeCommands().Find(each.front()), each, 0});
     }
@@ -33,7 +33,7 @@ class AloneTest : public NodeFixture {
     request.consistency = &consistency_;
     request.deadline_ms = now_ms_ + 1000;
     std::string reply;
-    node_->SubmitGroup(request, &reply, now_ms_);
+    node_->SubmitCompound(request, &reply, now_ms_);
     return reply;
   }
   CachedRecord* EntryOf(std::string_view key) {
@@ -76,7 +76,8 @@ TEST_F(AloneTest, WhatOnlyReadsWritesNothing) {
 }
 
 TEST_F(AloneTest, NothingIsDoneOnceAWatchedKeyHasChanged) {
-  const std::vector<GroupRequest::Watch> watches = {{"a", 0, EntryOf("a")->record.context, true}};
+  const std::vector<CompoundRequest::Watch> watches = {
+      {"a", 0, EntryOf("a")->record.context, true}};
   EXPECT_EQ(RunGroup({{"SET", "b", "5"}}, watches), "*1\r\n+OK\r\n");
   Run({"SET", "a", "6"});
   EXPECT_EQ(RunGroup({{"SET", "b", "7"}, {"SET", "c", "7"}}, watches), "*-1\r\n");

@@ -1,4 +1,4 @@
-// What a node tells who asks it to lease.
+// What a node answers to a request for a lease.
 
 #include <gtest/gtest.h>
 

@@ -199,7 +199,7 @@ TEST_F(HeldLease, DoesNotCoverAVnodeThatAnotherHasTakenOver) {
 
 TEST_F(HeldLease, OfWhoseLinkIsDownIsGone) {
   node_->OnLinkDown(kFar, now_ms_);
-  EXPECT_EQ(shared_->steps().Known(kFar), Standing());
+  EXPECT_EQ(shared_->generations().Known(kFar), Standing());
   node_->OnLinkUp(kFar, now_ms_);
   Serve();
   EXPECT_FALSE(IsCovered(key_));

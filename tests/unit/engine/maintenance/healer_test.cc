@@ -76,7 +76,7 @@ TEST_F(HealerTest, AScrubFindsARecordThatItsDigestLacks) {
   EXPECT_EQ(stripe.digests().Of(SplitRecordKey(key)->slot), 0u);
 }
 
-// The test is the peers, who hold what this node does, but for one key that they lack.
+// The test is the peers, which hold what this node does, but for one key that they lack.
 class RequestedRepairTest : public HealerTest {
  protected:
   void AnswerAll() {

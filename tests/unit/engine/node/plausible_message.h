@@ -194,7 +194,7 @@ class PlausibleDrawer {
 
   Change DrawChange() {
     using What = Change::What;
-    const What what = IsOdd() ? What::kNone : OneOf({What::kPut, What::kPart, What::kDelete});
+    const What what = IsOdd() ? What::kNone : OneOf({What::kPut, What::kDelta, What::kDelete});
     if (what == What::kNone || what == What::kDelete) return {what, Kind::kTombstone, kNever, {}};
     return {what, IsOdd() ? Kind{9} : Kind::kString,
             IsOdd() ? Extreme() : OneOf({kNever, MsOfTime(now_) + 30}),

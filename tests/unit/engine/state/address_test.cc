@@ -1,4 +1,4 @@
-// Addresses of nodes: each tells its own on every link, those who know tell the others, and of two
+// Addresses of nodes: each tells its own on every link, those that know tell the others, and of two
 // the later one holds, over epochs and restarts.
 #include "base/random.h"
 #include "state/boot.h"

@@ -14,7 +14,8 @@ namespace {
 constexpr uint64_t kDecideUntilMs = 1'700'000'000'000;
 
 // What stands in the decision when somebody has written `what` at `now_ms`.
-std::string Decided(std::string_view what, uint64_t now_ms, const ValueView* value = nullptr) {
+std::string ReplyToDecide(std::string_view what, uint64_t now_ms,
+                          const ValueView* value = nullptr) {
   const std::string name = NameOfDecision(kDecideUntilMs, {7, 5}, 9);
   const std::array<std::string_view, 3> args = {"_decide", name, what};
   Call call;
@@ -47,14 +48,14 @@ TEST(Decisions, TellWhoseTransactionBeganFirst) {
 }
 
 TEST(Decisions, AreWrittenOnceAndDoneOnlyInTime) {
-  EXPECT_EQ(Decided("done", kDecideUntilMs - 1), "$4\r\ndone\r\n");
-  EXPECT_EQ(Decided("done", kDecideUntilMs), "$7\r\ndropped\r\n");
-  EXPECT_EQ(Decided("dropped", kDecideUntilMs - 1), "$7\r\ndropped\r\n");
+  EXPECT_EQ(ReplyToDecide("done", kDecideUntilMs - 1), "$4\r\ndone\r\n");
+  EXPECT_EQ(ReplyToDecide("done", kDecideUntilMs), "$7\r\ndropped\r\n");
+  EXPECT_EQ(ReplyToDecide("dropped", kDecideUntilMs - 1), "$7\r\ndropped\r\n");
   ValueView stands;
   stands.payload = "dropped";
-  EXPECT_EQ(Decided("done", kDecideUntilMs - 1, &stands), "$7\r\ndropped\r\n");
+  EXPECT_EQ(ReplyToDecide("done", kDecideUntilMs - 1, &stands), "$7\r\ndropped\r\n");
   stands.payload = "done";
-  EXPECT_EQ(Decided("dropped", kDecideUntilMs + 1, &stands), "$4\r\ndone\r\n");
+  EXPECT_EQ(ReplyToDecide("dropped", kDecideUntilMs + 1, &stands), "$4\r\ndone\r\n");
 }
 
 TEST(Decisions, AreNeededUntilAllNodesHaveSaidTheyKeepNoPart) {

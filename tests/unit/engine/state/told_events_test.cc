@@ -12,7 +12,7 @@ namespace {
 class ToldEventsTest : public NodeFixture {
  protected:
   void Listen() {
-    shared_->channels().Wish(~kWantsChanges, EventBit('E') | EventBit('g') | EventBit('m'));
+    shared_->channels().SetInterests(~kWantsChanges, EventBit('E') | EventBit('g') | EventBit('m'));
     shared_->channels().SetOwn(0, ChannelKind::kPattern, "__keyevent@*", 1);
   }
   // All that is told until the command is answered.

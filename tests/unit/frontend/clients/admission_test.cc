@@ -18,7 +18,7 @@ class AdmissionTest : public testing::Test {
       admission_.Begin(++begun_, ticket, now_ms_);
     }
   }
-  // All that is in flight ends so much later. Returns who gets turns then.
+  // All that is in flight ends so much later. Returns the clients that get turns then.
   std::vector<uint64_t> EndAll(uint64_t took_ms) {
     now_ms_ += took_ms;
     while (ended_ < begun_) admission_.End(++ended_, now_ms_);

@@ -14,7 +14,7 @@ class TrackingTest : public testing::Test, protected World {
   }
   std::string Read(std::string_view line) { return Say(*reader_, std::string(line) + "\r\n"); }
   std::string Heard() {
-    Work();
+    ServeDisk();
     return OutputOf(*reader_);
   }
   static std::string Invalid(std::string_view key) {

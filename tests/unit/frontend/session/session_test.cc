@@ -38,7 +38,7 @@ TEST_F(SessionTest, AnswersCommandsInTheirOrderHoweverTheyArrive) {
 TEST_F(SessionTest, AWriteIsAnsweredWhenItIsDurableAndNothingBehindItSooner) {
   Say("SET warm 1\r\n");
   Send("PING\r\nSET warm 2\r\nPING\r\n");
-  for (int i = 0; i < 3; ++i) Work();
+  for (int i = 0; i < 3; ++i) ServeDisk();
   EXPECT_EQ(Output(), "+PONG\r\n");
   EXPECT_GT(session_->WaitsFor(), store_.durable());
   EXPECT_FALSE(session_->Idle());
@@ -191,7 +191,7 @@ TEST_F(SessionTest, APipelineIsAnsweredAsIfItsCommandsCameOneByOne) {
       size_t size = 1 + random.Below(rest.size());
       piped.Send(rest.substr(0, size));
       rest.remove_prefix(size);
-      if (random.Chance(0.5)) piped.Work();
+      if (random.Chance(0.5)) piped.ServeDisk();
       if (random.Chance(0.5)) piped.store_.Sync();
       answered += piped.Output();
     }

@@ -112,13 +112,13 @@ TEST_F(TransactionTest, AnErrorOfAGroupIsThatOfAllAsLongAsNothingIsWritten) {
     queued.args = OwnedArgs(args);
     queued.reply = "+\r\n";
   }
-  transaction.PlanGroups(0, true);
+  transaction.PlanCompounds(0, true);
   ASSERT_EQ(transaction.steps.size(), 5u);
   transaction.done = 4;
-  transaction.TakeGroupReply("-ERR late\r\n", kNow);
+  transaction.TakeCompoundReply("-ERR late\r\n", kNow);
   EXPECT_EQ(transaction.Reply(2), "*6\r\n+\r\n+\r\n+\r\n+\r\n-ERR late\r\n-ERR late\r\n");
   transaction.done = 2;
-  transaction.TakeGroupReply("-ERR early\r\n", kNow);
+  transaction.TakeCompoundReply("-ERR early\r\n", kNow);
   EXPECT_EQ(transaction.Reply(2), "-ERR early\r\n");
 }
 

@@ -83,7 +83,7 @@ TEST(SlotDigests, WhatWasCountedIsGoneOnWithInTheNextLife) {
   EXPECT_EQ(after.Of(kSlot + 1), std::nullopt);
 }
 
-// Who counts it in the next life finds what is dead, so that it can go.
+// Counting it in the next life finds what is dead, so that it can go.
 TEST(SlotDigests, ARestoredSlotWithDeadRecordsIsCountedAnew) {
   SlotDigests digests;
   digests.Restore(kSlot, 7, 1);

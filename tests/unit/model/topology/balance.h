@@ -51,8 +51,8 @@ inline bool ZonesDecide(const Topology& topology) {
   return zones.size() >= topology.replicas_per_vnode();
 }
 
-// The fair share of each node: water is poured over all by weight, and who is full (a node, or a
-// zone where zones count) hands the rest on.
+// The fair share of each node: water is poured over all by weight, and one that is full (a node, or
+// a zone where zones count) hands the rest on.
 inline std::vector<double> FairReplicas(const Topology& topology) {
   bool by_zone = ZonesDecide(topology);
   std::map<std::string, double> weights;
@@ -67,9 +67,9 @@ inline std::vector<double> FairReplicas(const Topology& topology) {
     double poured = left;
     for (auto& [name, weight] : weights) {
       if (due[name] >= vnodes - 1e-9) continue;
-      double part = std::min(poured * weight / open_weight, vnodes - due[name]);
-      due[name] += part;
-      left -= part;
+      double portion = std::min(poured * weight / open_weight, vnodes - due[name]);
+      due[name] += portion;
+      left -= portion;
     }
   }
   std::vector<double> shares;

@@ -15,7 +15,7 @@ Colocation Of(std::string_view text) { return Colocation::Parse(text).value(); }
 
 TEST(Colocation, KeysThatBeginAlikeShareASlot) {
   const Colocation queues = Of("bull:*:");
-  EXPECT_EQ(queues.HashedPartOf("bull:mail:wait"), "bull:mail:");
+  EXPECT_EQ(queues.HashInputOf("bull:mail:wait"), "bull:mail:");
   EXPECT_EQ(queues.SlotOf("bull:mail:wait"), queues.SlotOf("bull:mail:active:7"));
   EXPECT_NE(queues.SlotOf("bull:mail:wait"), queues.SlotOf("bull:image:wait"));
 }
@@ -23,20 +23,20 @@ TEST(Colocation, KeysThatBeginAlikeShareASlot) {
 TEST(Colocation, WhatNoPatternMatchesIsHashedWhole) {
   const Colocation queues = Of("bull:*: rq:job:");
   for (const std::string_view key : {"bull:mail", "my:bull:mail:wait", "rq:jo", "", "user:1"}) {
-    EXPECT_EQ(queues.HashedPartOf(key), key);
+    EXPECT_EQ(queues.HashInputOf(key), key);
     EXPECT_EQ(queues.SlotOf(key), KeySlot(key));
   }
-  EXPECT_EQ(queues.HashedPartOf("rq:job:1"), "rq:job:") << "a * is no must";
+  EXPECT_EQ(queues.HashInputOf("rq:job:1"), "rq:job:") << "a * is no must";
 }
 
 TEST(Colocation, AHashTagGoesFirst) {
   EXPECT_EQ(Of("bull:*:").SlotOf("bull:{mail}:wait"), KeySlot("mail"));
-  EXPECT_EQ(Of("bull:*:").HashedPartOf("bull:{}:wait"), "bull:{}:") << "that is none";
+  EXPECT_EQ(Of("bull:*:").HashInputOf("bull:{}:wait"), "bull:{}:") << "that is none";
 }
 
 TEST(Colocation, TheFirstPatternThatMatchesCounts) {
-  EXPECT_EQ(Of("a:*:*: a:").HashedPartOf("a:b:c:d"), "a:b:c:");
-  EXPECT_EQ(Of("a: a:*:*:").HashedPartOf("a:b:c:d"), "a:");
+  EXPECT_EQ(Of("a:*:*: a:").HashInputOf("a:b:c:d"), "a:b:c:");
+  EXPECT_EQ(Of("a: a:*:*:").HashInputOf("a:b:c:d"), "a:");
 }
 
 TEST(Colocation, IsTheSameHoweverItWasWritten) {
@@ -79,14 +79,14 @@ RC_GTEST_PROP(Colocation, MatchesTheShortestBeginning, ()) {
     expected = beginning;
     break;
   }
-  RC_ASSERT(Of(pattern).HashedPartOf(key) == expected);
+  RC_ASSERT(Of(pattern).HashInputOf(key) == expected);
 }
 
 RC_GTEST_PROP(Colocation, WhatFollowsTheBeginningDoesNotMatter, ()) {
   const Colocation colocation = Of(*TextOf("a:*") + ":");
   const std::string key = *TextOf("ab::");
-  const std::string beginning(colocation.HashedPartOf(key));
-  if (colocation.HashedPartOf(beginning + "x") != beginning) return;  // no pattern matches it
+  const std::string beginning(colocation.HashInputOf(key));
+  if (colocation.HashInputOf(beginning + "x") != beginning) return;  // no pattern matches it
   RC_ASSERT(colocation.SlotOf(beginning + *TextOf("ab:")) == colocation.SlotOf(key));
 }
 

@@ -82,7 +82,7 @@ TEST_F(DraftTest, PartsStayAPartAndAWholeStaysWhole) {
   draft.Take(Change::Elements(*draft.value(), "a"));
   draft.Take(Change::Elements(*draft.value(), "b"));
   Change change = draft.TakeChange();
-  EXPECT_EQ(change.what, Change::What::kPart);
+  EXPECT_EQ(change.what, Change::What::kDelta);
   EXPECT_EQ(change.bytes, "ab") << "however large the value";
   Draft other(record, kNowMs);
   other.Take(Change::Put({kWord, kNever, "new"}));
@@ -109,12 +109,12 @@ TEST_F(DraftTest, WhatIsDeletedCanBePutAgain) {
 }
 
 TEST(Change, APartFitsOnlyAValueOfItsType) {
-  Change part = Change::Elements({kWord, kNever, "ab"}, "c");
+  Change delta = Change::Elements({kWord, kNever, "ab"}, "c");
   const Record text = RecordOf(Kind::kString, "ab"), empty = RecordOf(kWord, "");
-  EXPECT_FALSE(Change(part).Complete(nullptr));
-  EXPECT_FALSE(Change(part).Complete(Newest(text)));
-  part.bytes = "-";
-  EXPECT_FALSE(part.Complete(Newest(empty))) << "nor one that its operations do not fit";
+  EXPECT_FALSE(Change(delta).Complete(nullptr));
+  EXPECT_FALSE(Change(delta).Complete(Newest(text)));
+  delta.bytes = "-";
+  EXPECT_FALSE(delta.Complete(Newest(empty))) << "nor one that its operations do not fit";
 }
 
 TEST(Change, AStringHasNoOperations) {
@@ -133,8 +133,8 @@ TEST(Change, AVersionIsTheChangeThatMakesIt) {
 RC_GTEST_PROP(Change, ComesBackAsItWas, ()) {
   using What = Change::What;
   Change change;
-  change.what = *rc::gen::element(What::kNone, What::kPut, What::kPart, What::kDelete);
-  if (change.what == What::kPut || change.what == What::kPart) {
+  change.what = *rc::gen::element(What::kNone, What::kPut, What::kDelta, What::kDelete);
+  if (change.what == What::kPut || change.what == What::kDelta) {
     change.kind = *rc::gen::element(Kind::kString, kWord);
     change.expires_ms = *rc::gen::arbitrary<uint64_t>();
     change.bytes = *rc::gen::arbitrary<std::string>();

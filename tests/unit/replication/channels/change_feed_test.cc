@@ -11,10 +11,10 @@ constexpr Peer kA = 1, kB = 2;
 
 class ChangeFeedTest : public ::testing::Test {
  protected:
-  // Another node's clients subscribe to everything, and it has these wishes.
+  // Another node's clients subscribe to everything, and it has these interests.
   void HearOf(Peer peer, uint64_t version, uint32_t events) {
     Audience news{.life = 1, .items = {{ChannelKind::kPattern, "*", 1}}};
-    news.wishes = {version, events};
+    news.interests = {version, events};
     directory_.OnNews(peer, news);
   }
   std::string Told() {
@@ -33,7 +33,7 @@ class ChangeFeedTest : public ::testing::Test {
   const KeyEvents events_ = {{"k", 3, '$', "set"}, {"k", 3, 'g', "expire"}};
 };
 
-TEST_F(ChangeFeedTest, OnlyWhatSomebodyWishesIsTold) {
+TEST_F(ChangeFeedTest, OnlyWhatSomebodyWantsIsTold) {
   HearOf(kA, 1, EventBit('K') | EventBit('$'));
   TellNotifications(directory_, events_, {}, 0, &out_);
   EXPECT_EQ(Told(), "__keyspace@3__:k set;");
@@ -42,20 +42,20 @@ TEST_F(ChangeFeedTest, OnlyWhatSomebodyWishesIsTold) {
   EXPECT_EQ(Told(), "__keyevent@3__:set k;__keyevent@3__:expire k;");
 }
 
-TEST_F(ChangeFeedTest, OfTwoWishesTheLaterOneHoldsWhicheverComesFirst) {
+TEST_F(ChangeFeedTest, OfTwoInterestsTheLaterOneHoldsWhicheverComesFirst) {
   HearOf(kA, 2, 0);
   HearOf(kA, 1, kUsualEvents);
-  EXPECT_EQ(directory_.wished(), 0u);
-  directory_.Wish(kUsualEvents, EventBit('x'));
-  EXPECT_EQ(directory_.wished(), EventBit('x'));
+  EXPECT_EQ(directory_.wanted_events(), 0u);
+  directory_.SetInterests(kUsualEvents, EventBit('x'));
+  EXPECT_EQ(directory_.wanted_events(), EventBit('x'));
   HearOf(kB, 1, EventBit('g'));
-  EXPECT_EQ(directory_.wished(), EventBit('x') | EventBit('g'));
+  EXPECT_EQ(directory_.wanted_events(), EventBit('x') | EventBit('g'));
 }
 
 TEST_F(ChangeFeedTest, ChangedKeysGoOnceToWhoseClientsKeepCopies) {
   TellChangedKeys(directory_, events_, 7, 0, &out_);
   EXPECT_TRUE(out_.empty());
-  directory_.Wish(kWantsChanges, kWantsChanges);
+  directory_.SetInterests(kWantsChanges, kWantsChanges);
   HearOf(kA, 1, kWantsChanges);
   HearOf(kB, 1, kUsualEvents);
   TellChangedKeys(directory_, events_, 7, 0, &out_);

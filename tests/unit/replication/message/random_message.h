@@ -73,7 +73,7 @@ class FieldDrawer {
   static void Draw(Change& change) {
     using What = Change::What;
     change = {};
-    change.what = *rc::gen::element(What::kNone, What::kPut, What::kPart, What::kDelete);
+    change.what = *rc::gen::element(What::kNone, What::kPut, What::kDelta, What::kDelete);
     if (change.what == What::kNone || change.what == What::kDelete) return;
     change.kind = Kind::kString;
     change.bytes = *rc::gen::arbitrary<std::string>();

@@ -8,9 +8,9 @@ namespace {
 class PacerTest : public testing::Test {
  protected:
   // Clients wait so long on average; 0: there are none.
-  void Pass(uint64_t ms, uint64_t wait_ms, bool works) {
+  void Pass(uint64_t ms, uint64_t wait_ms, bool is_active) {
     for (const uint64_t end_ms = now_ms_ + ms; now_ms_ < end_ms; now_ms_ += Pacer::kWindowMs) {
-      if (works) pacer_.NoteWork();
+      if (is_active) pacer_.NoteActivity();
       pacer_.NoteWaits(wait_ms == 0 ? 0 : 100, 100 * wait_ms, now_ms_);
     }
   }

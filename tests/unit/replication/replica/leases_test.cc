@@ -89,7 +89,7 @@ TEST_F(LeasesTest, NoneIsGivenWhileTheyAreSuspended) {
 
 TEST_F(LeasesTest, ALeaseToAnotherSiteIsLongerButEndsBeforeTheNextLifeForgetsIt) {
   std::vector<uint32_t> closed;
-  EXPECT_GT(Leases::ReaderPart(leases_.Give(kFar, now_us_, &closed, 150)), 2 * 150 * kMs);
+  EXPECT_GT(Leases::UsableUs(leases_.Give(kFar, now_us_, &closed, 150)), 2 * 150 * kMs);
   const uint64_t longest_us = leases_.Give(kFar, now_us_, &closed, 10'000);
   Leases again(40, true, Leases::kFarMsMax);
   again.BeginAt(now_us_);

@@ -40,9 +40,9 @@ Record AnyRecord(Random& random, uint64_t time) {
 
 using Told = std::tuple<Record, uint64_t, uint32_t, bool, uint64_t, uint64_t>;
 Told Tell(const CachedRecord& entry) {
-  return {entry.record,  std::max(entry.sequence, entry.logged_sequence),
-          entry.use,     entry.settled,
-          entry.in_step, entry.fresh_since};
+  return {entry.record,     std::max(entry.sequence, entry.logged_sequence),
+          entry.use,        entry.settled,
+          entry.generation, entry.fresh_since};
 }
 
 // A cache that packs all that it can, and its twin, which never does. Keys are few, and the sizes
@@ -75,13 +75,13 @@ class Twins {
   void Write(const std::string& key) {
     ++time_;
     const Record next = AnyRecord(random_, time_);
-    const uint64_t step = random_.Below(3) * 1000, grant = random_.Below(4) << 60;
+    const uint64_t generation = random_.Below(3) * 1000, grant = random_.Below(4) << 60;
     for (RecordCache* cache : {&packing_, &plain_}) {
       CachedRecord* entry = cache->Find(key);
       if (entry == nullptr) entry = cache->Insert(key, Record());
       entry->record = next;
       entry->sequence = entry->logged_sequence = time_;
-      entry->in_step = step;
+      entry->generation = generation;
       entry->fresh_since = grant;
       cache->Resized(*entry);
       cache->Trim(kDurable, entry);

@@ -410,9 +410,9 @@ TEST_F(StripeGroupsTest, AGroupIsKeptWithoutShowingAndShownInOneBatch) {
 
 TEST_F(StripeGroupsTest, WhatKeepsAGroupIsNotInStep) {
   CachedRecord& a = Entry(Key("a"));
-  a.in_step = 3;
+  a.generation = 3;
   Keep(GroupAt(7, {"a"}));
-  EXPECT_EQ(a.in_step, 0u);
+  EXPECT_EQ(a.generation, 0u);
 }
 
 class StripePartsTest : public StripeGroupsTest {
@@ -422,7 +422,7 @@ class StripePartsTest : public StripeGroupsTest {
     CachedRecord& a = Entry(Key("a"));
     stripe_.Write(a, RecordOf(StringAt({kMe, 1}, value_)));
     Guarded group = *GroupAt(7, {"a"}, a.record.context);
-    const Change patches[] = {{Change::What::kPart, Kind::kString, 9000, {}}};
+    const Change patches[] = {{Change::What::kDelta, Kind::kString, 9000, {}}};
     group.items[0].change = Change::Put({Kind::kString, 9000, value_});
     stripe_.Keep(EntriesOf(group), std::make_shared<const Guarded>(group), patches);
   }
@@ -466,7 +466,7 @@ TEST_F(StripeGroupsTest, AMarkerAddsItsDotOnlyToARecordThatHasItsActorsEarlierWr
 
 TEST_F(StripeGroupsTest, AGroupThatIsOnlyLoggedIsToldToNobody) {
   const UndecidedGroup group = GroupAt(7, {"a"});
-  stripe_.LogGroup(std::array{&Entry(Key("a"))}, group);
+  stripe_.LogEntry(std::array{&Entry(Key("a"))}, group);
   EXPECT_TRUE(stripe_.UndecidedOf(Entry(Key("a"))).empty());
   EXPECT_EQ(StoredGroups(), 1u) << "but a crash finds it";
   stripe_.RestoreGroup(group);

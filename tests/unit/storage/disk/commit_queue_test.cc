@@ -22,17 +22,17 @@ TEST(CommitQueue, GivesAllThatIsQueuedInOrder) {
   CommitQueue queue(1 << 20);
   EXPECT_EQ(queue.Push(BatchOf("a")), 1u);
   EXPECT_EQ(queue.Push(BatchOf("b")), 2u);
-  CommitGroup group = queue.Take(kNever);
-  ASSERT_EQ(group.batches.size(), 2u);
-  EXPECT_EQ(group.batches[0].changes[0].key, "a");
-  EXPECT_EQ(group.last_sequence, 2u);
+  PendingCommit commit = queue.Take(kNever);
+  ASSERT_EQ(commit.batches.size(), 2u);
+  EXPECT_EQ(commit.batches[0].changes[0].key, "a");
+  EXPECT_EQ(commit.last_sequence, 2u);
   EXPECT_TRUE(queue.Take(kAtOnce).batches.empty());
 }
 
 TEST(CommitQueue, WhatIsTakenCountsUntilItIsDone) {
   CommitQueue queue(0);  // takes one batch at a time
   queue.Push(BatchOf("a"));
-  CommitGroup group = queue.Take(kNever);
+  PendingCommit commit = queue.Take(kNever);
   std::atomic<bool> pushed{false};
   std::thread writer([&] {
     queue.Push(BatchOf("b"));
@@ -40,7 +40,7 @@ TEST(CommitQueue, WhatIsTakenCountsUntilItIsDone) {
   });
   std::this_thread::sleep_for(std::chrono::milliseconds(20));
   EXPECT_FALSE(pushed);
-  queue.Done(group);
+  queue.Done(commit);
   writer.join();
   EXPECT_TRUE(pushed);
 }
@@ -50,9 +50,9 @@ TEST(CommitQueue, NobodyWaitsBehindOneLargeBatch) {
   Batch large;
   large.Put(Column::kRecords, "large", std::string(8 << 20, 'x'));
   queue.Push(std::move(large));
-  const CommitGroup group = queue.Take(kNever);
+  const PendingCommit commit = queue.Take(kNever);
   EXPECT_EQ(queue.Push(BatchOf("small")), 2u);  // or the test would stand still
-  queue.Done(group);
+  queue.Done(commit);
 }
 
 TEST(CommitQueue, GathersAsManyAsItIsToldOrUntilItIsTime) {
@@ -87,9 +87,9 @@ TEST(CommitQueue, WhatComesAfterCloseIsDroppedWithItsSequence) {
   queue.Close();
   EXPECT_TRUE(queue.closed());
   EXPECT_EQ(queue.Push(BatchOf("after")), 2u);
-  CommitGroup group = queue.Take(kNever);
-  EXPECT_EQ(group.batches.size(), 1u);
-  EXPECT_EQ(group.last_sequence, 1u);
+  PendingCommit commit = queue.Take(kNever);
+  EXPECT_EQ(commit.batches.size(), 1u);
+  EXPECT_EQ(commit.last_sequence, 1u);
   EXPECT_TRUE(queue.WaitForClose(kNever));
 }
 

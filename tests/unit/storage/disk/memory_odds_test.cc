@@ -5,7 +5,7 @@
 namespace kindred {
 namespace {
 
-// How many of `wants` look-ups are taken, where this part of the records is in memory.
+// How many of `wants` look-ups are taken, where this fraction of the records is in memory.
 int Looks(MemoryOdds& odds, int wants, int found_in_100) {
   int looks = 0;
   for (int i = 0; i < wants; ++i) {

@@ -14,7 +14,7 @@
 namespace kindred {
 namespace {
 
-constexpr size_t kGroupBytes = 100'000;  // several blocks of a log
+constexpr size_t kEntryBytes = 100'000;  // several blocks of a log
 
 void PutMeta(RocksStore& store, const std::string& key, const std::string& value) {
   Batch batch;
@@ -22,7 +22,7 @@ void PutMeta(RocksStore& store, const std::string& key, const std::string& value
   CommitNow(store, std::move(batch));
 }
 
-TEST(MetaPeek, FindsWhatTablesHaveAndWhatIsLoggedBehindAGroupThatIsCutShort) {
+TEST(MetaPeek, FindsWhatTablesHaveAndWhatIsLoggedBehindAnEntryThatIsCutShort) {
   TemporaryDirectory directory;
   {
     const auto store = OpenAndStart(directory.path());
@@ -32,11 +32,11 @@ TEST(MetaPeek, FindsWhatTablesHaveAndWhatIsLoggedBehindAGroupThatIsCutShort) {
     const auto store = OpenAndStart(directory.path());  // which makes tables of the log
     PutMeta(*store, "deleted", "");
     for (const char* key : {"a", "b"})
-      CommitNow(*store, PutBatch(key, std::string(kGroupBytes, 'v')));
+      CommitNow(*store, PutBatch(key, std::string(kEntryBytes, 'v')));
     PutMeta(*store, "changed", "new");
   }
   std::fstream(LogsIn(directory.path()).back().path, std::ios::in | std::ios::out)
-      .seekp(kGroupBytes / 2)
+      .seekp(kEntryBytes / 2)
       .put('#');
 
   std::vector<Entry> entries;

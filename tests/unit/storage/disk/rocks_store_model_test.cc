@@ -69,12 +69,12 @@ class RocksStoreModel : public testing::TestWithParam<uint64_t> {
       model_.erase(key);
     } else if (old != model_.end() && old->second.size() >= kHeadBytes && random_.Chance(0.6)) {
       std::string& value = old->second;
-      const std::string head = DrawBytes(kHeadBytes), part = DrawBytes(1 + random_.Below(50));
+      const std::string head = DrawBytes(kHeadBytes), inserted = DrawBytes(1 + random_.Below(50));
       const size_t at = random_.Below(value.size() - kHeadBytes + 1);
       std::string edits;
-      AddEdit(at, part, &edits);
+      AddEdit(at, inserted, &edits);
       batch->Patch(key, MakePatch(value.substr(0, kHeadBytes), head, edits));
-      value.replace(0, kHeadBytes, head).replace(kHeadBytes + at, part.size(), part);
+      value.replace(0, kHeadBytes, head).replace(kHeadBytes + at, inserted.size(), inserted);
     } else {
       batch->Put(Column::kRecords, key, model_[key] = DrawValue());
     }

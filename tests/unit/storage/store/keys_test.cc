@@ -10,7 +10,7 @@
 namespace kindred {
 namespace {
 
-RecordKeyParts AnyParts(const std::string& key) {
+RecordKeyFields AnyParts(const std::string& key) {
   return {*rc::gen::arbitrary<uint16_t>(), *rc::gen::arbitrary<uint32_t>(),
           *rc::gen::arbitrary<uint8_t>(), key};
 }
@@ -33,7 +33,7 @@ TEST(Keys, TooShortKeysHaveNoParts) {
 }
 
 RC_GTEST_PROP(Keys, SplittingGivesBackTheParts, (const std::string& key)) {
-  RecordKeyParts parts = AnyParts(key);
+  RecordKeyFields parts = AnyParts(key);
   std::string record_key = RecordKeyOf(parts);
   auto split = SplitRecordKey(record_key);
   RC_ASSERT(split.has_value());
@@ -42,9 +42,9 @@ RC_GTEST_PROP(Keys, SplittingGivesBackTheParts, (const std::string& key)) {
 }
 
 RC_GTEST_PROP(Keys, BytesAreInTheOrderOfTheRing, (const std::string& a, const std::string& b)) {
-  RecordKeyParts left = AnyParts(a);
-  RecordKeyParts right = AnyParts(b);
-  auto tied = [](const RecordKeyParts& parts) {
+  RecordKeyFields left = AnyParts(a);
+  RecordKeyFields right = AnyParts(b);
+  auto tied = [](const RecordKeyFields& parts) {
     return std::make_tuple(parts.slot, parts.place, parts.db, parts.key);
   };
   RC_ASSERT((RecordKeyOf(left) < RecordKeyOf(right)) == (tied(left) < tied(right)));

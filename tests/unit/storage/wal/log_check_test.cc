@@ -20,25 +20,25 @@ std::string BytesOfFile(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// A group with one change after its note, as the log has it.
-std::string Group(uint64_t sequence, bool synced_before, size_t bytes = 100) {
-  std::string group;
-  for (int i = 0; i < 8; ++i) group.push_back(static_cast<char>(sequence >> (8 * i)));
-  group += std::string("\1\0\0\0", 4) + "\3\1";
-  group += synced_before ? kAllSyncedBefore : kMaybeNotSyncedBefore;
-  return group + std::string(bytes, 'v');
+// An entry with one change after its note, as the log has it.
+std::string EntryBytes(uint64_t sequence, bool synced_before, size_t bytes = 100) {
+  std::string entry;
+  for (int i = 0; i < 8; ++i) entry.push_back(static_cast<char>(sequence >> (8 * i)));
+  entry += std::string("\1\0\0\0", 4) + "\3\1";
+  entry += synced_before ? kAllSyncedBefore : kMaybeNotSyncedBefore;
+  return entry + std::string(bytes, 'v');
 }
 
 class LogCheck : public testing::Test {
  protected:
-  // Writes a log of groups; returns where each begins.
-  std::vector<size_t> Write(int number, const std::vector<std::string>& groups) {
+  // Writes a log of entries; returns where each begins.
+  std::vector<size_t> Write(int number, const std::vector<std::string>& entries) {
     std::ofstream file(PathOf(number), std::ios::binary);
     std::vector<size_t> begins;
     LogWriter writer;
-    for (const std::string& group : groups) {
+    for (const std::string& entry : entries) {
       begins.push_back(static_cast<size_t>(file.tellp()));
-      file << writer.Append(group);
+      file << writer.Append(entry);
     }
     return begins;
   }
@@ -60,13 +60,13 @@ class LogCheck : public testing::Test {
 };
 
 TEST_F(LogCheck, WholeLogsAreWhole) {
-  Write(1, {Group(10, true), Group(11, true, 100'000)});
-  Write(2, {Group(12, true)});
+  Write(1, {EntryBytes(10, true), EntryBytes(11, true, 100'000)});
+  Write(2, {EntryBytes(12, true)});
   EXPECT_TRUE(Find().empty());
 }
 
-TEST_F(LogCheck, AGroupThatWasSyncedAndIsNotWholeIsDamage) {
-  const auto begins = Write(1, {Group(10, true), Group(11, true), Group(12, true)});
+TEST_F(LogCheck, AnEntryThatWasSyncedAndIsNotWholeIsDamage) {
+  const auto begins = Write(1, {EntryBytes(10, true), EntryBytes(11, true), EntryBytes(12, true)});
   Damage(1, begins[1] + 50);
   ASSERT_EQ(Find().size(), 1u);
   EXPECT_EQ(Find()[0].path, PathOf(1));
@@ -74,9 +74,9 @@ TEST_F(LogCheck, AGroupThatWasSyncedAndIsNotWholeIsDamage) {
   EXPECT_EQ(Find()[0].changes, 1u);
 }
 
-TEST_F(LogCheck, TheFirstGroupIsNoExceptionNorIsALaterLog) {
-  Write(1, {Group(10, true), Group(11, true)});
-  const auto begins = Write(2, {Group(12, true), Group(13, true)});
+TEST_F(LogCheck, TheFirstEntryIsNoExceptionNorIsALaterLog) {
+  Write(1, {EntryBytes(10, true), EntryBytes(11, true)});
+  const auto begins = Write(2, {EntryBytes(12, true), EntryBytes(13, true)});
   Damage(1, 50);
   Damage(2, begins[0] + 50);
   ASSERT_EQ(Find().size(), 2u);
@@ -84,34 +84,35 @@ TEST_F(LogCheck, TheFirstGroupIsNoExceptionNorIsALaterLog) {
   EXPECT_EQ(Find(2).size(), 1u);
 }
 
-TEST_F(LogCheck, TheLastGroupMayBeTorn) {
-  const auto begins = Write(1, {Group(10, true), Group(11, true, 100'000)});
+TEST_F(LogCheck, TheLastEntryMayBeTorn) {
+  const auto begins = Write(1, {EntryBytes(10, true), EntryBytes(11, true, 100'000)});
   for (const size_t offset : {begins[1] + 50, begins[1] + 40'000, begins[1] + 99'000}) {
-    Write(1, {Group(10, true), Group(11, true, 100'000)});
+    Write(1, {EntryBytes(10, true), EntryBytes(11, true, 100'000)});
     Damage(1, offset);
     EXPECT_TRUE(Find().empty()) << offset;
   }
 }
 
-TEST_F(LogCheck, WithoutASyncLaterGroupsMayHaveSurvivedEarlierOnes) {
-  auto begins = Write(1, {Group(10, true), Group(11, false), Group(12, false)});
+TEST_F(LogCheck, WithoutASyncLaterEntriesMayHaveSurvivedEarlierOnes) {
+  auto begins = Write(1, {EntryBytes(10, true), EntryBytes(11, false), EntryBytes(12, false)});
   Damage(1, begins[1] + 50);
   EXPECT_TRUE(Find().empty());
-  begins = Write(1, {Group(10, true), Group(11, false), Group(12, false), Group(13, true)});
+  begins = Write(1, {EntryBytes(10, true), EntryBytes(11, false), EntryBytes(12, false),
+                     EntryBytes(13, true)});
   Damage(1, begins[1] + 50);
   EXPECT_EQ(Find().size(), 1u);
 }
 
 TEST_F(LogCheck, ALogThatGoesOnWhereACrashHadCutTheLastIsWhole) {
-  const auto begins = Write(1, {Group(10, true), Group(11, true), Group(12, true)});
+  const auto begins = Write(1, {EntryBytes(10, true), EntryBytes(11, true), EntryBytes(12, true)});
   Damage(1, begins[2] + 50);
-  Write(2, {Group(12, true), Group(13, true)});
+  Write(2, {EntryBytes(12, true), EntryBytes(13, true)});
   EXPECT_TRUE(Find().empty());
 }
 
 TEST_F(LogCheck, APageOfZerosIsDamage) {
-  Write(1, {Group(10, true, 30'000), Group(11, true, 30'000), Group(12, true, 30'000),
-            Group(13, true)});
+  Write(1, {EntryBytes(10, true, 30'000), EntryBytes(11, true, 30'000),
+            EntryBytes(12, true, 30'000), EntryBytes(13, true)});
   std::fstream file(PathOf(1), std::ios::binary | std::ios::in | std::ios::out);
   file.seekp(kLogBlockBytes);
   file << std::string(kLogBlockBytes, '\0');
@@ -130,14 +131,14 @@ TEST_F(LogCheck, WhatRocksDbWritesIsReadAndWrittenAlike) {
   const std::string log = LogsIn(data)[0].path;
   LogReader reader(log);
   LogWriter writer;
-  LogGroup group;
+  LogEntry entry;
   std::string copy;
   uint64_t next = 0;
-  while (reader.Next(&group)) {
+  while (reader.Next(&entry)) {
     EXPECT_FALSE(reader.hole().has_value());
-    EXPECT_TRUE(next == 0 || group.sequence == next);
-    next = group.sequence + group.count;
-    copy += writer.Append(group.bytes);
+    EXPECT_TRUE(next == 0 || entry.sequence == next);
+    next = entry.sequence + entry.count;
+    copy += writer.Append(entry.bytes);
   }
   EXPECT_TRUE(reader.status().ok());
   EXPECT_TRUE(copy == BytesOfFile(log));

@@ -1,15 +1,14 @@
-// How much longer than usual this node waits, because values of many megabytes are on their way.
-// They take their time on links, in memory and on disks, and whatever comes behind them has to
-// wait. So while such a message moves, and for a while after it, deadlines are put off, and who is
-// silent is taken to be busy: for so long as its bytes may take. A link that breaks counts at once,
-// as ever.
+// Extends timeouts while values of many megabytes are in transit. Such a value delays everything
+// behind it on links, in memory and on disks. During the transfer and for a while after it,
+// deadlines and failure detection are postponed by the time that its bytes may take. A broken link
+// still counts at once.
 //
-// Nor does time count in which this process has not run, as in Cassandra's pause detection: for a
-// moment after it, all that is due is put off by as long. Leases and grants are not.
+// Timeouts are also extended for a moment after this process was paused, by the length of the
+// pause, as in Cassandra's pause detection. Leases and grants are never extended.
 //
-// The edge tells what moves. Threads: any.
-#ifndef KINDRED_STATE_PATIENCE_H_
-#define KINDRED_STATE_PATIENCE_H_
+// The network layer reports the transfers. Threads: any.
+#ifndef KINDRED_STATE_TIMEOUT_EXTENSION_H_
+#define KINDRED_STATE_TIMEOUT_EXTENSION_H_
 
 #include <atomic>
 #include <cstddef>
@@ -17,7 +16,7 @@
 
 namespace kindred {
 
-class Patience {
+class TimeoutExtension {
  public:
   // What is smaller makes no difference.
   static constexpr size_t kLargeBytes = size_t{4} << 20;
@@ -46,4 +45,4 @@ class Patience {
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATE_PATIENCE_H_
+#endif  // KINDRED_STATE_TIMEOUT_EXTENSION_H_

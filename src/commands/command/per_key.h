@@ -1,7 +1,7 @@
-// A command on several keys as parts, one for each key, and one reply out of theirs. Pure
+// Splits a multi-key command into one command for each key, and joins their replies. Pure
 // functions.
-#ifndef KINDRED_COMMAND_PARTS_H_
-#define KINDRED_COMMAND_PARTS_H_
+#ifndef KINDRED_COMMAND_PER_KEY_H_
+#define KINDRED_COMMAND_PER_KEY_H_
 
 #include <cstddef>
 #include <span>
@@ -13,12 +13,12 @@
 
 namespace kindred {
 
-// The arguments of the part of a command that is on its i-th key alone.
-std::vector<std::string_view> PartArgs(Args args, KeyRange keys, size_t i);
+// The arguments of the command for its i-th key alone.
+std::vector<std::string_view> ArgsForKey(Args args, KeyRange keys, size_t i);
 
 // `replies`: RESP bytes, in the order of the keys. The first error, where there is one.
 std::string JoinReplies(Join join, std::span<const std::string> replies, int protocol);
 
 }  // namespace kindred
 
-#endif  // KINDRED_COMMAND_PARTS_H_
+#endif  // KINDRED_COMMAND_PER_KEY_H_

@@ -1,4 +1,4 @@
-#include "command/parts.h"
+#include "command/per_key.h"
 
 #include <charconv>
 
@@ -18,7 +18,7 @@ int64_t IntegerOf(const std::string& reply) {
 
 }  // namespace
 
-std::vector<std::string_view> PartArgs(Args args, KeyRange keys, size_t i) {
+std::vector<std::string_view> ArgsForKey(Args args, KeyRange keys, size_t i) {
   std::vector<std::string_view> part = {args[0]};
   for (size_t j = 0; j < keys.step; ++j) part.push_back(args[keys.At(i) + j]);
   return part;

@@ -1,4 +1,4 @@
-#include "state/patience.h"
+#include "state/timeout_extension.h"
 
 #include <algorithm>
 
@@ -15,7 +15,7 @@ constexpr uint64_t kEarlierPausesMsMax = 10'000;
 
 }  // namespace
 
-void Patience::OnLargeMoved(size_t bytes, uint64_t now_ms) {
+void TimeoutExtension::OnLargeMoved(size_t bytes, uint64_t now_ms) {
   if (bytes < kLargeBytes) return;
   const uint64_t more = bytes / kBytesPerMs;
   // What is smaller must not renew a longer time, which would then never end.
@@ -24,14 +24,14 @@ void Patience::OnLargeMoved(size_t bytes, uint64_t now_ms) {
   until_ms_.store(now_ms + more, std::memory_order_relaxed);
 }
 
-void Patience::OnLook(uint64_t before_ms, uint64_t now_ms) {
+void TimeoutExtension::OnLook(uint64_t before_ms, uint64_t now_ms) {
   const uint64_t until_ms = until_ms_.load(std::memory_order_relaxed);
   if (before_ms == 0 || before_ms >= until_ms || now_ms < before_ms + kStoodStillMs) return;
   until_ms_.store(until_ms + (now_ms - before_ms), std::memory_order_relaxed);
 }
 
 // Pauses that follow each other closely add up. One that several loops report counts once.
-void Patience::OnTurn(uint64_t before_ms, uint64_t now_ms) {
+void TimeoutExtension::OnTurn(uint64_t before_ms, uint64_t now_ms) {
   if (before_ms == 0 || now_ms < before_ms + kStoodStillMs) return;
   const uint64_t gap_ms = now_ms - before_ms;
   const uint64_t earlier_ms =
@@ -41,7 +41,7 @@ void Patience::OnTurn(uint64_t before_ms, uint64_t now_ms) {
   paused_until_ms_ = now_ms + std::clamp(gap_ms, kAfterPauseMsMin, kAfterPauseMsMax);
 }
 
-uint64_t Patience::MoreMs(uint64_t now_ms) const {
+uint64_t TimeoutExtension::MoreMs(uint64_t now_ms) const {
   const uint64_t large_ms = now_ms < until_ms_ ? more_ms_.load() : 0;
   const uint64_t paused_ms = now_ms < paused_until_ms_ ? paused_ms_.load() : 0;
   return std::min(now_ms, large_ms + paused_ms);

@@ -27,7 +27,7 @@ size_t CachedAt(CommandCluster& cluster, size_t node) {
   return entries;
 }
 
-TEST(VnodeStep, AnAbsentKeyIsAnsweredAtOnceAndNotCached) {
+TEST(VnodeGeneration, AnAbsentKeyIsAnsweredAtOnceAndNotCached) {
   for (size_t node = 0; node < SmallCluster::kNodes; ++node) {
     CommandCluster cluster({.lease_ms = 40});
     JoinWholeVnode(cluster, node);
@@ -37,7 +37,7 @@ TEST(VnodeStep, AnAbsentKeyIsAnsweredAtOnceAndNotCached) {
   }
 }
 
-TEST(VnodeStep, AKeyThatIsBeingWrittenIsNotCovered) {
+TEST(VnodeGeneration, AKeyThatIsBeingWrittenIsNotCovered) {
   CommandCluster cluster({.lease_ms = 40});
   JoinWholeVnode(cluster, 0);
   cluster.Start(0, {"set", "{k}new", "v"});
@@ -45,9 +45,9 @@ TEST(VnodeStep, AKeyThatIsBeingWrittenIsNotCovered) {
 }
 
 // Both others take a write whose acks are lost, so a read at them shows it.
-TEST(VnodeStep, EndsWhenThePrimaryGivesUpAWrite) {
+TEST(VnodeGeneration, EndsWhenThePrimaryGivesUpAWrite) {
   for (const bool has_rule : {true, false}) {
-    CommandCluster cluster({.lease_ms = 40, .rules = {.doubt_ends_step = has_rule}});
+    CommandCluster cluster({.lease_ms = 40, .rules = {.doubt_invalidates = has_rule}});
     JoinWholeVnode(cluster, 0);
     const auto set = cluster.Start(0, {"set", "{k}new", "v"}, 20);
     for (int i = 0; i < 2; ++i) {  // the base, then the write

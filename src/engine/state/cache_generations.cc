@@ -1,29 +1,31 @@
-#include "state/steps.h"
+#include "state/cache_generations.h"
 
 #include <algorithm>
 
 namespace kindred {
 
-Steps::Steps() {
+CacheGenerations::CacheGenerations() {
   std::lock_guard lock(mutex_);
   for (uint32_t vnode = 0; vnode < kNumbers; ++vnode) LeaveLocked(vnode);
 }
 
-void Steps::LeaveLocked(uint32_t vnode) { At(vnode).store(++last_, std::memory_order_release); }
+void CacheGenerations::LeaveLocked(uint32_t vnode) {
+  At(vnode).store(++last_, std::memory_order_release);
+}
 
 // All for which the peer vouches.
-void Steps::LeaveAllOfLocked(Peer peer) {
+void CacheGenerations::LeaveAllOfLocked(Peer peer) {
   for (uint32_t vnode = 0; view_ != nullptr && vnode < view_->topology().vnode_count(); ++vnode) {
     if (view_->VouchersOf(vnode).Has(peer)) LeaveLocked(vnode);
   }
 }
 
-void Steps::Leave(uint32_t vnode) {
+void CacheGenerations::Leave(uint32_t vnode) {
   std::lock_guard lock(mutex_);
   LeaveLocked(vnode);
 }
 
-void Steps::OnView(std::shared_ptr<const ClusterView> view) {
+void CacheGenerations::OnView(std::shared_ptr<const ClusterView> view) {
   std::lock_guard lock(mutex_);
   const bool same_nodes = view_ != nullptr && view_->topology().epoch() == view->topology().epoch();
   for (uint32_t vnode = 0; vnode < view->topology().vnode_count(); ++vnode) {
@@ -36,29 +38,29 @@ void Steps::OnView(std::shared_ptr<const ClusterView> view) {
   view_version_.store(view_->version(), std::memory_order_release);
 }
 
-void Steps::Forget(Peer peer) {
+void CacheGenerations::Forget(Peer peer) {
   std::lock_guard lock(mutex_);
   if (known_.erase(peer) > 0) LeaveAllOfLocked(peer);
 }
 
-void Steps::WantToHear(Peer peer) {
+void CacheGenerations::WantToHear(Peer peer) {
   std::lock_guard lock(mutex_);
   WantToHearLocked(peer);
 }
 
-void Steps::WantToHearLocked(Peer peer) {
+void CacheGenerations::WantToHearLocked(Peer peer) {
   to_hear_.insert(peer);
   wants_to_hear_.store(true, std::memory_order_release);
 }
 
-Standing Steps::Known(Peer peer) const {
+Standing CacheGenerations::Known(Peer peer) const {
   std::lock_guard lock(mutex_);
   const auto found = known_.find(peer);
   return found == known_.end() ? Standing() : found->second;
 }
 
 // An older standing than what is known says nothing new: what it lacks has been left already.
-bool Steps::Hear(Peer peer, const Lease& lease) {
+bool CacheGenerations::Hear(Peer peer, const Lease& lease) {
   std::lock_guard lock(mutex_);
   Standing& known = known_[peer];
   const Standing& told = lease.standing;
@@ -76,8 +78,8 @@ bool Steps::Hear(Peer peer, const Lease& lease) {
   return true;
 }
 
-std::optional<uint64_t> Steps::Join(uint32_t vnode, uint64_t view_version,
-                                    std::span<const std::pair<Peer, Standing>> told) {
+std::optional<uint64_t> CacheGenerations::Join(uint32_t vnode, uint64_t view_version,
+                                               std::span<const std::pair<Peer, Standing>> told) {
   std::lock_guard lock(mutex_);
   if (view_version != view_version_.load(std::memory_order_relaxed)) return std::nullopt;
   bool known = true;
@@ -96,7 +98,7 @@ std::optional<uint64_t> Steps::Join(uint32_t vnode, uint64_t view_version,
   return At(vnode).load(std::memory_order_relaxed);
 }
 
-std::vector<Peer> Steps::TakeToHear() {
+std::vector<Peer> CacheGenerations::TakeToHear() {
   std::lock_guard lock(mutex_);
   wants_to_hear_.store(false, std::memory_order_release);
   const std::set<Peer> peers = std::exchange(to_hear_, {});

@@ -1,22 +1,23 @@
-// As a reader: which of this node's records are *in step*, so that a lease is enough to answer them
-// (loop/held_leases.h). A record joins a step when it is the same here and at all who vouch for it
-// (ClusterView::VouchersOf), and they and this node have granted the vnode to its primary. From
-// then on it can be overtaken only in ways of which this node hears:
-//   - the primary writes: this node takes it, or gets no lease on the vnode while it lacks it;
-//   - somebody else becomes the primary: this node, or one who vouches, has granted him the vnode;
-//   - an unguarded write or a copy changes it: whoever merges that counts a change;
-//   - a flush ends it: all nodes stop to use leases first (coordinator/keyspace.h).
-// What others count is in replica/changes.h, and comes with their leases.
+// Cache invalidation for reads under a lease (loop/held_leases.h), which may return only
+// *validated* records. A record is validated when it is equal here and at the replicas that vouch
+// for it (ClusterView::VouchersOf), and all of these nodes have granted the vnode to its primary.
+// From then on this node learns of anything that makes it stale:
 //
-// Each vnode has a step, a number; a record is in step as long as it carries its vnode's. A new one
-// begins when there was a change, or when who vouches is another, or has begun a new life.
+//   - The primary writes. This node applies the write, or gets no lease on the vnode until it has.
+//   - The primary changes. This node or a vouching replica has granted the vnode to the new one.
+//   - An unguarded write or a copy arrives. The replica that merges it counts a change
+//     (replica/changes.h), and sends its counters with its leases.
+//   - A flush removes it. All nodes suspend their leases first (coordinator/keyspace.h).
 //
-// A vnode can be in step as a *whole*. That holds for its records that are not in memory and for
-// keys that do not exist, but not for a key while this node writes it or keeps a group of it.
+// Each vnode has a *generation* number, and a record is validated while it carries the current one.
+// A new generation begins after a change, and when a vouching replica is replaced or restarts.
 //
-// Threads: has its own lock; every loop may call every method. A number may be looked at without.
-#ifndef KINDRED_STATE_STEPS_H_
-#define KINDRED_STATE_STEPS_H_
+// A vnode can also be validated as a *whole*. That covers uncached records and absent keys, but not
+// a key that this node is writing or that has an undecided group.
+//
+// Threads: has its own lock; every loop may call every method. Reading a generation takes no lock.
+#ifndef KINDRED_STATE_CACHE_GENERATIONS_H_
+#define KINDRED_STATE_CACHE_GENERATIONS_H_
 
 #include <array>
 #include <atomic>
@@ -36,20 +37,20 @@
 
 namespace kindred {
 
-class Steps {
+class CacheGenerations {
  public:
-  Steps();
-  Steps(const Steps&) = delete;
+  CacheGenerations();
+  CacheGenerations(const CacheGenerations&) = delete;
 
-  // The step of a vnode now; never 0, and none twice.
+  // The generation of a vnode now; never 0, and none twice.
   uint64_t Of(uint32_t vnode) const { return At(vnode).load(std::memory_order_acquire); }
-  // Which view of the cluster says who vouches; only a loop that looks at that one may read in
-  // step.
+  // The view of the cluster that says which peers vouch. Only a loop with that view may read under
+  // a lease.
   uint64_t view_version() const { return view_version_.load(std::memory_order_acquire); }
 
   // Something has happened here that vouching replicas do not know of.
   void Leave(uint32_t vnode);
-  // Vnodes of which somebody else has become the primary, or vouches, begin a new step.
+  // Vnodes whose primary or vouching replicas have changed begin a new generation.
   void OnView(std::shared_ptr<const ClusterView> view);
   // The peer's standing is not known any more.
   void Forget(Peer peer);
@@ -58,14 +59,14 @@ class Steps {
   Standing Known(Peer peer) const;
   // False: it is from an earlier life of the peer than what is known.
   bool Hear(Peer peer, const Lease& lease);
-  // The step that a record of the vnode is in if it was the same at peers of these standings;
+  // The generation that a record of the vnode is in if it was the same at peers of these standings;
   // nothing if there is news of them that they do not have, or of which nothing is known yet: then
   // they are to be heard.
   std::optional<uint64_t> Join(uint32_t vnode, uint64_t view_version,
                                std::span<const std::pair<Peer, Standing>> told);
-  // `step` is one that Join has given for the vnode.
-  void JoinWhole(uint32_t vnode, uint64_t step) {
-    whole_[vnode].store(step, std::memory_order_release);
+  // `generation` is one that Join has given for the vnode.
+  void JoinWhole(uint32_t vnode, uint64_t generation) {
+    whole_[vnode].store(generation, std::memory_order_release);
   }
   bool IsWhole(uint32_t vnode) const {
     return whole_[vnode].load(std::memory_order_acquire) == Of(vnode);
@@ -97,4 +98,4 @@ class Steps {
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATE_STEPS_H_
+#endif  // KINDRED_STATE_CACHE_GENERATIONS_H_
