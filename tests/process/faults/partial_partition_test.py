@@ -124,11 +124,14 @@ class Outcome:
         print_errors("after the heal", self.errors_after)
 
     def check_recovery(self, servers):
-        begin, end = self.during
-        for client in (each for each in self.load.clients if each.server in servers):
-            check_time(client.longest_wait(begin, end), RECOVERY_SECONDS, f"a reply to {client}")
-            last_error = max((when for when, _ in client.errors if when < end), default=begin)
-            check_time(last_error - begin, RECOVERY_SECONDS, f"the end of the errors of {client}")
+        """A request may fail only between the fault and the end of the time for recovery. Errors
+        are checked first, because a missed time limit has the case run again."""
+        clients = [client for client in self.load.clients if client.server in servers]
+        errors = [f"{client}, at {when - self.during[0]:+.2f} s: {text}" for client in clients
+                  for when, text in client.errors if not self.before[1] <= when < self.recovered[0]]
+        assert not errors, errors[:5]
+        for client in clients:
+            check_time(client.longest_wait(*self.during), RECOVERY_SECONDS, f"a reply to {client}")
 
     def check_rates(self):
         for client in self.load.clients:

@@ -33,10 +33,7 @@ class Prober:
     def __init__(self, servers, threads=4):
         self.stopping = threading.Event()
         self.requests = []  # (began, seconds, key, command, error or None)
-        # Of each key's values the last that was acknowledged, and those of unknown outcome, which
-        # the paused node may still write when it goes on.
-        self.acked = {}
-        self.unknown = {}
+        self.acked = {}  # key -> its last value
         self.threads = [threading.Thread(target=self._run, args=(servers[n % len(servers)], n),
                                          daemon=True) for n in range(threads)]
 
@@ -57,18 +54,18 @@ class Prober:
 
     def _run(self, server, thread):
         step = 0
-        with server.client(timeout=10.0) as client:
-            while not self.stopping.is_set():
-                key = f"key:{thread}:{step % KEYS}"
-                self._request(client, key, step)
-                step += 1
+        try:
+            with server.client(timeout=10.0) as client:
+                while not self.stopping.is_set():
+                    self._request(client, f"key:{thread}:{step % KEYS}", step)
+                    step += 1
+        except OSError as error:
+            self.requests.append((time.monotonic(), 0.0, None, "connection", repr(error)))
 
     def _request(self, client, key, step):
         value = f"value:{step}"
         if self._timed(client, key, "set", key, value) is None:
             self.acked[key] = value.encode()
-        else:
-            self.unknown.setdefault(key, set()).add(value.encode())
         self._timed(client, key, "get", key)
         self._timed(client, key, "incr", f"{{{key}}}:counter")
 
@@ -77,20 +74,17 @@ class Prober:
         error = None
         try:
             reply = client(*command)
-            if command[0] == "get" and not self.may_hold(key, reply):
+            if command[0] == "get" and reply != self.acked.get(key):
                 error = f"GET tells {reply} after {self.acked.get(key)}"
         except ReplyError as reply:
             error = str(reply)
         self.requests.append((began, time.monotonic() - began, key, command[0], error))
         return error
 
-    def check_reads(self):
-        """No read was stale, however long it took."""
-        stale = [r for r in self.requests if r[4] is not None and r[4].startswith("GET tells")]
-        assert not stale, stale[0]
-
-    def may_hold(self, key, value):
-        return value == self.acked.get(key) or value in self.unknown.get(key, ())
+    def check_replies(self, paused):
+        """No request has failed and no read was stale, however long they took."""
+        failed = [r for r in self.requests if r[4] is not None]
+        assert not failed, f"{len(failed)} failed, from {failed[0][0] - paused:+.3f} s: {failed[0]}"
 
 
 def first_replicas(server, keys):
@@ -107,10 +101,8 @@ def port_of_first(owners):
 
 
 def figures(name, requests):
-    failed = sum(error is not None for *_, error in requests)
     longest = max((seconds for _, seconds, *_ in requests), default=0.0)
-    print(f"    {name}: {len(requests)} requests, {failed} failed "
-          f"({100.0 * failed / max(1, len(requests)):.2f} %), longest {longest * 1000:.0f} ms")
+    print(f"    {name}: {len(requests)} requests, longest {longest * 1000:.0f} ms")
     return longest
 
 
@@ -141,7 +133,7 @@ def pause_one(cluster, paused):
         paused.resume()
         cluster.wait_ready()
         prober.wait_for_requests(100)
-    prober.check_reads()
+    prober.check_replies(stopped)
     check_data(cluster, prober)
     check_requests(prober.requests, before, stopped, resumed, {
         key: port == paused.port
@@ -159,17 +151,10 @@ def check_requests(requests, paused, stopped, resumed, is_first_of):
                   figures("it is another replica", by_place[False]),
                   figures("once it is suspect", late),
                   figures("after the pause", [r for r in requests if r[0] > resumed]))
-    # Times come first: a stall of the machine also makes requests fail by their timeout.
     check_time(longest, TIMEOUT + MARGIN, "a request")
     check_time(max(r[1] for r in during), SILENCE + MARGIN, "a request while the node was silent")
     assert by_place[True] and by_place[False], "keys of both kinds were meant"
-    begun = [r for r in requests if r[0] < stopped and r[4] is not None]
-    assert not begun, begun
-    failed = [r for r in during if r[4] is not None]
-    assert not failed, f"failed {failed[0][0] - stopped:.3f} s after the pause: {failed[0]}"
     assert len(late) > 100, f"only {len(late)} requests ran once the node was suspect"
-    afterwards = [r for r in requests if r[0] > resumed and r[4] is not None]
-    assert not afterwards, f"failed after the pause: {afterwards[0]}"
 
 
 def check_data(cluster, prober):
@@ -181,9 +166,7 @@ def check_data(cluster, prober):
             answers[-1] += client.pipeline([("get", f"{{{key}}}:counter") for key in keys])
     assert answers[0] == answers[1] == answers[2], "the nodes answer differently"
     for key, value in zip(keys, answers[0]):
-        assert prober.may_hold(key, value), f"{key}: {value}, acked {prober.acked[key]}"
-    late = sum(value != prober.acked[key] for key, value in zip(keys, answers[0]))
-    print(f"    {late} writes of unknown outcome stand where a later one was acknowledged")
+        assert value == prober.acked[key], f"{key}: {value}, acked {prober.acked[key]}"
 
 
 def test_pause_of_the_first_node(directory):
