@@ -40,13 +40,17 @@ def largest(server, kind):
     return max(glob.glob(os.path.join(server.directory, kind)), key=os.path.getsize)
 
 
-def damage_file(server, kind):
-    stop_with_tables(server)
+def damage_largest(server, kind):
     path = largest(server, kind)
     with open(path, "r+b") as file:
         file.seek(os.path.getsize(path) // 2)
         file.write(b"damage")
     return path
+
+
+def damage_file(server, kind):
+    stop_with_tables(server)
+    return damage_largest(server, kind)
 
 
 def damage_log(server):
@@ -100,9 +104,17 @@ def test_a_damaged_log_is_healed_at_the_start_but_not_a_second_one(directory):
 
 def test_a_scrub_finds_damage_that_nobody_reads(directory):
     cluster = filled(directory, "--vnodes", 16)
-    path = damage_file(cluster[1], "*.sst")
-    cluster[1].start("--scrub-interval", "4")
-    wait_healed(cluster, cluster[1], path)
+    server = cluster[1]
+    stop_with_tables(server)
+    server.start("--scrub-interval", "4")
+    cluster.wait_ready()
+    wait_until(lambda: all(info(each, "kindred")["vnodes_to_compare"] == "0" for each in cluster),
+               60.0, "all is compared")
+    wait_until(lambda: int(info(server, "kindred")["scrubbed_bytes"]) > KEYS * 500, 30.0,
+               "undamaged files pass a scrub")
+    assert info(server, "kindred")["damaged_stores"] == "0"
+    # Damage in a table would be met without a scrub, by the collection of tombstones.
+    wait_healed(cluster, server, damage_largest(server, "*.blob"))
 
 
 def test_a_deep_repair_reports_damage_only_where_there_is_some(directory):
