@@ -28,6 +28,7 @@ Settings SettingsOfAServer(const SmallCluster::Options& options) {
   Settings settings;
   settings.lease_ms = options.lease_ms;
   settings.rules = options.rules;
+  settings.rules.tell_version = false;  // all have the same
   if (options.settles) settings.settle_after_ms = 2000;
   settings.settle_rest_ms = 100;
   settings.stripes = 4;

@@ -40,8 +40,9 @@ TEST_F(SharedClockTest, HeartbeatsTellTheWallClockAndTheAnswerRepeatsWhenItWasAs
   asked.clocks.asked_ms = 42;
   Receive(1, std::move(asked));
   const Outbox out = ServeDisk();
-  ASSERT_EQ(out.answers.size(), 1u);
-  EXPECT_EQ(out.answers[0].message.Get<HeartbeatSeen>().clocks.asked_ms, 42u);
+  ASSERT_EQ(out.answers.size(), 2u);
+  EXPECT_TRUE(out.answers[0].message.Is<ClusterVersion>());
+  EXPECT_EQ(out.answers[1].message.Get<HeartbeatSeen>().clocks.asked_ms, 42u);
 }
 
 TEST_F(SharedClockTest, APeerWhoseClockIsOffIsNoPrimaryAndIsSentNoWrites) {

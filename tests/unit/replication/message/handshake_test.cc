@@ -299,7 +299,8 @@ TEST(Handshake, TheAcceptersProofDoesNotServeAsTheDialers) {
   LinkWelcome welcome;
   ASSERT_TRUE(ReadBody(said.body, &welcome));
   std::string reflected, out;
-  SayOnLink(LinkSaying::kProof, kHandshakeVersion, BodyOf(LinkProof{welcome.proof}), &reflected);
+  SayOnLink(LinkSaying::kProof, kHandshakeVersion, BodyOf(LinkProof{welcome.proof, {}}),
+            &reflected);
   EXPECT_EQ(opening.accepter.OnBytes(reflected, &out), State::kRefused);
 }
 
