@@ -3,6 +3,10 @@ include(layers.cmake)
 
 kindred_precompiled_headers(kindred_headers
   LIBRARIES ${KINDRED_OUTSIDE_LIBRARIES} HEADERS ${KINDRED_OUTSIDE_HEADERS})
+# node/node.h brings most headers of the engine along. These folders include it.
+set(KINDRED_USERS_OF_NODE pipeline session server network http rest metrics console process)
+kindred_precompiled_headers(kindred_node_headers
+  LIBRARIES kindred_node HEADERS ${KINDRED_OUTSIDE_HEADERS} [["node/node.h"]])
 
 kindred_layer(common/base)
 set_source_files_properties(common/base/rule.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -130,6 +134,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   add_executable(kindred main.cc ${commit_source})
   add_dependencies(kindred build_commit)
+  kindred_use_precompiled_headers(kindred_headers kindred)
   target_link_libraries(kindred PRIVATE kindred_follow kindred_process kindred_recover kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

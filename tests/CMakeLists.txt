@@ -22,11 +22,26 @@ endif()
 # What a test itself does need not be quick, but there is much of it to compile.
 add_library(kindred_unit_test INTERFACE)
 target_compile_options(kindred_unit_test INTERFACE -O0)
+if(NOT KINDRED_SANITIZER)
+  target_compile_options(kindred_unit_test INTERFACE $<$<NOT:$<CONFIG:Debug>>:-g0>)
+endif()
 target_link_libraries(kindred_unit_test INTERFACE GTest::gtest rapidcheck)
 
 kindred_precompiled_headers(kindred_test_headers
   LIBRARIES kindred_unit_test ${KINDRED_OUTSIDE_LIBRARIES}
   HEADERS ${KINDRED_OUTSIDE_HEADERS} <gtest/gtest.h> <rapidcheck/gtest.h>)
+kindred_precompiled_headers(kindred_node_test_headers
+  LIBRARIES kindred_unit_test kindred_node
+  HEADERS ${KINDRED_OUTSIDE_HEADERS} <gtest/gtest.h> <rapidcheck/gtest.h> [["node/node.h"]])
+
+# kindred_use_test_headers(<target> <its fixture, or nothing>)
+function(kindred_use_test_headers target)
+  if("${ARGN}" MATCHES "node_fixture|session_world")
+    kindred_use_precompiled_headers(kindred_node_test_headers ${target})
+  else()
+    kindred_use_precompiled_headers(kindred_test_headers ${target})
+  endif()
+endfunction()
 
 # kindred_fixture(<name> <the folder of src/ that it needs> <the folders of tests/unit that use it>...)
 #
@@ -37,7 +52,7 @@ function(kindred_fixture name needs)
     add_library(${name} STATIC ${source})
     target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
     target_link_libraries(${name} PUBLIC kindred_${needs} PRIVATE kindred_unit_test)
-    kindred_use_precompiled_headers(kindred_test_headers ${name})
+    kindred_use_test_headers(${name} ${name})
   else()
     add_library(${name} INTERFACE)
     target_link_libraries(${name} INTERFACE kindred_${needs})
@@ -74,13 +89,9 @@ foreach(path IN LISTS unit_paths)
     target_include_directories(unit_${folder} PRIVATE ${CMAKE_SOURCE_DIR})
     target_link_libraries(unit_${folder} PRIVATE
       kindred_${folder} ${fixture_of_${folder}} kindred_unit_test GTest::gtest_main)
-    kindred_use_precompiled_headers(kindred_test_headers unit_${folder})
+    kindred_use_test_headers(unit_${folder} ${fixture_of_${folder}})
     if(folder STREQUAL "json")
       target_link_libraries(unit_json PRIVATE nlohmann_json::nlohmann_json)
-    endif()
-    if(folder MATCHES "^(channels|replica)$")
-      # Their files give their peers the same names.
-      set_target_properties(unit_${folder} PROPERTIES UNITY_BUILD OFF)
     endif()
     kindred_test(unit_${folder} "unit;check" 120 unit_${folder})
   endif()

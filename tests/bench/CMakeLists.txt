@@ -18,10 +18,12 @@ endif()
 add_executable(kindred_plans plans_main.cc)
 target_include_directories(kindred_plans PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(kindred_plans PRIVATE kindred_topology)
+kindred_use_precompiled_headers(kindred_headers kindred_load plain_store kindred_plans)
 
 add_executable(unit_bench latency_histogram_test.cc)
 target_include_directories(unit_bench PRIVATE ${CMAKE_SOURCE_DIR})
-target_link_libraries(unit_bench PRIVATE GTest::gtest GTest::gtest_main)
+target_link_libraries(unit_bench PRIVATE kindred_base kindred_unit_test GTest::gtest_main)
+kindred_use_test_headers(unit_bench)
 kindred_test(unit_bench "unit;check" 60 unit_bench)
 
 kindred_test(unit_bench_report "unit;check" 60

@@ -10,7 +10,7 @@ endif()
 set(links ${CMAKE_BINARY_DIR}/include)
 file(GLOB fuzz_includes ${links}/*)
 list(TRANSFORM fuzz_includes PREPEND -I)
-set(fuzz_flags -std=c++20 -O1 -g -Wall -Wextra -fno-omit-frame-pointer
+set(fuzz_flags -std=c++20 -O1 -gline-tables-only -Wall -Wextra -fno-omit-frame-pointer
   -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all ${fuzz_includes}
   -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
@@ -20,7 +20,6 @@ set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash 
 # kindred_fuzzer(<name> <folders or single sources of src/ that it is made of>...)
 function(kindred_fuzzer name)
   set(sources ${CMAKE_CURRENT_SOURCE_DIR}/${name}_fuzzer.cc)
-  set(headers)
   foreach(part IN LISTS ARGN)
     if(NOT part MATCHES "\\.cc$")
       string(APPEND part "/*.cc")
@@ -28,13 +27,18 @@ function(kindred_fuzzer name)
     get_filename_component(folder ${part} DIRECTORY)
     file(GLOB more CONFIGURE_DEPENDS ${links}/${folder}/${part})
     list(APPEND sources ${more})
-    file(GLOB more CONFIGURE_DEPENDS ${links}/${folder}/${folder}/*.h)
-    list(APPEND headers ${more})
   endforeach()
   set(binary ${CMAKE_CURRENT_BINARY_DIR}/${name}_fuzzer)
+  # As one translation unit, like a folder of src/.
+  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
+  string(JOIN "" unit ${sources})
+  file(CONFIGURE OUTPUT ${binary}_unit.cc CONTENT "${unit}" @ONLY)
   add_custom_command(OUTPUT ${binary}
-    COMMAND ${CLANGXX} ${fuzz_flags} ${sources} -o ${binary} ${fuzz_libraries}
-    DEPENDS ${sources} ${headers} COMMENT "Compiling ${name}_fuzzer with clang" VERBATIM)
+    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CLANGXX} ${fuzz_flags} -MD -MT ${binary} -MF ${binary}.d
+      -c ${binary}_unit.cc -o ${binary}.o
+    COMMAND ${CLANGXX} ${fuzz_flags} ${binary}.o -o ${binary} ${fuzz_libraries}
+    DEPENDS ${binary}_unit.cc DEPFILE ${binary}.d
+    COMMENT "Compiling ${name}_fuzzer with clang" VERBATIM)
   add_custom_target(fuzzer_${name} ALL DEPENDS ${binary})
   # New inputs go to the build directory; those worth keeping are copied to corpus/ by hand.
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/${name}_found)
@@ -61,3 +65,4 @@ file(GLOB fuzzer_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzzer.
 add_library(fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzer_sources})
 target_link_libraries(fuzzer_sources PRIVATE kindred_rdb kindred_script)
 target_include_directories(fuzzer_sources PRIVATE ${CMAKE_SOURCE_DIR})
+set_target_properties(fuzzer_sources PROPERTIES UNITY_BUILD OFF)

@@ -4,5 +4,5 @@ add_executable(golden_test batch_test.cc golden_test.cc vnode_generation_test.cc
 target_compile_definitions(golden_test PRIVATE
   KINDRED_GOLDEN_FOLDER="${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(golden_test PRIVATE kindred_test_cluster kindred_unit_test)
-kindred_use_precompiled_headers(kindred_test_headers golden_test)
+kindred_use_precompiled_headers(kindred_node_test_headers golden_test)
 kindred_test(golden "golden;check" 60 golden_test)

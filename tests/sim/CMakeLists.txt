@@ -14,7 +14,7 @@ endif()
 # One seed, or a range of them: make sim SEED=42
 add_executable(kindred_sim main.cc)
 target_link_libraries(kindred_sim PRIVATE kindred_sim_world CLI11::CLI11)
-kindred_use_precompiled_headers(kindred_headers kindred_sim_world kindred_sim)
+kindred_use_precompiled_headers(kindred_node_headers kindred_sim_world kindred_sim)
 
 # What docs/failures.md says of gossip.
 add_executable(gossip_table gossip_table.cc)
@@ -25,13 +25,27 @@ kindred_use_precompiled_headers(kindred_headers gossip_table)
 # What docs/capacity.md says of the cost of operations.
 add_executable(cost_table cost_table.cc)
 target_link_libraries(cost_table PRIVATE kindred_sim_world)
+kindred_use_precompiled_headers(kindred_headers cost_table)
 
-add_executable(sim_test expiry_test.cc failover_pops_test.cc lincheck_test.cc liveness_test.cc rebalancing_test.cc
-  costs_test.cc large_group_test.cc sabotage_test.cc sites_test.cc slow_copy_test.cc stand_in_edits_test.cc swap_test.cc)
+file(GLOB sim_tests CONFIGURE_DEPENDS *_test.cc)
+add_executable(sim_test ${sim_tests})
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
-kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*)
+kindred_use_precompiled_headers(kindred_node_headers sim_test)
+# Their time is spent in the world and the core. At -O0 their copies of inline functions would slow
+# those down.
+foreach(target IN ITEMS sim_test kindred_sim gossip_table cost_table)
+  target_compile_options(${target} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+endforeach()
+
+# Suites that run as tests of their own.
+set(single_fault NoError*:NoMajority.*:Overload.*:RollingRestart.*)
+set(third_node *ThirdNode.*:ThirdNodeSabotage.*:ClusterVersion*)
+set(disasters Rollback*:Cancel*:Leave.*:Recovery*:Runbook.*)
+set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*)
+
+kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*:${apart})
 if(NOT KINDRED_SANITIZER)
-  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*)
+  kindred_test(sim_sabotages sim 2400 sim_test --gtest_filter=*Sabotage*:-Rules/Sabotage*:${apart})
   # Each of these searches up to thousands of seeds.
   kindred_test(soak_sabotages soak 2400 sim_test --gtest_filter=Rules/Sabotage*)
   kindred_test(soak_swarm_1 soak 1800 kindred_sim --swarm --seeds 2000)
@@ -40,30 +54,22 @@ if(NOT KINDRED_SANITIZER)
   endforeach()
 endif()
 
-add_executable(single_fault_test single_fault_test.cc restart_test.cc)
-target_link_libraries(single_fault_test PRIVATE kindred_sim_world kindred_server GTest::gtest_main)
-kindred_test(sim_single_fault sim 1200 single_fault_test)
+kindred_test(sim_single_fault sim 1200 sim_test --gtest_filter=${single_fault})
 kindred_test(soak_single_fault soak 2400 ${CMAKE_COMMAND} -E env FAULT_SEEDS=500 RESTART_SEEDS=2000
-  $<TARGET_FILE:single_fault_test>)
+  $<TARGET_FILE:sim_test> --gtest_filter=${single_fault})
 
 # LINK_SEED in the environment draws other timings.
-add_executable(third_node_test third_node_test.cc)
-target_link_libraries(third_node_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
 if(NOT KINDRED_SANITIZER)
-  kindred_test(sim_third_node sim 1200 third_node_test)
+  kindred_test(sim_third_node sim 1200 sim_test --gtest_filter=${third_node})
 endif()
 
-add_executable(disaster_test disaster_test.cc)
-target_link_libraries(disaster_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
-kindred_test(sim_disasters sim 1200 disaster_test)
+kindred_test(sim_disasters sim 1200 sim_test --gtest_filter=${disasters})
 kindred_test(soak_disasters soak 2400 ${CMAKE_COMMAND} -E env DISASTER_SEEDS=2000
-  $<TARGET_FILE:disaster_test> --gtest_filter=Runbook.*)
+  $<TARGET_FILE:sim_test> --gtest_filter=Runbook.*)
 
 # SNAPSHOT_SEEDS in the environment runs more seeds.
-add_executable(snapshot_test snapshot_test.cc)
-target_link_libraries(snapshot_test PRIVATE kindred_sim_world GTest::gtest GTest::gtest_main)
-kindred_test(sim_snapshots sim 1200 snapshot_test --gtest_filter=-*Sabotage*)
-kindred_test(soak_snapshot_sabotages soak 1200 snapshot_test --gtest_filter=*Sabotage*)
+kindred_test(sim_snapshots sim 1200 sim_test --gtest_filter=Snapshots.*)
+kindred_test(soak_snapshot_sabotages soak 1200 sim_test --gtest_filter=SnapshotSabotage.*)
 
 if(KINDRED_SANITIZER)
   set(KINDRED_SIM_SEEDS 60)

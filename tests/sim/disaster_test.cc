@@ -22,7 +22,7 @@ using Why = RollbackGuard::Refusal::Why;
 
 constexpr int kKeys = 24;
 constexpr char kOk[] = "+OK\r\n";
-constexpr char kNil[] = "$-1\r\n";
+constexpr char kNilReply[] = "$-1\r\n";
 
 std::string KeyOf(int number) { return "k" + std::to_string(number); }
 std::string Bulk(const std::string& text) {
@@ -68,7 +68,7 @@ std::string RestoreAfterDeletes(const Rules& rules, uint64_t mark_ms = 250) {
   Restart(op, {0, 1});
   op.Restore(2, image);
   op.Wait(5);
-  if (std::string wrong = UnlessAllAre(op, 2, kNil); !wrong.empty()) return wrong;
+  if (std::string wrong = UnlessAllAre(op, 2, kNilReply); !wrong.empty()) return wrong;
   return op.IsHealthy(0, 3) && op.world().node(2).id() != id ? "" : "it is not refilled";
 }
 
@@ -163,7 +163,7 @@ TEST(Rollback, TwoOldDisksWaitForARecoveryOrAnAmnesty) {
               std::string::npos);
     if (keeps_old) op.world().node(0).shared().guard().DeclareAmnesty(op.world().NowMs(0));
     ASSERT_TRUE(op.FollowRunbook());
-    EXPECT_EQ(UnlessAllAre(op, 1, keeps_old ? Bulk("old") : kNil), "");
+    EXPECT_EQ(UnlessAllAre(op, 1, keeps_old ? Bulk("old") : kNilReply), "");
   }
 }
 
@@ -395,9 +395,9 @@ class RandomOperator {
     const bool deletes = random_.Chance(0.3);
     const std::string reply =
         deletes ? op_.Ask(node, {"getdel", key}) : op_.Ask(node, {"getset", key, value});
-    auto& possible = possible_.try_emplace(key, std::set<std::string>{kNil}).first->second;
+    auto& possible = possible_.try_emplace(key, std::set<std::string>{kNilReply}).first->second;
     if (reply.starts_with("$")) possible.clear();
-    possible.insert(deletes ? kNil : Bulk(value));
+    possible.insert(deletes ? kNilReply : Bulk(value));
   }
 
   void Act() {

@@ -7,18 +7,16 @@
 #include <functional>
 #include <string>
 
+#include "tests/sim/liveness_bounds.h"
 #include "tests/sim/steady_clients.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
 namespace {
 
-constexpr uint64_t kSecondUs = 1'000'000;
 constexpr uint64_t kFaultAtUs = 3 * kSecondUs;
 constexpr uint64_t kLastsUs = 6 * kSecondUs;
-constexpr uint64_t kServedWithinUs = 2 * kSecondUs;
 constexpr uint64_t kAgreeWithinUs = 5 * kSecondUs;
-constexpr uint64_t kGapMaxUs = 500'000;
 constexpr uint64_t kSeeds = 6;
 
 struct Story {

@@ -12,15 +12,13 @@
 #include <vector>
 
 #include "base/hash.h"
+#include "tests/sim/liveness_bounds.h"
 #include "tests/sim/steady_clients.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
 namespace {
 
-constexpr uint64_t kSecondUs = 1'000'000;
-constexpr uint64_t kServedWithinUs = 2 * kSecondUs;
-constexpr uint64_t kGapMaxUs = 500'000;
 constexpr size_t kThird = 2;
 
 // A state has a letter for each of these links: it works (w), is refused (r), drops the dialer's

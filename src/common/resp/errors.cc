@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kQuotedBytesMax = 128;
 
 // What C's "%.*s" prints of `text`.
-std::string_view Quoted(std::string_view text, size_t bytes_max = std::string_view::npos) {
+std::string_view AsCString(std::string_view text, size_t bytes_max = std::string_view::npos) {
   return text.substr(0, std::min(text.find('\0'), bytes_max));
 }
 
@@ -28,7 +28,7 @@ std::string UpperCase(std::string_view text) {
 }  // namespace
 
 std::string UnsupportedOption(std::string_view option) {
-  return fmt::format("ERR Unsupported option {}", Quoted(option));
+  return fmt::format("ERR Unsupported option {}", AsCString(option));
 }
 
 std::string InvalidExpire(std::string_view command) {
@@ -45,28 +45,28 @@ std::string UnknownCommand(std::span<const std::string_view> args) {
   for (const std::string_view arg : args.subspan(1)) {
     if (list.size() >= kQuotedBytesMax) break;
     // The quotes and the space come on top, so that the list may end a little above its bound.
-    list += fmt::format("'{}' ", Quoted(arg, kQuotedBytesMax - list.size()));
+    list += fmt::format("'{}' ", AsCString(arg, kQuotedBytesMax - list.size()));
   }
   return fmt::format("ERR unknown command '{}', with args beginning with: {}",
-                     Quoted(args[0], kQuotedBytesMax), list);
+                     AsCString(args[0], kQuotedBytesMax), list);
 }
 
 std::string UnknownSubcommand(std::string_view subcommand, std::string_view command) {
   return fmt::format("ERR unknown subcommand '{}'. Try {} HELP.",
-                     Quoted(subcommand, kQuotedBytesMax), UpperCase(command));
+                     AsCString(subcommand, kQuotedBytesMax), UpperCase(command));
 }
 
 std::string HelloOption(std::string_view option) {
-  return fmt::format("ERR Syntax error in HELLO option '{}'", Quoted(option));
+  return fmt::format("ERR Syntax error in HELLO option '{}'", AsCString(option));
 }
 
 std::string UnrecognizedOption(std::string_view option) {
-  return fmt::format("ERR Unrecognized option '{}'", Quoted(option));
+  return fmt::format("ERR Unrecognized option '{}'", AsCString(option));
 }
 
 std::string InvalidClientAttribute(std::string_view option) {
   return fmt::format("ERR {} cannot contain spaces, newlines or special characters.",
-                     Quoted(option));
+                     AsCString(option));
 }
 
 std::string ProtocolError(std::string_view protocol_error) {

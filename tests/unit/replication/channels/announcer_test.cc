@@ -4,13 +4,10 @@
 
 #include <map>
 
+#include "tests/unit/replication/channels/two_peers.h"
+
 namespace kindred {
 namespace {
-
-constexpr Peer kA = 1, kB = 2;
-constexpr ChannelKind kChannel = ChannelKind::kChannel;
-
-bool Alive(Peer) { return true; }
 
 class AnnouncerTest : public ::testing::Test {
  protected:

@@ -4,10 +4,10 @@
 
 #include <string>
 
+#include "tests/unit/replication/channels/two_peers.h"
+
 namespace kindred {
 namespace {
-
-constexpr Peer kA = 1, kB = 2;
 
 class ChangeFeedTest : public ::testing::Test {
  protected:

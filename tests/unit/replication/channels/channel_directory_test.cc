@@ -4,12 +4,12 @@
 
 #include <map>
 
+#include "tests/unit/replication/channels/two_peers.h"
+
 namespace kindred {
 namespace {
 
-constexpr Peer kA = 1, kB = 2;
-constexpr ChannelKind kChannel = ChannelKind::kChannel, kPattern = ChannelKind::kPattern,
-                      kShard = ChannelKind::kShard;
+constexpr ChannelKind kPattern = ChannelKind::kPattern, kShard = ChannelKind::kShard;
 using Reached = std::map<Peer, uint64_t>;
 
 bool Everybody(Peer) { return true; }
@@ -68,9 +68,9 @@ TEST(ChannelDirectory, PubsubHearsOfTheNodesThatCount) {
   directory.SetOwn(0, kChannel, "b1", 1);
   directory.OnNews(kA, News(1, 0, {{kChannel, "b1", 2}, {kChannel, "b2", 1}, {kChannel, "a", 1}}));
   const auto self = [](Peer peer) { return peer == kSelf; };
-  using Names = std::vector<std::string>;
-  EXPECT_EQ(directory.NamesOf(kChannel, "b*", Everybody), (Names{"b1", "b2"}));
-  EXPECT_EQ(directory.NamesOf(kChannel, "*", self), (Names{"b1"}));
+  using NameList = std::vector<std::string>;
+  EXPECT_EQ(directory.NamesOf(kChannel, "b*", Everybody), (NameList{"b1", "b2"}));
+  EXPECT_EQ(directory.NamesOf(kChannel, "*", self), (NameList{"b1"}));
   EXPECT_EQ(directory.CountNames(kChannel, Everybody), 3);
   EXPECT_EQ(directory.CountNames(kPattern, Everybody), 0);
   EXPECT_EQ(directory.ClientsOf(kChannel, "b1", Everybody), 3);

@@ -2,13 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/unit/replication/channels/two_peers.h"
+
 namespace kindred {
 namespace {
 
-constexpr Peer kA = 1, kB = 2;
 constexpr uint64_t kNow = 1000;
-
-bool Alive(Peer) { return true; }
 
 class PublisherTest : public ::testing::Test {
  protected:

@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint64_t kLife = 100;
 constexpr Peer kNearPeer = 1, kFarPeer = 2;
-constexpr uint32_t kLane = 3, kVnode = 5;
+constexpr uint32_t kLane = 3, kWrittenVnode = 5;
 constexpr uint64_t kRound = 50;
 
 using Numbers = std::vector<uint32_t>;
@@ -104,7 +104,7 @@ class ChangesOfAWrite : public testing::Test {
  protected:
   static Changes::Write WriteOf(const std::string& key) {
     Changes::Write write;
-    write.vnode = kVnode;
+    write.vnode = kWrittenVnode;
     write.lane = kLane;
     write.keys = {{KeyNumber(key), key, {10, 1000}}};
     write.unanswered = {kNearPeer, kFarPeer};
@@ -116,7 +116,7 @@ class ChangesOfAWrite : public testing::Test {
   Numbers Behind(Peer peer) const {
     return changes_.LeaseFor(peer, changes_.StandingFor(peer)).closed;
   }
-  bool IsBehind(Peer peer) const { return Behind(peer) == Numbers{kVnode}; }
+  bool IsBehind(Peer peer) const { return Behind(peer) == Numbers{kWrittenVnode}; }
   uint64_t Missed(Peer peer) const { return changes_.StandingFor(peer).missed; }
 
   Changes changes_{kLife};
@@ -334,7 +334,7 @@ TEST_F(ChangesOfAWrite, AKeyIsUndecidedAsLongAsOneOfItsWritesIs) {
 
 Changes::Write WriteOfKey(std::string key) {
   Changes::Write write;
-  write.vnode = kVnode;
+  write.vnode = kWrittenVnode;
   write.lane = kLane;
   write.keys.push_back({KeyNumber(key), std::move(key), {}});
   write.unanswered = {kNearPeer, kFarPeer};

@@ -11,84 +11,85 @@
 namespace kindred {
 namespace {
 
-constexpr uint64_t kA = 10, kB = 11;
+constexpr uint64_t kActorA = 10, kActorB = 11;
 constexpr uint32_t kGrantedVnode = 7;
 
 TEST(Grants, NobodyMayNameAnythingAtFirst) {
   Grants grants;
-  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 1));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kActorA, 1));
   EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(0, 0)) << "nobody is no holder";
 }
 
 TEST(Grants, TheHolderMayNameWhatIsBelowItsTime) {
   Grants grants;
-  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
   EXPECT_TRUE(answer.granted);
-  EXPECT_EQ(answer.log, (Grant{kA, 100, 200}));
+  EXPECT_EQ(answer.log, (Grant{kActorA, 100, 200}));
   EXPECT_EQ(answer.since, 100u);
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 199));
-  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 200));
-  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kB, 150));
-  EXPECT_FALSE(grants.Of(kGrantedVnode + 1).Allows(kA, 150));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorA, 199));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kActorA, 200));
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kActorB, 150));
+  EXPECT_FALSE(grants.Of(kGrantedVnode + 1).Allows(kActorA, 150));
 }
 
 TEST(Grants, ARenewalKeepsWhenItBegan) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 150, 250);
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kActorA, 150, 250);
   EXPECT_TRUE(answer.granted);
   EXPECT_EQ(answer.since, 100u);
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 249));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorA, 249));
 }
 
 TEST(Grants, ARenewalAfterItRanOutIsUnbrokenIfNobodyElseAsked) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kA, 900, 1000).since, 100u);
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kActorA, 900, 1000).since, 100u);
 }
 
 TEST(Grants, AShorterRenewalTakesNothingBack) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kGrantedVnode, kA, 110, 150);
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kActorA, 110, 150);
   EXPECT_TRUE(answer.granted);
   EXPECT_FALSE(answer.log.has_value()) << "nothing has to be stored";
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 199));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorA, 199));
 }
 
 TEST(Grants, AnotherIsRefusedBelowTheHoldersTime) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kGrantedVnode, kB, 199, 300);
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kActorB, 199, 300);
   EXPECT_FALSE(answer.granted);
   EXPECT_FALSE(answer.log.has_value());
   EXPECT_EQ(answer.refused_below, 200u);
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 150)) << "the holder keeps what it has";
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorA, 150)) << "the holder keeps what it has";
 }
 
 TEST(Grants, WhoTakesOverNamesLaterTimesOnly) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  const auto answer = grants.OnPrepare(kGrantedVnode, kB, 200, 300);
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  const auto answer = grants.OnPrepare(kGrantedVnode, kActorB, 200, 300);
   EXPECT_TRUE(answer.granted);
   EXPECT_EQ(answer.since, 200u);
-  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kA, 150))
+  EXPECT_FALSE(grants.Of(kGrantedVnode).Allows(kActorA, 150))
       << "even below the old time it is too late";
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kB, 250));
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorB, 250));
 }
 
 TEST(Grants, WhoComesBackBeginsAnew) {
   Grants grants;
-  grants.OnPrepare(kGrantedVnode, kA, 100, 200);
-  grants.OnPrepare(kGrantedVnode, kB, 200, 300);
-  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kA, 300, 400).since, 300u) << "the break can be seen";
+  grants.OnPrepare(kGrantedVnode, kActorA, 100, 200);
+  grants.OnPrepare(kGrantedVnode, kActorB, 200, 300);
+  EXPECT_EQ(grants.OnPrepare(kGrantedVnode, kActorA, 300, 400).since, 300u)
+      << "the break can be seen";
 }
 
 TEST(Grants, WhatIsHeldForLongIsLoggedForLonger) {
   Grants grants;
   std::vector<uint64_t> logged;
   for (uint64_t from = 1000; from < 3000; from += 50) {
-    const auto answer = grants.OnPrepare(kGrantedVnode, kA, from, from + 100);
+    const auto answer = grants.OnPrepare(kGrantedVnode, kActorA, from, from + 100);
     if (answer.log.has_value()) logged.push_back(answer.log->until);
     EXPECT_EQ(grants.Of(kGrantedVnode).until, from + 100)
         << "another may have it as soon as before";
@@ -139,7 +140,7 @@ TEST(Grants, WhatAnotherReplicaHasGrantedHoldsHere) {
 }
 
 TEST(Grants, AreStoredAsTheyAre) {
-  const Grant grant{kA, 1000, 2003};
+  const Grant grant{kActorA, 1000, 2003};
   Grant read;
   ASSERT_TRUE(Grant::Decode(grant.Encode(), &read));
   EXPECT_EQ(read, grant);
@@ -159,9 +160,9 @@ TEST(Grants, AMetaKeyNamesItsVnode) {
 
 TEST(Grants, WhatWasStoredHoldsAgain) {
   Grants grants;
-  grants.Restore(kGrantedVnode, {kA, 100, 200});
-  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kA, 150));
-  EXPECT_FALSE(grants.OnPrepare(kGrantedVnode, kB, 150, 300).granted);
+  grants.Restore(kGrantedVnode, {kActorA, 100, 200});
+  EXPECT_TRUE(grants.Of(kGrantedVnode).Allows(kActorA, 150));
+  EXPECT_FALSE(grants.OnPrepare(kGrantedVnode, kActorB, 150, 300).granted);
 }
 
 }  // namespace

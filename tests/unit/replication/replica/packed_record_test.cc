@@ -39,7 +39,7 @@ Record AnyRecord(Random& random, uint64_t time) {
 }
 
 using Told = std::tuple<Record, uint64_t, uint32_t, bool, uint64_t, uint64_t>;
-Told Tell(const CachedRecord& entry) {
+Told FieldsOf(const CachedRecord& entry) {
   return {entry.record,     std::max(entry.sequence, entry.logged_sequence),
           entry.use,        entry.settled,
           entry.generation, entry.fresh_since};
@@ -68,7 +68,7 @@ class Twins {
     ASSERT_EQ(a == nullptr, b == nullptr);
     if (a == nullptr) return;
     ASSERT_EQ(a->key(), b->key());
-    ASSERT_EQ(Tell(*a), Tell(*b));
+    ASSERT_EQ(FieldsOf(*a), FieldsOf(*b));
     a->settled = b->settled = random_.Chance(0.5);
   }
 
@@ -102,7 +102,7 @@ class Twins {
       CachedRecord opened{std::string_view()};
       for (size_t place = 0; place < cache.places(); ++place) {
         const CachedRecord* entry = cache.At(place, &opened);
-        if (entry != nullptr) found[i].emplace(entry->key(), Tell(*entry));
+        if (entry != nullptr) found[i].emplace(entry->key(), FieldsOf(*entry));
       }
     }
     ASSERT_EQ(found[0], found[1]);
