@@ -264,7 +264,7 @@ class Members {
     Joiner asker;
     Colocation wanted;
     uint64_t epoch = 0;
-    std::string why_not = {};  // one sentence; empty: nothing is known against it
+    ChangeFailure failure = {};
   };
   std::optional<Colocating> colocating_;
   struct Changing {

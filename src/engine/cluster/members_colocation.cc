@@ -79,21 +79,22 @@ void Members::GoOnWithColocation(const Turn& turn) {
   const ClusterView& view = *turn.view;
   moved_ms_ = 0;
   bool is_open = false;
-  std::string why_not;
+  ChangeFailure failure;
   for (Peer peer : view.members()) {
     const bool has_looked = HasLooked(peer, view);
     const std::string displaced = has_looked ? filled_[peer].displaced : std::string();
     is_open = is_open || !has_looked;
     if (!displaced.empty()) {
-      why_not = IsInTheWay(displaced, view.topology());
-    } else if (!view.link_up(peer) && why_not.empty()) {
-      why_not = ChangeFailure::Transient(std::string(kMemberIsDown)).Text();
+      failure = {IsInTheWay(displaced, view.topology())};
+    } else if (!view.link_up(peer) && failure.why.empty()) {
+      failure = ChangeFailure::Transient(std::string(kMemberIsDown));
     }
   }
-  if (why_not.empty() && is_open) return;
-  if (colocating_.has_value()) colocating_->why_not = why_not;
+  if (failure.why.empty() && is_open) return;
+  if (colocating_.has_value()) colocating_->failure = failure;
   StartByItself(
-      why_not.empty() ? PlanColocated(view.topology()) : PlanColocationEnd(view.topology()), turn);
+      failure.why.empty() ? PlanColocated(view.topology()) : PlanColocationEnd(view.topology()),
+      turn);
 }
 
 // Reachable members report in a moment; the others need not, unless they form a majority.
@@ -118,9 +119,9 @@ void Members::AnswerColocation(const Turn& turn) {
   if (!colocating_.has_value() || turn.view->epoch() <= colocating_->epoch) return;
   Colocating ended = *std::exchange(colocating_, std::nullopt);
   const bool holds = turn.view->topology().colocation() == ended.wanted;
-  if (!holds && ended.why_not.empty())
+  if (!holds && ended.failure.why.empty())
     return AnswerJoin(ended.asker, ChangeFailure::Transient("the change was aborted"), turn);
-  AnswerJoin(ended.asker, {holds ? std::string() : std::move(ended.why_not)}, turn);
+  AnswerJoin(ended.asker, holds ? ChangeFailure() : std::move(ended.failure), turn);
 }
 
 }  // namespace kindred
