@@ -89,9 +89,9 @@ void ParseStreamNode(RdbReader& in, Stream::Counters& seen, ObjectBuilder& out) 
 
 Stream::Counters ReadDumpedCounters(RdbType type, RdbReader& in, const Stream::Counters& seen) {
   Stream::Counters counters = seen;
-  // Early versions of Redis 5 could write too great a size, and Redis 7 loads such files.
+  // Early versions of Redis 5 could count too many entries, and later ones save that size again.
   counters.entries_added = UnlessNegative(in.Length()).value_or(0);
-  ExpectWellFormed(type == RdbType::kStream1 || counters.entries_added == seen.entries_added);
+  ExpectWellFormed(counters.entries_added >= seen.entries_added);
   counters.last_id = ReadDumpedId(in);
   if (type >= RdbType::kStream2) {
     ReadDumpedId(in);  // The entries tell the first id.

@@ -42,6 +42,14 @@ TEST_F(StreamObjectTest, ReadsAStreamWithoutCounters) {
   EXPECT_EQ(Run({"xlen", "k"}), ":2");
 }
 
+TEST_F(StreamObjectTest, TooGreatASizeIsCorrectedInEveryVersion) {
+  for (const std::string_view intact : {kStreamOfRedis70, kStreamOfRedis72, kStreamOfRedis88}) {
+    std::string object(intact);
+    EXPECT_EQ(Restore(object.replace(object.find("01ff02"), 6, "01ff09"), 14), "+OK");
+    EXPECT_EQ(Run({"xlen", "k"}), ":2");
+  }
+}
+
 TEST_F(StreamObjectTest, AReleasedEntryStaysPendingForNoConsumer) {
   EXPECT_EQ(Restore(kStreamOfRedis88, 14), "+OK");
   EXPECT_EQ(Run({"xgroup", "delconsumer", "k", "g", ""}), ":0");
@@ -76,7 +84,7 @@ TEST_F(StreamObjectTest, ALargeStreamComesBackFromColdPages) {
 
 TEST_F(StreamObjectTest, RefusesWhatContradictsItself) {
   const std::string pending = "00000000000000010000000000000005";
-  EXPECT_EQ(RestoreChanged("ff020300", "ff030300"), kBadFormat);          // the size
+  EXPECT_EQ(RestoreChanged("ff020300", "ff010300"), kBadFormat);          // the size
   EXPECT_EQ(RestoreChanged("ff020300", "ff020200"), kBadFormat);          // the last id
   EXPECT_EQ(RestoreChanged("00010201dffb", "00010001dffb"), kBadFormat);  // ids that descend
   EXPECT_EQ(RestoreChanged("626f62", "616e6e"), kBadFormat);              // a consumer twice
