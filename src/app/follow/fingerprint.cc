@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "bloom/bloom_layout.h"
 #include "fmt/format.h"
 #include "import/held_expiry.h"
 #include "json/json_parser.h"
@@ -160,7 +161,11 @@ class KeyWalk {
   void ReadBloomFilter(int64_t iterator) {
     constexpr size_t kBlockBytes = 4096;
     Ask({"BF.SCANDUMP", key_, std::to_string(iterator)}, [this, iterator](const redisReply& page) {
-      const std::string_view chunk = StringIn(ElementAt(page, 1));
+      std::string_view chunk = StringIn(ElementAt(page, 1));
+      // The layout has several encodings.
+      const auto layout = iterator == 0 ? BloomLayout::Decode(chunk) : std::nullopt;
+      const std::string encoded = layout.has_value() ? layout->Encode() : "";
+      if (layout.has_value()) chunk = encoded;
       print_.bytes += chunk.size();
       for (size_t at = 0; at < chunk.size(); at += kBlockBytes)
         print_.content +=

@@ -78,6 +78,8 @@ WordViews TranslateWrite(std::span<const std::string_view> command) {
   if (IsAnyWord(name, {"expire", "pexpire", "expireat", "pexpireat"})) words.resize(3);
   if (SameWord(name, "hsetex")) MoveFieldsLast(words, 2);
   if (SameWord(name, "hpexpireat")) MoveFieldsLast(words, 1);
+  // Early versions of RedisBloom rewrite an AOF with this iterator for a filter's layout.
+  if (SameWord(name, "bf.loadchunk") && words[2] == "0") words[2] = "1";
   if (SameWord(name, "restore-asking")) words.front() = "RESTORE";
   if (IsAnyWord(name, {"xadd", "xtrim"})) TranslateStreamOptions(words);
   return words;

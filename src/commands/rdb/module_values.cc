@@ -113,10 +113,9 @@ void ParseBloomLink(RdbReader& in, BloomLayout& layout, ObjectBuilder& out) {
   Tagged(ModuleTag::kString, in).StringInPieces([&](std::string_view piece) {
     link.bytes += piece.size();
     out.AddBytes(piece);
-    ExpectWellFormed(link.bytes <= bits / 8 &&
-                     out.part().string.size() <= RdbReader::kUnpackedBytesMax);
+    ExpectWellFormed(out.part().string.size() <= RdbReader::kUnpackedBytesMax);
   });
-  ExpectWellFormed(bits == 8 * link.bytes);
+  ExpectWellFormed(link.AgreesWith(bits));
   link.items = ReadModuleNumber(in);
   layout.links.push_back(link);
 }

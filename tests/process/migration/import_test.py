@@ -298,6 +298,18 @@ def test_an_aof_may_have_options_behind_fields_and_cached_cardinalities(director
     assert node.client()("get", "visitors") == redis.client()("get", "visitors")
 
 
+def test_an_aof_may_have_the_filters_of_each_version_of_redisbloom(directory):
+    node = start_node(directory)
+    link = struct.pack("<QQQddI", 8, 0, 2, 0.005, 11.03, 8)
+    for expansion, capacity, iterator in ((b"", "I", 0), (b"\2\0\0\0", "I", 0), (b"\2\0\0\0", "Q", 1)):
+        layout = struct.pack("<QII", 2, 1, 4) + expansion + link + struct.pack(f"<{capacity}B", 5, 6)
+        imported(written(directory, aof_of(
+            ("bf.loadchunk", "f", iterator, layout),
+            ("bf.loadchunk", "f", 9, bytes.fromhex("02c4208802100561")))), node.port)
+        assert ask(node, "bf.mexists f a bb other") == [1, 1, 0]
+        assert ask(node, "bf.info f capacity") == [5]
+
+
 def files_with_a_long_list(directory):
     redis = start_redis(directory, *AOF)
     ask(redis, *[("rpush", "list", os.urandom(200)) for _ in range(10_000)], "select 1",

@@ -14,6 +14,7 @@ constexpr double kLn2 = 0.693147180559945;
 constexpr double kLn2Squared = 0.480453013918201;
 constexpr uint32_t kBloomHashesMax = 1100;
 constexpr size_t kLayoutHeadBytes = 20, kLinkBytes = 53;
+constexpr size_t kOldLinkBytes = 49, kExpansionBytes = 4;
 
 bool AddLink(BloomLayout& layout, uint64_t capacity, double error) {
   if (capacity == 0 || !(error > 0) || layout.links.size() == BloomLayout::kLinksMax) return false;
@@ -102,18 +103,21 @@ std::optional<BloomLayout> BloomLayout::Decode(std::string_view bytes) {
   const uint64_t items = take(8), count = take(4);
   BloomLayout layout;
   layout.options = static_cast<uint32_t>(take(4));
-  layout.expansion = static_cast<uint32_t>(take(4));
-  if (count > kLinksMax || bytes.size() != count * kLinkBytes) return std::nullopt;
+  if (bytes.size() != count * kOldLinkBytes)
+    layout.expansion = static_cast<uint32_t>(take(kExpansionBytes));
+  const bool is_old = bytes.size() == count * kOldLinkBytes;
+  if (count > kLinksMax || !(is_old || bytes.size() == count * kLinkBytes)) return std::nullopt;
   layout.links.resize(count);
   for (BloomLink& link : layout.links) {
     link.bytes = take(8);
-    if (take(8) != 8 * link.bytes) return std::nullopt;
+    const uint64_t bits = take(8);
     link.items = take(8);
     link.error = std::bit_cast<double>(take(8));
     link.bits_per_item = std::bit_cast<double>(take(8));
     link.hashes = static_cast<uint32_t>(take(4));
-    link.capacity = take(8);
+    link.capacity = take(is_old ? 4 : 8);
     link.log2_bits = static_cast<uint8_t>(take(1));
+    if (!link.AgreesWith(bits)) return std::nullopt;
   }
   if (!layout.IsValid() || items != layout.Sum(&BloomLink::items)) return std::nullopt;
   return layout;

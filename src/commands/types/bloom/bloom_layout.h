@@ -6,6 +6,9 @@
 //   link   := bytes:u64 bits:u64 items:u64 error:f64 bits_per_item:f64 hashes:u32 capacity:u64
 //             log2_bits:u8
 //
+// Two older forms are only read: before RedisBloom 2.2.1 `capacity` is a u32, and before 2.2.0
+// there is no `expansion` either.
+//
 // It is the first chunk of BF.SCANDUMP, and the header of the stored collection. Plain values.
 #ifndef KINDRED_BLOOM_BLOOM_LAYOUT_H_
 #define KINDRED_BLOOM_BLOOM_LAYOUT_H_
@@ -30,6 +33,10 @@ struct BloomLink {
   uint8_t log2_bits = 0;  // not 0: only so many bits are used, as by early versions of Redis
 
   uint64_t modulus() const { return log2_bits != 0 ? uint64_t{1} << log2_bits : 8 * bytes; }
+  // Whether an encoding may state that size. A link that RedisBloom made before 2.2 states 0.
+  bool AgreesWith(uint64_t bits) const {
+    return bits == 8 * bytes || (bits == 0 && log2_bits != 0);
+  }
 };
 
 struct BloomLayout {

@@ -80,6 +80,22 @@ TEST_F(ModuleValues, ABloomFilterOfRedisIsDumpedAsItCame) {
   EXPECT_EQ(last_reply, "$" + std::to_string(payload.size()) + "\r\n" + payload + "\r\n");
 }
 
+// The first link of kBloomOfRedis, whose 64 bits are told by `log2_bits` alone.
+TEST_F(ModuleValues, AFilterOfRedisBloom20StatesNoBits) {
+  for (const std::string head : {"03020202010204", "040202020102040202"}) {
+    const auto restore = [&](const std::string& log2_bits) {
+      const std::string object = "07813016e5a289bef8" + head +
+                                 "0202047b14ae47e17a743f020804e9862fb2350e2640020002" + log2_bits +
+                                 "050802c4208802100561020200";
+      return Run({"restore", "f", "0", WithPayloadFooter(Unhexed(object)), "replace"});
+    };
+    EXPECT_EQ(restore("00"), "-ERR Bad data format");
+    EXPECT_EQ(restore("07"), "-ERR Bad data format");
+    ASSERT_EQ(restore("06"), "+OK");
+    EXPECT_EQ(Run({"bf.madd", "f", "a", "bb", "other", "other"}), "*4 :0 :0 :1 :0");
+  }
+}
+
 TEST_F(ModuleValues, AChangedByteOfABloomFilterDoesNoHarm) {
   const std::string whole = Unhexed(kBloomOfRedis);
   size_t refused = 0;
