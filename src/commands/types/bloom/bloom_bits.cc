@@ -10,6 +10,9 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kChunkBits = 8 * BloomBits::kChunkBytes;
+// Of the stored chunks that one edit replaces. A page that an edit moves below another parent
+// counts as two changed pages.
+constexpr uint64_t kReplacedChunksMax = 16;
 
 std::string ChunkKey(uint64_t index) {
   std::string key;
@@ -19,39 +22,75 @@ std::string ChunkKey(uint64_t index) {
 
 }  // namespace
 
-std::string_view BloomBits::Stored(uint64_t index) {
+void BloomBits::LoadAll() {
+  tree_.Scan(0, tree_.size(), Tree::Order::kAscending, [&](const Tree::Entry& entry) {
+    const uint64_t index = ByteReader(entry.key).U32();
+    chunks_[index] = {stored_indexes_.size(), entry.value, {}};
+    stored_indexes_.push_back(index);
+  });
+}
+
+uint64_t BloomBits::StoredChunksFrom(uint64_t offset) {
+  return tree_.size() - tree_.LowerBound(ChunkKey(offset / kChunkBytes));
+}
+
+BloomBits::Chunk BloomBits::Find(uint64_t index) {
   const std::string key = ChunkKey(index);
-  return tree_.AtIfKey(tree_.LowerBound(key), key).value_or(Tree::Entry()).value;
+  const uint64_t rank = tree_.LowerBound(key);
+  return {rank, tree_.AtIfKey(rank, key).value_or(Tree::Entry()).value, {}};
+}
+
+BloomBits::Chunk& BloomBits::ChunkOf(uint64_t bit) {
+  const uint64_t index = bit / kChunkBits;
+  if (const auto found = chunks_.find(index); found != chunks_.end()) return found->second;
+  if (stored_indexes_.empty()) return chunks_.emplace(index, Find(index)).first->second;
+  const auto rank = std::ranges::lower_bound(stored_indexes_, index) - stored_indexes_.begin();
+  return chunks_[index] = {static_cast<uint64_t>(rank), {}, {}};
 }
 
 bool BloomBits::Test(uint64_t bit) {
-  const auto changed = changed_.find(bit / kChunkBits);
-  const std::string_view chunk =
-      changed != changed_.end() ? changed->second : Stored(bit / kChunkBits);
+  const Chunk& chunk = ChunkOf(bit);
+  const std::string_view bytes = chunk.changed.empty() ? chunk.stored : chunk.changed;
   const size_t byte = bit % kChunkBits / 8;
-  return byte < chunk.size() && (chunk[byte] >> bit % 8 & 1) != 0;
+  return byte < bytes.size() && (bytes[byte] >> bit % 8 & 1) != 0;
 }
 
 void BloomBits::Set(uint64_t bit) {
-  const uint64_t index = bit / kChunkBits;
-  auto changed = changed_.find(index);
-  if (changed == changed_.end()) changed = changed_.emplace(index, Stored(index)).first;
-  std::string& chunk = changed->second;
+  if (Test(bit)) return;
+  Chunk& chunk = ChunkOf(bit);
+  std::string& bytes = chunk.changed;
+  if (bytes.empty()) bytes = chunk.stored;
   const size_t byte = bit % kChunkBits / 8;
-  chunk.resize(std::max(chunk.size(), byte + 1));
-  chunk[byte] = static_cast<char>(chunk[byte] | 1 << bit % 8);
+  bytes.resize(std::max(bytes.size(), byte + 1));
+  bytes[byte] = static_cast<char>(bytes[byte] | 1 << bit % 8);
 }
 
+// Neighbours in the tree are written by one edit. The last come first, which keeps the ranks of the
+// others.
 void BloomBits::Save() {
-  auto next = changed_.begin();
-  ForEachElement(changed_.size(), [&](size_t) {
-    const auto& [index, chunk] = *next++;
-    const std::string key = ChunkKey(index);
-    const uint64_t rank = tree_.LowerBound(key);
-    const bool is_stored = rank < tree_.size() && tree_.KeyAt(rank) == key;
-    is_stored ? tree_.Replace(rank, chunk) : tree_.Insert(rank, key, chunk);
+  struct Edit {
+    uint64_t from, to;
+    std::vector<Tree::OwnedEntry> entries;
+  };
+  std::vector<std::pair<uint64_t, Chunk*>> changed;
+  for (auto& [index, chunk] : chunks_) {
+    if (!chunk.changed.empty()) changed.emplace_back(index, &chunk);
+  }
+  std::ranges::sort(changed);
+  std::vector<Edit> edits;
+  for (const auto& [index, chunk] : changed) {
+    if (edits.empty() || edits.back().to != chunk->rank ||
+        chunk->rank - edits.back().from == kReplacedChunksMax)
+      edits.push_back({chunk->rank, chunk->rank, {}});
+    edits.back().to = chunk->next_rank();
+    edits.back().entries.push_back({ChunkKey(index), std::move(chunk->changed)});
+  }
+  chunks_.clear();
+  stored_indexes_.clear();
+  ForEachElement(edits.size(), [&](size_t i) {
+    const Edit edit = std::move(edits[edits.size() - 1 - i]);
+    tree_.ReplaceRange(edit.from, edit.to, edit.entries);
   });
-  changed_.clear();
 }
 
 void BloomBits::Read(uint64_t offset, size_t size, std::string* out) {
@@ -74,7 +113,7 @@ void BloomBits::Write(uint64_t offset, std::string_view bytes) {
   for (size_t at = offset % kChunkBytes; !bytes.empty(); at = 0, ++index) {
     const std::string_view part = bytes.substr(0, kChunkBytes - at);
     bytes.remove_prefix(part.size());
-    std::string chunk(part.size() < kChunkBytes ? Stored(index) : "");
+    std::string chunk(part.size() < kChunkBytes ? Find(index).stored : "");
     chunk.resize(kChunkBytes);
     chunk.replace(at, part.size(), part);
     chunk.resize(chunk.find_last_not_of('\0') + 1);

@@ -12,8 +12,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "tree/tree.h"
 
 namespace kindred {
@@ -26,20 +27,36 @@ class BloomBits {
   // `tree` outlives it.
   explicit BloomBits(Tree& tree) : tree_(tree) {}
 
+  // Reads the tree in one pass, so that Test and Set need not search it.
+  // REQUIRES: nothing is unsaved
+  void LoadAll();
+  // How many chunks are stored from the one with that byte on.
+  uint64_t StoredChunksFrom(uint64_t offset);
+
   bool Test(uint64_t bit);
   // It reaches the tree with Save.
   void Set(uint64_t bit);
   void Save();
 
-  // REQUIRES, for both: nothing is unsaved
+  // REQUIRES, for both: no Test or Set since the last Save
   void Read(uint64_t offset, size_t size, std::string* out);
   void Write(uint64_t offset, std::string_view bytes);
 
  private:
-  std::string_view Stored(uint64_t index);
+  struct Chunk {
+    uint64_t rank = 0;        // that it has in the tree, or would get
+    std::string_view stored;  // empty: it is not in the tree
+    std::string changed;      // empty: it has not changed
+
+    uint64_t next_rank() const { return rank + (stored.empty() ? 0 : 1); }
+  };
+
+  Chunk Find(uint64_t index);
+  Chunk& ChunkOf(uint64_t bit);
 
   Tree& tree_;
-  absl::btree_map<uint64_t, std::string> changed_;  // by index
+  absl::flat_hash_map<uint64_t, Chunk> chunks_;  // those looked at since the last Save, by index
+  std::vector<uint64_t> stored_indexes_;         // after LoadAll, by rank
 };
 
 }  // namespace kindred

@@ -5,6 +5,7 @@
 #define KINDRED_BLOOM_BLOOM_CHAIN_H_
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "bloom/bloom_bits.h"
@@ -25,6 +26,12 @@ class BloomChain {
   const BloomLayout& layout() const { return layout_; }
   BloomBits& bits() { return bits_; }
 
+  // Fails the command if adding these items would clearly change more pages than a command may.
+  // It looks up only a sample of them.
+  void CheckPageLimit(std::span<const std::string_view> items, size_t page_bytes);
+  // Announces that so many items are about to be looked up or added.
+  void Prepare(size_t items);
+
   bool MayContain(std::string_view item) { return MayContain(HashOf(item)); }
   // It reaches the collection with Save.
   Added Add(std::string_view item);
@@ -38,6 +45,8 @@ class BloomChain {
 
   ItemHash HashOf(std::string_view item) const;
   bool MayContain(ItemHash hash);
+  uint64_t EstimateNewItems(std::span<const std::string_view> items);
+  double EstimateChangedPages(uint64_t new_items, size_t page_bytes);
 
   Collection& collection_;
   BloomLayout layout_;

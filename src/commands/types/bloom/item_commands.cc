@@ -76,11 +76,14 @@ void BfReserve(CommandKeys& keys, Args args, ReplyWriter& reply) {
 }
 
 // Writes a reply for each item, up to the first that finds the filter full. Returns how many.
-size_t AddItems(CommandKey& key, const BloomOptions& options, Args items, ReplyWriter& reply) {
+size_t AddItems(CommandKeys& keys, const BloomOptions& options, Args items, ReplyWriter& reply) {
   using Added = BloomChain::Added;
+  CommandKey& key = keys[0];
   Collection* const found = key.Find(Kind::kBloom);
   if (found == nullptr && !options.may_create) Fail(kNoBloomFilter);
   BloomChain filter = found != nullptr ? BloomChain(*found) : options.Create(key);
+  filter.CheckPageLimit(items, keys.call().pages->page_bytes());
+  filter.Prepare(items.size());
   size_t replies = 0;
   bool is_full = false, has_added = false;
   ForEachElement(items.size(), [&](size_t i) {
@@ -99,19 +102,19 @@ size_t AddItems(CommandKey& key, const BloomOptions& options, Args items, ReplyW
   return replies;
 }
 
-void AddManyItems(CommandKey& key, const BloomOptions& options, Args items, ReplyWriter& reply) {
+void AddManyItems(CommandKeys& keys, const BloomOptions& options, Args items, ReplyWriter& reply) {
   std::string replies;
   ReplyWriter each(&replies, reply.protocol());
-  reply.Array(AddItems(key, options, items, each));
+  reply.Array(AddItems(keys, options, items, each));
   reply.Raw(replies);
 }
 
 void BfAdd(CommandKeys& keys, Args args, ReplyWriter& reply) {
-  AddItems(keys[0], {}, args.subspan(2), reply);
+  AddItems(keys, {}, args.subspan(2), reply);
 }
 
 void BfMadd(CommandKeys& keys, Args args, ReplyWriter& reply) {
-  AddManyItems(keys[0], {}, args.subspan(2), reply);
+  AddManyItems(keys, {}, args.subspan(2), reply);
 }
 
 void BfInsert(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -137,7 +140,7 @@ void BfInsert(CommandKeys& keys, Args args, ReplyWriter& reply) {
     }
   }
   next();
-  AddManyItems(keys[0], options, args.subspan(i), reply);
+  AddManyItems(keys, options, args.subspan(i), reply);
 }
 
 // As in Redis, a key of another type has no items.
@@ -145,7 +148,7 @@ void BfExists(CommandKeys& keys, Args args, ReplyWriter& reply) {
   keys[0].CountLookup();
   std::optional<BloomChain> filter;
   if (keys[0].value() != nullptr && keys[0].value()->kind == Kind::kBloom)
-    filter.emplace(*keys[0].Find(Kind::kBloom));
+    filter.emplace(*keys[0].Find(Kind::kBloom)).Prepare(args.size() - 2);
   ForEachElement(args.size() - 2, [&](size_t i) {
     reply.Bool(filter.has_value() && filter->MayContain(args[2 + i]));
   });

@@ -74,6 +74,34 @@ TEST_F(BloomCommands, AnAddToAHugeFilterChangesAFewPages) {
   EXPECT_LE(runs, 5u);
 }
 
+TEST_F(BloomCommands, BatchesOfAnySizeSetTheSameBitsAsSingleItems) {
+  for (const size_t page_bytes : {64, 2048}) {
+    pages.bytes_of_page = page_bytes;
+    Run({"del", "single", "batched"});
+    for (const char* key : {"single", "batched"}) Run({"bf.reserve", key, "0.01", "300000"});
+    int first = 0;
+    for (const int count : {3, 40, 2, 100, 10, 800}) {
+      pages.is_cold = false;
+      for (int i = first; i < first + count; ++i) Count("bf.madd", "single", i, 1);
+      pages.is_cold = true;
+      EXPECT_EQ(Count("bf.madd", "batched", first, count), count);
+      first += count;
+      EXPECT_EQ(Count("bf.mexists", "batched", 0, 2 * first), first);
+      ASSERT_TRUE(Run({"dump", "single"}) == Run({"dump", "batched"})) << count;
+    }
+  }
+}
+
+TEST_F(BloomCommands, ABatchBeyondThePageLimitIsRefusedBeforeAPageIsMade) {
+  Run({"bf.reserve", "f", "0.01", "1000000000"});
+  Count("bf.madd", "f", 0, 100'000);
+  EXPECT_TRUE(last_reply.starts_with("-ERR the command would change more than 50000 pages"));
+  EXPECT_EQ(pages.NameTree().time, 1u);
+  std::vector<std::string> repeated(100'000, "f");
+  repeated[0] = "bf.madd";
+  EXPECT_TRUE(RunWords(repeated).starts_with("*99998 :1 :0"));
+}
+
 TEST_F(BloomCommands, ChunksAndDumpsCopyAFilter) {
   value_bytes_max = 1 << 20;
   pages.is_cold = true;
