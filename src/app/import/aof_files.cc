@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "absl/strings/ascii.h"
+#include "base/number.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
 #include "resp/command_parser.h"
@@ -17,9 +18,11 @@ constexpr size_t kAnnotationBytesMax = 1024;
 std::optional<std::pair<std::string, std::string>> NameAndTypeIn(std::string_view line) {
   CommandParser parser({});
   const std::string terminated = fmt::format(" {}\n", line);
-  if (parser.Parse(terminated) != ParseStatus::kCommand) return std::nullopt;
+  if (parser.Parse(terminated) != ParseStatus::kCommand || parser.args().size() % 2 != 0)
+    return std::nullopt;
   std::string name, type;
   for (auto words = parser.args(); words.size() >= 2; words = words.subspan(2)) {
+    if (words[0] == "file" && !name.empty()) return std::nullopt;
     if (words[0] == "file") name = words[1];
     if (words[0] == "type") type = words[1];
   }
@@ -51,8 +54,11 @@ absl::StatusOr<std::string> FindManifest(const std::string& folder) {
 absl::StatusOr<std::vector<InputFile>> OpenFilesOf(InputFile& manifest) {
   const auto text = manifest.Peek();
   if (!text.ok()) return text.status();
-  if (text->size() < manifest.size()) return absl::DataLossError("the manifest exceeds 64 KiB");
   const auto names = ParseAofManifest(*text);
+  manifest.Consume(text->size());
+  const auto rest = manifest.Peek();
+  if (!rest.ok()) return rest.status();
+  if (!rest->empty()) return absl::DataLossError("the manifest exceeds 64 KiB");
   if (!names.ok()) return names.status();
   std::vector<InputFile> files;
   for (const std::string& name : *names) {
@@ -61,6 +67,15 @@ absl::StatusOr<std::vector<InputFile>> OpenFilesOf(InputFile& manifest) {
     files.push_back(*std::move(file));
   }
   return files;
+}
+
+// The parser passes over line ends without looking at them. `words` are views into `command`.
+bool HasLineEnds(std::string_view command, Args words) {
+  const auto is_at = [&](size_t offset) { return command.substr(offset, 2) == "\r\n"; };
+  return is_at(command.find('\r')) && std::ranges::all_of(words, [&](std::string_view word) {
+           const auto begin = static_cast<size_t>(word.data() - command.data());
+           return is_at(begin - 2) && is_at(begin + word.size());
+         });
 }
 
 class AofCommandReader {
@@ -106,11 +121,13 @@ class AofCommandReader {
     const ParseStatus parsed = bytes.front() == '*' ? parser_.Parse(bytes) : ParseStatus::kError;
     if (parsed == ParseStatus::kNeedMore) return size_t{0};
     if (parsed == ParseStatus::kError || parser_.args().empty() ||
-        !bytes.substr(0, parser_.consumed()).ends_with("\r\n")) {
+        !HasLineEnds(bytes, parser_.args())) {
       return Damaged();
     }
     const Args words = WithOriginalName(parser_.args());
     const std::string_view name = words.front();
+    if (SameWord(name, "select") && (words.size() != 2 || !ParseInt64(words[1]).has_value()))
+      return Damaged();
     if (SameWord(name, "multi") || SameWord(name, "exec")) {
       is_in_transaction_ = SameWord(name, "multi");
     } else if (absl::Status status = on_command_(words, offset_); !status.ok()) {

@@ -64,8 +64,13 @@ class AofReplay {
   // Its payload may have expiry times of fields, or an unknown type.
   absl::Status ReplayRestore(const AofCommand& command) {
     const Args words = command.words;
-    RdbKey key = {std::string(words[1]), command.database,
-                  static_cast<uint64_t>(ParseInt64(words[2]).value_or(0))};
+    const auto damaged = [&](std::string_view part) {
+      return absl::DataLossError(
+          fmt::format("the {} of RESTORE at offset {} is damaged", part, command.offset));
+    };
+    const int64_t time_ms = ParseInt64(words[2]).value_or(-1);
+    if (time_ms < 0) return damaged("time");
+    RdbKey key = {std::string(words[1]), command.database, static_cast<uint64_t>(time_ms)};
     const auto is_absolute = [](std::string_view word) { return SameWord(word, "absttl"); };
     if (key.expires_ms != kNever && std::ranges::none_of(words.subspan(4), is_absolute))
       key.expires_ms += WallClockMs();
@@ -73,8 +78,7 @@ class AofReplay {
       return ParseRdbValue(key, {WithoutPayloadFooter(words[3]), PayloadVersion(words[3])},
                            loader_);
     } catch (const CommandError&) {
-      return absl::DataLossError(
-          fmt::format("the payload of RESTORE at offset {} is damaged", command.offset));
+      return damaged("payload");
     }
   }
 

@@ -30,8 +30,11 @@ uint64_t AofCommand::DatabaseAt(size_t i) const {
 bool AofCommand::IsKnown() const {
   // They would wait for ever. Redis logs them as their forms that do not block.
   if (const CommandRow* row = DataRowOf(words)) return (row->flags & kFlagBlocking) == 0;
-  return Is("move") || Is("swapdb") || Is("eval") || Is("evalsha") || Is("script") ||
-         Is("function");
+  if (Is("function") && words.size() > 1) {
+    return SameWord(words[1], "load") || SameWord(words[1], "delete") ||
+           SameWord(words[1], "flush") || SameWord(words[1], "restore");
+  }
+  return Is("move") || Is("swapdb") || Is("eval") || Is("evalsha") || Is("script");
 }
 
 void AofCommand::ForEachKey(absl::FunctionRef<void(uint64_t, std::string_view)> visit) const {

@@ -1,16 +1,16 @@
 // A file that is read in order. It stays open, so it can be read again after Redis has replaced it.
-// A gzip file is unpacked, and offsets count unpacked bytes.
+// A gzip file is unpacked, and offsets count unpacked bytes. It may have several members, and
+// anything else behind one is an error.
 // Errors say why in the system's words. One thread.
 #ifndef KINDRED_IMPORT_INPUT_FILE_H_
 #define KINDRED_IMPORT_INPUT_FILE_H_
 
 #include <cstdint>
+#include <cstdio>
 #include <memory>
 #include <string>
 
 #include "rdb/byte_source.h"
-
-struct gzFile_s;
 
 namespace kindred {
 
@@ -35,11 +35,16 @@ class InputFile final : public ByteSource {
   uint64_t offset() const { return buffer_offset_ + at_; }
 
  private:
+  class Gunzip;
+
   // Takes over `fd`.
   InputFile(int fd, std::string path);
+  absl::Status Fill();
 
-  std::unique_ptr<gzFile_s, int (*)(gzFile_s*)> file_;
-  int fd_;  // of file_
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
+  std::shared_ptr<Gunzip> gunzip_;  // null: it is no gzip file, or has not been read
+  absl::Status status_;             // of what follows the buffer
+  int64_t begin_ = 0;               // standard input may begin within a file
   bool is_pipe_ = false;
   std::string path_;
   uint64_t size_ = 0;

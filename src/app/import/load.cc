@@ -52,14 +52,18 @@ absl::Status ReadRest(InputFile& file, const LoadOptions& options,
 }
 
 // This also reaches the checksum of a gzip file.
-absl::Status SkipRest(InputFile& file, const LoadOptions& options) {
+absl::Status ExpectEnd(InputFile& file, const LoadOptions& options) {
   constexpr uint64_t kEndMarkBytes = 40;  // which `redis-cli --rdb -` leaves in its output
   const uint64_t end = file.offset();
-  absl::Status status = ReadRest(file, options, [](std::string_view) { return absl::OkStatus(); });
-  if (const uint64_t bytes = file.offset() - end; bytes != 0 && bytes != kEndMarkBytes)
-    WarnOfSkipped(options,
-                  fmt::format("{} bytes follow the end of the RDB at offset {}", bytes, end));
-  return status;
+  bool is_hex = true;
+  absl::Status status = ReadRest(file, options, [&](std::string_view bytes) {
+    is_hex = is_hex && bytes.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+    return absl::OkStatus();
+  });
+  const uint64_t bytes = file.offset() - end;
+  if (!status.ok() || bytes == 0 || (bytes == kEndMarkBytes && is_hex)) return status;
+  return absl::DataLossError(fmt::format("{} the end of the RDB at offset {}",
+                                         CountedText(bytes, "byte follows", "bytes follow"), end));
 }
 
 // An AOF is read several times.
@@ -86,10 +90,10 @@ absl::Status LoadFiles(std::vector<InputFile> files, RetryingClient& target,
     summary.total_bytes = file.size();
     absl::Status status = LoadSnapshot(file, target, options, summary);
     if (!status.ok()) return status;
-    // Commands follow if an RDB file was renamed to serve as an AOF. Redis ignores anything else.
+    // Commands follow if an RDB file was renamed to serve as an AOF. A pipe is used up by now.
     const auto rest = file.Peek();
     if (!rest.ok()) return rest.status();
-    if (!BeginsLikeCommands(*rest)) return SkipRest(file, options);
+    if (file.is_pipe() || !BeginsLikeCommands(*rest)) return ExpectEnd(file, options);
   } else if (file.is_pipe()) {
     if (absl::Status status = ReplaceByCopy(file, options); !status.ok()) return status;
   }

@@ -63,7 +63,11 @@ class FileParser {
   absl::Status ParseValue(const RdbKey& key, uint64_t version) {
     key_ = key;
     version_ = version;
-    return Catch([&] { ReadValue(static_cast<RdbType>(in_.Byte())); });
+    return Catch([&] {
+      ReadValue(static_cast<RdbType>(in_.Byte()));
+      is_in_value_ = true;
+      ExpectWellFormed(in_.AtEnd());
+    });
   }
 
  private:

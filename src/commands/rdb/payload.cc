@@ -76,7 +76,9 @@ bool RestorePayload(std::string_view payload, uint64_t expires_ms, CommandKey& k
                     const Call& call) {
   RdbReader in(WithoutPayloadFooter(payload), call.value_bytes_max);
   const auto type = static_cast<RdbType>(in.Byte());
-  return StoreObject(ParseObject(type, PayloadVersion(payload), in), expires_ms, key, call);
+  RdbObject object = ParseObject(type, PayloadVersion(payload), in);
+  ExpectWellFormed(in.AtEnd());
+  return StoreObject(std::move(object), expires_ms, key, call);
 }
 
 }  // namespace kindred

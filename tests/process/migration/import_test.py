@@ -256,9 +256,31 @@ def test_gzip_and_standard_input(directory):
             assert f"gzip data is {word}" in piped(damaged, node, code=1)
             assert f"gzip data is {word}" in imported(written(directory, damaged), node.port, code=1)
     assert "is empty" in piped(b"", node, code=1)
-    assert f"{len(rdb)} bytes follow the end" in piped(rdb + rdb, node)
     ask(node, "select 15", "set kindred:import restarting")
     assert "unfinished import" in piped(rdb, node)
+
+
+def test_bytes_behind_the_end_are_an_error_with_their_offset(directory):
+    node, rdb, aof = start_node(directory), rdb_of(b"\x00\x01k\x01v"), aof_of("set k v")
+    cases = [(gzip.compress(data), rest, "gzip data") for data in (rdb, aof)
+             for rest in (aof, b"\x1f", bytes(512), b"?" + gzip.compress(aof)[1:])]
+    for whole, rest, name in cases + [(rdb, rest, "RDB") for rest in (rdb, b"\n", b"?" * 40)]:
+        message = f"the end of the {name} at offset {len(whole)};"
+        assert message in imported(written(directory, whole + rest), node.port, code=1)
+        assert ask(node, "getdel k") == b"v"
+        assert message in piped(whole + rest, node, code=1)
+        ask(node, "del k")
+    assert f"at offset {len(rdb)};" in piped(rdb + aof, node, code=1)
+    assert piped(rdb + b"5f" * 20, node) == ""
+    manifest = pathlib.Path(directory, "aof.manifest")
+    manifest.write_bytes(gzip.compress(b"file by-hand type b\n") + b"file more type i\n")
+    assert "the end of the gzip data" in imported(manifest, node.port, code=1)
+
+
+def test_damaged_words_that_the_import_reads_itself_are_errors(directory):
+    node = start_node(directory)
+    for command in ("select ?", "function l?ad code", ("restore", "k", "1?", ask(node, "set k v", "dump k"))):
+        assert "at offset 0" in imported(written(directory, aof_of(command)), node.port, code=1)
 
 
 def test_a_truncated_aof_is_loaded_up_to_its_last_whole_transaction(directory):

@@ -21,8 +21,9 @@ TEST(AofManifest, TheBaseComesFirstAndHistoryIsIgnored) {
 }
 
 TEST(AofManifest, RefusesWhatIsMalformedOrLeavesItsFolder) {
-  for (const char* text : {"", "file a", "file a type x", "file ../a type b", "file \"a type b",
-                           "file a type b\nfile b type b"}) {
+  for (const char* text :
+       {"", "file a", "file a type x", "file ../a type b", "file \"a type b",
+        "file a type b\nfile b type b", "file a type b rest", "file a type b file c type i"}) {
     EXPECT_TRUE(absl::IsDataLoss(ParseAofManifest(text).status())) << text;
   }
 }
@@ -48,7 +49,9 @@ TEST(AofCommands, EveryTruncationEndsBehindAWholeCommandOrTransaction) {
 }
 
 TEST(AofCommands, DamageGivesItsOffset) {
-  for (const std::string rest : {"set k v\r\n", "*0\r\n", "*1\r\n$x\r\n", "*1\r\n$1\r\nabc\r\n"}) {
+  for (const std::string rest :
+       {"set k v\r\n", "*0\r\n", "*1\r\n$x\r\n", "*1\r\n$1\r\nabc\r\n", "*1\r?$1\r\na\r\n",
+        "*1\r\n$1\r?a\r\n", "*2\r\n$1\r\na??$1\r\nb\r\n", "*2\r\n$6\r\nSELECT\r\n$1\r\n?\r\n"}) {
     EXPECT_EQ(EndOfAof("*1\r\n$1\r\na\r\n" + rest).status.message(),
               "the AOF is damaged at offset 11");
   }

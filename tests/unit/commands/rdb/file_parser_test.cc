@@ -62,6 +62,14 @@ TEST(RdbFile, OldVersionsHaveNoChecksum) {
   EXPECT_EQ(RdbTranscript("REDIS0004\xffmore").rest, "more");
 }
 
+TEST_F(PayloadTest, NothingMayFollowTheValue) {
+  const std::string hex = std::string(kIntset) + "00";
+  EXPECT_EQ(Restore(hex), kBadFormat);
+  RdbVisitor visitor;
+  EXPECT_EQ(ParseRdbValue({.name = "k"}, {HexDecode(hex).value(), 10}, visitor).message(),
+            "the RDB is damaged at offset 22, in key \"k\" of database 0");
+}
+
 TEST(RdbFile, AnAnnouncedLengthTakesNoMemory) {
   for (const std::string head : {"00016b", "01016b", "04016b", "0f016b", "10016b", "00016bc302"})
     EXPECT_TRUE(TranscriptOf(head + "813fffffffffffffff0061").starts_with("the RDB is ")) << head;
