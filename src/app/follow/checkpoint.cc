@@ -18,11 +18,15 @@ std::string RandomWriterName() {
   return fmt::format("{:08x}{:08x}", random(), random());
 }
 
-absl::Status RejectedWrite(const CommandWords& command, const absl::Status& why) {
+std::string RejectionText(const CommandWords& command, const absl::Status& why) {
   const std::string shown = command[0] + (command.size() > 1 ? " " + command[1] : "");
-  return absl::InvalidArgumentError(
-      fmt::format("the source's write {} cannot be applied: {}; the next run makes a new full copy",
-                  Quoted(shown.substr(0, kRejectedBytesShown)), std::string(why.message())));
+  return fmt::format("the source's write {} cannot be applied: {}",
+                     Quoted(shown.substr(0, kRejectedBytesShown)), std::string(why.message()));
+}
+
+absl::Status RejectedWrite(const CommandWords& command, const absl::Status& why) {
+  return absl::InvalidArgumentError(RejectionText(command, why) +
+                                    "; the next run makes a new full copy");
 }
 
 bool ExceedsPageLimit(const absl::Status& rejection) {
@@ -33,10 +37,12 @@ bool ExceedsPageLimit(const absl::Status& rejection) {
 
 }  // namespace
 
-CheckpointWriter::CheckpointWriter(Connector connect, std::string key, IsCancelled is_cancelled)
+CheckpointWriter::CheckpointWriter(Connector connect, std::string key, IsCancelled is_cancelled,
+                                   RetryingClient::OnRejected on_rejected)
     : connect_(std::move(connect)),
       key_(std::move(key)),
       is_cancelled_(std::move(is_cancelled)),
+      on_rejected_(std::move(on_rejected)),
       writer_(RandomWriterName()) {}
 
 absl::StatusOr<StreamPosition> CheckpointWriter::Claim() {
@@ -124,8 +130,12 @@ absl::Status CheckpointWriter::Execute(const std::vector<CommandWords>& transact
     return absl::UnavailableError("the checkpoint has changed");
   for (size_t i = 0; i < results.elements; ++i) {
     absl::Status error = ErrorFrom(client_->name(), ElementAt(results, i));
+    if (error.ok()) continue;
     // The first result is the checkpoint's. Once that is written, nothing can be retried.
-    if (!error.ok()) return i == 0 ? error : RejectedWrite(transaction[i], error);
+    if (i == 0) return error;
+    if (!on_rejected_ || !IsRejection(StringIn(ElementAt(results, i))) || ExceedsPageLimit(error))
+      return RejectedWrite(transaction[i], error);
+    on_rejected_(RejectionText(transaction[i], error));
   }
   return absl::OkStatus();
 }

@@ -22,7 +22,9 @@ namespace kindred {
 
 class CheckpointWriter {
  public:
-  CheckpointWriter(Connector connect, std::string key, IsCancelled is_cancelled);
+  // With `on_rejected`, a write that the target rejects when it runs is no error.
+  CheckpointWriter(Connector connect, std::string key, IsCancelled is_cancelled,
+                   RetryingClient::OnRejected on_rejected = nullptr);
 
   // Takes the checkpoint over, and returns it. It comes first, and after each error.
   absl::StatusOr<StreamPosition> Claim();
@@ -45,6 +47,7 @@ class CheckpointWriter {
   const Connector connect_;
   const std::string key_;
   const IsCancelled is_cancelled_;
+  const RetryingClient::OnRejected on_rejected_;
   const std::string writer_;
   std::optional<RedisClient> client_;
   uint64_t sequence_ = 0;

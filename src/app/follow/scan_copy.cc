@@ -7,6 +7,7 @@
 #include "fmt/format.h"
 #include "follow/import_state.h"
 #include "follow/source_identity.h"
+#include "import/libraries.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"
 #include "value/type.h"
@@ -36,7 +37,8 @@ class ScanPass {
   absl::Status Run() {
     const auto databases = DatabasesInUse(master_);
     if (!databases.ok()) return databases.status();
-    absl::Status status = CopyFunctions();
+    absl::Status status = target_.LoadInBulk();
+    if (status.ok()) status = CopyFunctions();
     for (const int64_t db : *databases) {
       if (status.ok())
         status = ScanDatabase(master_, db, [&](const auto& keys) { return CopyPage(db, keys); });
@@ -74,10 +76,12 @@ class ScanPass {
       if (settings_.follows && settings_.slots.all() && !wanted->contains(name))
         changes.push_back({"FUNCTION", "DELETE", name});
     }
+    absl::Status status = target_.Run(0, changes, "ERR Library not found").status();
     for (const auto& [name, code] : *wanted) {
-      if ((*present)[name] != code) changes.push_back({"FUNCTION", "LOAD", "REPLACE", code});
+      if (status.ok() && (*present)[name] != code)
+        status = shard_.SkipIfRejected(SendLibrary(target_, code));
     }
-    return target_.Run(0, changes, "ERR Library not found").status();
+    return status;
   }
 
   absl::Status CopyPage(int64_t db, std::span<const std::string> keys) {
@@ -85,17 +89,28 @@ class ScanPass {
       const auto restores =
           Dump(db, keys.subspan(i, std::min(kDumpsPerRoundTrip, keys.size() - i)));
       if (!restores.ok()) return restores.status();
-      const auto replies = target_.Run(db, *restores, "ERR");
-      if (!replies.ok()) return replies.status();
-      for (size_t k = 0; k < replies->size(); ++k) {
-        const redisReply& reply = *(*replies)[k];
-        if (reply.type != REDIS_REPLY_ERROR) continue;
-        return ErrorFrom(fmt::format("for the key {}, the target", Quoted((*restores)[k][1])),
-                         reply);
-      }
-      shard_.Update([&](ShardStatus& status) { status.keys += restores->size(); });
+      if (absl::Status status = Restore(db, *restores); !status.ok()) return status;
     }
     return absl::OkStatus();
+  }
+
+  absl::Status Restore(int64_t db, const std::vector<CommandWords>& restores) {
+    size_t copied = restores.size();
+    RetryingClient::OnRejected on_rejected;
+    if (settings_.skip_unknown) {
+      on_rejected = [&](std::string_view sentence) {
+        --copied;
+        shard_.NoteSkipped()(sentence);
+      };
+    }
+    absl::Status sent = target_.Select(static_cast<uint64_t>(db));
+    for (const CommandWords& restore : restores) {
+      const std::vector<std::string_view> words(restore.begin(), restore.end());
+      if (sent.ok()) sent = target_.SendOrSkip(words, on_rejected);
+    }
+    if (sent.ok()) sent = target_.Flush();
+    if (sent.ok()) shard_.Update([&](ShardStatus& status) { status.keys += copied; });
+    return sent;
   }
 
   // Returns a RESTORE for each key that still exists.
@@ -157,7 +172,8 @@ absl::Status CopyByScan(Shard& shard, RetryingClient& target) {
     status.keys = 0;
     ++status.scans_begun;
   });
-  if (absl::Status copied = ScanPass(shard, target).Run(); !copied.ok()) return copied;
+  if (absl::Status copied = ScanPass(shard, target).Run(); !copied.ok())
+    return WithSkipHint(copied);
   shard.Update([](ShardStatus& status) {
     if (status.last_whole_scan == 0)
       status.notes.push_back(fmt::format("copied {} keys", status.keys));

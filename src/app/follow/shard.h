@@ -68,6 +68,17 @@ class Shard {
   void Note(std::string_view text) {
     Update([text](ShardStatus& status) { status.notes.emplace_back(text); });
   }
+  // Empty unless what the target rejects is to be skipped.
+  RetryingClient::OnRejected NoteSkipped() {
+    if (!settings_.skip_unknown) return nullptr;
+    return [this](std::string_view sentence) { Note("skipped: " + std::string(sentence)); };
+  }
+  // The same for the outcome of one command.
+  absl::Status SkipIfRejected(const absl::Status& status) {
+    if (!settings_.skip_unknown || !absl::IsInvalidArgument(status)) return status;
+    NoteSkipped()(std::string(status.message()));
+    return absl::OkStatus();
+  }
 
  private:
   const ShardSettings settings_;

@@ -34,7 +34,8 @@ class ShardImport {
       : shard_(shard),
         settings_(shard.settings()),
         target_(settings_.connect_target, settings_.is_cancelled, kPatient),
-        writer_(settings_.connect_target, CheckpointKey(settings_.index), settings_.is_cancelled) {}
+        writer_(settings_.connect_target, CheckpointKey(settings_.index), settings_.is_cancelled,
+                shard.NoteSkipped()) {}
 
   absl::Status Run() {
     if (!settings_.scans) {
@@ -107,7 +108,7 @@ class ShardImport {
     const LoadOptions options = OptionsFor(*bytes);
     if (absl::Status status = target.LoadInBulk(); !status.ok()) return status;
     const auto summary = LoadRdb(link, target, options);
-    if (!summary.ok()) return summary.status();
+    if (!summary.ok()) return WithSkipHint(summary.status());
     options.on_progress(*summary);
     // A replica passes its master's stream on, without a SELECT at the start.
     if (const auto db = summary->aux.find("repl-stream-db"); db != summary->aux.end())

@@ -150,7 +150,10 @@ absl::Status StreamApplier::RunAlone(CommandWords command) {
   if (command[0] == "FLUSHDB") return DeleteSlots(target_, slots, position_.db);
   if (command[0] == "SWAPDB") return SwapDatabases(command);
   if (command[0] == "FUNCTION") AllowReplacing(command);
-  return target_.Ask(0, command, "ERR Library not found").status();
+  absl::Status status = target_.Send(std::vector<std::string_view>(command.begin(), command.end()),
+                                     "ERR Library not found");
+  if (status.ok()) status = target_.Flush();
+  return shard_.SkipIfRejected(status);
 }
 
 absl::Status StreamApplier::SwapDatabases(const CommandWords& command) {

@@ -12,12 +12,17 @@ constexpr size_t kGatheredKeyBytesMax = size_t{4} << 20;
 // Gathers keys, since an AOF names the same ones over and over, and changes the database often.
 class KeyClearer final : public RdbVisitor {
  public:
-  KeyClearer(const AofSurvey& survey, RetryingClient& target) : survey_(survey), target_(target) {}
+  KeyClearer(const AofSurvey& survey, RetryingClient& target, const LoadOptions& options)
+      : survey_(survey), target_(target), options_(options) {}
 
   // The other keys of the snapshot are simply replaced.
   absl::Status OnValue(const RdbKey& key, RdbObject&, RawObject) override {
     if (survey_.IsChangedWhole(key.database)) Add(key.database, key.name);
     return DeleteIfFull();
+  }
+
+  absl::Status OnRejectedKey(std::string_view sentence) override {
+    return CheckMaySkip(options_, sentence);
   }
 
   absl::Status OnCommand(const AofCommand& command) {
@@ -52,6 +57,7 @@ class KeyClearer final : public RdbVisitor {
 
   const AofSurvey& survey_;
   RetryingClient& target_;
+  const LoadOptions& options_;
   std::map<uint64_t, absl::flat_hash_set<std::string>> keys_;
   size_t bytes_ = 0;
 };
@@ -93,7 +99,7 @@ absl::Status ClearKeysOfAof(AofWalk& walk, const AofSurvey& survey, RetryingClie
 
   LoadSummary progress;
   progress.step = "deleting the keys that the AOF replaces";
-  KeyClearer clearer(survey, target);
+  KeyClearer clearer(survey, target, options);
   status = walk.Run(options, progress, clearer,
                     [&](AofCommand& command) { return clearer.OnCommand(command); });
   if (status.ok() || absl::IsDataLoss(status)) status = clearer.Delete();

@@ -57,8 +57,7 @@ class AofReplay {
     if (command.Is("restore") && command.words.size() >= 4) return ReplayRestore(command);
     std::string time;
     if (HoldExpiryIn(command.words, &time)) has_held_ = true;
-    // A key that was skipped may be renamed.
-    return target_.Send(command.words, options_.skip_unknown ? "ERR no such key" : "");
+    return target_.SendOrSkip(command.words, on_rejected_);
   }
 
   // Its payload may have expiry times of fields, or an unknown type.
@@ -103,6 +102,8 @@ class AofReplay {
   RetryingClient& target_;
   const LoadOptions& options_;
   LoadSummary& summary_;
+  const RetryingClient::OnRejected on_rejected_ =
+      SkipRejected(options_, summary_.commands, summary_.skipped_commands);
   RdbLoader loader_;
   bool has_held_ = false;
 };

@@ -29,6 +29,10 @@ class AofSurveyor final : public RdbVisitor {
     return options_.skip_unknown ? absl::OkStatus() : UnknownToKindred(sentence);
   }
 
+  absl::Status OnRejectedKey(std::string_view sentence) override {
+    return CheckMaySkip(options_, sentence);
+  }
+
   absl::Status OnCommand(const AofCommand& command) {
     if (!command.IsKnown()) return OnUnknownCommand(command);
     survey_.databases.insert(command.database);

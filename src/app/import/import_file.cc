@@ -96,6 +96,8 @@ int RunImportFile(const ImportOptions& options, const TlsOptions& tls) {
   fmt::print("Imported {}.\n", LoadedText(*summary));
   if (summary->expired_keys > 0) fmt::print("Expired keys left out: {}\n", summary->expired_keys);
   if (summary->skipped_keys > 0) fmt::print("Keys skipped: {}\n", summary->skipped_keys);
+  if (summary->skipped_libraries > 0)
+    fmt::print("Function libraries skipped: {}\n", summary->skipped_libraries);
   if (summary->skipped_commands > 0)
     fmt::print("Commands skipped: {}\n", summary->skipped_commands);
   return 0;

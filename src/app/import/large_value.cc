@@ -223,8 +223,8 @@ absl::Status LargeValue::FinishStream(const RdbObject& last_part) {
 
 // Eviction or another client may have changed the key between two parts.
 absl::Status LargeValue::CheckSize(Kind kind) {
-  if (kind == Kind::kHash) return absl::OkStatus();  // Its fields may have expired.
-  if (kind == Kind::kJson || kind == Kind::kBloom) return target_.Flush();
+  // The fields of a hash may have expired.
+  if (kind == Kind::kHash || kind == Kind::kJson || kind == Kind::kBloom) return target_.Flush();
   const auto reply = target_.Ask({kind == Kind::kString   ? "STRLEN"
                                   : kind == Kind::kList   ? "LLEN"
                                   : kind == Kind::kSet    ? "SCARD"

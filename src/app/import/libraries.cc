@@ -3,6 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "command/handler_tools.h"
 #include "keys/dump_payload.h"
+#include "rdb/file_parser.h"
 
 namespace kindred {
 namespace {
@@ -47,10 +48,22 @@ absl::Status ImportedLibraries::Apply(RetryingClient::Words command) {
   return status;
 }
 
-absl::Status ImportedLibraries::SendTo(RetryingClient& target) const {
+absl::Status SendLibrary(RetryingClient& target, std::string_view code) {
+  absl::Status status = target.Send({"FUNCTION", "LOAD", "REPLACE", code});
+  if (status.ok()) status = target.Flush();
+  if (!absl::IsInvalidArgument(status)) return status;
+  return absl::InvalidArgumentError("for the library " + QuotedName(LibraryNameOf(code)) + ", " +
+                                    std::string(status.message()));
+}
+
+absl::Status ImportedLibraries::SendTo(RetryingClient& target, const LoadOptions& options,
+                                       LoadSummary& summary) const {
   for (const auto& [name, code] : code_by_name_) {
-    const auto reply = target.Ask({"FUNCTION", "LOAD", "REPLACE", code});
-    if (!reply.ok()) return reply.status();
+    absl::Status status = SendLibrary(target, code);
+    const bool is_skipped = options.skip_unknown && absl::IsInvalidArgument(status);
+    if (!status.ok() && !is_skipped) return status;
+    if (is_skipped) WarnOfSkipped(options, std::string(status.message()));
+    ++(is_skipped ? summary.skipped_libraries : summary.libraries);
   }
   return absl::OkStatus();
 }

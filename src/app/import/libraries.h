@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "import/load_options.h"
 #include "import/retrying_client.h"
 
 namespace kindred {
@@ -19,9 +20,8 @@ class ImportedLibraries {
   // A FUNCTION command that has succeeded in Redis.
   absl::Status Apply(RetryingClient::Words command);
   // They replace those of the same names.
-  absl::Status SendTo(RetryingClient& target) const;
-
-  size_t size() const { return code_by_name_.size(); }
+  absl::Status SendTo(RetryingClient& target, const LoadOptions& options,
+                      LoadSummary& summary) const;
 
  private:
   void Remove(const std::string& name);
@@ -29,6 +29,9 @@ class ImportedLibraries {
   std::map<std::string, std::string> code_by_name_;
   size_t bytes_ = 0;
 };
+
+// Replaces the library of that name. InvalidArgument: the target rejects it.
+absl::Status SendLibrary(RetryingClient& target, std::string_view code);
 
 }  // namespace kindred
 

@@ -114,7 +114,7 @@ absl::StatusOr<LoadSummary> LoadPath(const std::string& path, RetryingClient& ta
   auto files = OpenImportFiles(path);
   if (!files.ok()) return files.status();
   LoadSummary summary;
-  const absl::Status status = LoadFiles(*std::move(files), target, options, summary);
+  const absl::Status status = WithSkipHint(LoadFiles(*std::move(files), target, options, summary));
   return WithWhatWasLoaded(status, std::move(summary));
 }
 

@@ -22,14 +22,16 @@ struct LoadSummary {
   uint64_t expired_keys = 0;  // these and the skipped ones do not count as `keys`
   uint64_t skipped_keys = 0;
   uint64_t libraries = 0;  // of functions
-  uint64_t commands = 0;   // of an AOF
+  uint64_t skipped_libraries = 0;
+  uint64_t commands = 0;  // of an AOF
   uint64_t skipped_commands = 0;
   std::map<std::string, std::string> aux;  // the first 64 auxiliary fields, such as "repl-id"
 };
 
 // Each function may be empty.
 struct LoadOptions {
-  // Keys of a module's type, or of another that Kindred lacks, are left out.
+  // Keys of a module's type, or of another that Kindred lacks, are left out. So are the values,
+  // libraries and commands that it rejects.
   bool skip_unknown = false;
   // An AOF that ends within a command or a transaction is only a warning, as at a start of Redis.
   bool accepts_truncated_aof = false;
@@ -58,13 +60,38 @@ inline absl::Status ReportProgress(const LoadOptions& options, const LoadSummary
   return CheckCancelled(options);
 }
 
+inline constexpr char kSkipHint[] = " (kindred import --skip-unknown skips it)";
+
 // For both, `sentence` ends with the name of a type, a command or a module.
 inline absl::Status UnknownToKindred(std::string_view sentence) {
-  return absl::UnimplementedError(std::string(sentence) +
-                                  ", which Kindred lacks (kindred import --skip-unknown skips it)");
+  return absl::UnimplementedError(std::string(sentence) + ", which Kindred lacks" + kSkipHint);
 }
 inline void WarnOfSkipped(const LoadOptions& options, std::string_view sentence) {
   if (options.on_warning) options.on_warning("skipped: " + std::string(sentence));
+}
+
+// For RetryingClient::SendOrSkip: a rejected command moves from one count to the other. All three
+// outlive it.
+inline std::function<void(std::string_view)> SkipRejected(const LoadOptions& options,
+                                                          uint64_t& loaded, uint64_t& skipped) {
+  if (!options.skip_unknown) return nullptr;
+  return [&](std::string_view sentence) {
+    --loaded;
+    ++skipped;
+    WarnOfSkipped(options, sentence);
+  };
+}
+
+// For RdbVisitor::OnRejectedKey.
+inline absl::Status CheckMaySkip(const LoadOptions& options, std::string_view sentence) {
+  return options.skip_unknown ? absl::OkStatus()
+                              : absl::DataLossError(std::string(sentence) + kSkipHint);
+}
+
+// Adds the hint to a rejection by the target.
+inline absl::Status WithSkipHint(const absl::Status& status) {
+  if (!absl::IsInvalidArgument(status)) return status;
+  return absl::InvalidArgumentError(std::string(status.message()) + kSkipHint);
 }
 
 inline bool IsFaultOfInput(const absl::Status& status) {

@@ -27,10 +27,10 @@ void RdbLoader::OnAux(std::string_view name, std::string_view value) {
 
 absl::Status RdbLoader::OnPart(const RdbKey& key, RdbObject& part) {
   if (absl::Status status = CheckCancelled(options_); !status.ok()) return status;
-  if (HasPassed(Mapped(key, key.expires_ms))) return absl::OkStatus();
+  if (!large_rejection_.empty() || HasPassed(Mapped(key, key.expires_ms))) return absl::OkStatus();
   if (absl::Status status = target_.Select(key.database); !status.ok()) return status;
   MapFields(key, part);
-  return Large(key).Add(part);
+  return DeferRejection(Large(key).Add(part));
 }
 
 absl::Status RdbLoader::OnValue(const RdbKey& key, RdbObject& value, RawObject raw) {
@@ -44,10 +44,14 @@ absl::Status RdbLoader::OnValue(const RdbKey& key, RdbObject& value, RawObject r
     // A load that was killed may have left a part of it, without an expiry time.
     return target_.Send({"DEL", key.name});
   }
-  absl::Status status = !large_.has_value() && (is_string || !raw.bytes.empty())
-                            ? WriteWhole(key.name, expires_ms, value, raw, has_field_expiry)
-                            : Large(key).Finish(value, expires_ms);
+  absl::Status status;
+  if (!large_.has_value() && (is_string || !raw.bytes.empty())) {
+    status = WriteWhole(key.name, expires_ms, value, raw, has_field_expiry);
+  } else if (large_rejection_.empty()) {
+    status = DeferRejection(Large(key).Finish(value, expires_ms));
+  }
   if (!status.ok()) return status;
+  if (!large_rejection_.empty()) return OnRejectedKey(std::exchange(large_rejection_, {}));
   large_.reset();
   ++summary_.keys;
   return status;
@@ -60,16 +64,33 @@ absl::Status RdbLoader::OnUnknownKey(std::string_view sentence) {
   return absl::OkStatus();
 }
 
+absl::Status RdbLoader::OnRejectedKey(std::string_view sentence) {
+  absl::Status status = CheckMaySkip(options_, sentence);
+  if (status.ok() && large_.has_value()) {
+    status = DeferRejection(target_.Flush());
+    if (status.ok()) status = large_->Abandon();
+  }
+  if (!status.ok()) return status;
+  large_.reset();
+  large_rejection_.clear();
+  return OnUnknownKey(sentence);
+}
+
+// The rejections of all other commands go to on_rejected_.
+absl::Status RdbLoader::DeferRejection(absl::Status status) {
+  if (!options_.skip_unknown || !absl::IsInvalidArgument(status)) return status;
+  large_rejection_ = std::string(status.message());
+  return absl::OkStatus();
+}
+
 void RdbLoader::OnModuleData(std::string_view sentence) { WarnOfSkipped(options_, sentence); }
 
 absl::Status RdbLoader::Finish(const absl::Status& outcome) {
   absl::Status status = target_.Flush();
   if (large_.has_value()) large_->Abandon().IgnoreError();
   large_.reset();
-  if (status.ok() && (outcome.ok() || IsFaultOfInput(outcome))) {
-    status = libraries_.SendTo(target_);
-    if (status.ok()) summary_.libraries = libraries_.size();
-  }
+  if (status.ok() && (outcome.ok() || IsFaultOfInput(outcome)))
+    status = libraries_.SendTo(target_, options_, summary_);
   return status.ok() ? outcome : status;
 }
 
@@ -90,13 +111,15 @@ bool RdbLoader::MapFields(const RdbKey& key, RdbObject& object) const {
 absl::Status RdbLoader::WriteWhole(std::string_view key, uint64_t expires_ms,
                                    const RdbObject& value, RawObject raw, bool has_field_expiry) {
   if (value.kind == Kind::kString) {
-    if (expires_ms == kNever) return target_.Send({"SET", key, value.string});
-    return target_.Send({"SET", key, value.string, "PXAT", std::to_string(expires_ms)});
+    if (expires_ms == kNever) return target_.SendOrSkip({"SET", key, value.string}, on_rejected_);
+    return target_.SendOrSkip({"SET", key, value.string, "PXAT", std::to_string(expires_ms)},
+                              on_rejected_);
   }
   const std::string payload = has_field_expiry
                                   ? ExpiringHashPayload(value.fields)
                                   : WithPayloadFooter(std::string(raw.bytes), raw.version);
-  return target_.Send({"RESTORE", key, std::to_string(expires_ms), payload, "REPLACE", "ABSTTL"});
+  return target_.SendOrSkip(
+      {"RESTORE", key, std::to_string(expires_ms), payload, "REPLACE", "ABSTTL"}, on_rejected_);
 }
 
 LargeValue& RdbLoader::Large(const RdbKey& key) {

@@ -29,6 +29,7 @@ class RdbLoader final : public RdbVisitor {
   absl::Status OnPart(const RdbKey& key, RdbObject& part) override;
   absl::Status OnValue(const RdbKey& key, RdbObject& value, RawObject raw) override;
   absl::Status OnUnknownKey(std::string_view sentence) override;
+  absl::Status OnRejectedKey(std::string_view sentence) override;
   void OnModuleData(std::string_view sentence) override;
 
   // Waits for all writes, and deletes a value that is incomplete. Returns the target's error if it
@@ -45,6 +46,8 @@ class RdbLoader final : public RdbVisitor {
   absl::Status WriteWhole(std::string_view key, uint64_t expires_ms, const RdbObject& value,
                           RawObject raw, bool has_field_expiry);
   LargeValue& Large(const RdbKey& key);
+  // Keeps a rejection of the large value for its end, if it may be skipped.
+  absl::Status DeferRejection(absl::Status status);
 
   RetryingClient& target_;
   const LoadOptions& options_;
@@ -53,6 +56,9 @@ class RdbLoader final : public RdbVisitor {
   const uint64_t began_ms_;
   ImportedLibraries libraries_;
   std::optional<LargeValue> large_;
+  std::string large_rejection_;
+  const RetryingClient::OnRejected on_rejected_ =
+      SkipRejected(options_, summary_.keys, summary_.skipped_keys);
 };
 
 }  // namespace kindred

@@ -10,6 +10,7 @@
 #include "fmt/format.h"
 #include "rdb/file_parser.h"
 #include "resp/command_parser.h"
+#include "resp/errors.h"
 #include "topology/colocation.h"
 #include "topology/slot.h"
 
@@ -57,7 +58,26 @@ std::string RequestName(std::string_view bytes) {
   return parser.args().size() > 1 ? name + " " + QuotedName(parser.args()[1]) : name;
 }
 
+bool HasLongerArgument(std::string_view commands, size_t bytes_max) {
+  ParserLimits limits;
+  limits.max_bulk_bytes = bytes_max;
+  for (CommandParser parser(limits); commands.size() > bytes_max;
+       commands.remove_prefix(parser.consumed())) {
+    if (parser.Parse(commands) != ParseStatus::kCommand) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+bool IsRejection(std::string_view error) {
+  constexpr std::string_view kCodes[] = {"ERR ", "WRONGTYPE", "NOGROUP", "INVALIDOBJ"};
+  constexpr std::string_view kOfServer[] = {"ERR max number of clients", "ERR unknown command",
+                                            "ERR Protocol error",        "ERR another node",
+                                            kNoCollectionsYet,           kCollectionDamaged};
+  const auto begins = [error](std::string_view code) { return error.starts_with(code); };
+  return std::ranges::any_of(kCodes, begins) && std::ranges::none_of(kOfServer, begins);
+}
 
 bool IsTransientError(std::string_view error, RetryingClient::Patience patience) {
   constexpr std::string_view kCodes[] = {"NOQUORUM", "TRYAGAIN",   "LOADING",
@@ -86,8 +106,8 @@ absl::Status RetryingClient::LoadInBulk() {
   const int64_t vnodes = NumberOf(info, "nodes") == 1 ? 1 : NumberOf(info, "vnodes");
   vnodes_ = static_cast<uint32_t>(std::clamp<int64_t>(vnodes, 0, kSlots));
   if (const redisReply* limit = ValueOf(*(*replies)[1], "proto-max-bulk-len")) {
-    argument_bytes_max_ =
-        static_cast<size_t>(ParseInt64({limit->str, limit->len}).value_or(argument_bytes_max_));
+    if (const auto bytes = ParseInt64({limit->str, limit->len}))
+      argument_bytes_max_ = static_cast<size_t>(*bytes);
   }
   return absl::OkStatus();
 }
@@ -105,14 +125,26 @@ absl::Status RetryingClient::Select(uint64_t database) {
   return status;
 }
 
-absl::Status RetryingClient::Send(Words words, Harmless harmless) {
+RetryingClient::Request RetryingClient::Format(Words words) {
   const size_t begin = queued_.bytes.size();
   RedisClient::Format(words, &queued_.bytes);
   const uint16_t slot = words.size() > 1 ? Colocation().SlotOf(words[1]) : 0;
   const size_t size = queued_.bytes.size() - begin;
   const bool may_join =
       size <= kJoinedRequestBytesMax && (words[0] == "SET" || words[0] == "RESTORE");
-  return Queue({begin, size, 1, harmless, nullptr, slot, may_join});
+  return {begin, size, 1, {}, nullptr, slot, may_join};
+}
+
+absl::Status RetryingClient::Send(Words words, Harmless harmless) {
+  Request request = Format(words);
+  request.harmless = harmless;
+  return Queue(request);
+}
+
+absl::Status RetryingClient::SendOrSkip(Words words, const OnRejected& on_rejected) {
+  Request request = Format(words);
+  if (on_rejected) request.on_rejected = &on_rejected;
+  return Queue(request);
 }
 
 absl::Status RetryingClient::Send(const Transaction& transaction, Harmless harmless) {
@@ -174,7 +206,23 @@ absl::Status RetryingClient::SetRetries(bool retries) {
   return status;
 }
 
+// The server would close the connection, with the other commands on it.
+absl::Status RetryingClient::RejectOversized(const Request& request) {
+  const std::string why = fmt::format(
+      "{} has an argument of more than {} bytes (proto-max-bulk-len)",
+      RequestName(std::string_view(queued_.bytes).substr(request.begin)), argument_bytes_max());
+  queued_.bytes.resize(request.begin);
+  if (absl::Status status = Flush(); !status.ok()) return status;
+  if (request.on_rejected == nullptr) return absl::InvalidArgumentError(why);
+  (*request.on_rejected)(why);
+  return absl::OkStatus();
+}
+
 absl::Status RetryingClient::Queue(const Request& request) {
+  if (request.size > argument_bytes_max_.value_or(SIZE_MAX) &&
+      HasLongerArgument(std::string_view(queued_.bytes).substr(request.begin),
+                        argument_bytes_max()))
+    return RejectOversized(request);
   const Clock::time_point now = Clock::now();
   if (queued_.requests.empty()) queued_since_ = now;
   queued_.requests.push_back(request);
@@ -293,7 +341,8 @@ bool RetryingClient::ReceiveTransaction(const Batch& batch) {
     if (error.empty()) continue;
     has_succeeded = false;
     failure_ = fmt::format("{} answers a transaction with: {}", connection.client->name(), error);
-    if (!IsTransientError(error, patience_)) vnodes_ = 0;
+    const bool is_of_one_key = (*reply)->type == REDIS_REPLY_ARRAY && IsRejection(error);
+    if (!IsTransientError(error, patience_) && !is_of_one_key) vnodes_ = 0;
   }
   return has_succeeded;
 }
@@ -313,8 +362,11 @@ bool RetryingClient::Receive(const Request& request, const Batch& batch) {
   failure_ = fmt::format("{} answers {} with: {}", connection.client->name(),
                          RequestName(std::string_view(batch.bytes).substr(request.begin)), error);
   // Without retries, an error may be the consequence of an earlier, transient one.
-  if (!IsTransientError(error, patience_) && (retries_ || failed_.requests.empty()))
-    refusal_.Update(absl::FailedPreconditionError(failure_));
+  if (IsTransientError(error, patience_) || !(retries_ || failed_.requests.empty())) return false;
+  const bool is_rejected = request.reply == nullptr && IsRejection(error);
+  if (is_rejected && request.on_rejected != nullptr) return (*request.on_rejected)(failure_), true;
+  refusal_.Update(is_rejected ? absl::InvalidArgumentError(failure_)
+                              : absl::FailedPreconditionError(failure_));
   return false;
 }
 

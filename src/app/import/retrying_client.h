@@ -37,6 +37,9 @@ class RetryingClient {
   // Errors that begin with it count as success, unless they are transient. It is a constant.
   using Harmless = std::optional<std::string_view>;
 
+  // Gets a sentence about a command that was rejected (IsRejection).
+  using OnRejected = std::function<void(std::string_view)>;
+
   // A patient client also waits for a server that has not answered yet, is out of memory or
   // cannot save.
   enum class Patience : uint8_t { kUsual, kPatient };
@@ -59,6 +62,9 @@ class RetryingClient {
   absl::Status Select(uint64_t database);
   // Queues a command that may be run twice, and in any order with the others since Flush().
   absl::Status Send(Words words, Harmless harmless = {});
+  // A rejection of such a command is an InvalidArgument. This one goes on instead, unless
+  // `on_rejected` is empty. That lives until the next Flush().
+  absl::Status SendOrSkip(Words words, const OnRejected& on_rejected);
   absl::Status Send(const Transaction& transaction, Harmless harmless = {});
   // Waits until all commands have succeeded.
   absl::Status Flush();
@@ -79,7 +85,7 @@ class RetryingClient {
   // Asks a Kindred server how it keeps its keys. From then on SET and RESTORE are sent in bulk.
   absl::Status LoadInBulk();
   // Of one argument.
-  size_t argument_bytes_max() const { return argument_bytes_max_; }
+  size_t argument_bytes_max() const { return argument_bytes_max_.value_or(size_t{8} << 20); }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -94,6 +100,7 @@ class RetryingClient {
     RedisClient::Reply* reply = nullptr;  // where to keep it
     uint16_t slot = 0;
     bool may_join = false;  // a transaction
+    const OnRejected* on_rejected = nullptr;
   };
   struct Connection {
     std::optional<RedisClient> client;
@@ -109,7 +116,9 @@ class RetryingClient {
     void Add(Request request, const Batch& from);
   };
 
+  Request Format(Words words);
   absl::Status Queue(const Request& request);
+  absl::Status RejectOversized(const Request& request);
   void Prepare(size_t index);
   void Disconnect(Connection& connection, const absl::Status& why);
   void Dispatch(Batch batch);
@@ -128,8 +137,8 @@ class RetryingClient {
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool has_aborted_ = false;
-  uint32_t vnodes_ = 0;  // of a bulk load; 0: it is none
-  size_t argument_bytes_max_ = size_t{8} << 20;
+  uint32_t vnodes_ = 0;                       // of a bulk load; 0: it is none
+  std::optional<size_t> argument_bytes_max_;  // if the server has told it
   size_t next_connection_ = 0;
   bool retries_ = true;
   uint64_t database_ = 0;
@@ -145,6 +154,8 @@ class RetryingClient {
 
 // Whether an error reply of Redis or Kindred may pass.
 bool IsTransientError(std::string_view error, RetryingClient::Patience patience);
+// Whether it is about the command's own key or value, and not about the server or the user.
+bool IsRejection(std::string_view error);
 
 }  // namespace kindred
 

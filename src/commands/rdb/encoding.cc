@@ -92,6 +92,27 @@ size_t RdbStringBytes(std::string_view value) {
   return head.size() + value.size();
 }
 
+bool RdbReader::ExpectValid(bool condition) {
+  ExpectWellFormed(condition || source_ != nullptr);
+  has_rejected_ = has_rejected_ || !condition;
+  return condition;
+}
+
+bool RdbReader::TryValid(absl::FunctionRef<void()> read) {
+  try {
+    read();
+    return true;
+  } catch (const CommandError&) {
+    if (source_ == nullptr || has_lost_framing_) throw;
+    return ExpectValid(false);
+  }
+}
+
+void RdbReader::ExpectFraming(bool condition) {
+  has_lost_framing_ = !condition;
+  ExpectWellFormed(condition);
+}
+
 void RdbReader::Consume() {
   const std::string_view read = window_.substr(0, std::exchange(at_, 0));
   if (read.empty()) return;
@@ -130,7 +151,7 @@ bool RdbReader::Refill() {
 
 std::string_view RdbReader::Some(uint64_t bytes_max) {
   is_truncated_ = AtEnd();
-  ExpectWellFormed(!is_truncated_);
+  ExpectFraming(!is_truncated_);
   const std::string_view bytes = window_.substr(at_, bytes_max);
   at_ += bytes.size();
   return bytes;
@@ -154,7 +175,7 @@ uint64_t RdbReader::LengthFrom(uint8_t first) {
   if (first >> 6 == 0) return first;
   if (first >> 6 == 1) return uint64_t{first & 0x3fu} << 8 | Byte();
   if (first == kLength32) return ByteReader(Raw(sizeof(uint32_t))).U32();
-  ExpectWellFormed(first == kLength64);
+  ExpectFraming(first == kLength64);
   return ByteReader(Raw(sizeof(uint64_t))).U64();
 }
 
@@ -187,8 +208,9 @@ void RdbReader::ReadString(size_t bytes_max, OnPiece on_piece) {
   }
   const uint64_t stored_bytes = first == kLzf ? Length() : LengthFrom(first);
   const uint64_t plain_bytes = first == kLzf ? Length() : stored_bytes;
-  ExpectWellFormed(source_ != nullptr || stored_bytes <= window_.size() - at_);
-  if (plain_bytes > bytes_max) Fail(kStringTooLong);
+  ExpectFraming(source_ != nullptr || stored_bytes <= window_.size() - at_);
+  has_lost_framing_ = plain_bytes > bytes_max;
+  if (has_lost_framing_) Fail(kStringTooLong);
   if (first == kLzf) return Decompress(stored_bytes, plain_bytes, on_piece);
   for (uint64_t left = stored_bytes; left > 0;) {
     const std::string_view piece = Some(left);
@@ -203,10 +225,10 @@ void RdbReader::Decompress(uint64_t stored_bytes, uint64_t plain_bytes, OnPiece 
     const std::string_view stored = Some(std::min(left, kLzfStepBytes));
     left -= stored.size();
     const std::optional<std::string_view> plain = decoder.Feed(stored);
-    if (!plain.has_value()) Fail(kDumpFormat);
+    if (!plain.has_value()) return ExpectFraming(false);
     if (!plain->empty()) on_piece(*plain);
   }
-  ExpectWellFormed(decoder.IsComplete());
+  ExpectFraming(decoder.IsComplete());
 }
 
 std::string RdbReader::Element() {

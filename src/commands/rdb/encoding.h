@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "base/bytes.h"
@@ -136,6 +137,17 @@ class RdbReader {
   // For an element that does not come from Element().
   void CountElement(size_t bytes);
 
+  // A value can be invalid although its end can be found. With a ByteSource such a value is noted
+  // as rejected, and the reading goes on. Without one, these two fail the command. Returns
+  // `condition`.
+  bool ExpectValid(bool condition);
+  // False: `read` has failed on what it had read, and the input is behind a whole string or number.
+  bool TryValid(absl::FunctionRef<void()> read);
+  // For a fault behind which the end of the value cannot be found.
+  void ExpectFraming(bool condition);
+  bool has_rejected() const { return has_rejected_; }
+  bool TakeRejected() { return std::exchange(has_rejected_, false); }
+
   // REQUIRES, for these four: there is a ByteSource
   // Leaves the source behind what has been read.
   void Consume();
@@ -165,6 +177,8 @@ class RdbReader {
   std::string recording_;
   bool is_recording_ = false;
   bool is_truncated_ = false;
+  bool has_lost_framing_ = false;
+  bool has_rejected_ = false;
   const size_t string_bytes_max_;
   size_t unpacked_bytes_ = 0;
 };

@@ -183,11 +183,14 @@ class FileParser {
   void ReadKnownValue(RdbType type, uint64_t module) {
     const ObjectBuilder::OnPart on_part = [this](RdbObject part) {
       in_.EndRecording();
-      StopUnlessOk(visitor_.OnPart(key_, part));
+      if (!in_.has_rejected()) StopUnlessOk(visitor_.OnPart(key_, part));
     };
     RdbObject last = type == RdbType::kModule ? ParseModuleObject(module, in_, on_part)
                                               : ParseObject(type, version_, in_, on_part);
-    StopUnlessOk(visitor_.OnValue(key_, last, {in_.EndRecording(), version_}));
+    const RawObject raw = {in_.EndRecording(), version_};
+    if (!in_.TakeRejected()) return StopUnlessOk(visitor_.OnValue(key_, last, raw));
+    StopUnlessOk(visitor_.OnRejectedKey(fmt::format(
+        "{} at offset {} is damaged, or exceeds a limit of Kindred", KeyText(), item_offset_)));
   }
 
   void SkipValue(RdbType type, uint64_t module) {

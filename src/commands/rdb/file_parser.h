@@ -45,7 +45,7 @@ struct RawObject {
   uint64_t version = 0;
 };
 
-// An error of the visitor ends the reading. By itself it ignores everything.
+// An error of the visitor ends the reading. By itself it ignores everything that is valid.
 class RdbVisitor {
  public:
   virtual ~RdbVisitor() = default;
@@ -58,6 +58,10 @@ class RdbVisitor {
   virtual absl::Status OnValue(const RdbKey&, RdbObject&, RawObject) { return {}; }
   // A key that was skipped because of its type, which `sentence` names.
   virtual absl::Status OnUnknownKey(std::string_view /*sentence*/) { return {}; }
+  // In the place of OnValue: the value is invalid or beyond a limit, and has been passed over.
+  virtual absl::Status OnRejectedKey(std::string_view sentence) {
+    return absl::DataLossError(std::string(sentence));
+  }
   // Data of a module was skipped that is not a key.
   virtual void OnModuleData(std::string_view /*sentence*/) {}
 };

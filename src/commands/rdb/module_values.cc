@@ -26,14 +26,14 @@ constexpr uint64_t ModuleIdOf(std::string_view name, uint64_t version) {
 uint64_t VersionOfModule(uint64_t id) { return id & ((1 << kModuleVersionBits) - 1); }
 
 RdbReader& Tagged(ModuleTag tag, RdbReader& in) {
-  ExpectWellFormed(in.Length() == static_cast<uint64_t>(tag));
+  in.ExpectFraming(in.Length() == static_cast<uint64_t>(tag));
   return in;
 }
 
 // Redis gives signed numbers either tag.
 uint64_t ReadModuleNumber(RdbReader& in) {
   const auto tag = in.Length();
-  ExpectWellFormed(tag == static_cast<uint64_t>(ModuleTag::kSigned) ||
+  in.ExpectFraming(tag == static_cast<uint64_t>(ModuleTag::kSigned) ||
                    tag == static_cast<uint64_t>(ModuleTag::kUnsigned));
   return in.Length();
 }
@@ -113,7 +113,7 @@ void ParseBloomLink(RdbReader& in, BloomLayout& layout, ObjectBuilder& out) {
   Tagged(ModuleTag::kString, in).StringInPieces([&](std::string_view piece) {
     link.bytes += piece.size();
     out.AddBytes(piece);
-    ExpectWellFormed(out.part().string.size() <= RdbReader::kUnpackedBytesMax);
+    in.ExpectFraming(out.part().string.size() <= RdbReader::kUnpackedBytesMax);
   });
   ExpectWellFormed(link.AgreesWith(bits));
   link.items = ReadModuleNumber(in);
@@ -169,12 +169,18 @@ RdbObject ParseModuleObject(uint64_t id, RdbReader& in, const ObjectBuilder::OnP
   const Kind kind = KindOfModule(id).value_or(Kind::kTombstone);
   ExpectWellFormed(kind != Kind::kTombstone);
   ObjectBuilder out(kind, on_part);
-  if (kind == Kind::kJson) {
-    out.part().string = ReadJsonText(VersionOfModule(id), in);
+  const bool is_valid = in.TryValid([&] {
+    if (kind == Kind::kJson) {
+      out.part().string = ReadJsonText(VersionOfModule(id), in);
+    } else {
+      ParseBloomFilter(VersionOfModule(id), in, out);
+    }
+  });
+  if (is_valid) {
+    Tagged(ModuleTag::kEnd, in);
   } else {
-    ParseBloomFilter(VersionOfModule(id), in, out);
+    SkipModuleValues(in);
   }
-  Tagged(ModuleTag::kEnd, in);
   return std::move(out.part());
 }
 

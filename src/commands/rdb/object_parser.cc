@@ -34,7 +34,9 @@ void ParseCounted(RdbReader& in, ObjectBuilder& out) {
 
 template <Unpack Read>
 void ParsePackedElements(RdbReader& in, ObjectBuilder& out) {
-  for (std::string& element : Read(in)) out.Add(std::move(element));
+  in.TryValid([&] {
+    for (std::string& element : Read(in)) out.Add(std::move(element));
+  });
 }
 
 void ParseQuicklistNode(RdbReader& in, ObjectBuilder& out) {
@@ -50,10 +52,12 @@ void ParseField(RdbReader& in, ObjectBuilder& out) {
 
 template <Unpack Read>
 void ParsePackedFields(RdbReader& in, ObjectBuilder& out) {
-  std::vector<std::string> words = Read(in);
-  ExpectWellFormed(words.size() % 2 == 0);
-  for (size_t i = 0; i < words.size(); i += 2)
-    out.Add(DumpedField{std::move(words[i]), std::move(words[i + 1])});
+  in.TryValid([&] {
+    std::vector<std::string> words = Read(in);
+    ExpectWellFormed(words.size() % 2 == 0);
+    for (size_t i = 0; i < words.size(); i += 2)
+      out.Add(DumpedField{std::move(words[i]), std::move(words[i + 1])});
+  });
 }
 
 template <bool kHasFirstTime>
@@ -62,7 +66,7 @@ void ParseExpiringFields(RdbReader& in, ObjectBuilder& out) {
   for (uint64_t left = in.Length(); left > 0; --left) {
     const uint64_t expiry = in.Length();
     const uint64_t expires_ms = expiry == 0 ? kNever : first_ms + expiry - 1;
-    ExpectWellFormed(expires_ms <= kFieldExpiryMax);
+    in.ExpectValid(expires_ms <= kFieldExpiryMax);
     out.Add(DumpedField{in.Element(), in.Element(), expires_ms});
   }
 }
@@ -70,41 +74,43 @@ void ParseExpiringFields(RdbReader& in, ObjectBuilder& out) {
 template <bool kHasFirstTime>
 void ParsePackedExpiringFields(RdbReader& in, ObjectBuilder& out) {
   if (kHasFirstTime) in.Fixed64();
-  std::vector<std::string> words = ReadListpack(in);
-  ExpectWellFormed(words.size() % 3 == 0);
-  for (size_t i = 0; i < words.size(); i += 3) {
-    const auto expires_ms = static_cast<uint64_t>(PackedInteger(words[i + 2]));
-    ExpectWellFormed(expires_ms <= kFieldExpiryMax);
-    out.Add(DumpedField{std::move(words[i]), std::move(words[i + 1]), expires_ms});
-  }
+  in.TryValid([&] {
+    std::vector<std::string> words = ReadListpack(in);
+    ExpectWellFormed(words.size() % 3 == 0);
+    for (size_t i = 0; i < words.size(); i += 3) {
+      const auto expires_ms = static_cast<uint64_t>(PackedInteger(words[i + 2]));
+      ExpectWellFormed(expires_ms <= kFieldExpiryMax);
+      out.Add(DumpedField{std::move(words[i]), std::move(words[i + 1]), expires_ms});
+    }
+  });
 }
 
 // Valkey allows later times than Redis, whose last one is in the year 10889.
 void ParseValkeyField(RdbReader& in, ObjectBuilder& out) {
   DumpedField field = {in.Element(), in.Element()};
   const auto expires_ms = static_cast<int64_t>(in.Fixed64());
-  ExpectWellFormed(expires_ms >= -1);
+  in.ExpectValid(expires_ms >= -1);
   if (expires_ms >= 0) field.expires_ms = std::clamp<uint64_t>(expires_ms, 1, kFieldExpiryMax);
   out.Add(std::move(field));
 }
 
-double ScoreOfText(std::string_view text) {
+double ScoreOfText(std::string_view text, RdbReader& in) {
   double score = 0;
-  ExpectWellFormed(absl::SimpleAtod({text.data(), text.size()}, &score) && !std::isnan(score));
+  in.ExpectValid(absl::SimpleAtod({text.data(), text.size()}, &score) && !std::isnan(score));
   return score;
 }
 
 double ReadTextScore(RdbReader& in) {
   const uint8_t size = in.Byte();
-  ExpectWellFormed(size != 0xfd);
+  if (!in.ExpectValid(size != 0xfd)) return 0;
   if (size == 0xfe) return std::numeric_limits<double>::infinity();
   if (size == 0xff) return -std::numeric_limits<double>::infinity();
-  return ScoreOfText(in.Raw(size));
+  return ScoreOfText(in.Raw(size), in);
 }
 
 double ReadBinaryScore(RdbReader& in) {
   const auto score = std::bit_cast<double>(in.Fixed64());
-  ExpectWellFormed(!std::isnan(score));
+  in.ExpectValid(!std::isnan(score));
   return score;
 }
 
@@ -115,10 +121,12 @@ void ParseMember(RdbReader& in, ObjectBuilder& out) {
 
 template <Unpack Read>
 void ParsePackedMembers(RdbReader& in, ObjectBuilder& out) {
-  std::vector<std::string> words = Read(in);
-  ExpectWellFormed(words.size() % 2 == 0);
-  for (size_t i = 0; i < words.size(); i += 2)
-    out.Add(ScoredMember{std::move(words[i]), ScoreOfText(words[i + 1])});
+  in.TryValid([&] {
+    std::vector<std::string> words = Read(in);
+    ExpectWellFormed(words.size() % 2 == 0);
+    for (size_t i = 0; i < words.size(); i += 2)
+      out.Add(ScoredMember{std::move(words[i]), ScoreOfText(words[i + 1], in)});
+  });
 }
 
 template <RdbType kType>

@@ -60,8 +60,10 @@ std::vector<std::string> ReadEntryWords(int64_t flags, std::span<const std::stri
 
 // `seen` counts the entries so far.
 void ParseStreamNode(RdbReader& in, Stream::Counters& seen, ObjectBuilder& out) {
-  const StreamId base = DecodeRawStreamId(in.Element());
+  const std::string raw_base = in.String();
   const std::vector<std::string> elements = ReadListpack(in);
+  const StreamId base = DecodeRawStreamId(raw_base);
+  in.CountElement(raw_base.size());
   StreamNodeElements node(elements);
   uint64_t live = node.Unsigned();
   uint64_t deleted = node.Unsigned();
@@ -91,15 +93,14 @@ Stream::Counters ReadDumpedCounters(RdbType type, RdbReader& in, const Stream::C
   Stream::Counters counters = seen;
   // Early versions of Redis 5 could count too many entries, and later ones save that size again.
   counters.entries_added = UnlessNegative(in.Length()).value_or(0);
-  ExpectWellFormed(counters.entries_added >= seen.entries_added);
+  in.ExpectValid(counters.entries_added >= seen.entries_added);
   counters.last_id = ReadDumpedId(in);
   if (type >= RdbType::kStream2) {
     ReadDumpedId(in);  // The entries tell the first id.
     counters.max_deleted_id = ReadDumpedId(in);
     counters.entries_added = UnlessNegative(in.Length()).value_or(0);
   }
-  ExpectWellFormed(counters.last_id >= seen.last_id &&
-                   counters.entries_added >= seen.entries_added);
+  in.ExpectValid(counters.last_id >= seen.last_id && counters.entries_added >= seen.entries_added);
   return counters;
 }
 
@@ -122,7 +123,9 @@ void ReadOwnedIds(RdbReader& in, uint64_t consumer, std::vector<PendingEntry>& p
   for (uint64_t i = 0; i < count; ++i) {
     const StreamId id = DecodeRawStreamId(in.Raw(kRawStreamIdBytes));
     const auto entry = std::ranges::lower_bound(pending, id, {}, &PendingEntry::id);
-    ExpectWellFormed(entry != pending.end() && entry->id == id && entry->consumer == kNoConsumer);
+    if (!in.ExpectValid(entry != pending.end() && entry->id == id &&
+                        entry->consumer == kNoConsumer))
+      continue;
     entry->consumer = consumer;
     if (consumer != PendingEntries::kReleased) continue;
     entry->delivery_ms = 0;
@@ -150,7 +153,7 @@ DumpedGroup ReadDumpedGroup(RdbType type, RdbReader& in) {
   group.pending = ReadDumpedPending(in);
   ReadDumpedConsumers(type, in, group);
   if (type >= RdbType::kStream5) ReadOwnedIds(in, PendingEntries::kReleased, group.pending);
-  ExpectWellFormed(std::ranges::count(group.pending, kNoConsumer, &PendingEntry::consumer) == 0);
+  in.ExpectValid(std::ranges::count(group.pending, kNoConsumer, &PendingEntry::consumer) == 0);
   return group;
 }
 
@@ -158,8 +161,8 @@ void ReadDumpedProducers(RdbReader& in, RdbObject& stream) {
   Producers::State& state = stream.idempotence;
   state.duration_s = in.Length();
   state.size_max = in.Length();
-  ExpectWellFormed(state.duration_s >= 1 && state.duration_s <= Producers::kDurationSecondsMax &&
-                   state.size_max >= 1 && state.size_max <= Producers::kSizeMax);
+  in.ExpectValid(state.duration_s >= 1 && state.duration_s <= Producers::kDurationSecondsMax &&
+                 state.size_max >= 1 && state.size_max <= Producers::kSizeMax);
   for (uint64_t producers = in.Length(); producers > 0; --producers) {
     stream.producers.push_back({in.Element(), {}});
     for (uint64_t left = in.Length(); left > 0; --left)
@@ -173,7 +176,8 @@ void ReadDumpedProducers(RdbReader& in, RdbObject& stream) {
 
 void ParseStream(RdbType type, RdbReader& in, ObjectBuilder& out) {
   Stream::Counters seen;
-  for (uint64_t left = in.Length(); left > 0; --left) ParseStreamNode(in, seen, out);
+  for (uint64_t left = in.Length(); left > 0; --left)
+    in.TryValid([&] { ParseStreamNode(in, seen, out); });
   out.part().counters = ReadDumpedCounters(type, in, seen);
   for (uint64_t left = in.Length(); left > 0; --left)
     out.part().groups.push_back(ReadDumpedGroup(type, in));

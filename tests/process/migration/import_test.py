@@ -171,6 +171,45 @@ def test_unknown_types_and_commands_are_named_and_can_be_skipped(directory):
             assert ask(node, "getdel k") == value
 
 
+def rdb_string(data):
+    return b"\x80" + struct.pack(">I", len(data)) + data
+
+
+def test_rejected_values_are_named_and_can_be_skipped(directory):
+    node = Server(os.path.join(directory, "node"), free_port(), *PATIENT,
+                  "--proto-max-bulk-len", "1mb").start().wait_ready()
+    json, large = b"\x07\x03bad" + bytes.fromhex("8145e25238df912c"), rdb_string(bytes(200_000))
+    others = b"".join(b"\x00\x03%03d\x01v" % i for i in range(300))
+    for bad in (json + b"\x03\x05" + rdb_string(b"[" * 200 + b"]" * 200) + b"\x00",  # too deep
+                json + b"\x04\x05" + rdb_string(b"\x81" * 200 + b"\x01") + b"\x00",  # the same in CBOR
+                b"\x02\x03bad\x02\x01a\x01a",  # a member twice
+                b"\x05\x03bad\x01\x01a" + struct.pack("<d", float("nan")),
+                b"\x0f\x03bad\x01\x01?\x01?\x01\x01\x01\x00",  # no node of a stream
+                b"\x00\x03bad" + rdb_string(bytes(2 << 20)),
+                b"\x01\x03bad\x07" + large * 3 + rdb_string(bytes(2 << 20)) + large * 3,
+                b"\x12\x03bad\x05" + (b"\x01" + large) * 3 + b"\x02\x01?\x01" + large,  # no listpack
+                b"\xf5" + rdb_string(b"#!js name=bad\n")):
+        for data in (rdb_of(bad + others), rdb_of(bad + others) + aof_of("append 000 v")):
+            path = written(directory, data)
+            assert re.search('"bad".*--skip-unknown', imported(path, node.port, code=1))
+            ask(node, ("del", *(f"{i:03}" for i in range(300))))
+            output = imported(path, node.port, "--skip-unknown")
+            assert re.search('skipped: .*"bad"', output), output
+            assert "Imported 300 keys" in output and "skipped: 1\n" in output, output
+            assert (ask(node, "exists bad"), ask(node, "dbsize")) == (0, 300)
+
+
+def test_a_rejected_command_can_be_skipped_but_a_denied_one_cannot(directory):
+    node = start_node(directory)
+    path = written(directory, aof_of("incr n", "set bad v novel", "rename bad worse", "incr n"))
+    assert "--skip-unknown" in imported(path, node.port, code=1)
+    output = imported(path, node.port, "--skip-unknown")
+    assert 'SET "bad"' in output and "Commands skipped: 2" in output, output
+    assert ask(node, "get n") == b"2"
+    ask(node, "acl setuser default -incr")
+    assert "NOPERM" in imported(path, node.port, "--skip-unknown", code=1)
+
+
 def test_damage_gives_the_offset_and_leaves_no_part_of_a_key(directory):
     redis, node = start_redis(directory), start_node(directory)
     ask(redis, "set first value", "select 1", ("rpush", "list", *range(50_000)))
@@ -279,7 +318,8 @@ def test_bytes_behind_the_end_are_an_error_with_their_offset(directory):
 
 def test_damaged_words_that_the_import_reads_itself_are_errors(directory):
     node = start_node(directory)
-    for command in ("select ?", "function l?ad code", ("restore", "k", "1?", ask(node, "set k v", "dump k"))):
+    for command in ("select ?", "function l?ad code",
+                    ("restore", "k", "1?", ask(node, "set k v", "dump k"))):
         assert "at offset 0" in imported(written(directory, aof_of(command)), node.port, code=1)
 
 

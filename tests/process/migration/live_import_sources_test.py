@@ -122,6 +122,23 @@ def test_a_scan_does_not_pass_over_functions_that_it_cannot_list(directory):
     Import(directory, redis, node, "--scan", "--skip-unknown").ends(0, "skipping its functions")
 
 
+def test_rejected_values_and_writes_can_be_skipped(directory):
+    redis, node = start_redis(directory), start_node(directory)
+    name = "n" * 20_000  # too long for a collection with pages
+    run_all(redis, ("rpush", name, *range(20_000)), ("set", "kept", 1))
+    for options in ((), ("--scan",)):
+        Import(directory, redis, node, *options).ends(1, "--skip-unknown skips it")
+        Import(directory, redis, node, "--skip-unknown", *options).ends(0, "skipped: ", "copied 1 key")
+        assert run_all(node, ("getdel", "kept")) == b"1"
+        assert run_all(node, ("exists", name)) == 0
+    running = follow(directory, redis, node, "--skip-unknown")
+    run_all(redis, ("lset", name, 0, "new"), ("incr", "kept"))
+    wait_applied(redis)
+    running.wait_for("skipped: the source's write").switch_over()
+    assert run_all(node, ("get", "kept")) == b"2"
+    assert run_all(node, ("exists", name)) == 0
+
+
 def test_writes_beyond_the_limit_of_a_transaction_are_followed(directory):
     redis, node = start_redis(directory), start_node(directory, "--collection-page-bytes", 256)
     run_all(redis, ("select", 2), *[("rpush", "large", *["x" * 350] * 1000)] * 55)
