@@ -1,5 +1,5 @@
 // Any bytes as a path. It is refused, or it selects values of a document; erasing those leaves one
-// that can be written as text.
+// that can be written as text. The same bytes are also tried as a regular expression.
 
 #include <cstddef>
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include "base/splices.h"
 #include "json/json_edits.h"
 #include "json/json_text.h"
+#include "json/regex_matcher.h"
 
 namespace kindred {
 namespace {
@@ -37,9 +38,10 @@ void TryPath(std::string_view text) {
   std::string document;
   AppendDocument(2, &document);
   JsonWork work(nullptr);
+  JsonLookup lookup(work);
   JsonMatches matches;
   try {
-    matches = SearchPath(JsonValue(document), JsonPath::Parse(text).steps, work);
+    matches = SearchPath(JsonValue(document), JsonPath::Parse(text).steps, lookup);
   } catch (const CommandError&) {
     return;
   }
@@ -55,6 +57,19 @@ void TryPath(std::string_view text) {
   CHECK(!JsonText(JsonValue(document)).empty());
 }
 
+// What an automaton has learned from one text does not change its answer for another.
+void TryPattern(std::string_view pattern) {
+  constexpr std::string_view kText = "Grüße, 世界\r\n42 a_b";
+  JsonWork work(nullptr);
+  RegexMatcher used;
+  try {
+    used.Matches("a text in 世界\n", pattern, work);
+    CHECK(used.Matches(kText, pattern, work) == RegexMatcher().Matches(kText, pattern, work));
+  } catch (const CommandError&) {
+    return;
+  }
+}
+
 }  // namespace
 
 // In the place of tree/node.cc, which would bring the trees along.
@@ -64,5 +79,6 @@ void FailAsDamaged() { std::abort(); }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   kindred::TryPath({reinterpret_cast<const char*>(data), size});
+  kindred::TryPattern({reinterpret_cast<const char*>(data), size});
   return 0;
 }

@@ -35,8 +35,8 @@ void InsertElements(CommandKeys& keys, std::string_view path, std::optional<int6
     const int64_t size = SignedSize(match.value), wanted = index.value_or(size);
     if (wanted < -size || wanted > size) Fail("ERR index out of bounds");
     const auto at = static_cast<size_t>(wanted < 0 ? wanted + size : wanted);
-    json.document.edits().Insert(match.value, FindElement(match.value, at, json.work), all.bytes,
-                                 values.size(), all.depth);
+    json.document.edits().Insert(match.value, json.document.lookup().ElementBegin(match.value, at),
+                                 all.bytes, values.size(), all.depth);
     reply.Integer(size + static_cast<int64_t>(values.size()));
   };
   ChangeEach(json.document, JsonPath::Parse(path), &JsonValue::is_array, kNoJsonArray, reply,
@@ -54,14 +54,14 @@ void JsonArrinsert(CommandKeys& keys, Args args, ReplyWriter& reply) {
 
 // `end` is not searched; 0 means the array's end. -1: the value is not there.
 int64_t IndexOfElement(const JsonValue& array, const JsonValue& value, int64_t start, int64_t end,
-                       JsonWork& work) {
+                       JsonLookup& lookup) {
   if (array.size() == 0) return -1;
   const auto first = static_cast<int64_t>(NearestElement(array, start));
   if (end <= 0) end += SignedSize(array);
   JsonChildren elements(array);
   for (int64_t i = 0; i < end && elements.Next(); ++i) {
-    work.Visit();
-    if (i >= first && JsonEquals(elements->value, value, /*is_strict=*/true, work)) return i;
+    lookup.work().Visit();
+    if (i >= first && JsonEquals(elements->value, value, /*is_strict=*/true, lookup)) return i;
   }
   return -1;
 }
@@ -76,12 +76,12 @@ void JsonArrindex(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const JsonPath path = JsonPath::Parse(args[2]);
   const JsonMatches matches = json.document.Select(path);
   const auto search = [&](const JsonMatch& match) {
-    reply.Integer(IndexOfElement(match.value, value.value(), start, end, json.work));
+    reply.Integer(IndexOfElement(match.value, value.value(), start, end, json.document.lookup()));
   };
   if (!path.is_legacy) return ReplyToEach(matches, &JsonValue::is_array, reply, search);
   if (matches.empty()) Fail(kNoJsonPath);
-  if (!matches[0].value.is_array()) Fail(kNotJsonArray);
-  search(matches[0]);
+  if (!matches.front().value.is_array()) Fail(kNotJsonArray);
+  search(matches.front());
 }
 
 void JsonArrpop(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -99,7 +99,7 @@ void JsonArrpop(CommandKeys& keys, Args args, ReplyWriter& reply) {
     const JsonValue& array = match.value;
     if (array.size() == 0) return reply.Nil();
     const JsonValue element(
-        {FindElement(array, NearestElement(array, index), json.work), array.end()});
+        {json.document.lookup().ElementBegin(array, NearestElement(array, index)), array.end()});
     json.document.edits().EraseChildren(array, element.begin(), element.end(), 1);
     limit.Add(element);
     ReplyJsonValue(element, format, {}, reply);
@@ -118,7 +118,7 @@ void JsonArrtrim(CommandKeys& keys, Args args, ReplyWriter& reply) {
       from = NearestElement(array, start);
       to = std::max(from, NearestElement(array, stop) + 1);
     }
-    const auto at = [&](size_t index) { return FindElement(array, index, json.work); };
+    const auto at = [&](size_t index) { return json.document.lookup().ElementBegin(array, index); };
     JsonEdits& edits = json.document.edits();
     edits.EraseChildren(array, at(0), at(from), from);
     edits.EraseChildren(array, at(to), array.end(), array.size() - to);

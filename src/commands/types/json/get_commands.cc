@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "command/handler_tools.h"
 #include "json/json_families.h"
 #include "json/json_tools.h"

@@ -18,7 +18,7 @@ void JsonTypeOf(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const JsonPath path = PathArgument(args, 2);
   const JsonMatches matches = json.document.Select(path);
   if (path.is_legacy)
-    return matches.empty() ? reply.Nil() : reply.Bulk(matches[0].value.type_name());
+    return matches.empty() ? reply.Nil() : reply.Bulk(matches.front().value.type_name());
   reply.Array(matches.size());
   for (const JsonMatch& match : matches) reply.Bulk(match.value.type_name());
 }
@@ -35,8 +35,8 @@ void Inspect(JsonDocument& document, const JsonPath& path, JsonTest fits, Legacy
   const JsonMatches matches = document.Select(path);
   if (!path.is_legacy) return ReplyToEach(matches, fits, reply, reply_to);
   if (matches.empty()) return errors.needs_value ? Fail(kNoJsonPath) : reply.Nil();
-  if (!(matches[0].value.*fits)()) Fail(errors.other_type);
-  reply_to(matches[0]);
+  if (!(matches.front().value.*fits)()) Fail(errors.other_type);
+  reply_to(matches.front());
 }
 
 void JsonStrlen(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -79,8 +79,10 @@ void JsonDebugMemory(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const JsonMatches matches = json.document.Select(path);
   if (path.is_legacy && matches.empty()) Fail(kNoJsonPath);
   if (!path.is_legacy) reply.Array(matches.size());
-  for (size_t i = 0; i < (path.is_legacy ? 1 : matches.size()); ++i)
-    reply.Integer(static_cast<int64_t>(matches[i].value.bytes().size()));
+  for (const JsonMatch& match : matches) {
+    reply.Integer(static_cast<int64_t>(match.value.bytes().size()));
+    if (path.is_legacy) return;
+  }
 }
 
 constexpr CommandRow kJsonInspectRows[] = {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "collection/command_keys.h"
 #include "json/json_edits.h"
@@ -21,30 +22,26 @@ class JsonDocument {
   JsonDocument(CommandKey& key, JsonWork& work);
   JsonDocument(const JsonDocument&) = delete;
 
+  // All of these see the document as it was before the command.
   bool exists() const { return !bytes_.empty(); }
-  // These three fail the command if it does not exist. Their results are good until Apply.
-  JsonValue root();
-  JsonMatches Select(const JsonPath& path) { return SearchPath(root(), path.steps, work_); }
+  JsonLookup& lookup() { return lookup_; }
+  // These three fail the command if it does not exist.
+  JsonValue root() const;
+  JsonMatches Select(const JsonPath& path) { return SearchPath(root(), path.steps, lookup_); }
   JsonEdits& edits();
 
-  // The document becomes `bytes`, and keeps its expiry.
-  void Assign(std::string bytes);
-  // The edits take effect. Returns how many have counted.
-  size_t Apply();
-  // Applies, and gives the result to the key with a keyspace event, unless nothing was assigned or
-  // edited. Then it is not used any more. False: nothing was.
-  bool Save(std::string_view event);
+  // The document becomes `bytes` whatever the edits are, and keeps its expiry.
+  void Assign(std::string bytes) { assigned_ = std::move(bytes); }
+  // Gives the result to the key with a keyspace event, unless nothing was assigned or edited. Then
+  // it is not used any more. Returns how many changes have counted.
+  size_t Save(std::string_view event);
 
  private:
   CommandKey& key_;
-  JsonWork& work_;
-  std::string_view bytes_;  // the key's, or owned_
-  std::string owned_;
+  JsonLookup lookup_;
+  std::string_view bytes_;  // the key's
+  std::string assigned_;
   std::optional<JsonEdits> edits_;
-  bool is_changed_ = false;
-  bool is_whole_ = false;  // splices_ do not lead from the key's value to this one
-  std::string splices_;
-  size_t spliced_ = 0;  // so much of them is in bytes_
 };
 
 // The class of the keyspace events, that of Redis's modules.

@@ -1,9 +1,6 @@
 #include "json/json_edits.h"
 
-#include <algorithm>
-#include <functional>
-#include <iterator>
-#include <utility>
+#include <vector>
 
 #include "base/splices.h"
 
@@ -13,136 +10,145 @@ namespace {
 // A splice that changes the length moves the rest of the document, at every replica.
 constexpr size_t kMovingSplicesMax = 16;
 constexpr size_t kSpliceBytes = 6;
+// A copy of such a string takes less memory than a second edit.
+constexpr size_t kRewrittenStringBytesMax = 4;
+// An edit takes as long as to copy so many bytes.
+constexpr size_t kEditCostBytes = 64;
+
+// Writes the edited document, or the splices that make it, with the new heads of its containers.
+class EditWriter {
+ public:
+  EditWriter(const JsonValue& root, JsonWork& work, JsonEdits::Result* result)
+      : root_(root), work_(work), is_whole_(result->is_whole), out_(result->bytes) {}
+
+  // REQUIRES: they come in order, and do not overlap
+  void Write(const JsonEdit& edit) {
+    if (edit.parent != JsonEdit::kNoParent && (edit.growth() != 0 || edit.children != 0)) {
+      MoveTo(root_.begin() + edit.parent);
+      open_.back().gained += edit.children;
+    }
+    if (is_whole_) {
+      out_.append(root_.bytes().substr(copied_, edit.begin - copied_)).append(edit.bytes);
+      copied_ = edit.end;
+    } else {
+      AddSplice(edit.begin + shift_, root_.bytes().substr(edit.begin, edit.end - edit.begin),
+                edit.bytes, &out_);
+    }
+    shift_ += edit.growth();
+  }
+
+  void Finish() {
+    while (!open_.empty()) Close();
+    if (is_whole_) out_.append(root_.bytes().substr(copied_));
+  }
+
+ private:
+  struct Container {
+    JsonValue value;
+    JsonChildren children;
+    int64_t shift = 0;   // of its head
+    int64_t gained = 0;  // children
+  };
+
+  void Open(JsonValue value) { open_.push_back({value, JsonChildren(value), shift_}); }
+
+  void MoveTo(const char* container) {
+    if (open_.empty()) Open(root_);
+    while (container < open_.back().value.begin() || container >= open_.back().value.end()) Close();
+    for (; open_.back().value.begin() != container; work_.Visit()) {
+      JsonChildren& children = open_.back().children;
+      if (!children.Next()) FailAsDamaged();
+      if (container < children->value.end()) Open(children->value);
+    }
+  }
+
+  void Close() {
+    const Container& closed = open_.back();
+    const std::string_view old = closed.value.bytes();
+    const std::string head = JsonContainerHead(old.size() + (shift_ - closed.shift),
+                                               closed.value.size() + closed.gained);
+    const size_t offset = old.data() + 1 - root_.begin() + closed.shift;
+    if (is_whole_) {
+      out_.replace(offset, head.size(), head);
+    } else {
+      AddSplice(offset, old.substr(1, head.size()), head, &out_);
+    }
+    open_.pop_back();
+  }
+
+  const JsonValue root_;
+  JsonWork& work_;
+  const bool is_whole_;
+  std::string& out_;
+  std::vector<Container> open_;  // from the root to the parent of the last edit that changed a size
+  int64_t shift_ = 0;            // the growth of all edits so far
+  int64_t copied_ = 0;
+};
 
 }  // namespace
 
-void JsonEdits::Add(Edit edit) {
-  work_.CopyBytes(sizeof(Edit) + edit.bytes.size());
-  added_bytes_ += edit.bytes.size();
+void JsonEdits::Add(const char* parent, const char* begin, const char* end, std::string_view bytes,
+                    int64_t children) {
+  work_.CopyBytes(kEditCostBytes + bytes.size());
+  added_bytes_ += bytes.size();
   if (added_bytes_ > kJsonBytesMax) Fail(kJsonTooLarge);
-  edits_.push_back(std::move(edit));
+  const char* const base = root_.begin();
+  edits_.Add({parent == nullptr ? JsonEdit::kNoParent : parent - base, begin - base, end - base,
+              children, bytes});
 }
 
 void JsonEdits::Replace(const JsonMatch& match, std::string_view value, size_t depth) {
   if (match.value.depth() + depth > kJsonDepthMax) Fail(kJsonTooDeep);
-  Add({match.parent, match.value.begin(), match.value.end(), std::string(value)});
+  Add(match.parent, match.value.begin(), match.value.end(), value);
 }
 
 void JsonEdits::Erase(const JsonMatch& match) {
-  Add({match.parent, match.begin, match.value.end(), {}, -1});
+  Add(match.parent, match.begin, match.value.end(), {}, -1);
 }
 
 void JsonEdits::Insert(const JsonValue& container, const char* at, std::string_view children,
                        size_t count, size_t depth) {
   if (container.depth() + 1 + depth > kJsonDepthMax) Fail(kJsonTooDeep);
-  Add({container.begin(), at, at, std::string(children), static_cast<int64_t>(count)});
+  Add(container.begin(), at, at, children, static_cast<int64_t>(count));
 }
 
 void JsonEdits::EraseChildren(const JsonValue& container, const char* begin, const char* end,
                               size_t count) {
-  if (count > 0) Add({container.begin(), begin, end, {}, -static_cast<int64_t>(count)});
+  if (count > 0) Add(container.begin(), begin, end, {}, -static_cast<int64_t>(count));
 }
 
 void JsonEdits::AppendToString(const JsonMatch& match, std::string_view text) {
   const std::string_view before = match.value.string();
+  if (before.size() <= kRewrittenStringBytesMax) {
+    std::string value;
+    JsonEncoder(&value).String(std::string(before).append(text));
+    return Replace(match, value);
+  }
   std::string length;
   ByteWriter(&length).Varint(before.size() + text.size());
-  Add({match.parent, match.value.begin() + 1, before.data(), std::move(length)});
-  Add({match.parent, match.value.end(), match.value.end(), std::string(text)});
-}
-
-// Containers may end at one place. What is appended there goes into the innermost first.
-void JsonEdits::DropCovered() {
-  std::ranges::stable_sort(edits_, [](const Edit& a, const Edit& b) {
-    if (a.begin != b.begin) return a.begin < b.begin;
-    if ((a.begin == a.end) != (b.begin == b.end)) return a.begin == a.end;
-    return a.begin == a.end ? std::greater<>()(a.parent, b.parent) : a.end > b.end;
-  });
-  std::string_view removed = root_.bytes().substr(0, 0);
-  const auto is_removed = [&](const char* at) {
-    return at != nullptr && at >= removed.begin() && at < removed.end();
-  };
-  std::vector<Edit> kept;
-  kept.reserve(edits_.size());
-  for (Edit& edit : edits_) {
-    const bool is_repeated = !kept.empty() && kept.back().parent == edit.parent &&
-                             kept.back().begin == edit.begin && kept.back().end == edit.end;
-    if (is_repeated || is_removed(edit.parent) || is_removed(edit.begin)) continue;
-    if (edit.begin != edit.end) removed = {edit.begin, edit.end};
-    kept.push_back(std::move(edit));
-  }
-  edits_ = std::move(kept);
-}
-
-// Adds the new heads of `container` and of the containers in it, and returns how much it grows.
-// `inside` are the edits of all of them, in the order of their parents.
-int64_t JsonEdits::Resize(const JsonValue& container, std::span<const Edit* const> inside,
-                          std::vector<Edit>* heads) {
-  int64_t growth = 0, children = 0;
-  for (; !inside.empty() && inside[0]->parent == container.begin(); inside = inside.subspan(1)) {
-    growth += inside[0]->growth();
-    children += inside[0]->children;
-  }
-  for (JsonChildren each(container); !inside.empty() && each.Next(); work_.Visit()) {
-    size_t count = 0;
-    while (count < inside.size() && inside[count]->parent < each->value.end()) ++count;
-    if (count > 0) growth += Resize(each->value, inside.first(count), heads);
-    inside = inside.subspan(count);
-  }
-  if (growth == 0 && children == 0) return 0;
-  heads->push_back({nullptr, container.begin() + 1,
-                    container.begin() + JsonValue::kContainerHeadBytes,
-                    JsonContainerHead(container.bytes().size() + static_cast<size_t>(growth),
-                                      container.size() + static_cast<size_t>(children))});
-  return growth;
+  Add(match.parent, match.value.begin() + 1, before.data(), length);
+  Add(match.parent, match.value.end(), match.value.end(), text);
 }
 
 JsonEdits::Result JsonEdits::Finish() {
-  DropCovered();
-  Result result = {edits_.size(), false, {}};
+  Result result;
   size_t bytes = root_.bytes().size(), moving = 0;
-  std::vector<const Edit*> inside;
-  for (const Edit& edit : edits_) {
+  edits_.ForEach([&](const JsonEdit& edit) {
+    ++result.edits;
     bytes += static_cast<size_t>(edit.growth());
     moving += edit.growth() != 0 ? 1 : 0;
-    if (edit.parent != nullptr && (edit.growth() != 0 || edit.children != 0))
-      inside.push_back(&edit);
-  }
+  });
   if (bytes > kJsonBytesMax) Fail(kJsonTooLarge);
-  if (!inside.empty()) {
-    std::ranges::sort(inside, {}, &Edit::parent);
-    std::vector<Edit> heads;
-    Resize(root_, inside, &heads);
-    std::ranges::move(heads, std::back_inserter(edits_));
-    std::ranges::stable_sort(edits_, {}, &Edit::begin);
-  }
   result.is_whole =
-      moving > kMovingSplicesMax || added_bytes_ + kSpliceBytes * edits_.size() > bytes;
-  result.bytes = result.is_whole ? Whole(bytes) : Splices();
+      moving > kMovingSplicesMax || added_bytes_ + kSpliceBytes * result.edits > bytes;
+  if (result.is_whole) {
+    work_.CopyBytes(bytes);
+    result.bytes.reserve(bytes);
+  }
+  EditWriter writer(root_, work_, &result);
+  edits_.ForEach([&](const JsonEdit& edit) { writer.Write(edit); });
+  writer.Finish();
   return result;
-}
-
-std::string JsonEdits::Splices() const {
-  std::string splices;
-  int64_t shift = 0;
-  for (const Edit& edit : edits_) {
-    AddSplice(static_cast<size_t>(edit.begin - root_.begin() + shift), {edit.begin, edit.end},
-              edit.bytes, &splices);
-    shift += edit.growth();
-  }
-  return splices;
-}
-
-std::string JsonEdits::Whole(size_t bytes) const {
-  work_.CopyBytes(bytes);
-  std::string whole;
-  whole.reserve(bytes);
-  const char* kept = root_.begin();
-  for (const Edit& edit : edits_) {
-    whole.append(kept, edit.begin).append(edit.bytes);
-    kept = edit.end;
-  }
-  return std::move(whole.append(kept, root_.end()));
 }
 
 }  // namespace kindred

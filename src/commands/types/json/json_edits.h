@@ -8,11 +8,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "json/edit_list.h"
 #include "json/path_search.h"
 
 namespace kindred {
@@ -43,26 +42,13 @@ class JsonEdits {
   Result Finish();
 
  private:
-  struct Edit {
-    const char* parent = nullptr;  // the container whose size changes
-    const char* begin = nullptr;
-    const char* end = nullptr;
-    std::string bytes = {};
-    int64_t children = 0;  // that the parent gains
-
-    int64_t growth() const { return static_cast<int64_t>(bytes.size()) - (end - begin); }
-  };
-
-  void Add(Edit edit);
-  void DropCovered();
-  int64_t Resize(const JsonValue& container, std::span<const Edit* const> inside,
-                 std::vector<Edit>* heads);
-  std::string Splices() const;
-  std::string Whole(size_t bytes) const;
+  // `parent` is the container whose size changes, and which gains `children`.
+  void Add(const char* parent, const char* begin, const char* end, std::string_view bytes,
+           int64_t children = 0);
 
   const JsonValue root_;
   JsonWork& work_;
-  std::vector<Edit> edits_;
+  EditList edits_;
   size_t added_bytes_ = 0;
 };
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "fmt/format.h"
+#include "json/json_lookup.h"
 #include "tree/tree_stop.h"
 
 namespace kindred {
@@ -34,21 +34,20 @@ bool MayRepeatName(const JsonValue& object) {
 // Nothing: no name is there twice.
 std::optional<std::string> WithoutRepeatedNames(const JsonValue& object) {
   if (!MayRepeatName(object)) return std::nullopt;
-  absl::flat_hash_map<std::string_view, JsonValue> last;
-  last.reserve(object.size());
-  for (JsonChildren members(object); members.Next();) last[members->name] = members->value;
-  const size_t count = last.size();
-  if (count == object.size()) return std::nullopt;
+  const MemberIndex index(object);
+  if (index.names() == object.size()) return std::nullopt;
+  std::vector<bool> is_written(object.bytes().size());  // by the offset of a name's last member
   std::string bytes;
   JsonEncoder out(&bytes);
   out.Open(JsonType::kObject);
   for (JsonChildren members(object); members.Next();) {
-    const auto member = last.extract(members->name);
-    if (member.empty()) continue;
+    const JsonChild last = index.Find(members->name).value_or(*members);
+    if (is_written[last.begin - object.begin()]) continue;
+    is_written[last.begin - object.begin()] = true;
     out.Name(members->name);
-    bytes += member.mapped().bytes();
+    bytes += last.value.bytes();
   }
-  out.Close(0, count);
+  out.Close(0, index.names());
   return bytes;
 }
 

@@ -7,6 +7,7 @@
 
 #include "fmt/format.h"
 #include "json/json_value.h"
+#include "json/regex_matcher.h"
 #include "tree/tree_stop.h"
 
 namespace kindred {
@@ -205,6 +206,10 @@ class PathParser {
       filter.right = Operand();
       break;
     }
+    if (filter.what == Test::kMatches) {
+      if (regexes_ == nullptr) regexes_ = std::make_shared<RegexMatcher>();
+      filter.regexes = regexes_;
+    }
     return filter;
   }
 
@@ -246,6 +251,7 @@ class PathParser {
   const std::string_view text_;
   size_t at_ = 0;
   size_t parentheses_ = 0, filters_ = 0;  // that are open
+  std::shared_ptr<RegexMatcher> regexes_;
 };
 
 }  // namespace

@@ -12,7 +12,7 @@
 //   name     := (letter | digit | any of -_`~+#%$^/: | any character beyond ASCII)+
 //   string   := in ' or in ", where \ escapes that quote and itself
 //
-// Plain values; any thread.
+// Values of one thread.
 #ifndef KINDRED_JSON_JSON_PATH_H_
 #define KINDRED_JSON_JSON_PATH_H_
 
@@ -25,6 +25,7 @@
 
 namespace kindred {
 
+class RegexMatcher;
 struct PathFilter;
 
 struct PathStep {
@@ -61,6 +62,8 @@ struct PathFilter {
   What what = What::kExists;
   std::vector<PathFilter> parts;  // of kAny and kAll
   PathOperand left, right;
+  // Of kMatches. A path has one, which keeps its automata from one document to the next.
+  std::shared_ptr<RegexMatcher> regexes;
 };
 
 struct JsonPath {

@@ -100,6 +100,8 @@ class JsonChildren {
     rest_.remove_prefix(child_.value.bytes().size());
     return true;
   }
+  // Next then reads the child that begins there.
+  void SkipTo(const char* begin) { rest_ = {begin, rest_.end()}; }
   const JsonChild& operator*() const { return child_; }
   const JsonChild* operator->() const { return &child_; }
 

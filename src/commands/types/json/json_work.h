@@ -16,7 +16,7 @@ namespace kindred {
 class JsonWork {
  public:
   // The paths of a command may look at so many values, and more for each byte of its documents.
-  static constexpr uint64_t kVisitsBase = 20'000'000;
+  static constexpr uint64_t kVisitsBase = 100'000'000;
   static constexpr uint64_t kVisitsPerByte = 8;
 
   // `source` outlives it. Null: the caller has a thread to itself.

@@ -1,29 +1,15 @@
 #include "json/path_search.h"
 
-#include <re2/re2.h>
-
 #include <algorithm>
 #include <compare>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
+#include "json/regex_matcher.h"
+
 namespace kindred {
 namespace {
-
-constexpr size_t kComparedBytesPerVisit = 64;
-constexpr size_t kRegexesKeptMax = 64;
-constexpr int64_t kRegexMemoryBytes = 2 << 20;
-constexpr uint64_t kVisitsToCompileRegex = 1000;
-constexpr uint64_t kVisitsPerRegexInstruction = 32;
-// RE2 takes linear time, but for each byte it may have to follow every instruction.
-constexpr uint64_t kRegexInstructionsPerVisit = 8;
-
-bool SameText(std::string_view a, std::string_view b, JsonWork& work) {
-  if (a.size() == b.size()) work.Visit(a.size() / kComparedBytesPerVisit);
-  return a == b;
-}
 
 // Only scalars of one sort have an order.
 std::partial_ordering CompareScalars(const JsonValue& a, const JsonValue& b, JsonWork& work) {
@@ -47,24 +33,29 @@ size_t ClampedIndex(int64_t index, size_t size) {
                                        : std::min(index, count));
 }
 
+// A literal, or a path like @.a.b.
+bool IsSimpleOperand(const PathOperand& operand) {
+  return operand.what != PathOperand::What::kFromRoot &&
+         std::ranges::all_of(operand.steps,
+                             [](const PathStep& step) { return step.names.size() == 1; });
+}
+
 class PathSearch {
  public:
   using Steps = std::span<const PathStep>;
 
-  PathSearch(const JsonValue& root, JsonWork& work) : root_(root), work_(work) {}
+  PathSearch(const JsonValue& root, JsonLookup& lookup)
+      : root_(root), lookup_(lookup), work_(lookup.work()) {}
 
   void Walk(const JsonMatch& at, Steps steps, JsonMatches* out) {
     work_.Visit();
-    if (steps.empty()) {
-      if (out->size() == kJsonMatchesMax) Fail("ERR the path selects more than 10000000 values");
-      return out->push_back(at);
-    }
+    if (steps.empty()) return out->Add(at);
     if (!at.value.is_container()) return;
     const PathStep& step = steps.front();
     switch (step.what) {
       case PathStep::What::kNames:
         for (const std::string& name : step.names) {
-          if (const auto member = FindMember(at.value, name, work_))
+          if (const auto member = lookup_.Member(at.value, name))
             Enter(at.value, *member, steps.subspan(1), out);
         }
         return;
@@ -87,28 +78,14 @@ class PathSearch {
 
  private:
   void Enter(const JsonValue& parent, const JsonChild& child, Steps steps, JsonMatches* out) {
-    Walk({child.value, parent.begin(), child.begin}, steps, out);
+    Walk(JsonMatch::Of(parent, child), steps, out);
   }
 
-  // One pass finds them all, in whatever order they are named.
   void WalkIndexes(const JsonValue& array, Steps steps, JsonMatches* out) {
     if (!array.is_array()) return;
-    const std::vector<int64_t>& indexes = steps.front().numbers;
-    std::map<size_t, std::optional<JsonChild>> wanted;
-    for (const int64_t index : indexes) wanted[ClampedIndex(index, array.size())];
-    wanted.erase(array.size());
-    work_.Visit(indexes.size() + (wanted.empty() ? 0 : wanted.rbegin()->first));
-    JsonChildren elements(array);
-    size_t passed = 0;
-    for (auto& [index, element] : wanted) {
-      for (; passed <= index; ++passed) {
-        if (!elements.Next()) FailAsDamaged();
-      }
-      element = *elements;
-    }
-    for (const int64_t index : indexes) {
-      const auto found = wanted.find(ClampedIndex(index, array.size()));
-      if (found != wanted.end()) Enter(array, *found->second, steps.subspan(1), out);
+    for (const int64_t index : steps.front().numbers) {
+      if (const auto element = lookup_.Element(array, ClampedIndex(index, array.size())))
+        Enter(array, *element, steps.subspan(1), out);
     }
   }
 
@@ -117,10 +94,12 @@ class PathSearch {
     const std::vector<int64_t>& slice = steps.front().numbers;
     const size_t start = ClampedIndex(slice[0], array.size());
     const size_t end = ClampedIndex(slice[1], array.size());
-    work_.Visit(end);
+    if (start >= end) return;
+    work_.Visit(end - start);
     JsonChildren elements(array);
-    for (size_t i = 0; i < end && elements.Next(); ++i) {
-      if (i >= start && (i - start) % static_cast<size_t>(slice[2]) == 0)
+    elements.SkipTo(lookup_.ElementBegin(array, start));
+    for (size_t i = start; i < end && elements.Next(); ++i) {
+      if ((i - start) % static_cast<size_t>(slice[2]) == 0)
         Enter(array, *elements, steps.subspan(1), out);
     }
   }
@@ -132,12 +111,23 @@ class PathSearch {
       const auto [found, is_new] = from_root_.try_emplace(&operand);
       if (is_new) Walk({root_}, operand.steps, &found->second);
       kept_matches_ += is_new ? found->second.size() : 0;
-      if (kept_matches_ > kJsonMatchesMax) Fail("ERR the path selects more than 10000000 values");
+      if (kept_matches_ > kJsonMatchesMax) Fail(kTooManyJsonMatches);
       return found->second;
     }
     const bool is_literal = operand.what == PathOperand::What::kLiteral;
     Walk({is_literal ? JsonValue(operand.literal) : current}, operand.steps, scratch);
     return *scratch;
+  }
+
+  // False: it has no value. REQUIRES: IsSimpleOperand(operand)
+  bool MoveToOperand(const PathOperand& operand, JsonValue* current) {
+    if (operand.what == PathOperand::What::kLiteral) *current = JsonValue(operand.literal);
+    for (const PathStep& step : operand.steps) {
+      const std::optional<JsonChild> member = lookup_.Member(*current, step.names[0]);
+      if (!member.has_value()) return false;
+      *current = member->value;
+    }
+    return true;
   }
 
   bool Passes(const PathFilter& filter, const JsonValue& current) {
@@ -146,97 +136,75 @@ class PathSearch {
     const auto passes = [&](const PathFilter& part) { return Passes(part, current); };
     if (filter.what == What::kAny) return std::ranges::any_of(filter.parts, passes);
     if (filter.what == What::kAll) return std::ranges::all_of(filter.parts, passes);
+    work_.Visit(filter.left.steps.size() + filter.right.steps.size());
+    const bool is_simple = IsSimpleOperand(filter.left) && IsSimpleOperand(filter.right);
+    return (is_simple ? HoldsForOne(filter, current) : HoldsForAny(filter, current)) !=
+           (filter.what == What::kNotEqual);
+  }
+
+  // The usual test needs no lists of matches.
+  bool HoldsForOne(const PathFilter& filter, const JsonValue& current) {
+    JsonValue left = current, right = current;
+    if (!MoveToOperand(filter.left, &left)) return false;
+    if (filter.what == PathFilter::What::kExists) return true;
+    return MoveToOperand(filter.right, &right) && Holds(filter, left, right);
+  }
+
+  bool HoldsForAny(const PathFilter& filter, const JsonValue& current) {
     JsonMatches scratch[2];
     const JsonMatches& lefts = ValuesOf(filter.left, current, &scratch[0]);
-    if (filter.what == What::kExists) return !lefts.empty();
+    if (filter.what == PathFilter::What::kExists) return !lefts.empty();
     const JsonMatches& rights = ValuesOf(filter.right, current, &scratch[1]);
-    const bool is_negated = filter.what == What::kNotEqual;
     for (const JsonMatch& left : lefts) {
       work_.Visit();
       for (const JsonMatch& right : rights) {
-        if (Holds(filter.what, left.value, right.value)) return !is_negated;
+        if (Holds(filter, left.value, right.value)) return true;
       }
     }
-    return is_negated;
+    return false;
   }
 
-  bool Holds(PathFilter::What what, const JsonValue& left, const JsonValue& right) {
+  bool Holds(const PathFilter& filter, const JsonValue& left, const JsonValue& right) {
     using What = PathFilter::What;
+    const What what = filter.what;
     if (what == What::kEqual || what == What::kNotEqual)
-      return JsonEquals(left, right, /*is_strict=*/false, work_);
+      return JsonEquals(left, right, /*is_strict=*/false, lookup_);
     work_.Visit();
     if (what == What::kMatches)
-      return left.is_string() && right.is_string() && MatchesRegex(left.string(), right.string());
+      return left.is_string() && right.is_string() &&
+             filter.regexes->Matches(left.string(), right.string(), work_);
     const std::partial_ordering order = CompareScalars(left, right, work_);
     if (what == What::kLess) return std::is_lt(order);
     if (what == What::kAtMost) return std::is_lteq(order);
     return what == What::kGreater ? std::is_gt(order) : std::is_gteq(order);
   }
 
-  // As in Redis, a malformed pattern matches nothing.
-  bool MatchesRegex(std::string_view text, std::string_view pattern) {
-    work_.Visit(pattern.size() / kComparedBytesPerVisit);
-    if (regexes_.size() > kRegexesKeptMax) regexes_.clear();
-    std::unique_ptr<RE2>& regex = regexes_[pattern];
-    if (regex == nullptr) {
-      work_.Visit(kVisitsToCompileRegex + kVisitsPerRegexInstruction * pattern.size());
-      RE2::Options options(RE2::Quiet);
-      options.set_max_mem(kRegexMemoryBytes);
-      regex = std::make_unique<RE2>(std::string(pattern), options);
-      if (regex->error_code() == RE2::ErrorPatternTooLarge)
-        Fail("ERR a regular expression in the path is too large");
-      work_.Visit(kVisitsPerRegexInstruction * std::max(regex->ProgramSize(), 0));
-    }
-    if (!regex->ok()) return false;
-    const auto instructions = static_cast<uint64_t>(regex->ProgramSize());
-    work_.Visit(1 + text.size() * instructions / kRegexInstructionsPerVisit);
-    return RE2::PartialMatch({text.data(), text.size()}, *regex);
-  }
-
   const JsonValue root_;
+  JsonLookup& lookup_;
   JsonWork& work_;
   std::map<const PathOperand*, JsonMatches> from_root_;
   size_t kept_matches_ = 0;
-  std::map<std::string_view, std::unique_ptr<RE2>> regexes_;
 };
 
 }  // namespace
 
-JsonMatches SearchPath(const JsonValue& root, std::span<const PathStep> steps, JsonWork& work) {
+JsonMatches SearchPath(const JsonValue& root, std::span<const PathStep> steps, JsonLookup& lookup) {
   JsonMatches matches;
-  PathSearch(root, work).Walk({root, nullptr, root.begin()}, steps, &matches);
+  PathSearch(root, lookup).Walk({root, nullptr, root.begin()}, steps, &matches);
   return matches;
 }
 
-std::optional<JsonChild> FindMember(const JsonValue& object, std::string_view name,
-                                    JsonWork& work) {
-  work.Visit();
-  if (!object.is_object()) return std::nullopt;
-  for (JsonChildren members(object); members.Next(); work.Visit()) {
-    if (SameText(members->name, name, work)) return *members;
-  }
-  return std::nullopt;
-}
-
-const char* FindElement(const JsonValue& array, size_t index, JsonWork& work) {
-  if (index == array.size()) return array.end();
-  work.Visit(index);
-  JsonChildren elements(array);
-  for (size_t i = 0; i <= index; ++i) {
-    if (!elements.Next()) FailAsDamaged();
-  }
-  return elements->begin;
-}
-
-bool JsonEquals(const JsonValue& a, const JsonValue& b, bool is_strict, JsonWork& work) {
+bool JsonEquals(const JsonValue& a, const JsonValue& b, bool is_strict, JsonLookup& lookup) {
+  JsonWork& work = lookup.work();
   work.Visit();
   if (a.type() != b.type() && (is_strict || !a.is_number())) return false;
   if (!a.is_container()) return std::is_eq(CompareScalars(a, b, work));
   if (a.size() != b.size()) return false;
   for (JsonChildren ours(a), theirs(b); ours.Next() && theirs.Next();) {
     const std::optional<JsonChild> other =
-        SameText(ours->name, theirs->name, work) ? *theirs : FindMember(b, ours->name, work);
-    if (!other.has_value() || !JsonEquals(ours->value, other->value, is_strict, work)) return false;
+        SameText(ours->name, theirs->name, work) ? *theirs : lookup.Member(b, ours->name);
+    if (!other.has_value() || !JsonEquals(ours->value, other->value, is_strict, lookup))
+      return false;
   }
   return true;
 }

@@ -49,30 +49,51 @@ std::string Calculate(Arithmetic what, const JsonValue& a, const JsonValue& b) {
 }
 
 // In RESP2 the reply is JSON text.
-template <Arithmetic kWhat>
-void JsonCalculate(CommandKeys& keys, Args args, ReplyWriter& reply) {
-  JsonCommand json(keys);
+void CalculateEach(Arithmetic what, JsonCommand& json, Args args, ReplyWriter& reply) {
   const JsonPath path = JsonPath::Parse(args[2]);
   const JsonMatches matches = json.document.Select(path);
   const ParsedJson operand = ParseJson(args[3], json.work);
-  std::string results, last;
-  JsonEncoder out(&results);
-  out.Open(JsonType::kArray);
-  for (const JsonMatch& match : matches) {
-    if (!match.value.is_number()) {
-      out.Null();
-      continue;
-    }
+  std::string last;
+  const auto calculate = [&](const JsonMatch& match) {
+    if (!match.value.is_number()) return JsonValue();
     if (!operand.value().is_number()) Fail("ERR bad input number");
-    last = Calculate(kWhat, match.value, operand.value());
-    json.document.edits().Replace(match, last);
-    results += last;
+    last = Calculate(what, match.value, operand.value());
+    return JsonValue(last);
+  };
+  const auto change = [&](const JsonMatch& match) {
+    const JsonValue result = calculate(match);
+    if (result.is_number()) json.document.edits().Replace(match, result.bytes());
+    return result;
+  };
+  if (reply.protocol() == 3) {
+    return ReplyToEach(matches, &JsonValue::is_number, reply,
+                       [&](const JsonMatch& match) { ReplyJsonNumber(change(match), reply); });
   }
-  out.Close(0, matches.size());
-  const bool is_single = path.is_legacy && reply.protocol() == 2;
-  if (is_single && last.empty()) Fail("ERR Path does not exist or does not contains a number");
-  ReplyJsonValue(JsonValue(is_single ? last : results),
-                 reply.protocol() == 2 ? JsonFormat::kText : JsonFormat::kExpand, {}, reply);
+  if (path.is_legacy) {
+    for (const JsonMatch& match : matches) change(match);
+    if (last.empty()) Fail("ERR Path does not exist or does not contains a number");
+    return reply.Bulk(JsonText(JsonValue(last)));
+  }
+  // The text can be larger than the document. It is measured first, since a string that grows
+  // leaves as much memory behind as it has.
+  size_t bytes = 2;
+  for (const JsonMatch& match : matches) bytes += JsonText(calculate(match)).size() + 1;
+  std::string text;
+  text.reserve(bytes);
+  JsonTextWriter out(&text);
+  out.Open('[');
+  for (const JsonMatch& match : matches) {
+    out.Item();
+    out.Value(change(match));
+  }
+  out.Close(']');
+  reply.Bulk(text);
+}
+
+template <Arithmetic kWhat>
+void JsonCalculate(CommandKeys& keys, Args args, ReplyWriter& reply) {
+  JsonCommand json(keys);
+  CalculateEach(kWhat, json, args, reply);
   json.document.Save(keys.call().row->name);
 }
 

@@ -3,9 +3,10 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "command/handler_tools.h"
+#include "json/json_assignments.h"
 #include "json/json_families.h"
 #include "json/json_parser.h"
 #include "json/json_tools.h"
@@ -46,64 +47,66 @@ struct JsonSetOptions {
   }
 };
 
-// Makes the value that `path` would select. False: its object is missing.
-bool AddJsonValue(JsonDocument& document, const JsonPath& path, ParsedJson value, JsonWork& work) {
-  if (!document.exists()) {
-    if (!path.is_root()) Fail("ERR new objects must be created at the root");
-    return document.Assign(std::move(value.bytes)), true;
-  }
-  if (!path.IsDefinite()) Fail("ERR wrong static path");
-  if (path.steps.back().names.empty()) Fail("ERR array index out of range");
-  const JsonMatches parents =
-      SearchPath(document.root(), std::span(path.steps).first(path.steps.size() - 1), work);
-  if (parents.empty() || !parents[0].value.is_object()) return false;
-  std::string member;
-  JsonEncoder(&member).Name(path.steps.back().names[0]);
-  const JsonValue& object = parents[0].value;
-  document.edits().Insert(object, object.end(), member + value.bytes, 1, value.depth);
-  return true;
+JsonMatches SelectIfExists(JsonDocument& document, const JsonPath& path) {
+  return document.exists() ? document.Select(path) : JsonMatches();
 }
 
-// False: nothing is written.
-bool SetJsonValue(JsonDocument& document, const JsonPath& path, ParsedJson value,
-                  JsonCondition condition, JsonWork& work) {
-  const JsonMatches matches = document.exists() ? document.Select(path) : JsonMatches();
-  if (matches.empty()) {
-    return condition != JsonCondition::kIfPresent &&
-           AddJsonValue(document, path, std::move(value), work);
-  }
-  if (condition == JsonCondition::kIfMissing) {
-    if (!path.IsDefinite()) Fail("ERR wrong static path");
-    return false;
-  }
-  if (path.is_root()) return document.Assign(std::move(value.bytes)), true;
-  for (const JsonMatch& match : matches) document.edits().Replace(match, value.bytes, value.depth);
-  return true;
+void SetJsonValue(JsonDocument& document, const JsonPath& path, JsonMatches matches,
+                  ParsedJson value) {
+  JsonAssignment assignment(document, path, std::move(matches), std::move(value));
+  ApplyAssignments({&assignment, 1}, document);
 }
 
 void JsonSet(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const JsonSetOptions options(args, /*is_merge=*/false);
   JsonCommand json(keys);
-  SetJsonValue(json.document, JsonPath::Parse(args[2]),
-               ParseJson(args[3], json.work, options.arrays), options.condition, json.work);
-  json.document.Save("json.set") ? reply.Simple("OK") : reply.Nil();
+  ParsedJson value = ParseJson(args[3], json.work, options.arrays);
+  const JsonPath path = JsonPath::Parse(args[2]);
+  JsonMatches matches = SelectIfExists(json.document, path);
+  if (options.condition == JsonCondition::kIfPresent && matches.empty()) return reply.Nil();
+  if (options.condition == JsonCondition::kIfMissing && !matches.empty())
+    return path.IsDefinite() ? reply.Nil() : Fail("ERR wrong static path");
+  SetJsonValue(json.document, path, std::move(matches), std::move(value));
+  json.document.Save("json.set") > 0 ? reply.Simple("OK") : reply.Nil();
 }
 
-// Each triple sees what those before it have done.
+// The triples of a JSON.MSET that name one key.
+class JsonTriples {
+ public:
+  JsonTriples(CommandKey& key, JsonWork& work) : key_(key), document_(key, work) {}
+
+  void Add(const JsonPath& path, std::string_view text) {
+    ParsedJson value = ParseJson(text, document_.lookup().work());
+    assignments_.emplace_back(document_, path, SelectIfExists(document_, path), std::move(value));
+    places_ += assignments_.back().places.size();
+    if (places_ > kJsonMatchesMax) Fail(kTooManyJsonMatches);
+  }
+
+  // Once for each triple, since each that writes has its own keyspace event.
+  void FinishNext() {
+    if (finished_ == 0) ApplyAssignments(assignments_, document_);
+    if (!assignments_[finished_++].has_written) return;
+    if (std::exchange(is_saved_, true)) return key_.Notify(kJsonEvent, "json.mset");
+    document_.Save("json.mset");
+  }
+
+ private:
+  CommandKey& key_;
+  JsonDocument document_;
+  std::vector<JsonAssignment> assignments_;
+  size_t places_ = 0, finished_ = 0;
+  bool is_saved_ = false;
+};
+
 void JsonMset(CommandKeys& keys, Args args, ReplyWriter& reply) {
   if (args.size() % 3 != 1) Fail(WrongArity("json.mset"));
   JsonWork work(keys.call().pages);
-  std::map<std::string_view, JsonDocument> documents;
+  std::map<std::string_view, JsonTriples> by_key;
   for (size_t i = 0; i < keys.size(); ++i) {
-    JsonDocument& document = documents.try_emplace(keys[i].name(), keys[i], work).first->second;
-    SetJsonValue(document, JsonPath::Parse(args[3 * i + 2]), ParseJson(args[3 * i + 3], work),
-                 JsonCondition::kAlways, work);
-    document.Apply();
+    JsonTriples& triples = by_key.try_emplace(keys[i].name(), keys[i], work).first->second;
+    triples.Add(JsonPath::Parse(args[3 * i + 2]), args[3 * i + 3]);
   }
-  for (size_t i = 0; i < keys.size(); ++i) {
-    auto saved = documents.extract(keys[i].name());
-    if (!saved.empty()) saved.mapped().Save("json.mset");
-  }
+  for (size_t i = 0; i < keys.size(); ++i) by_key.at(keys[i].name()).FinishNext();
   reply.Simple("OK");
 }
 
@@ -125,43 +128,30 @@ size_t AppendWithoutNulls(const JsonValue& patch, bool is_in_array, std::string*
 }
 
 // RFC 7396.
-void MergeJson(const JsonMatch& target, const JsonValue& patch, JsonEdits& edits, JsonWork& work) {
+void MergeJson(const JsonMatch& target, const JsonValue& patch, JsonDocument& document) {
+  JsonEdits& edits = document.edits();
+  JsonWork& work = document.lookup().work();
   std::string bytes;
   if (!patch.is_object() || !target.value.is_object()) {
     work.Visit(patch.bytes().size());
     const size_t depth = AppendWithoutNulls(patch, false, &bytes);
     return edits.Replace(target, bytes, depth);
   }
-  work.Visit(patch.size() + target.value.size());
-  absl::flat_hash_map<std::string_view, JsonValue> missing;
-  for (JsonChildren members(patch); members.Next();) missing[members->name] = members->value;
-  for (JsonChildren members(target.value); !missing.empty() && members.Next();) {
-    const auto its = missing.extract(members->name);
-    if (its.empty()) continue;
-    const JsonMatch member = {members->value, target.value.begin(), members->begin};
-    its.mapped().type() == JsonType::kNull ? edits.Erase(member)
-                                           : MergeJson(member, its.mapped(), edits, work);
-  }
   size_t count = 0, depth = 0;
   for (JsonChildren members(patch); members.Next();) {
-    if (members->value.type() == JsonType::kNull || !missing.contains(members->name)) continue;
+    const bool erases = members->value.type() == JsonType::kNull;
+    if (const auto old = document.lookup().Member(target.value, members->name)) {
+      const JsonMatch member = JsonMatch::Of(target.value, *old);
+      erases ? edits.Erase(member) : MergeJson(member, members->value, document);
+      continue;
+    }
+    if (erases) continue;
     work.Visit(members->value.bytes().size());
     JsonEncoder(&bytes).Name(members->name);
     depth = std::max(depth, AppendWithoutNulls(members->value, false, &bytes));
     ++count;
   }
   edits.Insert(target.value, target.value.end(), bytes, count, depth);
-}
-
-// In the order of the document, and without those that are within others.
-JsonMatches OutermostMatches(JsonMatches matches) {
-  std::ranges::sort(matches, {}, [](const JsonMatch& match) { return match.value.begin(); });
-  JsonMatches outermost;
-  for (const JsonMatch& match : matches) {
-    if (outermost.empty() || match.value.begin() >= outermost.back().value.end())
-      outermost.push_back(match);
-  }
-  return outermost;
 }
 
 void JsonMerge(CommandKeys& keys, Args args, ReplyWriter& reply) {
@@ -171,11 +161,11 @@ void JsonMerge(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const JsonPath path = JsonPath::Parse(args[2]);
   ParsedJson patch = ParseJson(args[3], json.work, options.arrays);
   json.work.AllowFor(patch.bytes.size());
-  const JsonMatches matches = document.exists() ? document.Select(path) : JsonMatches();
-  for (const JsonMatch& match : OutermostMatches(matches))
-    MergeJson(match, patch.value(), document.edits(), json.work);
-  if (matches.empty()) AddJsonValue(document, path, std::move(patch), json.work);
-  document.Save("json.merge") ? reply.Simple("OK") : reply.Nil();
+  JsonMatches matches = SelectIfExists(document, path);
+  matches.KeepOutermost(json.work);
+  for (const JsonMatch& match : matches) MergeJson(match, patch.value(), document);
+  if (matches.empty()) SetJsonValue(document, path, {}, std::move(patch));
+  document.Save("json.merge") > 0 ? reply.Simple("OK") : reply.Nil();
 }
 
 // As in Redis, the key goes with the last child of the root.
@@ -184,11 +174,13 @@ void JsonDel(CommandKeys& keys, Args args, ReplyWriter& reply) {
   JsonDocument& document = json.document;
   if (!document.exists()) return reply.Integer(0);
   const JsonPath path = PathArgument(args, 2);
-  const JsonMatches matches = OutermostMatches(document.Select(path));
+  JsonMatches matches = document.Select(path);
+  matches.KeepOutermost(json.work);
   const JsonValue root = document.root();
-  const auto of_root = std::ranges::count(matches, root.begin(), &JsonMatch::parent);
+  size_t of_root = 0;
+  for (const JsonMatch& match : matches) of_root += match.parent == root.begin() ? 1 : 0;
   reply.Integer(static_cast<int64_t>(matches.size()));
-  if (path.is_root() || (of_root > 0 && static_cast<size_t>(of_root) == root.size())) {
+  if (path.is_root() || (of_root > 0 && of_root == root.size())) {
     keys[0].tells_deletion = false;
     keys[0].Delete();
     return keys[0].Notify(kJsonEvent, "json.del");
@@ -208,8 +200,7 @@ void JsonClear(CommandKeys& keys, Args args, ReplyWriter& reply) {
     if (value.is_number() && value.number() != 0) out.Integer(0);
     if (!cleared.empty()) json.document.edits().Replace(match, cleared);
   }
-  reply.Integer(static_cast<int64_t>(json.document.Apply()));
-  json.document.Save("json.clear");
+  reply.Integer(static_cast<int64_t>(json.document.Save("json.clear")));
 }
 
 constexpr CommandRow kJsonSetRows[] = {

@@ -70,14 +70,71 @@ TEST_F(JsonCommands, AWriteKeepsTheExpiryAndRefusesOtherTypes) {
   EXPECT_EQ(Run({"json.mget", "s", "d", "none", "$[1]"}), "*3 $-1 $3 [2] $-1");
 }
 
-TEST_F(JsonCommands, MsetDoesAllOrNothingInOrder) {
+TEST_F(JsonCommands, MsetDoesAllOrNothing) {
   EXPECT_TRUE(Do({"json.mset", "d", "$", "{}", "e", "$", "{"}).starts_with("-ERR invalid JSON"));
   EXPECT_TRUE(keys.empty());
-  Put(R"({"padding":"of some length, so that splices are shorter"})");
-  EXPECT_EQ(Do({"json.mset", "d", "a", "{}", "e", "$", "1", "d", "a.b", "2", "d", "a.c", "3"}),
-            "+OK");
-  EXPECT_EQ(events, "json.mset:d new:e json.mset:e");
-  EXPECT_EQ(Get("a"), R"({"b":2,"c":3})");
+  EXPECT_EQ(Do({"json.mset", "d", "$", "{}", "d", "a", "1"}),
+            "-ERR new objects must be created at the root");
+  EXPECT_TRUE(keys.empty());
+  EXPECT_EQ(Do({"json.mset", "d", "$", "1", "e", "$", "2", "d", "$", "[]"}), "+OK");
+  EXPECT_EQ(events, "new:d json.mset:d new:e json.mset:e json.mset:d");
+  EXPECT_EQ(Do({"json.mset", "d", "$", "[1]", "d", "$[0]", "2"}), "-ERR array index out of range");
+  EXPECT_EQ(Get(), "[]");
+}
+
+TEST_F(JsonCommands, MsetResolvesItsPathsBeforeItWrites) {
+  const std::string_view cases[][6] = {{"{}", "a", "{}", "a.b", "2", R"({"a":{}})"},
+                                       {"{}", "a", "1", "a", "2", R"({"a":1})"},
+                                       {R"({"a":0})", "a", "1", "a", "2", R"({"a":2})"},
+                                       {R"({"a":0})", "a", "{}", "a.b", "2", R"({"a":{"b":2}})"},
+                                       {R"({"a":0})", "$", "{}", "a", "2", "{}"},
+                                       {R"({"a":0})", "b", "1", "$.*", "2", R"({"a":2,"b":1})"},
+                                       {"[1,2]", "$[0]", "2", "$[?(@==2)]", "3", "[2,3]"},
+                                       {"[1,2]", "$", "[4,5,6]", "$[-1]", "0", "[4,0,6]"},
+                                       {"[1,2]", "$", "[]", "$[1]", "0", "[]"},
+                                       {"[1,2]", "$", R"({"1":1})", "$[1]", "0", R"({"1":0})"},
+                                       {R"({"1":1})", "$", "[1,2]", "$['1']", "0", "[1,0]"}};
+  for (const auto& [before, path1, value1, path2, value2, after] : cases) {
+    Put(before);
+    EXPECT_EQ(Do({"json.mset", "d", path1, value1, "d", path2, value2}), "+OK");
+    EXPECT_EQ(Get(), after) << before << " " << path1 << " " << path2;
+  }
+}
+
+// A search from the beginning for each of them would pass the limit of steps.
+TEST_F(JsonCommands, ManyChildrenOfALargeContainerAreFound) {
+  constexpr int kCount = 20'000;
+  const std::string old = R"({"o":{)" + Numbered(R"("k#":0)", kCount) + R"(},"a":[)" +
+                          Numbered("0", kCount) + R"(],"n":{}})";
+  const std::string numbers = "[" + Numbered("#", kCount) + "]";
+  Put(old);
+  std::vector<std::string> mset = {"json.mset", "d", "$", old}, get = {"json.get", "d"};
+  for (int i = kCount - 1; i >= 0; --i) {
+    const std::string n = std::to_string(i);
+    mset.insert(mset.end(), {"d", "o.k" + n, n, "d", "a[" + n + "]", n, "d", "n.k" + n, n});
+    get.insert(get.end(), {"o.k" + n, "a[" + n + ":" + std::to_string(i + 1) + "]"});
+  }
+  ASSERT_EQ(RunWords(mset), "+OK");
+  EXPECT_EQ(Get("a"), numbers);
+  EXPECT_EQ(Get("$.n[" + Numbered("'k#'", kCount) + ",'none']"), numbers);
+  EXPECT_EQ(Get("$[?(@==$.o)].k7"), "[7,7]");
+  EXPECT_NE(RunWords(get).find(R"("o.k777":777,"a[777:778]":777,)"), std::string::npos);
+  EXPECT_EQ(Do({"json.merge", "d", "n", "{" + Numbered(R"("k#":null)", kCount) + "}"}), "+OK");
+  EXPECT_EQ(Get("n"), "{}");
+}
+
+// These paths select all outer values before the inner ones, and more than are sorted at a time.
+TEST_F(JsonCommands, ThousandsOfEditsTakeEffectInAnyOrder) {
+  const auto rows = [](std::string_view row) { return "[" + Numbered(row, 5000) + "]"; };
+  Put(rows("#,[#,[]]"));
+  Do({"json.arrappend", "d", "$..*", "true"});
+  ASSERT_TRUE(Get() == rows("#,[#,[true],true]"));
+  Do({"json.nummultby", "d", "$..*", "1.0"});
+  ASSERT_TRUE(Get() == rows("#.0,[#.0,[true],true]"));
+  EXPECT_EQ(Do({"json.del", "d", "$..[?(@>=0)]"}), ":10000");
+  ASSERT_TRUE(Get() == rows("[[true],true]"));
+  EXPECT_EQ(Do({"json.clear", "d", "$..*"}), ":5000");
+  EXPECT_TRUE(Get() == rows("[]"));
 }
 
 TEST_F(JsonCommands, GetFormatsAndJoinsPaths) {
@@ -158,6 +215,7 @@ TEST_F(JsonCommands, WhatMultipliesItsInputIsRefused) {
             "-ERR the path has too many nested filters");
   EXPECT_EQ(Do({"json.get", "d", "indent", std::string(1 << 20, ' ')}),
             "-ERR the JSON text would have more than 512 MiB");
+  Put("[" + Numbered("#", 100) + "]");
   EXPECT_EQ(Do({"json.set", "d", "$..*", '"' + std::string(4 << 20, 'x') + '"'}),
             "-ERR the document would have more than 256 MiB");
 }

@@ -6,6 +6,7 @@
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,27 @@ void ChangeSelected(Model& value, const std::set<Model*>& selected,
   for (auto it = value.begin(); value.is_structured() && it != value.end();)
     it = it->is_discarded() ? value.erase(it) : std::next(it);
   if (selected.contains(&value)) change(value);
+}
+
+using Place = std::vector<std::string>;
+
+void AddOutermostPlaces(Model& value, const Selection& selected, Place place,
+                        std::vector<Place>* out) {
+  if (std::ranges::count(selected, &value) > 0) return out->push_back(place);
+  if (!value.is_structured()) return;
+  place.emplace_back();
+  for (const auto& child : value.items()) {
+    place.back() = child.key();
+    AddOutermostPlaces(child.value(), selected, place, out);
+  }
+}
+
+Model* ValueAt(Model& value, std::span<const std::string> place) {
+  if (place.empty()) return &value;
+  for (const auto& child : value.items()) {
+    if (child.key() == place[0]) return ValueAt(child.value(), place.subspan(1));
+  }
+  return nullptr;
 }
 
 class JsonModel : public JsonFixture {
@@ -140,6 +162,42 @@ TEST_F(JsonModel, PathsSelectAndWritesChangeTheSameValues) {
   }
 }
 
+TEST_F(JsonModel, MsetWritesInOrderToThePlacesOfTheOldDocument) {
+  for (int round = 0; round < 2000; ++round) {
+    Model old = {{"a", Value(3)}, {"b", Value(3)}}, model = old;
+    Put(old.dump());
+    std::vector<std::string> command = {"json.mset"};
+    int written = 0;
+    while (command.size() < 16) {
+      std::string path = "$";
+      Selection selection = {&old};
+      for (uint64_t left = random_.Below(4); left > 0; --left) selection = Step(selection, &path);
+      if (selection.empty()) continue;
+      const std::string name = Name();
+      const bool adds = JsonPath::Parse(path).IsDefinite() && !selection[0]->contains(name);
+      const Model value = Value(3);
+      command.insert(command.end(),
+                     {"d", adds ? path.append(".").append(name) : path, value.dump()});
+      std::vector<Place> places;
+      AddOutermostPlaces(old, selection, {}, &places);
+      bool writes = false;
+      for (const Place& place : places) {
+        Model* const at = ValueAt(model, place);
+        if (at == nullptr || (adds && (!at->is_object() || at->contains(name)))) continue;
+        (adds ? (*at)[name] : *at) = value;
+        writes = true;
+      }
+      written += writes ? 1 : 0;
+    }
+    ASSERT_EQ(RunWords(command), "+OK");
+    ASSERT_EQ(std::ranges::count(events, ':'), written) << old << Model(command);
+    ASSERT_EQ(Get(), model.dump()) << old << Model(command);
+    const std::string stored = keys["d"].payload;
+    Put(model.dump());
+    ASSERT_EQ(stored, keys["d"].payload) << "round " << round;
+  }
+}
+
 TEST_F(JsonModel, MergeIsTheMergePatchOfTheRfc) {
   for (int round = 0; round < 1000; ++round) {
     Model model = Value(3);
@@ -170,9 +228,10 @@ TEST_F(JsonModel, ASmallChangeOfALargeDocumentIsAFewBytes) {
   Put(large.dump());
   std::string& stored = keys["d"].payload;
   JsonWork work(nullptr);
+  JsonLookup lookup(work);
   JsonEdits edits(JsonValue(stored), work);
-  edits.AppendToString(SearchPath(JsonValue(stored), JsonPath::Parse("a.text").steps, work)[0],
-                       "!");
+  edits.AppendToString(
+      SearchPath(JsonValue(stored), JsonPath::Parse("a.text").steps, lookup).front(), "!");
   const JsonEdits::Result result = edits.Finish();
   ASSERT_FALSE(result.is_whole);
   EXPECT_LT(result.bytes.size(), 30u);

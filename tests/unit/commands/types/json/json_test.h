@@ -10,6 +10,16 @@
 
 namespace kindred {
 
+// `item` for each number below `count`, which replaces its "#", with commas between them.
+inline std::string Numbered(std::string_view item, int count) {
+  std::string list;
+  for (int i = 0; i < count; ++i) {
+    if (i > 0) list += ',';
+    for (const char c : item) c == '#' ? list += std::to_string(i) : list += c;
+  }
+  return list;
+}
+
 class JsonFixture : public KeyspaceTest {
  public:
   // The reply; a bulk string without its length.
