@@ -9,7 +9,7 @@
 namespace kindred {
 namespace {
 
-constexpr int kDoubleDigitsMax = 17;
+constexpr int kHalfDigitsMax = 5;
 constexpr int kPlainDigitsMax = 16;  // before the point
 constexpr int kPlainZerosMax = 4;    // behind it
 constexpr size_t kFloatTextBytes = 32;
@@ -23,10 +23,16 @@ double RoundTo(const FloatFormat& format, double value) {
   return std::ldexp(std::nearbyint(std::ldexp(value, -unit)), unit);
 }
 
+// A tie is rounded away from zero.
 double WithDigits(double value, int digits) {
+  const double scale = std::pow(10.0, digits - 1 - std::floor(std::log10(std::abs(value))));
+  return std::round(value * scale) / scale;
+}
+
+double WithDigitsOfFloat32(double value) {
   char text[kFloatTextBytes];
   const auto written =
-      std::to_chars(text, std::end(text), value, std::chars_format::scientific, digits - 1);
+      std::to_chars(text, std::end(text), static_cast<float>(value), std::chars_format::scientific);
   std::from_chars(text, written.ptr, value);
   return value;
 }
@@ -65,7 +71,9 @@ std::optional<double> FloatFormat::Narrow(double value) const {
   const double rounded = RoundTo(*this, value);
   if (!std::isfinite(rounded) || std::ilogb(rounded) > ExponentBias(*this)) return std::nullopt;
   if (fraction_bits == kFloat64.fraction_bits) return rounded;
-  for (int digits = 1; digits < kDoubleDigitsMax; ++digits) {
+  if (fraction_bits == kFloat32.fraction_bits) return WithDigitsOfFloat32(rounded);
+  if (rounded == std::trunc(rounded)) return rounded;
+  for (int digits = 1; digits <= kHalfDigitsMax; ++digits) {
     const double shorter = WithDigits(rounded, digits);
     if (RoundTo(*this, shorter) == rounded) return shorter;
   }

@@ -21,7 +21,8 @@ struct FloatFormat {
   // Infinite also for a NaN.
   double Decode(uint64_t bits) const;
   // `value` rounded to this type, and then to the fewest decimal digits that the type can tell
-  // apart: 0.3 stays 0.3. Nothing: it is out of range.
+  // apart: 0.3 stays 0.3. As in Redis, a whole number of a 16-bit type keeps all its digits.
+  // Nothing: it is out of range.
   std::optional<double> Narrow(double value) const;
 };
 inline constexpr FloatFormat kFloat16 = {10, 5};

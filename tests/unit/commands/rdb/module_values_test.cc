@@ -31,6 +31,21 @@ TEST(CborText, ScalarsContainersAndTypedArrays) {
   EXPECT_EQ(TextOfCbor("83d85442cd34d855449a99993eda00010000429a3e"), "[[0.3],[0.3],[0.3]]");
 }
 
+TEST(CborText, NarrowFloatsHaveTheDigitsThatRedisPrints) {
+  EXPECT_EQ(TextOfCbor("d8544a006c00700074fffb0080"), "[4096.0,8192.0,16384.0,-65504.0,-0.0]");
+  EXPECT_EQ(TextOfCbor("da00010000440048804f"), "[131072.0,4294967296.0]");
+  EXPECT_EQ(TextOfCbor("d85444b15c0100"), "[300.3,6e-8]");
+  EXPECT_EQ(TextOfCbor("d85548ffff7f4bffff7f7f"), "[16777215.0,3.4028235e38]");
+  EXPECT_EQ(TextOfCbor("d856489a9999999999f13f"), "[1.1]");
+}
+
+TEST(CborText, WideIntegersKeepTheirSign) {
+  EXPECT_EQ(TextOfCbor("83d84542ffffd84644ffffffffd84e4400000080"),
+            "[[65535],[4294967295],[-2147483648]]");
+  EXPECT_EQ(TextOfCbor("82d84748ffffffffffffffffd84f480000000000000080"),
+            "[[18446744073709551615],[-9223372036854775808]]");
+}
+
 TEST(CborText, RefusesWhatRedisDoesNotWrite) {
   std::string deep;
   for (int i = 0; i < 128; ++i) deep += "81";

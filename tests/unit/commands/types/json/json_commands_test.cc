@@ -203,7 +203,7 @@ TEST_F(JsonCommands, FphaRoundsTheNumbersOfArrays) {
   EXPECT_EQ(Do({"json.set", "d", "$", "[65520]", "fpha", "fp16"}),
             "-ERR value out of range for the FPHA type");
   EXPECT_EQ(Do({"json.set", "d", "$", "[65520,1e-50]", "fpha", "bf16"}), "+OK");
-  EXPECT_EQ(Get(), "[65500.0,0.0]");
+  EXPECT_EQ(Get(), "[65536.0,0.0]");
 }
 
 TEST_F(JsonCommands, WhatMultipliesItsInputIsRefused) {
