@@ -56,7 +56,8 @@ kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/e
   rdb/module_values.cc rdb/cbor_text.cc bloom/bloom_layout.cc json/json_value.cc json/json_text.cc
   json/json_numbers.cc tree/node.cc)
 kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/json_numbers.cc
-  json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc)
+  json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc json/edit_list.cc
+  json/json_lookup.cc json/json_matches.cc json/regex_*.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
 
