@@ -3,10 +3,6 @@ include(layers.cmake)
 
 kindred_precompiled_headers(kindred_headers
   LIBRARIES ${KINDRED_OUTSIDE_LIBRARIES} HEADERS ${KINDRED_OUTSIDE_HEADERS})
-# node/node.h brings most headers of the engine along. These folders include it.
-set(KINDRED_USERS_OF_NODE pipeline session server network http rest metrics console process)
-kindred_precompiled_headers(kindred_node_headers
-  LIBRARIES kindred_node HEADERS ${KINDRED_OUTSIDE_HEADERS} [["node/node.h"]])
 
 kindred_layer(common/base)
 set_source_files_properties(common/base/rule.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -114,6 +110,10 @@ target_link_libraries(kindred_metrics PRIVATE PkgConfig::prometheus)
 kindred_libraries(tools CLI11::CLI11 PkgConfig::hiredis OpenSSL::SSL Threads::Threads)
 target_link_libraries(kindred_tools PRIVATE nlohmann_json::nlohmann_json)
 
+# No client's command and no bulk data spends its time in these.
+kindred_optimize_less(kindred_cluster kindred_rollback kindred_config kindred_console
+  kindred_metrics kindred_recover kindred_process kindred_tools)
+
 # The console's page is compiled into the program.
 file(GLOB page_files CONFIGURE_DEPENDS frontend/console/*.html frontend/console/*.css
   frontend/console/*.js frontend/console/*.svg)
@@ -135,6 +135,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(kindred main.cc ${commit_source})
   add_dependencies(kindred build_commit)
   kindred_use_precompiled_headers(kindred_headers kindred)
+  kindred_optimize_less(kindred)
   target_link_libraries(kindred PRIVATE kindred_follow kindred_process kindred_recover kindred_tools)
   target_compile_definitions(kindred PRIVATE KINDRED_VERSION="${PROJECT_VERSION}")
   set_target_properties(kindred PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -14,7 +14,7 @@ endif()
 # One seed, or a range of them: make sim SEED=42
 add_executable(kindred_sim main.cc)
 target_link_libraries(kindred_sim PRIVATE kindred_sim_world CLI11::CLI11)
-kindred_use_precompiled_headers(kindred_node_headers kindred_sim_world kindred_sim)
+kindred_use_precompiled_headers(kindred_headers kindred_sim_world kindred_sim)
 
 # What docs/failures.md says of gossip.
 add_executable(gossip_table gossip_table.cc)
@@ -30,12 +30,9 @@ kindred_use_precompiled_headers(kindred_headers cost_table)
 file(GLOB sim_tests CONFIGURE_DEPENDS *_test.cc)
 add_executable(sim_test ${sim_tests})
 target_link_libraries(sim_test PRIVATE kindred_sim_world kindred_server GTest::gtest GTest::gtest_main)
-kindred_use_precompiled_headers(kindred_node_headers sim_test)
-# Their time is spent in the world and the core. At -O0 their copies of inline functions would slow
-# those down.
-foreach(target IN ITEMS sim_test kindred_sim gossip_table cost_table)
-  target_compile_options(${target} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
-endforeach()
+kindred_use_precompiled_headers(kindred_headers sim_test)
+# Their time is spent in the world and the core.
+kindred_optimize_less(sim_test kindred_sim gossip_table cost_table)
 
 # Suites that run as tests of their own.
 set(single_fault NoError*:NoMajority.*:Overload.*:RollingRestart.*)

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "backup/files.h"
 #include "backup/snapshot_keys.h"
 #include "base/crc64.h"
@@ -177,7 +178,7 @@ std::string ExportSummary::Omitted() const {
   add("consumers' active times", with_active_times, "stream", "streams");
   add("producers and XNACK marks", with_stream_state, "stream", "streams");
   add("older siblings", with_siblings, "key", "keys");
-  return fmt::format("{}", fmt::join(phrases, ", "));
+  return absl::StrJoin(phrases, ", ");
 }
 
 absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,

@@ -5,6 +5,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "fmt/format.h"
 #include "replica/stored_entries.h"
 #include "store/keys.h"
@@ -65,7 +66,7 @@ std::string LackOf(const redisReply& numbers) {
   }
   // Then collections that lack pages are left out all the same.
   if (phrases.empty()) return "it was read with all majorities";
-  return fmt::format("{}", fmt::join(phrases, "; "));
+  return absl::StrJoin(phrases, "; ");
 }
 
 bool HoldsCollection(std::string_view record_key, std::string_view bytes) {

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "fmt/format.h"
 #include "import/aof_files.h"
 #include "import/aof_loader.h"
@@ -126,7 +127,8 @@ std::string LoadedText(const LoadSummary& summary) {
     parts.push_back(CountedText(summary.libraries, "function library", "function libraries"));
   if (summary.commands > 0) parts.push_back(CountedText(summary.commands, "command", "commands"));
   if (parts.size() == 1) return parts.front();
-  return fmt::format("{} and {}", fmt::join(parts.begin(), parts.end() - 1, ", "), parts.back());
+  return fmt::format("{} and {}", absl::StrJoin(parts.begin(), parts.end() - 1, ", "),
+                     parts.back());
 }
 
 }  // namespace kindred

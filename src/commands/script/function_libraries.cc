@@ -142,4 +142,6 @@ FunctionLibraries FunctionLibraries::Decode(std::string_view text, const Functio
   return libraries;
 }
 
+void FunctionLibraries::Clear() { libraries_.clear(); }
+
 }  // namespace kindred

@@ -41,7 +41,7 @@ class FunctionLibraries {
   // Its name. The errors are Redis's, with their code words; then nothing has changed.
   absl::StatusOr<std::string> Add(std::string_view code, bool replaces);
   bool Delete(std::string_view name);
-  void Clear() { libraries_.clear(); }
+  void Clear();
 
   // In any case; null: there is none.
   std::shared_ptr<const Script> Find(std::string_view function) const;

@@ -26,4 +26,8 @@ uint64_t KeyListing::KnownUntil(uint64_t cursor) const {
   return next == ranges_.begin() ? cursor : std::max(cursor, std::prev(next)->second);
 }
 
+void KeyListing::AddKey(uint64_t cursor, std::string name) {
+  keys_.emplace(cursor, std::move(name));
+}
+
 }  // namespace kindred

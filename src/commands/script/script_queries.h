@@ -42,7 +42,7 @@ class KeyListing {
  public:
   using Keys = std::set<std::pair<uint64_t, std::string>>;  // cursor and name
 
-  void AddKey(uint64_t cursor, std::string name) { keys_.emplace(cursor, std::move(name)); }
+  void AddKey(uint64_t cursor, std::string name);
   // All keys in [from, until) have been added; about `examined` were looked at for that.
   void AddRange(uint64_t from, uint64_t until, uint64_t examined);
 

@@ -27,6 +27,8 @@ std::optional<std::string> FindRemovable(const ClusterView& view) {
 
 }  // namespace
 
+DeadNodeRemover::DeadNodeRemover(const Deps& deps) : deps_(deps) {}
+
 bool DeadNodeRemover::IsOverdue(const std::string& node_id, uint64_t now_ms) const {
   const uint64_t after_ms = deps_.known_nodes.remove_after_ms();
   return after_ms != 0 && std::ranges::any_of(deps_.known_nodes.all(), [&](const KnownNode& node) {

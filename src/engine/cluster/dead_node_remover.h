@@ -32,7 +32,7 @@ class DeadNodeRemover {
     const KnownNodes& known_nodes;
     Members& members;
   };
-  explicit DeadNodeRemover(const Deps& deps) : deps_(deps) {}
+  explicit DeadNodeRemover(const Deps& deps);
 
   void OnSecond(const Turn& turn);
   void OnVote(Peer from, const RemovalVote& vote, const Turn& turn);

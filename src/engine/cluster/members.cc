@@ -9,6 +9,9 @@
 
 namespace kindred {
 
+Members::Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote)
+    : deps_(deps), displaced_keys_(displaced_keys), vote_(deps.store, deps.cluster, stored_vote) {}
+
 // --- heartbeats
 
 template <typename AnyHeartbeat>

@@ -73,10 +73,7 @@ class Members {
     RollbackGuard& guard;
     Router& router;
   };
-  Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote)
-      : deps_(deps),
-        displaced_keys_(displaced_keys),
-        vote_(deps.store, deps.cluster, stored_vote) {}
+  Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote);
 
   // Asks the member when the link to it is up.
   void Join(Peer seed, const Turn& turn);

@@ -7,6 +7,8 @@
 
 namespace kindred {
 
+NewsBroadcast::NewsBroadcast(uint32_t loop) : loop_(loop) {}
+
 void NewsBroadcast::Send(ScriptNews news, uint64_t deadline_ms, Then then, const Turn& turn) {
   const uint64_t id = news.id = NewNumber();
   const auto end = [then = std::move(then)](const Sent& sent, const Turn& later) {

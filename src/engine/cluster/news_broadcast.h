@@ -26,7 +26,7 @@ class NewsBroadcast {
   using Answers = std::map<Peer, std::string>;
   using ThenWithAnswers = std::function<void(const Answers&, const Turn&)>;
 
-  explicit NewsBroadcast(uint32_t loop) : loop_(loop) {}
+  explicit NewsBroadcast(uint32_t loop);
 
   // A number for a request that ends with a broadcast, apart from those of the coordinator and of
   // the keyspace.

@@ -21,6 +21,8 @@ constexpr uint64_t kRestAfterFailureMs = 100;
 
 }  // namespace
 
+RosterChanges::RosterChanges(const Deps& deps) : deps_(deps) {}
+
 uint64_t RosterChanges::Submit(RosterChange change, const Turn& turn) {
   const uint64_t id = deps_.broadcast.NewNumber();
   change.deadline_ms += deps_.roster.snapshot().roster->text().size() / kRosterBytesPerMs;

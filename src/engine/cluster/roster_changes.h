@@ -50,7 +50,7 @@ class RosterChanges {
     const Seeker& seeker;
     NewsBroadcast& broadcast;
   };
-  explicit RosterChanges(const Deps& deps) : deps_(deps) {}
+  explicit RosterChanges(const Deps& deps);
 
   // A client's change. The reply comes with the id that is returned, maybe within this turn.
   uint64_t Submit(RosterChange change, const Turn& turn);

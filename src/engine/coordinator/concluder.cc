@@ -39,6 +39,8 @@ uint64_t TimeoutsToConclude(const std::vector<UndecidedGroup>& groups) {
 
 }  // namespace
 
+Concluder::Concluder(const Parts& parts) : parts_(parts) {}
+
 void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   if (IsUnderWay(groups, turn)) return;
   std::vector<UndecidedGroup> decided = groups;

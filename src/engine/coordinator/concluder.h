@@ -38,7 +38,7 @@ class Concluder {
     Router& router;
     KeyReader& reader;
   };
-  explicit Concluder(const Parts& parts) : parts_(parts) {}
+  explicit Concluder(const Parts& parts);
 
   // All of these: REQUIRES: no stripe's lock is held.
 

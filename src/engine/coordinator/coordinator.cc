@@ -312,4 +312,6 @@ void Coordinator::OnTick(const Turn& turn) {
   }
 }
 
+void Coordinator::Abandon(uint64_t id) { clients_.erase(id); }
+
 }  // namespace kindred

@@ -34,7 +34,7 @@ class Coordinator {
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
   size_t client_requests() const { return clients_.size(); }
-  void Abandon(uint64_t id) { clients_.erase(id); }
+  void Abandon(uint64_t id);
 
   // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.
   void OnForward(Peer from, LinkId link, const Forward& forward, std::optional<uint64_t> relay_to,

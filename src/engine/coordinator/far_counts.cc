@@ -8,6 +8,8 @@ namespace {
 constexpr uint64_t kEveryMs = 5000;
 }  // namespace
 
+FarCounts::FarCounts(InfoCounters& counters) : counters_(counters) {}
+
 std::optional<std::map<Peer, std::vector<uint32_t>>> VnodesByCounter(const ClusterView& view) {
   std::map<Peer, std::vector<uint32_t>> vnodes;
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {

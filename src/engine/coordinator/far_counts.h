@@ -24,7 +24,7 @@ std::optional<std::map<Peer, std::vector<uint32_t>>> VnodesByCounter(const Clust
 
 class FarCounts {
  public:
-  explicit FarCounts(InfoCounters& counters) : counters_(counters) {}
+  explicit FarCounts(InfoCounters& counters);
 
   // Asks now and then. What has not been answered of the last time is void.
   void OnSecond(const Turn& turn);

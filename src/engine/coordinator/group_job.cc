@@ -50,4 +50,14 @@ bool GroupKeys::Has(std::string_view record_key) {
       absl::string_view(WithoutPlace(record_key).data(), WithoutPlace(record_key).size()));
 }
 
+void ScriptNeeds::AddKeys(std::span<const ScriptWants::Key> more) {
+  for (const ScriptWants::Key& key : more) {
+    if (keys.insert(key).second) key_bytes += key.name.size();
+  }
+}
+
+void ScriptNeeds::DropKey(const ScriptWants::Key& key) {
+  key_bytes -= keys.erase(key) * key.name.size();
+}
+
 }  // namespace kindred

@@ -30,12 +30,8 @@ struct ScriptNeeds {
   bool gives_way = false;                  // see CompoundRequest
   RunChoices choices;
 
-  void AddKeys(std::span<const ScriptWants::Key> more) {
-    for (const ScriptWants::Key& key : more) {
-      if (keys.insert(key).second) key_bytes += key.name.size();
-    }
-  }
-  void DropKey(const ScriptWants::Key& key) { key_bytes -= keys.erase(key) * key.name.size(); }
+  void AddKeys(std::span<const ScriptWants::Key> more);
+  void DropKey(const ScriptWants::Key& key);
 };
 
 struct GroupJob {

@@ -18,6 +18,9 @@ constexpr size_t kGatheringsMax = 16;
 
 }  // namespace
 
+GroupQueue::GroupQueue(size_t waiting_max, Start start)
+    : queues_(waiting_max), start_(std::move(start)) {}
+
 void GroupQueue::Add(GroupJob job, Locks locks, const Turn& turn) {
   if (locks.empty()) return start_({std::move(job)}, turn);
   std::ranges::sort(locks);

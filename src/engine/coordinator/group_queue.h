@@ -33,7 +33,7 @@ class GroupQueue {
   // Has to end each of the jobs, maybe at once.
   using Start = std::function<void(std::vector<GroupJob> jobs, const Turn&)>;
 
-  GroupQueue(size_t waiting_max, Start start) : queues_(waiting_max), start_(std::move(start)) {}
+  GroupQueue(size_t waiting_max, Start start);
 
   // Without locks it starts at once, by itself.
   void Add(GroupJob job, Locks locks, const Turn& turn);

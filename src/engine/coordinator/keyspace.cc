@@ -30,6 +30,8 @@ bool MajorityEverywhere(const std::set<Peer>& peers, const ClusterView& view) {
 
 }  // namespace
 
+Keyspace::Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
+
 Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) {
   const uint64_t id = NewNumber();
   Job& job = jobs_[id];

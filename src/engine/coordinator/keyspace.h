@@ -63,7 +63,7 @@ class Keyspace {
     Waits& waits;
     Concluder& concluder;
   };
-  Keyspace(const Parts& parts, uint64_t seed) : parts_(parts), random_(seed) {}
+  Keyspace(const Parts& parts, uint64_t seed);
 
   // `then`: gets the reply in the place of a client.
   using Then = std::function<void(std::string reply, const Failure& failure, const Turn& turn)>;

@@ -16,6 +16,8 @@ constexpr size_t kSharedRunKeysMax = 64;
 
 }  // namespace
 
+TransactionStarter::TransactionStarter(const CoordinatorParts& parts) : parts_(parts) {}
+
 void TransactionStarter::Start(std::vector<GroupJob> jobs, const Turn& turn) {
   if (jobs.size() > 1 || !MayShare(jobs.front(), turn)) return Run(std::move(jobs), turn);
   waiting_.push_back(std::move(jobs.front()));

@@ -21,7 +21,7 @@ namespace kindred {
 class TransactionStarter {
  public:
   // `parts` outlives it.
-  explicit TransactionStarter(const CoordinatorParts& parts) : parts_(parts) {}
+  explicit TransactionStarter(const CoordinatorParts& parts);
 
   // Jobs that have to run together. Ends each of them, maybe at once.
   void Start(std::vector<GroupJob> jobs, const Turn& turn);

@@ -4,6 +4,9 @@
 
 namespace kindred {
 
+PacedWalk::PacedWalk(Waits& waits, Pacer* pacer, Waits::ThenWithPage on_page)
+    : waits_(waits), pacer_(pacer), on_page_(std::move(on_page)) {}
+
 void PacedWalk::Read(Outbox::Scan scan, const Turn& turn) {
   CHECK(!is_reading_);
   is_reading_ = true;

@@ -16,8 +16,7 @@ namespace kindred {
 class PacedWalk {
  public:
   // Both outlive it. Without a pacer it does not rest: for a job that has to keep up with clients.
-  PacedWalk(Waits& waits, Pacer* pacer, Waits::ThenWithPage on_page)
-      : waits_(waits), pacer_(pacer), on_page_(std::move(on_page)) {}
+  PacedWalk(Waits& waits, Pacer* pacer, Waits::ThenWithPage on_page);
   PacedWalk(const PacedWalk&) = delete;
 
   bool is_reading() const { return is_reading_; }

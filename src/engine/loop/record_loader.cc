@@ -4,6 +4,10 @@
 
 namespace kindred {
 
+RecordLoader::RecordLoader(Stripes& stripes, DotClock& clock, LeaseKeeper& lease_keeper,
+                           Outbox& out)
+    : stripes_(stripes), clock_(clock), lease_keeper_(lease_keeper), out_(out) {}
+
 CachedRecord* RecordLoader::FindUnlessLoading(Stripe& stripe, const std::string& key) {
   return IsLoading(key) ? nullptr : stripe.Find(key);
 }
@@ -41,6 +45,10 @@ Answered RecordLoader::TakeCopy(Stripe& stripe, CachedRecord& entry, const Repli
   if (entry.sequence != before)
     lease_keeper_.NoteChange(turn.view->VnodeOfRecordKey(replicate.key));
   return answered;
+}
+
+bool RecordLoader::IsLoading(std::string_view key) const {
+  return !loading_.empty() && loading_.contains(key);
 }
 
 }  // namespace kindred

@@ -30,8 +30,7 @@ class RecordLoader {
   using Deferred = std::function<void(const Turn&)>;
 
   // All of them outlive it. `out` is the loop's.
-  RecordLoader(Stripes& stripes, DotClock& clock, LeaseKeeper& lease_keeper, Outbox& out)
-      : stripes_(stripes), clock_(clock), lease_keeper_(lease_keeper), out_(out) {}
+  RecordLoader(Stripes& stripes, DotClock& clock, LeaseKeeper& lease_keeper, Outbox& out);
 
   // The key's entry; null if its record has to come from the disk, or others wait for that: then
   // what `later()` gives, a Deferred, runs when it is there, in turn. Only then is it asked for, so
@@ -74,7 +73,7 @@ class RecordLoader {
     if (!IsLoading(key)) DeferUntilLoaded(stripe, key, [](const Turn&) {});
   }
 
-  bool IsLoading(std::string_view key) const { return !loading_.empty() && loading_.contains(key); }
+  bool IsLoading(std::string_view key) const;
   void OnLoaded(const std::string& key, Found found, std::string_view value, const Turn& turn);
 
   // Merges a copy into an entry, whose stripe's lock is held.

@@ -21,36 +21,24 @@ class Waits {
   using Then = std::function<void(const Turn&)>;
   using ThenWithPage = std::function<void(Page&&, const Turn&)>;
 
-  explicit Waits(JobIds& ids) : ids_(ids) {}
+  explicit Waits(JobIds& ids);
 
-  void UntilDurable(uint64_t sequence, Then then, const Turn& turn) {
-    turn.out->syncs.push_back({Add(std::move(then)), sequence});
-  }
+  void UntilDurable(uint64_t sequence, Then then, const Turn& turn);
   // `task` runs on another thread.
-  void UntilComputed(std::function<void()> task, Then then, const Turn& turn) {
-    turn.out->tasks.push_back({Add(std::move(then)), std::move(task)});
-  }
+  void UntilComputed(std::function<void()> task, Then then, const Turn& turn);
   // The scan gets its ticket here.
-  void UntilScanned(Outbox::Scan scan, ThenWithPage then, const Turn& turn) {
-    scan.ticket = ++last_ticket_;
-    by_ticket_.emplace(scan.ticket, std::move(then));
-    turn.out->scans.push_back(std::move(scan));
-  }
+  void UntilScanned(Outbox::Scan scan, ThenWithPage then, const Turn& turn);
   void UntilTick(Then then) { for_tick_.push_back(std::move(then)); }
 
   // Of a sync or a task in the outbox.
-  void OnEnded(uint64_t id, const Turn& turn) {
-    if (const auto found = by_id_.extract(id)) found.mapped()(turn);
-  }
-  void OnScanned(uint64_t ticket, Page&& page, const Turn& turn) {
-    if (const auto found = by_ticket_.extract(ticket)) found.mapped()(std::move(page), turn);
-  }
+  void OnEnded(uint64_t id, const Turn& turn);
+  void OnScanned(uint64_t ticket, Page&& page, const Turn& turn);
   void OnTick(const Turn& turn) {
     for (const Then& then : std::exchange(for_tick_, {})) then(turn);
   }
 
  private:
-  uint64_t Add(Then then) { return by_id_.emplace(ids_.Next(), std::move(then)).first->first; }
+  uint64_t Add(Then then);
 
   JobIds& ids_;
   absl::flat_hash_map<uint64_t, Then> by_id_;
@@ -63,7 +51,7 @@ class Waits {
 // ticks of `waits`.
 class NextTick {
  public:
-  NextTick(Waits& waits, Waits::Then then) : waits_(waits), then_(std::move(then)) {}
+  NextTick(Waits& waits, Waits::Then then);
   NextTick(const NextTick&) = delete;
 
   void Want() {

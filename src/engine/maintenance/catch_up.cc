@@ -19,6 +19,10 @@ bool MayBeMended(const ClusterView& view, Peer peer) {
 
 }  // namespace
 
+CatchUp::CatchUp(const Settings& settings, const TimeoutExtension& timeout_extension,
+                 Changes& changes)
+    : settings_(settings), timeout_extension_(timeout_extension), changes_(changes) {}
+
 void CatchUp::OnCatchingUp(uint64_t now_ms) { mended_until_ms_ = now_ms + 3 * kTellCatchingUpMs; }
 
 void CatchUp::OnTick(const Turn& turn) {
@@ -119,5 +123,9 @@ void CatchUp::StartComparisons(AntiEntropy& anti_entropy, const Turn& turn) {
     plan.repeats = std::min(plan.repeats + 1, kPauseDoublingsMax);
   }
 }
+
+void CatchUp::OnLinkDown(Peer peer) { lost_.insert(peer); }
+
+void CatchUp::OnDifference(Peer peer, uint32_t vnode) { plans_[peer].vnodes.insert(vnode); }
 
 }  // namespace kindred

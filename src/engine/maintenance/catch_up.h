@@ -33,12 +33,11 @@ namespace kindred {
 class CatchUp {
  public:
   // All of them outlive it.
-  CatchUp(const Settings& settings, const TimeoutExtension& timeout_extension, Changes& changes)
-      : settings_(settings), timeout_extension_(timeout_extension), changes_(changes) {}
+  CatchUp(const Settings& settings, const TimeoutExtension& timeout_extension, Changes& changes);
 
-  void OnLinkDown(Peer peer) { lost_.insert(peer); }
+  void OnLinkDown(Peer peer);
   // A comparison with the peer has found a key of the vnode to differ.
-  void OnDifference(Peer peer, uint32_t vnode) { plans_[peer].vnodes.insert(vnode); }
+  void OnDifference(Peer peer, uint32_t vnode);
   // A peer is mending many keys that this node has missed. Comparisons wait for that.
   void OnCatchingUp(uint64_t now_ms);
   bool is_being_mended() const { return mended_until_ms_ != 0; }

@@ -10,6 +10,8 @@ constexpr uint64_t kFillerAgainMs = 50;
 
 }  // namespace
 
+Filler::Filler(const Deps& deps) : deps_(deps) {}
+
 void Filler::ReadAgain(const std::string& key, uint64_t now_ms) {
   // Each further walk finds it again.
   if (waiting_.insert(key).second) again_.emplace_back(now_ms + kFillerAgainMs, key);
@@ -61,5 +63,9 @@ bool Filler::HasEnough(const ClusterView& view) const {
   }
   return true;
 }
+
+void Filler::OnCompared(Peer peer) { compared_.insert(peer); }
+
+void Filler::OnLinkDown(Peer peer) { compared_.erase(peer); }
 
 }  // namespace kindred

@@ -43,12 +43,12 @@ class Filler {
     Store& store;
     ClusterState& cluster;
   };
-  explicit Filler(const Deps& deps) : deps_(deps) {}
+  explicit Filler(const Deps& deps);
 
   // The walk with the peer has come to its end; keys that it has found may still be on their way.
-  void OnCompared(Peer peer) { compared_.insert(peer); }
+  void OnCompared(Peer peer);
   // What was found with the peer may not have been read there.
-  void OnLinkDown(Peer peer) { compared_.erase(peer); }
+  void OnLinkDown(Peer peer);
   // This node does not have all that was told of the key.
   void ReadAgain(const std::string& key, uint64_t now_ms);
   void TakeDue(uint64_t now_ms, std::deque<std::string>* keys);

@@ -67,6 +67,9 @@ std::optional<std::set<Peer>> WitnessesFor(const RangeStream::Range& range,
 
 }  // namespace
 
+RangeStream::RangeStream(const Deps& deps, OnEnded on_ended)
+    : deps_(deps), on_ended_(std::move(on_ended)) {}
+
 void RangeStream::OnTick(const Turn& turn) {
   if (!caught_up_.empty() && !IsActive(turn.now_ms)) {
     caught_up_.clear();
@@ -332,5 +335,9 @@ void RangeStream::AddCost(uint64_t us, uint64_t now_ms) {
   const uint64_t from_us = (now_ms - std::min(now_ms, kUnusedRateMs)) * 1000;
   charged_until_us_ = std::max(charged_until_us_, from_us) + us;
 }
+
+void RangeStream::Add(uint64_t id, Range range) { streams_[id].range = std::move(range); }
+
+void RangeStream::Clear() { streams_.clear(); }
 
 }  // namespace kindred

@@ -73,12 +73,12 @@ class RangeStream {
   using OnEnded =
       std::function<void(uint64_t id, const std::string& next, uint64_t healed, const Turn& turn)>;
 
-  RangeStream(const Deps& deps, OnEnded on_ended) : deps_(deps), on_ended_(std::move(on_ended)) {}
+  RangeStream(const Deps& deps, OnEnded on_ended);
 
   // It begins with the next call that has a turn.
-  void Add(uint64_t id, Range range) { streams_[id].range = std::move(range); }
+  void Add(uint64_t id, Range range);
   // Ends all, without a word.
-  void Clear() { streams_.clear(); }
+  void Clear();
   // Some stream runs, or has a moment ago.
   bool IsActive(uint64_t now_ms) const { return !streams_.empty() || now_ms < active_until_ms_; }
 

@@ -11,6 +11,8 @@ constexpr uint64_t kVerifyAgainMs = 1000;
 
 }  // namespace
 
+Scrubber::Scrubber(const Deps& deps) : deps_(deps) {}
+
 void Scrubber::WantAll(uint32_t vnodes) {
   for (uint32_t vnode = 0; vnode < vnodes; ++vnode) wanted_.insert(vnode);
 }

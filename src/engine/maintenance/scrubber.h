@@ -34,7 +34,7 @@ class Scrubber {
     InfoCounters& counters;
     Waits& waits;
   };
-  explicit Scrubber(const Deps& deps) : deps_(deps) {}
+  explicit Scrubber(const Deps& deps);
 
   void WantAll(uint32_t vnodes);
   size_t vnodes_left() const { return wanted_.size(); }

@@ -24,6 +24,8 @@ bool HasWatchedKeys(Stripes& stripes) {
 
 }  // namespace
 
+Settler::Settler(const Deps& deps) : deps_(deps) {}
+
 Stripe& Settler::StripeOf(const std::string& key, const Turn& turn) {
   return deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
 }

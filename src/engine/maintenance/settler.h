@@ -70,7 +70,7 @@ class Settler {
     RollbackGuard& guard;
     RecordLoader& loader;
   };
-  explicit Settler(const Deps& deps) : deps_(deps) {}
+  explicit Settler(const Deps& deps);
 
   // Takes over what the stripe has noticed. REQUIRES: its lock.
   void Take(Stripe& stripe, const Turn& turn);

@@ -16,11 +16,7 @@ namespace kindred {
 
 class Primaries {
  public:
-  explicit Primaries(const PrimaryParts& parts) : parts_(parts) {
-    for (uint32_t index = 0; index < parts_.stripes.size(); ++index) {
-      primaries_.push_back(std::make_unique<Primary>(parts_.stripes[index], parts_, index));
-    }
-  }
+  explicit Primaries(const PrimaryParts& parts);
   Primaries(const Primaries&) = delete;
 
   // REQUIRES: the stripe's lock, for what is done with it.

@@ -36,7 +36,7 @@ enum class WorkState : uint8_t {
 using OperationQueues = KeyQueues<Operation, &Operation::entries>;
 
 struct PrimaryWork {
-  PrimaryWork(const Stripe& stripe, CachedRecords entries) : base(stripe, std::move(entries)) {}
+  PrimaryWork(const Stripe& stripe, CachedRecords entries);
 
   uint64_t number = 0;
   uint32_t vnode = 0;

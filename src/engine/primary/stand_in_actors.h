@@ -19,15 +19,7 @@ namespace kindred {
 class StandInActors {
  public:
   // `own` has just been named by this node, which keeps `kept` of the key.
-  Dot Rename(const Dot& own, const std::string& record_key, const Context& kept) {
-    if (last_.size() >= kKeysMax) last_.clear();
-    Dot& last = last_[record_key];
-    // The upper half names the node.
-    const auto other_life = static_cast<uint32_t>(Hash64(record_key, own.time) | 1);
-    if (last.time == 0 || !kept.Covers(last)) last.actor = own.actor ^ other_life;
-    last.time = own.time;
-    return last;
-  }
+  Dot Rename(const Dot& own, const std::string& record_key, const Context& kept);
 
  private:
   static constexpr size_t kKeysMax = 1024;  // to forget one only costs an actor

@@ -10,6 +10,8 @@
 
 namespace kindred {
 
+SharedDrafts::SharedDrafts(const Rules& rules, uint64_t now_ms) : rules_(rules), now_ms_(now_ms) {}
+
 void SharedDrafts::Add(std::string_view record_key, const Record& record) {
   Slot slot{record_key, Draft(record, now_ms_)};
   if (run_ == 0) return given_.push_back(std::move(slot));

@@ -42,7 +42,7 @@ class SharedDrafts {
     const LongRun* computed = nullptr;  // its result is taken in place of running the commands
   };
 
-  SharedDrafts(const Rules& rules, uint64_t now_ms) : rules_(rules), now_ms_(now_ms) {}
+  SharedDrafts(const Rules& rules, uint64_t now_ms);
 
   // Keys are numbered in this order. REQUIRES: it is not here yet.
   void Add(std::string_view record_key, const Record& record);

@@ -14,6 +14,8 @@ constexpr uint64_t kAskAgainMsMax = 1000;
 
 }  // namespace
 
+StepJoiner::StepJoiner(const Parts& parts) : parts_(parts) {}
+
 Step StepJoiner::Tell(Peer to, uint32_t vnode, const Turn& turn) {
   const uint64_t holder = parts_.stripes.OfVnode(vnode).grants().Of(vnode).holder;
   const bool holds = holder == parts_.clock.actor();

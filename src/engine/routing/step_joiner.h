@@ -35,7 +35,7 @@ class StepJoiner {
     CacheGenerations& generations;
   };
 
-  explicit StepJoiner(const Parts& parts) : parts_(parts) {}
+  explicit StepJoiner(const Parts& parts);
 
   // What this node tells a replica that holds the same as it does.
   Step Tell(Peer to, uint32_t vnode, const Turn& turn);

@@ -65,6 +65,8 @@ std::string EncodeSnapshotPage(RecordsByKey records, uint64_t time_ms) {
 
 }  // namespace
 
+ClientSnapshots::ClientSnapshots(const Deps& deps) : deps_(deps) {}
+
 Submitted ClientSnapshots::Submit(const Request& request, const Turn& turn) {
   const Args args = request.args;
   const uint64_t id = deps_.ids.Next();

@@ -43,7 +43,7 @@ class ClientSnapshots {
     JobIds& ids;
     SnapshotRounds& rounds;
   };
-  explicit ClientSnapshots(const Deps& deps) : deps_(deps) {}
+  explicit ClientSnapshots(const Deps& deps);
 
   Submitted Submit(const Request& request, const Turn& turn);
   void OnDisconnect(uint64_t connection);

@@ -27,6 +27,9 @@ std::optional<Page> ReadSnapshotKeys(Store& store, const SnapshotRead& read) {
 
 }  // namespace
 
+HeldSnapshots::HeldSnapshots(const Settings& settings, Store& store)
+    : settings_(settings), store_(store) {}
+
 bool HeldSnapshots::Freeze(uint64_t snapshot, uint64_t now_ms) {
   std::lock_guard lock(mutex_);
   if (held_.size() >= kHeldMax || held_.contains(snapshot)) return false;

@@ -23,7 +23,7 @@ class HeldSnapshots {
   static constexpr uint64_t kKeptMs = 60'000;
 
   // Both outlive it.
-  HeldSnapshots(const Settings& settings, Store& store) : settings_(settings), store_(store) {}
+  HeldSnapshots(const Settings& settings, Store& store);
 
   uint64_t frozen_ms_max() const { return settings_.request_timeout_ms / 2; }
 

@@ -12,6 +12,8 @@ constexpr uint64_t kSnapshotAnswerMs = 10'000;
 
 }  // namespace
 
+SnapshotRounds::SnapshotRounds(const Deps& deps) : deps_(deps) {}
+
 template <typename Question>
 void SnapshotRounds::Begin(Round round, Question question, const Turn& turn) {
   std::erase_if(round.open, [&](Peer peer) { return peer != kSelf && !turn.view->responds(peer); });

@@ -31,7 +31,7 @@ class SnapshotRounds {
     JobIds& ids;
     Waits& waits;
   };
-  explicit SnapshotRounds(const Deps& deps) : deps_(deps) {}
+  explicit SnapshotRounds(const Deps& deps);
 
   // `then` is called, maybe at once, when each peer has answered or failed, or the time is over.
   void Ask(const std::set<Peer>& peers, SnapshotFreeze freeze, Then then, const Turn& turn);

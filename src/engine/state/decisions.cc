@@ -5,6 +5,8 @@
 
 namespace kindred {
 
+Decisions::Decisions(uint32_t loops) : own_parts_from_ms_(loops) {}
+
 void Decisions::Learn(const std::string& decision, bool done) {
   std::lock_guard lock(mutex_);
   if (!known_.try_emplace(decision, done).second) return;

@@ -47,7 +47,7 @@ namespace kindred {
 // What this node knows of decisions. Threads: any.
 class Decisions {
  public:
-  explicit Decisions(uint32_t loops) : own_parts_from_ms_(loops) {}
+  explicit Decisions(uint32_t loops);
 
   void Learn(const std::string& decision, bool done);
   // Whether it is done; nothing: that is not known here.

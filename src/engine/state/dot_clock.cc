@@ -86,4 +86,14 @@ bool DotClock::IsDecided(const Dot& dot, uint64_t durable) {
   return found != others_.end() && Says(found->second, dot.time);
 }
 
+void DotClock::NoteGuardedSentTo(std::span<const Peer> replicas) {
+  std::lock_guard lock(mutex_);
+  sent_to_.insert(replicas.begin(), replicas.end());
+}
+
+std::set<Peer> DotClock::TakeGuardedSentTo() {
+  std::lock_guard lock(mutex_);
+  return std::exchange(sent_to_, {});
+}
+
 }  // namespace kindred

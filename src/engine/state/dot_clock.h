@@ -87,14 +87,8 @@ class DotClock {
   void NoteGuardedSent() { guarded_sent_.store(true, std::memory_order_relaxed); }
   bool TakeGuardedSent() { return guarded_sent_.exchange(false, std::memory_order_relaxed); }
   // In a large cluster only their replicas are told.
-  void NoteGuardedSentTo(std::span<const Peer> replicas) {
-    std::lock_guard lock(mutex_);
-    sent_to_.insert(replicas.begin(), replicas.end());
-  }
-  std::set<Peer> TakeGuardedSentTo() {
-    std::lock_guard lock(mutex_);
-    return std::exchange(sent_to_, {});
-  }
+  void NoteGuardedSentTo(std::span<const Peer> replicas);
+  std::set<Peer> TakeGuardedSentTo();
 
  private:
   // A node that does not know the cluster's time yet accepts any.

@@ -23,23 +23,10 @@ class ExpectedRepeats {
   // Changes through the standalone port are never repeated. Beyond so many, all are forgotten.
   static constexpr size_t kNamesMax = 65536;
 
-  void Add(std::string_view name) {
-    std::lock_guard lock(mutex_);
-    if (hashes_.size() == kNamesMax) hashes_.clear();
-    hashes_.insert(Hash64(name));
-  }
-  bool Has(std::string_view name) const {
-    std::lock_guard lock(mutex_);
-    return hashes_.contains(Hash64(name));
-  }
-  void Remove(std::string_view name) {
-    std::lock_guard lock(mutex_);
-    hashes_.erase(Hash64(name));
-  }
-  void Clear() {
-    std::lock_guard lock(mutex_);
-    hashes_.clear();
-  }
+  void Add(std::string_view name);
+  bool Has(std::string_view name) const;
+  void Remove(std::string_view name);
+  void Clear();
 
  private:
   mutable std::mutex mutex_;

@@ -41,4 +41,20 @@ std::optional<HeldFloor> OldestFloor(Floors& floors, Stripes& stripes, const Clu
   return oldest;
 }
 
+void Floors::Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by) {
+  std::lock_guard lock(mutex_);
+  Floor& floor = held_.try_emplace(vnode, Floor{at_ms, {}}).first->second;
+  if (refused_by.has_value()) floor.refused_by = refused_by;
+}
+
+void Floors::Release(uint32_t vnode) {
+  std::lock_guard lock(mutex_);
+  held_.erase(vnode);
+}
+
+std::map<uint32_t, Floors::Floor> Floors::held() const {
+  std::lock_guard lock(mutex_);
+  return held_;
+}
+
 }  // namespace kindred

@@ -25,19 +25,9 @@ class Floors {
   };
 
   // What has died since `at_ms` cannot go yet.
-  void Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by = {}) {
-    std::lock_guard lock(mutex_);
-    Floor& floor = held_.try_emplace(vnode, Floor{at_ms, {}}).first->second;
-    if (refused_by.has_value()) floor.refused_by = refused_by;
-  }
-  void Release(uint32_t vnode) {
-    std::lock_guard lock(mutex_);
-    held_.erase(vnode);
-  }
-  std::map<uint32_t, Floor> held() const {
-    std::lock_guard lock(mutex_);
-    return held_;
-  }
+  void Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by = {});
+  void Release(uint32_t vnode);
+  std::map<uint32_t, Floor> held() const;
 
  private:
   mutable std::mutex mutex_;

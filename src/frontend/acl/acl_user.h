@@ -43,10 +43,7 @@ struct AclSelector {
 
 struct AclUser {
   // `all_channels`: the option acl-pubsub-default is allchannels.
-  explicit AclUser(std::string user_name, bool all_channels = false)
-      : name(std::move(user_name)), selectors(1) {
-    root().all_channels = all_channels;
-  }
+  explicit AclUser(std::string user_name, bool all_channels = false);
 
   std::string name;
   bool on = false;

@@ -154,4 +154,8 @@ absl::StatusOr<AclUsers> AclUsers::FromFile(const CommandTable& commands, std::s
       "WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
 }
 
+const std::map<std::string, std::shared_ptr<const AclUser>, std::less<>>& AclUsers::all() const {
+  return users_;
+}
+
 }  // namespace kindred

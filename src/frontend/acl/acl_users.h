@@ -39,9 +39,7 @@ class AclUsers {
   bool Remove(std::string_view name);
 
   // By name.
-  const std::map<std::string, std::shared_ptr<const AclUser>, std::less<>>& all() const {
-    return users_;
-  }
+  const std::map<std::string, std::shared_ptr<const AclUser>, std::less<>>& all() const;
 
   // An empty text is that of the first users.
   std::string ToRoster() const;

@@ -15,6 +15,9 @@ constexpr size_t kRecentChangesMax = 65536;
 
 }  // namespace
 
+Tracking::Tracking(Clients& clients, Subscribers& subscribers, ChannelDirectory& directory)
+    : clients_(clients), subscribers_(subscribers), directory_(directory) {}
+
 bool Tracking::Tracker::Ignores(uint64_t writer_of_change) const {
   return options.no_loop && ClientOfTag(writer_of_change) == ClientOfTag(writer);
 }

@@ -46,8 +46,7 @@ struct TrackingOptions {
 
 class Tracking {
  public:
-  Tracking(Clients& clients, Subscribers& subscribers, ChannelDirectory& directory)
-      : clients_(clients), subscribers_(subscribers), directory_(directory) {}
+  Tracking(Clients& clients, Subscribers& subscribers, ChannelDirectory& directory);
 
   // `writer`: by which the client's own changes are known. False: there is no client to redirect
   // to, and nothing has changed. It lasts until End or Leave.

@@ -19,6 +19,8 @@ void WakeWaiter(Client& client) {
 
 }  // namespace
 
+Waiters::Waiters(ChannelDirectory& directory) : directory_(directory) {}
+
 void Waiters::Add(Client* client, std::vector<std::string> keys, uint8_t db, std::string line) {
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());

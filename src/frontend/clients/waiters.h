@@ -46,7 +46,7 @@ class Waiters {
   };
 
   // `directory` outlives it.
-  explicit Waiters(ChannelDirectory& directory) : directory_(directory) {}
+  explicit Waiters(ChannelDirectory& directory);
 
   bool any() const { return any_.load(std::memory_order_relaxed); }
   // Waiters are numbered in the order in which they came.

@@ -180,7 +180,8 @@ std::vector<std::string> Config::Notes() const {
       if (named_[IndexOf(rows[i])]) names.push_back(rows[i].name);
     }
     if (names.empty()) continue;
-    notes.push_back(fmt::format("without effect here: {} ({})", fmt::join(names, ", "), why));
+    notes.push_back(fmt::format("without effect here: {} ({})",
+                                absl::StrJoin(names, ", ", absl::StreamFormatter()), why));
   }
   return notes;
 }

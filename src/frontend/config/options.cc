@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/number.h"
@@ -450,7 +451,8 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
       if (std::find(values.begin(), values.end(), AsLower(text)) != values.end()) {
         return std::nullopt;
       }
-      return fmt::format("argument(s) must be one of the following: {}", fmt::join(values, ", "));
+      return fmt::format("argument(s) must be one of the following: {}",
+                         absl::StrJoin(values, ", ", absl::StreamFormatter()));
     }
     case OptionType::kLevel:
       if (AsLower(text) == kAutoLevel) return std::nullopt;

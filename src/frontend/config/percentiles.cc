@@ -1,6 +1,7 @@
 #include "config/percentiles.h"
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "fmt/format.h"
 
@@ -24,7 +25,8 @@ std::optional<std::string> ParsePercentiles(std::string_view text,
 }
 
 std::string PercentilesText(const std::vector<double>& percentiles) {
-  return fmt::format("{}", fmt::join(percentiles, " "));
+  return absl::StrJoin(percentiles, " ",
+                       [](std::string* out, double each) { *out += fmt::format("{}", each); });
 }
 
 }  // namespace kindred

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "fmt/format.h"
 #include "http/percent_encoding.h"
 
@@ -34,7 +35,7 @@ HttpResponse NoRoute(const HttpRequest& request, const std::vector<std::string_v
     const char* hint = request.path.starts_with("/kv/") ? "; a / in a key is written %2F" : "";
     return HttpError(404, "no_route", fmt::format("there is no path {}{}", request.path, hint));
   }
-  const std::string allowed = fmt::format("{}", fmt::join(methods, ", "));
+  const std::string allowed = absl::StrJoin(methods, ", ", absl::StreamFormatter());
   HttpResponse response = HttpError(405, "method_not_allowed", "this path takes " + allowed);
   response.headers.emplace_back("Allow", allowed);
   return response;

@@ -4,6 +4,8 @@
 
 namespace kindred {
 
+Dependencies::Dependencies(const Rules& rules) : rules_(&rules) {}
+
 void Dependencies::Front::Merge(const Front& other) {
   if (other.round > round) {
     *this = other;

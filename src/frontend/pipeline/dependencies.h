@@ -29,7 +29,7 @@ class Dependencies {
   static constexpr int kLater = 1 << 20;
 
   // `rules` outlives it.
-  explicit Dependencies(const Rules& rules) : rules_(&rules) {}
+  explicit Dependencies(const Rules& rules);
 
   // Of the next command. `slot`: where it could run together with earlier ones; kNoSlot: nowhere.
   int RoundOf(const Footprint& command, uint16_t slot) const;

@@ -28,6 +28,8 @@ double CostOfTransaction(size_t width, size_t load) {
 
 }  // namespace
 
+Scheduler::Scheduler(const Rules& rules) : known_(rules) {}
+
 class Scheduler::Draft {
  public:
   // False: it does not fit, and no later command is to be added.
@@ -180,5 +182,7 @@ void Scheduler::Start(Command& command) {
   command.is_started = true;
   --waiting_;
 }
+
+bool Scheduler::writes(uint64_t id) const { return by_id_.at(id)->footprint.writes; }
 
 }  // namespace kindred

@@ -44,7 +44,7 @@ class Scheduler {
   };
 
   // `rules` outlives it.
-  explicit Scheduler(const Rules& rules) : known_(rules) {}
+  explicit Scheduler(const Rules& rules);
 
   // Whether the next command may start at once. If in doubt it may not, and TakeReady decides.
   bool IsFree(const Footprint& command) const { return known_.IsFree(command); }
@@ -61,7 +61,7 @@ class Scheduler {
   // Nothing of it was done. REQUIRES: it has several commands
   void OnRefused(const Segment& segment);
 
-  bool writes(uint64_t id) const { return by_id_.at(id)->footprint.writes; }
+  bool writes(uint64_t id) const;
   bool empty() const { return commands_.empty(); }
   size_t waiting() const { return waiting_; }
 

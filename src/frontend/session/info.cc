@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <iterator>
 
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/quoted.h"
 #include "clients/modules.h"
@@ -20,7 +21,7 @@ class Lines {
 
   template <typename T>
   Lines& operator()(std::string_view name, const T& value) {
-    fmt::format_to(std::back_inserter(*out_), "{}:{}\r\n", name, value);
+    *out_ += fmt::format("{}:{}\r\n", name, value);
     return *this;
   }
 
@@ -379,7 +380,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("vnodes_without_majority", facts.vnodes_without_majority);
   lines("vnodes_blocked_by_move", facts.vnodes_blocked_by_move);
   lines("recovering", facts.is_recovering ? 1 : 0)("outdated", facts.is_outdated ? 1 : 0);
-  lines("outdated_nodes", fmt::format("{}", fmt::join(facts.outdated_nodes, ",")));
+  lines("outdated_nodes", absl::StrJoin(facts.outdated_nodes, ","));
   lines("join_trouble", facts.join_trouble);
   if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);

@@ -344,4 +344,8 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
   return used;
 }
 
+void Session::ChangeRoster(RosterChange change) {
+  roster_change_ = std::make_unique<RosterChange>(std::move(change));
+}
+
 }  // namespace kindred

@@ -168,9 +168,7 @@ class Session final : private Pipeline::Owner {
   // What the handler writes may leave when `sequence` is durable.
   void HoldReplyUntil(uint64_t sequence) { reply_after_ = sequence; }
   // The handler writes no reply: that comes from the change, for which the next command waits.
-  void ChangeRoster(RosterChange change) {
-    roster_change_ = std::make_unique<RosterChange>(std::move(change));
-  }
+  void ChangeRoster(RosterChange change);
   // DEBUG SLEEP: the command is answered, and the next is run, when the time has come. For this
   // client only; others go on.
   void SleepUntil(uint64_t ms) { sleeps_until_ms_ = ms; }

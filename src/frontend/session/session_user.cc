@@ -4,6 +4,10 @@
 
 namespace kindred {
 
+SessionUser::SessionUser(Acl& acl, bool is_internal) : acl_(acl), is_internal_(is_internal) {
+  Reset();
+}
+
 bool SessionUser::Refresh() {
   if (generation_ == acl_.generation()) return true;
   const Acl::Snapshot now = acl_.Now();

@@ -19,9 +19,7 @@ namespace kindred {
 class SessionUser {
  public:
   // `acl` outlives it. An internal client may do anything, whatever the users are.
-  explicit SessionUser(Acl& acl, bool is_internal = false) : acl_(acl), is_internal_(is_internal) {
-    Reset();
-  }
+  explicit SessionUser(Acl& acl, bool is_internal = false);
 
   // Whatever the command, it is allowed. The one thing to ask where the user may do anything.
   bool MayDoAnything() const {

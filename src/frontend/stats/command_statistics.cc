@@ -75,4 +75,16 @@ void LoopCommandStatistics::AddTo(TableTotals* totals) const {
 CommandStatistics::CommandStatistics(const CommandTable& table)
     : table_(table), loops_(NoCallsOf(table)) {}
 
+LoopCommandStatistics& CommandStatistics::OfLoop(uint32_t loop) {
+  return loops_.OfLoop(loop, table_);
+}
+
+std::vector<CommandTotals> CommandStatistics::totals() const { return loops_.SinceReset().rows; }
+
+std::vector<CommandTotals> CommandStatistics::totals_since_start() const {
+  return loops_.SinceStart().rows;
+}
+
+void CommandStatistics::Reset() { loops_.Reset(); }
+
 }  // namespace kindred

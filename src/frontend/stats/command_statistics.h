@@ -95,12 +95,12 @@ class CommandStatistics {
   explicit CommandStatistics(const CommandTable& table);
 
   // The numbers of one loop; they live as long as this.
-  LoopCommandStatistics& OfLoop(uint32_t loop) { return loops_.OfLoop(loop, table_); }
+  LoopCommandStatistics& OfLoop(uint32_t loop);
 
   // Of every row, in the order of the table.
-  std::vector<CommandTotals> totals() const { return loops_.SinceReset().rows; }
-  std::vector<CommandTotals> totals_since_start() const { return loops_.SinceStart().rows; }
-  void Reset() { loops_.Reset(); }
+  std::vector<CommandTotals> totals() const;
+  std::vector<CommandTotals> totals_since_start() const;
+  void Reset();
 
  private:
   const CommandTable& table_;

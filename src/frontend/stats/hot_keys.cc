@@ -26,6 +26,8 @@ bool UsesKeys(const CommandRow& row, Args args) {
 
 }  // namespace
 
+LoopHotKeys::LoopHotKeys(uint32_t loop) : sampler_(loop) {}
+
 void LoopHotKeys::Add(const CommandRow& row, Args args, uint8_t db, const Topology& topology,
                       uint64_t now_ms) {
   const uint64_t commands = sampler_.Took(now_ms);

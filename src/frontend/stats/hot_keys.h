@@ -18,7 +18,7 @@ namespace kindred {
 
 class LoopHotKeys {
  public:
-  explicit LoopHotKeys(uint32_t loop) : sampler_(loop) {}
+  explicit LoopHotKeys(uint32_t loop);
 
   // The loop's own: a command runs, and is to be added.
   bool Takes() { return sampler_.Takes(); }

@@ -29,4 +29,10 @@ Statistics::Rates Statistics::rates() const {
   return rates_;
 }
 
+LoopStatistics& Statistics::OfLoop(uint32_t loop) { return loops_.OfLoop(loop); }
+
+Totals Statistics::total() const { return loops_.SinceReset(); }
+
+void Statistics::Reset() { loops_.Reset(); }
+
 }  // namespace kindred

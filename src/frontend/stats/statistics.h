@@ -54,10 +54,10 @@ class alignas(64) LoopStatistics {
 class Statistics {
  public:
   // The numbers of one loop; they live as long as this.
-  LoopStatistics& OfLoop(uint32_t loop) { return loops_.OfLoop(loop); }
+  LoopStatistics& OfLoop(uint32_t loop);
 
-  Totals total() const { return loops_.SinceReset(); }
-  void Reset() { loops_.Reset(); }
+  Totals total() const;
+  void Reset();
 
   // Once a second, by one thread: from then on rates() are those of the time since the last call.
   struct Rates {

@@ -6,6 +6,9 @@
 
 namespace kindred {
 
+Announcer::Announcer(ChannelDirectory& directory, uint32_t loop, uint64_t life)
+    : directory_(directory), loop_(loop), life_(life) {}
+
 void Announcer::Change(ChannelKind kind, std::string_view name, int by) {
   Topic topic(kind, name);
   const auto entry = clients_.try_emplace(topic, 0).first;
@@ -106,5 +109,7 @@ void Announcer::Settle(const IsOver& is_over, Outbox* out) {
     reply = replies_.erase(reply);
   }
 }
+
+void Announcer::Abandon(uint64_t request) { replies_.erase(request); }
 
 }  // namespace kindred

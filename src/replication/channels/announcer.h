@@ -38,8 +38,7 @@ inline constexpr uint64_t kAnnouncerRequestBit = uint64_t{1} << 60;
 class Announcer {
  public:
   // `directory` outlives it. `life`: see Audience.
-  Announcer(ChannelDirectory& directory, uint32_t loop, uint64_t life)
-      : directory_(directory), loop_(loop), life_(life) {}
+  Announcer(ChannelDirectory& directory, uint32_t loop, uint64_t life);
 
   // One more client of the loop subscribes to it, or one fewer. The others hear of it with Tell.
   void Add(ChannelKind kind, std::string_view name) { Change(kind, name, 1); }
@@ -49,7 +48,7 @@ class Announcer {
   // Tells, and keeps `reply` until all have heard: it comes as that of the request returned. 0:
   // they have, or there is nobody, and the reply is where it was.
   uint64_t ReplyWhenHeard(std::string* reply, uint64_t now_ms, Outbox* out);
-  void Abandon(uint64_t request) { replies_.erase(request); }
+  void Abandon(uint64_t request);
 
   void OnLinkUp(Peer peer, Outbox* out);
   void OnLinkDown(Peer peer, Outbox* out);

@@ -8,6 +8,9 @@
 
 namespace kindred {
 
+EventDelivery::EventDelivery(const ChannelDirectory& directory, Rule resends, Rule drops_repeats)
+    : directory_(directory), resends_(resends), drops_repeats_(drops_repeats) {}
+
 void EventDelivery::Queue::Trim() {
   while (!kept.empty() && (bytes > kKeptBytesMax || !open.contains(kept.front().publish.id))) {
     open.erase(kept.front().publish.id);

@@ -42,8 +42,7 @@ class EventDelivery {
   static constexpr size_t kRememberedMin = 400'000;          // ids; up to twice as many are
 
   // Both are rules that the simulator leaves out. `directory` outlives it.
-  EventDelivery(const ChannelDirectory& directory, Rule resends, Rule drops_repeats)
-      : directory_(directory), resends_(resends), drops_repeats_(drops_repeats) {}
+  EventDelivery(const ChannelDirectory& directory, Rule resends, Rule drops_repeats);
 
   // Whether a Publish, or its answer, is one of these.
   static bool Owns(uint64_t id) { return (id & kIdBit) != 0; }

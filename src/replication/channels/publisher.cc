@@ -8,6 +8,9 @@
 
 namespace kindred {
 
+Publisher::Publisher(const ChannelDirectory& directory, uint32_t loop)
+    : directory_(directory), loop_(loop) {}
+
 Publisher::Begun Publisher::Begin(const What& what, const Alive& alive, Outbox* out) {
   const std::map<Peer, uint64_t> reached = directory_.Reached(what.shard, what.channel);
   if (reached.empty()) return {};
@@ -88,5 +91,7 @@ bool Publisher::Close(Requests::value_type& request, const IsOver& is_over, Outb
   out->replies.push_back({request.first, 0, fmt::format(":{}\r\n", open.clients)});
   return true;
 }
+
+void Publisher::Abandon(uint64_t request) { open_.erase(request); }
 
 }  // namespace kindred

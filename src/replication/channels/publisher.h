@@ -24,8 +24,7 @@ namespace kindred {
 class Publisher {
  public:
   // `directory` outlives it.
-  Publisher(const ChannelDirectory& directory, uint32_t loop)
-      : directory_(directory), loop_(loop) {}
+  Publisher(const ChannelDirectory& directory, uint32_t loop);
 
   struct What {
     bool shard = false;
@@ -41,7 +40,7 @@ class Publisher {
   };
   using Alive = std::function<bool(Peer)>;
   Begun Begin(const What& what, const Alive& alive, Outbox* out);
-  void Abandon(uint64_t request) { open_.erase(request); }
+  void Abandon(uint64_t request);
 
   // Nobody waits for how many it reaches.
   static void Send(const ChannelDirectory& directory, uint32_t loop, Publish publish, Outbox* out);

@@ -14,6 +14,8 @@ constexpr size_t kToldBytesMax = size_t{1} << 20;
 
 }  // namespace
 
+WriteHistory::WriteHistory(size_t bytes_max) : bytes_max_(bytes_max) {}
+
 void WriteHistory::Add(std::string_view entry, uint64_t now_ms) {
   HistoryEntry decoded;
   if (entry.size() > bytes_max_ || !HistoryEntry::Decode(entry, &decoded)) return;

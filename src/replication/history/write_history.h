@@ -28,7 +28,7 @@ class WriteHistory {
  public:
   static constexpr uint64_t kKeptMs = 60'000;
 
-  explicit WriteHistory(size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit WriteHistory(size_t bytes_max);
 
   // Ignores what is no HistoryEntry.
   void Add(std::string_view entry, uint64_t now_ms);

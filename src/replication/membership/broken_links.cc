@@ -22,6 +22,14 @@ void SortUniqueLinks(std::vector<BrokenLink>* links) {
 
 }  // namespace
 
+BrokenLinks::BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms,
+                         Rule gives_grace, Rule announces)
+    : self_(self),
+      heartbeat_ms_(heartbeat_ms),
+      suspect_after_ms_(suspect_after_ms),
+      gives_grace_(gives_grace),
+      announces_(announces) {}
+
 // Further heartbeats are sent to a peer that seems to stall. They count as one with the last.
 void BrokenLinks::OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms) {
   Member& member = members_[node];
@@ -213,5 +221,7 @@ void BrokenLinks::NoteBroken(Member& member, uint64_t now_ms) const {
   const bool is_again = healed_ms != 0 && now_ms < healed_ms + 2 * first_ms;
   member.hold_ms = is_again ? std::min(2 * member.hold_ms, kHoldGrowthMax * first_ms) : first_ms;
 }
+
+uint64_t BrokenLinks::round_trip_ms(uint64_t node) const { return RoundTripOf(members_.at(node)); }
 
 }  // namespace kindred

@@ -61,12 +61,7 @@ class BrokenLinks {
   static constexpr uint64_t kUnreachableMs = UINT32_MAX;
 
   BrokenLinks(uint64_t self, uint64_t heartbeat_ms, uint64_t suspect_after_ms, Rule gives_grace,
-              Rule announces = true)
-      : self_(self),
-        heartbeat_ms_(heartbeat_ms),
-        suspect_after_ms_(suspect_after_ms),
-        gives_grace_(gives_grace),
-        announces_(announces) {}
+              Rule announces = true);
 
   // A heartbeat that was sent at `asked_ms` is answered.
   void OnRoundTrip(uint64_t node, uint64_t asked_ms, uint64_t now_ms);
@@ -77,7 +72,7 @@ class BrokenLinks {
   void Update(std::span<const Neighbor> neighbors, uint64_t now_ms);
 
   // As it is now, which may be better than reported. REQUIRES: it is a neighbor.
-  uint64_t round_trip_ms(uint64_t node) const { return RoundTripOf(members_.at(node)); }
+  uint64_t round_trip_ms(uint64_t node) const;
   // For the peers.
   const LinkReport& report() const { return report_; }
   // All that are known; sorted.

@@ -45,6 +45,10 @@ int64_t Distance(uint64_t time_ms, uint64_t now_ms) {
 
 }  // namespace
 
+ClusterClock::ClusterClock(uint64_t drift_max_ms, uint64_t named_max_ms)
+    : drift_max_ms_(static_cast<int64_t>(drift_max_ms)),
+      named_max_ms_(static_cast<int64_t>(named_max_ms)) {}
+
 void ClusterClock::OnWallClock(uint64_t wall_ms, uint64_t named_ms, uint64_t now_ms) {
   wall_ms_ = Distance(std::min(wall_ms, kLatestMs), now_ms);
   named_ms_ = std::min(named_ms, kLatestMs);
@@ -192,5 +196,7 @@ std::string_view NameOf(ClusterClock::State state) {
   }
   return {};
 }
+
+void ClusterClock::Forget(Peer peer) { peers_.erase(peer); }
 
 }  // namespace kindred

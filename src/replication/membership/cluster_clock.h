@@ -37,14 +37,12 @@ class ClusterClock {
 
   // A clock is off if it is further than `drift_max_ms` from the middle one; others refuse what is
   // named more than `named_max_ms` ahead of the time.
-  ClusterClock(uint64_t drift_max_ms, uint64_t named_max_ms)
-      : drift_max_ms_(static_cast<int64_t>(drift_max_ms)),
-        named_max_ms_(static_cast<int64_t>(named_max_ms)) {}
+  ClusterClock(uint64_t drift_max_ms, uint64_t named_max_ms);
 
   // How many nodes the cluster has, with this one; not all of their clocks may be known.
   void set_members(size_t members) { members_ = members; }
   // It is none of them any more. Its machine's clock may go on to count for its replacement.
-  void Forget(Peer peer) { peers_.erase(peer); }
+  void Forget(Peer peer);
 
   // This node's own: its wall clock, and the latest time that it has named or heard.
   void OnWallClock(uint64_t wall_ms, uint64_t named_ms, uint64_t now_ms);

@@ -5,6 +5,8 @@
 
 namespace kindred {
 
+Gossip::Gossip(uint64_t self, uint64_t generation) : self_(self), generation_(generation) {}
+
 uint64_t NumberOfNode(std::string_view id) {
   uint64_t number = 0;
   const std::string_view first = id.substr(0, 16);  // ids are hexadecimal

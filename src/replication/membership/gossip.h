@@ -47,7 +47,7 @@ class Gossip {
   };
 
   // `self`: NumberOfNode of this one; `generation`: as in NodeVersion.
-  Gossip(uint64_t self, uint64_t generation) : self_(self), generation_(generation) {}
+  Gossip(uint64_t self, uint64_t generation);
 
   // A round begins: this node's own digest, whose version is filled in here, and the current
   // members, sorted. What was known of others goes.

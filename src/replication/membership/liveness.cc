@@ -6,6 +6,9 @@
 
 namespace kindred {
 
+Liveness::Liveness(uint32_t lanes, uint64_t suspect_after_ms)
+    : lanes_(lanes), suspect_after_ms_(suspect_after_ms) {}
+
 Liveness::Link& Liveness::LinkTo(Peer peer, uint32_t lane) {
   CHECK(lane < lanes_);
   const size_t index = static_cast<size_t>(peer) * lanes_ + lane;
@@ -101,6 +104,10 @@ uint64_t Liveness::link_up_since_ms(Peer peer) const {
     since_ms = std::max(since_ms, links_[static_cast<size_t>(peer) * lanes_ + lane].up_ms);
   }
   return since_ms;
+}
+
+bool Liveness::OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
+  return round_trips_[peer].Add(ms, now_ms);
 }
 
 }  // namespace kindred

@@ -17,8 +17,7 @@ namespace kindred {
 
 class Liveness {
  public:
-  Liveness(uint32_t lanes, uint64_t suspect_after_ms)
-      : lanes_(lanes), suspect_after_ms_(suspect_after_ms) {}
+  Liveness(uint32_t lanes, uint64_t suspect_after_ms);
 
   // Each says whether who is alive, or whose links are up, has changed.
   bool OnUp(Peer peer, uint32_t lane, uint64_t now_ms);
@@ -27,9 +26,7 @@ class Liveness {
   // Each loop looks at its own lane, as nothing is heard there while that loop is busy.
   bool OnTick(uint64_t now_ms, std::optional<uint32_t> lane = {});
   // A peer of another site may be silent for a round trip longer. Whether that has changed.
-  bool OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms) {
-    return round_trips_[peer].Add(ms, now_ms);
-  }
+  bool OnRoundTrip(Peer peer, uint64_t ms, uint64_t now_ms);
   uint64_t round_trip_ms(Peer peer) const;
   // Links to all of them are wanted from now on.
   void Expect(size_t peers) {

@@ -62,4 +62,6 @@ PeerVersions PeerVersions::Decode(std::string_view bytes) {
   return in.ok() ? versions : PeerVersions();
 }
 
+void PeerVersions::OnLinkDown(const std::string& node_id) { linked_.erase(node_id); }
+
 }  // namespace kindred

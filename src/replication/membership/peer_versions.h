@@ -28,7 +28,7 @@ class PeerVersions {
  public:
   // The node's link has told it. Whether that is new.
   bool Set(std::string_view node_id, uint8_t version);
-  void OnLinkDown(const std::string& node_id) { linked_.erase(node_id); }
+  void OnLinkDown(const std::string& node_id);
   // All members speak at least `version`, unless their links tell otherwise. Whether that is new.
   bool Raise(const Topology& topology, uint8_t version);
 

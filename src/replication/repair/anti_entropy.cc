@@ -14,6 +14,9 @@ constexpr uint64_t kCountingMs = 10;    // so long somebody is given to count
 
 }  // namespace
 
+AntiEntropy::AntiEntropy(Host& host, size_t streamed_keys_min)
+    : host_(host), streamed_keys_min_(streamed_keys_min) {}
+
 std::string SlotStart(uint32_t slot) {
   std::string key;
   ByteWriter(&key).U16(static_cast<uint16_t>(slot));
@@ -205,6 +208,14 @@ void AntiEntropy::OnRangeTell(Peer from, const RangeTell& tell, uint64_t now_ms)
   }
   if (comparison->runs.empty()) comparisons_.erase(tell.id);
   OnTick(now_ms);
+}
+
+void AntiEntropy::CompareWith(Peer peer) {
+  wanted_[peer].all = host_.VnodesSharedWith(peer).size();
+}
+
+void AntiEntropy::CompareWith(Peer peer, std::set<uint32_t> vnodes) {
+  wanted_[peer].vnodes.merge(vnodes);
 }
 
 }  // namespace kindred

@@ -95,12 +95,11 @@ class AntiEntropy {
     ~Host() = default;
   };
   // A page has to lack so many keys to be streamed.
-  explicit AntiEntropy(Host& host, size_t streamed_keys_min = 1)
-      : host_(host), streamed_keys_min_(streamed_keys_min) {}
+  explicit AntiEntropy(Host& host, size_t streamed_keys_min = 1);
 
   // All vnodes that both hold, or only these of them. Only the former ends in Host::OnCompared.
-  void CompareWith(Peer peer) { wanted_[peer].all = host_.VnodesSharedWith(peer).size(); }
-  void CompareWith(Peer peer, std::set<uint32_t> vnodes) { wanted_[peer].vnodes.merge(vnodes); }
+  void CompareWith(Peer peer);
+  void CompareWith(Peer peer, std::set<uint32_t> vnodes);
   // The walk that is under way begins anew, as the vnodes may be other ones.
   void Restart();
   void OnLinkDown(Peer peer);

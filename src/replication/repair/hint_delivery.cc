@@ -4,6 +4,9 @@
 
 namespace kindred {
 
+HintDelivery::HintDelivery(uint64_t bytes_per_s)
+    : bytes_per_s_(std::max<uint64_t>(bytes_per_s, 1)) {}
+
 std::optional<std::string> HintDelivery::NextAfter(const std::string& target,
                                                    uint64_t now_ms) const {
   if (now_ms * 1000 < sent_until_us_) return std::nullopt;
@@ -44,6 +47,10 @@ void HintDelivery::OnTick(uint64_t now_ms) {
   while (!on_way_.empty() && now_ms >= on_way_.begin()->second.until_ms) {
     OnAnswer(on_way_.begin()->first);
   }
+}
+
+void HintDelivery::PassOver(const std::string& target, std::string key) {
+  targets_[target].after = std::move(key);
 }
 
 }  // namespace kindred

@@ -30,16 +30,14 @@ class HintDelivery {
     uint64_t until_ms = 0;
   };
 
-  explicit HintDelivery(uint64_t bytes_per_s) : bytes_per_s_(std::max<uint64_t>(bytes_per_s, 1)) {}
+  explicit HintDelivery(uint64_t bytes_per_s);
 
   // The key behind which the next one for this node is; nothing: none is to be sent now.
   std::optional<std::string> NextAfter(const std::string& target, uint64_t now_ms) const;
   // There is none behind it: it begins again, after a rest.
   void OnEnd(const std::string& target, uint64_t now_ms);
   // This one has to wait; the next ones need not.
-  void PassOver(const std::string& target, std::string key) {
-    targets_[target].after = std::move(key);
-  }
+  void PassOver(const std::string& target, std::string key);
   // It was sent. Returns the number that its answer has to name.
   uint64_t OnSent(Sent sent, size_t bytes, uint64_t now_ms);
   // What was answered; nothing: it was taken to be lost.

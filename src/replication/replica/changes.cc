@@ -20,6 +20,8 @@ bool Has(const auto& list, const auto& value) {
 
 }  // namespace
 
+Changes::Changes(uint64_t life) : life_(life) {}
+
 uint32_t KeyNumber(std::string_view record_key) {
   return static_cast<uint32_t>(Hash64(record_key));
 }

@@ -57,7 +57,7 @@ class Changes {
   using Keys = absl::InlinedVector<Write::Key, 1>;
 
   // `life` is larger than that of the node's life before.
-  explicit Changes(uint64_t life) : life_(life) {}
+  explicit Changes(uint64_t life);
   uint64_t life() const { return life_; }
 
   void Note(uint32_t vnode);

@@ -92,4 +92,8 @@ bool Grants::VnodeOfMetaKey(std::string_view key, uint32_t* vnode) {
   return in.ok() && in.AtEnd();
 }
 
+void Grants::HeldBy(uint32_t vnode, Peer peer) { grants_[vnode].peer = peer; }
+
+void Grants::Restore(uint32_t vnode, const Grant& grant) { grants_[vnode] = {grant, grant.until}; }
+
 }  // namespace kindred

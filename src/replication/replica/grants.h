@@ -55,10 +55,10 @@ class Grants {
   const Grant& Of(uint32_t vnode) const;
 
   // Which peer the holder is; nothing if it has not asked for time since this node has started.
-  void HeldBy(uint32_t vnode, Peer peer) { grants_[vnode].peer = peer; }
+  void HeldBy(uint32_t vnode, Peer peer);
   std::optional<Peer> HolderOf(uint32_t vnode) const;
 
-  void Restore(uint32_t vnode, const Grant& grant) { grants_[vnode] = {grant, grant.until}; }
+  void Restore(uint32_t vnode, const Grant& grant);
 
   static std::string MetaKey(uint32_t vnode);  // "grant/" and the vnode
   static constexpr std::string_view kMetaPrefix = "grant/";

@@ -4,6 +4,9 @@
 
 namespace kindred {
 
+Leases::Leases(uint64_t lease_ms, bool lived_before, uint64_t longest_ms)
+    : lease_us_(lease_ms * 1000), longest_us_(longest_ms * 1000), lived_before_(lived_before) {}
+
 uint64_t Leases::Give(Peer peer, uint64_t now_us, std::vector<uint32_t>* closed,
                       uint64_t round_trip_ms) {
   if (lease_us_ == 0 || IsSuspended(now_us)) return 0;

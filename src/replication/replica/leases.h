@@ -51,8 +51,7 @@ class Leases {
 
   // `lease_ms`: how long leases last; 0: none is given, and none was given before this life.
   // `lived_before`: this node may have given some, of up to `longest_ms`.
-  Leases(uint64_t lease_ms, bool lived_before, uint64_t longest_ms = kMsMax)
-      : lease_us_(lease_ms * 1000), longest_us_(longest_ms * 1000), lived_before_(lived_before) {}
+  Leases(uint64_t lease_ms, bool lived_before, uint64_t longest_ms = kMsMax);
 
   // When this life began; not known, it is when something is asked for first.
   void BeginAt(uint64_t began_us) { began_us_ = began_us; }

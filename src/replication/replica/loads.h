@@ -18,25 +18,12 @@ namespace kindred {
 class Loads {
  public:
   // Returns what End wants to know.
-  uint64_t Begin(std::string_view key) {
-    Key& loading = keys_[Hash64(key)];
-    ++loading.loads;
-    return loading.changes;
-  }
+  uint64_t Begin(std::string_view key);
 
-  void OnChange(std::string_view key) {
-    if (keys_.empty()) return;
-    if (const auto found = keys_.find(Hash64(key)); found != keys_.end()) ++found->second.changes;
-  }
+  void OnChange(std::string_view key);
 
   // Whether what has arrived is what the store has.
-  bool End(std::string_view key, uint64_t ticket) {
-    const auto found = keys_.find(Hash64(key));
-    CHECK(found != keys_.end());
-    const bool is_current = found->second.changes == ticket;
-    if (--found->second.loads == 0) keys_.erase(found);
-    return is_current;
-  }
+  bool End(std::string_view key, uint64_t ticket);
 
  private:
   struct Key {

@@ -18,6 +18,8 @@ void KeepEarlier(Peer peer, uint64_t ms, std::map<Peer, uint64_t>* times_ms) {
 
 }  // namespace
 
+MissedWrites::MissedWrites(size_t key_bytes_max) : key_bytes_max_(key_bytes_max) {}
+
 void MissedWrites::Add(Peer peer, uint32_t vnode, std::string_view record_key, uint64_t sent_ms) {
   std::lock_guard lock(mutex_);
   Missed& missed = missed_[peer];

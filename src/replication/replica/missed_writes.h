@@ -26,7 +26,7 @@ class MissedWrites {
   // For all peers together: about 300,000 short keys.
   static constexpr size_t kKeyBytesMax = 32u << 20;
 
-  explicit MissedWrites(size_t key_bytes_max = kKeyBytesMax) : key_bytes_max_(key_bytes_max) {}
+  explicit MissedWrites(size_t key_bytes_max = kKeyBytesMax);
 
   // `peer` kSelf: this node may lack what the other replicas have. `record_key` may be empty.
   // `sent_ms`: when the write was made, by the steady clock.

@@ -87,6 +87,8 @@ Counts::Number NumberOf(const Record& record) {
 
 }  // namespace
 
+Stripe::Stripe(Store& store, CacheBudget& budget) : store_(store), cache_(budget) {}
+
 CachedRecord* Stripe::Find(std::string_view key) {
   CachedRecord* entry = cache_.Find(key);
   if (entry != nullptr) {
@@ -659,5 +661,7 @@ Record RecordOf(Guarded::Item item) {
   std::ranges::move(item.kept, std::back_inserter(record.versions));
   return record;
 }
+
+std::set<uint16_t> Stripe::TakeSlotsToReap() { return std::exchange(slots_to_reap_, {}); }
 
 }  // namespace kindred

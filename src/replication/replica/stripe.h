@@ -41,7 +41,7 @@ class Stripe {
   static constexpr size_t kDatabases = kindred::kDatabases;
 
   // `store` and the cache's budget outlive the stripe.
-  Stripe(Store& store, CacheBudget& budget) : store_(store), cache_(budget) {}
+  Stripe(Store& store, CacheBudget& budget);
 
   std::mutex& mutex() { return mutex_; }
 
@@ -141,7 +141,7 @@ class Stripe {
 
   // Where a large collection has been deleted or replaced since the last call
   // (maintenance/reaper.h).
-  std::set<uint16_t> TakeSlotsToReap() { return std::exchange(slots_to_reap_, {}); }
+  std::set<uint16_t> TakeSlotsToReap();
 
   // Whether it has ever stored a collection, or the directory had one at the start.
   bool has_collections() const { return format_ >= kFormatOfCollections; }

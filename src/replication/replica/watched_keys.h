@@ -24,8 +24,8 @@ class WatchedKeys {
   };
   using Table = std::multimap<std::string, Seen, std::less<>>;  // by record key
 
-  Table::iterator Add(std::string key) { return table_.emplace(std::move(key), Seen()); }
-  void Remove(Table::iterator watch) { table_.erase(watch); }
+  Table::iterator Add(std::string key);
+  void Remove(Table::iterator watch);
   bool empty() const { return table_.empty(); }
 
   void OnRecord(std::string_view key, const Record& record) {
@@ -40,21 +40,10 @@ class WatchedKeys {
     }
   }
   // Of a key that this node does not hold.
-  void OnTombstone(std::string_view key, uint64_t digest) {
-    for (auto [each, end] = table_.equal_range(key); each != end; ++each)
-      each->second.tombstone = digest;
-  }
+  void OnTombstone(std::string_view key, uint64_t digest);
 
  private:
-  void OnWrite(std::string_view key, const Dot& dot, uint64_t written) {
-    if (written == kNeverWritten) return;
-    for (auto [each, end] = table_.equal_range(key); each != end; ++each) {
-      Version& last = each->second.last;
-      if (dot.time < last.dot.time) continue;
-      last.dot = dot;
-      last.written = written;
-    }
-  }
+  void OnWrite(std::string_view key, const Dot& dot, uint64_t written);
 
   Table table_;
 };
