@@ -196,7 +196,7 @@ CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
       ->type_name("HOST:PORT")
       ->required();
   command->add_flag("--skip-unknown", options->skip_unknown,
-                    "Leave out the keys and commands of modules, and of other unknown types");
+                    "List and leave out the keys and commands that Kindred lacks or rejects");
   AddRateOption(command, &options->bytes_per_s);
   AddConnectionOptions(command, &options->user, &options->target_tls);
   AddLiveImportOptions(command, options);

@@ -46,7 +46,7 @@ bool SleepUnlessCancelled(std::chrono::milliseconds time, const IsCancelled& is_
 absl::Status RetryWhileUnavailable(const IsCancelled& is_cancelled,
                                    const std::function<absl::Status()>& attempt);
 
-inline constexpr auto kPatient = RetryingClient::Patience::kPatient;
+inline constexpr auto kPatient = RetryingClient::RetryPolicy::kPatient;
 
 // All keys of a database, a page at a time. `on_keys` may use the client.
 using OnScannedKeys = std::function<absl::Status(std::vector<std::string>& keys)>;

@@ -30,15 +30,15 @@ constexpr std::chrono::milliseconds kRetryPause(100);
 
 // The first error in a reply, which may be that of a transaction. Empty: there is none.
 std::string_view ErrorIn(const redisReply& reply, RetryingClient::Harmless harmless,
-                         RetryingClient::Patience patience) {
+                         RetryingClient::RetryPolicy retry_policy) {
   for (size_t i = 0; i < reply.elements; ++i) {
-    const std::string_view error = ErrorIn(*reply.element[i], harmless, patience);
+    const std::string_view error = ErrorIn(*reply.element[i], harmless, retry_policy);
     if (!error.empty()) return error;
   }
   if (reply.type != REDIS_REPLY_ERROR) return {};
   const std::string_view error(reply.str, reply.len);
   const bool is_harmless = harmless.has_value() && error.starts_with(*harmless);
-  return is_harmless && !IsTransientError(error, patience) ? std::string_view() : error;
+  return is_harmless && !IsTransientError(error, retry_policy) ? std::string_view() : error;
 }
 
 std::string AsTransaction(std::string_view commands) {
@@ -72,21 +72,25 @@ bool HasLongerArgument(std::string_view commands, size_t bytes_max) {
 
 bool IsRejection(std::string_view error) {
   constexpr std::string_view kCodes[] = {"ERR ", "WRONGTYPE", "NOGROUP", "INVALIDOBJ"};
-  constexpr std::string_view kOfServer[] = {"ERR max number of clients", "ERR unknown command",
-                                            "ERR Protocol error",        "ERR another node",
-                                            kNoCollectionsYet,           kCollectionDamaged};
+  constexpr std::string_view kOfServer[] = {"ERR max number of clients",
+                                            "ERR unknown command",
+                                            "ERR Protocol error",
+                                            "ERR another node",
+                                            "ERR this command needs a newer version",
+                                            kCollectionDamaged};
   const auto begins = [error](std::string_view code) { return error.starts_with(code); };
   return std::ranges::any_of(kCodes, begins) && std::ranges::none_of(kOfServer, begins);
 }
 
-bool IsTransientError(std::string_view error, RetryingClient::Patience patience) {
+bool IsTransientError(std::string_view error, RetryingClient::RetryPolicy retry_policy) {
   constexpr std::string_view kCodes[] = {"NOQUORUM", "TRYAGAIN",   "LOADING",
                                          "BUSY ",    "NOREPLICAS", "CLUSTERDOWN"};
   constexpr std::string_view kLastingCodes[] = {"MASTERDOWN", "NOMASTERLINK", "MISCONF", "OOM",
                                                 "ERR max number of clients"};
   const auto begins = [error](std::string_view code) { return error.starts_with(code); };
-  return std::ranges::any_of(kCodes, begins) || (patience == RetryingClient::Patience::kPatient &&
-                                                 std::ranges::any_of(kLastingCodes, begins));
+  return std::ranges::any_of(kCodes, begins) ||
+         (retry_policy == RetryingClient::RetryPolicy::kPatient &&
+          std::ranges::any_of(kLastingCodes, begins));
 }
 
 void RetryingClient::Batch::Add(Request request, const Batch& from) {
@@ -95,8 +99,10 @@ void RetryingClient::Batch::Add(Request request, const Batch& from) {
 }
 
 RetryingClient::RetryingClient(Connect connect, std::function<bool()> is_cancelled,
-                               Patience patience)
-    : connect_(std::move(connect)), is_cancelled_(std::move(is_cancelled)), patience_(patience) {}
+                               RetryPolicy retry_policy)
+    : connect_(std::move(connect)),
+      is_cancelled_(std::move(is_cancelled)),
+      retry_policy_(retry_policy) {}
 
 // A user without these permissions loads key by key.
 absl::Status RetryingClient::LoadInBulk() {
@@ -249,19 +255,21 @@ void RetryingClient::Prepare(size_t index) {
   if (std::exchange(connection.database, database_) == database_) return;
   const auto reply = connection.client->Ask({"SELECT", std::to_string(database_)});
   if (!reply.ok()) return Disconnect(connection, reply.status());
-  const std::string_view error = ErrorIn(**reply, {}, patience_);
+  const std::string_view error = ErrorIn(**reply, {}, retry_policy_);
   if (error.empty()) return;
   const std::string why =
       fmt::format("{} answers SELECT with: {}", connection.client->name(), error);
-  Disconnect(connection, IsTransientError(error, patience_) ? absl::UnavailableError(why)
-                                                            : absl::FailedPreconditionError(why));
+  Disconnect(connection, IsTransientError(error, retry_policy_)
+                             ? absl::UnavailableError(why)
+                             : absl::FailedPreconditionError(why));
 }
 
 // A node that has never answered is more likely a wrong address than one that restarts.
 void RetryingClient::Disconnect(Connection& connection, const absl::Status& why) {
   connection.client.reset();
   failure_ = std::string(why.message());
-  const bool may_pass = patience_ == Patience::kPatient ? absl::IsUnavailable(why) : has_answered_;
+  const bool may_pass =
+      retry_policy_ == RetryPolicy::kPatient ? absl::IsUnavailable(why) : has_answered_;
   if (!may_pass) refusal_.Update(why);
 }
 
@@ -337,12 +345,12 @@ bool RetryingClient::ReceiveTransaction(const Batch& batch) {
   for (size_t i = 0; i < batch.requests.size() + 2; ++i) {
     const absl::StatusOr<RedisClient::Reply> reply = connection.client->Receive();
     if (!reply.ok()) return Disconnect(connection, reply.status()), false;
-    const std::string_view error = ErrorIn(**reply, {}, patience_);
+    const std::string_view error = ErrorIn(**reply, {}, retry_policy_);
     if (error.empty()) continue;
     has_succeeded = false;
     failure_ = fmt::format("{} answers a transaction with: {}", connection.client->name(), error);
     const bool is_of_one_key = (*reply)->type == REDIS_REPLY_ARRAY && IsRejection(error);
-    if (!IsTransientError(error, patience_) && !is_of_one_key) vnodes_ = 0;
+    if (!IsTransientError(error, retry_policy_) && !is_of_one_key) vnodes_ = 0;
   }
   return has_succeeded;
 }
@@ -355,14 +363,15 @@ bool RetryingClient::Receive(const Request& request, const Batch& batch) {
     absl::StatusOr<RedisClient::Reply> reply = connection.client->Receive();
     if (!reply.ok()) return Disconnect(connection, reply.status()), false;
     has_answered_ = true;
-    if (error.empty()) error = ErrorIn(**reply, request.harmless, patience_);
+    if (error.empty()) error = ErrorIn(**reply, request.harmless, retry_policy_);
     if (request.reply != nullptr) *request.reply = *std::move(reply);
   }
   if (error.empty()) return true;
   failure_ = fmt::format("{} answers {} with: {}", connection.client->name(),
                          RequestName(std::string_view(batch.bytes).substr(request.begin)), error);
   // Without retries, an error may be the consequence of an earlier, transient one.
-  if (IsTransientError(error, patience_) || !(retries_ || failed_.requests.empty())) return false;
+  if (IsTransientError(error, retry_policy_) || !(retries_ || failed_.requests.empty()))
+    return false;
   const bool is_rejected = request.reply == nullptr && IsRejection(error);
   if (is_rejected && request.on_rejected != nullptr) return (*request.on_rejected)(failure_), true;
   refusal_.Update(is_rejected ? absl::InvalidArgumentError(failure_)

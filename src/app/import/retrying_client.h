@@ -42,7 +42,7 @@ class RetryingClient {
 
   // A patient client also waits for a server that has not answered yet, is out of memory or
   // cannot save.
-  enum class Patience : uint8_t { kUsual, kPatient };
+  enum class RetryPolicy : uint8_t { kUsual, kPatient };
 
   struct Transaction {
     size_t commands = 0;
@@ -56,7 +56,7 @@ class RetryingClient {
 
   // It connects on first use. `is_cancelled` ends the retries with a Cancelled error.
   explicit RetryingClient(Connect connect, std::function<bool()> is_cancelled = nullptr,
-                          Patience patience = Patience::kUsual);
+                          RetryPolicy retry_policy = RetryPolicy::kUsual);
 
   // The database of the following commands; 0 at first.
   absl::Status Select(uint64_t database);
@@ -133,7 +133,7 @@ class RetryingClient {
 
   Connect connect_;
   std::function<bool()> is_cancelled_;
-  const Patience patience_;
+  const RetryPolicy retry_policy_;
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool has_aborted_ = false;
@@ -153,7 +153,7 @@ class RetryingClient {
 };
 
 // Whether an error reply of Redis or Kindred may pass.
-bool IsTransientError(std::string_view error, RetryingClient::Patience patience);
+bool IsTransientError(std::string_view error, RetryingClient::RetryPolicy retry_policy);
 // Whether it is about the command's own key or value, and not about the server or the user.
 bool IsRejection(std::string_view error);
 
