@@ -27,14 +27,21 @@ class RequestedChange {
     return ++last_number_;
   }
   // What has come of it, once: empty, or an error in one sentence. Nothing: it is under way.
-  std::optional<std::string> TakeOutcome(uint64_t number);
+  std::optional<std::string> TakeOutcome(uint64_t number) {
+    std::lock_guard lock(mutex_);
+    const auto found = outcomes_.extract(number);
+    return found.empty() ? std::nullopt : std::optional(std::move(found.mapped()));
+  }
 
   // For Members: what has just been asked for; and that it is over.
   std::optional<std::vector<std::string>> TakeNew() {
     std::lock_guard lock(mutex_);
     return std::exchange(wanted_, std::nullopt);
   }
-  void End(std::string error);
+  void End(std::string error) {
+    std::lock_guard lock(mutex_);
+    if (std::exchange(is_running_, false)) outcomes_[last_number_] = std::move(error);
+  }
 
  private:
   std::mutex mutex_;

@@ -20,7 +20,7 @@ constexpr uint64_t kIdleTickMs = 50;
 // So long after the last request or message a deadline may still be due.
 constexpr uint64_t kBusyMs = 1500;
 // So many request timeouts may a disk stand still.
-constexpr uint64_t kPatienceWithDisk = 10;
+constexpr uint64_t kTimeoutsForDisk = 10;
 // So long a turn goes on with what connections have left over from the last one.
 constexpr uint64_t kWaitingNs = 2'000'000;
 // After so long a turn starts no more pipelines, so that peers and other clients are answered.
@@ -246,8 +246,8 @@ void Loop::WatchDisk() {
     disk_moved_ms_ = uv_now(&uv_);
     return;
   }
-  const uint64_t patience = deps_.shared.disk().failed() ? 1 : kPatienceWithDisk;
-  if (uv_now(&uv_) < disk_moved_ms_ + patience * deps_.server.request_timeout_ms()) return;
+  const uint64_t timeouts = deps_.shared.disk().failed() ? 1 : kTimeoutsForDisk;
+  if (uv_now(&uv_) < disk_moved_ms_ + timeouts * deps_.server.request_timeout_ms()) return;
   disk_moved_ms_ = uv_now(&uv_);
   for (const auto& [id, connection] : connections_) connection->GiveUpOnDisk(durable);
 }
