@@ -112,10 +112,15 @@ void Tracking::ForgetRecentLocked() {
   ++changes_;
 }
 
+void Tracking::SetKeysMax(uint64_t keys) {
+  std::lock_guard lock(mutex_);
+  keys_max_ = keys;
+  ForgetSomeLocked();
+}
+
 // Any will do: the table is in no order.
 void Tracking::ForgetSomeLocked() {
-  const uint64_t max = keys_max_.load(std::memory_order_relaxed);
-  while (max != 0 && readers_.size() > max) TellReadersLocked(readers_.begin(), 0);
+  while (keys_max_ != 0 && readers_.size() > keys_max_) TellReadersLocked(readers_.begin(), 0);
 }
 
 void Tracking::OnChanged(const KeysChanged& changed) {

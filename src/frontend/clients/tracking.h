@@ -67,7 +67,7 @@ class Tracking {
   void OnSecond();
 
   // tracking-table-max-keys: whoever has read the keys that are too many is told to drop them.
-  void set_keys_max(uint64_t keys) { keys_max_.store(keys, std::memory_order_relaxed); }
+  void SetKeysMax(uint64_t keys);
 
   struct Figures {
     size_t clients = 0;
@@ -103,13 +103,13 @@ class Tracking {
   Subscribers& subscribers_;
   ChannelDirectory& directory_;
   std::atomic<bool> any_{false};
-  std::atomic<uint64_t> keys_max_{0};
 
   mutable std::mutex mutex_;
   std::map<uint64_t, Tracker> trackers_;  // by the client's id; guarded by mutex_, as below
   std::map<uint64_t, Client*> targets_;   // of redirects
   ByName<Readers> readers_;               // by key
   size_t items_ = 0;
+  uint64_t keys_max_ = 0;
   uint64_t changes_ = 0;
   std::deque<RecentChange> recent_;  // the last of these
   JoinedChanges joined_;

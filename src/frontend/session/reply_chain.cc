@@ -1,6 +1,7 @@
 #include "session/reply_chain.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "resp/failure_text.h"
@@ -77,6 +78,15 @@ bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes,
   ++first_slot_;
   MoveKnownSlots();
   return true;
+}
+
+void ReplyChain::MoveToEnd(uint64_t id) {
+  const auto place = places_.find(id);
+  const uint64_t end = first_slot_ + slots_.size();
+  if (place == places_.end() || place->second == kNowhere || place->second + 1 == end) return;
+  Slot& slot = slots_[std::exchange(place->second, end) - first_slot_];
+  slots_.push_back(std::exchange(slot, {true, 0, {}}));
+  MoveKnownSlots();
 }
 
 void ReplyChain::MoveKnownSlots() {

@@ -36,6 +36,9 @@ class ReplyChain {
   // The reply of a pending request. False if there is none of that id.
   bool OnReply(uint64_t id, uint64_t after, std::string_view bytes, const Failure& failure = {});
 
+  // Lets all that was written behind the pending request go first.
+  void MoveToEnd(uint64_t id);
+
   // Appends to `out` what may leave when `durable` is durable.
   void TakeOutput(uint64_t durable, std::string* out);
 

@@ -375,7 +375,7 @@ void Server::PublishConfigLocked() {
   pubsub_limit_.Set(config_.buffer_limits().pubsub());
   const std::string events = config_.GetText("notify-keyspace-events");
   shared_.channels().SetInterests(~kInterestsOfClients, ParseEventClasses(events).value());
-  tracking_.set_keys_max(static_cast<uint64_t>(config_.GetNumber("tracking-table-max-keys")));
+  tracking_.SetKeysMax(static_cast<uint64_t>(config_.GetNumber("tracking-table-max-keys")));
   clients_.set_memory_bytes_max(config_.client_memory_bytes_max(memory_limit_bytes_));
   acl_sources_.set_all_channels(config_.GetText("acl-pubsub-default") == "allchannels");
   publish("acllog-max-len", &acl_log_entries_max_);

@@ -130,6 +130,10 @@ void Session::TakeOutput(uint64_t durable, std::string* out) {
   size_t before = out->size();
   if (client_.monitor && !closing_) TakeMonitored();
   if (HasMessages() && !closing_) TakeMessages();
+  // Only pushes are behind these. During a try they wait, as its reply may be older than an
+  // invalidation.
+  if (AwaitsElement()) chain_.MoveToEnd(kBlockedRequest);
+  if (sleeps_until_ms_ != 0) chain_.MoveToEnd(kSleepRequest);
   chain_.TakeOutput(durable, out);
   timer_.OnDurable(durable);
   if (out->size() > before) {
