@@ -11,7 +11,8 @@ set(KINDRED_SIDE_BY_SIDE
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
-  released_data older_peers install package surroundings config links subcommands command_list)
+  released_data older_peers install package surroundings config links subcommands command_list
+  pushes queued_commands)
 
 # These are left to `make test-long`: a whole test, or with test:pattern the cases whose names match.
 # Every feature keeps a case with real processes in `make test`.

@@ -32,8 +32,13 @@ class Pause {
   bool Holds(const CommandRow& row, uint64_t now_ms) const {
     const uint64_t state = state_.load(std::memory_order_relaxed);
     if (state == 0 || !IsOn(state, now_ms)) return false;
-    return (state & 3) == static_cast<uint64_t>(What::kAll) ||
-           (row.flags & (kFlagWrite | kFlagMayReplicate)) != 0;
+    // In Redis PFCOUNT may write its cached count.
+    return HoldsAll() || (row.flags & (kFlagWrite | kFlagMayReplicate)) != 0 ||
+           row.name == "pfcount";
+  }
+  // REQUIRES: it holds something
+  bool HoldsAll() const {
+    return (state_.load(std::memory_order_relaxed) & 3) == static_cast<uint64_t>(What::kAll);
   }
 
  private:

@@ -327,7 +327,7 @@ class Session final : private Pipeline::Owner {
   // By which a script has this session answer INFO and its like (session_script.cc).
   std::shared_ptr<const ScriptCaller> AsScriptCaller();
   void RunForScript(Args args, ReplyWriter& reply, uint64_t now_ms);
-  bool IsPaused(const CommandRow& row, uint64_t now_ms);
+  bool IsPaused(const CommandRow& row, Args args, uint64_t now_ms);
   bool is_paused() const { return client_.blocked.load(std::memory_order_relaxed); }
   void BeginCommand(const CommandRow& row, Args args);
   // That without MONITOR; and only MONITOR.

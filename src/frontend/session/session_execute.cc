@@ -41,6 +41,15 @@ bool MayAddData(const CommandRow& row) {
          (row.kind == RowKind::kScript && (row.flags & kFlagReadonly) == 0);
 }
 
+bool DeclaresNoWrites(Scripts& scripts, const CommandRow& row, Args args) {
+  if (!IsClientScript(row)) return false;
+  const auto script = row.name.starts_with("fcall") ? scripts.libraries()->Find(args[1])
+                      : row.name.starts_with("evalsha")
+                          ? scripts.Find(args[1])
+                          : scripts.Add(args[1], /*stays=*/false).value_or(nullptr);
+  return script != nullptr && script->no_writes;
+}
+
 // It has to wait until more has been evicted.
 bool IsThrottled(Shared& shared, const CommandRow& row) {
   return MayAddData(row) && shared.eviction().room() == Eviction::Room::kScarce &&
@@ -133,7 +142,7 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   }
   if (IsDisabled(*command)) return Fail(command->row, args, kClusterDisabled);
   if (at_node != nullptr) return Submit(command->row, *at_node, args, consistency_, now_ms);
-  if (IsPaused(command->row, now_ms)) return Ran::kWaits;
+  if (IsPaused(command->row, args, now_ms)) return Ran::kWaits;
   if (!command->may_overtake && HasToWait(command->after_all ? Awaits::kEnds : Awaits::kStarts))
     return Ran::kWaits;
   if (command->run == nullptr) return BeginSteps(command->row, args, now_ms);
@@ -255,7 +264,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
     stronger.read = Level::Quorum();
     return Submit(called, row, args, stronger, now_ms);
   }
-  if (IsPaused(called, now_ms)) return Ran::kWaits;
+  if (IsPaused(called, args, now_ms)) return Ran::kWaits;
   // Most commands come alone, and need their footprint only if they do not end at once.
   std::optional<Footprint> footprint;
   const bool may_begin_segment =
@@ -363,9 +372,11 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
 
 // CLIENT PAUSE, or more is written than can be evicted: the command stays in the input, and is
 // tried again with each tick.
-bool Session::IsPaused(const CommandRow& row, uint64_t now_ms) {
-  const bool paused = (server_.pause().Holds(row, now_ms) && !client_.is_internal) ||
-                      IsThrottled(server_.shared(), row);
+bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
+  const bool is_held =
+      server_.pause().Holds(row, now_ms) && !client_.is_internal &&
+      (server_.pause().HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
+  const bool paused = is_held || IsThrottled(server_.shared(), row);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);
   return paused;
 }

@@ -19,8 +19,11 @@ Session::Ran Session::Queue(const CommandRow& called, const CommandRow& row,
   if (!transaction.failed) {  // Otherwise it will never run.
     size_t bytes = 0;
     for (std::string_view arg : args) bytes += arg.size();
+    const uint64_t bytes_max =
+        client_.is_internal ? kQueuedBytesMax
+                            : std::min<uint64_t>(kQueuedBytesMax, server_.query_buffer_bytes_max());
     if (transaction.queue.size() >= kQueuedCommandsMax ||
-        transaction.queued_bytes + bytes > kQueuedBytesMax) {
+        transaction.queued_bytes + bytes > bytes_max) {
       return Reject(called, args, kTransactionTooLarge);
     }
     transaction.queued_bytes += bytes;
@@ -71,7 +74,7 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
   } else {
     if (!transaction.open) return Fail(row, args, kExecWithoutMulti);
     for (const Transaction::Queued& queued : transaction.queue) {
-      if (IsPaused(*queued.called, now_ms)) return Ran::kWaits;
+      if (IsPaused(*queued.called, queued.args.args(), now_ms)) return Ran::kWaits;
     }
     for (const Transaction::Queued& queued : transaction.queue) {
       const auto ran = HoldBackWrite(*queued.called, queued.args.args(), row, args, now_ms);
@@ -188,6 +191,8 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   sleeps_until_ms_ = 0;  // DEBUG SLEEP does not hold up a transaction
   if (std::exchange(reply_when_heard_, false)) node_.announcer().Tell(&node_.outbox());
   if (roster_change_ != nullptr) return;  // The step goes on at the node.
+  // EXEC has an element for each command, also for DEBUG SLEEP and CLIENT REPLY OFF.
+  if (queued.reply.empty()) reply.Simple("OK");
   transaction.after = std::max(transaction.after, reply_after_);
   transaction.failure = {};
   CountStep(reply_after_);
