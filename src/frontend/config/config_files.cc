@@ -22,8 +22,17 @@ namespace {
 
 // Of these a relative one is meant from Redis's working directory, which is `dir`.
 constexpr std::string_view kPaths[] = {
-    "logfile",       "pidfile",      "unixsocket",       "aclfile",         "cluster-secret-file",
-    "tls-cert-file", "tls-key-file", "tls-ca-cert-file", "tls-ca-cert-dir",
+    "logfile",
+    "pidfile",
+    "unixsocket",
+    "aclfile",
+    "cluster-secret-file",
+    "tls-cert-file",
+    "tls-key-file",
+    "tls-ca-cert-file",
+    "tls-ca-cert-dir",
+    "tls-client-cert-file",
+    "tls-client-key-file",
 };
 
 absl::Status InvalidFile(const std::string& sentence) {

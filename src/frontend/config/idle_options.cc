@@ -211,9 +211,6 @@ constexpr std::array kIdleRows = {
     Bool("extended-redis-compatibility", "", "no", kOfProcess),
     Bool("mptcp", "", "no", kOfProcess, kFixed),
 
-    IdleText("tls-client-cert-file", "", "", kTlsDetails),
-    IdleText("tls-client-key-file", "", "", kTlsDetails),
-    IdleText("tls-client-key-file-pass", "", "", kTlsDetails),
     IdleText("tls-dh-params-file", "", "", kTlsDetails),
     Bool("tls-session-caching", "", "yes", kTlsDetails),
     Number("tls-session-cache-size", "", "20480", kTlsDetails),

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
@@ -71,23 +72,25 @@ absl::Status UseCiphers(SSL_CTX* context, const TlsSettings& settings) {
   return absl::OkStatus();
 }
 
-absl::Status UseCertificate(SSL_CTX* context, const TlsSettings& settings) {
-  if (settings.cert_file.empty()) return Refuse("TLS needs a certificate: set tls-cert-file");
-  if (settings.key_file.empty()) return Refuse("TLS needs the certificate's key: set tls-key-file");
-  if (SSL_CTX_use_certificate_chain_file(context, settings.cert_file.c_str()) != 1) {
-    return RefuseFile("tls-cert-file", settings.cert_file);
-  }
-  std::string password = settings.key_file_pass;
+absl::Status UseCertificate(SSL_CTX* context, const TlsSettings& settings, bool dials) {
+  const std::string cert_option = dials ? "tls-client-cert-file" : "tls-cert-file";
+  const std::string key_option = dials ? "tls-client-key-file" : "tls-key-file";
+  const std::string& cert_file = dials ? settings.client_cert_file : settings.cert_file;
+  const std::string& key_file = dials ? settings.client_key_file : settings.key_file;
+  if (cert_file.empty()) return Refuse("TLS needs a certificate: set " + cert_option);
+  if (key_file.empty()) return Refuse("TLS needs the certificate's key: set " + key_option);
+  if (SSL_CTX_use_certificate_chain_file(context, cert_file.c_str()) != 1)
+    return RefuseFile(cert_option, cert_file);
+  std::string password = dials ? settings.client_key_file_pass : settings.key_file_pass;
   SSL_CTX_set_default_passwd_cb(context, TellPassword);
   SSL_CTX_set_default_passwd_cb_userdata(context, &password);
-  const int used =
-      SSL_CTX_use_PrivateKey_file(context, settings.key_file.c_str(), SSL_FILETYPE_PEM);
+  const int used = SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM);
   SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
   SSL_CTX_set_default_passwd_cb(context, nullptr);
-  if (used != 1) return RefuseFile("tls-key-file", settings.key_file);
+  if (used != 1) return RefuseFile(key_option, key_file);
   if (SSL_CTX_check_private_key(context) != 1) {
-    return Refuse(fmt::format("tls-key-file {} does not match tls-cert-file {}: {}",
-                              settings.key_file, settings.cert_file, TakeTlsErrors()));
+    return Refuse(fmt::format("{} {} does not match {} {}: {}", key_option, key_file, cert_option,
+                              cert_file, TakeTlsErrors()));
   }
   return absl::OkStatus();
 }
@@ -130,6 +133,24 @@ void NameSessions(SSL* ssl, std::string_view name) {
                              static_cast<unsigned>(name.size()));
 }
 
+// It serves both roles; each session is told its own.
+absl::StatusOr<NewContext> MakeContext(const TlsSettings& settings, bool dials) {
+  NewContext made(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
+  CHECK(made != nullptr);
+  SSL_CTX* context = made.get();
+  SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
+  // Memory of a connection that is silent; buffers may move between two calls.
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_verify(context, VerifyModeOf(settings.auth_clients), nullptr);
+  for (const absl::Status& status :
+       {UseProtocols(context, settings.protocols), UseCiphers(context, settings),
+        UseCertificate(context, settings, dials), UseAuthorities(context, settings)}) {
+    if (!status.ok()) return status;
+  }
+  return made;
+}
+
 void MakePeer(SSL* ssl) {
   SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_set_options(ssl, SSL_OP_NO_TICKET);
@@ -144,6 +165,9 @@ TlsSettings TlsSettingsOf(const Config& config) {
   settings.cert_file = config.GetText("tls-cert-file");
   settings.key_file = config.GetText("tls-key-file");
   settings.key_file_pass = config.GetText("tls-key-file-pass");
+  settings.client_cert_file = config.GetText("tls-client-cert-file");
+  settings.client_key_file = config.GetText("tls-client-key-file");
+  settings.client_key_file_pass = config.GetText("tls-client-key-file-pass");
   settings.ca_cert_file = config.GetText("tls-ca-cert-file");
   settings.ca_cert_dir = config.GetText("tls-ca-cert-dir");
   const std::string& auth = config.GetText("tls-auth-clients");
@@ -158,34 +182,30 @@ TlsSettings TlsSettingsOf(const Config& config) {
   return settings;
 }
 
-TlsContext::~TlsContext() { SSL_CTX_free(context_); }
+TlsContext::~TlsContext() {
+  SSL_CTX_free(context_);
+  SSL_CTX_free(dialing_context_);
+}
 
 absl::Status TlsContext::Configure(const TlsSettings& settings) {
   ERR_clear_error();
-  // One for both roles; each session is told its own.
-  NewContext made(SSL_CTX_new(TLS_method()), &SSL_CTX_free);
-  CHECK(made != nullptr);
-  SSL_CTX* context = made.get();
-  SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION);
-  // Memory of a connection that is silent; buffers may move between two calls.
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_verify(context, VerifyModeOf(settings.auth_clients), nullptr);
-  for (const absl::Status& status :
-       {UseProtocols(context, settings.protocols), UseCiphers(context, settings),
-        UseCertificate(context, settings), UseAuthorities(context, settings)}) {
-    if (!status.ok()) return status;
-  }
+  auto made = MakeContext(settings, /*dials=*/false);
+  if (!made.ok()) return made.status();
+  // Like Redis it takes a client certificate only with its key. Only peers are dialed.
+  absl::StatusOr<NewContext> dialing = NewContext(nullptr, &SSL_CTX_free);
+  if (settings.peers && !settings.client_cert_file.empty() && !settings.client_key_file.empty())
+    dialing = MakeContext(settings, /*dials=*/true);
+  if (!dialing.ok()) return dialing.status();
   std::lock_guard lock(mutex_);
-  SSL_CTX_free(context_);
-  context_ = made.release();
+  SSL_CTX_free(std::exchange(context_, made->release()));
+  SSL_CTX_free(std::exchange(dialing_context_, dialing->release()));
   return absl::OkStatus();
 }
 
-ssl_st* TlsContext::New() const {
+ssl_st* TlsContext::New(bool dials) const {
   std::lock_guard lock(mutex_);
   CHECK(context_ != nullptr);
-  SSL* ssl = SSL_new(context_);
+  SSL* ssl = SSL_new(dials && dialing_context_ != nullptr ? dialing_context_ : context_);
   CHECK(ssl != nullptr);
   return ssl;
 }
@@ -214,7 +234,7 @@ std::unique_ptr<TlsSession> TlsContext::FromPeer() const {
 }
 
 std::unique_ptr<TlsSession> TlsContext::ToPeer() const {
-  SSL* ssl = New();
+  SSL* ssl = New(/*dials=*/true);
   MakePeer(ssl);
   SSL_set_connect_state(ssl);
   return std::make_unique<TlsSession>(ssl);

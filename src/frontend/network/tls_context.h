@@ -30,6 +30,9 @@ struct TlsSettings {
   std::string cert_file;
   std::string key_file;
   std::string key_file_pass;
+  std::string client_cert_file;  // for dialing peers; empty: the same
+  std::string client_key_file;
+  std::string client_key_file_pass;
   std::string ca_cert_file;
   std::string ca_cert_dir;
   AuthClients auth_clients = AuthClients::kYes;
@@ -64,10 +67,11 @@ class TlsContext {
 
  private:
   // A new SSL of the context that holds now.
-  ssl_st* New() const;
+  ssl_st* New(bool dials = false) const;
 
   mutable std::mutex mutex_;
-  ssl_ctx_st* context_ = nullptr;  // guarded by mutex_
+  ssl_ctx_st* context_ = nullptr;          // guarded by mutex_
+  ssl_ctx_st* dialing_context_ = nullptr;  // likewise; null: the same
 };
 
 }  // namespace kindred

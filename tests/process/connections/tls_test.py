@@ -45,12 +45,13 @@ class Authority:
     def file(self, name):
         return os.path.join(self.path, name)
 
-    def sign(self, name):
+    def sign(self, name, purpose=None):
         self.serial += 1
         openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                 "-keyout", self.file(name + ".key"), "-out", self.file(name + ".csr"), "-subj",
-                f"/CN={name}")
-        openssl("x509", "-req", "-in", self.file(name + ".csr"), "-CA", self.cert, "-CAkey",
+                f"/CN={name}", *(["-addext", f"extendedKeyUsage={purpose}"] if purpose else []))
+        openssl("x509", "-req", "-copy_extensions", "copy",
+                "-in", self.file(name + ".csr"), "-CA", self.cert, "-CAkey",
                 self.file("ca.key"), "-set_serial", str(self.serial), "-days", "2", "-out",
                 self.file(name + ".crt"))
         return self.file(name + ".crt"), self.file(name + ".key")
@@ -635,6 +636,20 @@ def test_kindred_local_with_tls(directory):
         finally:
             local.send_signal(signal.SIGINT)
             assert local.wait(30 * SLOWNESS) == 0
+
+
+def test_nodes_dial_with_their_client_certificate(directory):
+    authority = Authority(directory)
+    cert, key = authority.sign("accepts", "serverAuth")
+    client_cert, client_key = authority.sign("dials", "clientAuth")
+    cluster = Cluster(directory, 2, (
+        "--tls-cluster", "yes", "--tls-ca-cert-file", authority.cert, "--tls-cert-file", cert,
+        "--tls-key-file", key, "--tls-client-cert-file", client_cert,
+        "--tls-client-key-file", client_key)).start()
+    with cluster[1].client() as client:
+        assert client("with", "w", "all", "set", "k", "v") == "OK"
+        (refusal,) = client.pipeline([("config", "set", "tls-client-key-file", key)])
+        assert isinstance(refusal, ReplyError), refusal
 
 
 if __name__ == "__main__":
