@@ -68,5 +68,25 @@ def test_clients_write_again_within_two_seconds_after_their_node_is_killed(direc
     check_time(took, 2 * SLOWNESS, "the failover of all clients")
 
 
+def test_node_redis_leaves_a_frozen_master(directory):
+    problem = suite.install_node_modules()
+    assert not problem, problem
+    cluster = sentinel_cluster(directory)
+    master = agreed_master(cluster)
+    others = [server for server in cluster if server is not master]
+    # It listens to one Sentinel only, so that must not be the one that freezes.
+    command = ["node", NODE_WRITER.with_name("node_redis_writer.js"),
+               *(str(sentinel_port(server)) for server in others)]
+    with contextlib.ExitStack() as stack:
+        writer = stack.enter_context(
+            subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        stack.callback(writer.kill)
+        assert write_with_all({"node-redis": writer}, "before") == {"node-redis": master.port}
+        master.pause()
+        written_at = write_with_all({"node-redis": writer}, "after")
+    master.kill()
+    assert written_at == {"node-redis": agreed_master(cluster).port}
+
+
 if __name__ == "__main__":
     run(globals())

@@ -36,10 +36,18 @@ class Sentinel {
   bool IsUp(const ClusterView& view, size_t node) const;
 
   // The master's index among the nodes. Nothing if this node reaches no majority of the members:
-  // the client is to ask another one. A change of the master is published as +switch-master.
+  // the client is to ask another one. What has changed is published, as Redis Sentinel's events.
   std::optional<size_t> Update(const ClusterView& view, uint64_t now_ms);
 
  private:
+  using Address = std::pair<std::string, uint16_t>;
+
+  void PublishLocked(std::string channel, std::string message);
+  void PublishDownLocked(const ClusterView& view);
+  void PublishSwitchLocked(const ClusterView& view, const Address& next);
+  // How events name the master, or one of its replicas.
+  std::string InstanceLocked(const Address& address) const;
+  Address AddressOf(const NodeInfo& node) const { return {node.host, PortOf(node)}; }
   void NoteAvailableLocked(const ClusterView& view, uint64_t now_ms);
   std::optional<size_t> ChooseLocked(const ClusterView& view, uint64_t now_ms) const;
 
@@ -49,7 +57,8 @@ class Sentinel {
 
   std::mutex mutex_;
   std::map<std::string, uint64_t> settled_at_ms_;  // of the available members, by id
-  std::string address_;  // "host port" of the last master; empty: none yet
+  std::optional<Address> master_;                  // the last one
+  std::map<Address, bool> is_up_;                  // of the members, as it was published
 };
 
 }  // namespace kindred

@@ -156,10 +156,6 @@ absl::Status Config::Check() const {
   if (all.sentinel != 0 && all.plain == 0 && all.tls == 0) {
     return Invalid("sentinel-port needs a standalone port to send clients to");
   }
-  if (const std::string& name = GetText("sentinel-name");
-      name.empty() || name.find_first_of(" \t\r\n") != std::string::npos) {
-    return Invalid("sentinel-name must be one word");
-  }
   if (GetNumber("port") == 0 && GetNumber("tls-port") == 0 && GetText("unixsocket").empty()) {
     return Invalid("port is 0, and so is tls-port: one of the two is needed for clients");
   }

@@ -464,6 +464,8 @@ std::optional<std::string> WhyRefused(const OptionRow& row, std::string_view tex
       return "argument must be a number of replicas from 1, or one of ONE, QUORUM, LOCAL_QUORUM, "
              "ALL";
     case OptionType::kText:
+      if (row.name == "sentinel-name" && (text.empty() || text.find_first_of(" \t") != text.npos))
+        return "argument must be one word";
       if (text.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos) {
         return std::nullopt;
       }

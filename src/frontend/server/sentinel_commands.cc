@@ -1,9 +1,13 @@
 // SENTINEL: the commands by which clients of Redis Sentinel find their server. They exist only on
 // the Sentinel port (clients/sentinel.h).
+#include "server/sentinel_commands.h"
+
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "fmt/format.h"
 #include "server/command_families.h"
 #include "server/help.h"
 #include "session/server.h"
@@ -86,6 +90,24 @@ class SentinelPicture {
     }
   }
 
+  void WriteQuorum(ReplyWriter& reply) const {
+    size_t usable = 0;
+    for (size_t i = 0; i < size(); ++i) usable += sentinel_.IsUp(*view_, i) ? 1 : 0;
+    master_.has_value()
+        ? reply.Simple(fmt::format("OK {} usable Sentinels. They are a majority", usable))
+        : reply.Error(fmt::format("NOQUORUM {} usable Sentinels. They are no majority", usable));
+  }
+
+  std::string InfoSection() const {
+    return fmt::format(
+        "# Sentinel\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\nsentinel_tilt_since_seconds:-1\r\n"
+        "sentinel_running_scripts:0\r\nsentinel_scripts_queue_length:0\r\n"
+        "sentinel_simulate_failure_flags:0\r\n"
+        "master0:name={},status={},address={}:{},slaves={},sentinels={}\r\n",
+        sentinel_.name(), master_.has_value() ? "ok" : "odown", HostOf(shown_master()),
+        PortOf(shown_master()), size() - 1, size());
+  }
+
  private:
   size_t size() const { return view_->members().size(); }
   size_t self() const { return view_->IsMember(kSelf) ? view_->NodeIndexOf(kSelf) : 0; }
@@ -144,6 +166,8 @@ constexpr std::string_view kSentinelHelp[] = {
     "    Show the other nodes.",
     "SENTINELS <master-name>",
     "    Show the Sentinel ports of the other nodes.",
+    "CKQUORUM <master-name>",
+    "    Check that this node reaches a majority of the nodes.",
     "MYID",
     "    Return the id of this node.",
 };
@@ -190,6 +214,8 @@ constexpr SessionCommand kSentinelCommands[] = {
                 "The older name of SENTINEL REPLICAS."),
     SentinelRow("sentinel|sentinels", 3, SentinelOfName<&SentinelPicture::WriteSentinels>,
                 "On the Sentinel port, lists the Sentinel ports of the other nodes."),
+    SentinelRow("sentinel|ckquorum", 3, SentinelOfName<&SentinelPicture::WriteQuorum>,
+                "On the Sentinel port, checks that the node reaches a majority."),
     SentinelRow("sentinel|myid", 2, SentinelMyId, "On the Sentinel port, returns the node's id."),
     {.row = HelpRow("sentinel|help", "0.2.0", "connection"), .run = SentinelHelp},
 };
@@ -197,5 +223,15 @@ constexpr SessionCommand kSentinelCommands[] = {
 }  // namespace
 
 std::span<const SessionCommand> SentinelCommands() { return kSentinelCommands; }
+
+void AppendSentinelInfo(Session& session, Args sections, uint64_t now_ms, std::string* info) {
+  const auto covers_it = [](std::string_view name) {
+    return SameWord(name, "sentinel") || SameWord(name, "default") || SameWord(name, "all") ||
+           SameWord(name, "everything");
+  };
+  if (!sections.empty() && std::ranges::none_of(sections, covers_it)) return;
+  if (!info->empty()) *info += "\r\n";
+  *info += SentinelPicture(session, now_ms).InfoSection();
+}
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
+#include "server/sentinel_commands.h"
 #include "session/server.h"
 #include "session/session.h"
 #include "session/transaction.h"
@@ -22,8 +23,11 @@ bool MaySeeHotKeys(Session& session) {
 }
 
 void ServerInfo(Session& session, Args args, ReplyWriter& reply, uint64_t now_ms) {
-  reply.Verbatim(
-      session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms));
+  std::string info =
+      session.server().Info(session.face(), args.subspan(1), MaySeeHotKeys(session), now_ms);
+  if (session.face() == Face::kSentinel)
+    AppendSentinelInfo(session, args.subspan(1), now_ms, &info);
+  reply.Verbatim(info);
 }
 
 void Time(Session& session, Args, ReplyWriter& reply, uint64_t) {

@@ -18,7 +18,7 @@ def error_of(client, *command):
 
 
 def switch_message(old, new):
-    return [b"pmessage", b"*", b"+switch-master",
+    return [b"pmessage", b"*master", b"+switch-master",
             f"mymaster 127.0.0.1 {old.port} 127.0.0.1 {new.port}".encode()]
 
 
@@ -29,7 +29,7 @@ def test_subscribers_hear_when_the_master_dies_returns_and_stops(directory):
     subscribers = [Client(sentinel_port(server)) for server in others]
     of_data = others[0].client()
     for subscriber in [*subscribers, of_data]:
-        assert subscriber("psubscribe", "*") == [b"psubscribe", b"*", 1]
+        assert subscriber("psubscribe", "*master") == [b"psubscribe", b"*master", 1]
     with first.client() as client:
         assert client("publish", "+switch-master", "forged") == 1
     assert of_data.read()[3] == b"forged"
@@ -69,8 +69,13 @@ def test_the_other_nodes_are_replicas_and_sentinels_and_a_minority_names_no_mast
     others[0].kill()
     wait_until(lambda: "s_down" in flags_by_port("replicas")[others[0].port])
     assert named_port(master) == master.port
+    assert client("sentinel", "ckquorum", "mymaster").startswith("OK 2 usable Sentinels")
+    assert client("info", "sentinel").decode().endswith(
+        f"master0:name=mymaster,status=ok,address=127.0.0.1:{master.port},slaves=2,sentinels=3\r\n")
     others[1].kill()
     wait_until(lambda: named_port(master) is None)
+    assert error_of(client, "sentinel", "ckquorum", "mymaster").startswith("NOQUORUM 1 usable")
+    assert b"status=odown" in client("info")
     assert "o_down" in fields(client("sentinel", "master", "mymaster"))["flags"]
 
 
@@ -112,6 +117,30 @@ def test_bad_settings_are_refused(directory):
                          (["--sentinel-name", "my master"], "must be one word")):
         code, _, errors = run_binary("server", "--port", port, "--dir", directory, *options)
         assert code != 0 and why in errors, errors
+
+
+def test_a_name_may_have_accents_and_a_bad_one_is_found_by_its_line(directory):
+    server = Server(f"{directory}/node", free_port(), "--sentinel-name", "voilà")
+    server.start("--sentinel-port", str(sentinel_port(server))).wait_ready()
+    assert Client(sentinel_port(server))("role")[1] == ["voilà".encode()]
+    with open(f"{directory}/k.toml", "w", encoding="utf-8") as file:
+        file.write('\n\nsentinel-name = "et voilà"\n')
+    code, _, errors = run_binary("server", file.name, "--port", free_port(), "--dir", directory)
+    assert code != 0 and "k.toml:3" in errors and "one word" in errors, errors
+
+
+def test_a_failover_has_the_events_of_a_sentinel(directory):
+    cluster = sentinel_cluster(directory)
+    old = agreed_master(cluster)
+    subscriber = Client(sentinel_port(next(each for each in cluster if each is not old)))
+    subscriber("psubscribe", "*")
+    old.kill()
+    heard = []
+    while not heard or not heard[-1].startswith(f"+sdown slave 127.0.0.1:{old.port}"):
+        heard.append(b" ".join(subscriber.read()[2:]).decode())
+    was, now = (f"mymaster 127.0.0.1 {each.port}" for each in (old, agreed_master(cluster)))
+    assert heard[:2] == [f"+sdown master {was}", f"+odown master {was} #quorum 2/2"], heard
+    assert heard[-2] == f"+slave slave 127.0.0.1:{old.port} 127.0.0.1 {old.port} @ {now}", heard
 
 
 if __name__ == "__main__":
