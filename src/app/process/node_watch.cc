@@ -38,6 +38,7 @@ NodeWatch::NodeWatch(Shared& shared, RocksStore& store, uint64_t boot_sequence)
 
 void NodeWatch::Look() {
   LookAtFilling();
+  LookAtPeers();
   LookAtLinks();
   LookAtDead();
   LookAtChange();
@@ -77,6 +78,34 @@ void NodeWatch::LookAtDigests() {
       "scrubbing: the records of {} slots did not match their stored digests; they are compared "
       "with the other replicas",
       wrong - before);
+}
+
+// A member that has not been heard of yet is not suspect: its link may still be coming up.
+void NodeWatch::LookAtPeers() {
+  const auto view = shared_.cluster().view();
+  auto before = std::exchange(health_, {});
+  for (const KnownNode& known : shared_.known_nodes().all()) {
+    const auto index = view->topology().IndexOf(known.id);
+    if (!index.has_value() || view->PeerOfNode(*index) == kSelf) continue;
+    const Peer peer = view->PeerOfNode(*index);
+    const PeerHealth was = before[known.id];
+    PeerHealth& is = health_[known.id] = was;
+    const auto tell = [&](LogLevel level, std::string_view what) {
+      const NodeInfo& node = view->topology().nodes()[*index];
+      if (is != was)
+        Log(level, "node {} at {}:{} is {}", node.id.substr(0, 8), node.host, node.peer_port, what);
+    };
+    if (view->responds(peer) || view->IsRelayed(peer)) {
+      is = PeerHealth::kAlive;
+      if (was != PeerHealth::kUnseen) tell(LogLevel::kNotice, "alive again");
+    } else if (known.is_dead) {
+      is = PeerHealth::kDead;
+      tell(LogLevel::kWarning, "dead: no member has heard of it");
+    } else if (was == PeerHealth::kAlive) {
+      is = PeerHealth::kSuspect;
+      tell(LogLevel::kWarning, "suspect: it does not answer this node");
+    }
+  }
 }
 
 void NodeWatch::LookAtLinks() {

@@ -3,15 +3,17 @@
 
 // Looks, several times a second, at what changes without a call: whether the disk takes writes and
 // has room, which the node has to know; what the wall clock says, which may be set at any time; how
-// far the node is filled, which links are broken, which node is removed, what is cancelled, and
-// which hints were refused. What has changed is told to the log.
+// far the node is filled, which peers are down, which links are broken, which node is removed, what
+// is cancelled, and which hints were refused. What has changed is told to the log.
 //
 // The main thread.
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
+#include <string>
 
 #include "disk/rocks_store.h"
 #include "node/shared.h"
@@ -33,8 +35,10 @@ class NodeWatch {
 
  private:
   using Clock = std::chrono::steady_clock;
+  enum class PeerHealth : uint8_t { kUnseen, kAlive, kSuspect, kDead };
 
   void LookAtFilling();
+  void LookAtPeers();
   void LookAtLinks();
   void LookAtDead();
   void LookAtChange();
@@ -52,6 +56,7 @@ class NodeWatch {
   const uint64_t boot_sequence_;
 
   // As the log knows, and when it is told next:
+  std::map<std::string, PeerHealth> health_;  // by id
   std::set<Peer> relayed_;
   uint64_t epoch_ = 0;
   std::shared_ptr<const ClusterView> last_view_;

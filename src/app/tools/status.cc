@@ -351,9 +351,14 @@ void Print(const ClusterStatus& status) {
   if (status.slots_without_majority > 0) fmt::print("{}", LocalServiceText(status.sites));
 }
 
+using Json = nlohmann::ordered_json;
+
+void PrintObject(const Json& json) {
+  fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
+}
+
 // The fields are documented in docs/monitoring.md.
 void PrintJson(const ClusterStatus& status) {
-  using Json = nlohmann::ordered_json;
   const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
   Json nodes = Json::array();
   for (const NodeRow& node : status.nodes) {
@@ -375,7 +380,7 @@ void PrintJson(const ClusterStatus& status) {
                      {"moving", status.is_moving},
                      {"broken_links", status.broken_links.size()},
                      {"nodes", nodes}};
-  fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
+  PrintObject(json);
 }
 
 }  // namespace
@@ -388,13 +393,12 @@ void WarnOfQuorums(const HostAndPort& address, const ConnectionOptions& connecti
 int RunStatus(const std::string& address, bool as_json, const ConnectionOptions& connection) {
   signal(SIGPIPE, SIG_IGN);  // a node that hangs up is an error, which is told
   const auto where = ParseHostAndPort(address);
-  if (!where.ok()) {
-    fmt::print(stderr, "kindred: {}\n", std::string(where.status().message()));
-    return 1;
-  }
-  const auto status = AskCluster(*where, connection);
+  const absl::StatusOr<ClusterStatus> status =
+      where.ok() ? AskCluster(*where, connection) : where.status();
   if (!status.ok()) {
-    fmt::print(stderr, "kindred: {}\n", std::string(status.status().message()));
+    const std::string why(status.status().message());
+    fmt::print(stderr, "kindred: {}\n", why);
+    if (as_json) PrintObject({{"error", why}});
     return 1;
   }
   as_json ? PrintJson(*status) : Print(*status);

@@ -128,7 +128,7 @@ void RangeStream::AskSource(Stream& stream, const Turn& turn) {
   const size_t far = WindowFactor(turn.view->round_trip_ms(range.source));
   const size_t scale = std::clamp<size_t>(window_ / streams_.size(), 1, far);
   const uint64_t bytes = std::min(window_ == 1 ? kFirstFrameBytes : scale * kFrameBytes,
-                                  far * deps_.settings.move_rate_bytes / kFramesPerSecondMin);
+                                  far * deps_.pacer.rate_bytes() / kFramesPerSecondMin);
   stream.read = {.id = ++last_read_,
                  .vnode = range.vnode,
                  .from = range.from,
@@ -326,7 +326,7 @@ void RangeStream::FitWindow(const Stream& stream, const Turn& turn) {
 // Small records are bound by the processors before they reach the rate, so below the full pace they
 // are held to that fraction of the CPU time.
 uint64_t RangeStream::CostUs(size_t entries, size_t bytes, uint32_t pace) const {
-  const uint64_t rate_us = bytes * 1'000'000 / deps_.settings.move_rate_bytes;
+  const uint64_t rate_us = bytes * 1'000'000 / deps_.pacer.rate_bytes();
   if (pace == Pacer::kFull) return rate_us;
   return std::max(rate_us, Pacer::CpuCostUs(entries, bytes)) * Pacer::kFull / pace;
 }

@@ -37,6 +37,7 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
                   changes_, generations_, leases_, lease_keeper_, hints_, decisions_, calls_,
                   scripts_, channels_, events_}) {
   eviction_.set_active_expiry(settings.active_expiry);
+  pacer_.set_rate_bytes(settings.move_rate_bytes);
   scripts_.set_commands(commands_);
   scripts_.set_libraries(identity.roster.functions());
 }

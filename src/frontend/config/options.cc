@@ -18,6 +18,7 @@
 #include "config/idle_options.h"
 #include "config/percentiles.h"
 #include "fmt/format.h"
+#include "topology/topology.h"
 
 namespace kindred {
 namespace {
@@ -203,7 +204,7 @@ constexpr std::array kRows = {
                "Key prefix patterns, separated by spaces, such as bull:*: for BullMQ. Keys with the same matching prefix share a slot, which makes transactions and scripts on them faster. The setting is cluster-wide, is read when the cluster is created, and can change only if no stored key would change slots."),
     Text("zone", "", kCluster,
          "This node's site or rack; the replicas of a key are spread evenly over the zones."),
-    Integer("weight", "1", {1, 1000}, kCluster, kAtStart,
+    Integer("weight", "1", {1, kWeightMax}, kCluster, kAtStart,
             "This node's share of the data, relative to the other nodes' weights."),
     Text("cluster-secret-file", "", kCluster,
          "A file with the shared secret that authenticates nodes; without one, peers are accepted from this machine only."),
@@ -238,7 +239,7 @@ constexpr std::array kRows = {
             "Seconds after which a hint is dropped if a replica also has the write; repair then copies it from there."),
     Bytes("hint-rate-bytes", "", "10mb", {1024, kNoMax}, kCluster, kAtStart,
           "Bytes of hints that this node delivers per second, once the replicas are back."),
-    Bytes("move-rate-bytes", "", "50mb", {1024, kNoMax}, kCluster, kAtStart,
+    Bytes("move-rate-bytes", "", "50mb", {1024, kNoMax}, kCluster, kRunTime,
           "Bytes per second that a node receives during rebalancing, after losing its disk, or when it streams a range that it has missed."),
     Integer("max-clock-drift-ms", "60000", {100, 3600000}, kCluster, kAtStart,
             "A node whose clock differs from the others' by more than this is excluded from quorums."),

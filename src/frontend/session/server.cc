@@ -370,6 +370,7 @@ void Server::PublishConfigLocked() {
   shared_.min_replicas().Set(static_cast<uint32_t>(config_.GetNumber("min-replicas-to-write")));
   shared_.known_nodes().set_remove_after_ms(
       1000 * static_cast<uint64_t>(config_.GetNumber("remove-dead-after")));
+  shared_.pacer().set_rate_bytes(static_cast<uint64_t>(config_.GetNumber("move-rate-bytes")));
   shared_.eviction().Set(config_.eviction());
   normal_limit_.Set(config_.buffer_limits().normal());
   pubsub_limit_.Set(config_.buffer_limits().pubsub());

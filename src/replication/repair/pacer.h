@@ -28,6 +28,10 @@ class Pacer {
   // About how long a node spends on a page of records.
   static uint64_t CpuCostUs(size_t entries, size_t bytes) { return 3 * entries + bytes / 256; }
 
+  // `move-rate-bytes`, which a client can change. REQUIRES: bytes > 0
+  void set_rate_bytes(uint64_t bytes) { rate_bytes_.store(bytes, std::memory_order_relaxed); }
+  uint64_t rate_bytes() const { return rate_bytes_.load(std::memory_order_relaxed); }
+
   uint32_t percent() const { return percent_.load(std::memory_order_relaxed); }
   // A step of a background job has been done here. Returns the pace for the next one.
   uint32_t NoteActivity() {
@@ -46,6 +50,7 @@ class Pacer {
   // Learns the usual wait from it, too.
   uint32_t NextPercent(double mean_ms, uint64_t now_ms);
 
+  std::atomic<uint64_t> rate_bytes_{1};
   std::atomic<uint32_t> percent_{kFull};
   std::atomic<bool> has_worked_{false};  // in this window
   std::mutex mutex_;                     // guards the rest

@@ -140,4 +140,16 @@ def test_nobody_leaves_whom_a_majority_needs(directory):
         assert client("incr", "k") == 1
 
 
+def test_the_rate_of_a_move_changes_while_data_moves(directory):
+    first = Cluster(directory, 1, ("--vnodes", 64, "--weight", 1_000_000)).start()[0]
+    first.client().pipeline([("set", i, "v" * 1000) for i in range(2000)])
+    second = Server(f"{directory}/second", free_port(), "--join", f"127.0.0.1:{first.peer_port}",
+                    "--move-rate-bytes", "4kb").start()
+    second.wait_ready()
+    wait_until(lambda: "filling:" in second.log_text())
+    assert not has_moved(first, 2)
+    assert second.client()("config", "set", "move-rate-bytes", "50mb") == "OK"
+    wait_until(lambda: has_moved(first, 2), 60.0, "what would take eight minutes has moved")
+
+
 run(globals())
