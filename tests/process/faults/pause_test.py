@@ -34,6 +34,7 @@ class Prober:
         self.stopping = threading.Event()
         self.requests = []  # (began, seconds, key, command, error or None)
         self.acked = {}  # key -> its last value
+        self.unknown = {}  # key -> values whose write has failed, and may still take effect
         self.threads = [threading.Thread(target=self._run, args=(servers[n % len(servers)], n),
                                          daemon=True) for n in range(threads)]
 
@@ -66,6 +67,8 @@ class Prober:
         value = f"value:{step}"
         if self._timed(client, key, "set", key, value) is None:
             self.acked[key] = value.encode()
+        else:
+            self.unknown.setdefault(key, set()).add(value.encode())
         self._timed(client, key, "get", key)
         self._timed(client, key, "incr", f"{{{key}}}:counter")
 
@@ -74,7 +77,7 @@ class Prober:
         error = None
         try:
             reply = client(*command)
-            if command[0] == "get" and reply != self.acked.get(key):
+            if command[0] == "get" and reply not in {self.acked.get(key), *self.unknown.get(key, ())}:
                 error = f"GET tells {reply} after {self.acked.get(key)}"
         except ReplyError as reply:
             error = str(reply)
