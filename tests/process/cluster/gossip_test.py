@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 
 from kindred import Cluster, info, run, run_binary, wait_until
 
@@ -21,6 +22,7 @@ def test_all_hear_who_is_dead_and_who_is_back(directory):
     first, second, third = cluster
     everybody = {server.port: "alive" for server in cluster}
     wait_until(lambda: all(states(server) == everybody for server in cluster), what="all are alive")
+    time.sleep(0.5)  # until the log's watcher has seen that, too
     third.kill()
     for server in (first, second):
         wait_until(lambda s=server: states(s)[third.port] == "dead", DEAD_AFTER, "one is dead")
@@ -32,8 +34,13 @@ def test_all_hear_who_is_dead_and_who_is_back(directory):
     assert [(node["address"], node["state"], node["keys"], node["version"], node["commit"])
             for node in json.loads(out)["nodes"] if node["state"] != "alive"] == [
                 (f"127.0.0.1:{third.port}", "dead", None, None, None)], out
+    code, out, _ = run_binary("status", f":{third.port}", "--json")
+    assert code == 1 and str(third.port) in json.loads(out)["error"], out
+    wait_until(lambda: "is dead" in first.log_text())
     third.start()
     wait_until(lambda: all(states(server) == everybody for server in cluster), 30.0, "it is back")
+    logged = re.compile(rf":{third.peer_port} is (suspect|dead|alive again)")
+    wait_until(lambda: logged.findall(first.log_text())[-3:] == ["suspect", "dead", "alive again"])
 
 
 if __name__ == "__main__":

@@ -127,8 +127,8 @@ class RegexCompiler {
     do {
       clears = clears || in_.Skip("-");
       const size_t index = RegexScanner::kFlags.find(in_.Take().bytes);
-      if (!in_.Expect(index != std::string_view::npos && (named >> index & 1) == 0)) return;
-      const unsigned flag = 1u << index;
+      const unsigned flag = index == std::string_view::npos ? 0 : 1u << index;
+      if (!in_.Expect(flag != 0 && (named & flag) == 0)) return;
       named |= flag;
       in_.set_flags(clears ? in_.flags() & ~flag : in_.flags() | flag);
     } while (!in_.rest().starts_with(':') && !in_.rest().starts_with(')'));

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/hex.h"
+#include "fmt/format.h"
 #include "rdb/cbor_text.h"
 #include "rdb/payload.h"
 #include "tests/fixtures/fake_keyspace.h"
@@ -99,9 +100,10 @@ TEST_F(ModuleValues, ABloomFilterOfRedisIsDumpedAsItCame) {
 TEST_F(ModuleValues, AFilterOfRedisBloom20StatesNoBits) {
   for (const std::string head : {"03020202010204", "040202020102040202"}) {
     const auto restore = [&](const std::string& log2_bits) {
-      const std::string object = "07813016e5a289bef8" + head +
-                                 "0202047b14ae47e17a743f020804e9862fb2350e2640020002" + log2_bits +
-                                 "050802c4208802100561020200";
+      const std::string object = fmt::format(
+          "07813016e5a289bef8{}0202047b14ae47e17a743f020804e9862fb2350e2640020002{}"
+          "050802c4208802100561020200",
+          head, log2_bits);
       return Run({"restore", "f", "0", WithPayloadFooter(Unhexed(object)), "replace"});
     };
     EXPECT_EQ(restore("00"), "-ERR Bad data format");
