@@ -10,6 +10,10 @@
 namespace kindred {
 namespace {
 
+// Beyond this, replies stay in their slots until they are taken. A buffer that doubles again and
+// again leaves as much freed memory behind.
+constexpr size_t kGrownBytesMax = size_t{1} << 20;
+
 // `error` once for each reply in `replies`. Pushes among them are none, and stay.
 std::string InsteadOf(std::string_view replies, std::string_view error) {
   std::string errors;
@@ -68,7 +72,7 @@ bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes,
   bytes_ += bytes.size();
   slot.known = true;
   slot.after = std::max(slot.after, after);
-  if (&slot != &slots_.front()) {
+  if (&slot != &slots_.front() || ready_.size() >= kGrownBytesMax) {
     slot.bytes.assign(bytes);
     return true;
   }
@@ -76,7 +80,7 @@ bool ReplyChain::OnReply(uint64_t id, uint64_t after, std::string_view bytes,
   MarkReady(slot.after);
   slots_.pop_front();
   ++first_slot_;
-  MoveKnownSlots();
+  if (ready_.size() < kGrownBytesMax) MoveKnownSlots();
   return true;
 }
 
@@ -90,6 +94,10 @@ void ReplyChain::MoveToEnd(uint64_t id) {
 }
 
 void ReplyChain::MoveKnownSlots() {
+  size_t size = ready_.size();
+  for (auto slot = slots_.begin(); slot != slots_.end() && slot->known; ++slot)
+    size += slot->bytes.size();
+  if (size > ready_.capacity()) ready_.reserve(size);
   while (!slots_.empty() && slots_.front().known) {
     ready_.append(slots_.front().bytes);
     MarkReady(slots_.front().after);
@@ -131,6 +139,7 @@ void ReplyChain::GiveUp(uint64_t durable, std::string_view error, const Failure&
 }
 
 void ReplyChain::TakeOutput(uint64_t durable, std::string* out) {
+  if (!slots_.empty()) MoveKnownSlots();
   uint64_t end = taken_;
   while (!marks_.empty() && marks_.front().sequence <= durable) {
     end = marks_.front().end;

@@ -77,7 +77,7 @@ class ReplyChain {
   std::string ready_;
   uint64_t taken_ = 0;       // How many bytes have left; ready_ begins there.
   std::deque<Mark> marks_;   // Invariant: ends and sequences grow; the last end is ready_'s.
-  std::deque<Slot> slots_;   // Invariant: the first is pending.
+  std::deque<Slot> slots_;   // The first is pending, unless ready_ is large.
   uint64_t first_slot_ = 0;  // Slots are numbered for ever; this is the first one's number.
   // Request -> number of its slot; kNowhere if its reply is not wanted.
   static constexpr uint64_t kNowhere = UINT64_MAX;

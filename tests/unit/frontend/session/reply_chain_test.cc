@@ -133,5 +133,22 @@ TEST_F(ReplyChainTest, MutedItDropsWhatIsWrittenAndWhatComesForWhatBeganMuted) {
   EXPECT_TRUE(chain_.empty());
 }
 
+TEST_F(ReplyChainTest, LargeRepliesAreJoinedOnceAndKeepTheirOrder) {
+  std::string expected, out;
+  for (uint64_t id = 1; id <= 9; ++id) chain_.Pending(id);
+  for (uint64_t id = 1; id <= 9; ++id) {
+    const std::string reply(size_t{1} << 20, static_cast<char>('0' + id));
+    chain_.OnReply(id, id, reply);
+    expected += reply;
+  }
+  chain_.Open()->append("last");
+  chain_.Written();
+  EXPECT_EQ(chain_.WaitsFor(), 1u);
+  chain_.TakeOutput(9, &out);
+  EXPECT_TRUE(out == expected + "last");
+  EXPECT_LT(out.capacity(), size_t{10} << 20);
+  EXPECT_TRUE(chain_.empty());
+}
+
 }  // namespace
 }  // namespace kindred
