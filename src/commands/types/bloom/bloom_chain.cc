@@ -57,7 +57,7 @@ uint64_t BloomChain::EstimateNewItems(std::span<const std::string_view> items) {
   collection_.Spend(items.size());
   std::vector<std::string_view> distinct(items.begin(), items.end());
   std::ranges::sort(distinct);
-  distinct.erase(std::ranges::unique(distinct).begin(), distinct.end());
+  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   const size_t sampled = std::min(distinct.size(), kSampledItems);
   uint64_t absent = 0;
   ForEachElement(sampled, [&](size_t i) {
