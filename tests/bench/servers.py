@@ -244,7 +244,8 @@ def full_cache(keys):
 
 
 def redis_cluster_full(folder, keys):
-    return redis_cluster(folder, keys, *full_cache(keys))
+    # The backlog counts against maxmemory, and its default of 10 MB would leave no room for keys.
+    return redis_cluster(folder, keys, *full_cache(keys), "--repl-backlog-size", "1mb")
 
 
 def kindred_three_full(folder, keys):
