@@ -26,7 +26,10 @@ def test_exec_has_one_element_for_each_command(directory):
                 *queued, replies = client.pipeline([("multi",), *queue, ("echo", "last"), ("exec",)])
                 if any(isinstance(reply, ReplyError) for reply in queued):
                     assert str(replies).startswith("EXECABORT"), (queue, replies)
+                elif queue[0][0].startswith(("evalsha", "fcall")):  # an unknown one fails the whole
+                    assert str(replies).startswith(("NOSCRIPT", "ERR Function not found")), replies
                 else:
+                    assert isinstance(replies, list), (queue, replies)
                     assert replies[len(queue):] == [b"last"], (queue, replies)
 
 

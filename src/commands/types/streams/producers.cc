@@ -104,8 +104,9 @@ void Producers::ForgetOldest(uint64_t producer, uint64_t count) {
 }
 
 void Producers::PruneOne(uint64_t choice) {
-  if (names().size() == 0) return;
-  auto [name, record] = names().At(choice % names().size());
+  const uint64_t producers = names().size();
+  if (producers == 0) return;
+  auto [name, record] = names().At(choice % producers);
   const uint64_t number = TakeVarint(&record), kept = Ranks(number, /*only_live=*/false).size();
   const uint64_t count = std::min(kept - Ranks(number, /*only_live=*/true).size(), kPrunedMessages);
   ForgetOldest(number, count);
