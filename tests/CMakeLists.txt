@@ -22,9 +22,6 @@ endif()
 # What a test itself does need not be quick, but there is much of it to compile.
 add_library(kindred_unit_test INTERFACE)
 target_compile_options(kindred_unit_test INTERFACE -O0)
-if(NOT KINDRED_SANITIZER)
-  target_compile_options(kindred_unit_test INTERFACE $<$<NOT:$<CONFIG:Debug>>:-g0>)
-endif()
 target_link_libraries(kindred_unit_test INTERFACE GTest::gtest rapidcheck)
 
 kindred_precompiled_headers(kindred_test_headers
