@@ -271,6 +271,7 @@ Session::Ran Session::Submit(const CommandRow& called, const CommandRow& row, Ar
       input_follows_ && !node_.is_alone() && (row.flags & kFlagReadonly) == 0;
   if (!pipeline_.empty() || may_begin_segment) footprint = FootprintOf(row, args);
   const bool is_free = !footprint.has_value() || pipeline_.IsFree(*footprint);
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): a unique_ptr owns it
   std::unique_ptr<FollowUp> follow_up = PlanFollowUp(called, args);
   const bool runs_alone = follow_up != nullptr && follow_up->runs_alone();
   const bool waits = (!is_free || (may_begin_segment && footprint->is_ordered)) && !runs_alone &&

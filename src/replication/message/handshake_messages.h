@@ -10,6 +10,7 @@
 //   confirm := LinkHistory refusal:bytes proof:bytes
 //   refusal := sentence:bytes
 //   nonce   := random:10 "KNDRv" message_version:u8
+//
 // `version` is that of this format. The message version stands at the end of the nonce, where the
 // proofs cover it, as TLS 1.3 marks its server random. A nonce without the mark means version 22.
 //
