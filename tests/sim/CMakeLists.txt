@@ -2,7 +2,7 @@ add_library(kindred_sim_world STATIC
   run.cc swarm.cc world.cc workload.cc siblings.cc flushes.cc groups.cc pipelines.cc pipelined_client.cc key_pairs.cc
   batches.cc user_changes.cc open_calls.cc collections.cc job_queue.cc element_registers.cc carts.cc copies.cc trims.cc
   transactions.cc locks.cc steady_clients.cc hinted_writes.cc lincheck.cc lincheck_register.cc lincheck_group.cc
-  world_partitions.cc world_clients.cc local_keys.cc costs.cc exact_clients.cc operator.cc)
+  world_partitions.cc world_clients.cc local_keys.cc costs.cc exact_clients.cc operator.cc documents.cc)
 target_link_libraries(kindred_sim_world PUBLIC kindred_test_cluster PRIVATE kindred_server)
 
 if(NOT KINDRED_SANITIZER)
@@ -104,6 +104,7 @@ foreach(options IN ITEMS
     "collections" "collections duels" "collections slots leases" "collections healing settling"
     "collections healing stand-ins" "collections healing moves lost-disks"
     "collections long-commands healing" "collections long-commands swarm"
+    "collections documents swarm" "collections documents long-commands healing"
     "sites" "sites swarm" "sites leases readers" "sites collections" "sites groups slots"
     "moves cancels marks settling" "users" "users duels" "users moves lost-disks" "healing known-misses" "healing known-misses moves groups slots")
   string(REPLACE " " "_" name "sim_${options}")

@@ -42,6 +42,7 @@ std::map<Dot, int64_t> SurplusPagesOf(TestNode& node) {
 
 void Collections::Run(size_t node) {
   Random& random = world_.random();
+  if (world_.documents() && random.Chance(0.7)) return documents_.Run(node);
   if (world_.long_commands() && random.Chance(0.4)) return trims_.Run(node);
   if (random.Chance(0.15)) return copies_.Run(node);
   const uint64_t kind = random.Below(world_.stand_ins() ? 16 : 10);
@@ -116,6 +117,7 @@ void Collections::Finish() {
     carts_.Audit(node);
     copies_.Audit(node);
     if (world_.long_commands()) trims_.Audit(node);
+    if (world_.documents()) documents_.Audit(node);
     registers_.ReadAll(node, true, false);
     registers_.ReadAll(node, false, false);
     ReadPassingSet(node);

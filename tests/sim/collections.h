@@ -14,6 +14,7 @@
 
 #include "tests/sim/carts.h"
 #include "tests/sim/copies.h"
+#include "tests/sim/documents.h"
 #include "tests/sim/element_registers.h"
 #include "tests/sim/job_queue.h"
 #include "tests/sim/open_calls.h"
@@ -31,7 +32,8 @@ class Collections {
         registers_(world, calls_, timeout_ms),
         carts_(world, calls_, timeout_ms),
         copies_(world, calls_, timeout_ms),
-        trims_(world, calls_, timeout_ms) {}
+        trims_(world, calls_, timeout_ms),
+        documents_(world, calls_, timeout_ms) {}
 
   // Of database 0.
   static std::vector<std::string> Keys() {
@@ -46,6 +48,7 @@ class Collections {
   void Finish();
 
   const std::vector<Op>& history() const { return registers_.history(); }
+  const Documents& documents() const { return documents_; }
   size_t open() const { return calls_.size(); }
   // Empty: nothing.
   const std::string& Wrong() const { return calls_.wrong(); }
@@ -63,6 +66,7 @@ class Collections {
   Carts carts_;
   Copies copies_;
   Trims trims_;
+  Documents documents_;
   uint64_t last_dozen_ = 0;
 };
 

@@ -229,6 +229,7 @@ RunResult RunSeed(uint64_t seed, const WorldOptions& options) {
   for (const Op& op : workload.pipelines().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.transactions().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.collections().history()) by_key[op.key].push_back(op);
+  for (const Op& op : workload.collections().documents().history()) by_key[op.key].push_back(op);
   for (const Op& op : workload.user_changes().history()) by_key[op.key].push_back(op);
   for (auto& [key, ops] : by_key) {
     if (key.front() == 'm' || key.front() == 'h') continue;  // unguarded writes: no register

@@ -43,6 +43,8 @@ constexpr WorldFeature kFeatures[] = {
      "commands on collections run on workers, and trims detach pages", 0},
     {"marks", &WorldOptions::marks, "nodes look for disks that have gone back, and find none", 0.5},
     {"cancels", &WorldOptions::cancels, "moves are cancelled, too", 0.5},
+    {"documents", &WorldOptions::documents, "with collections: JSON documents and Bloom filters",
+     0},
 };
 
 }  // namespace

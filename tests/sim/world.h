@@ -55,6 +55,8 @@ struct WorldOptions {
   bool collections = false;
   // With `collections`: short commands need a worker, and short trims detach pages (trims.h).
   bool long_commands = false;
+  // With `collections`: clients mostly use a JSON document and a Bloom filter (documents.h).
+  bool documents = false;
   // Clients mostly read, and often. Off, likewise.
   bool readers = false;
   // Nodes give read leases, by steady clocks that run at different paces. Off, likewise.
@@ -148,6 +150,7 @@ class World {
   bool scripts() const { return options_.scripts; }
   bool pipelines() const { return options_.pipelines; }
   bool readers() const { return options_.readers; }
+  bool documents() const { return options_.documents; }
   bool long_commands() const { return options_.long_commands; }
   bool healing() const { return options_.healing; }
   bool known_misses() const { return options_.healing && options_.known_misses; }
