@@ -38,6 +38,12 @@ Record RecordOfDraft(Draft& draft) {
 void RunJoined(const CommandRow& row, Args args, KeyDrafts keys, const Call& call,
                ReplyWriter& reply) {
   const KeyRange range = KeysOf(row, args);
+  if (row.join == Join::kArray) {
+    reply.Array(range.count);
+    for (size_t i = 0; i < range.count; ++i)
+      RunOnKey(row, ArgsForKey(args, range, i), *keys[i], call, false, reply);
+    return;
+  }
   std::vector<std::string> replies(range.count);
   for (size_t i = 0; i < range.count; ++i) {
     ReplyWriter writer(&replies[i], reply.protocol());

@@ -16,6 +16,8 @@ std::span<const CommandRow> EvalCommands();
 // the command, its arguments what stands behind them.
 std::string_view ScriptOf(const CommandRow& row);
 std::string_view MoveScript();  // that of MOVE
+// Runs a SORT that reads other keys, which its arguments spell.
+inline constexpr std::string_view kSortScript = "return redis.pcall(unpack(ARGV))";
 
 }  // namespace kindred
 

@@ -90,7 +90,8 @@ class ValueWriter {
 
  private:
   void Spend(size_t bytes) {
-    if (reply_.out()->size() + bytes > end_max_) luaL_error(lua_, "not enough memory");
+    if (reply_.out()->size() + bytes > end_max_ || !reply_.Admit(bytes))
+      luaL_error(lua_, "not enough memory");
     LuaMeter::Of(lua_).ChargeBytes(lua_, bytes);
   }
 

@@ -33,8 +33,10 @@ void RunScript(KeyDrafts keys, Args args, const Call& call, ReplyWriter& reply) 
   }
   ScriptRun run(*script, script_call, keys, call);
   std::string bytes;
-  ReplyWriter own(&bytes, reply.protocol());
+  ReplyWriter own(&bytes, reply.protocol(), reply.room());
+  if (script->source == kSortScript) run.set_passes_on_to(&own);
   Interpreter::OfThread().Run(run, own);
+  if (own.is_dropped()) reply.Drop();
   run.OnEnd(bytes);
   if (script_call.traced != 0) bytes.insert(0, run.trace().Encode());
   reply.Raw(bytes);

@@ -23,14 +23,6 @@ size_t ChangeBytesOf(std::vector<Draft*> drafts) {
   return bytes;
 }
 
-size_t ValueBytesOf(const std::vector<Draft*>& drafts) {
-  size_t bytes = 0;
-  for (Draft* draft : drafts) {
-    if (const ValueView* value = draft->value()) bytes += value->payload.size();
-  }
-  return bytes;
-}
-
 }  // namespace
 
 ScriptRun::ScriptRun(const Script& script, const ScriptCall& script_call, KeyDrafts drafts,
@@ -81,7 +73,10 @@ std::string_view ScriptRun::ErrorOfCalling(const CommandRow* row, Args args) con
 
 std::string ScriptRun::Run(Args args) {
   std::string bytes;
-  ReplyWriter reply(&bytes, protocol_);
+  const bool is_passed_on =
+      passes_on_to_ != nullptr && passes_on_to_->room() < kScriptMemoryBytesMax;
+  ReplyWriter reply(&bytes, protocol_,
+                    is_passed_on ? passes_on_to_->room() : kScriptMemoryBytesMax);
   const CommandRow* row = Find(args);
   std::string error(ErrorOfCalling(row, args));
   if (error.empty()) {
@@ -89,6 +84,8 @@ std::string ScriptRun::Run(Args args) {
     if (!denied.empty()) error = fmt::format("ERR ACL failure in script: {}", denied);
   }
   error.empty() ? RunAllowed(row, args, reply) : reply.Error(error);
+  if (is_passed_on && reply.is_dropped()) passes_on_to_->Drop();
+  reply.Finish(kNoScriptMemory);
   Count(row, error.empty(), bytes);
   return bytes;
 }
@@ -148,10 +145,6 @@ void ScriptRun::RunOnKeys(const CommandRow& row, Args args, ReplyWriter& reply) 
     TraceKey(row, args[range.At(i)], db);
     drafts.push_back(key.draft);
     if (keyspace_.has_value()) keys.push_back(key);
-  }
-  // MGET can name one large value thousands of times.
-  if (row.name == "mget" && ValueBytesOf(drafts) > kScriptMemoryBytesMax) {
-    return reply.Error(kNoScriptMemory);
   }
   const bool writes = (row.flags & kFlagWrite) != 0;
   // An earlier command of the transaction may have made what is taken off here.

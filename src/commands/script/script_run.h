@@ -40,6 +40,8 @@ class ScriptRun {
 
   // redis.call: the command's reply, RESP bytes.
   std::string Run(Args args);
+  // The script only returns what its command answers, so the limit of `reply` holds for that.
+  void set_passes_on_to(ReplyWriter* reply) { passes_on_to_ = reply; }
   // The script has ended with these RESP bytes.
   void OnEnd(std::string_view reply);
   // redis.setresp: in which protocol that is.
@@ -82,6 +84,7 @@ class ScriptRun {
   std::optional<ScriptKeyspace> keyspace_;          // from the first command over it on
   uint32_t resets_ = 0;                             // see ScriptQueries::Command
   size_t pending_bytes_ = 0;  // of the changes and messages that the script has made
+  ReplyWriter* passes_on_to_ = nullptr;
   ScriptTrace trace_;
   Random random_;
   bool has_written_ = false;  // then it goes on, however full the node is

@@ -14,15 +14,21 @@ namespace {
 
 using SortResult = std::vector<std::optional<std::string>>;
 
-// The elements, or for each of them what the patterns of GET name.
-SortResult ResultOfSort(CommandKeys& keys, const SortOptions& options) {
+// The elements, or for each of them what the patterns of GET name. It is incomplete if it is too
+// large for `reply`.
+SortResult ResultOfSort(CommandKeys& keys, const SortOptions& options, ReplyWriter& reply) {
   if (!options.error.empty()) Fail(options.error);
   std::vector<std::string> elements = SortedElements(keys, options);
   const size_t gets = options.gets.size();
   if (gets == 0) return {std::move_iterator(elements.begin()), std::move_iterator(elements.end())};
-  SortResult result(elements.size() * gets);
+  constexpr size_t kNilBytes = 3;  // no element of a reply is shorter
+  size_t bytes = elements.size() * gets * kNilBytes;
+  const auto fits = [&] { return options.store_at != 0 || reply.Admit(bytes); };
+  SortResult result(fits() ? elements.size() * gets : 0);
   ForEachElement(result.size(), [&](size_t i) {
+    if (!fits()) return;
     result[i] = options.gets[i % gets].Read(keys, elements[i / gets]);
+    if (result[i].has_value()) bytes += result[i]->size();
   });
   return result;
 }
@@ -43,14 +49,14 @@ void StoreSortResult(const SortResult& result, CommandKey& destination) {
 
 void Sort(CommandKeys& keys, Args args, ReplyWriter& reply) {
   const SortOptions options = SortOptions::Parse(args, /*may_store=*/true);
-  const SortResult result = ResultOfSort(keys, options);
+  const SortResult result = ResultOfSort(keys, options, reply);
   if (options.store_at == 0) return ReplySortResult(result, reply);
   StoreSortResult(result, keys[1]);
   reply.Integer(static_cast<int64_t>(result.size()));
 }
 
 void SortRo(CommandKeys& keys, Args args, ReplyWriter& reply) {
-  ReplySortResult(ResultOfSort(keys, SortOptions::Parse(args, /*may_store=*/false)), reply);
+  ReplySortResult(ResultOfSort(keys, SortOptions::Parse(args, /*may_store=*/false), reply), reply);
 }
 
 KeyRange KeysOfSort(Args args) {

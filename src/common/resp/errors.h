@@ -161,6 +161,10 @@ inline constexpr std::string_view kCrossSlot =
 inline constexpr std::string_view kExecAbort =
     "EXECABORT Transaction discarded because of previous errors.";
 
+// In place of a reply that passes its client's limits. The command has run.
+inline constexpr std::string_view kReplyTooLarge =
+    "ERR the reply exceeds the client's buffer limit";
+
 // Whether `reply`, in RESP, is the error that a handler makes of this constant.
 inline bool IsErrorReply(std::string_view reply, std::string_view error) {
   return reply.starts_with('-') && reply.substr(1).starts_with(error);

@@ -7,7 +7,12 @@
 //
 // A value on the stack of whoever writes one reply; it owns nothing, and allocates only by growing
 // the string. Aggregates announce how many elements follow: the caller writes exactly those.
+//
+// A reply may have a size limit. From the first write that would pass it, the reply is *dropped*:
+// nothing more is appended, and Finish puts an error in its place. Its command runs to the end all
+// the same.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -15,10 +20,12 @@
 
 namespace kindred {
 
+inline constexpr size_t kNoReplyLimit = SIZE_MAX;
+
 class ReplyWriter {
  public:
   // `out` outlives the writer. `protocol` is 2 or 3.
-  ReplyWriter(std::string* out, int protocol);
+  ReplyWriter(std::string* out, int protocol, size_t bytes_max = kNoReplyLimit);
 
   // REQUIRES: no CR or LF in `text`.
   void Simple(std::string_view text);
@@ -43,18 +50,37 @@ class ReplyWriter {
   void BigNumber(std::string_view digits);
 
   // Bytes that are replies already, in this writer's protocol.
-  void Raw(std::string_view bytes) { out_->append(bytes); }
+  void Raw(std::string_view bytes) {
+    if (Admit(bytes.size())) out_->append(bytes);
+  }
+
+  // Whether so many more bytes are within the limit. If they are not, the reply is dropped.
+  bool Admit(size_t bytes) {
+    if (bytes > room()) Drop();
+    return !is_dropped_;
+  }
+  void Drop() { is_dropped_ = true; }
+  bool is_dropped() const { return is_dropped_; }
+  size_t room() const { return is_dropped_ ? 0 : end_max_ - std::min(end_max_, out_->size()); }
+  // Ends a reply that has a limit. The default error is kReplyTooLarge.
+  void Finish(std::string_view error = {}) {
+    if (is_dropped_) Replace(error);
+  }
 
   int protocol() const { return protocol_; }
   std::string* out() { return out_; }
 
  private:
   bool resp3() const { return protocol_ == 3; }
+  void Replace(std::string_view error);
   void Header(char type, int64_t number);
   void Line(char type, std::string_view text);
 
   std::string* const out_;
   const int protocol_;
+  const size_t begin_;  // of the reply in *out_
+  const size_t end_max_;
+  bool is_dropped_ = false;
 };
 
 }  // namespace kindred

@@ -109,12 +109,11 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   const CompoundRequest::Command command{&row, request.args, request.db};
   // A primary runs several keys of MSET and its like as one only in a MULTI.
   const bool as_multi = path == Path::kPrimary && row.join != Join::kOneKey;
-  Job job{LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol),
-          *request.consistency,
-          request.deadline_ms,
-          request.writer,
-          ReplyToClient(id),
-          {},
+  std::shared_ptr<Commands> commands =
+      LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol);
+  commands->reply_bytes_max = request.reply_bytes_max;
+  Job job{std::move(commands), *request.consistency, request.deadline_ms,
+          request.writer,      ReplyToClient(id),    {},
           request.connection};
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
   if (has_many_keys && (row.flags & kFlagWrite) == 0) job.FailAsRead();
@@ -182,6 +181,7 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
   group.writer = request.writer;
 
   group.traced = request.traced;
+  group.reply_bytes_max = request.reply_bytes_max;
   group.caller = request.caller;
   group.connection = request.connection;
   return SubmitCompound(group, turn);

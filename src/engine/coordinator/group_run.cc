@@ -58,6 +58,7 @@ std::shared_ptr<const Commands> WithCalls(
   const std::shared_ptr<Commands> after =
       LocateCommands(topology, commands, watches, before.multi, before.protocol);
   after->is_segment = before.is_segment;
+  after->reply_bytes_max = before.reply_bytes_max;
   return after;
 }
 

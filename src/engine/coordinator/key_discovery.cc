@@ -61,7 +61,7 @@ void KeyDiscovery::DryRun(Call call) {
     std::vector<Draft*> keys;
     for (size_t key : command.keys) keys.push_back(drafts[key]);
     std::string unused;
-    ReplyWriter reply(&unused, commands.protocol);
+    ReplyWriter reply(&unused, commands.protocol, commands.reply_bytes_max);
     call.db = command.db;
     RunCommand(*command.row, command.args.args(), keys, call, reply);
     ScriptWants wants = std::exchange(context.wants, {});

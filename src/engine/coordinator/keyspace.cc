@@ -39,6 +39,7 @@ Submitted Keyspace::Submit(const Request& request, const Turn& turn, Then then) 
   job.then = std::move(then);
   job.db = request.db;
   job.protocol = request.protocol;
+  job.reply_bytes_max = request.reply_bytes_max;
   job.is_of_client = request.connection != 0;
   job.begun_ms = turn.now_ms;
   job.cluster_face = request.cluster_face;
@@ -165,6 +166,7 @@ void Keyspace::Count(Job& job, const Turn& turn) {
   auto vnodes = VnodesByCounter(*turn.view);
   if (!vnodes.has_value()) return Fail(job, turn);
   job.total = 0;
+  if (job.cluster_face && turn.view->has_left()) (*vnodes)[kSelf].clear();
   for (auto& [peer, list] : *vnodes) {
     if (peer == kSelf) continue;
     if (job.cluster_face) std::erase_if(list, [&](uint32_t vnode) { return !job.IsExtra(vnode); });
@@ -253,7 +255,7 @@ void Keyspace::OnFlush(LinkId link, const Flush& flush, const Turn& turn) {
   if (link != kOwnJob && !may) return;
   const auto here = flush.time == 0 ? FlushWatermarks::FlushedUpTo()
                                     : parts_.flushes.Flush(flush.dbs, flush.time, turn.now_ms);
-  parts_.events.ForgetCopies(turn);
+  if (here.has_risen) parts_.events.ForgetCopies(turn);
   if (link == kOwnJob) return OnFlushed(kSelf, {flush.id, here.clock}, turn);
   turn.out->answers.push_back({link, here.after, Flushed{flush.id, here.clock}});
 }

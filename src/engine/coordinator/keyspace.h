@@ -107,7 +107,10 @@ class Keyspace {
     std::string until;                    // how far this step asks for it,
     std::string known;                    // and how far the shortest page reaches
     std::map<std::string, Record> items;  // what the pages tell
+    std::string vnodes;                   // that this step is about: see ScanAsk
     std::vector<std::string> keys;
+    size_t key_bytes = 0;
+    size_t reply_bytes_max = kNoReplyLimit;
     uint32_t keys_max = UINT32_MAX;  // so many are enough,
     uint32_t look_max = UINT32_MAX;  // and so is it to have looked at so many entries,
     size_t looked_at = 0;            // also those that do not match

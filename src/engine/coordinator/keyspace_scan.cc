@@ -11,6 +11,7 @@
 #include "command/scan_options.h"
 #include "coordinator/keyspace.h"
 #include "replica/stored_entries.h"
+#include "resp/errors.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 #include "value/type.h"
@@ -22,7 +23,8 @@ constexpr uint32_t kPageEntriesMin = 32;  // the first page's; each further one 
 constexpr uint32_t kPageEntries = 500;    // until they are that long
 constexpr uint32_t kPageEntriesMax = 10000;
 constexpr uint64_t kScanMs = 10;  // so long a SCAN looks for as many keys as it was asked for
-constexpr uint32_t kSample = 64;  // so many keys RANDOMKEY draws from, if it can
+constexpr size_t kBulkOverheadBytes = 6;  // of a key in a reply, at least
+constexpr uint32_t kSample = 64;          // so many keys RANDOMKEY draws from, if it can
 
 // A cursor is a place: the slot and, below it, the 32 bits of the place hash.
 constexpr uint64_t CursorAt(uint64_t slot) { return slot << 32; }
@@ -51,6 +53,20 @@ ScanTell::Item ItemOfPage(std::string key, Record record) {
     version.payload = std::move(head);
   }
   return {std::move(key), std::move(record)};
+}
+
+// `vnodes`: see ScanAsk.
+bool HasVnode(std::string_view vnodes, size_t vnode) {
+  return vnodes.empty() ||
+         (vnode / 8 < vnodes.size() && (vnodes[vnode / 8] >> (vnode % 8) & 1) != 0);
+}
+
+// For ScanRequest::skip_to. The slots are divided among `count` vnodes as a Topology does.
+std::string NextOfVnodes(std::string_view vnodes, uint32_t count, std::string_view record_key) {
+  uint32_t vnode = ByteReader(record_key).U16() * count / kSlots;
+  if (vnode >= count || HasVnode(vnodes, vnode)) return {};
+  while (vnode < count && !HasVnode(vnodes, vnode)) ++vnode;
+  return PositionOf(CursorAt((vnode * kSlots + count - 1) / count));
 }
 
 bool TypeFits(Kind kind, std::string_view type) { return type.empty() || IsTypeNamed(kind, type); }
@@ -109,7 +125,8 @@ bool Keyspace::ReadArguments(const Request& request, Job* job) {
 }
 
 // Whom to ask, and how far the same can be asked: the range of neighbouring slots that all of them
-// hold. False if too few can be reached.
+// hold. On the cluster port it reaches across the vnodes of other primaries, which are skipped.
+// False if too few can be reached.
 bool Keyspace::PickRange(Job& job, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const uint32_t vnodes = view.topology().vnode_count();
@@ -117,7 +134,8 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     return PositionOf(CursorAt(view.topology().SlotsOf(vnode).second + 1u));
   };
   const auto ours = [&](uint32_t vnode) {
-    return !job.cluster_face || view.PrimaryOf(vnode) == kSelf || job.IsExtra(vnode);
+    return !job.cluster_face || (view.PrimaryOf(vnode) == kSelf && !view.has_left()) ||
+           job.IsExtra(vnode);
   };
   uint32_t vnode = view.topology().VnodeOf(static_cast<uint16_t>(CursorOf(job.from) >> 32));
   for (; vnode < vnodes && !ours(vnode); ++vnode) job.from = end_of(vnode);
@@ -138,8 +156,14 @@ bool Keyspace::PickRange(Job& job, const Turn& turn) {
     return need_of(its) == job.need &&
            std::ranges::all_of(job.open, [&](Peer peer) { return its.Counts(peer); });
   };
-  while (vnode + 1 < vnodes && ours(vnode + 1) && all_hold(vnode + 1)) ++vnode;
-  job.until = std::min(end_of(vnode), job.end);
+  job.vnodes.assign(job.cluster_face ? (vnodes + 7) / 8 : 0, '\0');
+  for (const uint32_t first = vnode; vnode < vnodes; ++vnode) {
+    if (!ours(vnode)) continue;
+    if (vnode != first && !all_hold(vnode)) break;
+    if (job.cluster_face)
+      job.vnodes[vnode / 8] = static_cast<char>(job.vnodes[vnode / 8] | 1 << (vnode % 8));
+  }
+  job.until = std::min(end_of(vnode - 1), job.end);
   return job.open.size() == job.need;
 }
 
@@ -154,7 +178,8 @@ void Keyspace::Scan(Job& job, const Turn& turn) {
   }
   if (job.open.empty()) return FinishScan(job, turn);
   job.known = job.until;
-  const ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
+  ScanAsk ask{job.step, job.db, job.from, job.until, job.page_entries};
+  if (turn.view->peer_version() >= kScanVnodesVersion) ask.vnodes = job.vnodes;
   for (Peer peer : job.open) {
     if (peer == kSelf) {
       OnScanAsk(kOwnJob, ask, turn);
@@ -184,6 +209,10 @@ void Keyspace::OnScanAsk(LinkId link, ScanAsk ask, const Turn& turn) {
                     .from = ask.from,
                     .until = ask.until,
                     .entries_max = ask.entries_max};
+  if (!ask.vnodes.empty()) {
+    scan.skip_to = [vnodes = ask.vnodes, count = turn.topology().vnode_count()](
+                       std::string_view key) { return NextOfVnodes(vnodes, count, key); };
+  }
   auto on_page = [this, asked = AskedPage{link, std::move(ask), std::move(undecided)}](
                      Page&& read, const Turn& then) { OnScanned(asked, std::move(read), then); };
   parts_.waits.UntilScanned(std::move(scan), std::move(on_page), turn);
@@ -235,6 +264,8 @@ void Keyspace::OnScanTell(Peer from, ScanTell tell, const Turn& turn) {
   Job* job = TakeAnswer(from, tell.id);
   if (job == nullptr) return;
   for (ScanTell::Item& item : tell.items) {
+    const uint16_t slot = ByteReader(item.key).U16() % kSlots;
+    if (!HasVnode(job->vnodes, turn.topology().VnodeOf(slot))) continue;
     Record& record = job->items[item.key];
     record = record.empty() ? std::move(item.record) : Merge(record, item.record);
   }
@@ -247,6 +278,10 @@ void Keyspace::GoOnWithScan(Job& job, const Turn& turn) {
   job.page_entries = std::max(job.page_entries, std::min(2 * job.page_entries, kPageEntries));
   job.from = TakeKeys(job, turn);
   const bool random = job.what == Job::What::kRandom;
+  if (!random && job.key_bytes > job.reply_bytes_max) {
+    job.Reply().Error(kReplyTooLarge);
+    return Finish(job, turn);
+  }
   // Many a program takes an empty page for the end.
   const bool looked_enough = job.looked_at >= job.look_max && turn.now_ms >= job.begun_ms + kScanMs;
   const bool enough = random ? !job.keys.empty() : job.keys.size() >= job.keys_max || looked_enough;
@@ -273,7 +308,8 @@ std::string Keyspace::TakeKeys(Job& job, const Turn& turn) {
     const Record rest = DropUpTo(std::move(record), flushed);
     const Version* newest = NewestLive(rest, turn.time_ms);
     if (newest == nullptr || !TypeFits(newest->kind, job.type)) continue;
-    if (GlobMatch(job.pattern, name)) job.keys.emplace_back(name);
+    if (GlobMatch(job.pattern, name))
+      job.key_bytes += job.keys.emplace_back(name).size() + kBulkOverheadBytes;
   }
   return job.known;
 }

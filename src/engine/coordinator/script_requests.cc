@@ -20,8 +20,6 @@ bool IsFunction(const CommandRow& row) { return row.name.starts_with("fcall"); }
 bool IsReadOnly(const CommandRow& row) { return row.name.ends_with("_ro"); }
 bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "eval_ro"; }
 
-constexpr std::string_view kSortScript = "return redis.pcall(unpack(ARGV))";
-
 // The same SORT, called by a script.
 std::vector<std::string_view> SortAsScript(const CompoundRequest::Command& sort) {
   const KeyRange keys = KeysOf(*sort.row, sort.args);
@@ -136,6 +134,7 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
   const std::shared_ptr<Commands> located =
       LocateCommands(turn.topology(), commands, request.watches, request.multi, request.protocol);
   located->is_segment = request.is_segment;
+  located->reply_bytes_max = request.reply_bytes_max;
   return located;
 }
 

@@ -18,7 +18,7 @@ namespace kindred {
 ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
                          const std::function<Peer(const NodeInfo&)>& peer_of,
                          std::vector<PeerState> states, uint64_t version, bool paused,
-                         uint8_t peer_version, std::vector<Cut> cuts)
+                         uint8_t peer_version, std::vector<Cut> cuts, bool is_replaced)
     : topology_(std::move(topology)),
       addresses_(topology_->AddressDigest()),
       states_(std::move(states)),
@@ -28,6 +28,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
       paused_(paused) {
   for (const NodeInfo& node : topology_->nodes()) {
     members_.push_back(peer_of(node));
+    if (members_.back() == kSelf) has_left_ = is_replaced && node.is_leaving;
     if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
   }
   TakeCuts();

@@ -42,7 +42,7 @@ class ClusterView {
   ClusterView(std::shared_ptr<const Topology> topology,
               const std::function<Peer(const NodeInfo&)>& peer_of, std::vector<PeerState> states,
               uint64_t version = 0, bool paused = false, uint8_t peer_version = kMessageVersion,
-              std::vector<Cut> cuts = {});
+              std::vector<Cut> cuts = {}, bool is_replaced = false);
 
   uint64_t version() const { return version_; }
   // The version of the peer protocol that all members have (message/message_version.h).
@@ -155,6 +155,9 @@ class ClusterView {
 
   // Writes wait for a moment: for the next epoch, or until this node knows the cluster's time.
   bool paused() const { return paused_; }
+  // This node has handed over its data, and is no member any more. The topology is the last in
+  // which it was one, and names the next replicas.
+  bool has_left() const { return has_left_; }
 
  private:
   struct Vnode {
@@ -190,6 +193,7 @@ class ClusterView {
   const uint64_t version_;
   const uint8_t peer_version_;
   bool paused_ = false;
+  bool has_left_ = false;
   bool has_single_copies_ = true;
   bool has_to_fill_ = false;
   bool are_all_alive_ = true;

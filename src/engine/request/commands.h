@@ -60,6 +60,9 @@ struct Commands {
   // a script does, and each gets the time and the limits that it has by itself.
   bool is_segment = false;
   int protocol = 2;
+  // Of all replies together. Each that does not fit is kReplyTooLarge, although its command has
+  // run.
+  size_t reply_bytes_max = kNoReplyLimit;
   // Not empty: a part of a transaction, whose primary keeps it until it learns what becomes of all
   // (state/decisions.h). If it only reads records, the keys are held for the next part until then.
   std::string decision = {};

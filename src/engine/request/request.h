@@ -42,6 +42,7 @@ struct Request {
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script
   uint64_t connection = 0;                          // the client's id; 0: the node's own request
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
+  size_t reply_bytes_max = kNoReplyLimit;  // see Commands
 };
 
 // Commands of a client that are to run as one (coordinator/group_run.h).
@@ -73,6 +74,7 @@ struct CompoundRequest {
   std::shared_ptr<const ScriptCaller> caller = {};
   uint64_t connection = 0;
   uint8_t traced = 0;
+  size_t reply_bytes_max = kNoReplyLimit;
 };
 
 // A change of the users or of the functions (cluster/roster_changes.h).

@@ -73,9 +73,9 @@ bool SharedDrafts::Run(const Commands& commands, Call call, How how, std::string
   call.unguarded_dot = how.unguarded_dot;
   call.is_replica_away = how.is_replica_away;
   for (size_t place : touched_) Merge(place, commands, call);
-  if (call.script == nullptr) return RunEach(commands, call, reply);
+  if (call.script == nullptr) return RunEach(commands, call, bytes);
   Offer(commands, call);
-  const bool counts = RunEach(commands, call, reply);
+  const bool counts = RunEach(commands, call, bytes);
   call.script->discover = nullptr;
   return counts;
 }
@@ -133,8 +133,9 @@ void SharedDrafts::Offer(const Commands& commands, const Call& call) {
 }
 
 // Behind a script that lacks only keys the others run as well, so that all are missed at once.
-bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& reply) {
-  if (commands.multi) reply.Array(commands.list.size());
+bool SharedDrafts::RunEach(const Commands& commands, Call call, std::string* bytes) {
+  size_t room = commands.reply_bytes_max;
+  if (commands.multi) ReplyWriter(bytes, commands.protocol).Array(commands.list.size());
   call.may_block = !commands.multi;
   absl::InlinedVector<Draft*, 4> keys;
   for (size_t i = 0; i < commands.list.size(); ++i) {
@@ -145,18 +146,21 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, ReplyWriter& rep
     for (size_t key : command.keys) keys.push_back(&At(touched_[key]).draft);
     // Of a command that was split this is one key, and the whole has been looked at.
     const bool is_on_one_key = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
+    ReplyWriter reply(bytes, commands.protocol, room);
+    const bool has_wanted = call.script != nullptr && !call.script->wants.empty();
     if (is_on_one_key && &row == &ExpireRow()) {
       RunExpire(command.args.args(), *keys.front(), call, reply);
     } else if (is_on_one_key) {
       RunOnKey(row, command.args.args(), *keys.front(), call, how_.buries, reply);
     } else {
-      const bool has_wanted = call.script != nullptr && !call.script->wants.empty();
       RunCommand(row, command.args.args(), keys, call, reply);
-      if (call.script == nullptr) continue;
-      ScriptWants& wants = call.script->wants;
-      if (!has_wanted || !wants.AreOnlyKeys()) wants.command = i;
-      if (!wants.AreOnlyKeys()) break;
     }
+    room = reply.room();
+    reply.Finish();
+    if (is_on_one_key || call.script == nullptr) continue;
+    ScriptWants& wants = call.script->wants;
+    if (!has_wanted || !wants.AreOnlyKeys()) wants.command = i;
+    if (!wants.AreOnlyKeys()) break;
   }
   return call.script == nullptr || call.script->wants.empty();
 }

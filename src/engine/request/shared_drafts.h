@@ -90,7 +90,7 @@ class SharedDrafts {
   void Offer(const Commands& commands, const Call& call);
   void TakeComputed(const LongRun& run, const Call& call, ReplyWriter& reply);
   bool WatchesHold(const Commands& commands);
-  bool RunEach(const Commands& commands, Call call, ReplyWriter& reply);
+  bool RunEach(const Commands& commands, Call call, std::string* bytes);
 
   const Rules& rules_;
   const uint64_t now_ms_;

@@ -93,6 +93,8 @@ Forward ForwardOf(const Job& job, uint64_t now_ms) {
   forward.strict = job.consistency.strict;
   forward.context = job.consistency.context;
   forward.decision = commands.decision;
+  if (const size_t kib = commands.reply_bytes_max / 1024 + 1; kib <= UINT32_MAX)
+    forward.reply_kib_max = static_cast<uint32_t>(kib);
   for (const Commands::Command& command : commands.list) {
     Forward::Command& into = forward.commands.emplace_back();
     into.db = command.db;
@@ -129,6 +131,7 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   const std::shared_ptr<Commands> commands =
       LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision);
   commands->is_segment = forward.is_segment && forward.multi;
+  if (forward.reply_kib_max != 0) commands->reply_bytes_max = size_t{forward.reply_kib_max} * 1024;
   Job job{commands};
   // Only a single key is ever written unguarded.
   const bool may_be_unguarded = forward.context.has_value() || job.commands->IsBlind();

@@ -43,6 +43,7 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
 
 OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
                                     const Turn& turn) const {
+  if (turn.view->has_left()) return Covered::kNot;
   const uint32_t replicas = turn.view->replicas();
   const bool single = turn.view->has_single_copies();
   const bool alone = row.kind == RowKind::kWrite
@@ -66,10 +67,10 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
   if (row.join == Join::kArray && RunsAsOne(request, keys, *turn.view)) {
     return ReadTogether(request, keys, covered, reply, submitted, turn);
   }
-  ReplyWriter writer(reply, request.protocol);
+  ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
   KeyEvents misses;
   if (row.join == Join::kArray) writer.Array(keys.count);
-  for (size_t i = 0; i < keys.count; ++i) {
+  for (size_t i = 0; i < keys.count && !writer.is_dropped(); ++i) {
     const std::string_view key = request.args[keys.At(i)];
     const std::string_view part[] = {request.args[0], key};
     const Args args = row.join == Join::kArray ? Args(part) : request.args;
@@ -77,6 +78,7 @@ bool OwnCopy::Answer(const Request& request, KeyRange keys, std::string* reply,
       return false;
     }
   }
+  writer.Finish();
   parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
 }
@@ -157,11 +159,11 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covere
     stripes.push_back(parts_.stripes.IndexOf(vnode));
   }
   const StripeLocks locks(parts_.stripes, stripes);
-  ReplyWriter writer(reply, request.protocol);
+  ReplyWriter writer(reply, request.protocol, request.reply_bytes_max);
   writer.Array(keys.count);
   const Call call = parts_.calls.Make(request.db, &submitted->lookups, turn);
   KeyEvents misses;
-  for (size_t i = 0; i < keys.count; ++i) {
+  for (size_t i = 0; i < keys.count && !writer.is_dropped(); ++i) {
     const std::string_view part[] = {request.args[0], request.args[keys.At(i)]};
     const uint32_t vnode = LocateKey(turn.topology(), part[1], request.db, &record_key_);
     if (!turn.view->IsReplica(vnode)) return false;
@@ -172,6 +174,7 @@ bool OwnCopy::ReadTogether(const Request& request, KeyRange keys, Covered covere
     submitted->after = std::max(submitted->after, entry->sequence);
     RunRead(*request.row, entry->record, part, call, writer, &misses);
   }
+  writer.Finish();
   parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return true;
 }
@@ -294,7 +297,7 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
     std::lock_guard lock(stripe.mutex());
     TellUse(stripe, read.keys.front(), &call);
   }
-  ReplyWriter writer(&result.reply, read.protocol);
+  ReplyWriter writer(&result.reply, read.protocol, read.reply_bytes_max);
   KeyEvents misses;
   RunChoices choices{seed};
   NodePages pages(parts_.calls.pages(), turn.topology(), turn.now_ms, choices, FinderIn(stripe));
@@ -306,6 +309,7 @@ std::optional<JobResult> OwnCopy::AnswerWith(const Commands& read, const Record&
     RunRead(*command.row, record, command.args.args(), call, writer, &misses);
   }
   if (pages.is_long()) return {};
+  writer.Finish();
   *missed = std::move(pages.missed_keys());
   parts_.events.TellEvents(misses, 0, turn.loop, turn.out);
   return result;

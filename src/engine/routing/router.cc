@@ -197,6 +197,7 @@ void Router::SendTo(Peer peer, Routed& routed, const Turn& turn) {
   forward.attempt = routed.recorded;
   forward.confirm = routed.how.confirm;
   forward.is_segment = routed.job.commands->is_segment;
+  if (turn.view->peer_version() < kReplyLimitVersion) forward.reply_kib_max = 0;
   // Without a time the peer takes the write for a local one.
   if (routed.how.site_replica != kSelf) {
     forward.write_level = Level::LocalQuorum().ToString();

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "command/per_key.h"
+#include "request/error_reply.h"
 #include "request/locate.h"
+#include "resp/errors.h"
 
 namespace kindred {
 
@@ -24,13 +26,14 @@ SplitRun::SplitRun(const Store& store, Waits& waits, Runners runners, const Requ
       connection_(request.connection),
       timeout_ms_(request.deadline_ms - std::min(request.deadline_ms, now_ms)),
       then_(std::move(then)),
-      join_(row_.join, keys_.count) {}
+      join_(row_.join, keys_.count),
+      reply_room_(row_.join == Join::kArray ? request.reply_bytes_max : kNoReplyLimit) {}
 
 void SplitRun::GoOn(const Turn& turn) {
   if (begins_ || !then_) return;  // a part may end at once
   begins_ = true;
   const uint64_t before = store_.last_sequence();
-  for (size_t begun = 0; next_ < keys_.count && running_ < kAtOnceMax; ++begun) {
+  for (size_t begun = 0; next_ < keys_.count && running_ < Window(); ++begun) {
     if (begun == kAtOnceMax) {  // the disk may be so many behind
       const auto go_on = [self = shared_from_this()](const Turn& then) { self->GoOn(then); };
       waits_.UntilDurable(before, go_on, turn);
@@ -46,6 +49,15 @@ void SplitRun::GoOn(const Turn& turn) {
                             .lookups = lookups_,
                             .failure = join_.failure()},
                            turn);
+}
+
+// How many parts may be on their way. The values that other nodes send must fit the client's limit
+// too, so they are taken to be large until the first replies show otherwise.
+size_t SplitRun::Window() const {
+  constexpr size_t kAssumedValueBytes = size_t{1} << 20;
+  constexpr size_t kMorePerReply = 8;
+  const size_t trusted = reply_room_ / kAssumedValueBytes + kMorePerReply * (next_ - running_);
+  return std::clamp<size_t>(std::min(trusted, reply_room_ / largest_reply_), 1, kAtOnceMax);
 }
 
 void SplitRun::BeginPart(size_t index, const Turn& turn) {
@@ -72,10 +84,16 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
 }
 
 void SplitRun::Add(size_t index, JobResult&& result) {
+  largest_reply_ = std::max(largest_reply_, result.reply.size());
+  const bool fits = result.reply.size() <= reply_room_;
+  reply_room_ = fits ? reply_room_ - result.reply.size() : 0;
+  if (!fits && result.outcome == Outcome::kDone)
+    result.reply = ErrorReply(kReplyTooLarge, protocol_);
   join_.Add(index, result.outcome, result.after, std::move(result.reply), result.failure);
   lookups_.Add(result.lookups);
   // The others would fail as well, each after its time.
-  if (result.outcome != Outcome::kDone) join_.Skip(keys_.count - std::exchange(next_, keys_.count));
+  if (result.outcome != Outcome::kDone || !fits)
+    join_.Skip(keys_.count - std::exchange(next_, keys_.count));
 }
 
 }  // namespace kindred

@@ -34,6 +34,7 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   void GoOn(const Turn& turn);
 
  private:
+  size_t Window() const;
   void BeginPart(size_t index, const Turn& turn);
   void Add(size_t index, JobResult&& result);
 
@@ -52,6 +53,8 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   Job::Then then_;             // empty: it has ended
 
   JoinState join_;
+  size_t reply_room_;         // what the client's limit leaves for further values
+  size_t largest_reply_ = 1;  // of a part
   Lookups lookups_;
   size_t next_ = 0;      // the first part that has not begun
   size_t running_ = 0;   // that have, and are not answered

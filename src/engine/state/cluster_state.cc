@@ -69,7 +69,8 @@ void ClusterState::RebuildViewLocked() {
   displaces_.store(topology_->colocation_change().has_value(), std::memory_order_release);
   view_ = std::make_shared<const ClusterView>(
       topology_, peer_of, std::move(states), version, IsPausedLocked(),
-      peer_versions_.Lowest(*topology_, self_.id, deps_.settings.unknown_peer_version), cuts_);
+      peer_versions_.Lowest(*topology_, self_.id, deps_.settings.unknown_peer_version), cuts_,
+      is_replaced());
   deps_.generations.OnView(view_);
   view_version_.store(version, std::memory_order_release);
 }
@@ -221,11 +222,9 @@ bool ClusterState::GetsVnodesBack(const Topology& next) const {
   return false;
 }
 
-bool ClusterState::has_left() const {
-  if (!is_replaced()) return false;
+void ClusterState::NoteReplaced() {
   std::lock_guard lock(mutex_);
-  const auto self = topology_->IndexOf(self_.id);
-  return self.has_value() && topology_->nodes()[*self].is_leaving;
+  if (!is_replaced_.exchange(true, std::memory_order_relaxed)) RebuildViewLocked();
 }
 
 // Nobody knows better than this node where it is. If others have heard of a later address, as they

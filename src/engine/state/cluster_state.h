@@ -103,10 +103,10 @@ class ClusterState {
   bool is_clean() const { return clean_epoch() == view()->epoch(); }
   const std::string& replaces() const { return replaces_; }
   // Another node has taken the place of this one, which is no member any more.
-  void NoteReplaced() { is_replaced_.store(true, std::memory_order_relaxed); }
+  void NoteReplaced();
   bool is_replaced() const { return is_replaced_.load(std::memory_order_relaxed); }
   // Or it has left the cluster, and handed over all that it held.
-  bool has_left() const;
+  bool has_left() const { return is_replaced() && view()->has_left(); }
 
   // The process is about to end, or has just started: others are to be the primaries, while this
   // node takes what they write. It is told like a disk that refuses writes.

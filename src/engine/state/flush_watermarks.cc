@@ -27,6 +27,7 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
     }
   }
   if (behind.empty()) return result;
+  result.has_risen = true;
   std::vector<std::unique_lock<std::mutex>> locks;
   Stripes& stripes = deps_.stripes;
   locks.reserve(stripes.size());
@@ -52,8 +53,8 @@ FlushWatermarks::FlushedUpTo FlushWatermarks::Flush(uint16_t dbs, uint64_t time,
 void FlushWatermarks::Learn(uint8_t db, uint64_t time, const Turn& turn) {
   if (db >= Stripe::kDatabases || time <= flushed(db)) return;
   if (!deps_.clock.MayHear(time, turn.now_ms)) return;
-  Flush(static_cast<uint16_t>(1u << db), time, turn.now_ms);
-  deps_.events.ForgetCopies(turn);
+  if (Flush(static_cast<uint16_t>(1u << db), time, turn.now_ms).has_risen)
+    deps_.events.ForgetCopies(turn);
 }
 
 std::vector<uint64_t> FlushWatermarks::flushed() const {

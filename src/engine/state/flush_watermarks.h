@@ -38,7 +38,8 @@ class FlushWatermarks {
   // then whatever was computed from what the flush ends has a dot that it ends as well.
   struct FlushedUpTo {
     uint64_t clock = 0;
-    uint64_t after = 0;  // the sequence to wait for
+    uint64_t after = 0;      // the sequence to wait for
+    bool has_risen = false;  // false: it was there already
   };
   FlushedUpTo Flush(uint16_t dbs, uint64_t time, uint64_t now_ms);
   // A peer knows of a flush. REQUIRES: no stripe's lock is held.

@@ -49,7 +49,7 @@ bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
   names.connection = id_;
   session_.emplace(loop_.server(), loop_.node(), face_, std::move(names), heard_ms_);
   if (gateway_ != nullptr) {
-    session_->TagFailures();
+    session_->ServeGateway();
     gateway_->Open(
         *session_,
         [&loop = loop_](std::function<void()> task) { loop.RunOnWorker(std::move(task)); },
@@ -129,7 +129,7 @@ void Connection::OnSent() { loop_.Touch(*this); }
 
 // A pipeline that is still being read gathers more for its segments.
 void Connection::StartWaiting(uint64_t durable) {
-  const bool reads_on = session_->WaitsForTurn() && !broken_ && !loop_.draining();
+  const bool reads_on = session_->WaitsForTurn() && !broken_ && !loop_.Drains(face_);
   if (session_->Killed() || (reads_on && ++gathered_turns_ < kGatheredTurnsMax)) return;
   gathered_turns_ = 0;
   if (session_->has_waiting()) loop_.OnArrival();
@@ -145,9 +145,9 @@ bool Connection::IsOver() const {
   if (stream_.unsent_bytes() > 0 || session_->WaitsFor() > 0) return false;
   // Also while a try is in flight, which is then not committed (coordinator/group_job.h).
   if (ended_ && session_->is_blocked()) return true;
-  if (session_->AwaitsElement() && loop_.draining()) return true;
+  if (session_->AwaitsElement() && loop_.Drains(face_)) return true;
   if (session_->CloseAfterOutput()) return true;
-  if (loop_.draining()) return session_->Idle();
+  if (loop_.Drains(face_)) return session_->Idle();
   return ended_ && session_->Done();
 }
 
@@ -155,7 +155,7 @@ bool Connection::Flush(uint64_t durable) {
   turn_bytes_ = 0;
   if (gateway_ != nullptr) return FlushGateway(durable);
   // A client that has gone takes no element.
-  if (session_->IsWoken() && !ended_ && !broken_ && !session_->Killed() && !loop_.draining()) {
+  if (session_->IsWoken() && !ended_ && !broken_ && !session_->Killed() && !loop_.Drains(face_)) {
     OnTick();
     loop_.OnInput();
   }
@@ -176,7 +176,7 @@ bool Connection::Flush(uint64_t durable) {
     session_->TakeOutput(durable, &output_);
     given += output_.size();
     stream_.Send(&output_);
-    if (!session_->WantsToRun() || wants_turn || loop_.draining()) break;
+    if (!session_->WantsToRun() || wants_turn || loop_.Drains(face_)) break;
     if (given >= kClientTurnBytesMax || stream_.unsent_bytes() > kClientUnsentBytesPause) break;
     session_->OnBytes({}, loop_.now_ms());
     TakeNewRequests();
@@ -184,14 +184,14 @@ bool Connection::Flush(uint64_t durable) {
     StartWaiting(durable);
   }
   const bool has_more = session_->WaitsForTurn() || (session_->WantsToRun() && !waits);
-  if (has_more && !broken_ && !loop_.draining()) loop_.RunNextTurn(*this);
+  if (has_more && !broken_ && !loop_.Drains(face_)) loop_.RunNextTurn(*this);
   session_->BeginTurn();
   if (output_.capacity() > kOutputBytesKept) output_ = std::string();
   NoteUnsent(unsent);
   if (IsEvicted() || TakesTooLittle(loop_.now_ms()) || IsOver()) return false;
   // What else the session waits for comes without the client's help, so that it never waits for a
   // client that waits to be read.
-  if (ended_ || broken_ || loop_.draining() || (session_->ReadingPaused() && !held)) {
+  if (ended_ || broken_ || loop_.Drains(face_) || (session_->ReadingPaused() && !held)) {
     stream_.StopReading();
   } else {
     stream_.StartReading();
@@ -205,14 +205,14 @@ bool Connection::IsHeld(uint64_t unsent) {
   // Since that was noted nothing has been added.
   if (unsent == 0 || unsent < session_->client().unsent_bytes) taken_ms_ = now_ms;
   return unsent > kClientUnsentBytesPause && loop_.server().clients().short_of_memory() &&
-         !loop_.draining() && session_->input_bytes() < kClientHeldBytesMax &&
+         !loop_.Drains(face_) && session_->input_bytes() < kClientHeldBytesMax &&
          now_ms - taken_ms_ < kClientHeldMsMax;
 }
 
 // Whether they wait for a moment, as replies that are not taken need new memory. A MONITOR client
 // waits for longer: what it has not been given has a bound (clients/monitors.h).
 bool Connection::IsPaced(uint64_t unsent) {
-  if (unsent <= kClientUnsentBytesPause || loop_.draining()) return false;
+  if (unsent <= kClientUnsentBytesPause || loop_.Drains(face_)) return false;
   return session_->client().monitor || !loop_.server().clients().MayGrow(loop_.now_ms());
 }
 
@@ -242,6 +242,12 @@ void Connection::NoteUnsent(uint64_t before) {
 bool Connection::TakesTooLittle(uint64_t now_ms) {
   if (is_internal_) return false;
   const Client& client = session_->client();
+  if (session_->has_dropped_reply()) {
+    if (!IsEvicted())
+      Log(LogLevel::kWarning, "a reply to client {} exceeds client-output-buffer-limit: closed",
+          client.address);
+    return true;
+  }
   const uint64_t waiting = stream_.unsent_bytes() + session_->output_bytes() +
                            client.message_bytes.load(std::memory_order_relaxed);
   if (!output_watch_.IsOver(loop_.server().output_limit(client), waiting, now_ms)) return false;

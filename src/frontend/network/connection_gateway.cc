@@ -18,9 +18,10 @@ void Connection::FeedGateway(std::string_view bytes) {
 
 // Returns whether another call may get further.
 bool Connection::AdvanceGateway(uint64_t durable) {
-  Gateway::Io io{loop_.now_ms(), loop_.draining(), stream_.unsent_bytes() > 0,
+  Gateway::Io io{loop_.now_ms(), loop_.Drains(face_), stream_.unsent_bytes() > 0,
                  stream_.lacks_certificate()};
   StartWaiting(durable);
+  if (session_->has_dropped_reply()) return false;
   session_->TakeOutput(durable, &io.replies);
   const bool has_more = gateway_->Advance(io);
   stream_.Send(&io.output);
@@ -48,8 +49,8 @@ bool Connection::FlushGateway(uint64_t durable) {
   client.buffered_bytes.store(session_->input_bytes() + gateway_->held_bytes(),
                               std::memory_order_relaxed);
   NoteUnsent(unsent);
-  if (stream_.broken() || IsEvicted()) return false;
-  const bool is_left = (ended_ || loop_.draining()) && !has_more && !gateway_->busy();
+  if (stream_.broken() || IsEvicted() || session_->has_dropped_reply()) return false;
+  const bool is_left = (ended_ || loop_.Drains(face_)) && !has_more && !gateway_->busy();
   const bool is_over = is_left || gateway_->closed() || session_->CloseAfterOutput();
   if (is_over && stream_.unsent_bytes() == 0) return false;
   ended_ || !gateway_->WantsBytes() ? stream_.StopReading() : stream_.StartReading();

@@ -90,6 +90,14 @@ void Loop::BeginDrain() {
   });
 }
 
+void Loop::OnLeft() {
+  Call([this] {
+    has_left_ = true;
+    NoteBusy();
+    for (const auto& [id, connection] : connections_) Touch(*connection);
+  });
+}
+
 void Loop::BeginStop() {
   Call([this] { stopping_ = true; });
 }

@@ -83,6 +83,8 @@ class Loop final : public LoopHost {
   void Start(const std::vector<std::unique_ptr<Loop>>& all);
   // From now on no command is read; what is in flight is finished.
   void BeginDrain();
+  // The node has left its cluster: only the clients of the cluster port stay, to be redirected.
+  void OnLeft();
   bool drained() const { return drained_.load(std::memory_order_acquire); }
   // Ends the loop, whatever is in flight, and its thread. No other loop runs on after it has
   // destroyed this one, as they post to each other.
@@ -122,7 +124,9 @@ class Loop final : public LoopHost {
   Admission& admission() override { return admission_; }
   Shared& shared() override { return deps_.shared; }
   const PeerTrust& peer_trust() const override { return deps_.peer_trust; }
-  bool draining() const override { return draining_; }
+  bool Drains(Face face) const override {
+    return draining_ || (has_left_ && face != Face::kCluster);
+  }
   uint64_t now_ms() override;
   void OnClientBytes(Connection& connection, std::string_view bytes) override;
   void OnPartialCommand(size_t bytes) override { links_.OnMoving(bytes); }
@@ -250,6 +254,7 @@ class Loop final : public LoopHost {
   uint64_t search_from_ms_ = 0;   // by libuv's clock
   bool is_loading_ = false;
   bool draining_ = false;
+  bool has_left_ = false;
   bool stopping_ = false;
 };
 

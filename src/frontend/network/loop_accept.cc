@@ -29,7 +29,7 @@ void Loop::AddClient(ClientEvent event) {
   auto connection = std::make_unique<Connection>(*this, id, event.face, std::move(event.gateway),
                                                  event.is_internal);
   if (!connection->Open(event.socket, std::move(tls))) return;
-  if (draining_) Touch(*connection);
+  if (draining_ || has_left_) Touch(*connection);
   connections_.emplace(id, std::move(connection));
 }
 

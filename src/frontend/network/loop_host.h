@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "clients/admission.h"
+#include "clients/clients.h"
 #include "network/dialed_link.h"
 #include "network/tcp_stream.h"
 #include "network/tls_session.h"
@@ -35,7 +36,8 @@ class LoopHost {
   virtual Admission& admission() = 0;
   virtual Shared& shared() = 0;
   virtual const PeerTrust& peer_trust() const = 0;
-  virtual bool draining() const = 0;
+  // Connections to that port get their outstanding replies, and are then closed.
+  virtual bool Drains(Face face) const = 0;
   // The core's time, the same for a whole turn.
   virtual uint64_t now_ms() = 0;
 

@@ -63,7 +63,8 @@ Pipeline::Kept& Pipeline::Keep(uint64_t id, const Request& request, Footprint fo
               .connection = request.connection,
               .cluster_face = request.cluster_face,
               .is_atomic = request.is_atomic,
-              .timeout_ms = request.deadline_ms - now_ms};
+              .timeout_ms = request.deadline_ms - now_ms,
+              .reply_bytes_max = request.reply_bytes_max};
   if (terms_ == nullptr || *terms_ != terms) {
     terms_ = std::make_shared<const Terms>(std::move(terms));
     ++terms_number_;
@@ -112,7 +113,8 @@ Request Pipeline::RequestOf(const Kept& kept, const CompoundRequest::Command& co
           .is_atomic = terms.is_atomic,
           .caller = caller_,
           .connection = terms.connection,
-          .traced = kept.traced};
+          .traced = kept.traced,
+          .reply_bytes_max = terms.reply_bytes_max};
 }
 
 CompoundRequest Pipeline::CompoundOf(const Sent& sent) const {
@@ -133,6 +135,7 @@ CompoundRequest Pipeline::CompoundOf(const Sent& sent) const {
   compound.writer = terms.writer;
   compound.caller = caller_;
   compound.connection = terms.connection;
+  compound.reply_bytes_max = terms.reply_bytes_max;
   return compound;
 }
 

@@ -87,6 +87,7 @@ class Pipeline {
     bool cluster_face = false;
     bool is_atomic = false;
     uint64_t timeout_ms = 0;
+    size_t reply_bytes_max = kNoReplyLimit;
 
     bool operator==(const Terms&) const = default;
   };

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/byte_pipe.h"
 
@@ -17,6 +18,8 @@ class RdbSaver {
     enum class What : uint8_t { kFile, kStream, kStreamOfFunctions };
     What what = What::kFile;
     std::shared_ptr<BytePipe> reply = {};  // gets the client's reply; null for BGSAVE
+    bool has_end_mark = true;              // of a stream; otherwise its length comes first
+    std::vector<bool> slots = {};  // of a stream: by slot, whether it is wanted; empty: all are
   };
   // Of the file.
   struct Figures {

@@ -95,8 +95,12 @@ class Session final : private Pipeline::Owner {
 
   // The disk has not moved for as long as a request may take: what waits for it is unknown.
   void GiveUpOnDisk(uint64_t durable);
-  // For a gateway: see ReplyChain::TagFailures.
-  void TagFailures() { chain_.TagFailures(); }
+  // Its client is a gateway, which is told failures as values (ReplyChain::TagFailures), and has no
+  // client-output-buffer-limit.
+  void ServeGateway() {
+    chain_.TagFailures();
+    has_gateway_ = true;
+  }
 
   // Commands have arrived that did not run because too much output waited, and now they could: the
   // loop calls OnBytes with nothing once it has sent what it took.
@@ -134,6 +138,8 @@ class Session final : private Pipeline::Owner {
   // been taken.
   size_t input_bytes() const { return input_.size() - input_begin_; }
   size_t output_bytes() const { return chain_.bytes(); }
+  // A reply has passed the client's limits while it was built: the connection is to close.
+  bool has_dropped_reply() const { return has_dropped_reply_; }
   // It closes because of that: some browser was made to come here.
   bool heard_http() const { return heard_http_; }
   bool Killed() const { return client_.kill.load(std::memory_order_relaxed); }
@@ -367,6 +373,12 @@ class Session final : private Pipeline::Owner {
   // The same for the pending request `id`.
   void AnsweredLater(uint64_t id, std::string_view reply, uint64_t after, const Failure& failure);
   void CountReply(std::string_view reply);
+  // The limits of a reply that is being built (session_reply_limit.cc).
+  size_t OutputBytesMax() const;
+  size_t MemoryBytesMax() const;
+  size_t ReplyBytesMax() const;
+  size_t StepReplyBytesMax() const;  // what the earlier steps of EXEC have left of that
+  void CloseIfDropped(bool is_wanted);
   void CountLookups(const Lookups& lookups) override;
 
   Server& server_;
@@ -399,6 +411,9 @@ class Session final : private Pipeline::Owner {
   size_t commands_left_ = kCommandsPerTurn;  // In this turn.
   bool closing_ = false;                     // No further command is run.
   bool heard_http_ = false;
+  bool has_gateway_ = false;
+  bool meets_dropped_reply_ = false;  // In the command that is being answered.
+  bool has_dropped_reply_ = false;
   bool input_follows_ = false;  // Behind the command that runs.
   Replies replies_ = Replies::kOn;
   uint64_t sleeps_until_ms_ = 0;                 // 0: it does not sleep.

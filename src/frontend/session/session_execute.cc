@@ -87,6 +87,8 @@ Session::Ran Session::Execute(Args args, const Consistency& consistency, bool wi
   const CommandRow* row = commands.FindFor(args);
   if (row == nullptr) {
     if (IsOfHttp(args[0])) return HangUp();
+    // A replica goes on with SYNC, also if an ACL has hidden its REPLCONF.
+    if (SameWord(args[0], "psync")) sync_options_.is_replica = true;
     const CommandRow* container = commands.Find(args[0]);
     return Refuse(container == nullptr ? MissingCommandError(args)
                                        : UnknownSubcommand(args[1], container->name));
@@ -150,8 +152,9 @@ Session::Ran Session::ExecuteHere(const CommandRow& row, Args args, uint64_t now
   reply_after_ = 0;
   std::string* out = chain_.Open();
   size_t before = out->size();
-  ReplyWriter reply(out, protocol_);
+  ReplyWriter reply(out, protocol_, ReplyBytesMax());
   command->run(*this, args, reply, now_ms);
+  reply.Finish();
   Tell(command->row, args, db_);  // with the database that SELECT or RESET has chosen
   if (sleeps_until_ms_ != 0) {
     timer_.Pending(kSleepRequest);
@@ -346,6 +349,7 @@ Request Session::RequestOf(const CommandRow& row, Args args, const Consistency& 
   request.is_atomic = server_.atomic_multi_key() || has_strict_order();
   if (tracking_.no_loop) request.writer = writer();
   request.deadline_ms = now_ms + server_.request_timeout_ms();
+  request.reply_bytes_max = ReplyBytesMax();
   return request;
 }
 
@@ -420,18 +424,26 @@ void Session::Answered(std::string_view reply, uint64_t after, const Failure& fa
   CountReply(reply);
   if (failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
   timer_.Answered(reply, after);
+  const size_t before = chain_.bytes();
   chain_.Written(after, failure);
+  CloseIfDropped(chain_.bytes() > before);
 }
 
 void Session::AnsweredLater(uint64_t id, std::string_view reply, uint64_t after,
                             const Failure& failure) {
+  const size_t before = chain_.bytes();
   if (!chain_.OnReply(id, after, reply, failure)) return;
   CountReply(reply);
+  CloseIfDropped(chain_.bytes() > before);
   if (failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
 }
 
 void Session::CountReply(std::string_view reply) {
   if (!reply.starts_with("-")) return;
+  if (IsErrorReply(reply, kReplyTooLarge)) {
+    meets_dropped_reply_ = true;
+    return;
+  }
   statistics_.Add(Counter::kErrors);
   server_.errors().Add(reply.substr(1));
 }

@@ -180,13 +180,15 @@ void Session::RunSteps(uint64_t now_ms) {
 void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   Transaction& transaction = *transaction_;
   Transaction::Queued& queued = transaction.queue[index];
-  ReplyWriter reply(&queued.reply, protocol_);
+  ReplyWriter reply(&queued.reply, protocol_, StepReplyBytesMax());
   reply_after_ = 0;
   if (IsDisabled(*queued.command)) {
     reply.Error(kClusterDisabled);
   } else {
     queued.command->run(*this, queued.args.args(), reply, now_ms);
   }
+  reply.Finish();
+  transaction.reply_bytes += queued.reply.size();
   queued.db = db_;       // that it has chosen, if it is a SELECT
   sleeps_until_ms_ = 0;  // DEBUG SLEEP does not hold up a transaction
   if (std::exchange(reply_when_heard_, false)) node_.announcer().Tell(&node_.outbox());
@@ -217,6 +219,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
     request.connection = client_.id;
     if (tracking_.no_loop) request.writer = writer();
     request.deadline_ms = deadline_ms;
+    request.reply_bytes_max = StepReplyBytesMax();
     return node_.Submit(request, reply, now_ms);
   }
   CompoundRequest request = transaction.CompoundOfStep();
@@ -227,6 +230,7 @@ Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   request.caller = AsScriptCaller();
   request.connection = client_.id;
   if (tracking_.no_loop) request.writer = writer();
+  request.reply_bytes_max = StepReplyBytesMax();
   return node_.SubmitCompound(std::move(request), reply, now_ms);
 }
 
@@ -236,6 +240,7 @@ void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t 
   const Transaction::Step& step = transaction.steps[transaction.done];
   transaction.request = 0;
   transaction.failure = failure;
+  transaction.reply_bytes += reply.size();
   transaction.after = std::max(transaction.after, after);
   if (step.what == Transaction::Step::What::kCommand ||
       step.what == Transaction::Step::What::kSession) {

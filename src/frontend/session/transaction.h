@@ -88,6 +88,7 @@ class Transaction {
   bool open = false;
   bool failed = false;  // A command was refused: EXEC will be.
   std::vector<Queued> queue;
+  size_t reply_bytes = 0;  // Of the steps that have run.
   size_t queued_bytes = 0;
   std::vector<Watched> watches;
 

@@ -19,6 +19,7 @@
 //   Time         u64: hybrid clock                Text     bytes
 //   Choice       u8, up to the enum's kLast       Blob     bytes that nobody wants to read
 //   Object       whatever the type's own Encode writes
+//   FlagAndCount varint(2 * count + flag): the bytes of a Flag while the count is 0
 //   Group        the fields of a struct
 //   Maybe        u8, 0 or 1, then the value if 1
 //   List         varint(count), then the elements; Items: likewise, most often one
@@ -71,6 +72,9 @@ class FieldWriter {
   void Word(std::string_view, uint64_t value) { out_.U64(value); }
   void Time(std::string_view, uint64_t value) { out_.U64(value); }
   void Flag(std::string_view, bool value) { out_.U8(value ? 1 : 0); }
+  void FlagAndCount(std::string_view, bool flag, std::string_view, uint32_t count) {
+    out_.Varint(uint64_t{count} << 1 | (flag ? 1 : 0));
+  }
   void Key(std::string_view, std::string_view value) { out_.Bytes(value); }
   void Text(std::string_view, std::string_view value) { out_.Bytes(value); }
   void Blob(std::string_view, std::string_view value) { out_.Bytes(value); }
@@ -118,6 +122,12 @@ class FieldReader {
   void Word(std::string_view, uint64_t& value) { value = in_.U64(); }
   void Time(std::string_view, uint64_t& value) { value = in_.U64(); }
   void Flag(std::string_view, bool& value) { value = Boolean(); }
+  void FlagAndCount(std::string_view, bool& flag, std::string_view, uint32_t& count) {
+    const uint64_t raw = in_.Varint();
+    if (raw >> 1 > UINT32_MAX) in_.Fail();
+    flag = (raw & 1) != 0;
+    count = static_cast<uint32_t>(raw >> 1);
+  }
   void Key(std::string_view, std::string& value) { value = in_.Bytes(); }
   void Text(std::string_view, std::string& value) { value = in_.Bytes(); }
   void Blob(std::string_view, std::string& value) { value = in_.Bytes(); }

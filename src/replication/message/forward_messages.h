@@ -46,10 +46,11 @@ struct Forward {
   std::optional<Context> context;
   std::vector<Command> commands;
   std::vector<Watch> watches;
-  uint64_t writer = 0;        // a client that does not want to hear of its own changes; 0: another
-  std::string decision = {};  // see Guarded
-  Attempt attempt = {};       // extension
-  bool is_segment = false;    // extension: see Commands
+  uint64_t writer = 0;         // a client that does not want to hear of its own changes; 0: another
+  std::string decision = {};   // see Guarded
+  Attempt attempt = {};        // extension
+  bool is_segment = false;     // extension: see Commands
+  uint32_t reply_kib_max = 0;  // likewise, since kReplyLimitVersion; 0: no limit
 };
 enum class Outcome : uint8_t {
   kDone = 0,     // `reply` is the answer

@@ -19,6 +19,8 @@ struct ScanAsk {
   std::string from;   // inclusive
   std::string until;  // exclusive
   uint32_t entries_max = 0;
+  // Extension: a bit for each vnode, the lowest first. The others may be left out. Empty: all.
+  std::string vnodes = {};
 };
 struct ScanTell {
   uint64_t id = 0;

@@ -280,11 +280,11 @@ void Extension(auto& io, Is<Writes> auto& bundle) {
 }
 
 inline bool HasExtension(const Forward& forward) {
-  return !forward.attempt.empty() || forward.is_segment;
+  return !forward.attempt.empty() || forward.is_segment || forward.reply_kib_max != 0;
 }
 void Extension(auto& io, Is<Forward> auto& forward) {
   io.Group("", forward.attempt);
-  io.Flag("segment", forward.is_segment);
+  io.FlagAndCount("segment", forward.is_segment, "reply-kib-max", forward.reply_kib_max);
 }
 
 inline bool HasExtension(const Relayed<Forward>& relayed) { return HasExtension(relayed.message); }
@@ -294,6 +294,9 @@ inline bool HasExtension(const Forwarded& forwarded) { return forwarded.is_recor
 void Extension(auto& io, Is<Forwarded> auto& forwarded) {
   io.Flag("recorded", forwarded.is_recorded);
 }
+
+inline bool HasExtension(const ScanAsk& ask) { return !ask.vnodes.empty(); }
+void Extension(auto& io, Is<ScanAsk> auto& ask) { io.Blob("vnodes", ask.vnodes); }
 
 inline bool HasExtension(const SnapshotRead& read) { return read.wants_digests; }
 void Extension(auto& io, Is<SnapshotRead> auto& read) { io.Flag("digests", read.wants_digests); }

@@ -16,6 +16,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
   request.until = scan.until;
   request.entries_max = scan.entries_max;
   request.bytes_max = scan.bytes_max;
+  request.skip_to = scan.skip_to;
   Page page = store.Scan(request);
   if (!scan.expiry) {
     // What is left of patches whose record a damaged log has lost.

@@ -15,6 +15,15 @@ constexpr std::chrono::milliseconds kLongEnough{20};
 
 rocksdb::Slice KeySlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
+// False if `key` is empty. A seek costs as much as several steps.
+bool SkipTo(const std::string& key, rocksdb::Iterator& it) {
+  constexpr int kStepsBeforeSeek = 4;
+  if (key.empty()) return false;
+  for (int steps = 0; it.Valid() && it.key().compare(key) < 0; ++steps)
+    steps < kStepsBeforeSeek ? it.Next() : it.Seek(key);
+  return true;
+}
+
 // Where some slots behind that of `from` begin.
 std::string SomeSlotsBehind(const std::string& from) {
   const uint32_t slot = from.size() < 2 ? 0 : ByteReader(from).U16();
@@ -54,13 +63,16 @@ rocksdb::Status PageReader::ReadRange(const std::string& from, const std::string
   const rocksdb::Slice end = KeySlice(until);
   if (!until.empty()) options.iterate_upper_bound = &end;
   const std::unique_ptr<rocksdb::Iterator> it(db_.NewIterator(options, column_));
-  for (it->Seek(KeySlice(from)); it->Valid(); it->Next()) {
+  for (it->Seek(KeySlice(from)); it->Valid();) {
+    if (request_.skip_to != nullptr && SkipTo(request_.skip_to(it->key().ToStringView()), *it))
+      continue;
     if (page->size() >= request_.entries_max || bytes_ > request_.bytes_max) {
       page->next = it->key().ToString();
       break;
     }
     page->push_back({it->key().ToString(), it->value().ToString()});
     bytes_ += page->back().key.size() + page->back().value.size();
+    it->Next();
   }
   return it->status();
 }

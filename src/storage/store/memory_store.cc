@@ -66,6 +66,7 @@ Page MemoryStore::ScanColumns(const Columns& columns, const ScanRequest& request
   size_t bytes = 0;
   for (auto it = entries.lower_bound(request.from); it != entries.end(); ++it) {
     if (!request.until.empty() && it->first >= request.until) break;
+    if (request.skip_to != nullptr && !request.skip_to(it->first).empty()) continue;
     if (page.size() >= request.entries_max || bytes > request.bytes_max) {
       page.next = it->first;
       break;

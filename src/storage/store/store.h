@@ -66,6 +66,9 @@ struct ScanRequest {
   std::string until;  // exclusive; empty: to the end of the column
   size_t entries_max = 1000;
   size_t bytes_max = 1 << 20;  // stops after the entry that passes it
+  // If set, it is asked about each key that is met. It returns a later key to skip to, or nothing
+  // if this one is wanted.
+  std::function<std::string(std::string_view key)> skip_to = {};
 };
 
 // What was read of it.

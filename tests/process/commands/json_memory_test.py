@@ -1,14 +1,10 @@
 """A JSON command that selects millions of small values takes memory in proportion to the document."""
 
 import os
-import pathlib
 from unittest import SkipTest
 
 from kindred import Cluster, run
-
-
-def memory_bytes(server, which):
-    return int(pathlib.Path(f"/proc/{server.pid}/status").read_text().split(f"{which}:")[1].split()[0]) * 1024
+from peak_memory import growth_of
 
 
 def test_a_command_takes_at_most_seven_times_the_document(directory):
@@ -30,11 +26,7 @@ def test_a_command_takes_at_most_seven_times_the_document(directory):
         for document, command, last in cases:
             client("json.set", "a", "$", document)
             size = client("json.debug", "memory", "a")
-            client("memory", "purge")
-            pathlib.Path(f"/proc/{node.pid}/clear_refs").write_text("5")  # resets the peak
-            before = memory_bytes(node, "VmRSS")
-            client(*command)
-            times = (memory_bytes(node, "VmHWM") - before) / size
+            times = growth_of([node], lambda: client(*command)) / size
             assert times <= 7, (command, times)
             assert client("json.get", "a", "$[-1]") == last, command
 

@@ -75,6 +75,16 @@ def check_broadcasts(server, writer):
             assert message == invalidation(*[prefix + key for key in keys]), (write, message)
 
 
+def check_unblocked_move(server, writer):
+    source, target = next(NAMES), next(NAMES)
+    with tracker(server, "") as client:
+        client("llen", target)
+        client.send("blmove", source, target, "left", "left", 0)
+        wait_until(lambda: info(server, "clients")["blocked_clients"] == "1", 30, "it is blocked")
+        writer("rpush", source, "element")
+        assert [client.read(), client.read()] == [b"element", invalidation(target)]
+
+
 def check_monitor(server):
     """The script finds its keys one by one, so Kindred runs it several times."""
     script = ("redis.call('incr',redis.call('get','@'))redis.pcall('nosuch')"
@@ -105,6 +115,7 @@ def check_all(servers, reads):
         for server in servers:
             check_reads(server, writer, reads)
             check_blocking_read(server, writer)
+            check_unblocked_move(server, writer)
             check_broadcasts(server, writer)
             check_monitor(server)
 

@@ -91,7 +91,7 @@ void JsonGet(CommandKeys& keys, Args args, ReplyWriter& reply) {
   if (!json.document.exists()) return reply.Nil();
   if (request.format != JsonFormat::kText) return ReplyExpanded(json, request, reply);
   std::string text;
-  JsonTextWriter out(&text, request.style);
+  JsonTextWriter out(&text, request.style, &reply);
   if (request.paths.size() > 1) {
     WriteSeveralPaths(json, request.paths, out);
   } else {
@@ -107,10 +107,10 @@ void JsonMget(CommandKeys& keys, Args args, ReplyWriter& reply) {
   JsonWork work(keys.call().pages);
   const size_t begin = reply.out()->size();
   reply.Array(keys.size());
-  for (size_t i = 0; i < keys.size(); ++i) {
+  for (size_t i = 0; i < keys.size() && !reply.is_dropped(); ++i) {
     keys[i].CountLookup();
     std::string text;
-    JsonTextWriter out(&text);
+    JsonTextWriter out(&text, {}, &reply);
     if (keys[i].value() != nullptr && keys[i].value()->kind == Kind::kJson)
       WriteMatches(JsonDocument(keys[i], work).Select(path), path.is_legacy, out, work);
     CheckJsonTextBytes(reply.out()->size() - begin + text.size());

@@ -36,9 +36,10 @@ void AppendJsonString(std::string_view text, std::string* out) {
 }
 
 void JsonTextWriter::Value(const JsonValue& value) {
+  if (!Admit(0)) return;
   if (value.is_container()) {
     Open(value.is_array() ? '[' : '{');
-    for (JsonChildren children(value); children.Next();) {
+    for (JsonChildren children(value); Admit(0) && children.Next();) {
       value.is_array() ? Item() : Name(children->name);
       Value(children->value);
     }
@@ -73,6 +74,7 @@ void JsonTextWriter::Item() {
 
 void JsonTextWriter::Name(std::string_view name) {
   Item();
+  if (!Admit(name.size() + style_.space.size())) return;
   AppendJsonString(name, out_);
   out_->push_back(':');
   out_->append(style_.space);
@@ -87,7 +89,9 @@ void JsonTextWriter::Close(char bracket) {
 
 void JsonTextWriter::NewLine() {
   if (style_.newline.empty() && style_.indent.empty()) return;
-  CheckJsonTextBytes(out_->size() + style_.newline.size() + depth_ * style_.indent.size());
+  const size_t bytes = style_.newline.size() + depth_ * style_.indent.size();
+  if (!Admit(bytes)) return;
+  CheckJsonTextBytes(out_->size() + bytes);
   out_->append(style_.newline);
   for (size_t i = 0; i < depth_; ++i) out_->append(style_.indent);
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "json/json_value.h"
+#include "resp/reply_writer.h"
 
 namespace kindred {
 
@@ -26,9 +27,10 @@ struct JsonStyle {
 
 class JsonTextWriter {
  public:
-  // `out` outlives it.
-  explicit JsonTextWriter(std::string* out, const JsonStyle& style = {})
-      : out_(out), style_(style) {}
+  // `out` outlives it. If the text is for a `reply`, it ends where that is dropped.
+  explicit JsonTextWriter(std::string* out, const JsonStyle& style = {},
+                          ReplyWriter* reply = nullptr)
+      : out_(out), style_(style), reply_(reply) {}
 
   void Value(const JsonValue& value);
   size_t style_bytes() const {
@@ -43,9 +45,11 @@ class JsonTextWriter {
 
  private:
   void NewLine();
+  bool Admit(size_t bytes) { return reply_ == nullptr || reply_->Admit(out_->size() + bytes); }
 
   std::string* const out_;
   const JsonStyle style_;
+  ReplyWriter* const reply_;
   size_t depth_ = 0;
   bool is_empty_ = true;  // the innermost open container
 };

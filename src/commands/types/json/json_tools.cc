@@ -35,7 +35,7 @@ void ChangeEach(JsonDocument& document, const JsonPath& path, JsonTest fits, std
     reply.out()->resize(begin);
     change(match);
   }
-  if (reply.out()->size() == begin) Fail(error);
+  if (reply.out()->size() == begin && !reply.is_dropped()) Fail(error);
 }
 
 JsonFormat FormatArgument(std::string_view word, std::string_view text) {
@@ -54,7 +54,11 @@ void ReplyJsonValue(const JsonValue& value, JsonFormat format, const JsonStyle& 
                     ReplyWriter& reply) {
   const bool is_text = format == JsonFormat::kText || (format == JsonFormat::kExpandScalars &&
                                                        (value.is_string() || value.is_container()));
-  if (is_text) return reply.Bulk(JsonText(value, style));
+  if (is_text) {
+    std::string text;
+    JsonTextWriter(&text, style, &reply).Value(value);
+    return reply.Bulk(text);
+  }
   if (value.is_number()) return ReplyJsonNumber(value, reply);
   if (value.is_bool()) return reply.Bool(value.type() == JsonType::kTrue);
   if (value.is_string()) return reply.Bulk(value.string());

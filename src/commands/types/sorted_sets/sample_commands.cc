@@ -48,6 +48,7 @@ void ReplyRepeated(SortedSet& set, uint64_t count, ScoredReply::Shape shape, Ran
   const size_t reply_begin = reply.out()->size();
   const ScoredReply write(count, shape, reply);
   ForEachElement(count, [&](size_t) {
+    if (reply.is_dropped()) return;
     const uint64_t rank = random.Below(set.size());
     all.empty() ? VisitRank(set, rank, write) : write(all[rank].member, all[rank].score);
     if (reply.out()->size() - reply_begin > kRepeatedBytesMax) Fail(kSampleOutOfRange);

@@ -92,5 +92,28 @@ TEST(ReplyWriter, ALargeValueTakesNoMoreMemoryThanItIsLong) {
   EXPECT_LT(out.capacity(), value.size() + 100);
 }
 
+TEST(ReplyWriter, AReplyIsWholeUpToItsLimitAndAnErrorBeyond) {
+  const auto write = [](ReplyWriter& reply) {
+    reply.Array(6);
+    reply.Bulk(std::string(50, 'x'));
+    reply.Error("ERR two\nlines");
+    reply.Verbatim("text");
+    reply.Double(1.5);
+    reply.Nil();
+    reply.Integer(7);
+  };
+  for (const int protocol : {2, 3}) {
+    const std::string whole = Written(protocol, write);
+    for (size_t limit = 0; limit <= whole.size(); ++limit) {
+      std::string out = "before ";
+      ReplyWriter reply(&out, protocol, limit);
+      write(reply);
+      EXPECT_LE(out.size(), 7 + limit + 12) << "a header and a line's end may pass it";
+      reply.Finish("ERR large");
+      EXPECT_EQ(out, "before " + (limit == whole.size() ? whole : "-ERR large\r\n"));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kindred

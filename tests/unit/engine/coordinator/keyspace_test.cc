@@ -314,6 +314,29 @@ TEST_F(ClusterKeyspaceTest, KeysAreThoseThatLiveByWhatAMajorityTells) {
   EXPECT_NE(reply.find("new"), std::string::npos) << reply;
 }
 
+TEST_F(ClusterKeyspaceTest, TheClusterPortListsAllOwnVnodesInOneStep) {
+  on_cluster_port_ = true;
+  const Submitted submitted = Submit({"KEYS", "*"}, &reply_);
+  const auto asked = Sent<ScanAsk>();
+  ASSERT_EQ(asked.size(), 1u);
+  ScanTell tell{asked[0].second.id, {}, {}};  // with the keys of other vnodes, as 0.2.0 tells them
+  size_t own = 0;
+  for (int i = 0; i < 30; ++i) {
+    const std::string key = "key" + std::to_string(i);
+    tell.items.push_back({KeyOf(key), Written("v", 5)});
+    own += node_->RouteOf(key) == kSelf ? 1 : 0;
+  }
+  Answer(asked[0].first, std::move(tell));
+  EXPECT_TRUE(ReplyTo(submitted).starts_with("*" + std::to_string(own) + "\r\n"));
+}
+
+TEST_F(ClusterKeyspaceTest, TrackingClientsHearOfAFlushOnce) {
+  shared_->channels().SetInterests(kWantsChanges, kWantsChanges);
+  for (const uint64_t time : {uint64_t{0}, TimeOfMs(now_ms_), TimeOfMs(now_ms_)})
+    Receive(1, Flush{1, 1, time});
+  EXPECT_EQ(ServeDisk().changed.size(), 1u);
+}
+
 TEST_F(ClusterKeyspaceTest, AScanGoesOnWithWhoIsLeft) {
   const Submitted submitted = Submit({"KEYS", "*"}, &reply_);
   const auto asked = Sent<ScanAsk>();

@@ -85,6 +85,10 @@ class PlausibleDrawer {
   void Number(std::string_view, T& value) {
     value = static_cast<T>(IsOdd() ? Extreme() : random_.Below(8));
   }
+  void FlagAndCount(std::string_view label, auto& flag, std::string_view of_count, auto& count) {
+    Flag(label, flag);
+    Number(of_count, count);
+  }
   void Count(std::string_view label, uint64_t& value) { Number(label, value); }
   void Db(std::string_view, uint8_t& value) { value = IsOdd() ? OneOf<uint8_t>({16, 17, 255}) : 0; }
   void Word(std::string_view, uint64_t& value) { value = Actor(); }

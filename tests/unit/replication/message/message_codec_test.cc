@@ -35,7 +35,8 @@ bool DecodesCanonicallyOrNot(std::string_view bytes) {
 template <typename T>
 constexpr size_t MemberCount() {
   // clang-format off
-  if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 15;
+  if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 16;
+  else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 15;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 14;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 13;
   else if constexpr (requires { T{{}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}, {}}; }) return 12;
@@ -60,6 +61,10 @@ class MemberCollector {
 
   void Id(const auto& value) { members_.insert(&value); }
   void Number(std::string_view, const auto& value) { members_.insert(&value); }
+  void FlagAndCount(std::string_view label, auto& flag, std::string_view of_count, auto& count) {
+    Flag(label, flag);
+    Number(of_count, count);
+  }
   void Count(std::string_view, const auto& value) { members_.insert(&value); }
   void Db(std::string_view, const auto& value) { members_.insert(&value); }
   void Word(std::string_view, const auto& value) { members_.insert(&value); }

@@ -23,6 +23,10 @@ class FieldDrawer {
  public:
   void Id(uint64_t& value) { Draw(value); }
   void Number(std::string_view, auto& value) { Draw(value); }
+  void FlagAndCount(std::string_view label, auto& flag, std::string_view of_count, auto& count) {
+    Flag(label, flag);
+    Number(of_count, count);
+  }
   void Count(std::string_view, uint64_t& value) { Draw(value); }
   void Db(std::string_view, uint8_t& value) { Draw(value); }
   void Word(std::string_view, uint64_t& value) { Draw(value); }

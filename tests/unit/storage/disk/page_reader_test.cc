@@ -46,6 +46,7 @@ class PageReaderTest : public ::testing::Test {
     std::vector<std::string> keys;
     ScanRequest request;
     request.entries_max = entries_max;
+    request.skip_to = skip_to_;
     do {
       Page page;
       PageReader reader(*db_, db_->DefaultColumnFamily(), request, skipped_max);
@@ -59,12 +60,22 @@ class PageReaderTest : public ::testing::Test {
   std::filesystem::path path_;
   std::unique_ptr<rocksdb::DB> db_;
   std::vector<std::string> live_;
+  decltype(ScanRequest::skip_to) skip_to_;
 };
 
 TEST_F(PageReaderTest, FindsAllThatLivesAmongWhatIsDeleted) {
   EXPECT_EQ(ReadAll(50'000, 1000), live_) << "few are deleted";
   EXPECT_EQ(ReadAll(100, 1000), live_) << "many are";
   EXPECT_EQ(ReadAll(100, 3), live_);
+}
+
+TEST_F(PageReaderTest, SkipsShortAndLongRanges) {
+  skip_to_ = [this](std::string_view key) {
+    if (key == live_[1]) return live_[2];
+    return key > live_[2] && key < live_[16] ? live_[16] : std::string();
+  };
+  for (const uint64_t skipped_max : {100, 50'000})
+    EXPECT_EQ(ReadAll(skipped_max, 2), std::vector({live_[0], live_[2], live_[16]}));
 }
 
 TEST_F(PageReaderTest, EndsWhereTheRangeEnds) {
