@@ -277,5 +277,26 @@ def test_clients_that_follow_no_redirections_get_none(directory):
     assert address == connect(cluster[3]).nodes_manager.get_node_from_slot(int(slot)).name
 
 
+def test_node_clients_go_on_without_a_node_that_has_left(directory):
+    """node-redis 5 reads a new map only after MOVED."""
+    problem = suite.install_node_modules()
+    assert not problem, problem
+    cluster = Cluster(directory, 3, (*OPTIONS, "--replicas", 2)).start()
+    cluster[0].client().pipeline([("set", key, "v") for key in KEYS])
+    clients = [Driven("node", FOLDER / "node/map_changes/client.js", library,
+                      cluster[0].cluster_port, 60) for library in ("ioredis", "redis")]
+    try:
+        cluster[0].client()("kindred", "leave", info(cluster[2], "kindred")["node_id"])
+        wait_until(lambda: "has left the cluster" in cluster[2].log_text(), 60)
+        for client in clients:
+            assert client.ask("get")[0] == 60, client.name
+        assert cluster[2].process.wait(60) == 0
+        for client in clients:
+            client.expect("get", [60, 2])
+    finally:
+        for client in clients:
+            client.close()
+
+
 if __name__ == "__main__":
     run(globals())

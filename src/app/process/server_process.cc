@@ -47,6 +47,8 @@ constexpr milliseconds kDrainMax(3000);
 constexpr milliseconds kDrainLookEvery(5);
 // By then the other nodes have heard of the end, and pass no more commands on to this one.
 constexpr milliseconds kStandDown(250);
+// Half the time for which members serve a node that has left (coordinator/coordinator.cc).
+constexpr milliseconds kRedirectAfterLeaving(5000);
 constexpr uint64_t kLooksRemembered = 256;  // at what is read: about a minute
 constexpr size_t kWorkersMin = 2;
 constexpr size_t kWorkersMax = 8;
@@ -357,8 +359,10 @@ absl::Status ServerProcess::WaitForTheEnd() {
   while (!signals_.Wait(watch_->pause())) {
     if (shared_->cluster().has_left()) {
       Log(LogLevel::kNotice,
-          "this node has left the cluster and handed over all its data; {} can be deleted",
+          "this node has left the cluster and handed over all its data; {} can be deleted when it "
+          "has stopped",
           config_.GetText("dir"));
+      RedirectClusterClients();
       return absl::OkStatus();
     }
     if (shared_->cluster().is_replaced()) {
@@ -391,6 +395,14 @@ absl::Status ServerProcess::WaitForTheEnd() {
     }
   }
   return absl::OkStatus();
+}
+
+// A cluster client reads a new slot map when it gets MOVED. Not all do so at a dead address.
+void ServerProcess::RedirectClusterClients() {
+  UpdateSentinel();
+  for (auto& loop : loops_) loop->OnLeft();
+  const auto end = Clock::now() + kRedirectAfterLeaving;
+  while (Clock::now() < end && !signals_.Wait(watch_->pause())) watch_->Look();
 }
 
 // Subscribers hear of a new master also when no client asks for it.

@@ -84,6 +84,7 @@ class ServerProcess {
   absl::Status ImportRedisFiles();
   void ServeClients();
   absl::Status WaitForTheEnd();
+  void RedirectClusterClients();
   void UpdateSentinel();
   void ShareMemory();
   void Stop();

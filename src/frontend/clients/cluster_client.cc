@@ -108,10 +108,13 @@ std::optional<uint16_t> ClusterClient::Route(const ClusterView& view, const Keye
     return MasterOf(view, vnode);
   }
   if (command.pipelined && !has_read_commands_ && !RetriesPipelines(library_)) return {};
-  if (!is_new && !is_stale_) return {};
-  if (!HasOldMap(vnode)) return {};
-  is_stale_ = true;
-  if (library_.empty() && !is_main_ && ++stale_keys_ <= kStaleKeysServed) return {};
+  if (view.has_left()) {
+    if (!MayRouteByMap()) return {};
+  } else {
+    if ((!is_new && !is_stale_) || !HasOldMap(vnode)) return {};
+    is_stale_ = true;
+    if (library_.empty() && !is_main_ && ++stale_keys_ <= kStaleKeysServed) return {};
+  }
 
   const uint16_t target = MasterOf(view, vnode);
   const NodeInfo& node = view.topology().nodes()[target];
@@ -136,6 +139,15 @@ bool ClusterClient::HasOldMap(uint32_t vnode) const {
   if (is_cluster_library_ && std::ranges::any_of(held_, sends_here)) return true;
   return std::ranges::any_of(history_->maps,
                              [&](const auto& map) { return sends_here(map) && RoutesBy(*map); });
+}
+
+// Nothing speaks against it: all keys that are remembered have belonged to this node.
+bool ClusterClient::MayRouteByMap() const {
+  const auto was_own = [this](uint16_t slot) {
+    return std::ranges::any_of(history_->maps,
+                               [slot](const auto& map) { return map->IsOwn(VnodeIn(*map, slot)); });
+  };
+  return recent_.LatestRun(was_own, was_own).whole;
 }
 
 bool ClusterClient::RoutesBy(const SlotMap& map) const {
@@ -200,13 +212,24 @@ void ClusterClient::KeepScanning(const ClusterView& view, bool begins, uint64_t 
   if (begins || scanned_.size() != vnodes->size() || now_ms > scanned_ms_ + kScanPauseMs) {
     scanned_ = *vnodes;
     for (uint32_t vnode = 0; vnode < scanned_.size(); ++vnode) {
-      if (view.PrimaryOf(vnode) == kSelf) scanned_[vnode] = true;
+      if (view.PrimaryOf(vnode) == kSelf && !view.has_left()) scanned_[vnode] = true;
     }
   }
   scanned_ms_ = now_ms;
   for (size_t vnode = 0; vnode < scanned_.size(); ++vnode) {
     if (scanned_[vnode]) (*vnodes)[vnode] = true;
   }
+}
+
+std::vector<bool> ClusterClient::SlotsOfBackup(const ClusterView& view) {
+  Follow(view);
+  if (history_->maps.empty()) return {};
+  std::vector<bool> slots(kSlots);
+  for (uint16_t slot = 0; slot < kSlots; ++slot) {
+    const auto is_own = [slot](const auto& map) { return map->IsOwn(VnodeIn(*map, slot)); };
+    slots[slot] = is_own(history_->maps.back()) || std::ranges::any_of(held_, is_own);
+  }
+  return slots;
 }
 
 std::vector<bool> ClusterClient::ExtraVnodes(const ClusterView& view, const CommandRow& row,

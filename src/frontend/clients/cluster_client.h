@@ -9,7 +9,8 @@
 // the map on a connection of its own, and anybody may call CLUSTER SLOTS. Their keys do. If all
 // recent keys of a connection belonged to this node in one earlier map, more of them than chance
 // explains (clients/recent_slots.h), its client routes by that map, and a key that has moved since
-// is answered with MOVED. Every other command is served.
+// is answered with MOVED. Every other command is served. A node that has left the cluster is about
+// to close the connection, so it redirects without counting the keys.
 //
 // Scans. SCAN and KEYS cannot be redirected, and a client sends them only to the masters that it
 // knows. So on a connection that was open before the map changed they also cover the slots of
@@ -59,10 +60,15 @@ class ClusterClient {
   std::vector<bool> ExtraVnodes(const ClusterView& view, const CommandRow& row, Args args,
                                 uint64_t now_ms);
 
+  // By slot, whether this node's file of `redis-cli --cluster backup` holds it. That reads one node
+  // after the other, so it includes what has moved away since the client connected.
+  std::vector<bool> SlotsOfBackup(const ClusterView& view);
+
  private:
   void Follow(const ClusterView& view);
   const SlotMap& current() const { return *history_->maps.back(); }
   bool HasOldMap(uint32_t vnode) const;
+  bool MayRouteByMap() const;
   bool RoutesBy(const SlotMap& map) const;
   bool HasDropped(const SlotMap& map) const;
   bool KnowsMaster(const SlotMap& map, SlotMap::Address node) const;

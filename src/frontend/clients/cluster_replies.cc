@@ -22,7 +22,8 @@ struct SlotRange {
 bool Alive(const ClusterView& view, size_t node) { return view.alive(view.members()[node]); }
 
 std::vector<uint16_t> RolesOf(const ClusterView& view, uint32_t vnode) {
-  std::span<const uint16_t> replicas = view.topology().ReplicasOf(vnode);
+  const std::span<const uint16_t> replicas =
+      view.has_left() ? view.topology().NextReplicasOf(vnode) : view.topology().ReplicasOf(vnode);
   std::vector<uint16_t> nodes(replicas.begin(), replicas.end());
   auto live = std::find_if(nodes.begin(), nodes.end(),
                            [&view](uint16_t node) { return Alive(view, node); });

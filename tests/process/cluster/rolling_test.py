@@ -2,9 +2,11 @@
 at a node that is leaving the cluster."""
 
 import collections
+import contextlib
+import itertools
 import threading
 
-from kindred import Cluster, SLOWNESS, info, run, run_binary, wait_until
+from kindred import Client, Cluster, SLOWNESS, info, run, run_binary, wait_until
 
 KEYS = 20  # of each writer and kind, so that most vnodes are in use
 OPTIONS = ("--threads", 2, "--vnodes", 64, "--request-timeout-ms", int(1000 * SLOWNESS))
@@ -98,6 +100,32 @@ def test_no_request_fails_while_a_node_leaves(directory):
     failures = failures_of(writers)
     assert not failures, failures
     assert [writer.is_closed for writer in writers] == [True, True, True, False, False]
+
+
+def test_a_node_that_has_left_redirects_or_serves_the_clients_of_its_cluster_port(directory):
+    cluster = Cluster(directory, nodes=4, options=OPTIONS).start()
+    leaver, keys = cluster[3], [f"key:{i}" for i in range(200)]
+    routing, plain = Client(leaver.cluster_port), Client(leaver.cluster_port)
+    standalone, member = leaver.client(), Client(cluster[0].cluster_port)
+    plain.pipeline([("set", key, 0) for key in keys])
+    own = routing("keys", "*")[0]
+    member("kindred", "leave", info(leaver, "kindred")["node_id"])
+    wait_until(lambda: "has left the cluster" in leaver.log_text(), 60)
+    assert standalone.file.read() == b""
+
+    moved, slot, address = str(routing.pipeline([("get", own)])[0]).split()
+    wait_until(lambda: routing("cluster", "slots") == member("cluster", "slots"), 2)
+    assert moved == "MOVED" and int(slot) == member("cluster", "keyslot", own)
+    wait_until(lambda: Client(int(address.split(":")[1]))("keys", own) == [own], 2)
+    assert (routing("keys", "*"), routing("dbsize")) == ([], 0)
+    count = 0
+    with contextlib.suppress(ConnectionError):  # It is served until the node stops.
+        for count in itertools.count(1):
+            key = keys[count % len(keys)]
+            member("with", "w", "all", "set", key, count)
+            assert plain("with", "r", 1, "get", key) == b"%d" % count
+            assert plain("incr", key) == count + 1
+    assert count > 10 and leaver.process.wait(20 * SLOWNESS) == 0
 
 
 if __name__ == "__main__":
