@@ -91,9 +91,10 @@ class Download {
     const auto users = source.with_users ? AskForUsers() : std::string();
     absl::Status status = users.status();
     only_collections_ = source.only_collections;
+    wanted_ = source.slots;
     if (status.ok() && source.with_keys) status = Begin(source.is_partial);
     while (status.ok() && source.with_keys && slot_ < kSlots)
-      status = IsUnchanged(slot_) ? KeepSlot() : CopyPage();
+      status = IsSkipped(slot_) ? KeepSlot() : CopyPage();
     if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
     if (status.ok() && !lack_.empty()) status = file_.Add(kPartialEntry, lack_);
@@ -157,7 +158,9 @@ class Download {
     return DatabaseMap::Decode(in, &summary_.databases) ? absl::OkStatus() : Malformed();
   }
 
-  bool IsUnchanged(uint64_t slot) const {
+  // It is not wanted, or the base has it unchanged.
+  bool IsSkipped(uint64_t slot) const {
+    if (!wanted_.empty() && !wanted_[slot]) return true;
     return digests_[slot] != 0 && digests_[slot] == of_base_[slot];
   }
 
@@ -195,9 +198,9 @@ class Download {
                         : pace_ < kFullPace ? kShortPageEntries
                                             : kNearPageEntries;
     std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "NEXT", std::to_string(entries)};
-    for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsUnchanged(until_);) ++until_;
+    for (until_ = std::max(until_, slot_ + 1); until_ < kSlots && !IsSkipped(until_);) ++until_;
     // Older nodes know no range, and tell no digests.
-    if (until_ < kSlots || (slot_ > 0 && IsUnchanged(slot_ - 1)))
+    if (until_ < kSlots || (slot_ > 0 && IsSkipped(slot_ - 1)))
       words.insert(words.end(), {std::to_string(slot_), std::to_string(until_)});
     const auto reply = Ask(words, "TRYAGAIN");
     if (!reply.ok()) return reply.status();
@@ -254,9 +257,10 @@ class Download {
   SnapshotSummary summary_;
   DigestsOfSlots digests_ = DigestsOfSlots(kSlots);
   bool only_collections_ = false;
-  std::string lack_;  // see kPartialEntry
+  std::vector<bool> wanted_;  // see SnapshotSource::slots
+  std::string lack_;          // see kPartialEntry
   uint64_t slot_ = 0;
-  uint64_t until_ = 0;  // the next slot that is unchanged
+  uint64_t until_ = 0;  // the next slot that is skipped
   uint64_t bytes_ = 0;
   int64_t pace_ = kPaceOfOldNodes;
   steady_clock::duration quickest_ = steady_clock::duration::max();  // page

@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "backup/job_control.h"
@@ -28,6 +29,7 @@ struct SnapshotSource {
   bool with_users = false;
   bool is_partial = false;        // it takes what can be reached
   bool only_collections = false;  // and their pages
+  std::vector<bool> slots = {};   // by slot, whether it is wanted; empty: all are
 };
 
 absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,

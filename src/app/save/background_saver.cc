@@ -22,6 +22,7 @@ namespace kindred {
 namespace {
 
 constexpr uint64_t kSaveLeavesBytes = 32u << 20;  // of the room for writes
+constexpr uint64_t kSentPieceBytes = 256u << 10;
 constexpr uint64_t kRoomCheckUs = 10'000;
 constexpr int kKeptDumpsMax = 1000;  // beyond that a save fails
 
@@ -185,25 +186,56 @@ absl::StatusOr<ExportSummary> BackgroundSaver::WriteFile() {
   return written;
 }
 
-// As in Redis's diskless replication: line feeds while the client waits, and then the file between
-// two copies of a random mark.
+absl::StatusOr<ExportSummary> BackgroundSaver::ExportWithLength(const SnapshotSource& source,
+                                                                const ByteSink& begin,
+                                                                const ByteSink& send,
+                                                                const JobControl& control) {
+  const auto temporary = CreateTemporaryFile(deps_.dir);
+  if (!temporary.ok()) return temporary.status();
+  std::fstream file(temporary->path(), std::ios::in | std::ios::out | std::ios::binary);
+  const auto append = [&](std::string_view bytes) {
+    if (absl::Status status = MayGoOn(bytes.size()); !status.ok()) return status;
+    return file << bytes << std::flush ? absl::OkStatus() : FileError(deps_.dir, "written");
+  };
+  auto written = ExportCluster(source, deps_.dir, RdbVersion::kRedis70, append, control);
+  if (!written.ok()) return written;
+  absl::Status status = begin(std::to_string(written->bytes));
+  file.seekg(0);
+  std::string piece;
+  for (uint64_t left = written->bytes; status.ok() && left > 0; left -= piece.size()) {
+    piece.resize(std::min(left, kSentPieceBytes));
+    status =
+        file.read(piece.data(), std::ssize(piece)) ? send(piece) : FileError(deps_.dir, "read");
+  }
+  if (!status.ok()) return status;
+  return written;
+}
+
+// As in Redis's replication: line feeds while the client waits, and then the file, either behind
+// its length or between two copies of a random mark. No commands follow, so the connection is
+// closed.
 void BackgroundSaver::RunStream(const Job& job) {
-  const std::string mark = HexEncode(SecretRandomBytes(20));
+  const std::string mark = job.has_end_mark ? HexEncode(SecretRandomBytes(20)) : "";
   const auto send = [&job](std::string_view bytes) {
     return job.reply->Write(bytes) ? absl::OkStatus()
                                    : absl::CancelledError("the client has disconnected");
   };
   bool has_begun = false;
+  const auto begin = [&](std::string_view header) {
+    return std::exchange(has_begun, true) ? absl::OkStatus() : send(fmt::format("${}\r\n", header));
+  };
   JobControl control{.on_warning = LogSaveWarning};
   control.on_progress = [&, second = UnixSeconds()](JobControl::Stage stage, uint64_t,
                                                     uint64_t) mutable {
-    if (stage == JobControl::Stage::kKeys)
-      return std::exchange(has_begun, true) ? absl::OkStatus() : send("$EOF:" + mark + "\r\n");
+    if (stage == JobControl::Stage::kKeys && job.has_end_mark) return begin("EOF:" + mark);
     const uint64_t now = UnixSeconds();
     return std::exchange(second, now) != now ? send("\n") : MayGoOn(0);
   };
-  const auto written = ExportCluster({deps_.connect, job.what == Job::What::kStream}, deps_.dir,
-                                     RdbVersion::kRedis70, send, control);
+  const SnapshotSource source{
+      .connect = deps_.connect, .with_keys = job.what == Job::What::kStream, .slots = job.slots};
+  const auto written = job.has_end_mark
+                           ? ExportCluster(source, deps_.dir, RdbVersion::kRedis70, send, control)
+                           : ExportWithLength(source, begin, send, control);
   if (written.ok()) {
     NoteOmitted(*written);
   } else {
@@ -215,7 +247,7 @@ void BackgroundSaver::RunStream(const Job& job) {
   std::lock_guard lock(mutex_);
   stream_.is_busy = false;
   if (is_whole) job.reply->Write(written.ok() ? mark : ReplyOfSave(written.status()));
-  job.reply->Close(is_whole ? BytePipe::State::kComplete : BytePipe::State::kBroken);
+  job.reply->Close(has_begun ? BytePipe::State::kBroken : BytePipe::State::kComplete);
 }
 
 }  // namespace kindred

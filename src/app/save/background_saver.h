@@ -42,6 +42,10 @@ class BackgroundSaver final : public RdbSaver {
   void RunSave(const Job& job);
   absl::StatusOr<ExportSummary> WriteFile();
   void RunStream(const Job& job);
+  // Calls `begin` with the file's length, and then sends the file.
+  absl::StatusOr<ExportSummary> ExportWithLength(const SnapshotSource& source,
+                                                 const ByteSink& begin, const ByteSink& send,
+                                                 const JobControl& control);
   absl::Status MayGoOn(uint64_t bytes);  // and write so much
   void NoteOmitted(const ExportSummary& summary);
 

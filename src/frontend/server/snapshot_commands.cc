@@ -1,7 +1,8 @@
-// KINDRED SNAPSHOT, and as much of REPLCONF and SYNC as `redis-cli --rdb` needs.
+// KINDRED SNAPSHOT, and as much of REPLCONF and SYNC as redis-cli needs to fetch RDB files.
 #include <memory>
 
 #include "acl/acl_check.h"
+#include "clients/cluster_client.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
@@ -12,7 +13,7 @@ namespace kindred {
 namespace {
 
 constexpr std::string_view kSyncIsForFiles =
-    "ERR SYNC serves only redis-cli --rdb, version 6 or later; Kindred cannot be the master of a "
+    "ERR SYNC serves only redis-cli --rdb and --cluster backup; Kindred cannot be the master of a "
     "Redis";
 constexpr std::string_view kSyncInProgress = "ERR another client is receiving an RDB file";
 
@@ -36,11 +37,14 @@ void SyncRdb(Session& session, Args, ReplyWriter& reply, uint64_t) {
   using What = RdbSaver::Job::What;
   const Session::SyncOptions& options = session.sync_options();
   RdbSaver* saver = session.server().saver();
-  if (saver == nullptr || options.is_replica || !options.knows_end_mark)
-    return reply.Error(kSyncIsForFiles);
+  if (saver == nullptr || options.is_replica) return reply.Error(kSyncIsForFiles);
   const auto pipe = std::make_shared<BytePipe>();
-  if (!saver->Start({options.only_functions ? What::kStreamOfFunctions : What::kStream, pipe}))
-    return reply.Error(kSyncInProgress);
+  RdbSaver::Job job{options.only_functions ? What::kStreamOfFunctions : What::kStream, pipe,
+                    options.knows_end_mark};
+  // --cluster backup sends no REPLCONF, and asks each master. --rdb gets all keys on any port.
+  if (!options.knows_end_mark && session.cluster_client() != nullptr)
+    job.slots = session.cluster_client()->SlotsOfBackup(session.node().view());
+  if (!saver->Start(std::move(job))) return reply.Error(kSyncInProgress);
   session.ReplyFrom(pipe);
 }
 
@@ -70,7 +74,7 @@ constexpr SessionCommand kSnapshotCommands[] = {
     {.row = {.name = "sync",
              .arity = 1,
              .flags = kFlagNoAsyncLoading | kFlagAdmin | kFlagNoScript | kFlagNoMulti,
-             .summary = "Sends an RDB file of the whole cluster to redis-cli --rdb.",
+             .summary = "Sends an RDB file to redis-cli --rdb or --cluster backup.",
              .since = "1.0.0",
              .group = "server"},
      .run = SyncRdb,

@@ -5,7 +5,7 @@ import pathlib
 import shutil
 import subprocess
 
-from kindred import Cluster, ReplyError, info, run, run_binary, wait_until
+from kindred import Client, Cluster, ReplyError, info, run, run_binary, wait_until
 from snapshots import address, digest, fill_all_types, fill_strings, redis_in, succeeds
 
 
@@ -98,6 +98,46 @@ def test_without_a_dbfilename_no_file_is_saved(directory):
     assert client.pipeline([("bgsave",), ("save",)]) == ["Background saving started", "OK"]
     assert client("config", "get", "dbfilename") == [b"dbfilename", b"dump.rdb"]
     assert not list(pathlib.Path(node.directory).glob("*rdb*"))
+
+
+def test_the_files_of_a_cluster_backup_hold_each_key_once(directory):
+    cluster = Cluster(directory, 3, ("--vnodes", 64)).start()
+    reference = redis_in(directory, "reference")
+    for server in (cluster[0], reference):
+        fill_all_types(server)
+
+    def contents(redis):
+        with redis.client() as client:
+            return [(db, key, client("debug", "digest-value", key))
+                    for db in range(16) if client("select", db) for key in client("keys", "*")]
+
+    for alive in (3, 2):
+        (folder := pathlib.Path(directory, f"backup-{alive}")).mkdir()
+        redis_cli(cluster[0], "--cluster", "backup", f"127.0.0.1:{cluster[0].cluster_port}", folder)
+        found = []
+        for number, file in enumerate(folder.glob("*.rdb")):
+            os.mkdir(f"{directory}/{alive}-{number}")
+            shutil.copy(file, f"{directory}/{alive}-{number}/dump.rdb")
+            found += contents(redis_in(directory, f"{alive}-{number}"))
+        assert sorted(found) == sorted(contents(reference))
+        if alive == 3:
+            cluster[2].kill()
+            cluster.wait_ready(alive=2)
+
+
+def test_a_replica_is_refused_and_a_bare_sync_ends_with_its_file(directory):
+    node = Cluster(directory, 1).start()[0]
+    node.client()("set", "key", 1)
+    with Client(node.port) as client:
+        client.send_raw(b"SYNC\r\n")
+        length, file = client.file.read().lstrip(b"\n").split(b"\r\n", 1)
+        assert length == b"$%d" % len(file) and file.startswith(b"REDIS") and b"key" in file
+    for port, rule in ((node.port, "+replconf"), (node.cluster_port, "-replconf")):
+        node.client()("acl", "setuser", "default", rule)
+        replica = redis_in(directory, f"replica{rule}")
+        replica.client()("replicaof", "127.0.0.1", port)
+        wait_until(lambda: "cannot be the master of a Redis" in replica.log_text())
+        assert replica.client()("dbsize") == 0
 
 
 run(globals())
