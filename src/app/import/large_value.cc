@@ -81,7 +81,8 @@ absl::Status LargeValue::AddToList(const RdbObject& part) {
 absl::Status LargeValue::Gather(const RdbObject& part) {
   gathered_.kind = part.kind;
   gathered_bytes_ += BytesOfPart(part);
-  if (gathered_bytes_ <= std::min(kGatheredBytesMax, target_.argument_bytes_max())) {
+  if (gathered_bytes_ <= std::min({kGatheredBytesMax, target_.argument_bytes_max(),
+                                   target_.command_bytes_max() / 2})) {
     std::ranges::copy(part.elements, std::back_inserter(gathered_.elements));
     std::ranges::copy(part.fields, std::back_inserter(gathered_.fields));
     std::ranges::copy(part.members, std::back_inserter(gathered_.members));

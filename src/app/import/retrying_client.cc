@@ -106,7 +106,9 @@ RetryingClient::RetryingClient(Connect connect, std::function<bool()> is_cancell
 
 // A user without these permissions loads key by key.
 absl::Status RetryingClient::LoadInBulk() {
-  const auto replies = AskAll({{"INFO", "kindred"}, {"CONFIG", "GET", "proto-max-bulk-len"}}, "");
+  const auto replies = AskAll(
+      {{"INFO", "kindred"}, {"CONFIG", "GET", "proto-max-bulk-len", "client-query-buffer-limit"}},
+      "");
   if (!replies.ok()) return replies.status();
   const std::string_view info((*replies)[0]->str, (*replies)[0]->len);
   const int64_t vnodes = NumberOf(info, "nodes") == 1 ? 1 : NumberOf(info, "vnodes");
@@ -115,6 +117,9 @@ absl::Status RetryingClient::LoadInBulk() {
     if (const auto bytes = ParseInt64({limit->str, limit->len}))
       argument_bytes_max_ = static_cast<size_t>(*bytes);
   }
+  if (const redisReply* limit = ValueOf(*(*replies)[1], "client-query-buffer-limit"))
+    command_bytes_max_ =
+        static_cast<size_t>(ParseInt64({limit->str, limit->len}).value_or(INT64_MAX));
   return absl::OkStatus();
 }
 

@@ -86,6 +86,7 @@ class RetryingClient {
   absl::Status LoadInBulk();
   // Of one argument.
   size_t argument_bytes_max() const { return argument_bytes_max_.value_or(size_t{8} << 20); }
+  size_t command_bytes_max() const { return command_bytes_max_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -137,7 +138,8 @@ class RetryingClient {
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool has_aborted_ = false;
-  uint32_t vnodes_ = 0;                       // of a bulk load; 0: it is none
+  uint32_t vnodes_ = 0;  // of a bulk load; 0: it is none
+  size_t command_bytes_max_ = SIZE_MAX;
   std::optional<size_t> argument_bytes_max_;  // if the server has told it
   size_t next_connection_ = 0;
   bool retries_ = true;

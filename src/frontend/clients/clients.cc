@@ -187,6 +187,14 @@ void Clients::set_memory_bytes_max(uint64_t bytes) {
   if (HoldTooMuch()) Evict();
 }
 
+// Larger clients are evicted to make room, but hold their memory until the turn's end. If that has
+// piled up to twice the limit, a client gets no more than an equal share.
+size_t Clients::RoomForReply() const {
+  const uint64_t max = Load(memory_bytes_max_);
+  if (max == 0) return SIZE_MAX;
+  return Load(memory_bytes_) / 2 < max ? max : max / std::max<size_t>(size(), 1);
+}
+
 void Clients::NoteMemory(Client& client) {
   const uint64_t before = Load(client.counted_bytes_);
   const uint64_t now = Load(client.no_evict) ? 0 : MemoryBytes(client);

@@ -160,8 +160,10 @@ class Clients {
   // The option maxmemory-clients, in bytes: when clients hold more, those that hold most have to go
   // until the others hold no more than that. 0: no limit.
   void set_memory_bytes_max(uint64_t bytes);
-  uint64_t memory_bytes_max() const { return memory_bytes_max_.load(std::memory_order_relaxed); }
-  // The memory that the client holds may have changed: called by its loop at the end of a turn.
+  // How large a new reply may get by that; SIZE_MAX if there is no limit.
+  size_t RoomForReply() const;
+  // The memory that the client holds may have changed: called by its loop at the end of a turn, and
+  // after a large reply.
   void NoteMemory(Client& client);
   // They hold more than half of what they may: there is room left for clients that take their
   // replies.

@@ -35,6 +35,10 @@ Connection::~Connection() {
   const bool is_surplus = gateway_ != nullptr && gateway_->surplus();
   if (!is_internal_ && !is_surplus) loop_.server().clients().Leave();
   if (session_ && session_->heard_http()) loop_.TellHttp(session_->client().address);
+  if (session_ && session_->has_oversized_command()) {
+    Log(LogLevel::kWarning, "a command of client {} exceeds client-query-buffer-limit: closed",
+        session_->client().address);
+  }
 }
 
 bool Connection::Open(int socket, std::unique_ptr<TlsSession> tls) {
@@ -240,7 +244,7 @@ void Connection::NoteUnsent(uint64_t before) {
 }
 
 bool Connection::TakesTooLittle(uint64_t now_ms) {
-  if (is_internal_) return false;
+  if (is_internal_ || session_->paces_output()) return false;
   const Client& client = session_->client();
   if (session_->has_dropped_reply()) {
     if (!IsEvicted())

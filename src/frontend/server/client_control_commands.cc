@@ -42,6 +42,7 @@ void PauseClients(Session& session, Args args, ReplyWriter& reply, uint64_t now_
     return;
   }
   if (!ExpectTimeoutMs(args[2], &timeout_ms, reply)) return;
+  if (timeout_ms > INT64_MAX - now_ms) return reply.Error("ERR timeout is out of range");
   session.server().pause().Begin(what, now_ms + timeout_ms, now_ms);
   reply.Simple("OK");
 }

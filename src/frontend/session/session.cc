@@ -120,6 +120,7 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   } else {
     pipeline_.OnReply(reply, now_ms);
   }
+  if (reply.bytes.size() >= kAlwaysBuiltBytes) NoteOutput();
   RunInput(now_ms);
 }
 
@@ -174,6 +175,7 @@ void Session::TakePipedReply() {
     chain_.Open()->append(piece.bytes);
     chain_.Written();
   }
+  paces_output_ = piece.state != BytePipe::State::kComplete;
   if (piece.state == BytePipe::State::kBroken) closing_ = true;
   if (piece.state != BytePipe::State::kOpen) piped_reply_.reset();
 }
@@ -292,6 +294,8 @@ void Session::NoteInput() {
 void Session::NoteOutput() {
   client_.output_bytes.store(chain_.bytes(), std::memory_order_relaxed);
   client_.replies_waiting.store(chain_.slots(), std::memory_order_relaxed);
+  // The replies that other clients get in this turn have that much less room.
+  if (chain_.bytes() >= kAlwaysBuiltBytes) server_.clients().NoteMemory(client_);
 }
 
 // Of commands that came together, the records are waited for together. The first of them is about
@@ -320,7 +324,8 @@ size_t Session::Run(std::string_view input, uint64_t now_ms) {
     ParseStatus status = parser_.Parse(rest);
     if (status == ParseStatus::kNeedMore) break;
     if (status == ParseStatus::kError) {
-      if (!parser_.error().empty()) Refuse(ProtocolError(parser_.error()));
+      has_oversized_command_ = parser_.error().empty();
+      if (!has_oversized_command_) Refuse(ProtocolError(parser_.error()));
       closing_ = true;
       break;
     }

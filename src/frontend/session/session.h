@@ -53,6 +53,8 @@ inline constexpr size_t kOutputWaitingBytesMax = size_t{1} << 20;
 inline constexpr size_t kInputWaitingBytesMax = size_t{1} << 20;
 // So much of its commands may wait in the pipeline.
 inline constexpr size_t kPipelineBytesMax = size_t{2} << 20;
+// A smaller reply is built in any case. The connection checks the limits once more before it sends.
+inline constexpr size_t kAlwaysBuiltBytes = size_t{64} << 10;
 // So many commands are run in one turn of the loop; then it is the turn of others.
 inline constexpr size_t kCommandsPerTurn = 128;
 
@@ -140,6 +142,10 @@ class Session final : private Pipeline::Owner {
   size_t output_bytes() const { return chain_.bytes(); }
   // A reply has passed the client's limits while it was built: the connection is to close.
   bool has_dropped_reply() const { return has_dropped_reply_; }
+  // It closes, as a command has passed client-query-buffer-limit.
+  bool has_oversized_command() const { return has_oversized_command_; }
+  // It sends a file only as fast as the client reads, so that needs no output limit.
+  bool paces_output() const { return paces_output_; }
   // It closes because of that: some browser was made to come here.
   bool heard_http() const { return heard_http_; }
   bool Killed() const { return client_.kill.load(std::memory_order_relaxed); }
@@ -411,6 +417,8 @@ class Session final : private Pipeline::Owner {
   size_t commands_left_ = kCommandsPerTurn;  // In this turn.
   bool closing_ = false;                     // No further command is run.
   bool heard_http_ = false;
+  bool has_oversized_command_ = false;
+  bool paces_output_ = false;
   bool has_gateway_ = false;
   bool meets_dropped_reply_ = false;  // In the command that is being answered.
   bool has_dropped_reply_ = false;

@@ -8,12 +8,6 @@
 #include "session/transaction.h"
 
 namespace kindred {
-namespace {
-
-// A smaller reply is built in any case. The connection checks the limits once more before it sends.
-constexpr size_t kAlwaysBuiltBytes = size_t{64} << 10;
-
-}  // namespace
 
 size_t Session::OutputBytesMax() const {
   const uint64_t bytes = server_.output_limit(client_).hard_bytes;
@@ -21,8 +15,8 @@ size_t Session::OutputBytesMax() const {
 }
 
 size_t Session::MemoryBytesMax() const {
-  const uint64_t bytes = server_.clients().memory_bytes_max();
-  return bytes == 0 || client_.no_evict.load(std::memory_order_relaxed) ? kNoReplyLimit : bytes;
+  return client_.no_evict.load(std::memory_order_relaxed) ? kNoReplyLimit
+                                                          : server_.clients().RoomForReply();
 }
 
 size_t Session::ReplyBytesMax() const {

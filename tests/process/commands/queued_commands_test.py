@@ -39,6 +39,8 @@ def test_the_queue_counts_against_the_query_buffer_limit(directory):
     assert replies[:3] == ["OK", "QUEUED", "QUEUED"], replies
     assert isinstance(replies[3], ReplyError) and str(replies[4]).startswith("EXECABORT"), replies
     assert client("exists", "k") == 0
+    replies = client.pipeline([("multi",), *[("exists", *[""] * 10_000)] * 10, ("exec",)])
+    assert str(replies[-1]).startswith("EXECABORT"), replies
 
 
 def test_a_pause_of_writes_holds_what_redis_holds(directory):
@@ -47,6 +49,7 @@ def test_a_pause_of_writes_holds_what_redis_holds(directory):
     reader = "#!lua flags=no-writes\nreturn 1"
     client("function", "load", "#!lua name=lib\nredis.register_function{function_name='reads', "
            "callback=function() return 1 end, flags={'no-writes'}}")
+    assert "out of range" in str(client.pipeline([("client", "pause", 2**63 - 1, "write")])[0])
     client("client", "pause", 600_000, "write")
     assert client("eval", reader, 0) == client("fcall", "reads", 0) == 1
     assert client("evalsha", client("script", "load", reader), 0) == 1

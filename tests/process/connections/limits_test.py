@@ -120,6 +120,7 @@ def test_whoever_sends_a_command_without_an_end_is_disconnected(directory):
         except OSError:
             pass
         assert is_closed(endless)
+    wait_until(lambda: "exceeds client-query-buffer-limit" in server.log_text())
 
 
 def test_a_command_may_have_millions_of_arguments(directory):

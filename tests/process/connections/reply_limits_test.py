@@ -3,7 +3,7 @@
 import json
 import os
 
-from kindred import Cluster, ReplyError, info, run
+from kindred import Cluster, ReplyError, info, run, wait_until
 from peak_memory import growth_of
 
 MB = 1 << 20
@@ -107,6 +107,21 @@ def test_a_listing_ends_at_the_limit(directory):
     cluster[0].client().pipeline([("set", f"{i:0200}", 1) for i in range(2000)])
     expect_closed(cluster, cluster[0], [("keys", "*")])
     assert "a reply to client" in cluster[0].log_text()
+
+
+def test_maxmemory_clients_bounds_the_replies_that_many_clients_ask_for_at_once(directory):
+    node = started(directory, 1, "maxmemory-clients", "8mb")[0]
+    clients = [node.client(timeout=60) for _ in range(60)]
+    assert {client("ping") for client in clients} == {"PONG"}
+
+    def send():
+        node.pause()  # so that one turn reads them all
+        for client in clients:
+            client.send(*MGET[:8])
+        node.resume()
+        wait_until(lambda: int(info(node, "stats")["evicted_clients"]) >= 50, 60)
+
+    assert growth_of([node], send) < 100 * MB or os.environ.get("KINDRED_SANITIZER")
 
 
 if __name__ == "__main__":

@@ -140,4 +140,14 @@ def test_a_replica_is_refused_and_a_bare_sync_ends_with_its_file(directory):
         assert replica.client()("dbsize") == 0
 
 
+def test_a_file_leaves_and_returns_under_the_smallest_buffer_limits(directory):
+    limits = ("--client-output-buffer-limit", "normal 100kb 0 0", "--client-query-buffer-limit", "1mb")
+    client = (node := Cluster(directory, 1, limits).start()[0]).client()
+    client.pipeline([("hset", "hash", field, os.urandom(1000)) for field in range(3000)])
+    redis_cli(node, "--rdb", f"{directory}/dump.rdb")
+    client("del", "hash")
+    succeeds("import", f"{directory}/dump.rdb", address(node))
+    assert client("hlen", "hash") == 3000
+
+
 run(globals())
