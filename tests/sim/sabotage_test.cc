@@ -42,6 +42,7 @@ TEST_P(Sabotage, IsCaught) {
 // them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 // The rules of range streams have their stories in range_stream_test.cc.
+// AckNoPending and GuardInOrder have theirs in frame_receiver_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.

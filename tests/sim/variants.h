@@ -96,6 +96,8 @@ inline constexpr RuleName kRuleNames[] = {
     {"DoubtInvalidates", &Rules::doubt_invalidates},
     {"QueueInOrder", &Rules::queue_in_order},
     {"AckOnlyTaken", &Rules::ack_only_taken},
+    {"AckNoPending", &Rules::ack_no_pending},
+    {"GuardInOrder", &Rules::guard_in_order},
     {"RestoreDeltas", &Rules::restore_deltas},
     {"CheckPages", &Rules::check_pages},
     {"VoidMissedPages", &Rules::void_missed_pages},
@@ -155,7 +157,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
     if (of_order) options->calm = true;
     const bool of_drafts = !all.batch_watches || !all.undo_void_runs || !all.discover_fresh ||
                            !all.mark_reads || !all.mark_known_only || !all.compute_from_decided;
-    options->batches = of_order || of_drafts || !all.ack_only_taken;
+    options->batches =
+        of_order || of_drafts || !all.ack_only_taken || !all.ack_no_pending || !all.guard_in_order;
     options->pipelines = options->pipelines || of_order;
     options->groups = options->groups || of_drafts;
     options->slots = options->slots || !all.compute_from_decided;

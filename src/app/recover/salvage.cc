@@ -23,9 +23,8 @@ constexpr std::chrono::seconds kSyncMax(60);
 // So that it is not taken for the life that ended in an orderly way.
 Batch WithoutCleanShutdown() {
   Batch batch;
-  for (const Batch::Change& mark : CleanShutdownBatch(0).changes) {
-    batch.Delete(mark.column, mark.key);
-  }
+  const Batch marks = CleanShutdownBatch(0);
+  for (size_t i = 0; i < marks.size(); ++i) batch.Delete(marks[i].column, marks[i].key);
   return batch;
 }
 
@@ -35,7 +34,7 @@ std::array<uint64_t, kDatabases + 1> LoadFlushed(Store& store) {
   for (uint8_t db = 0; db < kDatabases; ++db) {
     std::string entry;
     const Batch mark = FlushedBatch(db, 0);
-    const Found found = store.Load(Column::kMeta, mark.changes[0].key, &entry);
+    const Found found = store.Load(Column::kMeta, mark[0].key, &entry);
     if (found != Found::kFound || entry.empty()) continue;
     ByteReader time(std::string_view(entry).substr(1));  // after the format
     flushed[db] = time.U64();

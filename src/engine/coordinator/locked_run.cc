@@ -142,7 +142,7 @@ JobResult LockedRun::Write(const StripeLocks::Indexes& stripes, const CachedReco
         {&parts_.stripes[stripes[i]], entries[i],
          Primary::NextAlone(parts_.clock, entries[i]->record, std::move(change), turn)});
   }
-  return {.after = Stripe::WriteAll(std::move(all_next))};
+  return {.after = Stripe::WriteAll(all_next)};
 }
 
 void LockedRun::Await(Awaits what) {

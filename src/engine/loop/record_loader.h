@@ -4,6 +4,7 @@
 #ifndef KINDRED_LOOP_RECORD_LOADER_H_
 #define KINDRED_LOOP_RECORD_LOADER_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -22,6 +23,7 @@
 #include "state/dot_clock.h"
 #include "state/lease_keeper.h"
 #include "state/stripes.h"
+#include "store/keys.h"
 
 namespace kindred {
 
@@ -66,6 +68,27 @@ class RecordLoader {
     DeferUntilLoaded(stripe, std::move(to_load),
                      [awaited, again = Deferred(later())](const Turn& turn) { again(turn); });
     return {};
+  }
+
+  // FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
+  // were being loaded, too. So it is not overtaken by the news that it is decided, nor by the next
+  // write of its collection. A key that only seems to be loaded is no reason for that, or two
+  // groups would keep each other waiting.
+  template <typename Later>
+  std::optional<HeldRecords> FindGroupInOrder(Stripe& stripe, std::span<const std::string> keys,
+                                              const Later& later) {
+    if (keys.size() == 1 || std::ranges::none_of(keys, IsPageKey))
+      return FindAllOrDefer(stripe, keys, later);
+    bool lacks_any = false;
+    for (const std::string& key : keys.subspan(1)) {
+      if (stripe.Find(key) != nullptr) continue;
+      Load(stripe, key);
+      lacks_any = true;
+    }
+    if (lacks_any) Load(stripe, keys.front());
+    if (!IsLoading(keys.front())) return FindAllOrDefer(stripe, keys, later);
+    const std::vector<std::string> first_last(keys.rbegin(), keys.rend());
+    return FindAllOrDefer(stripe, first_last, later);
   }
 
   // Begins to load a record that nobody waits for yet. REQUIRES: the stripe's lock.

@@ -284,7 +284,7 @@ size_t RangeStream::MergeFrame(Stream& stream, const Page& own, const Turn& turn
   pinned.reserve(writings.size());
   for (const Stripe::Writing& each : writings) pinned.push_back(each.entry);
   if (!writings.empty()) {
-    added.sequence = Stripe::WriteAll(std::move(writings));
+    added.sequence = Stripe::WriteAll(writings);
     deps_.lease_keeper.NoteChange(stream.range.vnode);
   }
   for (CachedRecord* entry : pinned) --entry->pins;

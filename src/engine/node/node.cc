@@ -261,7 +261,9 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](StepTell& m) { step_joiner_.OnTell(from, m, turn); },
             [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
             [&](Lease& m) { OnLease(from, std::move(m), turn); },
-            [&](Guarded& m) { OnGuardedMessage(from, link, std::move(m), turn); },
+            [&](Guarded& m) {
+              OnWrites(from, link, {&m, 1}, turn);
+            },
             [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
             [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
             [&](GroupDecided& m) { OnGroupDecided(m, turn); },
@@ -286,7 +288,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
             },
             [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-            [&](Writes& m) { OnWrites(from, link, std::move(m), turn); },
+            [&](Writes& m) { OnWrites(from, link, m.writes, turn); },
             [&](Ack& m) { OnAck(from, m, turn); },
             [&](Acks& m) {
               for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);

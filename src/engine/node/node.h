@@ -38,6 +38,7 @@
 #include "maintenance/sweeper.h"
 #include "message/outbox.h"
 #include "node/early_messages.h"
+#include "node/frame_receiver.h"
 #include "node/shared.h"
 #include "request/request.h"
 #include "routing/step_joiner.h"
@@ -147,9 +148,8 @@ class Node {
   void OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn);
   void OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn);
   void OnLease(Peer from, Lease&& lease, const Turn& turn);
-  void OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Turn& turn);
   void LookAhead(std::span<const Guarded> writes, const Turn& turn);
-  void OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn);
+  void OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Turn& turn);
   void OnAck(Peer from, const Ack& ack, const Turn& turn);
   void OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn);
   void OnGroupDecided(const GroupDecided& decided, const Turn& turn);
@@ -176,6 +176,7 @@ class Node {
   JobIds ids_;
   Waits waits_;
   RecordLoader loader_;
+  FrameReceiver frames_;
   PeerTimings timings_;
   HeldLeases held_leases_;
 

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "message/write_bundle.h"
 #include "node/node.h"
 #include "replica/replica.h"
 #include "store/keys.h"
@@ -21,40 +20,9 @@ OfKeys<std::string> KeysOf(const auto& message) {
 }
 
 // More than a full disk takes: anything but deletions.
-bool TakesRoom(const Guarded& guarded) {
-  return std::ranges::any_of(guarded.items, [](const Guarded::Item& item) {
-    return item.change.what != Change::What::kDelete && !item.is_marker();
-  });
-}
 bool TakesRoom(const Record& record) {
   return std::ranges::any_of(record.versions,
                              [](const Version& v) { return v.kind != Kind::kTombstone; });
-}
-
-bool HasExpiredValue(const Record& record, uint64_t now_ms) {
-  const Version* newest = Newest(record);
-  return newest != nullptr && newest->kind != Kind::kTombstone && newest->DeadAt(now_ms);
-}
-
-// FindAllOrDefer, but a group with pages that lacks any record waits at its first key, as if that
-// were being loaded, too. So it is not overtaken by the news that it is decided, nor by the next
-// write of its collection. A key that only seems to be loaded is no reason for that, or two groups
-// would keep each other waiting.
-template <typename Later>
-std::optional<HeldRecords> FindGroupInOrder(RecordLoader& loader, Stripe& stripe,
-                                            std::span<const std::string> keys, const Later& later) {
-  if (keys.size() == 1 || std::ranges::none_of(keys, IsPageKey))
-    return loader.FindAllOrDefer(stripe, keys, later);
-  bool lacks_any = false;
-  for (const std::string& key : keys.subspan(1)) {
-    if (stripe.Find(key) != nullptr) continue;
-    loader.Load(stripe, key);
-    lacks_any = true;
-  }
-  if (lacks_any) loader.Load(stripe, keys.front());
-  if (!loader.IsLoading(keys.front())) return loader.FindAllOrDefer(stripe, keys, later);
-  const std::vector<std::string> first_last(keys.rbegin(), keys.rend());
-  return loader.FindAllOrDefer(stripe, first_last, later);
 }
 
 }  // namespace
@@ -126,78 +94,27 @@ void Node::OnLease(Peer from, Lease&& lease, const Turn& turn) {
   }
 }
 
-void Node::OnGuardedMessage(Peer from, LinkId link, Guarded&& guarded, const Turn& turn) {
-  const auto keys = KeysOf(guarded);
-  const auto vnode = turn.view->CommonVnode(keys);
-  if (!vnode.has_value()) return;
-  shared_.stripes().history().Add(std::exchange(guarded.history, {}), turn.now_ms);
-  for (const Guarded::Item& item : guarded.items) {
-    shared_.flushes().Learn(DbOf(item.key), item.flushed, turn);
-  }
-  if (WaitsForPrepare(link, *vnode, turn)) {
-    delayed_writes_.push_back({from, link, *vnode, std::move(guarded)});
-    return retry_delayed_.Want();
-  }
-  RunDelayedPrepares(link, *vnode, turn);
-  for (const Guarded::Item& item : guarded.items) {
-    if (!shared_.clock().Hear(item.dot.time, turn.now_ms)) return;
-    if (!shared_.clock().Hear(item.base, turn.now_ms)) return;
-  }
-  if (shared_.disk().failed() || (shared_.disk().full() && TakesRoom(guarded))) return;
-  Stripe& stripe = shared_.stripes().OfVnode(*vnode);
-  std::lock_guard lock(stripe.mutex());
-  const auto held = FindGroupInOrder(loader_, stripe, keys, [&] {
-    return [this, from, link, guarded = std::move(guarded)](const Turn& t) {
-      Dispatch(from, link, Guarded(guarded), t);  // it may have become outdated
-    };
-  });
-  const auto is_displaced = [this](const std::string& key) {
-    return shared_.cluster().IsDisplaced(key);
-  };
-  if (!held.has_value() || std::ranges::any_of(keys, is_displaced)) return;
-  const Rules& rules = shared_.settings().rules;
-  const uint64_t id = guarded.id;
-  const std::optional<Standing> standing = guarded.standing;
-  const bool to_reader = guarded.to_reader, shows = !guarded.IsKeptAside();
-  // Where expiries are written (maintenance/sweeper.h) each replica counts them, as if it had
-  // buried them.
-  const bool expires = guarded.items.front().change.what == Change::What::kDelete &&
-                       HasExpiredValue(held->entries().front()->record, turn.time_ms) &&
-                       DbOf(keys.front()) != kOwnDatabase;
-  Answered answered =
-      OnGuarded(stripe, held->entries(), *vnode, std::move(guarded), shared_.clock().last(),
-                {rules.grants, rules.guard, rules.outline_groups});
-  if (answered.taken && expires) shared_.counters().NoteExpired();
-  if (answered.taken && standing.has_value()) {
-    answered.message.Get<Ack>().standing = shared_.changes().StandingFor(from);
-    // What shows is the same here and at the writer.
-    CachedRecord* entry = held->entries().front();
-    if (shows)
-      shared_.lease_keeper().ValidateAfterWrite(*entry, *vnode, *turn.view, from, *standing);
-  }
-  // At once, while the ack waits for the disk.
-  if (answered.taken && to_reader) turn.out->answers.push_back({link, 0, Ack{id, {}, true}});
-  AnswerLink(link, std::move(answered), turn);
-}
-
-void Node::OnWrites(Peer from, LinkId link, Writes&& writes, const Turn& turn) {
-  std::vector<Outbox::Answer>& answers = turn.out->answers;
-  const size_t first_answer = answers.size();
-  const bool is_member = turn.view->IsMember(from);
-  for (size_t i = 0; i < writes.writes.size(); ++i) {
-    if (i % kKeysAheadMax == 0) LookAhead(std::span<const Guarded>(writes.writes).subspan(i), turn);
-    Guarded& write = writes.writes[i];
-    if (is_member && write.of_epoch == turn.view->dealt_epoch()) {
-      OnGuardedMessage(from, link, std::move(write), turn);
-    } else {
+// A write leaves its frame here if it is of another epoch, or has to stay behind a Prepare.
+void Node::OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Turn& turn) {
+  if (!turn.view->IsMember(from)) return timings_.Probe(from, turn);
+  for (size_t i = 0; i < writes.size(); ++i) {
+    if (writes.size() > 1 && i % kKeysAheadMax == 0) LookAhead(writes.subspan(i), turn);
+    Guarded& write = writes[i];
+    if (write.of_epoch != turn.view->dealt_epoch()) {
       Dispatch(from, link, std::move(write), turn);
+      continue;
     }
+    const std::optional<uint32_t> vnode = frames_.Learn(write, turn);
+    if (!vnode.has_value()) continue;
+    if (WaitsForPrepare(link, *vnode, turn)) {
+      delayed_writes_.push_back({from, link, *vnode, std::move(write)});
+      retry_delayed_.Want();
+      continue;
+    }
+    RunDelayedPrepares(link, *vnode, turn);
+    frames_.Add(&write, *vnode, turn);
   }
-  for (size_t i = first_answer; !shared_.settings().rules.ack_only_taken && i < answers.size();
-       ++i) {
-    if (const Nack* nack = answers[i].message.GetIf<Nack>()) answers[i].message = Ack{nack->id};
-  }
-  MergeAcks(link, first_answer, &answers);
+  frames_.Apply(from, link, turn);
 }
 
 void Node::OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn) {
@@ -216,7 +133,7 @@ void Node::OnGroupDecided(const GroupDecided& decided, const Turn& turn) {
   stripe.DropConcluded(decided.concluded);
   const UndecidedGroup group = stripe.undecided().Find(decided.key, decided.dot);
   if (group == nullptr) return;
-  const auto held = FindGroupInOrder(loader_, stripe, KeysOf(*group), later);
+  const auto held = loader_.FindGroupInOrder(stripe, KeysOf(*group), later);
   if (!held.has_value()) return;
   absl::InlinedVector<bool, 8> were_settled;
   for (const CachedRecord* entry : held->entries()) were_settled.push_back(entry->settled);

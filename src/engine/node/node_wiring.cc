@@ -12,6 +12,12 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       ids_(loop),
       waits_(ids_),
       loader_(shared.stripes(), shared.clock(), shared.lease_keeper(), outbox_),
+      frames_({shared.settings().rules, shared.stripes(), shared.clock(), shared.cluster(),
+               shared.disk(), shared.flushes(), shared.changes(), shared.lease_keeper(),
+               shared.counters(), loader_},
+              [this](Peer from, LinkId link, Guarded write, const Turn& turn) {
+                Dispatch(from, link, std::move(write), turn);
+              }),
       timings_(shared.settings(),
                [this](Peer peer, const Turn& turn) { members_.SendHeartbeat(peer, turn); }),
       held_leases_({shared.settings(), shared.store(), shared.clock(), shared.disk(),

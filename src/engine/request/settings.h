@@ -58,7 +58,9 @@ struct Rules {
   Rule ignore_unrecorded = true;  // after a retry only recorded answers count
   Rule time_silence = true;       // deadlines are renewed (routing/request_timeouts.h)
   // Batches (primary/batch_run.h).
-  Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused
+  Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused,
+  Rule ack_no_pending = true;   // and those that wait for their records (node/frame_receiver.h)
+  Rule guard_in_order = true;   // a write is guarded against the earlier ones of its frame
   Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
   Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
   Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts

@@ -176,7 +176,7 @@ void RollbackGuard::OnTick(const Turn& turn) {
   if (store_.durable() < last_round_sequence_) return;
   Batch batch;
   AdvanceLocked(&batch);
-  tells_next_ = !batch.changes.empty();
+  tells_next_ = !batch.empty();
   CommitLocked(std::move(batch));
   last_round_sequence_ = own_sequence_;
 }
@@ -193,7 +193,7 @@ RollbackGuard::OwnMark RollbackGuard::MarkNow() {
   std::lock_guard lock(mutex_);
   Batch batch;
   AdvanceLocked(&batch);
-  if (!batch.changes.empty()) CommitLocked(std::move(batch));
+  if (!batch.empty()) CommitLocked(std::move(batch));
   return {OwnMarkLocked(), marked_sequence_};
 }
 
@@ -257,7 +257,7 @@ void RollbackGuard::AdvanceLocked(Batch* batch) {
 void RollbackGuard::CommitLocked(Batch batch) {
   const bool advances = state_.own.position != stored_position_;
   for (uint64_t node : std::exchange(unstored_, {})) state_.PutSeen(node, &batch);
-  if (batch.changes.empty()) return;
+  if (batch.empty()) return;
   const uint64_t before = std::exchange(own_sequence_, store_.Commit(std::move(batch)));
   if (!advances) {
     has_written_ = has_written_ || own_sequence_ != before + 1;

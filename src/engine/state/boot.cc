@@ -176,7 +176,7 @@ void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view k
     for (const Entry& entry : page) {
       if (is_to_go(entry.key)) batch.Delete(column, entry.key);
     }
-    if (!batch.changes.empty()) store.Commit(std::move(batch));
+    if (!batch.empty()) store.Commit(std::move(batch));
     from = page.next;
   } while (!from.empty());
 }

@@ -249,7 +249,9 @@ uint64_t ClusterState::InstallLocked(Topology topology) {
   const uint8_t version = view_->is_alone() ? version_to_join_ : view_->peer_version();
   if (version > deps_.settings.unknown_peer_version) peer_versions_.Raise(*topology_, version);
   Batch batch = PeerVersionsBatch(peer_versions_, *topology_);
-  std::ranges::move(TopologyBatch(*topology_).changes, std::back_inserter(batch.changes));
+  const Batch stored = TopologyBatch(*topology_);
+  for (size_t i = 0; i < stored.size(); ++i)
+    batch.Put(stored[i].column, stored[i].key, std::string(stored[i].value));
   const uint64_t sequence = deps_.store.Commit(std::move(batch));
   RebuildViewLocked();
   return sequence;

@@ -10,7 +10,6 @@
 
 #include "message/forward_messages.h"
 #include "message/message.h"
-#include "message/outbox.h"
 #include "message/record_messages.h"
 
 namespace kindred {
@@ -35,9 +34,6 @@ class WriteBundle {
 
   std::vector<Guarded> writes_;
 };
-
-// Replaces the acks for `link` among the answers from the `from`-th on by as few as say the same.
-void MergeAcks(LinkId link, size_t from, std::vector<Outbox::Answer>* answers);
 
 }  // namespace kindred
 

@@ -210,8 +210,8 @@ void Hints::GiveUpLate(uint64_t time_ms) {
     }
     target = hints.empty() ? by_target_.erase(target) : std::next(target);
   }
-  given_up_.fetch_add(batch.changes.size(), std::memory_order_relaxed);
-  if (!batch.changes.empty()) Commit(std::move(batch));
+  given_up_.fetch_add(batch.size(), std::memory_order_relaxed);
+  if (!batch.empty()) Commit(std::move(batch));
 }
 
 void Hints::Flush(uint8_t db, uint64_t time) {
@@ -228,7 +228,7 @@ void Hints::Flush(uint8_t db, uint64_t time) {
     }
     target = hints.empty() ? by_target_.erase(target) : std::next(target);
   }
-  if (!batch.changes.empty()) Commit(std::move(batch));
+  if (!batch.empty()) Commit(std::move(batch));
 }
 
 std::vector<Hints::Figures> Hints::figures() const {

@@ -94,8 +94,9 @@ bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, co
                           UnknownGroups(stripe, entry, base, concluded).empty());
 }
 
-Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules) {
+GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
+                  Guarded&& guarded, uint64_t clock, const GuardRules& rules) {
+  using What = GuardResult::What;
   stripe.watched().OnProposed(guarded);
   CHECK(!guarded.items.empty() && entries.size() == guarded.items.size());
   bool shown = true, known = true;
@@ -106,22 +107,24 @@ Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint3
     known = known && (shows || stripe.undecided().Find(item.key, item.dot) != nullptr);
   }
   if (known) {
-    return {Ack{guarded.id}, std::max(LastOf(entries), shown ? 0 : stripe.groups_sequence())};
+    return {What::kKnown, std::max(LastOf(entries), shown ? 0 : stripe.groups_sequence())};
   }
   const std::vector<Change> patches = PatchesOf(guarded);
   for (size_t i = 0; i < entries.size(); ++i) {
     auto refusal =
         ReasonAgainst(stripe, *entries[i], vnode, guarded, guarded.items[i], clock, rules);
-    if (refusal.has_value()) return std::move(*refusal);
+    if (!refusal.has_value()) continue;
+    return {What::kRefused,
+            refusal->after,
+            {},
+            std::make_unique<Nack>(std::move(refusal->message.Get<Nack>()))};
   }
-  const uint64_t id = guarded.id;
   if (guarded.IsKeptAside()) {
     stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)), patches);
-    return {Ack{id}, stripe.groups_sequence(), true};
+    return {What::kKept, stripe.groups_sequence()};
   }
-  CachedRecord& entry = *entries.front();
-  stripe.Write(entry, Merge(entry.record, RecordOf(std::move(guarded.items.front()))));
-  return {Ack{id}, entry.sequence, true};
+  return {What::kToWrite, 0,
+          Merge(entries.front()->record, RecordOf(std::move(guarded.items.front())))};
 }
 
 Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,

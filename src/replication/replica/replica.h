@@ -5,6 +5,7 @@
 #define KINDRED_REPLICA_REPLICA_H_
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -17,7 +18,6 @@ namespace kindred {
 struct Answered {
   Message message;
   uint64_t after = 0;  // sequence
-  bool taken = false;  // a guarded write, which the records are now, or which is kept aside
 };
 
 // Which checks apply to one guarded write. A vnode with a single replica needs no grants.
@@ -32,9 +32,22 @@ struct GuardRules {
 bool MayTake(const Stripe& stripe, const CachedRecord& entry, uint32_t vnode, const Dot& dot,
              const Context& base, const GuardRules& rules, const std::vector<Dot>& concluded = {});
 
-// Takes all of it in one batch, or nothing. `clock`: this node's, for the refusal.
-Answered OnGuarded(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
-                   Guarded&& guarded, uint64_t clock, const GuardRules& rules);
+// What a replica makes of one guarded write.
+struct GuardResult {
+  enum class What : uint8_t {
+    kKnown,    // it has the write already
+    kRefused,  // for good
+    kKept,     // aside, until its writer says that it is decided
+    kToWrite,  // the caller writes `next`, before anything else looks at the key
+  };
+  What what = What::kKnown;
+  uint64_t after = 0;  // the sequence that the answer waits for; 0 for kToWrite
+  Record next = {};
+  std::unique_ptr<Nack> refusal = {};
+};
+// Takes all of its items, or none. `clock`: this node's, for the refusal.
+GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32_t vnode,
+                  Guarded&& guarded, uint64_t clock, const GuardRules& rules);
 
 // Refused when it brings a version that a flush has killed, or may bring one that all have let go
 // of.

@@ -19,11 +19,15 @@
 namespace kindred {
 namespace {
 
-std::string EncodeRecord(const Record& record) {
-  std::string bytes;
-  ByteWriter out(&bytes);
-  record.Encode(out);
-  return bytes;
+void PutRecord(std::string_view key, const Record& record, Batch* batch) {
+  constexpr size_t kVersionHeadBytes = 48;
+  size_t bytes = record.context.size() * sizeof(Dot);
+  for (const Version& version : record.versions)
+    bytes += kVersionHeadBytes + version.payload.size();
+  batch->PutEncoded(Column::kRecords, key, bytes, [&record](std::string* value) {
+    ByteWriter out(value);
+    record.Encode(out);
+  });
 }
 
 char FormatFor(const Version& version) {
@@ -162,11 +166,11 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   const Record& before = entry.logged != nullptr ? *entry.logged : entry.record;
   LogWhole(key, batch);
   if (after.empty() || (is_alone_ && IsDead(after))) {
-    batch->Delete(Column::kRecords, std::string(key));
+    batch->Delete(Column::kRecords, key);
   } else if (auto patch = entry.is_as_stored ? PatchBetween(before, after) : std::nullopt) {
-    batch->Patch(std::string(key), *std::move(patch));
+    batch->Patch(key, *std::move(patch));
   } else {
-    batch->Put(Column::kRecords, std::string(key), EncodeRecord(after));
+    PutRecord(key, after, batch);
   }
   entry.is_as_stored = true;
   loads_.OnChange(key);
@@ -219,7 +223,7 @@ void Stripe::Write(CachedRecord& entry, Record next) {
   cache_.Trim(store_.durable(), &entry);
 }
 
-uint64_t Stripe::WriteAll(std::vector<Writing> all) {
+uint64_t Stripe::WriteAll(std::span<Writing> all) {
   CHECK(!all.empty());
   Store& store = all.front().stripe->store_;
   Batch batch;
@@ -450,7 +454,7 @@ void Stripe::RaiseFence(uint32_t vnode, uint64_t fence, Batch* batch) {
   std::string key = kFencePrefix, value;
   ByteWriter(&key).U32(vnode);
   ByteWriter(&value).U64(fence);
-  batch->Put(Column::kMeta, std::move(key), std::move(value));
+  batch->Put(Column::kMeta, key, std::move(value));
 }
 
 void Stripe::RestoreFence(uint64_t fence) { fence_ = collected_unseen_ = std::max(fence_, fence); }
@@ -467,7 +471,7 @@ void Stripe::Heed(uint32_t vnode, const DigestTell::Promises& promises) {
   if (const auto log = grants_.Heed(vnode, promises.holder, promises.granted_until)) {
     batch.Put(Column::kMeta, Grants::MetaKey(vnode), log->Encode());
   }
-  if (!batch.changes.empty()) grants_sequence_ = store_.Commit(std::move(batch));
+  if (!batch.empty()) grants_sequence_ = store_.Commit(std::move(batch));
 }
 
 DigestTell::Promises Stripe::PromisesOf(uint32_t vnode, const Topology& topology) const {
@@ -508,9 +512,9 @@ bool Stripe::BuryExpired(CachedRecord& entry, uint64_t now_ms) {
   return true;
 }
 
-void Stripe::DropExpiryEntry(std::string key) {
+void Stripe::DropExpiryEntry(std::string_view key) {
   Batch batch;
-  batch.Delete(Column::kExpiry, std::move(key));
+  batch.Delete(Column::kExpiry, key);
   store_.Commit(std::move(batch));
 }
 

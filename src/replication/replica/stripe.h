@@ -69,10 +69,10 @@ class Stripe {
     CachedRecord* entry = nullptr;
     Record next;
   };
-  // Shows all of it and logs it in one batch, whose sequence it returns: whoever looks, and whoever
-  // starts after a crash, finds all or nothing. REQUIRES: the locks of all these stripes, which
-  // have one store; each key is there once; there are some.
-  static uint64_t WriteAll(std::vector<Writing> all);
+  // Takes the records out of `all`. Shows all of it and logs it in one batch, whose sequence it
+  // returns: whoever looks, and whoever starts after a crash, finds all or nothing. REQUIRES: the
+  // locks of all these stripes, which have one store; each key is there once; there are some.
+  static uint64_t WriteAll(std::span<Writing> all);
   // Logs `next` without showing it: a primary's own copy.
   void Log(CachedRecord& entry, Record next);
   // False: something else has been written since, or it was reverted.
@@ -153,7 +153,7 @@ class Stripe {
   // Turns expired versions into tombstones. True if there were any.
   bool BuryExpired(CachedRecord& entry, uint64_t now_ms);
   // An expiry entry that no version stands behind any more.
-  void DropExpiryEntry(std::string key);
+  void DropExpiryEntry(std::string_view key);
 
   Grants& grants() { return grants_; }
   const Grants& grants() const { return grants_; }

@@ -11,7 +11,8 @@ constexpr size_t kLargeBytes = size_t{1} << 20;
 
 size_t BytesOf(const Batch& batch) {
   size_t bytes = sizeof(Batch) + batch.counts.size() * sizeof(CountChange);
-  for (const Batch::Change& change : batch.changes) {
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const Batch::Change change = batch[i];
     bytes += sizeof(change) + change.key.size() + change.value.size();
   }
   return bytes;

@@ -29,12 +29,13 @@ constexpr size_t kBatchBytesKept = 16u << 20;
 // So much may be announced and not synced; a sync comes early then.
 constexpr size_t kUnsyncedBytesMax = 64u << 20;
 
-rocksdb::Slice BytesSlice(const std::string& bytes) { return {bytes.data(), bytes.size()}; }
+rocksdb::Slice BytesSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 
 // Undecided groups pass through there, and are as durable as other writes.
 bool ChangesMeta(const PendingCommit& commit) {
   for (const Batch& batch : commit.batches) {
-    for (const Batch::Change& change : batch.changes) {
+    for (size_t i = 0; i < batch.size(); ++i) {
+      const Batch::Change change = batch[i];
       if (change.column == Column::kMeta && !change.key.starts_with(kUndecidedGroupPrefix)) {
         return true;
       }
@@ -45,20 +46,24 @@ bool ChangesMeta(const PendingCommit& commit) {
 
 // The commit is atomic, so nothing is written that a later change of its key replaces. Walking
 // backwards meets that first.
-std::vector<const Batch::Change*> LastingChanges(const PendingCommit& commit) {
+std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
-  std::vector<const Batch::Change*> lasting;
+  std::vector<Batch::Change> lasting, expiry;
   replaced[static_cast<size_t>(Column::kRecords)].reserve(commit.batches.size());
   lasting.reserve(commit.batches.size());
   for (auto batch = commit.batches.rbegin(); batch != commit.batches.rend(); ++batch) {
-    for (auto change = batch->changes.rbegin(); change != batch->changes.rend(); ++change) {
-      auto& keys = replaced[static_cast<size_t>(change->column)];
-      const bool lasts = change->what == Batch::What::kPatch ? !keys.contains(change->key)
-                                                             : keys.insert(change->key).second;
-      if (lasts) lasting.push_back(&*change);
+    for (size_t i = batch->size(); i > 0; --i) {
+      const Batch::Change change = (*batch)[i - 1];
+      auto& keys = replaced[static_cast<size_t>(change.column)];
+      const bool lasts = change.what == Batch::What::kPatch ? !keys.contains(change.key)
+                                                            : keys.insert(change.key).second;
+      if (lasts) (change.column == Column::kExpiry ? expiry : lasting).push_back(change);
     }
   }
   std::ranges::reverse(lasting);
+  // Each is then inserted near the one before (rocks/rocks_options.cc).
+  std::ranges::sort(expiry, {}, &Batch::Change::key);
+  lasting.insert(lasting.end(), expiry.begin(), expiry.end());
   return lasting;
 }
 
@@ -158,11 +163,11 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
   const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
   CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
   written_keys_.clear();
-  for (const Batch::Change* change : LastingChanges(commit)) {
-    if (change->column == Column::kRecords && change->what != Batch::What::kDelete) {
-      written_keys_.push_back(StoredKeys::HashOf(change->key));
+  for (const Batch::Change& change : LastingChanges(commit)) {
+    if (change.column == Column::kRecords && change.what != Batch::What::kDelete) {
+      written_keys_.push_back(StoredKeys::HashOf(change.key));
     }
-    const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change->column), *change);
+    const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change.column), change);
     CHECK(status.ok());
   }
   KeepHighestFormat(commit);
@@ -180,9 +185,10 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
 void CommitThread::KeepHighestFormat(const PendingCommit& commit) {
   bool is_written = false;
   for (const Batch& batch : commit.batches) {
-    for (const Batch::Change& change : batch.changes) {
+    for (size_t i = 0; i < batch.size(); ++i) {
+      const Batch::Change change = batch[i];
       if (change.column != Column::kMeta || change.key != kFormatKey) continue;
-      format_ = std::max(format_, change.value);
+      if (change.value > format_) format_ = change.value;
       is_written = true;
     }
   }

@@ -101,6 +101,15 @@ rocksdb::ColumnFamilyOptions MakeMetaOptions(const std::shared_ptr<rocksdb::Cach
   return options;
 }
 
+// A commit has its expiry entries in order. With a hint, the skip list searches for each from the
+// one before, and not from its top. Nearby times share the first byte, and so the hint.
+rocksdb::ColumnFamilyOptions MakeExpiryOptions(const std::shared_ptr<rocksdb::Cache>& cache,
+                                               const std::shared_ptr<BackgroundPace>& pace) {
+  rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
+  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(1));
+  return options;
+}
+
 // The write-ahead log. A node has told others about a group as soon as its sync has returned, so
 // two things must hold after a power loss: the group is read back, and the torn remains of a later
 // write do not keep the node from starting.
@@ -171,9 +180,10 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   for (size_t i = 0; i < kColumns; ++i) {
     const auto column = static_cast<Column>(i);
     families.emplace_back(kColumnNames[i],
-                          column == Column::kRecords ? MakeRecordsOptions(settings, cache, pace)
-                          : column == Column::kMeta  ? MakeMetaOptions(cache, pace)
-                                                     : MakeColumnOptions(cache, pace));
+                          column == Column::kRecords  ? MakeRecordsOptions(settings, cache, pace)
+                          : column == Column::kMeta   ? MakeMetaOptions(cache, pace)
+                          : column == Column::kExpiry ? MakeExpiryOptions(cache, pace)
+                                                      : MakeColumnOptions(cache, pace));
   }
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, MakeColumnOptions(cache, pace));
   return families;

@@ -93,15 +93,17 @@ void MemoryStore::Crash(Random& random) {
 
 void MemoryStore::ApplyFront() {
   Queued& front = queue_.front();
-  for (Batch::Change& change : front.batch.changes) {
+  for (size_t i = 0; i < front.batch.size(); ++i) {
+    const Batch::Change change = front.batch[i];
+    std::string key(change.key);
     auto& entries = columns_[static_cast<size_t>(change.column)];
     if (change.what == Batch::What::kDelete) {
-      entries.erase(change.key);
+      entries.erase(key);
     } else if (change.what == Batch::What::kPatch) {
-      const bool fits = ApplyPatch(change.value, &entries[change.key]);
+      const bool fits = ApplyPatch(change.value, &entries[key]);
       CHECK(fits);  // this disk has no gaps
     } else {
-      entries.insert_or_assign(std::move(change.key), std::move(change.value));
+      entries.insert_or_assign(std::move(key), std::string(change.value));
     }
   }
   for (const CountChange& change : front.batch.counts) counts_.Apply(change);

@@ -17,40 +17,11 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
+#include "store/batch.h"
 #include "store/counts.h"
 #include "store/stored_digests.h"
 
 namespace kindred {
-
-enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3 };
-inline constexpr size_t kColumns = 4;
-
-// Changes that become durable together or not at all.
-struct Batch {
-  enum class What : uint8_t { kPut, kPatch, kDelete };
-  struct Change {
-    Column column;
-    What what;
-    std::string key;
-    std::string value;  // empty for a delete
-  };
-
-  void Put(Column column, std::string key, std::string value) {
-    changes.push_back({column, What::kPut, std::move(key), std::move(value)});
-  }
-  // Of a record; see store/patch.h.
-  void Patch(std::string key, std::string patch) {
-    changes.push_back({Column::kRecords, What::kPatch, std::move(key), std::move(patch)});
-  }
-  void Delete(Column column, std::string key) {
-    changes.push_back({column, What::kDelete, std::move(key), {}});
-  }
-
-  std::vector<Change> changes;
-  std::vector<CountChange> counts;               // how the numbers of live keys change with it
-  absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
-};
 
 enum class Found { kFound, kMissing, kNotInMemory };
 

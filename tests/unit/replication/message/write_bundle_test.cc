@@ -32,21 +32,5 @@ TEST(WriteBundle, TakesSmallWritesAndGroupsInTheirOrder) {
   EXPECT_TRUE(bundle.empty());
 }
 
-TEST(WriteBundle, OneAckWaitsForTheLastWriteAndLeavesOutTheRefused) {
-  Nack refusal;
-  refusal.id = 2;
-  std::vector<Outbox::Answer> answers = {{7, 0, Ack{9}},  {7, 0, Ack{1, {}, true}},
-                                         {7, 31, Ack{1}}, {7, 0, refusal},
-                                         {8, 0, Ack{5}},  {7, 30, Ack{3}}};
-  MergeAcks(7, 1, &answers);
-  ASSERT_EQ(answers.size(), 5u);
-  EXPECT_EQ(answers[1].message.Get<Nack>().id, 2u);
-  EXPECT_EQ(answers[2].link, 8u);
-  EXPECT_TRUE(answers[3].message.Get<Acks>().heard);
-  EXPECT_EQ(answers[3].after, 0u);
-  EXPECT_EQ(answers[4].message.Get<Acks>().ids, (std::vector<uint64_t>{1, 3}));
-  EXPECT_EQ(answers[4].after, 31u);
-}
-
 }  // namespace
 }  // namespace kindred

@@ -30,7 +30,12 @@ class ReplicaTest : public StripeFixture {
   Answered Take(Guarded guarded) {
     std::vector<CachedRecord*> entries;
     for (const Guarded::Item& item : guarded.items) entries.push_back(&Entry(item.key));
-    return OnGuarded(stripe_, entries, kVnode, std::move(guarded), kClock, kRules);
+    const Ack ack{guarded.id};
+    GuardResult result = Guard(stripe_, entries, kVnode, std::move(guarded), kClock, kRules);
+    if (result.refusal != nullptr) return {std::move(*result.refusal), result.after};
+    if (result.what != GuardResult::What::kToWrite) return {ack, result.after};
+    stripe_.Write(*entries.front(), std::move(result.next));
+    return {ack, entries.front()->sequence};
   }
   static bool IsAck(const Answered& answered) { return answered.message.Is<Ack>(); }
   static const Nack& NackOf(const Answered& answered) { return answered.message.Get<Nack>(); }

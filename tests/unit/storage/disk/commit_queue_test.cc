@@ -24,7 +24,7 @@ TEST(CommitQueue, GivesAllThatIsQueuedInOrder) {
   EXPECT_EQ(queue.Push(BatchOf("b")), 2u);
   PendingCommit commit = queue.Take(kNever);
   ASSERT_EQ(commit.batches.size(), 2u);
-  EXPECT_EQ(commit.batches[0].changes[0].key, "a");
+  EXPECT_EQ(commit.batches[0][0].key, "a");
   EXPECT_EQ(commit.last_sequence, 2u);
   EXPECT_TRUE(queue.Take(kAtOnce).batches.empty());
 }

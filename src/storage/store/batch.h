@@ -1,0 +1,71 @@
+// Changes of a Store that become durable together or not at all. A plain value.
+//
+// Keys and small values lie in one buffer, so that a usual batch is one allocation for the loop
+// that makes it, and one for the commit thread to free.
+#ifndef KINDRED_STORE_BATCH_H_
+#define KINDRED_STORE_BATCH_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
+#include "store/counts.h"
+#include "store/stored_digests.h"
+
+namespace kindred {
+
+enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3 };
+inline constexpr size_t kColumns = 4;
+
+class Batch {
+ public:
+  enum class What : uint8_t { kPut, kPatch, kDelete };
+  // Its views last until the batch is changed or moved.
+  struct Change {
+    Column column;
+    What what;
+    std::string_view key;
+    std::string_view value;  // empty for a delete
+  };
+
+  void Put(Column column, std::string_view key, std::string value);
+  // `encode` appends the value, which has about `value_bytes`, to the string that it is given.
+  using Encode = absl::FunctionRef<void(std::string* out)>;
+  void PutEncoded(Column column, std::string_view key, size_t value_bytes, Encode encode);
+  // Of a record; see store/patch.h.
+  void Patch(std::string_view key, std::string patch);
+  void Delete(Column column, std::string_view key);
+
+  // The changes, in the order in which they were made. Counts and digests are none.
+  size_t size() const { return entries_.size(); }
+  bool empty() const { return entries_.empty(); }
+  Change operator[](size_t index) const;
+
+  absl::InlinedVector<CountChange, 1> counts;    // how the numbers of live keys change with it
+  absl::InlinedVector<DigestChange, 1> digests;  // and the digests of slots
+
+ private:
+  struct Entry {
+    Column column;
+    What what;
+    uint32_t apart = 0;  // 0: the value is behind the key. Else its place in apart_, from 1.
+    size_t key_end = 0;  // in bytes_; the key begins at the end of the entry before
+    size_t end = 0;
+  };
+
+  bool KeepsApart(size_t value_bytes) const;
+  Entry& AddKey(Column column, What what, std::string_view key, size_t value_bytes);
+  void Add(Column column, What what, std::string_view key, std::string value);
+
+  std::string bytes_;
+  absl::InlinedVector<Entry, 3> entries_;  // a record, and its old and new expiry entry
+  std::vector<std::string> apart_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_STORE_BATCH_H_
