@@ -102,7 +102,7 @@ kindred_test(ci_summary "unit;check" 60
 kindred_test(include_rule "unit;check" 60 ${CMAKE_CURRENT_SOURCE_DIR}/include_rule.sh
   ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
 
-foreach(family cluster golden sim process console fuzz bench models)
+foreach(family cluster golden sim budget process console fuzz bench models)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${family}/CMakeLists.txt)
     add_subdirectory(${family})
   endif()
