@@ -141,13 +141,17 @@ bool ClusterClient::HasOldMap(uint32_t vnode) const {
                              [&](const auto& map) { return sends_here(map) && RoutesBy(*map); });
 }
 
-// Nothing speaks against it: all keys that are remembered have belonged to this node.
+// Nothing speaks against it: its latest keys belonged to this node in the last map that gave it
+// any.
 bool ClusterClient::MayRouteByMap() const {
-  const auto was_own = [this](uint16_t slot) {
-    return std::ranges::any_of(history_->maps,
-                               [slot](const auto& map) { return map->IsOwn(VnodeIn(*map, slot)); });
-  };
-  return recent_.LatestRun(was_own, was_own).whole;
+  constexpr size_t kEnoughSlots = 20;
+  const auto& maps = history_->maps;
+  const auto last =
+      std::find_if(maps.rbegin(), maps.rend(), [](const auto& map) { return map->own_vnodes > 0; });
+  if (last == maps.rend()) return false;
+  const auto was_own = [&map = **last](uint16_t slot) { return map.IsOwn(VnodeIn(map, slot)); };
+  const RecentSlots::Run run = recent_.LatestRun(was_own, was_own);
+  return run.whole || run.slots >= kEnoughSlots;
 }
 
 bool ClusterClient::RoutesBy(const SlotMap& map) const {

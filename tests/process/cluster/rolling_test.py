@@ -103,10 +103,11 @@ def test_no_request_fails_while_a_node_leaves(directory):
 
 
 def test_a_node_that_has_left_redirects_or_serves_the_clients_of_its_cluster_port(directory):
+    """It is the founder, which has once had all slots."""
     cluster = Cluster(directory, nodes=4, options=OPTIONS).start()
-    leaver, keys = cluster[3], [f"key:{i}" for i in range(200)]
+    leaver, keys = cluster[0], [f"key:{i}" for i in range(200)]
     routing, plain = Client(leaver.cluster_port), Client(leaver.cluster_port)
-    standalone, member = leaver.client(), Client(cluster[0].cluster_port)
+    standalone, member = leaver.client(), Client(cluster[1].cluster_port)
     plain.pipeline([("set", key, 0) for key in keys])
     own = routing("keys", "*")[0]
     member("kindred", "leave", info(leaver, "kindred")["node_id"])
