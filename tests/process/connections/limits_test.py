@@ -76,7 +76,11 @@ def test_whoever_passes_the_hard_output_limit_is_disconnected(directory):
         with Bystander(server), server.client() as slow:
             slow.send_raw(Client.encode("mget", *["large"] * 16))
             assert is_closed(slow)
-        assert "is not reading its replies" in server.log_text()
+        assert "exceeds client-output-buffer-limit" in server.log_text()
+        with server.client() as slow:  # Each of these replies would fit.
+            slow.send_raw(Client.encode("get", "large") * 16)
+            wait_until(lambda: "is not reading its replies" in server.log_text())
+            assert is_closed(slow)
         assert len(client("get", "large")) == 4 * MIB, "who takes them may have large ones"
         client("config", "set", "client-output-buffer-limit", "normal 0 0 0")
         assert len(client("get", "too-large")) == 16 * MIB
