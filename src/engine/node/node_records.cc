@@ -96,11 +96,11 @@ void Node::OnLease(Peer from, Lease&& lease, const Turn& turn) {
 
 // A write leaves its frame here if it is of another epoch, or has to stay behind a Prepare.
 void Node::OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Turn& turn) {
-  if (!turn.view->IsMember(from)) return timings_.Probe(from, turn);
+  const bool is_member = turn.view->IsMember(from);  // it may be one in the next epoch
   for (size_t i = 0; i < writes.size(); ++i) {
     if (writes.size() > 1 && i % kKeysAheadMax == 0) LookAhead(writes.subspan(i), turn);
     Guarded& write = writes[i];
-    if (write.of_epoch != turn.view->dealt_epoch()) {
+    if (!is_member || write.of_epoch != turn.view->dealt_epoch()) {
       Dispatch(from, link, std::move(write), turn);
       continue;
     }

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "request/locate.h"
+#include "tests/cluster/info_at.h"
 #include "tests/fixtures/node_fixture.h"
+#include "topology/planner.h"
 
 namespace kindred {
 namespace {
@@ -106,6 +108,19 @@ TEST_F(FrameReceiverTest, AColdKeyIsNeitherTakenNorRefusedAndDelaysNoOther) {
 TEST_F(FrameReceiverTest, WithoutAckNoPendingItIsAcknowledgedUnwritten) {
   settings_.rules.ack_no_pending = false;
   EXPECT_EQ(SendWithColdKey().taken, (WriteIds{1, 2, 3}));
+}
+
+TEST_F(FrameReceiverTest, AFrameFromAMemberOfTheNextEpochWaitsForThatEpoch) {
+  Start(2);
+  NodeInfo joiner = InfoAt(7009);
+  joiner.id = std::string(40, '9');
+  const Topology next = *PlanJoin(node_->view().topology(), joiner);
+  Writes frame{{Write("a", 1), Write("b", 2)}};
+  for (Guarded& write : frame.writes) write.of_epoch = next.dealt_epoch();
+  Receive(shared_->cluster().PeerOf(joiner.id), std::move(frame));
+  EXPECT_TRUE(node_->outbox().answers.empty());
+  shared_->cluster().Install(next);
+  EXPECT_EQ(Send({}).taken, (WriteIds{1, 2}));
 }
 
 }  // namespace
