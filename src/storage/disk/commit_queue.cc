@@ -8,6 +8,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kLargeBytes = size_t{1} << 20;
+constexpr size_t kReservedBatchesMax = 1024;
 
 size_t BytesOf(const Batch& batch) {
   size_t bytes = sizeof(Batch) + batch.counts.size() * sizeof(CountChange);
@@ -65,6 +66,8 @@ PendingCommit CommitQueue::Take(TimePoint deadline) {
   }
   woken_ = false;
   commit.batches.swap(batches_);
+  // Otherwise writers would move all batches, under the lock, each time that the queue doubles.
+  batches_.reserve(std::min(2 * commit.batches.size(), kReservedBatchesMax));
   commit.bytes = std::exchange(waiting_bytes_, 0);
   commit.last_sequence = queued_sequence_;
   return commit;
