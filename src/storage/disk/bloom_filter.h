@@ -21,6 +21,8 @@ class BloomFilter {
   explicit BloomFilter(size_t capacity)
       : capacity_(capacity), lines_(1 + capacity * kBitsOfKey / (64 * kWords)) {}
 
+  void Fetch(uint64_t hash) const { __builtin_prefetch(&lines_[PlaceOf(hash)]); }
+
   void Add(uint64_t hash) {
     if (MayHave(hash)) return;
     Line& line = lines_[PlaceOf(hash)];

@@ -10,6 +10,8 @@
 #include "base/check.h"
 #include "disk/disk_probe.h"
 #include "disk/reserve.h"
+#include "rocks/ring_memtable.h"
+#include "rocksdb/perf_level.h"
 #include "store/keys.h"
 #include "system/start_thread.h"
 #include "wal/log_format.h"
@@ -49,8 +51,13 @@ bool ChangesMeta(const PendingCommit& commit) {
 std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
   std::array<absl::flat_hash_set<std::string_view>, kColumns> replaced;
   std::vector<Batch::Change> lasting, expiry;
-  replaced[static_cast<size_t>(Column::kRecords)].reserve(commit.batches.size());
-  lasting.reserve(commit.batches.size());
+  size_t changes = 0;
+  for (const Batch& batch : commit.batches) {
+    changes += batch.size();
+    if (!batch.empty()) __builtin_prefetch(batch[0].key.data());  // another core has written it
+  }
+  replaced[static_cast<size_t>(Column::kRecords)].reserve(changes);
+  lasting.reserve(changes);
   for (auto batch = commit.batches.rbegin(); batch != commit.batches.rend(); ++batch) {
     for (size_t i = batch->size(); i > 0; --i) {
       const Batch::Change change = (*batch)[i - 1];
@@ -120,6 +127,7 @@ std::string CommitThread::error() const {
 }
 
 void CommitThread::Run() {
+  rocksdb::SetPerfLevel(rocksdb::kDisable);  // or it would count each comparison of keys
   bool is_disk_usable = true;
   while (is_disk_usable && !queue_.closed()) {
     if (gathering_.batches > 1) {
@@ -163,16 +171,22 @@ void CommitThread::BuildBatch(const PendingCommit& commit) {
   const std::string_view note = all_synced_ ? kAllSyncedBefore : kMaybeNotSyncedBefore;
   CHECK(batch_.PutLogData({note.data(), note.size()}).ok());
   written_keys_.clear();
-  for (const Batch::Change& change : LastingChanges(commit)) {
+  const std::vector<Batch::Change> changes = LastingChanges(commit);
+  std::vector<std::string_view> records;
+  records.reserve(changes.size());
+  for (const Batch::Change& change : changes) {
+    if (change.column == Column::kRecords) records.push_back(change.key);
     if (change.column == Column::kRecords && change.what != Batch::What::kDelete) {
       written_keys_.push_back(StoredKeys::HashOf(change.key));
     }
     const rocksdb::Status status = AddTo(&batch_, database_.HandleOf(change.column), change);
     CHECK(status.ok());
   }
+  ExpectRingInserts(records);
   KeepHighestFormat(commit);
   std::vector<CountChange> counts;
   std::vector<DigestChange> digests;
+  digests.reserve(records.size());
   for (const Batch& batch : commit.batches) {
     counts.insert(counts.end(), batch.counts.begin(), batch.counts.end());
     digests.insert(digests.end(), batch.digests.begin(), batch.digests.end());

@@ -73,6 +73,7 @@ void StoredKeys::OnWritten(std::span<const uint64_t> hashes) {
   std::shared_lock lock(mutex_);
   for (BloomFilter* filter : {filter_.get(), next_.get()}) {
     if (filter == nullptr) continue;
+    for (uint64_t hash : hashes) filter->Fetch(hash);
     for (uint64_t hash : hashes) filter->Add(hash);
   }
 }

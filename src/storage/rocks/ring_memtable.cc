@@ -10,6 +10,7 @@
 #include <new>
 #include <optional>
 #include <type_traits>
+#include <vector>
 
 #include "base/check.h"
 #include "rocks/huge_page_arena.h"
@@ -26,19 +27,28 @@ constexpr size_t kBuckets = kSlots << kPlaceBits;
 constexpr uint8_t kLevels = 12;          // one in four entries reaches the next level
 constexpr uint32_t kEntriesPlain = 16;   // a bucket with more gets upper levels
 constexpr size_t kInternalTagBytes = 8;  // RocksDB's sequence and type behind each user key
-constexpr size_t kFetchDepth = 3;        // entries of a bucket that are fetched ahead
+constexpr size_t kFetchDepth = 5;        // entries of a bucket that are fetched ahead
 constexpr size_t kFetchStep = 4;         // buckets between two looks
 constexpr size_t kCacheLineBytes = 64;
 
 // Keys of any other shape are welcome, too: the number only has to grow with the key.
-size_t BucketOf(const Slice& internal_key) {
-  size_t size = internal_key.size() - kInternalTagBytes;
+size_t BucketOfKey(std::string_view key) {
   uint64_t position = 0;
   for (size_t i = 0; i < 6; ++i) {
-    position = position << 8 | (i < size ? static_cast<uint8_t>(internal_key[i]) : 0);
+    position = position << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
   }
   return std::min<uint64_t>(position >> (32 - kPlaceBits), kBuckets - 1);
 }
+
+size_t BucketOf(const Slice& internal_key) {
+  return BucketOfKey({internal_key.data(), internal_key.size() - kInternalTagBytes});
+}
+
+struct ExpectedInserts {
+  std::vector<size_t> buckets;
+  size_t done = 0;
+};
+thread_local ExpectedInserts expected_inserts;
 
 // An entry's links. Its bytes, in RocksDB's encoding, follow it; the links of its upper levels
 // precede it, so that both are found without knowing its height.
@@ -100,6 +110,7 @@ class RingMemtable : public rocksdb::MemTableRep {
   Node* LastWhere(size_t bucket, const Before& before, Path* path) const;
   template <typename Thing>
   Thing* New(size_t count);
+  void FetchExpected() const;
   uint8_t DrawHeight();
   void BuildTower(Bucket* bucket);
 
@@ -161,6 +172,25 @@ void RingMemtable::FetchBehind(size_t bucket) const {
   }
 }
 
+void RingMemtable::FetchExpected() const {
+  constexpr size_t kTogether = 32;
+  auto& [buckets, done] = expected_inserts;
+  const size_t first = done++;
+  if (first % kTogether != 0 || first + 1 >= buckets.size()) return;
+  const size_t count = std::min(kTogether, buckets.size() - first);
+  std::array<Node*, kTogether> nodes{};
+  for (size_t i = 0; i < count; ++i) __builtin_prefetch(&buckets_[buckets[first + i]]);
+  for (size_t depth = 0; depth <= kFetchDepth; ++depth) {
+    for (size_t i = 0; i < count; ++i) {
+      if (depth > 0 && nodes[i] == nullptr) continue;
+      nodes[i] = depth == 0 ? First(buckets[first + i]) : nodes[i]->Next(0);
+      if (nodes[i] == nullptr) continue;
+      __builtin_prefetch(nodes[i]);
+      __builtin_prefetch(nodes[i]->entry() + kCacheLineBytes / 2);
+    }
+  }
+}
+
 // Nothing in the arena is ever destroyed.
 template <typename Thing>
 Thing* RingMemtable::New(size_t count) {
@@ -193,6 +223,7 @@ rocksdb::KeyHandle RingMemtable::Allocate(size_t size, char** entry) {
 }
 
 void RingMemtable::Insert(rocksdb::KeyHandle handle) {
+  FetchExpected();
   Node* node = static_cast<Node*>(handle);
   Slice internal_key = KeyOf(node);
   size_t number = BucketOf(internal_key);
@@ -342,6 +373,14 @@ class RingMemtableFactory : public rocksdb::MemTableRepFactory {
 };
 
 }  // namespace
+
+void ExpectRingInserts(std::span<const std::string_view> keys) {
+  constexpr size_t kKeysMax = 65'536;
+  expected_inserts.done = 0;
+  expected_inserts.buckets.clear();
+  for (std::string_view key : keys.first(std::min(keys.size(), kKeysMax)))
+    expected_inserts.buckets.push_back(BucketOfKey(key));
+}
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory() {
   return std::make_shared<RingMemtableFactory>();

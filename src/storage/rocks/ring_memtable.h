@@ -16,10 +16,16 @@
 #include <rocksdb/memtablerep.h>
 
 #include <memory>
+#include <span>
+#include <string_view>
 
 namespace kindred {
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory();
+
+// A hint: this thread is about to insert these keys, in this order. The table then waits for the
+// memory of many buckets at once.
+void ExpectRingInserts(std::span<const std::string_view> keys);
 
 }  // namespace kindred
 
