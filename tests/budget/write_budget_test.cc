@@ -12,7 +12,6 @@
 
 #include "base/bytes.h"
 #include "message/message_codec.h"
-#include "message/write_bundle.h"
 #include "node/node.h"
 #include "node/shared.h"
 #include "state/boot.h"
@@ -150,17 +149,10 @@ class WriteBudget : public testing::Test {
     out.replies.clear();
   }
 
-  // As network/peer_links.h does.
   void SendRequests(std::vector<Outbox::Send>& sends, Peer to, std::string* wire) {
-    WriteBundle bundle;
-    for (Outbox::Send& send : sends) {
-      if (send.to != to) continue;
-      const bool is_bundled = bundle.Add(send.message);
-      const bool ends_bundle = is_bundled ? bundle.is_full() : !WriteBundle::MayPass(send.message);
-      if (ends_bundle && !bundle.empty()) Send(bundle.Take(), wire);
-      if (!is_bundled) Send(send.message, wire);
+    for (const Outbox::Send& send : sends) {
+      if (send.to == to) Send(send.message, wire);
     }
-    if (!bundle.empty()) Send(bundle.Take(), wire);
   }
 
   void Send(const Message& message, std::string* wire) {
@@ -173,9 +165,9 @@ class WriteBudget : public testing::Test {
   uint64_t messages_ = 0, replies_ = 0;
 };
 
-TEST_F(WriteBudget, OfASet) { ExpectCost({}, 46.5, 1.44); }
+TEST_F(WriteBudget, OfASet) { ExpectCost({}, 8.3, 0.13); }
 
-TEST_F(WriteBudget, OfASetWithExpiry) { ExpectCost({"ex", "1000"}, 56.5, 1.44); }
+TEST_F(WriteBudget, OfASetWithExpiry) { ExpectCost({"ex", "1000"}, 17.8, 0.13); }
 
 }  // namespace
 }  // namespace kindred

@@ -49,7 +49,6 @@ void TestNode::Install(const Topology& topology) {
 
 void TestNode::Crash() {
   store_.Crash(random_);
-  bundles_.clear();
   node_.reset();
   shared_.reset();
   gated_.clear();
@@ -96,7 +95,7 @@ uint64_t TestNode::Submit(const Request& request, uint64_t now_ms, Done done) {
   return submitted.id;
 }
 
-void TestNode::SubmitCompound(const CompoundRequest& request, uint64_t now_ms, Done done) {
+void TestNode::SubmitCompound(const Request& request, uint64_t now_ms, Done done) {
   Arrive();
   std::string reply;
   const Submitted submitted = node_->SubmitCompound(request, &reply, now_ms);
@@ -154,7 +153,6 @@ void TestNode::OnAnswerMessage(size_t from, Message message, uint64_t now_ms) {
 }
 
 void TestNode::OnLinkUp(size_t peer, uint64_t now_ms) {
-  bundles_.erase(peer);
   Arrive();
   node_->OnLinkUp(PeerAt(peer), now_ms);
   Flush(now_ms);
@@ -214,9 +212,6 @@ void TestNode::RunLoads(uint64_t now_ms) {
 void TestNode::EndTurn(uint64_t now_ms) {
   node_->EndTurn(now_ms);
   Flush(now_ms);
-  for (auto& [to, bundle] : bundles_) {
-    if (!bundle.empty()) outside_.request(to, bundle.Take());
-  }
 }
 
 // What the core wants to happen.
@@ -230,7 +225,7 @@ void TestNode::Flush(uint64_t now_ms) {
   CHECK(out.handovers.empty());  // there is one loop
   if (on_publish) std::ranges::for_each(out.publishes, on_publish);
   for (Outbox::Send& send : out.sends) {
-    if (IndexOf(send.to) != index_) SendRequest(IndexOf(send.to), std::move(send.message));
+    if (IndexOf(send.to) != index_) outside_.request(IndexOf(send.to), std::move(send.message));
   }
   for (const Outbox::Sync& sync : out.syncs) {
     gated_.emplace(sync.after, Gated{Gated::What::kSync, sync.round, {}, {}});
@@ -250,15 +245,6 @@ void TestNode::Flush(uint64_t now_ms) {
   for (Outbox::Task& task : out.tasks) tasks_.push_back(std::move(task));
   if (wants_load) outside_.load();
   Release(now_ms);
-}
-
-void TestNode::SendRequest(size_t to, Message message) {
-  if (outside_.bundles_writes) {
-    WriteBundle& bundle = bundles_[to];
-    if (bundle.Add(message)) return outside_.turn();
-    if (!bundle.empty() && !WriteBundle::MayPass(message)) outside_.request(to, bundle.Take());
-  }
-  outside_.request(to, std::move(message));
 }
 
 void TestNode::Release(uint64_t now_ms) {

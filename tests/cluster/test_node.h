@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "base/random.h"
-#include "message/write_bundle.h"
 #include "node/node.h"
 #include "state/boot.h"
 #include "store/memory_store.h"
@@ -36,7 +35,6 @@ class TestNode {
     std::function<uint64_t()> steady_us;  // the node's steady clock; none: it stands still
     std::function<uint64_t()> wall_ms;    // its wall clock; none: it never learns of it
     const CommandTable* commands = &NodeCommands();
-    bool bundles_writes = false;  // until the end of a turn, as a server does. REQUIRES: turn
   };
   using Done = std::function<void(const std::string& reply)>;
 
@@ -66,7 +64,7 @@ class TestNode {
   // `done` gets the reply when it may leave; never, if the node crashes before. Returns the
   // request's id, if it is in flight.
   uint64_t Submit(const Request& request, uint64_t now_ms, Done done);
-  void SubmitCompound(const CompoundRequest& request, uint64_t now_ms, Done done);
+  void SubmitCompound(const Request& request, uint64_t now_ms, Done done);
   // For a client that calls the node itself, in `act`. It has to Expect what stays in flight.
   void Serve(const std::function<void()>& act, uint64_t now_ms);
   void Expect(uint64_t request, Done done) { done_[request] = std::move(done); }
@@ -103,7 +101,6 @@ class TestNode {
   using Gates = std::multimap<uint64_t, Gated>;  // by sequence
   void OnSubmitted(const Submitted& submitted, std::string reply, Done done, uint64_t now_ms);
   void Flush(uint64_t now_ms);
-  void SendRequest(size_t to, Message message);
   void Release(uint64_t now_ms);
   void Leave(Gated item, uint64_t now_ms);
   void Arrive() {
@@ -130,7 +127,6 @@ class TestNode {
   std::map<uint64_t, Done> done_;  // by request
   uint64_t last_immediate_ =
       1ull << 62;  // requests that were answered at once are numbered from here
-  std::map<size_t, WriteBundle> bundles_;  // by node
   std::vector<std::string> loads_;
   std::vector<Outbox::Scan> scans_;
   std::vector<Outbox::Task> tasks_;

@@ -124,17 +124,18 @@ TEST(Batch, TransactionsOfOneCoordinatorThatMeetShareADecision) {
 
 Answers StartIndependentInOneTurn(CommandCluster& cluster, std::span<const std::string_view> tags) {
   Answers answers;
+  cluster.nodes.HoldTurn(kNodeB);
   for (std::string_view tag : tags) {
     const std::string number = std::to_string(answers.size());
     answers.push_back(
         cluster.Start(kNodeB, {"eval", kIncrBoth, "2", "{k}" + number, std::string(tag) + number}));
   }
-  cluster.nodes.node(kNodeB).EndTurn(cluster.nodes.now_ms());
+  cluster.nodes.EndTurn(kNodeB);
   return answers;
 }
 
 TEST(Batch, IndependentTransactionsOfOneTurnShareADecision) {
-  CommandCluster cluster({.ends_turns = false});
+  CommandCluster cluster;
   const std::vector<std::string_view> tags(10, "{color}");
   for (const auto& answer : StartIndependentInOneTurn(cluster, tags))
     EXPECT_EQ(cluster.Await(answer), ":1\r\n");
@@ -142,7 +143,7 @@ TEST(Batch, IndependentTransactionsOfOneTurnShareADecision) {
 }
 
 TEST(Batch, OneOfThemThatIsRefusedDoesNotTakeTheOthersAlong) {
-  CommandCluster cluster({.ends_turns = false});
+  CommandCluster cluster;
   cluster.nodes.node(kNodeC).shared().disk().set_full(true);
   const std::vector<std::string_view> tags = {"{city}", "{color}", "{city}"};
   const Answers answers = StartIndependentInOneTurn(cluster, tags);

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "message/frame_entries.h"
 #include "request/internal_commands.h"
 #include "tests/golden/small_cluster.h"
 
@@ -46,13 +47,16 @@ class CommandCluster {
     }
   }
 
-  // Those at one node, or at any.
+  // Those at one node, or at any; also as entries of frames.
   template <typename M>
   std::vector<M> Arrived(size_t node = SIZE_MAX) const {
     std::vector<M> messages;
     for (const SmallCluster::Flying& each : arrived) {
-      const M* message = each.message.GetIf<M>();
-      if (message != nullptr && (node == SIZE_MAX || each.to == node)) messages.push_back(*message);
+      if (node != SIZE_MAX && each.to != node) continue;
+      for (const Message& message :
+           each.message.Is<M>() ? std::vector{each.message} : Unframe(each.message)) {
+        if (message.Is<M>()) messages.push_back(message.Get<M>());
+      }
     }
     return messages;
   }

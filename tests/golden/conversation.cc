@@ -147,6 +147,10 @@ void Conversation::Obey(const Words& words, std::string_view line) {
     return;
   }
   if (words.size() == 1 && words[0] == "run") return cluster_->RunUntilQuiet();
+  if (const auto node = words.size() == 2 ? NodeOf(words[1]) : std::nullopt) {
+    if (words[0] == "hold-turn") return cluster_->HoldTurn(*node);
+    if (words[0] == "end-turn") return cluster_->EndTurn(*node);
+  }
   if (words.size() == 1 && words[0] == "heal") return cluster_->Heal();
   if (words.size() == 1 && words[0] == "heartbeats") {
     heartbeats_ = true;

@@ -59,6 +59,7 @@ TEST(Retry, GetsTheRecordedReply) {
   };
   EXPECT_EQ(tell({}), "1, k is 1");
   EXPECT_EQ(tell({.retry_writes = false}), "unknown, k is 1");
+  EXPECT_EQ(tell({.keep_request_id = false}), "2, k is 2");
 }
 
 TEST(Retry, FindsAWriteOfAPrimaryWhoseClockWasBehind) {

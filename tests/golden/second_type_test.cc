@@ -11,6 +11,7 @@
 
 #include "command/handler_tools.h"
 #include "families/families.h"
+#include "message/frame_messages.h"
 #include "message/message_codec.h"
 #include "tests/fixtures/message_describe.h"
 #include "tests/golden/small_cluster.h"
@@ -120,7 +121,7 @@ class SecondType : public testing::Test {
   Consistency consistency_;
   SmallCluster cluster_{{.commands = &CommandsWithBags()},
                         [this](const SmallCluster::Flying& flying, bool) {
-                          if (flying.message.Is<Guarded>()) {
+                          if (flying.message.Is<Guarded, WriteFrame>()) {
                             sent_ += Describe(flying.message) + "\n";
                           }
                         }};

@@ -31,6 +31,7 @@ Settings SettingsOfAServer(const SmallCluster::Options& options) {
   settings.rules.tell_version = false;  // all have the same
   if (options.settles) settings.settle_after_ms = 2000;
   settings.settle_rest_ms = 100;
+  settings.unknown_peer_version = options.peer_version;
   settings.stripes = 4;
   settings.cache_bytes = 1 << 20;
   return settings;
@@ -66,7 +67,9 @@ void SmallCluster::InstallTopology() {
 TestNode::Outside SmallCluster::OutsideOf(size_t index, const Options& options) {
   TestNode::Outside outside;
   outside.commands = options.commands;
-  if (!options.ends_turns) outside.turn = [] {};
+  outside.turn = [this, index] {
+    if (!turn_held_[index]) nodes_[index]->node().EndTurn(now_ms_);
+  };
   outside.request = [this, index](size_t to, Message message) {
     Send({index, to, index, links_[index][to].number, std::move(message)});
   };
@@ -235,6 +238,12 @@ void SmallCluster::Pause(size_t index) { paused_[index] = true; }
 void SmallCluster::Resume(size_t index) {
   paused_[index] = false;
   RunUntilQuiet();
+}
+
+void SmallCluster::EndTurn(size_t index) {
+  turn_held_[index] = false;
+  nodes_[index]->EndTurn(now_ms_);
+  Settle();
 }
 
 void SmallCluster::HoldSync(size_t index) { sync_held_[index] = true; }

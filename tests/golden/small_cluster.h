@@ -43,7 +43,7 @@ class SmallCluster {
     bool settles = false;   // nodes let go of what is dead
     const CommandTable* commands = &NodeCommands();
     Rules rules = {};
-    bool ends_turns = true;  // after each input; else the test does
+    uint8_t peer_version = kMessageVersion;  // that each node takes the others to have
   };
   SmallCluster(const Options& options, Observer observer);
   SmallCluster(const SmallCluster&) = delete;
@@ -73,6 +73,10 @@ class SmallCluster {
   void Restart(size_t index);  // it is linked to the others when they run on
   void Pause(size_t index);    // its process stands still; its links stay up
   void Resume(size_t index);
+  void HoldTurn(size_t index) {
+    turn_held_[index] = true;
+  }                            // its inputs are of one loop iteration,
+  void EndTurn(size_t index);  // until this
   void HoldSync(size_t index);
   void Sync(size_t index);  // and from now on at once again
   void Join(size_t joiner, size_t seed);
@@ -107,6 +111,7 @@ class SmallCluster {
   Pairs seed_{};  // [joiner][whom it asks]
   std::array<bool, kNodes> paused_{};
   std::array<bool, kNodes> sync_held_{};
+  std::array<bool, kNodes> turn_held_{};
   std::array<bool, kNodes> wants_load_{};
   std::deque<Flying> flying_;
 };

@@ -26,8 +26,6 @@ void SiblingsCheck::OnMessage(const Message& message) {
     for (const Tell::Item& item : tell->items) {
       for (const Version& version : item.record.versions) OnVersion(version);
     }
-  } else if (const auto* writes = message.GetIf<Writes>()) {
-    for (const Guarded& write : writes->writes) OnMessage(write);
   } else if (const auto* guarded = message.GetIf<Guarded>()) {
     for (const Guarded::Item& item : guarded->items) {
       if (item.change.what != Change::What::kDelta && !item.is_marker()) {

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "command/table.h"
 #include "families/families.h"
+#include "message/frame_entries.h"
 #include "message/message_codec.h"
 #include "state/streams.h"
 #include "tests/cluster/info_at.h"
@@ -219,7 +220,6 @@ World::World(uint64_t seed, const WorldOptions& options)
         });
       });
     };
-    outside.bundles_writes = options.batches;
     NodeInfo info = InfoAt(PortOf(i));
     if (options.sites) info.zone = std::string(1, static_cast<char>('a' + SiteOf(i)));
     nodes_.push_back(std::make_unique<TestNode>(i, info, settings, random_.Next(), outside));
@@ -349,8 +349,16 @@ bool World::Lost(size_t from, size_t to) {
 
 // `opener` opened the link; a request goes from it to `other`, an answer comes back.
 void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Message&& message) {
-  if (on_message) on_message(message);
   Link& link = LinkOf(opener, other);
+  const bool has_pieces = std::ranges::any_of(
+      link.last_of_stream_us, [this](const auto& each) { return each.second >= now_us_; });
+  // As a server does while something leaves in pieces. A large entry is in no frame, either.
+  const bool splits = options_.pieces && !answer && (has_pieces || pieces_.Chance(0.5));
+  std::vector<Message> entries = splits || on_message ? Unframe(message) : std::vector<Message>();
+  for (Message& entry : entries)
+    splits ? SendOn(opener, other, answer, number, std::move(entry)) : on_message(entry);
+  if (splits && !entries.empty()) return;
+  if (on_message && entries.empty()) on_message(message);
   const size_t from = answer ? other : opener, to = answer ? opener : other;
   if (!link.up || link.number != number || Lost(from, to)) return;
   if (answer ? link.fault.drops_answers : link.fault.drops_requests) return;

@@ -210,7 +210,7 @@ class World {
   void CompoundCommand(size_t index, std::vector<std::vector<std::string>> commands,
                        const Consistency& consistency, uint64_t timeout_ms,
                        std::function<void(const std::string& reply)> done,
-                       std::vector<CompoundRequest::Watch> watches = {});
+                       std::vector<Request::Watch> watches = {});
 
   // Stops a node as SIGTERM does, starts it again, and returns when it is back.
   void RestartInOrder(size_t index, uint64_t down_us);

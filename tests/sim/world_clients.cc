@@ -58,12 +58,12 @@ std::string World::NameOf(std::string key) const {
 void World::CompoundCommand(size_t index, std::vector<std::vector<std::string>> commands,
                             const Consistency& consistency, uint64_t timeout_ms,
                             std::function<void(const std::string& reply)> done,
-                            std::vector<CompoundRequest::Watch> watches) {
+                            std::vector<Request::Watch> watches) {
   for (auto& args : commands) {
     for (std::string& arg : args) arg = NameOf(std::move(arg));
   }
   std::vector<std::vector<std::string_view>> views;
-  CompoundRequest request;
+  Request request;
   views.reserve(commands.size());
   for (const auto& args : commands) views.emplace_back(args.begin(), args.end());
   for (const auto& args : views)

@@ -30,12 +30,12 @@ std::vector<std::string> FcallOf(const Commands& commands) {
 
 }  // namespace
 
-Computation::Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs,
+Computation::Computation(const CoordinatorParts& parts, std::span<const Job> jobs,
                          const GroupKeys& keys, const Turn& turn)
     : parts_(parts), keys_(keys.all()), view_(parts.cluster.view()), now_ms_(turn.now_ms) {
-  for (const GroupJob& each : jobs) {
+  for (const Job& each : jobs) {
     JobRun& run = *runs_.emplace_back(std::make_unique<JobRun>());
-    run.commands = each.job.commands;
+    run.commands = each.commands;
     run.needs = each.needs;
     run.script.scripts = &parts.scripts;
     run.script.queries = each.needs->queries.get();

@@ -40,7 +40,7 @@ class Computation : public std::enable_shared_from_this<Computation> {
                                                          const std::string& record_key)>;
 
   // `keys` are those of all jobs. Their queries outlive it.
-  Computation(const CoordinatorParts& parts, std::span<const GroupJob> jobs, const GroupKeys& keys,
+  Computation(const CoordinatorParts& parts, std::span<const Job> jobs, const GroupKeys& keys,
               const Turn& turn);
 
   // Pages that are kept from run to run of a read, by record key; they outlive it. One that is

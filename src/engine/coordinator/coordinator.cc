@@ -58,7 +58,7 @@ uint64_t KeysChangedBy(std::string_view reply, size_t named) {
 Coordinator::Coordinator(const CoordinatorParts& parts)
     : parts_(parts),
       transactions_(parts.settings.waiting_ops_max,
-                    [this](std::vector<GroupJob> jobs, const Turn& turn) {
+                    [this](std::vector<Job> jobs, const Turn& turn) {
                       starter_.Start(std::move(jobs), turn);
                     }) {}
 
@@ -71,8 +71,9 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
   if (is_quick && parts_.own_copy.Answer(request, keys, reply, &at_once, turn)) return at_once;
   reply->resize(before);
 
-  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
   const uint64_t id = parts_.ids.Next();
+  if (is_quick && parts_.frames.TryAdd(request, id, turn)) return {.id = id};
+  const Path path = PathOf(request, *turn.view, parts_.cluster.has_left(), parts_.settings.rules);
   const auto job = [&] { return NewJob(request, id, path, turn); };
   switch (path) {
     case Path::kReplicas:
@@ -106,7 +107,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
 
 Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Turn& turn) {
   const CommandRow& row = *request.row;
-  const CompoundRequest::Command command{&row, request.args, request.db};
+  const Request::Command command{&row, request.args, request.db};
   // A primary runs several keys of MSET and its like as one only in a MULTI.
   const bool as_multi = path == Path::kPrimary && row.join != Join::kOneKey;
   std::shared_ptr<Commands> commands =
@@ -151,7 +152,7 @@ void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
       reply(std::move(result), later);
     };
   }
-  const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.router};
+  const SplitRun::Runners runners{parts_.own_copy, parts_.reader, parts_.frames};
   std::make_shared<SplitRun>(parts_.store, parts_.waits, runners, request, std::move(then),
                              turn.now_ms)
       ->GoOn(turn);
@@ -171,23 +172,12 @@ Submitted Coordinator::SubmitScript(const Request& request, std::string* reply, 
     ReplyWriter(reply, request.protocol).Error(error);
     return {.done = true};
   }
-  const CompoundRequest::Command command{request.row, request.args, request.db};
-  CompoundRequest group;
-  group.commands = {command};
-  group.protocol = request.protocol;
-  group.consistency = request.consistency;
-  group.deadline_ms = request.deadline_ms;
-  group.user = request.user;
-  group.writer = request.writer;
-
-  group.traced = request.traced;
-  group.reply_bytes_max = request.reply_bytes_max;
-  group.caller = request.caller;
-  group.connection = request.connection;
+  Request group = request;
+  group.commands = {{request.row, request.args, request.db}};
   return SubmitCompound(group, turn);
 }
 
-Submitted Coordinator::SubmitCompound(const CompoundRequest& request, const Turn& turn) {
+Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) {
   const uint64_t id = parts_.ids.Next();
   Job job{LocateGroup(parts_, request, id, turn),
           *request.consistency,
@@ -227,17 +217,9 @@ Job::Then Coordinator::ReplyToClient(uint64_t id) {
 // it had joined was on its disk: it is no member yet, and has none of the keys.
 void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
                             std::optional<uint64_t> relay_to, const Turn& turn) {
-  const auto answer = [this, from, link, id = forward.id](JobResult&& result, const Turn& then) {
-    const bool is_returned = result.outcome == Outcome::kNotHere;
-    const uint64_t clock = is_returned ? parts_.clock.last() : result.group_time;
-    const bool is_typed = result.outcome != Outcome::kDone && then.view->IsMember(from) &&
-                          then.view->peer_version() >= kTypedFailuresVersion;
-    const uint64_t after = result.after;
-    then.out->answers.push_back({link, after, AnswerOf(id, std::move(result), clock, is_typed)});
-  };
-  // A node that has just started may have a wrong clock, and would take keys for expired.
-  const bool lacks_time = !parts_.clock.knows_time() && parts_.settings.rules.share_time;
-  if (lacks_time || (!turn.view->IsMember(from) && !HasJustLeft(from, turn))) {
+  parts_.frames.RunFrames(turn);
+  Job::Then answer = parts_.replies.To({from, link, forward.id});
+  if (!Serves(from, turn)) {
     answer({.outcome = Outcome::kNotHere, .failure = {.epoch = turn.view->dealt_epoch()}}, turn);
     return parts_.timings.Probe(from, turn);
   }
@@ -253,15 +235,29 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
         "done";
     return answer(JobResult::Rejected(kError), turn);
   }
-  job->then = answer;
+  job->then = std::move(answer);
   job->sender = from;
-  if (relay_to.has_value()) return Relay(*std::move(job), forward, *relay_to, turn);
-  if (for_room_.empty() && !WaitsForRoom(*job, turn))
-    return RunForward(*std::move(job), forward, turn);
-  for_room_.emplace_back(*std::move(job), forward);
+  const PeerAttempt attempt{forward.once, forward.attempt, forward.confirm};
+  if (relay_to.has_value()) return Relay(*std::move(job), attempt, *relay_to, turn);
+  RunForPeer(*std::move(job), attempt, turn);
 }
 
-void Coordinator::Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn) {
+// If the frame is not taken, each of its commands gets the answer that it would get by itself.
+void Coordinator::OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame,
+                                 const Turn& turn) {
+  if (RoomNow(parts_.eviction, parts_.stripes) != Eviction::Room::kNone) room_wait_.Reset();
+  if (Serves(from, turn) && parts_.frames.OnFrame(from, link, frame, turn)) return;
+  for (const Message& each : Unframe(frame))
+    OnForward(from, link, each.Get<Forward>(), std::nullopt, turn);
+}
+
+void Coordinator::RunForPeer(Job job, const PeerAttempt& attempt, const Turn& turn) {
+  if (for_room_.empty() && !WaitsForRoom(job, turn))
+    return RunForward(std::move(job), attempt, turn);
+  for_room_.emplace_back(std::move(job), attempt);
+}
+
+void Coordinator::Relay(Job job, const PeerAttempt& forward, uint64_t to, const Turn& turn) {
   const std::optional<Peer> peer = turn.view->PeerNumbered(to);
   if (peer.value_or(kSelf) != kSelf)
     return parts_.router.RelayForPeer(std::move(job), forward, *peer, turn);
@@ -286,14 +282,17 @@ bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
   return false;
 }
 
-void Coordinator::RunForward(Job job, const Forward& forward, const Turn& turn) {
+void Coordinator::RunForward(Job job, const PeerAttempt& forward, const Turn& turn) {
   if (room_wait_.has_refused() && AddsData(*job.commands)) {
     return job.then(JobResult::Rejected(kOutOfMemory), turn);
   }
   parts_.router.RunForPeer(std::move(job), forward, turn);
 }
 
-bool Coordinator::HasJustLeft(Peer peer, const Turn& turn) const {
+bool Coordinator::Serves(Peer peer, const Turn& turn) const {
+  // A node that has just started may have a wrong clock, and would take keys for expired.
+  if (!parts_.clock.knows_time() && parts_.settings.rules.share_time) return false;
+  if (turn.view->IsMember(peer)) return true;
   const auto found = leaving_ms_.find(peer);
   return found != leaving_ms_.end() && turn.now_ms < found->second + kLeftServedMs;
 }

@@ -30,16 +30,19 @@ class Coordinator {
   // See Node::Submit; the command is on keys.
   Submitted Submit(const Request& request, std::string* reply, const Turn& turn);
   // See Node::SubmitCompound.
-  Submitted SubmitCompound(const CompoundRequest& request, const Turn& turn);
+  Submitted SubmitCompound(const Request& request, const Turn& turn);
   // See Node::MayJoinSegment.
   bool MayJoinSegment(const Request& request, const Turn& turn);
-  size_t client_requests() const { return clients_.size(); }
+  size_t client_requests() const { return clients_.size() + parts_.frames.client_requests(); }
   void Abandon(uint64_t id);
 
   // `relay_to`: the member that is to run it in place of this node, by its NumberOfNode.
   void OnForward(Peer from, LinkId link, const Forward& forward, std::optional<uint64_t> relay_to,
                  const Turn& turn);
 
+  void OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame, const Turn& turn);
+  // When there is room for it under maxmemory.
+  void RunForPeer(Job job, const PeerAttempt& attempt, const Turn& turn);
   void OnTick(const Turn& turn);
   bool WantsEndTurn() const { return starter_.WantsEndTurn(); }
   void EndTurn(const Turn& turn) { starter_.EndTurn(turn); }
@@ -50,17 +53,17 @@ class Coordinator {
   void RunSplit(Request request, uint64_t id, const Turn& turn);
   void RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
-  void Relay(Job job, const Forward& forward, uint64_t to, const Turn& turn);
+  void Relay(Job job, const PeerAttempt& forward, uint64_t to, const Turn& turn);
   bool WaitsForRoom(const Job& job, const Turn& turn);
-  void RunForward(Job job, const Forward& forward, const Turn& turn);
-  bool HasJustLeft(Peer peer, const Turn& turn) const;
+  void RunForward(Job job, const PeerAttempt& forward, const Turn& turn);
+  bool Serves(Peer peer, const Turn& turn) const;
 
   const CoordinatorParts parts_;
   TransactionStarter starter_{parts_};
   GroupQueue transactions_;
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
-  std::deque<std::pair<Job, Forward>> for_room_;
+  std::deque<std::pair<Job, PeerAttempt>> for_room_;
   absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };

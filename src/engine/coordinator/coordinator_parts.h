@@ -12,6 +12,7 @@
 #include "loop/record_loader.h"
 #include "loop/waits.h"
 #include "request/settings.h"
+#include "routing/frame_router.h"
 #include "routing/key_reader.h"
 #include "routing/own_copy.h"
 #include "routing/router.h"
@@ -58,6 +59,8 @@ struct CoordinatorParts {
   PeerTimings& timings;
   OwnCopy& own_copy;
   Router& router;
+  FrameRouter& frames;
+  ReplySender& replies;
   KeyReader& reader;
   Concluder& concluder;
   Keyspace& keyspace;

@@ -22,14 +22,14 @@ bool MayRunTogether(const Job& first, const Job& next) {
          first.commands->protocol == next.commands->protocol && !next.commands->ReadRecords();
 }
 
-GroupKeys::GroupKeys(std::span<const GroupJob> jobs, const Topology& topology) {
-  all_->keys = jobs.front().job.commands->keys;
-  all_->protocol = jobs.front().job.commands->protocol;
+GroupKeys::GroupKeys(std::span<const Job> jobs, const Topology& topology) {
+  all_->keys = jobs.front().commands->keys;
+  all_->protocol = jobs.front().commands->protocol;
   all_->located_by = topology.colocation().digest();
-  for (const GroupJob& each : jobs.subspan(1)) {
-    for (const std::string& record_key : each.job.commands->keys) AddRecordKey(record_key);
+  for (const Job& each : jobs.subspan(1)) {
+    for (const std::string& record_key : each.commands->keys) AddRecordKey(record_key);
   }
-  for (const GroupJob& each : jobs) {
+  for (const Job& each : jobs) {
     for (const ScriptWants::Key& key : each.needs->keys) Add(key, topology);
   }
 }

@@ -27,21 +27,22 @@ struct ScriptNeeds {
   bool is_long = false;       // the same of commands without scripts (request/long_run.h)
   bool stays_locked = false;  // a LockedRun has found their keys changed behind a worker
   std::shared_ptr<ScriptQueries> queries;  // null: they have asked none
-  bool gives_way = false;                  // see CompoundRequest
+  bool gives_way = false;                  // see Request
   RunChoices choices;
 
   void AddKeys(std::span<const ScriptWants::Key> more);
   void DropKey(const ScriptWants::Key& key);
 };
 
-struct GroupJob {
-  Job job;
-  std::shared_ptr<ScriptNeeds> needs;  // shared by all of its attempts
-  // Of a blocking command: whether its client has gone. Then it is not committed.
-  std::function<bool()> is_abandoned = {};
+// The keys that it has declared, and those that its scripts have asked for.
+inline size_t KeyCountOf(const Job& job) {
+  return job.commands->keys.size() + job.needs->keys.size();
+}
 
-  size_t keys() const { return job.commands->keys.size() + needs->keys.size(); }
-};
+inline Job WithNeeds(Job job, std::shared_ptr<ScriptNeeds> needs) {
+  job.needs = std::move(needs);
+  return job;
+}
 
 // A blocking pop. If its primary ran it and died, the element would be gone with the reply. So it
 // runs as a transaction with a decision: its coordinator has the reply, and learns the outcome.
@@ -53,7 +54,7 @@ bool MayRunTogether(const Job& first, const Job& next);
 // Each key once, in the order in which they were added.
 class GroupKeys {
  public:
-  GroupKeys(std::span<const GroupJob> jobs, const Topology& topology);
+  GroupKeys(std::span<const Job> jobs, const Topology& topology);
 
   void Add(const ScriptWants::Key& key, const Topology& topology);
   bool Has(std::string_view record_key);

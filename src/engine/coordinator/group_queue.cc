@@ -21,14 +21,14 @@ constexpr size_t kGatheringsMax = 16;
 GroupQueue::GroupQueue(size_t waiting_max, Start start)
     : queues_(waiting_max), start_(std::move(start)) {}
 
-void GroupQueue::Add(GroupJob job, Locks locks, const Turn& turn) {
+void GroupQueue::Add(Job job, Locks locks, const Turn& turn) {
   if (locks.empty()) return start_({std::move(job)}, turn);
   std::ranges::sort(locks);
   locks.erase(std::unique(locks.begin(), locks.end()), locks.end());
   const auto waiting =
       std::make_shared<Waiting>(Waiting{std::move(job), std::move(locks), turn.now_ms});
   if (!queues_.Add(waiting)) {
-    const Job& refused = waiting->group.job;
+    const Job& refused = waiting->group;
     return refused.then(JobResult::Failed({FailureReason::kQueueFull}), turn);
   }
   for (Gathering& each : gatherings_) {
@@ -74,22 +74,22 @@ void GroupQueue::Drain(bool stops_time, const Turn& turn) {
 void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, const Turn& turn) {
   const auto running = std::make_shared<Running>(Running{first->locks});
   std::vector<std::shared_ptr<Waiting>> batch = {first};
-  size_t bytes = first->group.job.commands->ArgumentBytes();
+  size_t bytes = first->group.commands->ArgumentBytes();
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
     const bool fits = batch.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
                       running->locks.size() + new_locks.size() <= kLocksTogetherMax;
-    if (!fits || !MayRunTogether(first->group.job, next->group.job)) return false;
+    if (!fits || !MayRunTogether(first->group, next->group)) return false;
     batch.push_back(next);
-    bytes += next->group.job.commands->ArgumentBytes();
+    bytes += next->group.commands->ArgumentBytes();
     running->locks.insert(running->locks.end(), new_locks.begin(), new_locks.end());
     return true;
   });
 
   running->jobs = running->size = batch.size();
   running->since_ms = turn.now_ms;
-  std::vector<GroupJob> jobs;
+  std::vector<Job> jobs;
   for (const auto& waiting : batch) {
-    Job& job = waiting->group.job;
+    Job& job = waiting->group;
     job.then = [this, running, then = std::move(job.then)](JobResult&& result, const Turn& later) {
       if (result.outcome == Outcome::kDone || result.outcome == Outcome::kWants)
         running->has_succeeded = true;

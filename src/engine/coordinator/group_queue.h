@@ -31,17 +31,17 @@ class GroupQueue {
  public:
   using Locks = absl::InlinedVector<uint64_t, 2>;  // hashes; two that collide only wait
   // Has to end each of the jobs, maybe at once.
-  using Start = std::function<void(std::vector<GroupJob> jobs, const Turn&)>;
+  using Start = std::function<void(std::vector<Job> jobs, const Turn&)>;
 
   GroupQueue(size_t waiting_max, Start start);
 
   // Without locks it starts at once, by itself.
-  void Add(GroupJob job, Locks locks, const Turn& turn);
+  void Add(Job job, Locks locks, const Turn& turn);
   void OnTick(const Turn& turn) { EndGatherings(turn); }
 
  private:
   struct Waiting {
-    GroupJob group;
+    Job group;
     Locks locks;
     uint64_t since_ms = 0;
     uint64_t number = 0;                // see KeyQueues,

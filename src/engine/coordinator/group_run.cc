@@ -28,10 +28,10 @@ constexpr size_t kFoundKeysOnLoopMax = 2000;
 // Found keys that are sent to a primary, with each script of a transaction.
 constexpr size_t kSentKeysMax = 100'000;
 
-GroupQueue::Locks LocksOf(const GroupJob& group) {
+GroupQueue::Locks LocksOf(const Job& group) {
   GroupQueue::Locks locks;
   if (OptimisticRun::IsHeavy(group)) return locks;
-  for (std::string_view key : group.job.commands->keys)
+  for (std::string_view key : group.commands->keys)
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
   for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
   return locks;
@@ -42,7 +42,7 @@ std::shared_ptr<const Commands> WithCalls(
     const Commands& before, const Topology& topology,
     absl::FunctionRef<void(size_t command, ScriptCall&)> edit) {
   std::deque<ScriptWords> words;
-  std::vector<CompoundRequest::Command> commands;
+  std::vector<Request::Command> commands;
   for (const Commands::Command& each : before.list) {
     commands.push_back({each.row, each.args.args(), each.db});
     ScriptCall call;
@@ -50,7 +50,7 @@ std::shared_ptr<const Commands> WithCalls(
     edit(commands.size() - 1, call);
     commands.back().args = words.emplace_back(call).args();
   }
-  std::vector<CompoundRequest::Watch> watches;
+  std::vector<Request::Watch> watches;
   for (const Commands::Watch& watch : before.watches) {
     const auto key = SplitRecordKey(before.keys[watch.key]);
     watches.push_back({key->key, key->db, watch.state});
@@ -88,13 +88,14 @@ void GroupRun::Run(const Turn& turn) {
 bool GroupRun::HasOneVnode(const Turn& turn) const {
   const auto& declared = job_.commands->keys;
   if (needs_->keys.empty()) return turn.view->CommonVnode(declared).has_value();
-  const GroupJob group{job_.Part(job_.commands, nullptr), needs_};
+  const Job group = WithNeeds(job_.Part(job_.commands, nullptr), needs_);
   return turn.view->CommonVnode(GroupKeys({&group, 1}, turn.topology()).record_keys()).has_value();
 }
 
 void GroupRun::RunHere(const Turn& turn) {
-  GroupJob group{Attempt(), needs_, is_abandoned_};
-  group.job.consistency.strict = true;  // what it reads it writes with a guard
+  Job group = WithNeeds(Attempt(), needs_);
+  group.is_abandoned = is_abandoned_;
+  group.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
     return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);
   GroupQueue::Locks locks = LocksOf(group);
@@ -197,10 +198,7 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
 }
 
 // The time that earlier runs, queries or dry runs took is not counted.
-void GroupRun::RenewDeadline(const Turn& turn) {
-  job_.deadline_ms =
-      std::max(job_.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
-}
+void GroupRun::RenewDeadline(const Turn& turn) { parts_.router.timeouts().Extend(job_, turn); }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {
   job_.then(JobResult::Rejected(error), turn);

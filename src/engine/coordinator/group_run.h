@@ -33,7 +33,7 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   // `transactions` starts OptimisticRuns, and outlives it.
   GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job);
 
-  // See GroupJob.
+  // See Job.
   void set_is_abandoned(std::function<bool()> is_abandoned) {
     is_abandoned_ = std::move(is_abandoned);
   }

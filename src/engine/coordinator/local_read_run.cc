@@ -20,8 +20,8 @@ LocalReadRun::LocalReadRun(const CoordinatorParts& parts, GroupQueue& transactio
                            const Turn& turn)
     : parts_(parts),
       transactions_(transactions),
-      group_{std::move(job), std::make_shared<ScriptNeeds>()},
-      keys_({&group_, 1}, turn.topology()) {}
+      job_(WithNeeds(std::move(job), std::make_shared<ScriptNeeds>())),
+      keys_({&job_, 1}, turn.topology()) {}
 
 void LocalReadRun::Run(const Turn& turn) {
   Read({keys_.record_keys().begin(), keys_.record_keys().end()}, turn);
@@ -38,19 +38,18 @@ void LocalReadRun::Read(std::vector<std::string> record_keys, const Turn& turn) 
                         FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(keys, std::move(fetched), then);
   };
-  FetchRecords(parts_, group_.job, fetch, hear, turn);
+  FetchRecords(parts_, job_, fetch, hear, turn);
 }
 
 void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecords&& fetched,
                           const Turn& turn) {
-  Job& whole = group_.job;
+  Job& whole = job_;
   if (fetched.failure.has_value()) return whole.then(*std::move(fetched.failure), turn);
   after_ = std::max(after_, fetched.after);
   bytes_ += fetched.bytes;
   if (bytes_ > kScriptValueBytesMax)
     return whole.then(JobResult::Rejected("ERR the command reads more than 2 GiB"), turn);
-  whole.deadline_ms =
-      std::max(whole.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
+  parts_.router.timeouts().Extend(whole, turn);
   for (size_t i = 0; i < record_keys.size(); ++i)
     records_.insert_or_assign(record_keys[i], std::move(fetched.records[i]));
   Compute(turn);
@@ -59,8 +58,7 @@ void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecor
 void LocalReadRun::Compute(const Turn& turn) {
   std::vector<Record> roots;
   for (const std::string& key : keys_.record_keys()) roots.push_back(records_.at(key));
-  const auto computation =
-      std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  const auto computation = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
   computation->set_page_copies(&records_);
   const auto go_on = [self = shared_from_this(), computation](const Turn& then) {
     self->OnComputed(*computation, then);
@@ -75,7 +73,7 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
   if (computation.has_met_long()) return Compute(turn);
   if (!computation.is_void()) {
     parts_.events.TellEvents(computation.events(0), 0, turn.loop, turn.out);
-    return group_.job.then(computation.End(0, after_, turn), turn);
+    return job_.then(computation.End(0, after_, turn), turn);
   }
   std::vector<std::string> pages;
   for (const ScriptWants::Key& page : computation.wants(0).keys) {
@@ -89,7 +87,7 @@ void LocalReadRun::OnComputed(Computation& computation, const Turn& turn) {
 // The other collections stay as they were read, or all would have to be quiet at the same time.
 void LocalReadRun::ReadOwnersAgain(const std::vector<ScriptWants::Key>& pages, const Turn& turn) {
   if (++tries_ == kLocalTriesMax)
-    return std::make_shared<GroupRun>(parts_, transactions_, std::move(group_.job))->Run(turn);
+    return std::make_shared<GroupRun>(parts_, transactions_, std::move(job_))->Run(turn);
   std::set<std::string> owners;
   for (const ScriptWants::Key& page : pages) {
     std::string key;

@@ -43,7 +43,7 @@ class LocalReadRun : public std::enable_shared_from_this<LocalReadRun> {
 
   const CoordinatorParts& parts_;
   GroupQueue& transactions_;
-  GroupJob group_;
+  Job job_;
   const GroupKeys keys_;
   Computation::PageCopies records_;               // of the keys, too
   absl::flat_hash_set<std::string> fresh_pages_;  // that were read after the keys

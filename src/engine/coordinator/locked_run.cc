@@ -9,8 +9,8 @@
 
 namespace kindred {
 
-LockedRun::LockedRun(const CoordinatorParts& parts, GroupJob group, const Turn& turn)
-    : parts_(parts), group_(std::move(group)), keys_({&group_, 1}, turn.topology()) {}
+LockedRun::LockedRun(const CoordinatorParts& parts, Job group, const Turn& turn)
+    : parts_(parts), job_(std::move(group)), keys_({&job_, 1}, turn.topology()) {}
 
 void LockedRun::Run(const Turn& turn) {
   awaits_ = Awaits::kNothing;
@@ -34,11 +34,11 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
     stripes.push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(key)));
   }
   const StripeLocks locks(parts_.stripes, stripes);
-  if (group_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
+  if (job_.needs->stays_locked && !AddChangedPages(&stripes, turn)) return {};
   const std::optional<HeldRecords> held = TakeAll(stripes);
   if (!held.has_value()) return {};
   const CachedRecords& entries = held->entries();
-  if (!group_.needs->is_slow && !Compute(entries, turn)) {
+  if (!job_.needs->is_slow && !Compute(entries, turn)) {
     ComputeBeside(entries, turn);
     return {};
   }
@@ -46,7 +46,7 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
     return JobResult{Outcome::kWants, 0, computation_->wants(0).Encode()};
   }
   const bool is_current =
-      !group_.needs->is_slow ||
+      !job_.needs->is_slow ||
       (computation_ != nullptr && std::ranges::equal(entries, seen_, {}, &CachedRecord::record));
   if (is_current) return Write(stripes, entries, turn);
   if (++tries_ > Computation::kTriesMax) {
@@ -61,12 +61,12 @@ std::optional<JobResult> LockedRun::RunLocked(const Turn& turn) {
 bool LockedRun::AddChangedPages(StripeLocks::Indexes* stripes, const Turn& turn) {
   const std::optional<HeldRecords> held = TakeAll(*stripes);
   if (!held.has_value()) return false;
-  Computation trial(parts_, std::span(&group_, 1), keys_, turn);
+  Computation trial(parts_, std::span(&job_, 1), keys_, turn);
   trial.Run(held->entries());
   const ScriptWants& wants = trial.wants(0);
   const auto is_page = [](const ScriptWants::Key& key) { return IsPageDb(key.db); };
   if (!std::ranges::all_of(wants.keys, is_page)) return true;
-  group_.needs->AddKeys(wants.keys);
+  job_.needs->AddKeys(wants.keys);
   for (const ScriptWants::Key& key : wants.keys) keys_.Add(key, turn.topology());
   for (size_t i = stripes->size(); i < keys_.size(); ++i)
     stripes->push_back(parts_.stripes.IndexOf(turn.view->VnodeOfRecordKey(keys_[i])));
@@ -104,13 +104,13 @@ std::optional<HeldRecords> LockedRun::TakeAll(const StripeLocks::Indexes& stripe
 
 // Nothing holds the keys for a worker. If they have changed, long commands run under the locks.
 bool LockedRun::Compute(const CachedRecords& entries, const Turn& turn) {
-  if (group_.needs->is_long && !group_.needs->stays_locked) {
+  if (job_.needs->is_long && !job_.needs->stays_locked) {
     if (computation_ == nullptr) return false;
     const bool has_only_read = !computation_->is_void() && !computation_->writes();
     if (has_only_read || std::ranges::equal(entries, seen_, {}, &CachedRecord::record)) return true;
-    group_.needs->stays_locked = true;
+    job_.needs->stays_locked = true;
   }
-  computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  computation_ = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
   computation_->Run(entries);
   return !computation_->has_met_long();
 }
@@ -119,10 +119,10 @@ void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
   seen_.clear();
   for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
   const auto go_on = [self = shared_from_this()](const Turn& then) {
-    self->job_.deadline_ms = then.now_ms + self->parts_.settings.request_timeout_ms;
+    self->parts_.router.timeouts().Extend(self->job_, then);
     self->Run(then);
   };
-  computation_ = std::make_shared<Computation>(parts_, std::span(&group_, 1), keys_, turn);
+  computation_ = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
 }
 

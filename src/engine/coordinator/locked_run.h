@@ -24,7 +24,7 @@ namespace kindred {
 
 class LockedRun : public std::enable_shared_from_this<LockedRun> {
  public:
-  LockedRun(const CoordinatorParts& parts, GroupJob group, const Turn& turn);
+  LockedRun(const CoordinatorParts& parts, Job group, const Turn& turn);
 
   void Run(const Turn& turn);
 
@@ -43,8 +43,7 @@ class LockedRun : public std::enable_shared_from_this<LockedRun> {
   void OnTick(const Turn& turn);
 
   const CoordinatorParts& parts_;
-  GroupJob group_;
-  Job& job_ = group_.job;
+  Job job_;
   GroupKeys keys_;
   Awaits awaits_ = Awaits::kNothing;
   bool has_tick_ = false;  // that is to come

@@ -50,8 +50,8 @@ bool IsOvertaken(const JobResult& result) {
   return result.outcome == Outcome::kDone && (result.reply == "*-1\r\n" || result.reply == "_\r\n");
 }
 
-bool IsAbandoned(const GroupJob& job) { return job.is_abandoned != nullptr && job.is_abandoned(); }
-bool GivesWay(const GroupJob& job) { return job.needs->gives_way; }
+bool IsAbandoned(const Job& job) { return job.is_abandoned != nullptr && job.is_abandoned(); }
+bool GivesWay(const Job& job) { return job.needs->gives_way; }
 
 // Of a vnode whose primary is this node, if that is found soon.
 std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra_ms,
@@ -69,23 +69,22 @@ std::string NewDecision(const CoordinatorParts& parts, Dot since, uint64_t extra
 
 }  // namespace
 
-bool OptimisticRun::IsHeavy(const GroupJob& job) {
+bool OptimisticRun::IsHeavy(const Job& job) {
   return job.needs->is_slow || job.needs->queries != nullptr ||
-         job.keys() > TransactionParts::kKeysMax;
+         KeyCountOf(job) > TransactionParts::kKeysMax;
 }
 
 OptimisticRun::OptimisticRun(const CoordinatorParts& parts, ContendedKeys& contended,
-                             std::vector<GroupJob> jobs, const Turn& turn)
+                             std::vector<Job> jobs, const Turn& turn)
     : parts_(parts),
       contended_(contended),
       jobs_(std::move(jobs)),
-      terms_(jobs_.front().job.Part(jobs_.front().job.commands, nullptr)),
+      terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
       keys_(jobs_, turn.topology()),
       is_heavy_(IsHeavy(jobs_.front())),
-      is_large_(jobs_.front().keys() > TransactionParts::kKeysMax) {
+      is_large_(KeyCountOf(jobs_.front()) > TransactionParts::kKeysMax) {
   if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
-  for (const GroupJob& each : jobs_)
-    terms_.deadline_ms = std::max(terms_.deadline_ms, each.job.deadline_ms);
+  for (const Job& each : jobs_) terms_.deadline_ms = std::max(terms_.deadline_ms, each.deadline_ms);
 }
 
 // A segment may queue for one key, such as that of a list. For more it would take a round each.
@@ -148,8 +147,7 @@ bool OptimisticRun::HasTime(const Turn& turn) const {
 }
 
 void OptimisticRun::RenewDeadline(const Turn& turn) {
-  terms_.deadline_ms =
-      std::max(terms_.deadline_ms, turn.DeadlineMs(parts_.settings.request_timeout_ms));
+  parts_.router.timeouts().Extend(terms_, turn);
 }
 
 // A key that a transaction has, this one waits for here, while it has none itself.
@@ -296,7 +294,7 @@ void OptimisticRun::ComputeOnLoop(const Turn& turn) {
   if (!queues() || has_read_again_ || tries_ >= kQueuesForAllAfter) return computation_->Run(seen_);
   computation_->Run(seen_, [&](size_t job, const ScriptWants::Key& key,
                                const std::string& record_key) {
-    const bool has_room = jobs_[job].keys() < TransactionParts::kKeysMax &&
+    const bool has_room = KeyCountOf(jobs_[job]) < TransactionParts::kKeysMax &&
                           keys_.size() + computation_->discovered().size() < kDiscoveredTogetherMax;
     if (!has_room || contended_.Has(record_key, turn.now_ms)) return std::optional<Record>();
     std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
@@ -365,26 +363,25 @@ void OptimisticRun::KeepAsked(const Turn& turn) {
 
 // A job that is by itself and misses keys for the first time may find others waiting for them, so
 // it goes through the queue again.
-bool OptimisticRun::MayDiscover(const GroupJob& job, const ScriptWants& wants) const {
+bool OptimisticRun::MayDiscover(const Job& job, const ScriptWants& wants) const {
   if (is_large_ && job.needs->is_long) return discoveries_ < kDiscoveriesOfWriterMax;
   const bool is_first_miss = jobs_.size() == 1 && tries_ == 0 && job.needs->keys.empty();
   const bool writes = computation_->has_begun_to_write();
   const bool is_only_slow = !is_large_ && job.needs->queries == nullptr;
   return wants.AreOnlyKeys() && (!is_heavy_ || (writes && is_only_slow)) && !is_first_miss &&
          discoveries_ < (writes ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
-         job.keys() + wants.keys.size() <= TransactionParts::kKeysMax &&
+         KeyCountOf(job) + wants.keys.size() <= TransactionParts::kKeysMax &&
          keys_.size() < kDiscoveredTogetherMax;
 }
 
 void OptimisticRun::Discover(const Turn& turn) {
   const size_t known_keys = keys_.size();
-  std::vector<GroupJob> staying;
+  std::vector<Job> staying;
   std::vector<std::pair<Job::Then, JobResult>> leaving;
   for (size_t i = 0; i < jobs_.size(); ++i) {
     const ScriptWants& wants = computation_->wants(i);
     if (!wants.empty() && !MayDiscover(jobs_[i], wants)) {
-      leaving.emplace_back(std::move(jobs_[i].job.then),
-                           JobResult{Outcome::kWants, 0, wants.Encode()});
+      leaving.emplace_back(std::move(jobs_[i].then), JobResult{Outcome::kWants, 0, wants.Encode()});
       continue;
     }
     jobs_[i].needs->AddKeys(wants.keys);
@@ -523,8 +520,8 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
   split_ = TransactionParts(keys_.all(), turn.topology());
   if (since_.time == 0)
     since_ = {parts_.clock.actor(), queues() ? kSinceOfQueueing : parts_.clock.Name(turn.now_ms)};
-  const auto pops = [this](const GroupJob& each) {
-    const Commands::Command* const single = each.job.commands->single();
+  const auto pops = [this](const Job& each) {
+    const Commands::Command* const single = each.commands->single();
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
   if (holds || split_.size() > 1 || std::ranges::any_of(jobs_, pops)) {
@@ -573,23 +570,21 @@ void OptimisticRun::DropFoundKeys(const Turn& turn) {
   if (found_.empty()) return;
   std::erase_if(found_, [this](const ScriptWants::Key& key) { return dropped_.contains(key); });
   for (const ScriptWants::Key& key : std::exchange(found_, {})) {
-    for (GroupJob& each : jobs_) each.needs->DropKey(key);
+    for (Job& each : jobs_) each.needs->DropKey(key);
     dropped_.insert(key);
   }
   keys_ = GroupKeys(jobs_, turn.topology());
   seen_before_.clear();
 }
 
-bool OptimisticRun::Drop(bool (*leaves)(const GroupJob&), const Turn& turn) {
+bool OptimisticRun::Drop(bool (*leaves)(const Job&), const Turn& turn) {
   const auto first = std::stable_partition(jobs_.begin(), jobs_.end(), std::not_fn(leaves));
   if (first == jobs_.end()) return false;
-  const std::vector<GroupJob> gone(std::make_move_iterator(first),
-                                   std::make_move_iterator(jobs_.end()));
+  const std::vector<Job> gone(std::make_move_iterator(first), std::make_move_iterator(jobs_.end()));
   jobs_.erase(first, jobs_.end());
   ++round_;
   TellVerdict(false, turn);
-  for (const GroupJob& each : gone)
-    each.job.then(JobResult::Failed({FailureReason::kGaveWay}), turn);
+  for (const Job& each : gone) each.then(JobResult::Failed({FailureReason::kGaveWay}), turn);
   if (jobs_.empty()) return true;
   keys_ = GroupKeys(jobs_, turn.topology());
   seen_before_.clear();
@@ -610,14 +605,13 @@ void OptimisticRun::BeginAnew(const Turn& turn) {
 void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result,
                            const Turn& turn) {
   const JobResult refusal = result.AsRefusal();
-  if (jobs_.size() == 1 && keys_.size() <= jobs_.front().keys()) return End(refusal, turn);
-  const auto is_spared = [&](const GroupJob& job) {
+  if (jobs_.size() == 1 && keys_.size() <= KeyCountOf(jobs_.front())) return End(refusal, turn);
+  const auto is_spared = [&](const Job& job) {
     GroupKeys its({&job, 1}, turn.topology());
     return std::ranges::none_of(keys, [&](size_t key) { return its.Has(keys_[key]); });
   };
   const auto refused = std::stable_partition(jobs_.begin(), jobs_.end(), is_spared);
-  std::vector<GroupJob> others(std::make_move_iterator(jobs_.begin()),
-                               std::make_move_iterator(refused));
+  std::vector<Job> others(std::make_move_iterator(jobs_.begin()), std::make_move_iterator(refused));
   jobs_.erase(jobs_.begin(), refused);
   End(refusal, turn);
   if (others.empty()) return;
@@ -635,7 +629,7 @@ void OptimisticRun::EndDone(const Turn& turn) {
     JobResult result = computation_->End(i, after_, turn);
     TellNotifications(parts_.channels, computation_->events(i), turn.topology().databases(),
                       turn.loop, turn.out, parts_.events.DeliveryIn(*turn.view));
-    jobs_[i].job.then(std::move(result), turn);
+    jobs_[i].then(std::move(result), turn);
   }
 }
 
@@ -645,7 +639,7 @@ void OptimisticRun::End(const JobResult& result, const Turn& turn) {
   for (size_t i = 0; i < jobs_.size(); ++i) {
     if (result.outcome == Outcome::kUnknown)
       parts_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
-    jobs_[i].job.then(JobResult(result), turn);
+    jobs_[i].then(JobResult(result), turn);
   }
 }
 

@@ -45,10 +45,10 @@ namespace kindred {
 class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
  public:
   // Whether it has to run by itself, and takes too long for others to wait for it.
-  static bool IsHeavy(const GroupJob& job);
+  static bool IsHeavy(const Job& job);
 
   // REQUIRES: the jobs have the same terms; a heavy one is the only one.
-  OptimisticRun(const CoordinatorParts& parts, ContendedKeys& contended, std::vector<GroupJob> jobs,
+  OptimisticRun(const CoordinatorParts& parts, ContendedKeys& contended, std::vector<Job> jobs,
                 const Turn& turn);
 
   void Start(const Turn& turn);
@@ -77,7 +77,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   void Compute(const Turn& turn);
   void ComputeOnLoop(const Turn& turn);
   void OnComputed(const Turn& turn);
-  bool MayDiscover(const GroupJob& job, const ScriptWants& wants) const;
+  bool MayDiscover(const Job& job, const ScriptWants& wants) const;
   void Discover(const Turn& turn);
   void DropFoundKeys(const Turn& turn);
   void ReadAgain(const Turn& turn);
@@ -97,7 +97,7 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // These drop what is held or kept.
   void OnOvertaken(const Turn& turn);
   // Refuses the jobs that leave, and the others begin anew. False: none does.
-  bool Drop(bool (*leaves)(const GroupJob&), const Turn& turn);
+  bool Drop(bool (*leaves)(const Job&), const Turn& turn);
   void BeginAnew(const Turn& turn);
   bool queues() const { return !is_heavy_; }  // for contended keys; see state/decisions.h
   void Refuse(std::span<const size_t> keys, const JobResult& result, const Turn& turn);
@@ -106,8 +106,8 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
 
   const CoordinatorParts& parts_;
   ContendedKeys& contended_;
-  std::vector<GroupJob> jobs_;  // that have not ended
-  Job terms_;                   // of its parts
+  std::vector<Job> jobs_;  // that have not ended
+  Job terms_;              // of its parts
   GroupKeys keys_;
   const uint64_t writer_ = terms_.writer;  // of its jobs
   const bool is_heavy_;

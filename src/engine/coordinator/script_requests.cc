@@ -21,7 +21,7 @@ bool IsReadOnly(const CommandRow& row) { return row.name.ends_with("_ro"); }
 bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "eval_ro"; }
 
 // The same SORT, called by a script.
-std::vector<std::string_view> SortAsScript(const CompoundRequest::Command& sort) {
+std::vector<std::string_view> SortAsScript(const Request::Command& sort) {
   const KeyRange keys = KeysOf(*sort.row, sort.args);
   std::vector<std::string_view> words = {"eval", kSortScript, keys.count == 1 ? "1" : "2"};
   for (size_t i = 0; i < keys.count; ++i) words.push_back(sort.args[keys.At(i)]);
@@ -58,8 +58,8 @@ struct OwnedCall {
   std::unique_ptr<ScriptWords> words;
 };
 
-OwnedCall CallOfScript(const CoordinatorParts& parts, const CompoundRequest::Command& command,
-                       const CompoundRequest& request, uint64_t id, const Turn& turn) {
+OwnedCall CallOfScript(const CoordinatorParts& parts, const Request::Command& command,
+                       const Request& request, uint64_t id, const Turn& turn) {
   const Args args = command.args;
   OwnedCall owned;
   ScriptCall call;
@@ -115,13 +115,12 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
   return script == nullptr ? error : ErrorOfFlags(parts, request, *script, turn);
 }
 
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const CompoundRequest& request, uint64_t id,
-                                            const Turn& turn) {
-  std::vector<CompoundRequest::Command> commands = request.commands;
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const Request& request,
+                                            uint64_t id, const Turn& turn) {
+  std::vector<Request::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
   std::deque<std::vector<std::string_view>> sorts;
-  for (CompoundRequest::Command& command : commands) {
+  for (Request::Command& command : commands) {
     if (NeedsScript(*command.row, command.args))
       command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)),
                  command.db};

@@ -21,9 +21,8 @@ std::string ErrorOfScript(const CoordinatorParts& parts, const Request& request,
 
 // `id`: of the request, by which its scripts have other random numbers than all others.
 // REQUIRES: the arguments have passed their rows' checks.
-std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts,
-                                            const CompoundRequest& request, uint64_t id,
-                                            const Turn& turn);
+std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const Request& request,
+                                            uint64_t id, const Turn& turn);
 
 }  // namespace kindred
 

@@ -196,13 +196,13 @@ void StagedRun::ReadAnchor(const Turn& turn) {
 void StagedRun::Commit(const Record& anchor, const Turn& turn) {
   std::deque<std::string> bytes;
   std::deque<std::array<std::string_view, 3>> args;
-  std::vector<CompoundRequest::Command> writes;
+  std::vector<Request::Command> writes;
   const auto write = [&](std::string_view name, uint8_t db, const Change& change) {
     args.push_back({ChangeRow().name, name, bytes.emplace_back(BytesOf(change))});
     writes.push_back({&ChangeRow(), args.back(), db});
   };
   write(anchor_, page_db_, Change::Delete());
-  std::vector<CompoundRequest::Watch> watches = {
+  std::vector<Request::Watch> watches = {
       {anchor_, page_db_, WatchedState::Of(anchor, turn.time_ms)}};
   for (size_t i = 0; i < seen_.size(); ++i) {
     const RecordKeyFields key = *SplitRecordKey(command_->keys[i]);
@@ -284,7 +284,7 @@ std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
 Job StagedRun::Part(std::shared_ptr<const Commands> commands, Job::Then then,
                     const Turn& turn) const {
   Job part = job_.Part(std::move(commands), std::move(then));
-  part.deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms);
+  parts_.router.timeouts().Extend(part, turn);
   part.consistency.strict = true;
   part.consistency.context.reset();
   return part;
@@ -318,7 +318,7 @@ void StagedRun::RunUnstaged(bool as_multi, const Turn& turn) {
   Job part = Part(job_.commands, hear, turn);
   if (as_multi) {
     const Commands::Command& only = command_->list.front();
-    const CompoundRequest::Command command{only.row, only.args.args(), only.db};
+    const Request::Command command{only.row, only.args.args(), only.db};
     part.commands = LocateCommands(turn.topology(), {&command, 1}, {}, true, command_->protocol);
   }
   std::make_shared<GroupRun>(parts_, transactions_, std::move(part))->Run(turn);

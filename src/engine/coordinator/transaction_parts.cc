@@ -60,7 +60,7 @@ std::shared_ptr<const Commands> TransactionParts::ReadOf(size_t part, const Comm
                                                          const std::string& decision,
                                                          const Turn& turn) const {
   std::deque<std::array<std::string_view, 2>> args;
-  std::vector<CompoundRequest::Command> reads;
+  std::vector<Request::Command> reads;
   for (size_t i : parts_[part]) {
     const auto key = SplitRecordKey(whole_->keys[i]);
     args.push_back({row.name, key->key});
@@ -88,8 +88,8 @@ std::shared_ptr<const Commands> TransactionParts::WriteOf(size_t part, const std
   const std::vector<size_t>& keys = parts_[part];
   std::vector<std::string> encoded(keys.size());
   std::vector<std::array<std::string_view, 3>> args(keys.size()), makes(keys.size());
-  std::vector<CompoundRequest::Command> writes;
-  std::vector<CompoundRequest::Watch> watches;
+  std::vector<Request::Command> writes;
+  std::vector<Request::Watch> watches;
   for (size_t i = 0; i < keys.size(); ++i) {
     const auto key = SplitRecordKey(whole_->keys[keys[i]]);
     watches.push_back({key->key, key->db, WatchedState::Of(seen[keys[i]], turn.time_ms)});

@@ -18,40 +18,40 @@ constexpr size_t kSharedRunKeysMax = 64;
 
 TransactionStarter::TransactionStarter(const CoordinatorParts& parts) : parts_(parts) {}
 
-void TransactionStarter::Start(std::vector<GroupJob> jobs, const Turn& turn) {
+void TransactionStarter::Start(std::vector<Job> jobs, const Turn& turn) {
   if (jobs.size() > 1 || !MayShare(jobs.front(), turn)) return Run(std::move(jobs), turn);
   waiting_.push_back(std::move(jobs.front()));
 }
 
 void TransactionStarter::EndTurn(const Turn& turn) {
-  std::vector<GroupJob> run;
+  std::vector<Job> run;
   size_t keys = 0;
-  for (GroupJob& each : std::exchange(waiting_, {})) {
-    const bool fits = run.empty() || (keys + each.keys() <= kSharedRunKeysMax &&
-                                      MayRunTogether(run.front().job, each.job));
+  for (Job& each : std::exchange(waiting_, {})) {
+    const bool fits = run.empty() || (keys + KeyCountOf(each) <= kSharedRunKeysMax &&
+                                      MayRunTogether(run.front(), each));
     if (!fits) {
       Run(std::exchange(run, {}), turn);
       keys = 0;
     }
-    keys += each.keys();
+    keys += KeyCountOf(each);
     run.push_back(std::move(each));
   }
   if (!run.empty()) Run(std::move(run), turn);
 }
 
-bool TransactionStarter::MayShare(const GroupJob& job, const Turn& turn) const {
-  const Commands& commands = *job.job.commands;
+bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
+  const Commands& commands = *job.commands;
   const auto is_contended = [&](const std::string& key) {
     return contended_.Has(key, turn.now_ms);
   };
   const auto responds = [&](Peer peer) { return peer == kSelf || turn.view->responds(peer); };
-  return !commands.keys.empty() && job.keys() <= kSharingJobKeysMax && job.needs->keys.empty() &&
-         !OptimisticRun::IsHeavy(job) && commands.MayWrite() && !commands.ReadRecords() &&
-         std::ranges::none_of(commands.keys, is_contended) &&
+  return !commands.keys.empty() && KeyCountOf(job) <= kSharingJobKeysMax &&
+         job.needs->keys.empty() && !OptimisticRun::IsHeavy(job) && commands.MayWrite() &&
+         !commands.ReadRecords() && std::ranges::none_of(commands.keys, is_contended) &&
          std::ranges::all_of(turn.view->members(), responds);
 }
 
-void TransactionStarter::Run(std::vector<GroupJob> jobs, const Turn& turn) {
+void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
   std::make_shared<OptimisticRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
 }
 

@@ -24,18 +24,18 @@ class TransactionStarter {
   explicit TransactionStarter(const CoordinatorParts& parts);
 
   // Jobs that have to run together. Ends each of them, maybe at once.
-  void Start(std::vector<GroupJob> jobs, const Turn& turn);
+  void Start(std::vector<Job> jobs, const Turn& turn);
 
   bool WantsEndTurn() const { return !waiting_.empty(); }
   void EndTurn(const Turn& turn);
 
  private:
-  bool MayShare(const GroupJob& job, const Turn& turn) const;
-  void Run(std::vector<GroupJob> jobs, const Turn& turn);
+  bool MayShare(const Job& job, const Turn& turn) const;
+  void Run(std::vector<Job> jobs, const Turn& turn);
 
   const CoordinatorParts& parts_;
   ContendedKeys contended_;
-  std::vector<GroupJob> waiting_;  // for the end of the turn; no two have the same key
+  std::vector<Job> waiting_;  // for the end of the turn; no two have the same key
 };
 
 }  // namespace kindred

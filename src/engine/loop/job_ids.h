@@ -5,6 +5,9 @@
 #define KINDRED_LOOP_JOB_IDS_H_
 
 #include <cstdint>
+#include <utility>
+
+#include "message/frame_messages.h"
 
 namespace kindred {
 
@@ -12,7 +15,10 @@ class JobIds {
  public:
   explicit JobIds(uint32_t loop) : loop_(loop) {}
 
-  uint64_t Next() { return (++last_ << 13) | loop_; }  // without kRoundBit (primary/round.h)
+  // The first of `count` (EntryId). None has kRoundBit (primary/round.h).
+  uint64_t Next(size_t count = 1) {
+    return EntryId(loop_, std::exchange(last_, last_ + count) + 1);
+  }
 
   // What a question is numbered with: the job below, the attempt above. "The same as you have"
   // must not be taken for an answer to what was asked with another record in hand.

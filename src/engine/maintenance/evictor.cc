@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "command/run_command.h"
+#include "loop/key_prefetcher.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
@@ -108,8 +109,9 @@ void Evictor::OnUseAsk(LinkId link, const UseAsk& ask, const Turn& turn) {
   const By by = ask.by_frequency ? By::kFrequency : By::kTime;
   deps_.eviction.NoteAsked(by);
   UseTell tell{ask.id, {}};
-  for (const std::string& key : ask.keys) {
-    tell.worth.push_back(victims_.WorthOf(key, by, turn));
+  for (size_t i = 0; i < ask.keys.size(); ++i) {
+    PrefetchFrom(i, ask.keys, std::identity(), deps_.stripes, *turn.view);
+    tell.worth.push_back(victims_.WorthOf(ask.keys[i], by, turn));
   }
   turn.out->answers.push_back({link, 0, std::move(tell)});
 }
@@ -236,8 +238,11 @@ void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
   const std::string_view args[] = {EvictRow().name, fields->key,
                                    settings_.only_volatile ? "volatile" : "any"};
   const Consistency consistency;
-  const Request request{
-      .row = &EvictRow(), .args = args, .db = fields->db, .consistency = &consistency};
+  const Request request{.row = &EvictRow(),
+                        .args = args,
+                        .db = fields->db,
+                        .consistency = &consistency,
+                        .deadline_ms = turn.DeadlineMs(deps_.settings.request_timeout_ms)};
   std::string reply;
   Submitted at_once;
   if (deps_.own_copy.Answer(request, KeysOf(*request.row, args), &reply, &at_once, turn)) {
@@ -246,8 +251,7 @@ void Evictor::EvictKey(const std::string& record_key, const Turn& turn) {
   const auto hear = [this, record_key](JobResult&& result, const Turn&) {
     OnEvicted(record_key, result.outcome == Outcome::kDone && result.reply.starts_with(":1"));
   };
-  deps_.router.SendOwn(LocateCommand(turn.topology(), {request.row, args, request.db}), {}, hear,
-                       turn);
+  deps_.frames.Send(request, hear, turn);
 }
 
 void Evictor::OnEvicted(const std::string& record_key, bool is_gone) {

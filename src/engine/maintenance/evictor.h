@@ -30,8 +30,8 @@
 #include "message/keyspace_messages.h"
 #include "replica/key_uses.h"
 #include "request/operation.h"
+#include "routing/frame_router.h"
 #include "routing/own_copy.h"
-#include "routing/router.h"
 #include "state/disk_health.h"
 #include "state/eviction.h"
 #include "state/flush_watermarks.h"
@@ -52,7 +52,8 @@ class Evictor {
     Pacer& pacer;
     Waits& waits;
     OwnCopy& own_copy;
-    Router& router;
+    FrameRouter& frames;
+    const Settings& settings;
   };
   explicit Evictor(const Deps& deps);
 

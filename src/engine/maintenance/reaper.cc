@@ -175,7 +175,7 @@ void Reaper::OnToldOfTree(std::string_view reply, const Turn& turn) {
 // With `_evict`, since a full disk takes that.
 void Reaper::DeletePages(const Turn& turn) {
   std::deque<std::array<std::string_view, 3>> args;
-  std::vector<CompoundRequest::Command> deletions;
+  std::vector<Request::Command> deletions;
   for (const std::string& record_key : pages_) {
     const RecordKeyFields page = *SplitRecordKey(record_key);
     args.push_back({EvictRow().name, page.key, "any"});

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "loop/key_prefetcher.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -76,9 +77,9 @@ void Settler::Postpone(const std::string& key, const Turn& turn) {
 void Settler::OnTick(const Turn& turn) {
   if (deps_.disk.failed()) return;
   while (!waiting_.empty() && turn.now_ms >= waiting_.front().at_ms) {
-    const Waiting waiting = std::move(waiting_.front());
+    Waiting waiting = std::move(waiting_.front());
     waiting_.pop_front();
-    Begin(waiting, turn);
+    Begin(std::move(waiting), turn);
   }
   for (auto each = rounds_.begin(); each != rounds_.end();) {
     const bool is_over = turn.now_ms >= each->second.until_ms &&
@@ -97,10 +98,10 @@ std::vector<Peer> Settler::OthersThan(const ReplicaSet& replicas, const ClusterV
   return others;
 }
 
-void Settler::Begin(const Waiting& waiting, const Turn& turn) {
+void Settler::Begin(Waiting waiting, const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool takes_all = deps_.settings.rules.settle_with_all;
-  std::vector<std::string> keys = waiting.keys, again;
+  std::vector<std::string> keys = std::move(waiting.keys), again;
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   std::vector<Round> rounds;
@@ -206,7 +207,10 @@ void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
   if (ask.items.empty() && (!deps_.hints.IsEmpty() || HasWatchedKeys(deps_.stripes)))
     answer->tell.others.push_back(0);
-  for (uint32_t i = 0; i < ask.items.size(); ++i) LookAt(ask.items[i], i, answer, turn);
+  for (uint32_t i = 0; i < ask.items.size(); ++i) {
+    PrefetchFrom(i, ask.items, &SettleAsk::Item::key, deps_.stripes, *turn.view);
+    LookAt(ask.items[i], i, answer, turn);
+  }
   SendIfWhole(*answer, turn);
 }
 
@@ -300,15 +304,21 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
     }
     return;
   }
-  std::map<uint32_t, std::vector<const SettleAsk::Item*>> by_vnode;
-  for (const SettleAsk::Item& item : settle.items) {
-    by_vnode[turn.view->VnodeOfRecordKey(item.key)].push_back(&item);
+  struct Located {
+    uint32_t stripe, index, vnode;
+  };
+  std::vector<Located> all;
+  for (uint32_t i = 0; i < settle.items.size(); ++i) {
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(settle.items[i].key);
+    all.push_back({deps_.stripes.IndexOf(vnode), i, vnode});
   }
-  for (const auto& [vnode, items] : by_vnode) {
-    Stripe& stripe = deps_.stripes.OfVnode(vnode);
-    std::lock_guard lock(stripe.mutex());
+  const auto key_of = [&](const Located& each) -> std::string_view {
+    return settle.items[each.index].key;
+  };
+  const auto collect = [&](Stripe& stripe, std::span<const Located> items) {
     CachedRecords entries;
-    for (const SettleAsk::Item* item : items) {
+    for (const Located& each : items) {
+      const SettleAsk::Item* const item = &settle.items[each.index];
       CachedRecord* entry = deps_.loader.FindOrDefer(stripe, item->key, [&] {
         return [this, one = Settle{{*item}, settle.fence, settle.of_epoch}](const Turn& t) {
           OnSettle(one, t);
@@ -322,13 +332,15 @@ void Settler::OnSettle(const Settle& settle, const Turn& turn) {
       }
       ++entry->pins;  // as the next one may take its place in the cache
       entries.push_back(entry);
+      deps_.floors.Release(each.vnode);
     }
     for (CachedRecord* entry : entries) --entry->pins;
-    if (entries.empty()) continue;
-    stripe.Settle(entries, vnode, settle.fence);
-    deps_.floors.Release(vnode);
+    if (entries.empty()) return;
+    stripe.Settle(entries, items.front().vnode, settle.fence);
     deps_.counters.NoteSettled(entries.size());
-  }
+  };
+  VisitByStripe(
+      all, deps_.stripes, *turn.view, key_of, [](uint32_t) {}, collect);
 }
 
 }  // namespace kindred

@@ -106,7 +106,7 @@ class Settler {
   };
 
   void Wait(std::vector<std::string> keys, uint32_t tries, const Turn& turn);
-  void Begin(const Waiting& waiting, const Turn& turn);
+  void Begin(Waiting waiting, const Turn& turn);
   void AskForRounds(std::vector<Round> rounds, const Turn& turn);
   void OnPolled(Peer from, const SettleTell& tell, const Turn& turn);
   void End(Round& round, const Turn& turn);

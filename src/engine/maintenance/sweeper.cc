@@ -7,6 +7,7 @@
 #include "causal/collection_head.h"
 #include "hashes/hash_families.h"
 #include "history/write_history.h"
+#include "loop/key_prefetcher.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"
@@ -23,6 +24,11 @@ constexpr uint64_t kSweepFromStartMs = 60'000;
 constexpr uint64_t kMergesMs = 500;  // so soon a pass from the start follows if merges are due
 constexpr uint64_t kDecisionsMs = 1000;
 constexpr uint64_t kLeftToPrimaryMs = 1000;  // then another replica asks for the expiry
+std::string_view RecordKeyOfExpiry(const Entry& entry) {
+  const auto fields = SplitExpiryKey(entry.key);
+  return fields.has_value() ? fields->record_key : std::string_view();
+}
+
 // To store a merged value takes a majority across the sites. Local writes of the key would wait for
 // that, and spoil it. So it is put off until the key has been left alone for a while.
 bool MayBeEditedElsewhere(const Record& record, const Turn& turn) {
@@ -126,7 +132,8 @@ void Sweeper::NextPage(const Turn& turn) {
                  .expiry = true,
                  .from = from_,
                  .until = ExpiryKey(until_ms_ + 1, {}),
-                 .entries_max = kEntriesMax},
+                 .entries_max = kEntriesMax,
+                 .omits_records = are_cached_},
                 turn);
   } else {
     from_start_ms_ = 0;
@@ -148,7 +155,12 @@ void Sweeper::OnScanned(const Page& entries, const Turn& turn) {
   from_ = entries.back().key + '\0';  // behind it
   ++open_;
   awaits_page_ = true;
-  for (const Entry& entry : entries) Sweep(entry, page_sequence_, false, turn);
+  cached_ = 0;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    PrefetchFrom(i, entries, RecordKeyOfExpiry, deps_.stripes, *turn.view);
+    Sweep(entries[i], are_cached_ ? std::nullopt : std::optional(page_sequence_), false, turn);
+  }
+  are_cached_ = cached_ >= entries.size() - entries.size() / 16;
   for (const std::string& key : std::exchange(to_trim_, {})) AskForTrim(key, turn);
   OnOneDone(turn);
 }
@@ -164,21 +176,24 @@ bool Sweeper::ExpiresByWrite(std::string_view record_key, const Turn& turn) {
          DbOf(record_key) != kOwnDatabase && replicas.size() > 1 && replicas.Has(kSelf);
 }
 
-void Sweeper::Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+void Sweeper::Sweep(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
+                    const Turn& turn) {
   if (!BuryHere(expired, as_of, is_told, turn)) AskPrimary(expired.key, turn);
 }
 
 // False: it has to be written.
-bool Sweeper::BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn) {
+bool Sweeper::BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
+                       const Turn& turn) {
   const auto fields = SplitExpiryKey(expired.key);
   if (!fields.has_value()) return true;
   const std::string key(fields->record_key);
   Stripe& stripe = deps_.stripes.OfVnode(turn.view->VnodeOfRecordKey(key));
   std::lock_guard lock(stripe.mutex());
-  CachedRecord* entry = is_told ? nullptr : stripe.FindAsOf(as_of, key, expired.value);
+  if (stripe.cache().UseOf(key).has_value()) ++cached_;
+  CachedRecord* entry = as_of.has_value() ? stripe.FindAsOf(*as_of, key, expired.value) : nullptr;
   if (entry == nullptr) {
     entry = deps_.loader.FindOrDefer(stripe, key, [&] {
-      return [this, expired, is_told](const Turn& later) { Sweep(expired, 0, is_told, later); };
+      return [this, expired, is_told](const Turn& later) { Sweep(expired, {}, is_told, later); };
     });
   }
   if (entry == nullptr) return true;
@@ -228,7 +243,7 @@ void Sweeper::AskPrimary(const std::string& expiry_key, const Turn& turn) {
   const bool is_primary = turn.view->PrimaryOf(vnode) == kSelf;
   if (!is_primary && ms + kLeftToPrimaryMs > pass_ms_) return;
   const auto hear = [this, expiry_key, is_primary](JobResult&& result, const Turn& then) {
-    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, 0, true, then);
+    if (result.reply == ":0\r\n") Sweep({expiry_key, {}}, {}, true, then);
     if (result.reply == ":1\r\n" && is_primary) deps_.counters.NoteExpired();
     OnOneDone(then);
   };

@@ -78,10 +78,11 @@ class Sweeper {
   void NextPage(const Turn& turn);
   void OnOneDone(const Turn& turn);
   bool ExpiresByWrite(std::string_view record_key, const Turn& turn);
-  // `expired` has the record as it was when `as_of` was durable. `is_told`: the primary has said
-  // that there is nothing to write or to tell of it.
-  void Sweep(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
-  bool BuryHere(const Entry& expired, uint64_t as_of, bool is_told, const Turn& turn);
+  // `expired` has the record as it was when `as_of` was durable, if there is one. `is_told`: the
+  // primary has said that there is nothing to write or to tell of it.
+  void Sweep(const Entry& expired, std::optional<uint64_t> as_of, bool is_told, const Turn& turn);
+  bool BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool is_told,
+                const Turn& turn);
   void AskPrimary(const std::string& expiry_key, const Turn& turn);
   void TellExpired(std::string_view record_key, uint64_t version, const Turn& turn);
   void CheckDoubted(const Turn& turn);
@@ -90,6 +91,7 @@ class Sweeper {
   const Deps deps_;
   PacedWalk pages_;
   bool scanning_ = false;
+  bool are_cached_ = false;  // nearly all keys of the last page: the next is read without records
   uint64_t page_sequence_ = 0;        // was durable when the page was asked for
   std::string from_;                  // where the next page begins
   uint64_t until_ms_ = 0;             // what ends by then is buried in this pass
@@ -103,6 +105,7 @@ class Sweeper {
   uint64_t began_ms_ = 0;             // when this pass began
   uint64_t left_ms_ = UINT64_MAX;     // the earliest expiry that it has left for the next one
   bool lacks_majority_ = false;       // for some of these
+  size_t cached_ = 0;                 // keys of this page
   size_t open_ = 0;                   // commands in flight
   bool awaits_page_ = false;          // the next page is asked for when they have ended
   std::vector<std::string> to_trim_;  // record keys

@@ -5,7 +5,10 @@
 #include <span>
 #include <string>
 
+#include "loop/key_prefetcher.h"
+#include "message/frame_entries.h"
 #include "replica/replica.h"
+#include "replica/valid_messages.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -37,14 +40,23 @@ bool IsExpiry(const Guarded::Item& item, const Record& record, uint64_t now_ms) 
 
 }  // namespace
 
-std::optional<uint32_t> FrameReceiver::Learn(Guarded& write, const Turn& turn) {
+std::span<Guarded> FrameReceiver::Read(const WriteFrame& frame, const Turn& turn) {
+  const std::span<Guarded> writes = ReadWrites(frame, &writes_);
+  if (writes.empty() || !std::ranges::all_of(writes, IsValidWrite)) return {};
+  // Their dots were named in this order.
+  const uint64_t first = writes.front().items.front().dot.time,
+                 last = writes.back().items.back().dot.time;
+  deps_.stripes.history().AddAll(frame.history, first, last, turn.now_ms);
+  return writes;
+}
+
+std::optional<uint32_t> FrameReceiver::Learn(const Guarded& write, const Turn& turn) {
   std::optional<uint32_t> vnode;
   for (const Guarded::Item& item : write.items) {
     const std::optional<uint32_t> its = turn.view->CommonVnode({&item.key, 1});
     if (!its.has_value() || vnode.value_or(*its) != *its) return {};
     vnode = its;
   }
-  deps_.stripes.history().Add(std::exchange(write.history, {}), turn.now_ms);
   for (const Guarded::Item& item : write.items)
     deps_.flushes.Learn(DbOf(item.key), item.flushed, turn);
   return vnode;
@@ -60,33 +72,49 @@ void FrameReceiver::Add(Guarded* write, uint32_t vnode, const Turn& turn) {
       {deps_.stripes.IndexOf(vnode), static_cast<uint32_t>(entries_.size()), vnode, write});
 }
 
-void FrameReceiver::Apply(Peer from, LinkId link, const Turn& turn) {
+void FrameReceiver::Apply(Peer from, LinkId link, bool is_framed, const Turn& turn) {
+  if (entries_.empty()) return;
   from_ = from;
   link_ = link;
-  std::ranges::sort(entries_, {},
-                    [](const Entry& entry) { return std::pair(entry.stripe, entry.index); });
-  for (auto entry = entries_.begin(); entry != entries_.end();) {
-    const uint32_t index = entry->stripe;
-    Stripe& stripe = deps_.stripes[index];
-    std::lock_guard lock(stripe.mutex());
-    for (; entry != entries_.end() && entry->stripe == index; ++entry)
-      GuardOne(stripe, *entry, turn);
-    CommitBatch(turn);  // under the lock, or two versions of a key could reach the log out of order
-  }
-  for (auto& [acks, after] : acks_) {
-    turn.out->answers.push_back({link, after,
-                                 acks.ids.size() == 1
-                                     ? Message(Ack{acks.ids.front(), acks.standing, acks.heard})
-                                     : Message(std::move(acks))});
-  }
+  after_ = 0;
+  const Guarded& first = *entries_.front().write;
+  const bool to_reader = first.to_reader;
+  ack_ = {first.id,
+          std::string(EntryIndex(first.id, entries_.back().write->id) + 1, AckFrame::kNotTaken)};
+  if (first.standing.has_value()) ack_.standing = deps_.changes.StandingFor(from);
+  const auto key_of = [](const Entry& entry) -> std::string_view {
+    return entry.write->items.front().key;
+  };
+  const auto fetch = [this](uint32_t vnode) { deps_.stripes.OfVnode(vnode).FetchForWrite(vnode); };
+  VisitByStripe(
+      entries_, deps_.stripes, *turn.view, key_of, fetch,
+      [&](Stripe& stripe, std::span<const Entry> entries) {
+        for (const Entry& entry : entries) GuardOne(stripe, entry, turn);
+        CommitBatch(
+            turn);  // under the lock, or two versions of a key could reach the log out of order
+      });
   entries_.clear();
-  acks_.clear();
+  if (to_reader) {  // while the ack waits for the disk
+    AckFrame heard{.id = ack_.id, .taken = ack_.taken, .heard = true};
+    std::ranges::replace(heard.taken, AckFrame::kTakenBefore, AckFrame::kNotTaken);
+    Answer(std::move(heard), 0, is_framed, turn);
+  }
+  Answer(std::move(ack_), after_, is_framed, turn);
+}
+
+void FrameReceiver::Answer(AckFrame ack, uint64_t after, bool is_framed, const Turn& turn) const {
+  if (ack.refused.empty() && ack.taken.find_first_not_of(AckFrame::kNotTaken) == std::string::npos)
+    return;
+  if (is_framed) return turn.out->answers.push_back({link_, after, std::move(ack)});
+  for (Message& each : Unframe(std::move(ack)))
+    turn.out->answers.push_back({link_, after, std::move(each)});
 }
 
 std::optional<HeldRecords> FrameReceiver::FindOrDefer(Stripe& stripe, Guarded& write) {
   std::vector<std::string> copies;
   return deps_.loader.FindGroupInOrder(stripe, KeysOfWrite(write, &copies), [&] {
-    if (!deps_.rules.ack_no_pending) Acknowledge({write.id}, 0);
+    if (!deps_.rules.ack_no_pending) Acknowledge(write.id, AckFrame::kTakenBefore, 0);
+    if (!deps_.rules.nack_no_pending) ack_.refused.emplace_back().id = write.id;
     return [this, from = from_, link = link_, pending = std::move(write)](const Turn& then) {
       resubmit_(from, link, pending, then);
     };
@@ -103,30 +131,23 @@ void FrameReceiver::GuardOne(Stripe& stripe, const Entry& entry, const Turn& tur
   CachedRecord* const record = held->entries().front();
   if (!FitsBatch(write, record)) CommitBatch(turn);
 
-  const Taken taken{write.id, entry.vnode, write.standing};
-  const bool to_reader = write.to_reader,
-             expires = IsExpiry(write.items.front(), record->record, turn.time_ms);
+  const uint64_t id = write.id;
+  const bool expires = IsExpiry(write.items.front(), record->record, turn.time_ms);
   const Rules& rules = deps_.rules;
   GuardResult result = Guard(stripe, held->entries(), entry.vnode, std::move(write),
                              deps_.clock.last(), {rules.grants, rules.guard, rules.outline_groups});
   using What = GuardResult::What;
   if (result.what == What::kRefused && rules.ack_only_taken)
-    return turn.out->answers.push_back({link_, result.after, std::move(*result.refusal)});
+    return Refuse(std::move(*result.refusal), result.after);
   if (result.what == What::kKnown || result.what == What::kRefused)
-    return Acknowledge({taken.id}, result.after);
+    return Acknowledge(id, AckFrame::kTakenBefore, result.after);
 
   if (expires) deps_.counters.NoteExpired();
-  if (to_reader)
-    Acknowledge({.id = taken.id, .heard = true}, 0);  // while the ack waits for the disk
-  if (result.what == What::kKept) {
-    return Acknowledge(
-        {taken.id,
-         taken.writer.has_value() ? std::optional(deps_.changes.StandingFor(from_)) : std::nullopt},
-        result.after);
-  }
+  Acknowledge(id, AckFrame::kTaken, result.after);
+  if (result.what == What::kKept) return;
   ++record->pins;
   batch_.push_back({&stripe, record, std::move(result.next)});
-  taken_.push_back(taken);
+  taken_.push_back(&entry);
 }
 
 // The guard has to see the frame's earlier writes of the same keys.
@@ -138,31 +159,29 @@ bool FrameReceiver::FitsBatch(const Guarded& write, const CachedRecord* record) 
 
 void FrameReceiver::CommitBatch(const Turn& turn) {
   if (batch_.empty()) return;
-  const uint64_t sequence = Stripe::WriteAll(batch_);
-  const Standing own = deps_.changes.StandingFor(from_);
+  after_ = std::max(after_, Stripe::WriteAll(batch_));
   for (size_t i = 0; i < batch_.size(); ++i) {
     CachedRecord& record = *batch_[i].entry;
-    const auto& [id, vnode, writer] = taken_[i];
+    const std::optional<Standing>& writer = taken_[i]->write->standing;
     // What shows is the same here and at the writer.
     if (writer.has_value())
-      deps_.lease_keeper.ValidateAfterWrite(record, vnode, *turn.view, from_, *writer);
-    Acknowledge({id, writer.has_value() ? std::optional(own) : std::nullopt}, sequence);
+      deps_.lease_keeper.ValidateAfterWrite(record, taken_[i]->vnode, *turn.view, from_, *writer);
     --record.pins;
   }
   batch_.clear();
   taken_.clear();
 }
 
-void FrameReceiver::Acknowledge(const Ack& ack, uint64_t after) {
-  auto group = std::ranges::find_if(acks_, [&ack](const AckGroup& each) {
-    return each.acks.heard == ack.heard && each.acks.standing == ack.standing;
-  });
-  if (group == acks_.end()) {
-    group = acks_.insert(group, {Acks{{}, ack.standing, ack.heard}});
-    group->acks.ids.reserve(entries_.size());
-  }
-  group->acks.ids.push_back(ack.id);
-  group->after = std::max(group->after, after);
+void FrameReceiver::Acknowledge(uint64_t id, char state, uint64_t after) {
+  ack_.taken.at(EntryIndex(ack_.id, id)) = state;
+  after_ = std::max(after_, after);
+}
+
+// The writer needs only the record's context, and a large value would delay the whole ack.
+void FrameReceiver::Refuse(Nack nack, uint64_t after) {
+  nack.record.versions.clear();
+  ack_.refused.push_back(std::move(nack));
+  after_ = std::max(after_, after);
 }
 
 }  // namespace kindred

@@ -3,7 +3,7 @@
 // its writes reach the log as one batch. Each write is guarded by itself, and is
 //
 //   - taken: it is named in the frame's ack, which leaves when all of those are durable;
-//   - refused for good: it gets a Nack;
+//   - refused for good: the ack says why;
 //   - or pending: its record is on the disk. It leaves the frame, and later is a frame by itself.
 //
 // A write is dropped without an answer if the disk refuses it, its time is too far ahead, or its
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "loop/record_loader.h"
+#include "message/frame_messages.h"
 #include "message/record_messages.h"
 #include "replica/changes.h"
 #include "request/settings.h"
@@ -54,13 +55,17 @@ class FrameReceiver {
   FrameReceiver(const Deps& deps, Resubmit resubmit)
       : deps_(deps), resubmit_(std::move(resubmit)) {}
 
-  // Takes in what is true whatever becomes of the write: its history entry, and its writer's flush
-  // watermarks. Returns its vnode; nothing if its keys do not have one in common.
-  std::optional<uint32_t> Learn(Guarded& write, const Turn& turn);
+  // Its writes, which live until the next call; none if it is malformed. Their history is true
+  // whatever becomes of them, and is taken in.
+  std::span<Guarded> Read(const WriteFrame& frame, const Turn& turn);
+  // Takes in its writer's flush watermarks. Returns its vnode; nothing if its keys do not have one
+  // in common.
+  std::optional<uint32_t> Learn(const Guarded& write, const Turn& turn);
   // Adds a write to the frame. It lives until Apply, which moves from it.
   void Add(Guarded* write, uint32_t vnode, const Turn& turn);
   // Guards, stores and answers the frame. REQUIRES: no stripe's lock is held.
-  void Apply(Peer from, LinkId link, const Turn& turn);
+  // `is_framed`: false if its only write has come as a Guarded, which gets an Ack or a Nack.
+  void Apply(Peer from, LinkId link, bool is_framed, const Turn& turn);
 
  private:
   struct Entry {
@@ -69,16 +74,6 @@ class FrameReceiver {
     uint32_t vnode = 0;
     Guarded* write = nullptr;
   };
-  struct Taken {
-    uint64_t id = 0;
-    uint32_t vnode = 0;
-    std::optional<Standing> writer;
-  };
-  // Acks that say the same, and the highest sequence of their writes.
-  struct AckGroup {
-    Acks acks;
-    uint64_t after = 0;
-  };
 
   // REQUIRES, for these: the stripe's lock
   std::optional<HeldRecords> FindOrDefer(Stripe& stripe, Guarded& write);
@@ -86,19 +81,22 @@ class FrameReceiver {
   bool FitsBatch(const Guarded& write, const CachedRecord* record) const;
   void CommitBatch(const Turn& turn);
 
-  void Acknowledge(const Ack& ack, uint64_t after);
+  void Acknowledge(uint64_t id, char state, uint64_t after);
+  void Refuse(Nack nack, uint64_t after);
+  void Answer(AckFrame ack, uint64_t after, bool is_framed, const Turn& turn) const;
 
   const Deps deps_;
   const Resubmit resubmit_;
 
-  // Of the frame that is being applied. The vectors are empty between frames, and keep their
-  // memory.
+  // Of the frame that is being applied. The vectors keep their memory.
   Peer from_ = kSelf;
   LinkId link_ = 0;
   std::vector<Entry> entries_;
   std::vector<Stripe::Writing> batch_;  // of the stripe that is locked; its records are pinned
-  std::vector<Taken> taken_;            // one for each of those
-  std::vector<AckGroup> acks_;
+  std::vector<const Entry*> taken_;     // one for each of those
+  AckFrame ack_;
+  uint64_t after_ = 0;           // the highest sequence that it tells of
+  std::vector<Guarded> writes_;  // for Read
 };
 
 }  // namespace kindred

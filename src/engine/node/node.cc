@@ -153,13 +153,12 @@ void Node::OnPublishMessage(Peer from, LinkId link, Publish&& publish, const Tur
   turn.out->answers.push_back({link, 0, published});
 }
 
-Submitted Node::SubmitCompound(CompoundRequest request, std::string* reply, uint64_t now_ms) {
+Submitted Node::SubmitCompound(Request request, std::string* reply, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
   request.deadline_ms += turn.view->extra_timeout_ms();
   const DatabaseMap& databases = turn.topology().databases();
-  for (CompoundRequest::Command& command : request.commands)
-    command.db = databases.Stored(command.db);
-  for (CompoundRequest::Watch& watch : request.watches) {
+  for (Request::Command& command : request.commands) command.db = databases.Stored(command.db);
+  for (Request::Watch& watch : request.watches) {
     watch.db = databases.Stored(watch.db);
     // After a swap the client has seen nothing of the key that has this name.
     if (watch.seen_in.value_or(watch.db) != watch.db) watch.state = {{}, 0, watch.state.existed};
@@ -227,8 +226,8 @@ constexpr bool IsForMembers = requires(M m) {
   m.of_epoch;
 }
 || requires(M m) { m.at_epoch; }
-|| std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, Tell> ||
-    std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
+|| std::is_same_v<M, Ack> || std::is_same_v<M, Acks> || std::is_same_v<M, AckFrame> ||
+    std::is_same_v<M, Tell> || std::is_same_v<M, StepTell> || std::is_same_v<M, Prepared> ||
     std::is_same_v<M, SnapshotFreeze> || std::is_same_v<M, SnapshotRead> ||
     std::is_same_v<M, GroupAsk> || std::is_same_v<M, GroupTell> || std::is_same_v<M, HistoryAsk> ||
     std::is_same_v<M, HistoryTell>;
@@ -262,7 +261,17 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](LeaseAsk& m) { OnLeaseAsk(from, m, turn); },
             [&](Lease& m) { OnLease(from, std::move(m), turn); },
             [&](Guarded& m) {
-              OnWrites(from, link, {&m, 1}, turn);
+              shared_.stripes().history().Add(std::exchange(m.history, {}), turn.now_ms);
+              OnWrites(from, link, {&m, 1}, /*is_framed=*/false, turn);
+            },
+            [&](ForwardFrame& m) { coordinator_.OnForwardFrame(from, link, m, turn); },
+            [&](WriteFrame& m) {
+              OnWrites(from, link, frames_.Read(m, turn), /*is_framed=*/true, turn);
+            },
+            [&](AckFrame& m) { OnAckFrame(from, m, turn); },
+            [&](ReplyFrame& m) {
+              for (ByteReader in(m.entries); auto reply = ReadReply(in);)
+                frame_router_.OnForwarded(*std::move(reply), {}, turn);
             },
             [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
             [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
@@ -288,16 +297,14 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
               WithPrimary(m.id, [&](Primary& primary) { primary.OnPrepared(from, m, turn); });
             },
             [&](Hint& m) { hint_keeper_.OnHint(link, m, turn); },
-            [&](Writes& m) { OnWrites(from, link, m.writes, turn); },
+            [&](Writes& m) {
+              for (Guarded& write : m.writes) Dispatch(from, link, std::move(write), turn);
+            },
             [&](Ack& m) { OnAck(from, m, turn); },
             [&](Acks& m) {
               for (uint64_t id : m.ids) OnAck(from, {id, m.standing, m.heard}, turn);
             },
-            [&](Nack& m) {
-              shared_.flushes().Learn(m.db, m.flushed, turn);
-              if ((m.id & kRoundBit) == 0) return hint_keeper_.OnNack(m, turn);
-              WithPrimary(m.id, [&](Primary& primary) { primary.OnNack(from, m, turn); });
-            },
+            [&](Nack& m) { OnNack(from, m, turn); },
             [&](Forward& m) { coordinator_.OnForward(from, link, m, std::nullopt, turn); },
             [&](Relayed<Forward>& m) { coordinator_.OnForward(from, link, m.message, m.to, turn); },
             [&](Relayed<Verdict>& m) {
@@ -319,9 +326,11 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](CatchingUp&) { healer_.OnCatchingUp(turn); },
             [&](Forwarded& m) {
               const Failure failure = FailureOfLegacyAnswer(m);
-              router_.OnForwarded(std::move(m), failure, turn);
+              frame_router_.OnForwarded(std::move(m), failure, turn);
             },
-            [&](ForwardFailed& m) { router_.OnForwarded(std::move(m.answer), m.failure, turn); },
+            [&](ForwardFailed& m) {
+              frame_router_.OnForwarded(std::move(m.answer), m.failure, turn);
+            },
             [&](ScanAsk& m) { keyspace_.OnScanAsk(link, std::move(m), turn); },
             [&](ScanTell& m) { keyspace_.OnScanTell(from, std::move(m), turn); },
             [&](CountAsk& m) { keyspace_.OnCountAsk(link, m, turn); },
@@ -395,18 +404,43 @@ void Node::WithPrimary(uint64_t round, const Act& act) {
 
 void Node::OnAck(Peer from, const Ack& ack, const Turn& turn) {
   if ((ack.id & kRoundBit) == 0) return hint_keeper_.OnAck(ack.id);
-  WithPrimary(ack.id, [&](Primary& primary) { primary.OnAck(from, ack, turn); });
+  if ((ack.id & kFrameBit) != 0)
+    return OnAckFrame(from, {ack.id, {AckFrame::kTaken}, {}, ack.standing, ack.heard}, turn);
+  WithPrimary(ack.id,
+              [&](Primary& primary) { primary.OnUnguardedAnswer(from, ack.id, true, turn); });
+}
+
+void Node::OnNack(Peer from, const Nack& nack, const Turn& turn) {
+  shared_.flushes().Learn(nack.db, nack.flushed, turn);
+  if ((nack.id & kRoundBit) == 0) return hint_keeper_.OnNack(nack, turn);
+  shared_.clock().Hear(nack.clock, turn.now_ms);
+  shared_.clock().HearRecord(nack.record, turn.now_ms);
+  if ((nack.id & kFrameBit) != 0) return shared_.primaries().OnNack(from, nack, turn);
+  WithPrimary(nack.id,
+              [&](Primary& primary) { primary.OnUnguardedAnswer(from, nack.id, false, turn); });
+}
+
+void Node::OnAckFrame(Peer from, const AckFrame& ack, const Turn& turn) {
+  for (Nack nack : ack.refused) {
+    OnNack(from, nack, turn);
+    for (size_t i = 0; !shared_.settings().rules.refuse_alone && i < ack.taken.size(); ++i) {
+      nack.id = EntryId(ack.id, i);
+      OnNack(from, nack, turn);
+    }
+  }
+  shared_.primaries().OnAck(from, ack, turn);
 }
 
 // Operations end as handovers, because another loop may have asked; ours are taken here. So are
 // conclusions, whose records have to be found first.
 void Node::SettleHandovers(const Turn& turn) {
   size_t conclusions = 0;
-  do {
+  while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || !outbox_.missed.empty() ||
+         HasOwnHandover()) {
     for (size_t i = 0; i < outbox_.handovers.size(); ++i) {
       if (outbox_.handovers[i].loop != loop_) continue;
       Outbox::Handover handover = std::move(outbox_.handovers[i]);
-      router_.OnHandover(std::move(handover), turn);
+      frame_router_.OnHandover(std::move(handover), turn);
     }
     std::erase_if(outbox_.handovers, [this](const Outbox::Handover& h) { return h.loop == loop_; });
     for (const Outbox::Conclusion& each : std::exchange(outbox_.conclusions, {})) {
@@ -416,8 +450,7 @@ void Node::SettleHandovers(const Turn& turn) {
       concluder_.Decide(each.decision, turn);
     }
     for (const Outbox::Missed& each : std::exchange(outbox_.missed, {})) FindMissed(each, turn);
-  } while (!outbox_.conclusions.empty() || !outbox_.doubts.empty() || !outbox_.missed.empty() ||
-           HasOwnHandover());
+  }
 }
 
 void Node::FindMissed(const Outbox::Missed& missed, const Turn& turn) {
@@ -443,7 +476,7 @@ bool Node::HasOwnHandover() const {
 
 void Node::OnHandover(Outbox::Handover handover, uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  router_.OnHandover(std::move(handover), turn);
+  frame_router_.OnHandover(std::move(handover), turn);
   SettleHandovers(turn);
 }
 
@@ -464,11 +497,13 @@ void Node::OnLinkUp(Peer peer, uint64_t now_ms) {
 
 void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   shared_.cluster().OnLinkDown(peer, loop_);
+  shared_.primaries().SenderOf(loop_).Flush(
+      TurnAt(now_ms));  // so that the peer is known to lack it
   shared_.changes().OnLinkDown(peer, loop_);
   shared_.generations().Forget(peer);
   held_leases_.OnLinkDown(peer);
   const Turn turn = TurnAt(now_ms);
-  router_.OnLinkDown(peer, turn);
+  frame_router_.OnLinkDown(peer, turn);
   reader_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
   snapshot_rounds_.OnLinkDown(peer);
@@ -512,13 +547,32 @@ void Node::OnScanned(uint64_t ticket, Page page, uint64_t now_ms) {
   SettleHandovers(turn);
 }
 
+bool Node::WantsEndTurn() const {
+  return coordinator_.WantsEndTurn() || frame_router_.WantsEndTurn() ||
+         shared_.primaries().SenderOf(loop_).WantsFlush() || replies_.WantsFlush() ||
+         held_leases_.WantsEndTurn();
+}
+
 void Node::EndTurn(uint64_t now_ms) {
+  do {
+    const Turn turn = TurnAt(now_ms);
+    while (coordinator_.WantsEndTurn()) {  // one that ends at once lets the next have its keys
+      coordinator_.EndTurn(turn);
+      SettleHandovers(turn);
+    }
+    held_leases_.EndTurn(turn);
+    FlushFrames(now_ms);
+  } while (coordinator_.WantsEndTurn());
+}
+
+void Node::FlushFrames(uint64_t now_ms) {
   const Turn turn = TurnAt(now_ms);
-  while (coordinator_.WantsEndTurn()) {  // one that ends at once lets the next have its keys
-    coordinator_.EndTurn(turn);
+  while (frame_router_.WantsEndTurn()) {
+    frame_router_.EndTurn(turn);
     SettleHandovers(turn);
   }
-  held_leases_.EndTurn(turn);
+  shared_.primaries().SenderOf(loop_).Flush(turn);
+  replies_.Flush(turn);
 }
 
 void Node::OnTick(uint64_t now_ms) {
@@ -529,7 +583,7 @@ void Node::OnTick(uint64_t now_ms) {
   if (databases_ != turn.topology().databases()) shared_.events().ForgetCopies(turn);
   databases_ = turn.topology().databases();
   coordinator_.OnTick(turn);
-  router_.OnTick(turn);
+  frame_router_.OnTick(turn);
   reader_.OnTick(turn);
   held_leases_.OnTick(turn);
   waits_.OnTick(turn);

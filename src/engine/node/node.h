@@ -28,6 +28,7 @@
 #include "coordinator/far_counts.h"
 #include "coordinator/keyspace.h"
 #include "loop/held_leases.h"
+#include "loop/key_prefetcher.h"
 #include "maintenance/cleaner.h"
 #include "maintenance/evictor.h"
 #include "maintenance/healer.h"
@@ -57,13 +58,13 @@ class Node {
   Submitted Submit(Request request, std::string* reply, uint64_t now_ms);
 
   // Commands on these keys are about to come: has their memory at hand. A hint.
-  static constexpr size_t kKeysAheadMax = 16;
+  static constexpr size_t kKeysAheadMax = KeyPrefetcher::kKeysMax;
   void LookAhead(std::span<const std::string_view> keys, uint8_t db);
   // The same for these requests of a peer.
   void LookAhead(std::span<const Message> messages);
 
   // Several commands as one.
-  Submitted SubmitCompound(CompoundRequest request, std::string* reply, uint64_t now_ms);
+  Submitted SubmitCompound(Request request, std::string* reply, uint64_t now_ms);
   // Whether the command may run in a group with `is_segment`, with the same result as by itself.
   bool MayJoinSegment(const Request& request, uint64_t now_ms);
   // A number that no request of this loop has or will have.
@@ -74,7 +75,9 @@ class Node {
   Submitted ChangeRoster(RosterChange change, std::string* reply, uint64_t now_ms);
   void InsistOnRosterChange(RosterChange change, uint64_t now_ms);
 
-  // The session that waited for request `id` is gone; its reply is not wanted any more.
+  // The session that waited for request `id` is gone; its reply is not wanted any more, but may
+  // still
+  // come.
   void Abandon(uint64_t id);
   // The session with this Request::connection has ended.
   void OnDisconnect(uint64_t connection) { snapshots_.OnDisconnect(connection); }
@@ -100,10 +103,12 @@ class Node {
   void OnSynced(uint64_t round, uint64_t now_ms);
   void OnComputed(uint64_t request, uint64_t now_ms);  // of a task
   void OnTick(uint64_t now_ms);                        // every few milliseconds
-  // What came since the last call has come: its transactions start, and the leases that it wants
-  // are asked for now.
+  // What came since the last call has come: its writes and transactions start, its frames leave,
+  // and the leases that it wants are asked for.
   void EndTurn(uint64_t now_ms);
-  bool WantsEndTurn() const { return held_leases_.WantsEndTurn() || coordinator_.WantsEndTurn(); }
+  bool WantsEndTurn() const;
+  // The part of that which runs and sends frames.
+  void FlushFrames(uint64_t now_ms);
   // Every second; of loop 0's node alone.
   void OnSecond(uint64_t now_ms);
 
@@ -123,7 +128,7 @@ class Node {
   const ClusterView& view() { return view_.Latest(); }
   Shared& shared() { return shared_; }
   // Jobs that wait for replicas, or for a primary.
-  size_t pending() const { return router_.size() + reader_.size(); }
+  size_t pending() const { return frame_router_.size() + router_.size() + reader_.size(); }
   // Commands and transactions of this loop's clients that are on their way.
   size_t client_requests() const { return coordinator_.client_requests(); }
   // Whether clients have sent commands on keys since the last call.
@@ -148,9 +153,11 @@ class Node {
   void OnAskMessage(Peer from, LinkId link, const Ask& ask, const Turn& turn);
   void OnLeaseAsk(Peer from, const LeaseAsk& ask, const Turn& turn);
   void OnLease(Peer from, Lease&& lease, const Turn& turn);
-  void LookAhead(std::span<const Guarded> writes, const Turn& turn);
-  void OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Turn& turn);
+  void OnWrites(Peer from, LinkId link, std::span<Guarded> writes, bool is_framed,
+                const Turn& turn);
   void OnAck(Peer from, const Ack& ack, const Turn& turn);
+  void OnNack(Peer from, const Nack& nack, const Turn& turn);
+  void OnAckFrame(Peer from, const AckFrame& ack, const Turn& turn);
   void OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn);
   void OnGroupDecided(const GroupDecided& decided, const Turn& turn);
   void OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate, const Turn& turn);
@@ -183,6 +190,8 @@ class Node {
   StepJoiner step_joiner_;
   OwnCopy own_copy_;
   Router router_;
+  ReplySender replies_;
+  FrameRouter frame_router_;
   KeyReader reader_;
 
   Concluder concluder_;

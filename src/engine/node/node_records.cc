@@ -94,16 +94,10 @@ void Node::OnLease(Peer from, Lease&& lease, const Turn& turn) {
   }
 }
 
-// A write leaves its frame here if it is of another epoch, or has to stay behind a Prepare.
-void Node::OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Turn& turn) {
-  const bool is_member = turn.view->IsMember(from);  // it may be one in the next epoch
-  for (size_t i = 0; i < writes.size(); ++i) {
-    if (writes.size() > 1 && i % kKeysAheadMax == 0) LookAhead(writes.subspan(i), turn);
-    Guarded& write = writes[i];
-    if (!is_member || write.of_epoch != turn.view->dealt_epoch()) {
-      Dispatch(from, link, std::move(write), turn);
-      continue;
-    }
+// A write leaves its frame here if it has to stay behind a Prepare.
+void Node::OnWrites(Peer from, LinkId link, std::span<Guarded> writes, bool is_framed,
+                    const Turn& turn) {
+  for (Guarded& write : writes) {
     const std::optional<uint32_t> vnode = frames_.Learn(write, turn);
     if (!vnode.has_value()) continue;
     if (WaitsForPrepare(link, *vnode, turn)) {
@@ -114,7 +108,7 @@ void Node::OnWrites(Peer from, LinkId link, std::span<Guarded> writes, const Tur
     RunDelayedPrepares(link, *vnode, turn);
     frames_.Add(&write, *vnode, turn);
   }
-  frames_.Apply(from, link, turn);
+  frames_.Apply(from, link, is_framed, turn);
 }
 
 void Node::OnGroupAskMessage(LinkId link, const GroupAsk& ask, const Turn& turn) {
@@ -167,7 +161,7 @@ void Node::OnReplicateMessage(Peer from, LinkId link, const Replicate& replicate
   uint64_t until_us = 0;
   if (entry->sequence != before) {
     const auto replicas = turn.view->ReplicasOf(turn.view->VnodeOfRecordKey(replicate.key));
-    for (const Leases::Reader& reader : shared_.leases().ReadersOf(replicas, turn.steady_us)) {
+    for (const LeaseHolder& reader : shared_.leases().ReadersOf(replicas, turn.steady_us)) {
       if (reader.peer != from) until_us = std::max(until_us, reader.until_us);
     }
   }

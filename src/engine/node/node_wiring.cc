@@ -30,6 +30,13 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       router_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.disk(),
                shared.counters(), ids_, waits_, loader_, timings_}),
+      replies_(shared.store(), shared.clock()),
+      frame_router_(
+          {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),
+           shared.clock(), shared.cluster(), shared.eviction(), ids_, loader_, router_, replies_},
+          [this](Job job, const PeerAttempt& attempt, const Turn& turn) {
+            coordinator_.RunForPeer(std::move(job), attempt, turn);
+          }),
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.changes(),
                shared.generations(), shared.hints(), shared.flushes(), ids_, loader_, timings_,
@@ -64,6 +71,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
                     timings_,
                     own_copy_,
                     router_,
+                    frame_router_,
+                    replies_,
                     reader_,
                     concluder_,
                     keyspace_,
@@ -78,7 +87,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       reaper_({shared.settings(), shared.store(), shared.stripes(), shared.flushes(),
                shared.counters(), waits_, router_}),
       evictor_({shared.store(), shared.stripes(), shared.disk(), shared.flushes(),
-                shared.eviction(), shared.pacer(), waits_, own_copy_, router_}),
+                shared.eviction(), shared.pacer(), waits_, own_copy_, frame_router_,
+                shared.settings()}),
       healer_({shared.settings(), shared.store(), shared.stripes(), shared.clock(),
                shared.cluster(), shared.disk(), shared.timeout_extension(), shared.pacer(),
                shared.lease_keeper(), shared.changes(), shared.flushes(), shared.counters(),

@@ -124,7 +124,8 @@ void BaseRecords::Conclude(const std::vector<UndecidedGroup>& groups) {
 // Whoever runs it has heard `sent` and names a later dot; and of two guarded writes of one key the
 // later one was computed from a record that has the earlier one's dot. A flush takes away what
 // would show that.
-bool BaseRecords::MayRun(size_t i, uint64_t sent, uint64_t actor) const {
+bool BaseRecords::MayRun(size_t i, uint64_t sent, const Attempt& attempt, uint64_t actor) const {
+  if (!attempt.empty() && stripe_.ForgottenUpTo(entries_[i]->key()) > attempt.since) return false;
   const auto may_be_it = [&](const Dot& dot) { return dot.actor != actor && dot.time > sent; };
   return FlushedOf(i) <= sent && std::ranges::none_of((*this)[i].context, may_be_it);
 }

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "message/retry_messages.h"
 #include "quorum/read_tally.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
@@ -66,7 +67,7 @@ class BaseRecords {
 
   // Whether no other node than `actor` can have run a command on the i-th key that was sent then,
   // or will.
-  bool MayRun(size_t i, uint64_t sent, uint64_t actor) const;
+  bool MayRun(size_t i, uint64_t sent, const Attempt& attempt, uint64_t actor) const;
   // Where the history of the i-th key starts.
   Dot HeadOf(size_t i, const Rules& rules) const;
 

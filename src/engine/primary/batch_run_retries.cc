@@ -43,8 +43,8 @@ bool BatchRun::IsFirstRun(const Operation& operation) {
   const auto& keys = operation.commands->keys;
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t place = drafts_.PlaceOf(keys[i], i);
-    if (!work_.base.MayRun(place, operation.once.sent, parts_.node.clock.actor())) return false;
-    if (!attempt.empty() && parts_.stripe.ForgottenUpTo(keys[i]) > attempt.since) return false;
+    if (!work_.base.MayRun(place, operation.once.sent, attempt, parts_.node.clock.actor()))
+      return false;
   }
   return true;
 }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "message/record_messages.h"
+#include "primary/frame_sender.h"
 #include "primary/primary_parts.h"
 #include "quorum/write_tally.h"
 #include "replica/replica.h"
@@ -34,18 +35,32 @@ class GuardedWrite {
     kUnknown      // all have answered, and too few have taken it
   };
 
-  // `message`: with whole values, and numbered with the round. `entries` are those of its keys.
-  GuardedWrite(Stripe& stripe, const PrimaryParts& parts, HeldGrants& grants,
-               const ReplicaSet& replicas, uint32_t vnode, CachedRecords entries, Guarded message);
+  // Of its stripe. All of them outlive it, and so does this.
+  struct Deps {
+    Stripe& stripe;
+    const PrimaryParts& node;
+    HeldGrants& grants;
+    std::span<FrameSender> senders;  // by loop
+  };
 
-  // `patches`: what is sent in the place of the message's changes, if there are any.
-  void Send(std::vector<Change> patches, const Turn& turn);
+  // `entries` are those of its keys.
+  GuardedWrite(const Deps& deps, uint32_t vnode, CachedRecords entries)
+      : deps_(deps), vnode_(vnode), entries_(std::move(entries)) {}
+  GuardedWrite(const GuardedWrite&) = delete;
+
+  // Adds it to this loop's frame (FrameSender::Write), and logs the own copy. It takes the values
+  // out of `message`, whose id is the round that OnSynced is to name. Stripe::CommitLogged has to
+  // follow.
+  void Send(Guarded& message, std::span<const Change> patches, const ReplicaSet& replicas,
+            uint32_t slot, const Turn& turn);
+  // Until its frame has left it must not end, or what follows it would overtake it.
+  bool is_sent() const { return place_.frame->is_sent.load(std::memory_order_acquire); }
+  // Its frame stops naming its slot.
+  void Detach() { place_.frame->writes[place_.index].slot = SentFrame::kNoSlot; }
+
   void OnAck(Peer from) { tally_.AddAck(from); }
   void OnHeard(Peer from) { tally_.AddHeard(from); }
-  void OnNack(Peer from) {
-    tally_.AddNack(from);
-    if (!refused_.Has(from)) refused_.push_back(from);
-  }
+  void OnNack(Peer from) { tally_.AddNack(from); }
   // The replica has not got the value that a part or a marker was made for. True: it is sent the
   // whole.
   bool SendWhole(Peer to, const Turn& turn);
@@ -54,7 +69,8 @@ class GuardedWrite {
   // What the decision of a part that is kept says. REQUIRES: kept()
   void Conclude(bool done, const Turn& turn);
   bool kept() const { return kept_; }
-  const Guarded& message() const { return *message_; }
+  bool is_kept_aside() const { return is_kept_aside_; }
+  const Guarded& message() const { return *message_; }  // REQUIRES: is_kept_aside()
 
   // The vnode is about to be granted to another: the own copy is taken back for good. What is kept
   // stays: that it is may have been told.
@@ -65,37 +81,41 @@ class GuardedWrite {
 
   bool decided() const { return decided_; }
   uint32_t vnode() const { return vnode_; }
+  const CachedRecords& entries() const { return entries_; }
+  const ReplicaSet& replicas() const { return tally_.quorum().replicas; }
   const WriteTally& tally() const { return tally_; }
   uint64_t sequence() const { return sequence_; }  // that holds the own copy
 
  private:
-  void SendTo(Peer peer, const std::vector<Change>& patches, const Turn& turn);
-  Record Next() const;  // what it makes of the own record. REQUIRES: it is not kept aside.
-  void LogOwn(const Turn& turn);
+  struct Key {
+    Dot dot;
+    // What the own record was in step with. While the write is on its way others may all have it
+    // that this node has not heard of.
+    uint64_t generation = 0;
+    Context base;
+  };
+
+  void LogOwn(Guarded& message, std::span<const Change> patches, const Turn& turn);
   bool OwnMayTake() const;
   bool IsOverByFlush(const Turn& turn) const;
   void Doubt();
   void Settle(const Turn& turn);
 
-  Stripe& stripe_;
-  const PrimaryParts& parts_;
-  HeldGrants& grants_;
-  const ReplicaSet replicas_;
-  const uint32_t vnode_;
-  const CachedRecords entries_;
-  const UndecidedGroup message_;
-  std::vector<Change> patches_;
+  const Deps& deps_;
+  Changes::Place place_;
   WriteTally tally_;
-  PeerList sent_whole_;
-  PeerList refused_;    // by a Nack, which would have told of another primary
-  uint64_t since_ = 0;  // of the grant under which it was sent
-  // What the own records were in step with. While the write is on its way others may all have it
-  // that this node has not heard of.
-  absl::InlinedVector<uint64_t, 1> generations_;
-  uint64_t sequence_ = 0;
+  const uint32_t vnode_;
+  uint32_t sent_whole_ = 0;  // by ReplicaSet::BitOf
+  bool is_kept_aside_ = false;
   bool withdrawn_ = false;
   bool kept_ = false;
   bool decided_ = false;
+  uint64_t since_ = 0;  // of the grant under which it was sent
+  uint64_t sequence_ = 0;
+  const CachedRecords entries_;
+  OfKeys<Key> keys_;
+  UndecidedGroup message_;  // only if it is kept aside, or was sent as a patch
+  Record next_;             // what it makes of the own record, unless it is kept aside
 };
 
 }  // namespace kindred

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "primary/round.h"
 #include "state/cluster_time.h"
 
@@ -53,6 +54,12 @@ HeldGrants::Held* HeldGrants::Find(uint32_t vnode) const {
   const size_t place = vnode / parts_.stripes.size();
   Held* const held = place < held_.size() ? held_[place].get() : nullptr;
   return held != nullptr && held->vnode == vnode ? held : nullptr;
+}
+
+void HeldGrants::Fetch(uint32_t vnode) const {
+  const size_t place = vnode / parts_.stripes.size();
+  if (place < held_.size() && held_[place] != nullptr)
+    Prefetch(held_[place].get(), sizeof(Held) / 2);
 }
 
 HeldGrants::Held& HeldGrants::Of(uint32_t vnode) {
@@ -104,13 +111,17 @@ std::optional<uint64_t> HeldGrants::RootToCompare(uint32_t vnode, Held& held, co
   return root;
 }
 
-bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
+bool HeldGrants::Use(uint32_t vnode, const Turn& turn) {
   Held& held = Of(vnode);
   held.used_ms = turn.now_ms;
-  if (Has(vnode, turn)) {
-    due_ms_ = std::min(due_ms_, RenewalMs(held, turn));
-    return true;
-  }
+  if (!Has(vnode, turn)) return false;
+  due_ms_ = std::min(due_ms_, RenewalMs(held, turn));
+  return true;
+}
+
+bool HeldGrants::Want(uint32_t vnode, uint64_t work, const Turn& turn) {
+  if (Use(vnode, turn)) return true;
+  Held& held = Of(vnode);
   held.waiting.push_back(work);
   due_ms_ = 0;  // if it may not be asked for yet
   if (held.round == 0 && MayAsk(vnode, held, turn)) {

@@ -42,13 +42,16 @@ class HeldGrants {
 
   // Whether dots may be named now, and for a moment longer.
   bool Has(uint32_t vnode, const Turn& turn) const;
+  void Fetch(uint32_t vnode) const;  // a hint that this is asked soon
   uint64_t SinceOf(uint32_t vnode) const;
   uint64_t UntilOf(uint32_t vnode) const;
   bool IsFresh(uint32_t vnode) const;
   // Others may have more of one of its keys than this node.
   void Doubt(uint32_t vnode);
 
-  // Something is to be written in the vnode. False: it waits, and the owner will hear of it.
+  // Something is to be written in the vnode. Returns Has.
+  bool Use(uint32_t vnode, const Turn& turn);
+  // The same. False: the work waits, and the owner will hear of it.
   bool Want(uint32_t vnode, uint64_t work, const Turn& turn);
   // Somebody reads a vnode that not all replicas have granted to this node, its primary: then no
   // lease covers it (state/cache_generations.h).

@@ -103,11 +103,23 @@ class KeyQueues {
 
   // Nobody has it or waits for it.
   bool IsFree(Key key) const {
+    if (IsClaimed(key)) return false;
     const auto found = queues_.find(key);
     return found == queues_.end() || (found->second->holder == 0 && found->second->waiting.empty());
   }
   // For who has other keys already. REQUIRES: IsFree(key)
   void Take(Key key) { Of(key).holder = ++last_holder_; }
+  // For a write in a frame, which has no item: the key gets a queue only if another comes to wait.
+  // REQUIRES: it is not pinned
+  void Claim(Key key) {
+    key->is_claimed = true;
+    ++key->pins;
+  }
+  void Unclaim(Key key) {
+    key->is_claimed = false;
+    if (--key->pins != 0) Release({&key, 1});
+  }
+
   void Release(std::span<const Key> keys) {
     for (Key key : keys) {
       Queue& queue = Of(key);
@@ -165,11 +177,17 @@ class KeyQueues {
 
   static const auto& KeysOf(const ItemPtr& item) { return (*item).*kKeys; }
 
+  static bool IsClaimed([[maybe_unused]] Key key) {
+    if constexpr (std::is_pointer_v<Key>) return key->is_claimed;
+    return false;
+  }
+
   Queue& Of(Key key) {
     std::unique_ptr<Queue>& queue = queues_[key];
     if (queue == nullptr) {
       queue = std::make_unique<Queue>();
       queue->key = key;
+      if (IsClaimed(key)) queue->holder = UINT64_MAX;
       if constexpr (std::is_pointer_v<Key>) ++key->pins;
     }
     return *queue;

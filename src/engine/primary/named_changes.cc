@@ -45,6 +45,21 @@ void KeepEdits(const Record& base, bool is_decided, Guarded::Item* item) {
 
 }  // namespace
 
+bool NameItem(const PrimaryParts& parts, const BaseRecords& base, size_t i, uint64_t until,
+              uint64_t now_ms, Guarded::Item* item) {
+  if (!parts.clock.HearRecord(base[i], now_ms)) return false;
+  item->key = base.entries()[i]->key();
+  item->base = base[i].context;
+  item->flushed = base.FlushedOf(i);
+  item->dot = {parts.clock.actor(), parts.clock.NameGuarded(until, now_ms)};
+  return item->dot.time != 0;
+}
+
+HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, size_t i,
+                          const Rules& rules) {
+  return {item.dot, rules.inherit_completions ? base.HeadOf(i, rules) : Dot()};
+}
+
 bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector<Change> changes,
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named) {
@@ -69,20 +84,12 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
     CHECK(fits);
     if (changed && !alone) KeepEdits(base[i], !base.Differs(i), &item);
     if (in_parts && base.Differs(i)) patches.back() = item.change;
-    item.key = base.entries()[i]->key();
-    item.base = base[i].context;
-    item.flushed = base.FlushedOf(i);
-    const bool heard = clock.HearRecord(base[i], now_ms);
-    item.dot = {parts.clock.actor(), heard ? clock.NameGuarded(until, now_ms) : 0};
-    if (item.dot.time == 0) {
+    if (!NameItem(parts, base, i, until, now_ms, &item)) {
       for (const Guarded::Item& unused : message.items) clock.Settle(unused.dot.time, false, 0);
       return false;
     }
-    if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key))) {
-      const Rules& rules = parts.settings.rules;
-      history.links.push_back(
-          {item.dot, rules.inherit_completions ? base.HeadOf(i, rules) : Dot()});
-    }
+    if (!item.is_marker() && (i < kLinkedPagesMax || !IsPageKey(item.key)))
+      history.links.push_back(LinkOf(item, base, i, parts.settings.rules));
     message.items.push_back(std::move(item));
     entries.push_back(base.entries()[i]);
   }

@@ -30,6 +30,12 @@ bool NameChanges(const PrimaryParts& parts, const BaseRecords& base, std::vector
                  absl::FunctionRef<bool(size_t key)> may_mark, bool alone, uint64_t until,
                  uint64_t now_ms, NamedChanges* named);
 
+// Fills in the key, base, watermark and dot of the i-th record's item. False: as above.
+bool NameItem(const PrimaryParts& parts, const BaseRecords& base, size_t i, uint64_t until,
+              uint64_t now_ms, Guarded::Item* item);
+HistoryEntry::Link LinkOf(const Guarded::Item& item, const BaseRecords& base, size_t i,
+                          const Rules& rules);
+
 }  // namespace kindred
 
 #endif  // KINDRED_PRIMARY_NAMED_CHANGES_H_

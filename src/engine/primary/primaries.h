@@ -23,6 +23,12 @@ class Primaries {
   Primary& operator[](uint32_t stripe) { return *primaries_[stripe]; }
   Primary& OfVnode(uint32_t vnode) { return *primaries_[parts_.stripes.IndexOf(vnode)]; }
 
+  FrameSender& SenderOf(uint32_t loop) { return senders_[loop]; }
+
+  // Answers to the writes of a frame. REQUIRES: no stripe's lock is held.
+  void OnAck(Peer from, const AckFrame& ack, const Turn& turn);
+  void OnNack(Peer from, const Nack& nack, const Turn& turn);
+
   // Calls act(stripe, primary) for the stripes whose time this loop keeps, each under its lock.
   template <typename Act>
   void ForLoop(uint32_t loop, const Act& act) {
@@ -35,6 +41,7 @@ class Primaries {
 
  private:
   const PrimaryParts parts_;
+  std::vector<FrameSender> senders_;  // by loop
   std::vector<std::unique_ptr<Primary>> primaries_;
 };
 

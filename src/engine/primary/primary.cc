@@ -34,15 +34,17 @@ uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
 
 }  // namespace
 
-Primary::Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index)
+Primary::Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSender> senders,
+                 uint32_t index)
     : stripe_(stripe),
       parts_(parts),
       index_(index),
       grants_(stripe, parts, index, *this),
+      write_deps_{stripe, parts, grants_, senders},
       queues_(parts.settings.waiting_ops_max, parts.settings.rules.batch_in_order),
       replier_(parts, index),
       fetcher_(stripe, parts, index) {
-  CHECK(index < kRoundBit);
+  CHECK(index < kFrameBit);
 }
 
 Primary::~Primary() = default;
@@ -194,6 +196,7 @@ void Primary::OnPrepared(Peer from, const Prepared& prepared, const Turn& turn) 
 
 void Primary::End(Work& work) {
   EndRound(work);
+  if (work.write != nullptr) writes_.Remove(*work.write);
   queues_.Release(work.base.entries());
   works_.erase(work.number);
 }
@@ -242,7 +245,12 @@ void Primary::OnTick(const Turn& turn) {
   grants_.OnTick(turn);
   fetcher_.OnTick(turn);
   const bool looks = turn.now_ms >= look_at_ms_ || parts_.cluster.is_replaced();
-  if (looks) look_at_ms_ = UINT64_MAX;
+  if (looks) {
+    look_at_ms_ = UINT64_MAX;
+    writes_.ForEach([&](PendingWrite& write) {
+      if (write.work == nullptr) TickCommand(write, turn);
+    });
+  }
   for (auto each = works_.begin(); looks && each != works_.end();) {
     const uint64_t number = each->first;
     Tick(*each->second, turn);  // it may end, and others with it
@@ -277,6 +285,7 @@ void Primary::Tick(Work& work, const Turn& turn) {
   if (work.state == State::kWrite) Evaluate(work, turn);
   if (works_.contains(number) && work.state == State::kUnguarded) EvaluateUnguarded(work, turn);
   if (!works_.contains(number)) return;
+  if (work.state == State::kWrite && !work.write->is_sent()) return LookAt(turn.now_ms);
   const bool writes =
       (work.state == State::kWrite && !work.confirming) || work.state == State::kUnguarded;
   // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
@@ -326,8 +335,11 @@ void Primary::Tick(Work& work, const Turn& turn) {
 }
 
 // What only waits, or is kept until its decision is known, may take longer than anybody pauses.
-bool Primary::IsAtRest() const {
-  return std::ranges::all_of(works_, [](const auto& each) {
+bool Primary::IsAtRest() {
+  bool has_commands = false;
+  writes_.ForEach(
+      [&](const PendingWrite& write) { has_commands = has_commands || write.work == nullptr; });
+  return !has_commands && std::ranges::all_of(works_, [](const auto& each) {
     const Work& work = *each.second;
     const bool waits = work.state == State::kAwaitsConclusion ||
                        work.state == State::kAwaitsRecords || work.state == State::kHeld ||
@@ -336,8 +348,11 @@ bool Primary::IsAtRest() const {
   });
 }
 
-std::vector<std::string> Primary::KeysInWork() const {
+std::vector<std::string> Primary::KeysInWork() {
   std::vector<std::string> keys;
+  writes_.ForEach([&](const PendingWrite& write) {
+    if (write.work == nullptr) keys.emplace_back(write.entries().front()->key());
+  });
   for (const auto& [number, work] : works_) {
     for (const CachedRecord* entry : work->base.entries()) keys.emplace_back(entry->key());
   }
@@ -382,9 +397,8 @@ void Primary::TimeSent(Work& work, const Turn& turn) {
   }
 }
 
-void Primary::TimeReplicated(Work& work, const Turn& turn) {
-  const uint64_t sent_us = std::exchange(work.sent_us, 0);
-  if (sent_us != 0) stage_times_.replication.AddSpan(sent_us, turn.steady_us);
+void Primary::TimeReplicated(uint64_t& sent_us, const Turn& turn) {
+  if (sent_us != 0) stage_times_.replication.AddSpan(std::exchange(sent_us, 0), turn.steady_us);
 }
 
 void Primary::EndRound(Work& work) {

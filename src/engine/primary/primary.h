@@ -29,6 +29,8 @@
 // name of this actor would cover that write, which others may have, with what it had replaced
 // there. Whatever W says, a command that reads what it changes is guarded, unless it comes with a
 // context: an INCR on one replica could not be told from a lost one.
+// A command of a frame is written at once if its key is free and fresh (TryWrite). All else waits
+// for some cause as an *operation*, and its write enters a later frame.
 //
 // A *work* is what runs at a time on some keys of a vnode: an operation, and with it those that
 // wait for nothing but its keys. That *batch* runs back to back (batch_run.h) and travels as one
@@ -74,13 +76,28 @@
 #include "replica/changes.h"
 #include "replica/stripe.h"
 #include "request/operation.h"
+#include "request/request.h"
 
 namespace kindred {
 
 class Primary final : private HeldGrants::Owner {
  public:
-  Primary(Stripe& stripe, const PrimaryParts& parts, uint32_t index);
+  Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSender> senders,
+          uint32_t index);
   ~Primary();
+
+  struct Origin {
+    uint64_t request = 0;  // of this loop
+    Peer sender = kSelf;
+    Attempt attempt;  // a first one
+  };
+  // Runs a command on one key, and adds its write to this loop's frame. Stripe::CommitLogged has to
+  // follow. Its outcome comes as a Handover, which is kNotHere if no replica has taken it.
+  // False: nothing was done, and it needs an operation.
+  bool TryWrite(const Request& request, const Origin& origin, CachedRecord& entry, uint32_t vnode,
+                const Turn& turn);
+
+  void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
   // Takes an operation, with its keys' entries. Its outcome comes as a Handover, maybe at once.
   void Run(OperationPtr operation, const Turn& turn);
@@ -100,8 +117,11 @@ class Primary final : private HeldGrants::Owner {
   void OnPrepared(Peer from, const Prepared& prepared, const Turn& turn);
   void OnTell(Peer from, Tell tell, const Turn& turn);
   void OnGroupTell(GroupTell tell, const Turn& turn);
-  void OnAck(Peer from, const Ack& ack, const Turn& turn);
-  void OnNack(Peer from, const Nack& nack, const Turn& turn);
+  void OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const Turn& turn);
+  // Answers to a write of a frame. `standing`: null unless the replica has just taken it.
+  void OnAck(Peer from, const SentFrame& frame, size_t index, bool heard, const Standing* standing,
+             const Turn& turn);
+  void OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn);
   // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
@@ -135,11 +155,11 @@ class Primary final : private HeldGrants::Owner {
   };
   const StageTimes& stage_times() const { return stage_times_; }
 
-  bool idle() const { return queues_.empty(); }
+  bool idle() const { return queues_.empty() && writes_.empty(); }
   // Nothing is being written.
-  bool IsAtRest() const;
+  bool IsAtRest();
   // Record keys of all that has begun and is not over.
-  std::vector<std::string> KeysInWork() const;
+  std::vector<std::string> KeysInWork();
   // Others may have writes of this life that do not show here: its actor must not go on after a
   // restart, as its next write would cover them.
   bool has_unknown() const { return !unknown_.empty(); }
@@ -186,8 +206,19 @@ class Primary final : private HeldGrants::Owner {
   void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
   void GiveUpWrite(Work& work, bool taken);
   void AwaitDecision(Work& work, const Turn& turn);
-  void JoinStep(const Changes::Write::Key& written, Peer from, const Standing& standing,
+  uint64_t Abandon(GuardedWrite& write, bool taken);
+  PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over
+  void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                 const Turn& turn);
+
+  // --- the write of one command (primary_command.cc)
+  bool MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
+                      uint32_t vnode, const Turn& turn);
+  Change RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
+                   PendingReply* command, const Turn& turn);
+  void EvaluateCommand(PendingWrite& write, const Turn& turn);
+  void TickCommand(PendingWrite& write, const Turn& turn);
+  void EndCommand(PendingWrite& write, const Turn& turn);
 
   // --- what it may compute from (primary_base.cc)
   void NeedBase(Work& work, const Turn& turn);
@@ -210,6 +241,7 @@ class Primary final : private HeldGrants::Owner {
   void StartLocal(Work& work, const Turn& turn);
   void WriteLocal(Work& work, const Turn& turn);
   void PassToAllSites(Work& work, const Turn& turn);
+  bool MayHoldUpLocal(const Turn& turn) const;
   bool MayHoldUpLocal(const Work& work, const Turn& turn) const;
   bool HoldsUpLocal(const Work& work, const Turn& turn) const;
 
@@ -218,12 +250,14 @@ class Primary final : private HeldGrants::Owner {
   void BeginRound(Work& work, State state, const Turn& turn);
   void EndRound(Work& work);
   void TimeSent(Work& work, const Turn& turn);
-  void TimeReplicated(Work& work, const Turn& turn);
+  void TimeReplicated(uint64_t& sent_us, const Turn& turn);
 
   Stripe& stripe_;
   const PrimaryParts& parts_;
   const uint32_t index_;
   HeldGrants grants_;
+  const GuardedWrite::Deps write_deps_;
+  PendingWrites writes_;
   OperationQueues queues_;
   Replier replier_;
   StandInActors stand_in_actors_;

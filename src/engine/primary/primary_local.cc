@@ -50,8 +50,11 @@ void Primary::PassToAllSites(Work& work, const Turn& turn) {
 
 // Also one on another key, which waits behind a transaction that waits for this work.
 bool Primary::MayHoldUpLocal(const Work& work, const Turn& turn) const {
-  return turn.now_ms < local_until_ms_ && !work.batch.front()->is_local &&
-         parts_.settings.rules.yield_to_local;
+  return MayHoldUpLocal(turn) && !work.batch.front()->is_local;
+}
+
+bool Primary::MayHoldUpLocal(const Turn& turn) const {
+  return turn.now_ms < local_until_ms_ && parts_.settings.rules.yield_to_local;
 }
 
 bool Primary::HoldsUpLocal(const Work& work, const Turn& turn) const {

@@ -62,6 +62,20 @@ void Primary::WriteUnguarded(Work& work, bool spread, const Turn& turn) {
   EvaluateUnguarded(work, turn);
 }
 
+void Primary::OnUnguardedAnswer(Peer from, uint64_t round, bool is_taken, const Turn& turn) {
+  const Changes::Place place = parts_.changes.Find(round);
+  if (is_taken) {
+    parts_.changes.OnAck(from, place, {&AckFrame::kTaken, 1});
+  } else {
+    parts_.changes.OnNack(from, place);
+  }
+  if (Work* work = WorkOf(round, State::kUnguarded)) {
+    is_taken ? work->unguarded->OnAck(from) : work->unguarded->OnNack(from);
+    EvaluateUnguarded(*work, turn);
+  }
+  Drain(turn);
+}
+
 void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
   if (work.unguarded->needs_guard()) {
     if (work.batch.front()->is_local) return PassToAllSites(work, turn);
@@ -71,7 +85,7 @@ void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
   }
   work.unguarded->Evaluate(turn);
   if (!work.answered()) return LookAt(turn.now_ms);
-  TimeReplicated(work, turn);
+  TimeReplicated(work.sent_us, turn);
   End(work);
 }
 

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "primary/base_records.h"
-#include "primary/guarded_write.h"
 #include "primary/key_queues.h"
+#include "primary/pending_writes.h"
 #include "primary/unguarded_write.h"
 
 namespace kindred {
@@ -55,7 +55,7 @@ struct PrimaryWork {
 
   std::vector<Operation*> missed_by;  // kAwaitsRecords: by record
   bool may_mark = false;              // keys that stay as they are (primary/named_changes.h)
-  std::optional<GuardedWrite> write;  // kWrite
+  PendingWrite* write = nullptr;      // kWrite
   uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
   // What the records hold is made decided: before an unguarded write that spreads it, or before a

@@ -14,6 +14,11 @@ constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it wa
 // To give up on a large write costs more than to write it.
 constexpr size_t kWrittenKeysPerTimeout = 2000;
 
+// A work that runs again keeps its last write until it has the next.
+bool IsCurrent(const PendingWrite& write) {
+  return write.work == nullptr || write.work->state == WorkState::kWrite;
+}
+
 }  // namespace
 
 void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
@@ -43,7 +48,6 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
       if (each->is_recorded && !each->answered) history.completions.push_back(each->completion());
     }
     message.history = history.Encode();
-    parts_.stripes.history().Add(message.history, turn.now_ms);
   }
   for (const UndecidedGroup& each : work.batch.front()->concludes) {
     message.concluded.push_back(NameOf(*each));
@@ -57,9 +61,11 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   BeginRound(work, State::kWrite, turn);
   message.id = work.round;
   message.of_epoch = work.replicas.epoch();
-  work.write.emplace(stripe_, parts_, grants_, work.replicas, work.vnode, std::move(entries),
-                     std::move(message));
-  work.write->Send(std::move(patches), turn);
+  if (work.write != nullptr) writes_.Remove(*work.write);
+  work.write = &writes_.Add(write_deps_, work.vnode, std::move(entries));
+  work.write->work = &work;
+  work.write->Send(message, patches, work.replicas, work.write->slot, turn);
+  stripe_.CommitLogged();
   Evaluate(work, turn);
 }
 
@@ -70,7 +76,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
       if (work.write->tally().OwnWouldDo()) LookAt(turn.now_ms);
       return;
     case GuardedWrite::Outcome::kKept:
-      TimeReplicated(work, turn);
+      TimeReplicated(work.sent_us, turn);
       AnswerWritten(work, turn);
       return AwaitDecision(work, turn);
     case GuardedWrite::Outcome::kNobodyTook:
@@ -86,7 +92,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
     case GuardedWrite::Outcome::kDecided:
       break;
   }
-  TimeReplicated(work, turn);
+  TimeReplicated(work.sent_us, turn);
   if (!unknown_.empty()) {
     for (const CachedRecord* entry : work.base.entries()) unknown_.erase(std::string(entry->key()));
   }
@@ -100,10 +106,10 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
 }
 
 void Primary::AnswerWritten(Work& work, const Turn& turn) {
-  const Guarded& written = work.write->message();
-  if (turn.view->has_sites() && written.IsKeptAside() && parts_.settings.rules.site_barrier) {
+  if (turn.view->has_sites() && work.write->is_kept_aside() && parts_.settings.rules.site_barrier) {
     for (const OperationPtr& operation : work.batch) {
-      if (operation->awaits_site) operation->group_time = written.items.front().dot.time;
+      if (operation->awaits_site)
+        operation->group_time = work.write->message().items.front().dot.time;
     }
   }
   replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
@@ -155,10 +161,15 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
 
 void Primary::GiveUpWrite(Work& work, bool taken) {
   if (work.state != State::kWrite || work.write->decided()) return;
-  const uint64_t undone = work.write->Abandon(taken);
+  const uint64_t undone = Abandon(*work.write, taken);
   for (const OperationPtr& operation : work.batch) operation->undone = undone;
-  if (!taken) return;
-  for (const CachedRecord* entry : work.base.entries()) unknown_.emplace(entry->key());
+}
+
+uint64_t Primary::Abandon(GuardedWrite& write, bool taken) {
+  for (const CachedRecord* entry : write.entries()) {
+    if (taken) unknown_.emplace(entry->key());
+  }
+  return write.Abandon(taken);
 }
 
 // Nobody has taken it.
@@ -178,50 +189,48 @@ void Primary::AwaitReplicas(Work& work, const Turn& turn) {
   LookAt(turn.now_ms);
 }
 
-void Primary::OnAck(Peer from, const Ack& ack, const Turn& turn) {
-  Changes::Keys written;
-  if (!ack.heard) written = parts_.changes.OnAck(from, ack.id);
-  if (Work* work = WorkOf(ack.id, State::kWrite); work != nullptr) {
-    ack.heard ? work->write->OnHeard(from) : work->write->OnAck(from);
-    Evaluate(*work, turn);
-  } else if (work = WorkOf(ack.id, State::kUnguarded); work != nullptr) {
-    work->unguarded->OnAck(from);
-    EvaluateUnguarded(*work, turn);
+PendingWrite* Primary::WriteAt(const SentFrame& frame, size_t index) {
+  PendingWrite* const write = writes_.At(frame.writes[index].slot);
+  return write != nullptr && IsCurrent(*write) ? write : nullptr;
+}
+
+void Primary::OnAck(Peer from, const SentFrame& frame, size_t index, bool heard,
+                    const Standing* standing, const Turn& turn) {
+  if (PendingWrite* write = WriteAt(frame, index)) {
+    heard ? write->OnHeard(from) : write->OnAck(from);
+    write->work != nullptr ? Evaluate(*write->work, turn) : EvaluateCommand(*write, turn);
   }
-  if (ack.standing.has_value()) {
-    for (const Changes::Write::Key& each : written) JoinStep(each, from, *ack.standing, turn);
+  for (const SentFrame::Key& key : frame.KeysOf(index)) {
+    if (standing != nullptr && key.size != 0)
+      JoinStep(frame.NameOf(key), key.time, from, *standing, turn);
   }
   Drain(turn);
 }
 
 // A replica has taken a write, so what it has of the key is what is shown here, if no other write
 // has come since.
-void Primary::JoinStep(const Changes::Write::Key& written, Peer from, const Standing& standing,
+void Primary::JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                        const Turn& turn) {
-  CachedRecord* entry = stripe_.Find(written.key);
-  if (entry == nullptr || parts_.changes.HasUndecided(written.key)) return;
+  CachedRecord* entry = stripe_.Find(key);
+  if (entry == nullptr || parts_.changes.HasUndecided(key)) return;
   const Version* newest = Newest(entry->record);
-  const auto parts = SplitRecordKey(written.key);
-  if (newest == nullptr || newest->dot != written.dot || !parts.has_value()) return;
+  const auto parts = SplitRecordKey(key);
+  if (newest == nullptr || newest->dot != Dot{parts_.clock.actor(), time} || !parts.has_value())
+    return;
   parts_.lease_keeper.ValidateAfterWrite(*entry, turn.view->topology().VnodeOf(parts->slot),
                                          *turn.view, from, standing);
 }
 
-void Primary::OnNack(Peer from, const Nack& nack, const Turn& turn) {
-  parts_.clock.Hear(nack.clock, turn.now_ms);
-  parts_.clock.HearRecord(nack.record, turn.now_ms);
-  Work* work = WorkOf(nack.id, State::kWrite);
-  if (nack.lacks_base && work != nullptr && work->write->SendWhole(from, turn)) return;
-  parts_.changes.OnNack(from, nack.id);
+void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn) {
+  PendingWrite* const write = WriteAt(*place.frame, place.index);
+  if (nack.lacks_base && write != nullptr && write->SendWhole(from, turn)) return;
+  parts_.changes.OnNack(from, place);
   if (parts_.settings.rules.conclude_groups) ConcludeTold(nack.undecided, from, turn);
-  if (work != nullptr) {
-    const bool counts = work->replicas.Counts(from);
-    if (nack.holder_is_another && counts) grants_.GiveUp(work->vnode, turn);
-    work->write->OnNack(from);
-    Evaluate(*work, turn);
-  } else if (work = WorkOf(nack.id, State::kUnguarded); work != nullptr) {
-    work->unguarded->OnNack(from);
-    EvaluateUnguarded(*work, turn);
+  if (write != nullptr) {
+    if (nack.holder_is_another && write->replicas().Counts(from))
+      grants_.GiveUp(write->vnode(), turn);
+    write->OnNack(from);
+    write->work != nullptr ? Evaluate(*write->work, turn) : EvaluateCommand(*write, turn);
   }
   Drain(turn);
 }
@@ -233,17 +242,18 @@ void Primary::OnSynced(uint64_t round, const Turn& turn) {
 
 bool Primary::Yield(uint32_t vnode, const Turn& turn) {
   grants_.GiveUp(vnode, turn);
-  return std::none_of(works_.begin(), works_.end(), [&](const auto& each) {
-    const Work& work = *each.second;
-    return work.vnode == vnode && work.state == State::kWrite && !work.write->decided() &&
-           !work.write->kept();
+  bool is_open = false;
+  writes_.ForEach([&](const PendingWrite& write) {
+    is_open = is_open ||
+              (write.vnode() == vnode && IsCurrent(write) && !write.decided() && !write.kept());
   });
+  return !is_open;
 }
 
 void Primary::Withdraw(uint32_t vnode) {
-  for (auto& [number, work] : works_) {
-    if (work->vnode == vnode && work->state == State::kWrite) work->write->Withdraw();
-  }
+  writes_.ForEach([vnode](PendingWrite& write) {
+    if (write.vnode() == vnode && IsCurrent(write)) write.Withdraw();
+  });
 }
 
 }  // namespace kindred

@@ -34,7 +34,7 @@ bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
 
 }  // namespace
 
-bool Replier::IsLate(const Operation& operation, const Turn& turn) const {
+bool Replier::IsLate(const PendingReply& operation, const Turn& turn) const {
   return operation.deadline_ms + parts_.timeout_extension.MoreMs(turn.now_ms) <= turn.now_ms;
 }
 
@@ -91,34 +91,38 @@ Failure FailureOfWriting(const ClusterState& cluster, const DiskHealth& disk,
   return {};
 }
 
-// Where the own log is slow, another replica's ack may come sooner than its sync.
 void Replier::AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
                           const Turn& turn) {
   for (const OperationPtr& operation : batch) {
-    if (operation->answered || !tally.Suffices(operation->need)) continue;
-    if (IsOnItsWayToSite(*operation, tally, *turn.view)) continue;
-    const uint64_t after = tally.OthersSuffice(operation->need) ? 0 : sequence;
-    const bool may_come_sooner = after > parts_.store.durable() &&
-                                 parts_.disk.log_is_slow(turn.now_ms) && !tally.AllAnswered();
-    if (may_come_sooner) continue;
-    AnswerDone(*operation, after, turn);
+    if (!IsOnItsWayToSite(*operation, tally, *turn.view))
+      AnswerIfReady(*operation, tally, sequence, turn);
   }
 }
 
-void Replier::AnswerDone(Operation& operation, uint64_t after, const Turn& turn) {
+// Where the own log is slow, another replica's ack may come sooner than its sync.
+void Replier::AnswerIfReady(PendingReply& operation, const WriteTally& tally, uint64_t sequence,
+                            const Turn& turn) {
+  if (operation.answered || !tally.Suffices(operation.need)) return;
+  const uint64_t after = tally.OthersSuffice(operation.need) ? 0 : sequence;
+  const bool may_come_sooner = parts_.disk.log_is_slow(turn.now_ms) &&
+                               after > parts_.store.durable() && !tally.AllAnswered();
+  if (!may_come_sooner) AnswerDone(operation, after, turn);
+}
+
+void Replier::AnswerDone(PendingReply& operation, uint64_t after, const Turn& turn) {
   HandOver(operation, operation.outcome, std::move(operation.reply), after, turn);
 }
 
-void Replier::Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+void Replier::Answer(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
                      const Turn& turn, const Failure& failure) {
   operation.is_recorded = false;
   HandOver(operation, outcome, std::move(bytes), after, turn, failure);
 }
 
-void Replier::HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+void Replier::HandOver(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
                        const Turn& turn, const Failure& failure) {
   operation.answered = true;
-  if (!operation.concludes.empty()) return;
+  if (operation.request == 0) return;
   if (operation.script != nullptr && outcome == Outcome::kDone) {
     parts_.events.OnScriptEnded(*operation.script, operation.loop, turn.out);
   }
@@ -129,7 +133,8 @@ void Replier::HandOver(Operation& operation, Outcome outcome, std::string bytes,
 }
 
 // What may still take effect is no event yet, but nobody should keep a copy of what was there.
-void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn& turn) {
+void Replier::TellEvents(const PendingReply& operation, Outcome outcome, const Turn& turn) {
+  if (operation.events.empty()) return;
   const uint32_t lane = parts_.stripes.LaneOf(stripe_);
   if (outcome == Outcome::kDone) {
     parts_.events.TellEvents(operation.events, operation.writer, lane, turn.out);
@@ -143,21 +148,22 @@ void Replier::TellEvents(const Operation& operation, Outcome outcome, const Turn
 // and keep what was to be undone. It would be adopted like any other that is not decided.
 bool Replier::MayComeBack(uint64_t undone) const { return undone > parts_.store.durable(); }
 
-void Replier::Refuse(Operation& operation, const Failure& failure, const Turn& turn) {
+void Replier::Refuse(PendingReply& operation, const Failure& failure, const Turn& turn) {
   if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
   Answer(operation, Outcome::kRefused, FailureReply(failure), 0, turn, failure);
 }
 
-void Replier::Reject(Operation& operation, std::string_view error, const Turn& turn) {
+void Replier::Reject(PendingReply& operation, std::string_view error, const Turn& turn) {
   if (MayComeBack(operation.undone)) return AnswerNoQuorum(operation, Outcome::kUnknown, 0, turn);
   Answer(operation, Outcome::kRefused, ErrorReply(error, 2), 0, turn, {FailureReason::kRejected});
 }
 
-void Replier::Return(Operation& operation, const Failure& why, uint64_t after, const Turn& turn) {
+void Replier::Return(PendingReply& operation, const Failure& why, uint64_t after,
+                     const Turn& turn) {
   Answer(operation, Outcome::kNotHere, {}, after, turn, why);
 }
 
-void Replier::AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got,
+void Replier::AnswerNoQuorum(PendingReply& operation, Outcome outcome, uint32_t got,
                              const Turn& turn) {
   CHECK(outcome != Outcome::kDone);
   if (outcome == Outcome::kRefused && MayComeBack(operation.undone)) outcome = Outcome::kUnknown;

@@ -31,25 +31,29 @@ class Replier {
   bool MayStart(Operation& operation, const Turn& turn);
   // Whether it would, without an answer.
   bool WouldStart(const Operation& operation, const Turn& turn) const;
+  bool IsLate(const PendingReply& operation, const Turn& turn) const;
+
   // Runs its commands, and keeps their reply for when it is done. See SharedDrafts::Run, and
   // ScriptContext::guess.
   bool Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::How how, const Turn& turn,
                const ScriptContext::Guesser& guess = {}, PageSource* pages = nullptr);
 
   // With that reply, which leaves when `after` is durable.
-  void AnswerDone(Operation& operation, uint64_t after, const Turn& turn);
+  void AnswerDone(PendingReply& operation, uint64_t after, const Turn& turn);
   // The same for those of which enough replicas have what they wrote; `sequence` has the own copy.
   void AnswerReady(const Operations& batch, const WriteTally& tally, uint64_t sequence,
                    const Turn& turn);
+  void AnswerIfReady(PendingReply& operation, const WriteTally& tally, uint64_t sequence,
+                     const Turn& turn);
   // As if a watched key had changed.
   void AnswerNil(Operation& operation, const Turn& turn);
-  void AnswerNoQuorum(Operation& operation, Outcome outcome, uint32_t got, const Turn& turn);
-  void Refuse(Operation& operation, const Failure& failure, const Turn& turn);
+  void AnswerNoQuorum(PendingReply& operation, Outcome outcome, uint32_t got, const Turn& turn);
+  void Refuse(PendingReply& operation, const Failure& failure, const Turn& turn);
   // With FailureReason::kRejected.
-  void Reject(Operation& operation, std::string_view error, const Turn& turn);
+  void Reject(PendingReply& operation, std::string_view error, const Turn& turn);
   // As Outcome::kNotHere, when `after` is durable.
-  void Return(Operation& operation, const Failure& why, uint64_t after, const Turn& turn);
-  void Answer(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+  void Return(PendingReply& operation, const Failure& why, uint64_t after, const Turn& turn);
+  void Answer(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
               const Turn& turn, const Failure& failure = {});
 
   // A first attempt has to go back if its retry may have come here before it.
@@ -57,10 +61,9 @@ class Replier {
   bool MayFollowRetry(const Attempt& first) const { return first.since <= retried_up_to_; }
 
  private:
-  void HandOver(Operation& operation, Outcome outcome, std::string bytes, uint64_t after,
+  void HandOver(PendingReply& operation, Outcome outcome, std::string bytes, uint64_t after,
                 const Turn& turn, const Failure& failure = {});
-  void TellEvents(const Operation& operation, Outcome outcome, const Turn& turn);
-  bool IsLate(const Operation& operation, const Turn& turn) const;
+  void TellEvents(const PendingReply& operation, Outcome outcome, const Turn& turn);
   bool MayComeBack(uint64_t undone) const;
 
   const PrimaryParts& parts_;

@@ -183,32 +183,35 @@ void UnguardedWrite::WriteOwn(Record record) {
 
 void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
                                     const Turn& turn) {
-  tally_ = WriteTally(counted);
+  counted_ = {.replicas = counted, .readers = parts_.leases.ReadersOf(replicas_, turn.steady_us)};
+  tally_ = WriteTally(&counted_);
   tally_.AddOwn();
-  parts_.lease_keeper.AddReaders(replicas_, turn, &tally_);
-  Changes::Write write;
-  write.vnode = operation_->commands->vnode;
-  write.lane = parts_.stripes.LaneOfVnode(write.vnode);
-  write.sent_ms = turn.now_ms;
-  write.keys.push_back({KeyNumber(entry_.key()), std::string(entry_.key()), {}});
+  const auto frame = std::make_shared<SentFrame>();
+  frame->id = round_;
+  frame->lane = parts_.stripes.LaneOfVnode(operation_->commands->vnode);
+  frame->sent_ms = turn.now_ms;
+  WriteQuorum& all = frame->quorums.emplace_front(WriteQuorum{replicas_});
   for (Peer peer : replicas_) {
     if (peer == kSelf) continue;
     if (spread && turn.view->link_up(peer)) {
-      write.unanswered.push_back(peer);
-      turn.out->sends.push_back({peer, write.lane,
+      all.sent |= replicas_.BitOf(peer);
+      turn.out->sends.push_back({peer, frame->lane,
                                  Replicate{round_, std::string(entry_.key()), record,
                                            parts_.clock.Peek(turn.now_ms), replicas_.epoch()}});
     } else {
-      write.lacking.push_back(peer);
+      all.spared |= replicas_.BitOf(peer);
       tally_.AddNack(peer);
     }
   }
   if (!replicas_.Has(kSelf)) return;  // a stand-in has hints instead
-  parts_.changes.BeginWrite(round_, std::move(write));
-  parts_.changes.EndWrite(round_, true);
+  frame->writes.push_back({&all, operation_->commands->vnode});
+  parts_.changes.AddKey(*frame, entry_.key(), 0, /*is_wanted=*/true);
+  parts_.changes.BeginFrame(frame);
+  parts_.changes.EndWrite({frame, 0}, true);
 }
 
 void UnguardedWrite::Evaluate(const Turn& turn) {
+  if (operation_->answered) return;
   // Readers of a majority may count on it only if it was written to as many.
   const bool holds_for_readers = !operation_->is_local &&
                                  operation_->need >= replicas_.Majority() &&

@@ -67,6 +67,7 @@ class UnguardedWrite {
   CachedRecord& entry_;
   const ReplicaSet replicas_;
   const uint64_t round_;
+  WriteQuorum counted_;
   WriteTally tally_;
   bool needs_guard_ = false;
   bool repairs_ = false;  // the base is sent even if the command changes nothing

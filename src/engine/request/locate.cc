@@ -14,7 +14,7 @@ namespace kindred {
 namespace {
 
 // The database of a command's i-th key.
-uint8_t DbOfKey(const CompoundRequest::Command& command, size_t i, const Topology& topology) {
+uint8_t DbOfKey(const Request::Command& command, size_t i, const Topology& topology) {
   const CommandRow& row = *command.row;
   if (row.db_of_key == nullptr) return command.db;
   std::string unused;
@@ -35,9 +35,9 @@ uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
 }
 
 std::shared_ptr<Commands> LocateCommands(const Topology& topology,
-                                         std::span<const CompoundRequest::Command> commands,
-                                         std::span<const CompoundRequest::Watch> watches,
-                                         bool multi, int protocol, std::string decision) {
+                                         std::span<const Request::Command> commands,
+                                         std::span<const Request::Watch> watches, bool multi,
+                                         int protocol, std::string decision) {
   auto made = std::make_shared<Commands>();
   made->decision = std::move(decision);
   made->multi = multi;
@@ -56,7 +56,7 @@ std::shared_ptr<Commands> LocateCommands(const Topology& topology,
     if (is_new) made->keys.push_back(record_key);
     return found->second;
   };
-  for (const CompoundRequest::Command& command : commands) {
+  for (const Request::Command& command : commands) {
     Commands::Command& into = made->list.emplace_back();
     into.row = command.row;
     into.args = OwnedArgs(command.args);
@@ -68,7 +68,7 @@ std::shared_ptr<Commands> LocateCommands(const Topology& topology,
       into.keys.push_back(place());
     }
   }
-  for (const CompoundRequest::Watch& watch : watches) {
+  for (const Request::Watch& watch : watches) {
     made->vnode = LocateKey(topology, watch.key, watch.db, &record_key);
     made->watches.push_back({place(), watch.state});
   }
@@ -76,8 +76,7 @@ std::shared_ptr<Commands> LocateCommands(const Topology& topology,
 }
 
 std::shared_ptr<const Commands> LocateCommand(const Topology& topology,
-                                              const CompoundRequest::Command& command,
-                                              int protocol) {
+                                              const Request::Command& command, int protocol) {
   return LocateCommands(topology, {&command, 1}, {}, false, protocol);
 }
 

@@ -19,13 +19,12 @@ uint32_t LocateKey(const Topology& topology, std::string_view key, uint8_t db,
                    std::string* record_key);
 
 std::shared_ptr<Commands> LocateCommands(const Topology& topology,
-                                         std::span<const CompoundRequest::Command> commands,
-                                         std::span<const CompoundRequest::Watch> watches,
-                                         bool multi, int protocol, std::string decision = {});
+                                         std::span<const Request::Command> commands,
+                                         std::span<const Request::Watch> watches, bool multi,
+                                         int protocol, std::string decision = {});
 // One that comes by itself.
 std::shared_ptr<const Commands> LocateCommand(const Topology& topology,
-                                              const CompoundRequest::Command& command,
-                                              int protocol = 2);
+                                              const Request::Command& command, int protocol = 2);
 // The same on the key of a record, with one more argument unless that is empty.
 std::shared_ptr<const Commands> CommandOnRecord(const Topology& topology, const CommandRow& row,
                                                 std::string_view record_key,

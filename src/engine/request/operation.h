@@ -25,21 +25,37 @@
 
 namespace kindred {
 
-struct Operation {
-  // Its origin: a request of a loop.
-  uint32_t loop = 0;
+// What a primary needs in order to answer. It is all that it keeps of a command in a frame.
+struct PendingReply {
+  // Its origin: a request of a loop; 0: nobody has asked.
   uint64_t request = 0;
+  uint32_t loop = 0;
+  uint32_t need = 1;  // replicas that have to take what it writes
+  uint64_t deadline_ms = 0;
+  uint64_t writer = 0;   // see Forward
+  bool confirm = false;  // a read: its value has to be decided before it is answered
+
+  // When it has run.
+  Outcome outcome = Outcome::kDone;  // another only for a retry
+  bool is_recorded = false;          // by its write
+  bool answered = false;
+  std::string reply = {};
+  Lookups lookups = {};
+  KeyEvents events = {};
+  std::unique_ptr<ScriptContext> script = {};  // of a script: what is to be told when it has ended
+  uint64_t undone = 0;      // sequence: until it is durable what has been written may come back
+  uint64_t group_time = 0;  // see JobResult
+};
+
+// Commands that wait for their keys, or for more (primary/primary.h).
+struct Operation : PendingReply {
   Peer sender = kSelf;  // the node that has forwarded it
 
   std::shared_ptr<const Commands> commands;
-  uint32_t need = 1;               // replicas that have to take what it writes
-  bool confirm = false;            // a read: its value has to be decided before it is answered
   bool strict = false;             // no stand-ins
   std::optional<Context> context;  // the client's token: the write replaces just what it has seen
-  uint64_t deadline_ms = 0;
   Once once;
   Attempt attempt;
-  uint64_t writer = 0;  // see Forward
   // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
   // with these groups, or without them (primary/conclusion.h).
   std::vector<UndecidedGroup> concludes = {};
@@ -54,15 +70,6 @@ struct Operation {
   bool has_returned = false;  // from a batch to the front of its queues
   // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.
   std::shared_ptr<LongRun> long_run = {};
-  // While it runs.
-  Outcome outcome = Outcome::kDone;  // another only for a retry
-  bool is_recorded = false;          // by the write of its batch
-  std::string reply = {};
-  Lookups lookups = {};
-  KeyEvents events = {};
-  std::unique_ptr<ScriptContext> script = {};  // of a script: what is to be told when it has ended
-  bool answered = false;
-  uint64_t undone = 0;  // sequence: until it is durable what has been written may come back
 
   // A client's context asks to keep both sides, and fewer replicas than a majority are its choice
   // of speed: nothing keeps two nodes from running it.
@@ -72,7 +79,6 @@ struct Operation {
   // or another one, which also waits for the site of its sender.
   bool is_local = false;
   bool awaits_site = false;
-  uint64_t group_time = 0;  // see JobResult
 
   Completion completion() const { return {attempt.request, outcome, reply}; }
 };

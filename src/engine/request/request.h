@@ -25,7 +25,20 @@ struct ScriptCaller {
   std::function<void(Args args, ReplyWriter& reply, uint64_t now_ms)> run;
 };
 
+// One command; or a *compound* of several that are to run as one (coordinator/group_run.h).
 struct Request {
+  struct Command {
+    const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
+    Args args;                        // whose number fits the row; views
+    uint8_t db = 0;
+  };
+  struct Watch {
+    std::string_view key;
+    uint8_t db = 0;
+    WatchedState state;
+    std::optional<uint8_t> seen_in = {};  // the stored number that the database had then
+  };
+
   const CommandRow* row = nullptr;  // of any kind but kSession and kContainer
   Args args;                        // views; the core copies what it needs beyond the call
   uint8_t db = 0;
@@ -43,38 +56,15 @@ struct Request {
   uint64_t connection = 0;                          // the client's id; 0: the node's own request
   uint8_t traced = 0;  // what a script is to report with its reply (script/script_trace.h)
   size_t reply_bytes_max = kNoReplyLimit;  // see Commands
-};
 
-// Commands of a client that are to run as one (coordinator/group_run.h).
-struct CompoundRequest {
-  struct Command {
-    const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
-    Args args;                        // whose number fits the row; views, as those of a Request
-    uint8_t db = 0;
-  };
-  struct Watch {
-    std::string_view key;
-    uint8_t db = 0;
-    WatchedState state;
-    std::optional<uint8_t> seen_in = {};  // the stored number that the database had then
-  };
-  std::vector<Command> commands;
-  std::vector<Watch> watches;
+  // A compound has these in the place of `row`, `args` and `db`.
+  std::vector<Command> commands = {};
+  std::vector<Watch> watches = {};
   bool multi = false;  // the reply is an array of the commands' replies
   // With `multi`: they need not be atomic (Commands::is_segment). If it is refused, its commands
   // may be submitted again in smaller segments.
   bool is_segment = false;
   bool gives_way = false;  // of a segment: it is refused if it would have to compete for its keys
-  int protocol = 2;
-  const Consistency* consistency = nullptr;
-  uint64_t deadline_ms = 0;
-  std::string_view user = {};  // as above
-  uint64_t writer = 0;
-
-  std::shared_ptr<const ScriptCaller> caller = {};
-  uint64_t connection = 0;
-  uint8_t traced = 0;
-  size_t reply_bytes_max = kNoReplyLimit;
 };
 
 // A change of the users or of the functions (cluster/roster_changes.h).

@@ -60,6 +60,9 @@ struct Rules {
   // Batches (primary/batch_run.h).
   Rule ack_only_taken = true;   // an ack of several writes leaves out those that were refused,
   Rule ack_no_pending = true;   // and those that wait for their records (node/frame_receiver.h)
+  Rule nack_no_pending = true;  // nor are these refused
+  Rule refuse_alone = true;     // a refusal says nothing of the other writes of its frame
+  Rule keep_request_id = true;  // when a command leaves its frame (routing/frame_router.h)
   Rule guard_in_order = true;   // a write is guarded against the earlier ones of its frame
   Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
   Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written

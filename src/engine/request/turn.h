@@ -25,6 +25,8 @@ struct Turn {
   uint64_t DeadlineMs(uint64_t timeout_ms) const {
     return now_ms + timeout_ms + view->extra_timeout_ms();
   }
+  // As separate messages, until all members know frames.
+  void SendFrame(Peer to, uint32_t lane, Message frame) const;
   // By which keys are located.
   const Topology& topology() const { return view->topology(); }
 };

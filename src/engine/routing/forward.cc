@@ -19,7 +19,7 @@ namespace {
 // WatchedState::written travels in the context, under an actor that no node has.
 constexpr uint64_t kWrittenActor = 0;
 
-bool MayBeForwarded(const CompoundRequest::Command& command) {
+bool MayBeForwarded(const Request::Command& command) {
   const CommandRow* row = command.row;
   if (row == nullptr || !row->ArityFits(command.args.size()) || !IsFlaggedDb(command.db)) {
     return false;
@@ -30,7 +30,7 @@ bool MayBeForwarded(const CompoundRequest::Command& command) {
 }
 
 // The handler of a command that comes by itself relies on the check of its row (SharedDrafts).
-bool PassesCheck(const CompoundRequest::Command& command) {
+bool PassesCheck(const Request::Command& command) {
   if (command.row->check == nullptr || command.row->kind >= RowKind::kManyKeys) return true;
   std::string unused;
   ReplyWriter writer(&unused, 2);
@@ -46,12 +46,12 @@ bool AreWantsOf(const Commands& commands, std::string_view bytes) {
 }
 
 // Of the replies that are not just passed on to a client. REQUIRES: it is one reply
-bool IsReplyOf(const Commands::Command& command, std::string_view reply) {
-  if (command.row == &RecordRow() || command.row == &QueueRow()) {
+bool IsReplyOf(const CommandRow& row, std::string_view reply) {
+  if (&row == &RecordRow() || &row == &QueueRow()) {
     Record record;
     return RecordOfReply(reply, &record);
   }
-  return command.row->join != Join::kSum || reply.starts_with(':') || reply.starts_with('-');
+  return row.join != Join::kSum || reply.starts_with(':') || reply.starts_with('-');
 }
 
 // REQUIRES: it is one reply
@@ -60,9 +60,11 @@ bool IsReplyOf(const Commands& commands, std::string_view reply) {
   const bool may_be_nil = !commands.watches.empty() || !commands.decision.empty();
   const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
   if (is_nil && may_be_nil) return true;
-  if (!commands.multi) return commands.list.empty() || IsReplyOf(commands.list.front(), reply);
+  if (!commands.multi) return commands.list.empty() || IsReplyOf(*commands.list.front().row, reply);
   if (is_nil || !reply.starts_with('*')) return false;
-  const auto fits = [](const auto& command, auto element) { return IsReplyOf(command, element); };
+  const auto fits = [](const auto& command, auto element) {
+    return IsReplyOf(*command.row, element);
+  };
   return std::ranges::equal(commands.list, ReplyElements(reply), fits);
 }
 
@@ -114,14 +116,14 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   const bool is_empty = forward.commands.empty() && forward.watches.empty();
   if (!level.has_value() || is_empty || forward.protocol < 2 || forward.protocol > 3) return {};
   absl::InlinedVector<absl::InlinedVector<std::string_view, 6>, 1> words(forward.commands.size());
-  absl::InlinedVector<CompoundRequest::Command, 1> list;
+  absl::InlinedVector<Request::Command, 1> list;
   for (const Forward::Command& command : forward.commands) {
     auto& args = words[list.size()];
     args.assign(command.args.begin(), command.args.end());
     list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
     if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
   }
-  std::vector<CompoundRequest::Watch> watches;
+  std::vector<Request::Watch> watches;
   for (const Forward::Watch& watch : forward.watches) {
     const auto parts = SplitRecordKey(watch.key);
     if (!parts.has_value() || WithoutPageFlag(parts->db) >= Stripe::kDatabases) return {};
@@ -157,6 +159,12 @@ Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed)
   }
   if (is_returned) answer.reply = LegacyReturnText(result.failure);
   return answer;
+}
+
+bool IsPlainReply(const CommandRow& row, const Forwarded& answer) {
+  const auto length = ReplyLength(answer.reply);
+  return answer.outcome == Outcome::kDone && length.ok() && *length == answer.reply.size() &&
+         IsReplyOf(row, answer.reply);
 }
 
 JobResult ResultOf(const Job& job, Forwarded&& answer, const Failure& failure) {

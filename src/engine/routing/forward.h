@@ -20,6 +20,8 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
 // The answer to the Forward `id`. `is_typed`: its sender knows ForwardFailed.
 Message AnswerOf(uint64_t id, JobResult&& result, uint64_t clock, bool is_typed);
 
+// The write is done, and its reply has the form that the row gives.
+bool IsPlainReply(const CommandRow& row, const Forwarded& answer);
 // FailureReason::kBadAnswer unless the answer has the form that the job's commands give. Those that
 // take the result rely on that.
 JobResult ResultOf(const Job& job, Forwarded&& answer, const Failure& failure);

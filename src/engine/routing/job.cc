@@ -2,9 +2,15 @@
 
 #include <algorithm>
 
+#include "request/locate.h"
 #include "resp/failure_text.h"
 
 namespace kindred {
+
+JobResult JobResult::Of(Outbox::Handover&& handover) {
+  return {handover.outcome,    handover.after,       std::move(handover.bytes), handover.lookups,
+          handover.group_time, handover.is_recorded, handover.failure};
+}
 
 JobResult JobResult::Failed(const Failure& failure) {
   return {.outcome = failure.is_unknown() ? Outcome::kUnknown : Outcome::kRefused,
@@ -20,6 +26,20 @@ JobResult JobResult::AsRefusal() const {
   return {.outcome = Outcome::kRefused,
           .reply = reply,
           .failure = failure ? failure : Failure{FailureReason::kRejected}};
+}
+
+Job Job::Plain(const Request& request, const Topology& topology, Then then) {
+  const Request::Command command{request.row, request.args, request.db};
+  std::shared_ptr<Commands> commands =
+      LocateCommands(topology, {&command, 1}, {}, false, request.protocol);
+  commands->reply_bytes_max = request.reply_bytes_max;
+  return {.commands = std::move(commands),
+          .consistency = *request.consistency,
+          .deadline_ms = request.deadline_ms,
+          .writer = request.writer,
+          .then = std::move(then),
+          .connection = request.connection,
+          .is_plain = true};
 }
 
 void Job::ExplainNoQuorum(const ClusterView& view) {

@@ -29,6 +29,7 @@ struct JobResult {
   bool is_recorded = false;  // see Forwarded
   Failure failure = {};      // if it is refused or unknown, and maybe if it is kNotHere
 
+  static JobResult Of(Outbox::Handover&& handover);
   static JobResult Failed(const Failure& failure);
   // FailureReason::kRejected, with this text.
   static JobResult Rejected(std::string_view error);
@@ -45,6 +46,8 @@ struct JobResult {
   }
 };
 
+struct ScriptNeeds;
+
 struct Job {
   // No stripe's lock is held.
   using Then = std::function<void(JobResult&&, const Turn&)>;
@@ -60,6 +63,13 @@ struct Job {
   bool is_plain = false;           // a client's command by itself, and no part of anything
   uint64_t first_deadline_ms = 0;  // 0: it has not been renewed (routing/request_timeouts.h)
 
+  // Of a compound that its coordinator computes (coordinator/group_job.h); all attempts share it.
+  std::shared_ptr<ScriptNeeds> needs = {};
+  // Of a blocking command: whether its client has gone. Then it is not committed.
+  std::function<bool()> is_abandoned = {};
+
+  // Of a command on one key.
+  static Job Plain(const Request& request, const Topology& topology, Then then);
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {
     return {std::move(its_commands), consistency, deadline_ms, writer,

@@ -24,7 +24,10 @@ class JobTable {
   // Makes an Entry(id, args...), which stays where it is.
   template <typename... Args>
   Entry& Add(Args&&... args) {
-    const uint64_t id = ids_.Next();
+    return AddAs(ids_.Next(), std::forward<Args>(args)...);
+  }
+  template <typename... Args>
+  Entry& AddAs(uint64_t id, Args&&... args) {
     auto entry = std::make_unique<Entry>(id, std::forward<Args>(args)...);
     return *entries_.try_emplace(entries_.end(), id, std::move(entry))->second;
   }

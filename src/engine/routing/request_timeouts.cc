@@ -37,7 +37,7 @@ bool RequestTimeouts::Renew(Job& job, bool writes, const Turn& turn) const {
   if (!MayGoOn(job, writes, turn)) return false;
   if (job.first_deadline_ms == 0) job.first_deadline_ms = job.deadline_ms;
   const uint64_t late_ms = turn.now_ms - std::min(turn.now_ms, job.first_deadline_ms);
-  job.deadline_ms = turn.DeadlineMs(timeout_ms_ + late_ms);
+  Extend(job, turn, late_ms);
   return true;
 }
 

@@ -38,6 +38,10 @@ class RequestTimeouts {
   bool IsOver(uint64_t deadline_ms, const Turn& turn) const {
     return deadline_ms <= turn.now_ms - timeout_extension_.MoreMs(turn.now_ms);
   }
+  // A job that has made progress has a whole timeout from now, and `more_ms`.
+  void Extend(Job& job, const Turn& turn, uint64_t more_ms = 0) const {
+    job.deadline_ms = std::max(job.deadline_ms, turn.DeadlineMs(timeout_ms_ + more_ms));
+  }
   bool IsBelowCeiling(const Job& job, const Turn& turn) const;
   // Whether the job is to go on beyond its first deadline.
   bool MayGoOn(const Job& job, bool writes, const Turn& turn) const;

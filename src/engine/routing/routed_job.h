@@ -37,6 +37,14 @@ enum class IfUnknown : uint8_t {
   kEnd,      // it is a part, which its transaction drops
 };
 
+// How a peer wants a job to be run; see Forward and PendingReply.
+struct PeerAttempt {
+  Once once;
+  Attempt attempt;
+  bool confirm = false;
+  uint64_t undone = 0;
+};
+
 struct RoutedJob {
   RoutedJob(uint64_t its_id, Job&& its_job, RouteOptions its_how)
       : id(its_id), job(std::move(its_job)), how(its_how) {}
@@ -52,6 +60,7 @@ struct RoutedJob {
   Peer target = kSelf;  // and who was sent it: that one, or its relay
   uint64_t sent_ms = 0;
   Once once;
+  uint64_t undone = 0;  // see PendingReply
   uint32_t retries = 0;
   uint64_t due_ms = 0;          // kReturned: it is not sent again before then,
   uint64_t outdated_epoch = 0;  // nor as long as this node goes by that

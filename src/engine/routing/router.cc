@@ -51,20 +51,21 @@ void Router::SendOwn(std::shared_ptr<const Commands> commands, How how, Job::The
   Send({std::move(commands), {}, deadline_ms, 0, std::move(then)}, how, turn);
 }
 
-Router::Routed& Router::AddForPeer(Job&& job, const Forward& forward) {
+Router::Routed& Router::AddForPeer(Job&& job, const PeerAttempt& forward) {
   Routed& routed =
       routed_.Add(std::move(job), How{.writes = !forward.confirm, .confirm = forward.confirm});
   routed.is_for_peer = true;
   routed.once = forward.once;
   routed.recorded = forward.attempt;
+  routed.undone = forward.undone;
   return routed;
 }
 
-void Router::RunForPeer(Job&& job, const Forward& forward, const Turn& turn) {
+void Router::RunForPeer(Job&& job, const PeerAttempt& forward, const Turn& turn) {
   RunHere(AddForPeer(std::move(job), forward), turn);
 }
 
-void Router::RelayForPeer(Job&& job, const Forward& forward, Peer to, const Turn& turn) {
+void Router::RelayForPeer(Job&& job, const PeerAttempt& forward, Peer to, const Turn& turn) {
   Routed& routed = AddForPeer(std::move(job), forward);
   if (!turn.view->alive(to)) return End(routed, {Outcome::kNotHere}, turn);
   SendTo(to, routed, turn);
@@ -78,6 +79,34 @@ Peer Router::PrimaryOf(uint32_t vnode, const ClusterView& view) const {
     if (view.alive(peer) && !view.refuses_writes(peer)) return peer;
   }
   return view.PrimaryOf(vnode);
+}
+
+std::optional<Peer> Router::DirectPrimaryOf(const Request& request, uint32_t vnode,
+                                            const Turn& turn) const {
+  const ClusterView& view = *turn.view;
+  const Consistency& consistency = *request.consistency;
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  const bool is_guarded = RecordsCompletions(view) && !consistency.context.has_value() &&
+                          !consistency.write.IsLocalQuorum() &&
+                          consistency.write.Of(replicas.n()) >= replicas.Majority() &&
+                          replicas.IsMajority(view.ReachableOf(replicas));
+  if (!is_guarded || turn.now_ms + parts_.settings.hedge_ms_max >= request.deadline_ms) return {};
+  const bool anyone = !parts_.settings.rules.first_alive_is_primary;
+  const Peer primary = anyone && view.IsReplica(vnode) ? kSelf : PrimaryOf(vnode, view);
+  const bool is_direct =
+      view.link_up(primary) && !view.IsRelayed(primary) && !IsSilent(primary, turn);
+  return is_direct ? std::optional(primary) : std::nullopt;
+}
+
+void Router::Adopt(Job&& job, const FirstAttempt& first) {
+  Routed& routed = routed_.AddAs(first.id, std::move(job), How());
+  routed.place = first.primary == kSelf ? JobPlace::kHere : JobPlace::kForwarded;
+  routed.runner = routed.target = first.primary;
+  routed.sent_ms = first.sent_ms;
+  routed.once.sent = first.attempt.since;
+  routed.undone = first.undone;
+  routed.if_unknown = IfUnknown::kRetry;
+  routed.recorded = first.attempt;
 }
 
 void Router::Route(Routed& routed, const Turn& turn) {
@@ -180,6 +209,7 @@ void Router::RunHere(Routed& routed, const Turn& turn) {
   if (!routed.how.confirm) operation->context = job.consistency.context;
   operation->deadline_ms = job.deadline_ms;
   operation->once = routed.once;
+  operation->undone = routed.undone;
   operation->attempt = routed.recorded;
   operation->writer = job.writer;
   operation->entries = held->entries();
@@ -235,9 +265,7 @@ void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Tu
 void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   Routed* routed = routed_.Find(handover.request);
   if (routed == nullptr) return;
-  JobResult result{handover.outcome, handover.after,      std::move(handover.bytes),
-                   handover.lookups, handover.group_time, handover.is_recorded,
-                   handover.failure};
+  JobResult result = JobResult::Of(std::move(handover));
   if (!routed->is_for_peer) return OnRan(*routed, std::move(result), turn);
   End(*routed, std::move(result), turn);
 }

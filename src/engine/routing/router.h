@@ -77,10 +77,27 @@ class Router {
   // The same for commands of this node's own, which have a request timeout.
   void SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then, const Turn& turn);
   // A peer takes this node for the primary, and hears whatever that says.
-  void RunForPeer(Job&& job, const Forward& forward, const Turn& turn);
+  void RunForPeer(Job&& job, const PeerAttempt& forward, const Turn& turn);
 
   // The same for a peer that cannot reach the primary `to`. REQUIRES: that is another node.
-  void RelayForPeer(Job&& job, const Forward& forward, Peer to, const Turn& turn);
+  void RelayForPeer(Job&& job, const PeerAttempt& forward, Peer to, const Turn& turn);
+
+  // --- for commands in frames (routing/frame_router.h)
+  // Where Send would send a write of one key, if that is guarded, and needs no relay or failover.
+  std::optional<Peer> DirectPrimaryOf(const Request& request, uint32_t vnode,
+                                      const Turn& turn) const;
+  struct FirstAttempt {
+    uint64_t id = 0;
+    Attempt attempt;
+    Peer primary = kSelf;
+    uint64_t sent_ms = 0;
+    uint64_t undone = 0;  // see PendingReply
+  };
+  // Takes over a write that has gone to its primary, as if it had sent it.
+  void Adopt(Job&& job, const FirstAttempt& first);
+  // Gives such a write to this node's primary, which has not done it.
+  void RunAdopted(uint64_t id, const Turn& turn) { RunHere(routed_.At(id), turn); }
+  bool HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, const Turn& turn);
 
   void OnForwarded(Forwarded&& forwarded, const Failure& failure, const Turn& turn);
   void OnHandover(Outbox::Handover handover, const Turn& turn);
@@ -100,7 +117,7 @@ class Router {
  private:
   using Routed = RoutedJob;
 
-  Routed& AddForPeer(Job&& job, const Forward& forward);
+  Routed& AddForPeer(Job&& job, const PeerAttempt& forward);
   void Route(Routed& routed, const Turn& turn);
   bool IsGuarded(const Routed& routed, const ClusterView& view) const;
   bool RecordsCompletions(const ClusterView& view) const;

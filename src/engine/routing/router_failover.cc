@@ -41,22 +41,24 @@ bool Router::IsSilent(Peer peer, const Turn& turn) const {
 // Whether the node that was sent a command has been silent for so long that the next one should get
 // it. It is asked in between: a node that is only slow, for its disk or for all it has to do,
 // answers.
-bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
-  if (!turn.view->alive(routed.target)) return true;
+bool Router::HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, const Turn& turn) {
+  if (!turn.view->alive(target)) return true;
   // It may be sent, or store, something large.
   if (parts_.timeout_extension.MoreMs(turn.now_ms) > 0) return false;
   const Settings& settings = parts_.settings;
-  const uint64_t heard_ms = std::max(routed.sent_ms, parts_.timings.heard_ms(routed.target));
-  const uint64_t away_ms = turn.view->round_trip_ms(routed.target);
-  if (turn.now_ms >= heard_ms + away_ms + settings.hedge_ms_max)
-    parts_.timings.Probe(routed.target, turn);
+  const uint64_t heard_ms = std::max(sent_ms, parts_.timings.heard_ms(target));
+  const uint64_t away_ms = turn.view->round_trip_ms(target);
+  if (turn.now_ms >= heard_ms + away_ms + settings.hedge_ms_max) parts_.timings.Probe(target, turn);
   const uint64_t silence_ms =
       2 * away_ms + std::max(2 * settings.hedge_ms_max, settings.suspect_after_ms / 3);
-  const bool is_silent =
-      turn.now_ms >= heard_ms + silence_ms ||
-      (IsSilent(routed.target, turn) && routed.if_unknown != IfUnknown::kNoRetry);
-  // A second primary would only contend with one that is at work.
-  return is_silent && !MayTakeLong(*routed.job.commands);
+  return turn.now_ms >= heard_ms + silence_ms || (IsSilent(target, turn) && may_retry);
+}
+
+// A second primary would only contend with one that is at work.
+bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
+  return HasFallenSilent(routed.target, routed.sent_ms, routed.if_unknown != IfUnknown::kNoRetry,
+                         turn) &&
+         (!turn.view->alive(routed.target) || !MayTakeLong(*routed.job.commands));
 }
 
 // The next replica gets the read as well, unless there is none yet.

@@ -67,20 +67,18 @@ void SplitRun::BeginPart(size_t index, const Turn& turn) {
                      .db = db_,
                      .protocol = protocol_,
                      .consistency = &consistency_,
-                     .writer = writer_};
+                     .deadline_ms = turn.now_ms + timeout_ms_,
+                     .writer = writer_,
+                     .connection = connection_};
   if (auto result = runners_.own_copy.AnswerPart(part, turn)) return Add(index, *std::move(result));
-  Job job{LocateCommand(turn.view->topology(), {&row_, args, db_}, protocol_), consistency_,
-          turn.now_ms + timeout_ms_, writer_};
-  job.connection = connection_;
-  job.is_plain = true;
-  job.then = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
+  Job::Then hear = [self = shared_from_this(), index](JobResult&& result, const Turn& then) {
     --self->running_;
     self->Add(index, std::move(result));
     self->GoOn(then);
   };
   ++running_;
-  if (row_.kind == RowKind::kWrite) return runners_.router.Send(std::move(job), {}, turn);
-  runners_.reader.Read(std::move(job), turn);
+  if (row_.kind == RowKind::kWrite) return runners_.frames.Send(part, std::move(hear), turn);
+  runners_.reader.Read(Job::Plain(part, turn.topology(), std::move(hear)), turn);
 }
 
 void SplitRun::Add(size_t index, JobResult&& result) {

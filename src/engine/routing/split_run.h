@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "routing/frame_router.h"
 #include "routing/job.h"
 #include "routing/join.h"
 #include "routing/key_reader.h"
@@ -25,7 +26,7 @@ class SplitRun : public std::enable_shared_from_this<SplitRun> {
   struct Runners {
     OwnCopy& own_copy;
     KeyReader& reader;
-    Router& router;
+    FrameRouter& frames;
   };
   SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request,
            Job::Then then, uint64_t now_ms);

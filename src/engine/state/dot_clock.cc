@@ -16,9 +16,21 @@ bool Says(const Decided& decided, uint64_t time) {
 
 DotClock::DotClock(uint64_t actor, uint64_t start, uint64_t max_drift_ms, bool knows_time)
     : actor_(actor), knows_time_(knows_time), clock_(max_drift_ms) {
-  clock_.Hear(start);
+  HearLocked(start);
   own_.actor = actor;
   own_.from = start;
+}
+
+void DotClock::HearLocked(uint64_t time) {
+  clock_.Hear(time);
+  last_.store(clock_.last(), std::memory_order_release);
+}
+
+uint64_t DotClock::Name(uint64_t now_ms, size_t count) {
+  std::lock_guard lock(mutex_);
+  const uint64_t first = Peek(now_ms);
+  HearLocked(first + count - 1);
+  return first;
 }
 
 uint64_t DotClock::NameGuarded(uint64_t until, uint64_t now_ms) {
@@ -27,7 +39,7 @@ uint64_t DotClock::NameGuarded(uint64_t until, uint64_t now_ms) {
   uint64_t time = clock_.Peek(NamedAfterMs(now_ms));
   if (time >= until) time = clock_.last() + 1;
   if (time >= until) return 0;
-  clock_.Hear(time);
+  HearLocked(time);
   in_flight_.push_back({time, false, 0});
   return time;
 }
@@ -48,9 +60,10 @@ void DotClock::Settle(uint64_t time, bool decided, uint64_t after) {
 }
 
 bool DotClock::Hear(uint64_t time, uint64_t now_ms) {
+  if (time <= last()) return true;
   std::lock_guard lock(mutex_);
   if (IsTooFarAhead(time, now_ms)) return false;
-  clock_.Hear(time);
+  HearLocked(time);
   return true;
 }
 

@@ -47,11 +47,8 @@ class DotClock {
 
   uint64_t actor() const { return actor_; }
 
-  // A time for an unguarded dot.
-  uint64_t Name(uint64_t now_ms) {
-    std::lock_guard lock(mutex_);
-    return clock_.Next(NamedAfterMs(now_ms));
-  }
+  // A time for an unguarded dot or a request; or the first of `count` in a row.
+  uint64_t Name(uint64_t now_ms, size_t count = 1);
   // A time below `until` for a guarded dot, in flight from now on; 0 if there is none.
   uint64_t NameGuarded(uint64_t until, uint64_t now_ms);
   // The guarded write with this time is over. If a majority has taken it, it is decided as soon as
@@ -69,13 +66,9 @@ class DotClock {
   bool HearRecord(const Record& record, uint64_t now_ms) { return Hear(record.context, now_ms); }
 
   uint64_t Peek(uint64_t now_ms) const {
-    std::lock_guard lock(mutex_);
-    return clock_.Peek(NamedAfterMs(now_ms));
+    return std::max(last() + 1, TimeOfMs(NamedAfterMs(now_ms)));
   }
-  uint64_t last() const {
-    std::lock_guard lock(mutex_);
-    return clock_.last();
-  }
+  uint64_t last() const { return last_.load(std::memory_order_acquire); }
 
   // Of our own dots, when `durable` is durable.
   Decided decided(uint64_t durable);
@@ -91,6 +84,7 @@ class DotClock {
   std::set<Peer> TakeGuardedSentTo();
 
  private:
+  void HearLocked(uint64_t time);
   // A node that does not know the cluster's time yet accepts any.
   bool IsTooFarAhead(uint64_t time, uint64_t now_ms) const {
     return knows_time_.load(std::memory_order_relaxed) && clock_.TooFarAhead(time, TimeMs(now_ms));
@@ -115,6 +109,7 @@ class DotClock {
   std::atomic<uint64_t> ahead_ms_{0};  // of now_ms, which it may be behind: then it wraps around
   std::atomic<bool> knows_time_;
   std::atomic<bool> guarded_sent_{false};
+  std::atomic<uint64_t> last_{0};  // of clock_, to be read without the lock
   mutable std::mutex mutex_;
   HybridClock clock_;
   std::set<Peer> sent_to_;

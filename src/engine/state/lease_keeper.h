@@ -31,12 +31,6 @@ class LeaseKeeper {
     generations_.Leave(vnode);
   }
 
-  // The peers that may read under a lease what was before the write.
-  void AddReaders(const ReplicaSet& replicas, const Turn& turn, WriteTally* tally) {
-    for (const Leases::Reader& reader : leases_.ReadersOf(replicas, turn.steady_us)) {
-      tally->AddReader(reader.peer, reader.until_us);
-    }
-  }
   // Whether a node other than `to`, which is to be granted the vnode, may answer its records under
   // a lease that this node gave. REQUIRES: the stripe's lock, as below.
   bool IsLeased(const Stripe& stripe, uint32_t vnode, Peer to, const Turn& turn);

@@ -34,7 +34,7 @@ struct SendsEvent {
   std::vector<Outbox::Send> sends;
 };
 struct HandoverEvent {
-  Outbox::Handover handover;
+  std::vector<Outbox::Handover> handovers;
 };
 // Records that were looked up together. Those that were left out come later (Loop::Deps).
 struct LoadedEvent {

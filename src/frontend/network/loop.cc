@@ -125,7 +125,9 @@ void Loop::OnEvent(LoopEvent event) {
   std::visit(
       Overloaded{
           [this](SendsEvent& e) { RouteSends(e.sends); },
-          [this](HandoverEvent& e) { node_.OnHandover(std::move(e.handover), now_ms()); },
+          [this](HandoverEvent& e) {
+            for (Outbox::Handover& each : e.handovers) node_.OnHandover(std::move(each), now_ms());
+          },
           [this](LoadedEvent& e) { OnLoaded(e); },
           [this](ScannedEvent& e) { node_.OnScanned(e.ticket, std::move(e.page), now_ms()); },
           [this](ComputedEvent& e) { node_.OnComputed(e.request, now_ms()); },

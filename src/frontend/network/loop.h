@@ -169,8 +169,10 @@ class Loop final : public LoopHost {
 
   void NoteBusy();
   void TellOfFirstLink(Peer peer, bool up);
-  void Route(Outbox::Reply reply);
+  void RouteReplies(const std::vector<Outbox::Reply>& replies);
+  void Route(const Outbox::Reply& reply);
   void RouteSends(std::vector<Outbox::Send>& sends);
+  void RouteHandovers(std::vector<Outbox::Handover>& handovers);
   void RunTask(Outbox::Task task);
   void LoadOnWorkers();
   void LoadAlone(std::string key);

@@ -30,14 +30,11 @@ void Loop::DrainOutbox() {
       }
     }
     for (const Outbox::Sync& sync : taken_.syncs) gate_.Add(sync.after, sync);
-    for (Outbox::Handover& handover : taken_.handovers) {
-      const uint32_t loop = handover.loop;
-      (*all_)[loop]->inbox_.Post(HandoverEvent{std::move(handover)});
-    }
+    if (!taken_.handovers.empty()) RouteHandovers(taken_.handovers);
     for (Outbox::Load& load : taken_.loads) load_.push_back(std::move(load.key));
     for (Outbox::Scan& scan : taken_.scans) gate_.Add(scan.after, std::move(scan));
     for (Outbox::Task& task : taken_.tasks) RunTask(std::move(task));
-    for (Outbox::Reply& reply : taken_.replies) Route(std::move(reply));
+    RouteReplies(taken_.replies);
     taken_.sends.clear();
     taken_.answers.clear();
     taken_.syncs.clear();
@@ -66,7 +63,26 @@ void Loop::RouteSends(std::vector<Outbox::Send>& sends) {
   }
 }
 
-void Loop::Route(Outbox::Reply reply) {
+void Loop::RouteHandovers(std::vector<Outbox::Handover>& handovers) {
+  std::vector<HandoverEvent> by_loop(loops_);
+  for (Outbox::Handover& each : handovers) by_loop[each.loop].handovers.push_back(std::move(each));
+  for (uint32_t loop = 0; loop < loops_; ++loop) {
+    if (!by_loop[loop].handovers.empty()) (*all_)[loop]->inbox_.Post(std::move(by_loop[loop]));
+  }
+}
+
+// In the order of their requests, the replies of one connection follow each other.
+void Loop::RouteReplies(const std::vector<Outbox::Reply>& replies) {
+  absl::InlinedVector<std::pair<uint64_t, const Outbox::Reply*>, 64> sorted;
+  for (const Outbox::Reply& reply : replies) {
+    requests_.prefetch(reply.request);
+    sorted.emplace_back(reply.request, &reply);
+  }
+  std::ranges::sort(sorted);
+  for (const auto& [request, reply] : sorted) Route(*reply);
+}
+
+void Loop::Route(const Outbox::Reply& reply) {
   const auto request = requests_.find(reply.request);
   if (request == requests_.end()) return;
   const auto found = connections_.find(request->second);

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "fmt/format.h"
+#include "message/frame_entries.h"
 #include "session/server.h"
 #include "state/streams.h"
 #include "state/timeout_extension.h"
@@ -322,17 +323,13 @@ void PeerLinks::OnTick(uint64_t steady_ms) {
   }
 }
 
-// A bundle would have to wait for all that leaves in pieces, which a single write may pass.
+// A frame would have to wait for all that leaves in pieces, which most of its writes may pass.
 void PeerLinks::Send(Peer to, Message&& message) {
   Dialed* dialed = DialedTo(to);
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
   Touch(touched_peers_, to);
-  WriteBundle& bundle = dialed->bundle;
-  const bool may_bundle = dialed->link->up() && !dialed->link->has_pieces();
-  const bool is_bundled = may_bundle && bundle.Add(message);
-  const bool ends_bundle = is_bundled ? bundle.is_full() : !WriteBundle::MayPass(message);
-  if (ends_bundle && !bundle.empty()) SendNow(*dialed, bundle.Take());
-  if (!is_bundled) SendNow(*dialed, message);
+  if (!message.Is<WriteFrame>() || !dialed->link->has_pieces()) return SendNow(*dialed, message);
+  for (const Message& write : Unframe(message)) SendNow(*dialed, write);
 }
 
 void PeerLinks::SendNow(Dialed& dialed, const Message& message) {
@@ -363,7 +360,6 @@ void PeerLinks::Flush() {
 void PeerLinks::FlushDialed(Peer peer) {
   Dialed* dialed = DialedTo(peer);
   if (dialed == nullptr) return;
-  if (!dialed->bundle.empty()) SendNow(*dialed, dialed->bundle.Take());
   if (dialed->demand.wakes()) dialed->link->OnTick(uv_now(loop_.uv()), 0);
   dialed->link->Flush();
 }

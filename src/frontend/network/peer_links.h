@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "message/write_bundle.h"
 #include "network/accepted_link.h"
 #include "network/dialed_link.h"
 #include "network/link_demand.h"
@@ -106,7 +105,6 @@ class PeerLinks : private DialedLink::Host, private AcceptedLink::Host {
     // Where to dial when the link is down, if that is somewhere else.
     std::optional<DialedLink::Target> next = {};
     LinkDemand demand = {};
-    WriteBundle bundle = {};    // empty between turns
     bool counts_as_up = false;  // for the Node
   };
   std::vector<Dialed> dialed_;

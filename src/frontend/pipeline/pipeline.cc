@@ -34,8 +34,7 @@ uint64_t Pipeline::AddWaiting(const Request& request, Footprint command, uint64_
   return id;
 }
 
-uint64_t Pipeline::AddWaiting(const Request& request,
-                              std::span<const CompoundRequest::Command> commands,
+uint64_t Pipeline::AddWaiting(const Request& request, std::span<const Request::Command> commands,
                               Footprint footprint, uint64_t now_ms) {
   footprint.is_ordered = true;
   footprint.hands_over = false;
@@ -98,7 +97,7 @@ void Pipeline::Submit(Scheduler::Segment segment, uint64_t now_ms) {
   Expect(std::move(sent), submitted, reply, now_ms);
 }
 
-Request Pipeline::RequestOf(const Kept& kept, const CompoundRequest::Command& command,
+Request Pipeline::RequestOf(const Kept& kept, const Request::Command& command,
                             uint64_t deadline_ms) const {
   const Terms& terms = *kept.terms;
   return {.row = command.row,
@@ -117,9 +116,8 @@ Request Pipeline::RequestOf(const Kept& kept, const CompoundRequest::Command& co
           .reply_bytes_max = terms.reply_bytes_max};
 }
 
-CompoundRequest Pipeline::CompoundOf(const Sent& sent) const {
-  const Terms& terms = *kept_.at(sent.ids.front()).terms;
-  CompoundRequest compound;
+Request Pipeline::CompoundOf(const Sent& sent) const {
+  Request compound = RequestOf(kept_.at(sent.ids.front()), {}, sent.deadline_ms);
   for (const uint64_t id : sent.ids) {
     const Kept& kept = kept_.at(id);
     compound.commands.insert(compound.commands.end(), kept.commands.begin(), kept.commands.end());
@@ -128,14 +126,6 @@ CompoundRequest Pipeline::CompoundOf(const Sent& sent) const {
   compound.multi = true;
   compound.is_segment = sent.ids.size() > 1;
   compound.gives_way = sent.gives_way();
-  compound.protocol = terms.protocol;
-  compound.consistency = &terms.consistency;
-  compound.deadline_ms = sent.deadline_ms;
-  compound.user = terms.user;
-  compound.writer = terms.writer;
-  compound.caller = caller_;
-  compound.connection = terms.connection;
-  compound.reply_bytes_max = terms.reply_bytes_max;
   return compound;
 }
 

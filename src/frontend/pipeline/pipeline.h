@@ -55,7 +55,7 @@ class Pipeline {
   uint64_t AddWaiting(const Request& request, Footprint command, uint64_t now_ms);
   // A transaction on the terms of `request`. PUBLISH runs when the other commands are done.
   // REQUIRES: there are others; the arguments live until it is answered.
-  uint64_t AddWaiting(const Request& request, std::span<const CompoundRequest::Command> commands,
+  uint64_t AddWaiting(const Request& request, std::span<const Request::Command> commands,
                       Footprint footprint, uint64_t now_ms);
 
   bool may_start() const { return scheduler_.may_have_ready(); }
@@ -94,9 +94,9 @@ class Pipeline {
   // A command or transaction that has waited.
   struct Kept {
     std::shared_ptr<const Terms> terms;
-    OwnedArgs args;                                                     // of a command
-    absl::InlinedVector<CompoundRequest::Command, 1> commands;          // for the node's keys
-    std::vector<std::pair<size_t, CompoundRequest::Command>> messages;  // with their places
+    OwnedArgs args;                                             // of a command
+    absl::InlinedVector<Request::Command, 1> commands;          // for the node's keys
+    std::vector<std::pair<size_t, Request::Command>> messages;  // with their places
     bool is_transaction = false;
     uint8_t traced = 0;
     size_t bytes = 0;
@@ -113,9 +113,8 @@ class Pipeline {
   };
 
   Kept& Keep(uint64_t id, const Request& request, Footprint footprint, uint64_t now_ms);
-  Request RequestOf(const Kept& kept, const CompoundRequest::Command& command,
-                    uint64_t deadline_ms) const;
-  CompoundRequest CompoundOf(const Sent& sent) const;
+  Request RequestOf(const Kept& kept, const Request::Command& command, uint64_t deadline_ms) const;
+  Request CompoundOf(const Sent& sent) const;
   void Submit(Scheduler::Segment segment, uint64_t now_ms);
   void Expect(Sent sent, const Submitted& submitted, std::string_view reply, uint64_t now_ms);
   void Take(const Sent& sent, std::string_view reply, const Failure& failure, uint64_t after,

@@ -90,7 +90,7 @@ void Session::ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms) 
       std::exchange(transaction_, std::make_unique<Transaction>());
   const ClusterView& view = node_.view();
   Footprint footprint;
-  std::vector<CompoundRequest::Command> commands;
+  std::vector<Request::Command> commands;
   for (const Transaction::Queued& queued : transaction->queue) {
     commands.push_back({queued.row, queued.args.args(), queued.db});
     footprint.Add(*queued.row, queued.args.args(), queued.db, view.topology(), view.is_alone());

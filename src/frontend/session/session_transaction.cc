@@ -205,34 +205,26 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
 Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   Transaction& transaction = *transaction_;
   const Transaction::Step& step = transaction.steps[transaction.done];
-  const uint64_t deadline_ms = now_ms + server_.request_timeout_ms();
-  if (step.what == Transaction::Step::What::kCommand) {
-    const Transaction::Queued& queued = transaction.queue[step.index];
-    Request request;
-    request.row = queued.row;
-    request.args = queued.args.args();
-    request.db = db_;
-    request.protocol = protocol_;
-    request.consistency = &consistency_;
-    request.cluster_face = face() == Face::kCluster;
-    request.extra_vnodes = ExtraVnodes(*queued.row, request.args, now_ms);
-    request.user = ScriptUser();
-    request.connection = client_.id;
-    if (tracking_.no_loop) request.writer = writer();
-    request.deadline_ms = deadline_ms;
-    request.reply_bytes_max = StepReplyBytesMax();
-    return node_.Submit(request, reply, now_ms);
-  }
-  CompoundRequest request = transaction.CompoundOfStep();
+  const bool is_compound = step.what != Transaction::Step::What::kCommand;
+  Request request = is_compound ? transaction.CompoundOfStep() : Request();
   request.protocol = protocol_;
   request.consistency = &consistency_;
-  request.deadline_ms = deadline_ms;
+  request.deadline_ms = now_ms + server_.request_timeout_ms();
   request.user = ScriptUser();
-  request.caller = AsScriptCaller();
   request.connection = client_.id;
   if (tracking_.no_loop) request.writer = writer();
   request.reply_bytes_max = StepReplyBytesMax();
-  return node_.SubmitCompound(std::move(request), reply, now_ms);
+  if (is_compound) {
+    request.caller = AsScriptCaller();
+    return node_.SubmitCompound(std::move(request), reply, now_ms);
+  }
+  const Transaction::Queued& queued = transaction.queue[step.index];
+  request.row = queued.row;
+  request.args = queued.args.args();
+  request.db = db_;
+  request.cluster_face = face() == Face::kCluster;
+  request.extra_vnodes = ExtraVnodes(*queued.row, request.args, now_ms);
+  return node_.Submit(std::move(request), reply, now_ms);
 }
 
 void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t after,

@@ -115,9 +115,9 @@ std::vector<Transaction::Step> Transaction::StepsBySlot(Step::What what, size_t 
   return by_order;
 }
 
-CompoundRequest Transaction::CompoundOfStep() {
+Request Transaction::CompoundOfStep() {
   const Step& step = steps[done];
-  CompoundRequest compound;
+  Request compound;
   compound.multi = true;
   compound.traced = traced;
   if (step.what == Step::What::kRecords) {

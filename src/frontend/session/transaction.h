@@ -67,7 +67,7 @@ class Transaction {
     uint8_t db = 0;
     std::shared_ptr<AbsenceWatch> absence;  // Null once the key has been found to exist.
     WatchedState state;
-    uint8_t seen_in = 0;  // See CompoundRequest::Watch.
+    uint8_t seen_in = 0;  // See Request::Watch.
     Record record = {};   // As it was, without its payloads.
   };
   struct Step {
@@ -116,7 +116,7 @@ class Transaction {
   // The steps of WATCH, for the watches from `from` on.
   void PlanWatch(size_t from, const Topology& topology);
   // The compound of the step at `done`, which must be one of the first three.
-  CompoundRequest CompoundOfStep();
+  Request CompoundOfStep();
   // The commands of a step that is a kCompound.
   std::vector<Queued*> CommandsOf(const Step& step);
   // Takes the reply to it. REQUIRES: it is whole.

@@ -19,7 +19,12 @@ Dot ReadDot(ByteReader& in) { return {in.U64(), in.U64()}; }
 std::string HistoryEntry::Encode() const {
   std::string bytes;
   bytes.reserve(links.size() * sizeof(Link) + completions.size() * sizeof(Completion));
-  ByteWriter out(&bytes);
+  AppendTo(&bytes);
+  return bytes;
+}
+
+void HistoryEntry::AppendTo(std::string* bytes) const {
+  ByteWriter out(bytes);
   out.Varint(links.size());
   for (const Link& link : links) {
     WriteDot(link.version, out);
@@ -31,7 +36,6 @@ std::string HistoryEntry::Encode() const {
     out.U8(static_cast<uint8_t>(fits ? completion.outcome : Outcome::kUnknown));
     out.Bytes(fits ? completion.reply : std::string_view());
   }
-  return bytes;
 }
 
 bool HistoryEntry::Decode(std::string_view bytes, HistoryEntry* entry) {

@@ -38,6 +38,7 @@ struct HistoryEntry {
   //   completion := request:dot outcome:u8 reply:bytes
   //   dot        := actor:u64 time:u64
   std::string Encode() const;
+  void AppendTo(std::string* bytes) const;
   // The replies point into `bytes`. False also if a parent is not older than its version.
   static bool Decode(std::string_view bytes, HistoryEntry* entry);
 };

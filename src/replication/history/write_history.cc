@@ -1,6 +1,9 @@
 #include "history/write_history.h"
 
 #include <algorithm>
+#include <cstring>
+
+#include "base/bytes.h"
 
 namespace kindred {
 namespace {
@@ -19,22 +22,26 @@ WriteHistory::WriteHistory(size_t bytes_max) : bytes_max_(bytes_max) {}
 void WriteHistory::Add(std::string_view entry, uint64_t now_ms) {
   HistoryEntry decoded;
   if (entry.size() > bytes_max_ || !HistoryEntry::Decode(entry, &decoded)) return;
+  const auto [first, last] = std::ranges::minmax(
+      decoded.links, {}, [](const HistoryEntry::Link& link) { return link.version.time; });
+  std::string entries;
+  ByteWriter(&entries).Bytes(entry);
+  AddAll(entries, first.version.time, last.version.time, now_ms);
+}
+
+void WriteHistory::AddAll(std::string_view entries, uint64_t first, uint64_t last,
+                          uint64_t now_ms) {
+  if (entries.size() > bytes_max_) return;
   std::lock_guard lock(mutex_);
-  if (chunks_.empty() || chunks_.back().bytes.size() + entry.size() > kChunkBytes) {
-    chunks_.emplace_back().bytes.reserve(std::max(kChunkBytes, entry.size()));
-  } else {
-    bytes_ -= chunks_.back().MemoryBytes();
+  if (chunks_.empty() || chunks_.back().bytes.size() + entries.size() > kChunkBytes) {
+    chunks_.emplace_back().bytes.reserve(std::max(kChunkBytes, entries.size()));
+    bytes_ += chunks_.back().bytes.capacity();
   }
   Chunk& chunk = chunks_.back();
-  for (const HistoryEntry::Link& link : decoded.links) {
-    chunk.places.push_back({link.version, static_cast<uint32_t>(chunk.bytes.size()),
-                            static_cast<uint32_t>(entry.size())});
-    chunk.first_time = std::min(chunk.first_time, link.version.time);
-    chunk.last_time = std::max(chunk.last_time, link.version.time);
-  }
-  chunk.bytes.append(entry);
+  chunk.first_time = std::min(chunk.first_time, first);
+  chunk.last_time = std::max(chunk.last_time, last);
+  chunk.bytes.append(entries);
   chunk.added_ms = now_ms;
-  bytes_ += chunk.MemoryBytes();
   while (bytes_ > bytes_max_) DropOldestLocked();
 }
 
@@ -45,16 +52,25 @@ void WriteHistory::ForgetOld(uint64_t now_ms) {
 }
 
 void WriteHistory::DropOldestLocked() {
-  bytes_ -= chunks_.front().MemoryBytes();
+  bytes_ -= chunks_.front().bytes.capacity();
   chunks_.pop_front();
 }
 
-std::string_view WriteHistory::FindLocked(const Dot& version) const {
+std::string_view WriteHistory::FindLocked(const Dot& version, HistoryEntry* entry) const {
+  const uint64_t time = BigEndian(version.time);
   for (auto chunk = chunks_.rbegin(); chunk != chunks_.rend(); ++chunk) {
     if (version.time < chunk->first_time || version.time > chunk->last_time) continue;
-    const auto place = std::ranges::find(chunk->places, version, &Chunk::Place::version);
-    if (place != chunk->places.end())
-      return std::string_view(chunk->bytes).substr(place->offset, place->size);
+    // Only an entry that has the bytes of the time is decoded.
+    const char* const end = chunk->bytes.data() + chunk->bytes.size();
+    for (ByteReader in(chunk->bytes); in.remaining() > 0;) {
+      const void* const hit = memmem(end - in.remaining(), in.remaining(), &time, sizeof(time));
+      if (hit == nullptr) break;
+      std::string_view bytes;
+      while (end - in.remaining() <= hit) bytes = in.Bytes();
+      if (HistoryEntry::Decode(bytes, entry) &&
+          std::ranges::count(entry->links, version, &HistoryEntry::Link::version) > 0)
+        return bytes;
+    }
   }
   return {};
 }
@@ -63,8 +79,8 @@ Dot WriteHistory::Walk(Dot head, uint64_t since, Visit visit) const {
   std::lock_guard lock(mutex_);
   HistoryEntry entry;
   while (head.time > since) {
-    const std::string_view bytes = FindLocked(head);
-    if (!HistoryEntry::Decode(bytes, &entry)) break;
+    const std::string_view bytes = FindLocked(head, &entry);
+    if (bytes.empty()) break;
     visit(entry, bytes);
     head = std::ranges::find(entry.links, head, &HistoryEntry::Link::version)->parent;
   }
@@ -84,7 +100,8 @@ HistoryTell WriteHistory::OnAsk(const HistoryAsk& ask) const {
 void WriteHistory::OnTell(const HistoryTell& tell, uint64_t now_ms) {
   const auto lacks = [this](const Dot& version) {
     std::lock_guard lock(mutex_);
-    return FindLocked(version).empty();
+    HistoryEntry known;
+    return FindLocked(version, &known).empty();
   };
   HistoryEntry entry;
   for (const std::string& bytes : tell.entries) {

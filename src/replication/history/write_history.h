@@ -32,6 +32,9 @@ class WriteHistory {
 
   // Ignores what is no HistoryEntry.
   void Add(std::string_view entry, uint64_t now_ms);
+  // Those of a frame, whose versions have times in [first, last]. They are not decoded until a
+  // retry looks for one. REQUIRES: `entries` are whole, each with its length (base/bytes.h)
+  void AddAll(std::string_view entries, uint64_t first, uint64_t last, uint64_t now_ms);
   void ForgetOld(uint64_t now_ms);
 
   // Visits the entries of `head` and of its ancestors that are later than `since`. Returns where
@@ -45,20 +48,13 @@ class WriteHistory {
  private:
   // Nearly all entries are never looked at, so there is no index but the times of these chunks.
   struct Chunk {
-    struct Place {
-      Dot version;
-      uint32_t offset = 0;
-      uint32_t size = 0;
-    };
-    std::string bytes;
-    std::vector<Place> places;
+    std::string bytes;  // as AddAll takes them
     uint64_t first_time = UINT64_MAX, last_time = 0;
     uint64_t added_ms = 0;  // the last entry
-
-    size_t MemoryBytes() const { return bytes.capacity() + places.capacity() * sizeof(Place); }
   };
 
-  std::string_view FindLocked(const Dot& version) const;  // empty: it is not there
+  // Returns the bytes of `*entry`; none if it is not there.
+  std::string_view FindLocked(const Dot& version, HistoryEntry* entry) const;
   void DropOldestLocked();
 
   const size_t bytes_max_;

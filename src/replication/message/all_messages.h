@@ -10,6 +10,7 @@
 #include "message/channel_messages.h"
 #include "message/disaster_messages.h"
 #include "message/forward_messages.h"
+#include "message/frame_messages.h"
 #include "message/gossip_messages.h"
 #include "message/keyspace_messages.h"
 #include "message/message.h"
@@ -35,13 +36,13 @@
   X(ReportAsk) X(ReportTell) X(SnapshotFreeze) X(SnapshotRead) X(SnapshotTell) X(SnapshotKeep) \
   X(ClusterVersion) X(GroupAsk) X(GroupTell) X(HistoryAsk) X(HistoryTell) X(RangeRead) \
   X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \
-  X(ForwardFailed) X(ChangeFailed)
+  X(ForwardFailed) X(ChangeFailed) X(ForwardFrame) X(ReplyFrame) X(WriteFrame) X(AckFrame)
 // clang-format on
 
 namespace kindred {
 
 // Their numbers are 0 to kMessageTypes - 1.
-inline constexpr size_t kMessageTypes = 87;
+inline constexpr size_t kMessageTypes = 91;
 
 // Calls `visitor` with the struct that `message` holds.
 template <typename Visitor, typename MessageRef>

@@ -9,6 +9,7 @@
 #include "message/disaster_fields.h"
 #include "message/failure_fields.h"
 #include "message/field_codec.h"
+#include "message/frame_fields.h"
 #include "message/node_fields.h"
 
 namespace kindred {

@@ -86,6 +86,7 @@ struct Outbox {
     uint32_t entries_max = 0;
     uint32_t bytes_max = 1u << 20;  // it ends with the entry that passes it
     std::function<std::string(std::string_view key)> skip_to = {};  // see ScanRequest
+    bool omits_records = false;                                     // of `expiry`
   };
 
   struct Task {  // takes long: runs on a thread of its own, and comes back as OnComputed

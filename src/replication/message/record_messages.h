@@ -237,7 +237,7 @@ struct StepTell {
   std::optional<Step> step = {};  // if it does
 };
 
-// Each is taken or refused by itself, as if they had come one after the other.
+// Only 0.2.0 sends these two. Each write is taken or refused by itself.
 struct Writes {
   std::vector<Guarded> writes;
 };

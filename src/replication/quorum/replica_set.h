@@ -51,6 +51,9 @@ class PeerList {
 
 class ReplicaSet {
  public:
+  // Some of the replicas, with a bit for each place.
+  enum class Mask : uint32_t {};
+
   ReplicaSet() = default;  // nobody
   // In preference order. `filling`: those of them that do not count yet. `next`: the vnode's
   // replicas when data has moved; empty: the same. `seats`: see Topology::SeatsOf; 0: the replicas.
@@ -98,14 +101,18 @@ class ReplicaSet {
 
   // Whether these, of which none is named twice, are a strict majority of the replicas; while data
   // moves, of those that there are and of those that there will be.
-  bool IsMajority(std::span<const Peer> who) const {
+  bool IsMajority(std::span<const Peer> who) const { return IsMajority(MaskOf(who)); }
+  bool IsMajority(Mask who) const {
     return CountIn(holders_, who) >= Majority() &&
            (next_ == 0 || 2 * CountIn(next_ & voters(), who) > Bits(next_));
   }
   // Whether they are `need` replicas, and a majority if it takes one to be so many.
   bool Suffice(std::span<const Peer> who, uint32_t need) const {
+    return Suffice(MaskOf(who), need);
+  }
+  bool Suffice(Mask who, uint32_t need) const {
     return need < Majority() ? CountIn(holders_, who) >= need
-                             : Count(who) >= need && IsMajority(who);
+                             : CountIn(voters(), who) >= need && IsMajority(who);
   }
   // The same for replicas that have taken a write. Beyond a majority the copy of a node that is
   // being filled is as good as any: it is there when that node is first asked.
@@ -115,26 +122,31 @@ class ReplicaSet {
   // How many replicas are a majority, at least.
   uint32_t Majority() const { return n_ / 2 + 1; }
   // How many of these have a vote.
-  uint32_t Count(std::span<const Peer> who) const { return CountIn(voters(), who); }
+  uint32_t Count(std::span<const Peer> who) const { return CountIn(voters(), MaskOf(who)); }
   // Whether each majority of those that hold the vnode has one of these.
   bool MeetsEachMajority(std::span<const Peer> who) const {
-    return CountIn(holders_, who) + Majority() > n_;
+    return CountIn(holders_, MaskOf(who)) + Majority() > n_;
   }
 
   bool operator==(const ReplicaSet&) const = default;
 
- private:
-  static uint32_t Bits(uint32_t which) { return static_cast<uint32_t>(std::popcount(which)); }
   // A bit for each place; 0: it is none of them.
   uint32_t BitOf(Peer peer) const {
     const auto place = static_cast<uint32_t>(std::find(begin(), end(), peer) - begin());
     return place < size() ? uint32_t{1} << place : 0;
   }
+
+ private:
+  static uint32_t Bits(uint32_t which) { return static_cast<uint32_t>(std::popcount(which)); }
+  Mask MaskOf(std::span<const Peer> who) const {
+    uint32_t bits = 0;
+    for (Peer peer : who) bits |= BitOf(peer);
+    return Mask{bits};
+  }
   // A node that is being filled to replace a lost disk has no vote, whatever it will hold.
   uint32_t voters() const { return (holders_ | next_) & ~uint32_t{filling_}; }
-  uint32_t CountIn(uint32_t which, std::span<const Peer> who) const {
-    return static_cast<uint32_t>(std::count_if(
-        who.begin(), who.end(), [&](Peer peer) { return (BitOf(peer) & which) != 0; }));
+  static uint32_t CountIn(uint32_t which, Mask who) {
+    return Bits(which & static_cast<uint32_t>(who));
   }
 
   uint64_t epoch_ = 0;

@@ -7,7 +7,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
@@ -34,10 +33,11 @@ struct CachedRecord {
   bool used : 1 = false;                    // since the cache has passed it
   bool settled : 1 = false;                 // what is shown is known to be decided
   bool is_as_stored : 1 = false;            // the store is known to have just these bytes
+  bool is_claimed : 1 = false;              // see KeyQueues::Claim
   uint32_t use : KeyUses::kBits = 0;        // how lately, or how often, it is used
   Record record;                            // what this replica shows
   // What the store holds, where that differs: a primary's own copy is logged before it shows.
-  std::unique_ptr<Record> logged;
+  Record* logged = nullptr;      // its write owns it
   uint64_t logged_sequence = 0;  // of the last batch that touched the key
   // As a primary: known to be fresh under the grant held since then; 0: not.
   uint64_t fresh_since = 0;

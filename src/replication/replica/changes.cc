@@ -14,17 +14,11 @@ void SortUnique(std::vector<uint32_t>* numbers) {
   numbers->erase(std::unique(numbers->begin(), numbers->end()), numbers->end());
 }
 
-bool Has(const auto& list, const auto& value) {
-  return std::find(list.begin(), list.end(), value) != list.end();
-}
+uint64_t OrderOfId(uint64_t id) { return EntryIndex(0, id); }
 
 }  // namespace
 
 Changes::Changes(uint64_t life) : life_(life) {}
-
-uint32_t KeyNumber(std::string_view record_key) {
-  return static_cast<uint32_t>(Hash64(record_key));
-}
 
 void Changes::Note(uint32_t vnode) {
   std::lock_guard lock(mutex_);
@@ -33,127 +27,158 @@ void Changes::Note(uint32_t vnode) {
   if (remembered_.size() > kRememberedMax) remembered_.pop_front();
 }
 
-void Changes::BeginWrite(uint64_t round, Write write) {
-  std::lock_guard lock(mutex_);
-  for (const Write::Key& key : write.keys) ++undecided_[key.number];
-  writes_[round] = std::move(write);
+void Changes::AddKey(SentFrame& frame, std::string_view record_key, uint64_t time, bool is_wanted) {
+  const auto bucket = static_cast<uint32_t>(Hash64(record_key) % kBuckets);
+  ++undecided_[bucket];
+  const auto size = static_cast<uint32_t>(is_wanted ? record_key.size() : 0);
+  frame.keys.push_back({bucket, size, frame.key_bytes.size(), time});
+  if (is_wanted) frame.key_bytes += record_key;
+  frame.writes.back().keys_end = static_cast<uint32_t>(frame.keys.size());
 }
 
-bool Changes::TakeAnswer(Peer peer, Write* write) {
-  const auto found = std::find(write->unanswered.begin(), write->unanswered.end(), peer);
-  if (found == write->unanswered.end()) return false;
-  write->unanswered.erase(found);
+void Changes::BeginFrame(std::shared_ptr<SentFrame> frame) {
+  const uint64_t order = OrderOfId(frame->id);
+  std::lock_guard lock(mutex_);
+  frames_[order] = std::move(frame);
+}
+
+Changes::Place Changes::Find(uint64_t id) const {
+  std::lock_guard lock(mutex_);
+  const auto next = frames_.upper_bound(OrderOfId(id));
+  if (next == frames_.begin()) return {};
+  const std::shared_ptr<SentFrame>& frame = std::prev(next)->second;
+  const uint64_t index = EntryIndex(frame->id, id);
+  return index < frame->writes.size() ? Place{frame, index} : Place();
+}
+
+bool Changes::TakeAnswer(Peer peer, bool has_it, SentFrame& frame, size_t index) {
+  SentFrame::Write& write = frame.writes[index];
+  const uint32_t bit = write.quorum->replicas.BitOf(peer);
+  if ((write.unanswered & bit) == 0) return false;
+  write.unanswered &= ~bit;
+  if (!has_it) write.lacking |= bit;
+  Settle(frame, index);
   return true;
 }
 
 // Who lacks a decided write has missed it. Who lacks one that was given up counts as behind until
 // nobody can take it any more: who vouches has it then, or never will.
-void Changes::Settle(Writes::iterator write) {
-  Write& what = write->second;
-  if (what.state == Write::State::kOpen) return;
-  if (what.state == Write::State::kAbandoned && !what.unanswered.empty()) return;
-  if (what.state == Write::State::kAbandoned) EndUndecided(what);
-  if (what.state == Write::State::kAbandoned) NoteMissed(kSelf, what);
-  for (Peer peer : what.lacking) {
+void Changes::Settle(SentFrame& frame, size_t index) {
+  using enum SentFrame::State;
+  SentFrame::Write& write = frame.writes[index];
+  if (write.state == kOpen || (write.state == kAbandoned && write.unanswered != 0)) return;
+  if (write.state == kAbandoned) {
+    EndUndecided(frame, index);
+    NoteMissed(kSelf, frame, index);
+  }
+  for (; write.lacking != 0; write.lacking &= write.lacking - 1) {
+    const Peer peer = write.quorum->replicas.begin()[std::countr_zero(write.lacking)];
     ++missed_[peer];
-    if (what.state == Write::State::kDecided) NoteMissed(peer, what);
+    if (write.state == kDecided) NoteMissed(peer, frame, index);
   }
-  what.lacking.clear();
-  if (what.unanswered.empty()) writes_.erase(write);
+  if (write.unanswered != 0) return;
+  write.state = kOver;
+  ++frame.over;
 }
 
-Changes::Keys Changes::OnAck(Peer peer, uint64_t round) {
-  std::lock_guard lock(mutex_);
-  const auto write = writes_.find(round);
-  if (write == writes_.end() || !TakeAnswer(peer, &write->second)) return {};
-  Keys keys;
-  for (const Write::Key& key : write->second.keys) {
-    if (!key.key.empty()) keys.push_back(key);
-  }
-  Settle(write);
-  return keys;
+void Changes::DropIfOver(const SentFrame& frame) {
+  if (frame.over == frame.writes.size()) frames_.erase(OrderOfId(frame.id));
 }
 
-void Changes::OnNack(Peer peer, uint64_t round) {
+Changes::Indexes Changes::OnAck(Peer peer, const Place& first, std::string_view taken) {
+  Indexes news;
+  if (first.frame == nullptr) return news;
   std::lock_guard lock(mutex_);
-  const auto write = writes_.find(round);
-  if (write == writes_.end() || !TakeAnswer(peer, &write->second)) return;
-  write->second.lacking.push_back(peer);
-  Settle(write);
+  const size_t end = std::min(first.frame->writes.size(), first.index + taken.size());
+  for (size_t i = first.index; i < end; ++i)
+    news[i] =
+        taken[i - first.index] != AckFrame::kNotTaken && TakeAnswer(peer, true, *first.frame, i);
+  DropIfOver(*first.frame);
+  return news;
+}
+
+void Changes::OnNack(Peer peer, const Place& write) {
+  if (write.frame == nullptr) return;
+  std::lock_guard lock(mutex_);
+  TakeAnswer(peer, false, *write.frame, write.index);
+  DropIfOver(*write.frame);
 }
 
 void Changes::OnLinkDown(Peer peer, uint32_t lane) {
   std::lock_guard lock(mutex_);
-  std::vector<uint64_t> lost;
-  for (auto& [round, write] : writes_) {
-    if (write.lane != lane || !TakeAnswer(peer, &write)) continue;
-    write.lacking.push_back(peer);
-    lost.push_back(round);
-  }
-  for (uint64_t round : lost) Settle(writes_.find(round));
+  absl::erase_if(frames_, [&](const auto& each) {
+    SentFrame& frame = *each.second;
+    if (frame.lane != lane) return false;
+    for (size_t i = 0; i < frame.writes.size(); ++i) TakeAnswer(peer, false, frame, i);
+    return frame.over == frame.writes.size();
+  });
 }
 
-void Changes::EndWrite(uint64_t round, bool decided) {
+void Changes::EndWrite(const Place& write, bool decided) {
   std::lock_guard lock(mutex_);
-  const auto write = writes_.find(round);
-  if (write == writes_.end()) return;
-  CHECK(write->second.state == Write::State::kOpen);
-  write->second.state = decided ? Write::State::kDecided : Write::State::kAbandoned;
-  if (decided) EndUndecided(write->second);
-  Settle(write);
+  SentFrame::State& state = write.frame->writes[write.index].state;
+  if (state != SentFrame::State::kOpen) return;
+  state = decided ? SentFrame::State::kDecided : SentFrame::State::kAbandoned;
+  if (decided) EndUndecided(*write.frame, write.index);
+  Settle(*write.frame, write.index);
+  DropIfOver(*write.frame);
 }
 
-void Changes::NoteMissed(Peer peer, const Write& write) {
-  for (const Write::Key& key : write.keys)
-    missed_writes_.Add(peer, write.vnode, key.key, write.sent_ms);
+void Changes::NoteMissed(Peer peer, const SentFrame& frame, size_t index) {
+  for (const SentFrame::Key& key : frame.KeysOf(index))
+    missed_writes_.Add(peer, frame.writes[index].vnode, frame.NameOf(key), frame.sent_ms);
 }
 
 std::map<Peer, uint64_t> Changes::BehindSinceMs() const {
   std::lock_guard lock(mutex_);
   std::map<Peer, uint64_t> since_ms = missed_writes_.OldestMs();
-  for (const auto& [round, write] : writes_) {
-    if (write.state == Write::State::kAbandoned) continue;
-    for (Peer peer : write.unanswered) {
-      uint64_t& oldest = since_ms.try_emplace(peer, write.sent_ms).first->second;
-      oldest = std::min(oldest, write.sent_ms);
+  for (const auto& [order, frame] : frames_) {
+    for (const SentFrame::Write& write : frame->writes) {
+      if (write.state == SentFrame::State::kAbandoned) continue;
+      for (Peer peer : write.quorum->replicas) {
+        if ((write.unanswered & write.quorum->replicas.BitOf(peer)) == 0) continue;
+        uint64_t& oldest = since_ms.try_emplace(peer, frame->sent_ms).first->second;
+        oldest = std::min(oldest, frame->sent_ms);
+      }
     }
   }
   return since_ms;
 }
 
-// A write that was given up stays, as somebody may still take it.
+// A write that was given up stays, as somebody may still take it. So does a frame that a primary
+// holds, as one of its writes waits for more acks than a majority.
 void Changes::SweepUnanswered() {
+  using enum SentFrame::State;
   std::lock_guard lock(mutex_);
-  std::vector<uint64_t> lost;
-  for (auto& [round, write] : writes_) {
-    if (write.state == Write::State::kOpen || ++write.sweeps != 2) continue;
-    if (write.state == Write::State::kAbandoned) {
-      NoteMissed(kSelf, write);
-      continue;
+  absl::erase_if(frames_, [this](const auto& each) {
+    SentFrame& frame = *each.second;
+    for (size_t i = 0; i < frame.writes.size(); ++i) {
+      SentFrame::Write& write = frame.writes[i];
+      if (write.state == kOpen || write.sweeps == 2 || ++write.sweeps < 2) continue;
+      if (write.state == kAbandoned) NoteMissed(kSelf, frame, i);
+      if (write.state != kDecided) continue;
+      write.lacking = std::exchange(write.unanswered, 0);
+      Settle(frame, i);
     }
-    write.lacking = std::exchange(write.unanswered, {});
-    lost.push_back(round);
-  }
-  for (uint64_t round : lost) Settle(writes_.find(round));
+    return frame.over == frame.writes.size() && each.second.use_count() == 1;
+  });
 }
 
-void Changes::EndUndecided(const Write& write) {
-  for (const Write::Key& key : write.keys) {
-    const auto found = undecided_.find(key.number);
-    if (--found->second == 0) undecided_.erase(found);
-  }
+void Changes::EndUndecided(const SentFrame& frame, size_t index) {
+  for (const SentFrame::Key& key : frame.KeysOf(index)) --undecided_[key.bucket];
 }
 
 bool Changes::HasUndecided(std::string_view record_key) const {
-  std::lock_guard lock(mutex_);
-  return undecided_.contains(KeyNumber(record_key));
+  return undecided_[Hash64(record_key) % kBuckets] != 0;
 }
 
 bool Changes::HasAbandoned(uint32_t vnode) const {
+  const auto is_one = [vnode](const SentFrame::Write& write) {
+    return write.vnode == vnode && write.state == SentFrame::State::kAbandoned;
+  };
   std::lock_guard lock(mutex_);
-  return std::ranges::any_of(writes_, [vnode](const auto& each) {
-    return each.second.vnode == vnode && each.second.state == Write::State::kAbandoned;
-  });
+  return std::ranges::any_of(
+      frames_, [&](const auto& each) { return std::ranges::any_of(each.second->writes, is_one); });
 }
 
 Standing Changes::StandingForLocked(Peer peer) const {
@@ -178,9 +203,10 @@ Lease Changes::LeaseFor(Peer peer, const Standing& known) const {
     lease.changed.assign(remembered_.begin() + heard, remembered_.end());
     SortUnique(&lease.changed);
   }
-  for (const auto& [round, write] : writes_) {
-    if (Has(write.unanswered, peer) || Has(write.lacking, peer)) {
-      lease.closed.push_back(write.vnode);
+  for (const auto& [order, frame] : frames_) {
+    for (const SentFrame::Write& write : frame->writes) {
+      if (((write.unanswered | write.lacking) & write.quorum->replicas.BitOf(peer)) != 0)
+        lease.closed.push_back(write.vnode);
     }
   }
   SortUnique(&lease.closed);

@@ -13,48 +13,34 @@
 #ifndef KINDRED_REPLICA_CHANGES_H_
 #define KINDRED_REPLICA_CHANGES_H_
 
+#include <array>
+#include <atomic>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 
-#include "absl/container/flat_hash_map.h"
-#include "absl/container/inlined_vector.h"
+#include "absl/container/btree_map.h"
+#include "message/frame_messages.h"
 #include "message/outbox.h"
-#include "message/record_messages.h"
 #include "replica/missed_writes.h"
+#include "replica/sent_frame.h"
 
 namespace kindred {
 
-// Stands for a key of which a write is on its way. Two keys may have the same number: one is then
-// treated with care for nothing.
-uint32_t KeyNumber(std::string_view record_key);
-
 class Changes {
  public:
-  // A write on its way to the other replicas. It is *open* until it is decided or given up; an
-  // unguarded one is decided at once.
-  struct Write {
-    enum class State : uint8_t { kOpen, kDecided, kAbandoned };
-    struct Key {
-      uint32_t number = 0;  // KeyNumber of the key
-      std::string key;      // empty: the writer does not want to hear of it again
-      Dot dot;              // its version's
-    };
-    uint32_t vnode = 0;
-    uint32_t lane = 0;  // of the links that it is sent on
-    absl::InlinedVector<Key, 1> keys;
-    absl::InlinedVector<Peer, 4> unanswered;
-    absl::InlinedVector<Peer, 4> lacking;  // who was not sent it, has refused it, or was cut off
-    State state = State::kOpen;
-    uint32_t sweeps = 0;   // that have found it over, and not answered by all
-    uint64_t sent_ms = 0;  // by the steady clock
+  // A write in its frame, which is null if it is not known.
+  struct Place {
+    std::shared_ptr<SentFrame> frame;
+    size_t index = 0;
   };
-
-  using Keys = absl::InlinedVector<Write::Key, 1>;
+  using Indexes = std::bitset<kFrameEntriesMax>;
 
   // `life` is larger than that of the node's life before.
   explicit Changes(uint64_t life);
@@ -62,15 +48,18 @@ class Changes {
 
   void Note(uint32_t vnode);
 
-  // `round` is not used twice. Before anybody is sent it.
-  void BeginWrite(uint64_t round, Write write);
-  // Returns those of its keys that the writer wants to hear of, if the peer had not answered yet.
-  Keys OnAck(Peer peer, uint64_t round);
-  void OnNack(Peer peer, uint64_t round);
+  // Adds a key to the last write of a frame that has not begun. `is_wanted`: its name is kept.
+  void AddKey(SentFrame& frame, std::string_view record_key, uint64_t time, bool is_wanted);
+  // Before anybody is sent it. No id of its writes is used twice.
+  void BeginFrame(std::shared_ptr<SentFrame> frame);
+  Place Find(uint64_t id) const;
+  // `taken`: see AckFrame; from `first` on. Returns the writes that the peer had not answered yet.
+  Indexes OnAck(Peer peer, const Place& first, std::string_view taken);
+  void OnNack(Peer peer, const Place& write);
   // What has not been answered on it never will be, and nobody takes it after the next link is up.
   void OnLinkDown(Peer peer, uint32_t lane);
   // It is decided; or given up, though those who have not answered may yet take it.
-  void EndWrite(uint64_t round, bool decided);
+  void EndWrite(const Place& write, bool decided);
   // A replica that drops a write, as it goes by another epoch or its disk is full, does not answer.
   // So it has missed what it has left unanswered since the call before this one.
   void SweepUnanswered();
@@ -78,7 +67,9 @@ class Changes {
   // By peer: when the oldest write was sent that it has not answered, or has missed and not been
   // repaired of. Peers without such a write are left out.
   std::map<Peer, uint64_t> BehindSinceMs() const;
-  // Whether a write of this key is open, or given up but not answered by all.
+  // Whether a write of this key is open, or given up but not answered by all. Keys share buckets,
+  // so
+  // one may be treated with care for nothing.
   bool HasUndecided(std::string_view record_key) const;
 
   // Whether a write in this vnode is given up but not answered by all.
@@ -90,21 +81,23 @@ class Changes {
  private:
   static constexpr size_t kRememberedMax = 256;  // changes, of which the vnode is known
 
-  using Writes = absl::flat_hash_map<uint64_t, Write>;
-  static bool TakeAnswer(Peer peer, Write* write);  // false: the peer has answered before
-  void Settle(Writes::iterator write);
-  void EndUndecided(const Write& write);
-  void NoteMissed(Peer peer, const Write& write);
+  static constexpr size_t kBuckets = 8192;
+
+  // False: the peer has answered before.
+  bool TakeAnswer(Peer peer, bool has_it, SentFrame& frame, size_t index);
+  void Settle(SentFrame& frame, size_t index);
+  void DropIfOver(const SentFrame& frame);
+  void EndUndecided(const SentFrame& frame, size_t index);
+  void NoteMissed(Peer peer, const SentFrame& frame, size_t index);
   Standing StandingForLocked(Peer peer) const;
 
   const uint64_t life_;
   MissedWrites missed_writes_;
+  std::array<std::atomic<uint32_t>, kBuckets> undecided_{};  // writes, by the hashes of their keys
   mutable std::mutex mutex_;
   uint64_t changes_ = 0;
   std::deque<uint32_t> remembered_;  // vnodes of the last changes, oldest first
-  Writes writes_;                    // by round
-  // By number: how many writes of such keys are open, or given up but not answered by all.
-  absl::flat_hash_map<uint32_t, uint32_t> undecided_;
+  absl::btree_map<uint64_t, std::shared_ptr<SentFrame>> frames_;  // by owner, then by id
   std::map<Peer, uint64_t> missed_;
 };
 

@@ -53,6 +53,7 @@ class Grants {
   std::optional<Grant> Heed(uint32_t vnode, uint64_t holder, uint64_t until);
 
   const Grant& Of(uint32_t vnode) const;
+  void Fetch(uint32_t vnode) const { grants_.prefetch(vnode); }  // a hint that Of follows
 
   // Which peer the holder is; nothing if it has not asked for time since this node has started.
   void HeldBy(uint32_t vnode, Peer peer);

@@ -34,8 +34,8 @@ bool Leases::IsYoung(uint64_t now_us) {
   return now_us < EarlierEndLocked(now_us);
 }
 
-Leases::Readers Leases::ReadersOf(std::span<const Peer> others, uint64_t now_us) {
-  Readers readers;
+LeaseHolders Leases::ReadersOf(std::span<const Peer> others, uint64_t now_us) {
+  LeaseHolders readers;
   if (lease_us_ == 0) return readers;
   std::lock_guard lock(mutex_);
   const uint64_t earlier_us = EarlierEndLocked(now_us);

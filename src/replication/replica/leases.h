@@ -29,6 +29,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "message/outbox.h"
+#include "quorum/write_tally.h"
 
 namespace kindred {
 
@@ -42,12 +43,6 @@ class Leases {
   // A reader's clock and this node's may differ by a third in how fast they run: a reader uses
   // three quarters of a lease, from when it asked.
   static constexpr uint64_t UsableUs(uint64_t lease_us) { return lease_us / 4 * 3; }
-
-  struct Reader {
-    Peer peer = kSelf;
-    uint64_t until_us = 0;
-  };
-  using Readers = absl::InlinedVector<Reader, 4>;
 
   // `lease_ms`: how long leases last; 0: none is given, and none was given before this life.
   // `lived_before`: this node may have given some, of up to `longest_ms`.
@@ -63,7 +58,7 @@ class Leases {
 
   // Which of `others` may read under a lease; after a start, for a while, all of them, as an
   // earlier life may have given some.
-  Readers ReadersOf(std::span<const Peer> others, uint64_t now_us);
+  LeaseHolders ReadersOf(std::span<const Peer> others, uint64_t now_us);
 
   // The vnode is to be granted to another: whether one of those who count on it may still read it.
   // If so, leases leave it out from now on, for a while or until it is opened again.

@@ -23,6 +23,7 @@ Page ReadPage(Store& store, const Outbox::Scan& scan) {
     std::erase_if(page, [](const Entry& entry) { return entry.value.empty(); });
     return page;
   }
+  if (scan.omits_records) return page;
   std::vector<std::string_view> keys;
   for (const Entry& entry : page) {
     const auto fields = SplitExpiryKey(entry.key);

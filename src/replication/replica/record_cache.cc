@@ -5,6 +5,7 @@
 #include "base/allocated_bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 
 namespace kindred {
 namespace {
@@ -24,13 +25,6 @@ CachedRecord* OpenAt(uintptr_t pointer) { return reinterpret_cast<CachedRecord*>
 uintptr_t PointerTo(const CachedRecord* entry) { return reinterpret_cast<uintptr_t>(entry); }
 uintptr_t PointerTo(const PackedRecord* packed) {
   return reinterpret_cast<uintptr_t>(packed) | kPackedBit;
-}
-
-void Fetch(const void* begin, size_t bytes) {
-  constexpr size_t kLine = 64;
-  for (size_t at = 0; at < bytes; at += kLine) {
-    __builtin_prefetch(static_cast<const char*>(begin) + at);
-  }
 }
 
 std::string_view KeyAt(uintptr_t pointer) {
@@ -70,8 +64,8 @@ const CachedRecord* RecordCache::FetchEntry(Glance key) const {
   if (place == EntryTable::kNone) return nullptr;
   const uintptr_t pointer = table_.At(place);
   const bool is_open = PackedAt(pointer) == nullptr;
-  Fetch(reinterpret_cast<const void*>(pointer & ~kPackedBit),
-        is_open ? sizeof(CachedRecord) : kPackedBytes);
+  Prefetch(reinterpret_cast<const void*>(pointer & ~kPackedBit),
+           is_open ? sizeof(CachedRecord) : kPackedBytes);
   return is_open ? OpenAt(pointer) : nullptr;
 }
 
@@ -192,11 +186,11 @@ void RecordCache::PackSome(const CachedRecord* keep) {
 // fetched in two steps: the entry itself, and once that is there what it leads to.
 void RecordCache::FetchOldest() const {
   if (oldest_ == nullptr || oldest_->newer == nullptr) return;
-  Fetch(oldest_->newer, sizeof(CachedRecord));
+  Prefetch(oldest_->newer, sizeof(CachedRecord));
   table_.Fetch(Hash32(oldest_->key()));
   if (!oldest_->record.versions.empty()) {
     const std::string& payload = oldest_->record.versions.front().payload;
-    Fetch(payload.data(), std::min<size_t>(payload.size(), 128));
+    Prefetch(payload.data(), std::min<size_t>(payload.size(), 128));
   }
 }
 

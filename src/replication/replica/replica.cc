@@ -123,8 +123,7 @@ GuardResult Guard(Stripe& stripe, std::span<CachedRecord* const> entries, uint32
     stripe.Keep(entries, std::make_shared<const Guarded>(std::move(guarded)), patches);
     return {What::kKept, stripe.groups_sequence()};
   }
-  return {What::kToWrite, 0,
-          Merge(entries.front()->record, RecordOf(std::move(guarded.items.front())))};
+  return {What::kToWrite, 0, TakeApplied(entries.front()->record, guarded.items.front())};
 }
 
 Answered OnReplicate(Stripe& stripe, CachedRecord& entry, const Replicate& replicate,

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "causal/collection_head.h"
 #include "replica/record_patch.h"
 #include "replica/stored_entries.h"
@@ -150,6 +151,7 @@ void Stripe::Normalize(CachedRecord& entry) {
   if (flushed == 0) return;
   if (entry.logged != nullptr) {
     *entry.logged = DropUpTo(std::move(*entry.logged), flushed);
+    uncommitted_.insert(&entry);
     entry.is_as_stored = false;
   }
   const bool below = std::any_of(entry.record.context.begin(), entry.record.context.end(),
@@ -215,8 +217,17 @@ void Stripe::ChangeDigest(uint16_t slot, std::string_view key, const Record& bef
   batch->digests.push_back({is.hash - was.hash, dead, slot});
 }
 
+void Stripe::FetchForWrite(uint32_t vnode) const {
+  const std::initializer_list<const void*> members = {
+      &loads_,   &watched_, &undecided_, &logged_in_parts_, &flushed_,
+      &digests_, &kept_,    &fence_,     &is_alone_};
+  for (const void* member : members) Prefetch(member, 1);
+  grants_.Fetch(vnode);
+}
+
 void Stripe::Write(CachedRecord& entry, Record next) {
-  next = DropUpTo(std::move(next), flushed_[DbOf(entry.key())]);
+  if (const uint64_t flushed = flushed_[DbOf(entry.key())])
+    next = DropUpTo(std::move(next), flushed);
   Batch batch;
   AddTo(&batch, entry, next);
   Shown(entry, std::move(next), store_.Commit(std::move(batch)));
@@ -228,7 +239,8 @@ uint64_t Stripe::WriteAll(std::span<Writing> all) {
   Store& store = all.front().stripe->store_;
   Batch batch;
   for (Writing& each : all) {
-    each.next = DropUpTo(std::move(each.next), each.stripe->flushed_[DbOf(each.entry->key())]);
+    if (const uint64_t flushed = each.stripe->flushed_[DbOf(each.entry->key())])
+      each.next = DropUpTo(std::move(each.next), flushed);
     each.stripe->AddTo(&batch, *each.entry, each.next);
   }
   const uint64_t sequence = store.Commit(std::move(batch));
@@ -239,23 +251,29 @@ uint64_t Stripe::WriteAll(std::span<Writing> all) {
 }
 
 // `next` is what the store gets with `sequence`, and what is shown from now on.
-void Stripe::Shown(CachedRecord& entry, Record next, uint64_t sequence) {
+void Stripe::Shown(CachedRecord& entry, Record&& next, uint64_t sequence) {
   if (next.versions.size() > std::max<size_t>(entry.record.versions.size(), 1)) ++siblings_added_;
   watched_.OnRecord(entry.key(), next);
   entry.sequence = entry.logged_sequence = sequence;
-  if (entry.logged != nullptr) uncommitted_.erase(&entry);
-  entry.logged.reset();
+  if (std::exchange(entry.logged, nullptr) != nullptr && !uncommitted_.empty())
+    uncommitted_.erase(&entry);
   entry.record = std::move(next);
   entry.settled = false;
   cache_.Resized(entry);
 }
 
-void Stripe::Log(CachedRecord& entry, Record next) {
-  Batch batch;
-  AddTo(&batch, entry, next);
-  entry.logged_sequence = store_.Commit(std::move(batch));
-  entry.logged = std::make_unique<Record>(std::move(next));
-  uncommitted_.insert(&entry);
+void Stripe::Log(CachedRecord& entry, Record* next) {
+  AddTo(&to_log_, entry, *next);
+  logging_.push_back(&entry);
+  entry.logged = next;
+  if (NumberOf(*next) != NumberOf(entry.record)) uncommitted_.insert(&entry);
+}
+
+void Stripe::CommitLogged() {
+  if (logging_.empty()) return;
+  const uint64_t sequence = store_.Commit(std::exchange(to_log_, {}));
+  for (CachedRecord* entry : logging_) entry->logged_sequence = sequence;
+  logging_.clear();
 }
 
 bool Stripe::ShowLogged(CachedRecord& entry) {
@@ -269,7 +287,7 @@ void Stripe::Revert(CachedRecord& entry) {
   Batch batch;
   AddTo(&batch, entry, entry.record);
   entry.logged_sequence = store_.Commit(std::move(batch));
-  entry.logged.reset();
+  entry.logged = nullptr;
   uncommitted_.erase(&entry);
 }
 
@@ -656,6 +674,21 @@ Record Applied(const Record& record, const Guarded::Item& item) {
   const uint64_t actor = item.dot.actor;
   if (record.context.TimeOf(actor) >= item.base.TimeOf(actor)) marked.context.Add(item.dot);
   return marked;
+}
+
+// Nearly always it replaces all that the record has, and nothing is left to merge.
+Record TakeApplied(const Record& record, Guarded::Item& item) {
+  Record next;
+  if (item.kept.empty() && KnowsNoMoreThan(record, item.base)) {
+    next.context = item.base;
+    next.context.Add(item.dot);
+    Version& version = next.versions.emplace_back(
+        VersionOf(item.dot, std::move(item.change), item.guarded, item.renamed, item.written));
+    if (version.kind == Kind::kTombstone) version.Bury();
+  } else {
+    next = Applied(record, item);
+  }
+  return next;
 }
 
 Record RecordOf(Guarded::Item item) {

@@ -61,6 +61,8 @@ class Stripe {
   // What a load brought. Does nothing if the key has come in meanwhile. False: it is no record.
   bool OnLoaded(const std::string& key, Found found, std::string_view bytes);
 
+  // A hint: a key of the vnode is about to be written.
+  void FetchForWrite(uint32_t vnode) const;
   // Shows `next` and logs it.
   void Write(CachedRecord& entry, Record next);
   // What one of several keys becomes, which may be of several stripes.
@@ -73,8 +75,12 @@ class Stripe {
   // returns: whoever looks, and whoever starts after a crash, finds all or nothing. REQUIRES: the
   // locks of all these stripes, which have one store; each key is there once; there are some.
   static uint64_t WriteAll(std::span<Writing> all);
-  // Logs `next` without showing it: a primary's own copy.
-  void Log(CachedRecord& entry, Record next);
+  // Logs `next` without showing it: a primary's own copy. It lives until it is shown, reverted or
+  // overwritten. REQUIRES: CommitLogged follows before anything else is written or the lock is let
+  // go
+  void Log(CachedRecord& entry, Record* next);
+  // Queues what was logged since the last call, as one batch.
+  void CommitLogged();
   // False: something else has been written since, or it was reverted.
   bool ShowLogged(CachedRecord& entry);
   // What was logged is not to be: the store gets what is shown.
@@ -210,7 +216,7 @@ class Stripe {
                     Batch* batch);
   void NoteCollections(uint16_t slot, const Record& before, const Record& after, Batch* batch);
   void ForgetDigests();
-  void Shown(CachedRecord& entry, Record next, uint64_t sequence);
+  void Shown(CachedRecord& entry, Record&& next, uint64_t sequence);
   void LogWhole(std::string_view key, Batch* batch);
   void ForgetEarlier(const Guarded& group, Batch* batch);
   void Forget(const Guarded& group, Batch* batch);
@@ -236,7 +242,10 @@ class Stripe {
   uint64_t groups_sequence_ = 0;
   std::array<uint64_t, kDatabases + 1> flushed_{};  // the own one's stays 0
   Counts counts_;
-  absl::flat_hash_set<const CachedRecord*> uncommitted_;  // have `logged`, so they stay in place
+  Batch to_log_;
+  std::vector<CachedRecord*> logging_;  // the entries of that
+  // Those whose `logged` may count otherwise than their record. It keeps them in place.
+  absl::flat_hash_set<const CachedRecord*> uncommitted_;
   SlotDigests digests_;
   KeptBytes kept_;
   std::vector<std::string> to_settle_;
@@ -265,6 +274,8 @@ SlotDigests::Item DigestItemOf(std::string_view record_key, const Record& record
 
 // What an item makes of a record.
 Record Applied(const Record& record, const Guarded::Item& item);
+// The same, but it may take the item's value away. REQUIRES: it is no marker
+Record TakeApplied(const Record& record, Guarded::Item& item);
 
 // The record that a guarded write makes: it replaces what its base has seen, but for the siblings
 // that it keeps. REQUIRES: it is no marker, and the change no part.

@@ -40,13 +40,9 @@ bool MakesRecord(const Guarded::Item& item) {
   return true;
 }
 
-bool HasValidFields(const Guarded& m) {
-  return HasValidItems(m) && (m.IsKeptAside() || !m.items.front().is_marker());
-}
+bool HasValidFields(const Guarded& m) { return IsValidWrite(m); }
 
-bool HasValidFields(const Writes& m) {
-  return std::ranges::all_of(m.writes, [](const Guarded& each) { return HasValidFields(each); });
-}
+bool HasValidFields(const Writes& m) { return std::ranges::all_of(m.writes, IsValidWrite); }
 
 bool IsValidToldGroup(const Guarded& told) {
   const auto is_outlined = [](const auto& item) { return item.change == OutlineOf(item).change; };
@@ -60,6 +56,10 @@ bool HasValidFields(const GroupTell& m) {
 }
 bool HasValidFields(const Tell& m) { return std::ranges::all_of(m.undecided, IsValidToldGroup); }
 bool HasValidFields(const Nack& m) { return std::ranges::all_of(m.undecided, IsValidToldGroup); }
+
+bool HasValidFields(const AckFrame& m) {
+  return std::ranges::all_of(m.refused, [](const Nack& each) { return HasValidFields(each); });
+}
 
 bool HasValidFields(const Prepare& m) {
   return std::ranges::all_of(m.items, [](const Prepare::Item& item) {
@@ -110,7 +110,7 @@ bool HasValidFields(const Relayed<Inner>& m) {
   return HasValidFields(m.message);
 }
 
-// All others have no record keys.
+// All others have no record keys. The entries of a frame are checked where they are read.
 bool HasValidFields(const auto&) { return true; }
 
 }  // namespace
@@ -122,6 +122,10 @@ bool IsValidMessage(const Message& message) {
 bool HasValidItems(const Guarded& group) {
   return !group.items.empty() && HaveRecordKeys(group.items) && HaveDistinctKeys(group.items) &&
          std::ranges::all_of(group.items, MakesRecord) && IsRecordKeyOrEmpty(group.decision);
+}
+
+bool IsValidWrite(const Guarded& write) {
+  return HasValidItems(write) && (write.IsKeptAside() || !write.items.front().is_marker());
 }
 
 bool IsValidKeptGroup(const Guarded& group) {

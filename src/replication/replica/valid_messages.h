@@ -13,6 +13,7 @@
 namespace kindred {
 
 bool IsValidMessage(const Message& message);
+bool IsValidWrite(const Guarded& write);
 
 // For a group of writes that a replica keeps aside: it holds whole values only.
 bool IsValidKeptGroup(const Guarded& group);

@@ -20,11 +20,11 @@ class AloneTest : public NodeFixture {
   }
   // Runs them as one. Empty: there is no reply yet.
   std::string RunGroup(const std::vector<Words>& commands,
-                       std::vector<CompoundRequest::Watch> watches = {}) {
+                       std::vector<Request::Watch> watches = {}) {
     std::vector<std::vector<std::string_view>> args;
     args.reserve(commands.size());
     for (const Words& words : commands) args.emplace_back(words.begin(), words.end());
-    CompoundRequest request;
+    Request request;
     for (const auto& each : args) {
       request.commands.push_back({NodeCommands().Find(each.front()), each, 0});
     }
@@ -76,8 +76,7 @@ TEST_F(AloneTest, WhatOnlyReadsWritesNothing) {
 }
 
 TEST_F(AloneTest, NothingIsDoneOnceAWatchedKeyHasChanged) {
-  const std::vector<CompoundRequest::Watch> watches = {
-      {"a", 0, EntryOf("a")->record.context, true}};
+  const std::vector<Request::Watch> watches = {{"a", 0, EntryOf("a")->record.context, true}};
   EXPECT_EQ(RunGroup({{"SET", "b", "5"}}, watches), "*1\r\n+OK\r\n");
   Run({"SET", "a", "6"});
   EXPECT_EQ(RunGroup({{"SET", "b", "7"}, {"SET", "c", "7"}}, watches), "*-1\r\n");

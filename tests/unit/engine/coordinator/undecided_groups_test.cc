@@ -189,6 +189,7 @@ class GroupsThatAreNotSynced : public ThreeNodesGroups {
   void SyncAndTick() {
     store_.Sync();
     node_->OnTick(now_ms_ += 5);
+    FlushFrames();
   }
 
   std::string reply_;
@@ -199,6 +200,7 @@ TEST_F(GroupsThatAreNotSynced, AreDecidedByTheOwnCopyOnceItIs) {
   Submit({"APPEND", tag_ + "b", "w"}, &reply_);
   Answer(1, Ack{id_});
   node_->OnTick(now_ms_ += 5);
+  FlushFrames();
   EXPECT_EQ(DecidedSent(), 0u);
   EXPECT_TRUE(SentIn<Guarded>(node_->outbox()).empty()) << "it is computed from the group";
   SyncAndTick();

@@ -240,8 +240,9 @@ TEST_F(RangeSourceTest, LeavesOutAnOwnCopyThatItMayTakeBack) {
     Start(3);
     const Dot dot{shared_->clock().actor(), shared_->clock().NameGuarded(UINT64_MAX, now_ms_)};
     CachedRecord& entry = *stripe().Find(KeyOf(0));
-    stripe().Log(entry,
-                 Put({}, {}, {.dot = dot, .kind = Kind::kString, .guarded = true, .payload = "v"}));
+    Record next = Put({}, {}, {.dot = dot, .kind = Kind::kString, .guarded = true, .payload = "v"});
+    stripe().Log(entry, &next);
+    stripe().CommitLogged();
     EXPECT_EQ(Read(ReadOfKey()).items.empty(), has_rule);
     stripe().ShowLogged(entry);
     const RangeFrame shown = Read(ReadOfKey());

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "message/frame_entries.h"
 #include "request/locate.h"
 #include "tests/cluster/info_at.h"
 #include "tests/fixtures/node_fixture.h"
@@ -18,9 +19,12 @@ using WriteIds = std::vector<uint64_t>;
 
 class FrameReceiverTest : public NodeFixture {
  protected:
-  void SetUp() override { settings_.rules.grants = false; }
+  void SetUp() override {
+    settings_.rules.grants = false;
+    keeps_frames_ = true;
+  }
 
-  // By a writer of its own, which knows nothing of the key. `time` is also its id.
+  // By a writer of its own, which knows nothing of the key. `time` is also its index.
   Guarded Write(const std::string& key, uint64_t time) {
     Guarded write{time, {{{}, {}, {time, time}, Change::Put({Kind::kString, kNever, "v"}), {}}}};
     LocateKey(node_->view().topology(), key, 0, &write.items[0].key);
@@ -37,23 +41,28 @@ class FrameReceiverTest : public NodeFixture {
     Answers read;
     for (const Outbox::Answer& answer : answers) {
       ++read.messages;
-      if (const Nack* nack = answer.message.GetIf<Nack>()) {
-        read.refused.push_back(nack->id);
-        continue;
+      std::vector<Message> entries = Unframe(answer.message);
+      if (entries.empty()) entries = {answer.message};
+      for (const Message& entry : entries) {
+        const Ack* ack = entry.GetIf<Ack>();
+        WriteIds& ids = ack == nullptr ? read.refused : ack->heard ? read.heard : read.taken;
+        ids.push_back(EntryIndex(0, ack == nullptr ? entry.Get<Nack>().id : ack->id));
+        EXPECT_TRUE(&ids != &read.heard || answer.after == 0);
       }
-      const Ack* one = answer.message.GetIf<Ack>();
-      const Acks acks =
-          one != nullptr ? Acks{{one->id}, {}, one->heard} : answer.message.Get<Acks>();
-      WriteIds& ids = acks.heard ? read.heard : read.taken;
-      ids.insert(ids.end(), acks.ids.begin(), acks.ids.end());
-      std::ranges::sort(ids);
-      EXPECT_TRUE(!acks.heard || answer.after == 0);
-      if (!acks.heard) read.after = answer.after;
+      read.after = std::max(read.after, answer.after);
     }
     return read;
   }
-  Answers Send(std::vector<Guarded> writes) {
-    Receive(1, Writes{std::move(writes)});
+  static WriteFrame FrameOf(const std::vector<Guarded>& writes, bool to_reader = false) {
+    WriteFrame frame;
+    frame.to_reader = to_reader;
+    frame.history.resize(writes.size());
+    for (const Guarded& write : writes) AppendWrite(write.id, write, {}, &frame.entries);
+    return frame;
+  }
+
+  Answers Send(const std::vector<Guarded>& writes, bool to_reader = false) {
+    Receive(1, FrameOf(writes, to_reader));
     return Read(std::exchange(node_->outbox().answers, {}));
   }
   Answers SendWithColdKey() {
@@ -76,11 +85,10 @@ class FrameReceiverTest : public NodeFixture {
 TEST_F(FrameReceiverTest, EachStripeHasOneBatchAndTheAckWaitsForTheLast) {
   Start(3);
   std::vector frame = {Write("{a}1", 1), Write("{b}2", 2), Write("{a}3", 3), Write("{b}4", 4)};
-  frame[2].to_reader = true;
   const uint64_t before = store_.last_sequence();
-  const Answers answers = Send(frame);
+  const Answers answers = Send(frame, /*to_reader=*/true);
   EXPECT_EQ(answers.taken, (WriteIds{1, 2, 3, 4}));
-  EXPECT_EQ(answers.heard, WriteIds{3});
+  EXPECT_EQ(answers.heard, answers.taken);
   EXPECT_EQ(answers.messages, 2u);
   EXPECT_EQ(store_.last_sequence(), before + 2);
   EXPECT_EQ(answers.after, before + 2);
@@ -100,7 +108,7 @@ TEST_F(FrameReceiverTest, WithoutGuardInOrderItIsTaken) {
 TEST_F(FrameReceiverTest, AColdKeyIsNeitherTakenNorRefusedAndDelaysNoOther) {
   const Answers answers = SendWithColdKey();
   EXPECT_EQ(answers.taken, (WriteIds{1, 3}));
-  EXPECT_EQ(answers.messages, 1u);
+  EXPECT_TRUE(answers.refused.empty());
   ServeDisk();
   EXPECT_EQ(Read(node_->outbox().answers).taken, WriteIds{2});
 }
@@ -115,12 +123,21 @@ TEST_F(FrameReceiverTest, AFrameFromAMemberOfTheNextEpochWaitsForThatEpoch) {
   NodeInfo joiner = InfoAt(7009);
   joiner.id = std::string(40, '9');
   const Topology next = *PlanJoin(node_->view().topology(), joiner);
-  Writes frame{{Write("a", 1), Write("b", 2)}};
-  for (Guarded& write : frame.writes) write.of_epoch = next.dealt_epoch();
-  Receive(shared_->cluster().PeerOf(joiner.id), std::move(frame));
+  WriteFrame frame = FrameOf({Write("a", 1), Write("b", 2)});
+  frame.of_epoch = next.dealt_epoch();
+  node_->OnMessage(shared_->cluster().PeerOf(joiner.id), 2, std::move(frame), now_ms_);
   EXPECT_TRUE(node_->outbox().answers.empty());
   shared_->cluster().Install(next);
   EXPECT_EQ(Send({}).taken, (WriteIds{1, 2}));
+}
+
+TEST_F(FrameReceiverTest, TheWritesOfTheLastReleaseGetItsAcks) {
+  Start(3);
+  Receive(1, Writes{{Write("a", 7), Write("a", 9)}});
+  const std::vector<Outbox::Answer>& answers = node_->outbox().answers;
+  ASSERT_EQ(answers.size(), 2u);
+  EXPECT_EQ(answers[0].message.Get<Ack>().id, 7u);
+  EXPECT_EQ(answers[1].message.Get<Nack>().id, 9u);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "base/hybrid_clock.h"
 #include "base/random.h"
 #include "message/all_messages.h"
+#include "message/frame_entries.h"
 #include "message/message_fields.h"
 #include "request/cluster_view.h"
 #include "request/locate.h"
@@ -64,7 +65,8 @@ class PlausibleDrawer {
 
   // Those about keys come more often.
   Message Request() {
-    const auto usual = OneOf<Message>({Guarded(), Prepare(), Forward(), Forward(), Replicate()});
+    const auto usual = OneOf<Message>(
+        {Guarded(), Prepare(), Forward(), Forward(), Replicate(), WriteFrame(), ForwardFrame()});
     return Draw(random_.Chance(0.5) ? usual.type() : random_.Below(kMessageTypes));
   }
 
@@ -75,6 +77,9 @@ class PlausibleDrawer {
     const uint64_t id = Visit([](const auto& m) { return IdOf(m); }, request);
     Visit([id](auto& m) { SetId(id, m); }, answer);
     if (!IsOdd()) Match(request, &answer);
+    if (answer.Is<Ack>() && random_.Chance(0.5))
+      return AckFrame{
+          id, OneOf<std::string>({"\1", "\2\1", std::string(300, 'x')}), {}, Standing()};
     return answer;
   }
 
@@ -174,7 +179,36 @@ class PlausibleDrawer {
       forward->deadline_in_ms = 500;
       for (Forward::Command& command : forward->commands) command.args = Command();
     }
+    if (auto* frame = message.GetIf<WriteFrame>()) FillFrame(frame);
+    if (auto* frame = message.GetIf<ForwardFrame>()) FillFrame(frame);
     return message;
+  }
+
+  void FillFrame(WriteFrame* frame) {
+    frame->entries = frame->history = "";
+    for (size_t index = 0; index == 0 || random_.Chance(0.4); ++index) {
+      const Guarded write = Draw(kMessageType<Guarded>).Get<Guarded>();
+      AppendWrite(index, write, {}, &frame->entries);
+      ByteWriter(&frame->history).Bytes(write.history);
+    }
+    MayDamage(&frame->entries);
+  }
+
+  void FillFrame(ForwardFrame* frame) {
+    frame->entries.clear();
+    frame->deadline_in_ms = 500;
+    do {
+      const std::vector<std::string> words =
+          random_.Chance(0.5) ? std::vector<std::string>{"incr", Name()} : Command();
+      const std::vector<std::string_view> args(words.begin(), words.end());
+      AppendCommand({.level = OneOf<uint8_t>({0, 0, 1, 200, 255}), .args = args}, &frame->entries);
+    } while (random_.Chance(0.4));
+    MayDamage(&frame->entries);
+  }
+
+  void MayDamage(std::string* bytes) {
+    if (random_.Chance(0.1))
+      (*bytes)[random_.Below(bytes->size())] = static_cast<char>(random_.Next());
   }
 
   void Match(const Message& request, Message* answer) {

@@ -65,9 +65,9 @@ TEST_F(BaseRecordsTest, WhoHasNotGrantedIsHeededAndDoesNotCount) {
 }
 
 TEST_F(BaseRecordsTest, ACommandMayHaveBeenRunByWhoHasWrittenSinceItWasSent) {
-  EXPECT_TRUE(base_.MayRun(0, 10, kWriter + 1));
-  EXPECT_FALSE(base_.MayRun(0, 9, kWriter + 1));
-  EXPECT_TRUE(base_.MayRun(0, 9, kWriter)) << "this node knows what it has run itself";
+  EXPECT_TRUE(base_.MayRun(0, 10, {}, kWriter + 1));
+  EXPECT_FALSE(base_.MayRun(0, 9, {}, kWriter + 1));
+  EXPECT_TRUE(base_.MayRun(0, 9, {}, kWriter)) << "this node knows what it has run itself";
 }
 
 }  // namespace

@@ -17,8 +17,8 @@ class ForwardTest : public NodeFixture {
   void SetUp() override {
     Start(3);
     const std::string_view args[] = {"set", "{t}a", "v"};
-    const CompoundRequest::Command commands[] = {{NodeCommands().Find("set"), args, 3}};
-    const CompoundRequest::Watch watches[] = {{"{t}b", 4, {{}, 77, true}}};
+    const Request::Command commands[] = {{NodeCommands().Find("set"), args, 3}};
+    const Request::Watch watches[] = {{"{t}b", 4, {{}, 77, true}}};
     job_.commands = LocateCommands(node_->view().topology(), commands, watches, true, 3);
     job_.consistency.write = Level::All();
     job_.consistency.strict = true;

@@ -53,7 +53,8 @@ TEST(WriteTally, Table) {
       {"our own is all", 0, "o", 1, true, true, true, false},
   };
   for (const Row& row : rows) {
-    WriteTally tally(ReplicasOf(row.others + 1));
+    WriteQuorum quorum{ReplicasOf(row.others + 1)};
+    WriteTally tally(&quorum);
     Peer next = 1;
     for (char event : row.events) {
       if (event == 'a') tally.AddAck(next++);
@@ -71,7 +72,8 @@ TEST(WriteTally, Table) {
 }
 
 TEST(WriteTally, APeersFirstAnswerCounts) {
-  WriteTally tally(ReplicasOf(3));
+  WriteQuorum quorum{ReplicasOf(3)};
+  WriteTally tally(&quorum);
   tally.AddAck(1);
   tally.AddAck(1);
   tally.AddNack(1);
@@ -85,14 +87,16 @@ TEST(WriteTally, APeersFirstAnswerCounts) {
 }
 
 TEST(WriteTally, WhoIsNoReplicaDoesNotCount) {
-  WriteTally tally(ReplicasOf(3));
+  WriteQuorum quorum{ReplicasOf(3)};
+  WriteTally tally(&quorum);
   tally.AddAck(7);
   EXPECT_EQ(tally.total(), 0u);
 }
 
 TEST(WriteTally, WhoIsBeingFilledIsOneOfAllButNotOfAMajority) {
   const Peer all[] = {kSelf, 1, 2}, filling[] = {2};
-  WriteTally tally(ReplicaSet(1, PeerList(all), PeerList(filling)));
+  WriteQuorum quorum{ReplicaSet(1, PeerList(all), PeerList(filling))};
+  WriteTally tally(&quorum);
   tally.AddOwn();
   tally.AddAck(2);
   EXPECT_FALSE(tally.Suffices(2));
@@ -101,7 +105,8 @@ TEST(WriteTally, WhoIsBeingFilledIsOneOfAllButNotOfAMajority) {
 }
 
 TEST(WriteTally, TellsWhetherItTakesTheOwnCopy) {
-  WriteTally tally(ReplicasOf(3));
+  WriteQuorum quorum{ReplicasOf(3)};
+  WriteTally tally(&quorum);
   tally.AddOwn();
   tally.AddAck(1);
   EXPECT_TRUE(tally.Suffices(2));
@@ -112,10 +117,10 @@ TEST(WriteTally, TellsWhetherItTakesTheOwnCopy) {
 }
 
 TEST(WriteTally, AReaderMayReadWhatWasBeforeUntilItHasHeardOrItsLeaseHasEnded) {
-  WriteTally tally(ReplicasOf(3));
+  WriteQuorum quorum{ReplicasOf(3)};
+  WriteTally tally(&quorum);
   EXPECT_FALSE(tally.MayBeReadStale(0));
-  tally.AddReader(1, 100);
-  tally.AddReader(2, 200);
+  quorum.readers = {{1, 100}, {2, 200}};
   EXPECT_TRUE(tally.MayBeReadStale(99));
   tally.AddHeard(2);
   EXPECT_TRUE(tally.MayBeReadStale(99));

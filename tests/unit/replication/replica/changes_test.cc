@@ -18,6 +18,27 @@ constexpr uint64_t kRound = 50;
 
 using Numbers = std::vector<uint32_t>;
 
+// A frame with a write of "key" in each of these vnodes, from this node to both others.
+void BeginFrame(Changes& changes, uint64_t id, const Numbers& vnodes = {kWrittenVnode},
+                uint64_t sent_ms = 0, uint32_t spared = 0) {
+  const Peer all[] = {kSelf, kNearPeer, kFarPeer};
+  const auto frame = std::make_shared<SentFrame>();
+  frame->id = id;
+  frame->lane = kLane;
+  frame->sent_ms = sent_ms;
+  frame->quorums.push_front({ReplicaSet(1, PeerList(all)), 0b110 & ~spared, spared});
+  for (const uint32_t vnode : vnodes) {
+    frame->writes.push_back({&frame->quorums.front(), vnode});
+    changes.AddKey(*frame, "key", 1000, /*is_wanted=*/true);
+  }
+  changes.BeginFrame(frame);
+}
+
+// False: the peer had answered before.
+bool Acknowledge(Changes& changes, Peer peer, uint64_t id) {
+  return changes.OnAck(peer, changes.Find(id), {&AckFrame::kTaken, 1}).any();
+}
+
 // --- changes
 
 TEST(Changes, AStandingCountsThem) {
@@ -44,17 +65,13 @@ TEST(Changes, APeerIsBehindSinceItsOldestUnconfirmedWriteUntilThatIsRepaired) {
   using Times = std::map<Peer, uint64_t>;
   Changes changes(kLife);
   for (uint64_t i = 0; i < 2; ++i) {
-    Changes::Write write;
-    write.keys.push_back({1, "k", {}});
-    write.unanswered = {kNearPeer, kFarPeer};
-    write.sent_ms = 1000 + i;
-    changes.BeginWrite(kRound + i, std::move(write));
-    changes.EndWrite(kRound + i, true);
+    BeginFrame(changes, kRound + i, {0}, 1000 + i);
+    changes.EndWrite(changes.Find(kRound + i), true);
   }
-  changes.OnAck(kNearPeer, kRound);
+  Acknowledge(changes, kNearPeer, kRound);
   EXPECT_EQ(changes.BehindSinceMs(), (Times{{kNearPeer, 1001}, {kFarPeer, 1000}}));
-  changes.OnAck(kNearPeer, kRound + 1);
-  changes.OnLinkDown(kFarPeer, 0);
+  Acknowledge(changes, kNearPeer, kRound + 1);
+  changes.OnLinkDown(kFarPeer, kLane);
   EXPECT_EQ(changes.BehindSinceMs(), (Times{{kFarPeer, 1000}}));
   changes.missed_writes().TakeVnodes(kFarPeer);
   EXPECT_EQ(changes.BehindSinceMs(), Times{});
@@ -102,15 +119,7 @@ TEST(Changes, WhoSeemsToHaveHeardOfMoreThanThereAreIsToldAll) {
 // A write of "key" on its way from this node to both others.
 class ChangesOfAWrite : public testing::Test {
  protected:
-  static Changes::Write WriteOf(const std::string& key) {
-    Changes::Write write;
-    write.vnode = kWrittenVnode;
-    write.lane = kLane;
-    write.keys = {{KeyNumber(key), key, {10, 1000}}};
-    write.unanswered = {kNearPeer, kFarPeer};
-    return write;
-  }
-  void Begin(uint64_t round = kRound) { changes_.BeginWrite(round, WriteOf("key")); }
+  void Begin(uint64_t round = kRound) { BeginFrame(changes_, round); }
 
   // The vnodes that a lease for the peer leaves out, as it is behind with a write there.
   Numbers Behind(Peer peer) const {
@@ -126,35 +135,35 @@ TEST_F(ChangesOfAWrite, WhoHasNotAnsweredItIsBehind) {
   Begin();
   EXPECT_TRUE(IsBehind(kNearPeer));
   EXPECT_TRUE(IsBehind(kFarPeer));
-  changes_.OnAck(kNearPeer, kRound);
+  Acknowledge(changes_, kNearPeer, kRound);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_TRUE(IsBehind(kFarPeer)) << "the other one still is";
 }
 
 TEST_F(ChangesOfAWrite, ItIsNoChangeOfAVnode) {
   Begin();
-  changes_.OnAck(kNearPeer, kRound);
-  changes_.EndWrite(kRound, true);
+  Acknowledge(changes_, kNearPeer, kRound);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_EQ(changes_.StandingFor(kNearPeer), (Standing{kLife, 0, 0}));
 }
 
 TEST_F(ChangesOfAWrite, WhoHasNotAnsweredADecidedOneIsBehindUntilItDoes) {
   Begin();
-  changes_.OnAck(kFarPeer, kRound);
-  changes_.EndWrite(kRound, true);
+  Acknowledge(changes_, kFarPeer, kRound);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(IsBehind(kNearPeer));
-  changes_.OnAck(kNearPeer, kRound);
+  Acknowledge(changes_, kNearPeer, kRound);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, ARefusedOneIsMissedOnceItIsDecided) {
   Begin();
-  changes_.OnNack(kNearPeer, kRound);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
   EXPECT_TRUE(IsBehind(kNearPeer)) << "it may yet be decided";
   EXPECT_EQ(Missed(kNearPeer), 0u);
-  changes_.OnAck(kFarPeer, kRound);
-  changes_.EndWrite(kRound, true);
+  Acknowledge(changes_, kFarPeer, kRound);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 1u);
   EXPECT_EQ(Missed(kFarPeer), 0u);
@@ -162,20 +171,17 @@ TEST_F(ChangesOfAWrite, ARefusedOneIsMissedOnceItIsDecided) {
 
 TEST_F(ChangesOfAWrite, ADecidedOneThatIsRefusedLaterIsMissedAtOnce) {
   Begin();
-  changes_.OnAck(kFarPeer, kRound);
-  changes_.EndWrite(kRound, true);
-  changes_.OnNack(kNearPeer, kRound);
+  Acknowledge(changes_, kFarPeer, kRound);
+  changes_.EndWrite(changes_.Find(kRound), true);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
 TEST_F(ChangesOfAWrite, OneThatWasNotSentIsMissedOnceItIsDecided) {
-  Changes::Write write = WriteOf("key");
-  write.unanswered = {kFarPeer};
-  write.lacking = {kNearPeer};
-  changes_.BeginWrite(kRound, std::move(write));
+  BeginFrame(changes_, kRound, {kWrittenVnode}, 0, /*spared=*/0b010);
   EXPECT_TRUE(IsBehind(kNearPeer));
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 1u);
   EXPECT_TRUE(IsBehind(kFarPeer)) << "who was sent it may still answer";
@@ -186,14 +192,14 @@ TEST_F(ChangesOfAWrite, OneThatWasCutOffIsMissedOnceItIsDecided) {
   changes_.OnLinkDown(kNearPeer, kLane);
   EXPECT_TRUE(IsBehind(kNearPeer));
   EXPECT_EQ(Missed(kNearPeer), 0u);
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
 TEST_F(ChangesOfAWrite, ADecidedOneThatIsCutOffIsMissedAtOnce) {
   Begin();
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   changes_.OnLinkDown(kNearPeer, kLane);
   EXPECT_EQ(Missed(kNearPeer), 1u);
   EXPECT_TRUE(IsBehind(kFarPeer));
@@ -202,27 +208,27 @@ TEST_F(ChangesOfAWrite, ADecidedOneThatIsCutOffIsMissedAtOnce) {
 TEST_F(ChangesOfAWrite, ALinkOfAnotherLaneCutsNothingOff) {
   Begin();
   changes_.OnLinkDown(kNearPeer, kLane + 1);
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(IsBehind(kNearPeer)) << "its answer may still come";
   EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, WhoHasTakenItMissesNothingWhenItsLinkBreaks) {
   Begin();
-  changes_.OnAck(kNearPeer, kRound);
+  Acknowledge(changes_, kNearPeer, kRound);
   changes_.OnLinkDown(kNearPeer, kLane);
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 0u);
 }
 
 TEST_F(ChangesOfAWrite, WhoLacksAnAbandonedOneIsBehindUntilNobodyCanTakeIt) {
   Begin();
-  changes_.OnNack(kNearPeer, kRound);
-  changes_.EndWrite(kRound, false);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
+  changes_.EndWrite(changes_.Find(kRound), false);
   EXPECT_TRUE(IsBehind(kNearPeer));
   EXPECT_EQ(Missed(kNearPeer), 0u);
-  changes_.OnAck(kFarPeer, kRound);
+  Acknowledge(changes_, kFarPeer, kRound);
   EXPECT_TRUE(Behind(kNearPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 1u);
   EXPECT_EQ(Missed(kFarPeer), 0u);
@@ -230,9 +236,9 @@ TEST_F(ChangesOfAWrite, WhoLacksAnAbandonedOneIsBehindUntilNobodyCanTakeIt) {
 
 TEST_F(ChangesOfAWrite, AnAbandonedOneThatAllHaveAnsweredIsMissedAtOnce) {
   Begin();
-  changes_.OnAck(kNearPeer, kRound);
-  changes_.OnNack(kFarPeer, kRound);
-  changes_.EndWrite(kRound, false);
+  Acknowledge(changes_, kNearPeer, kRound);
+  changes_.OnNack(kFarPeer, changes_.Find(kRound));
+  changes_.EndWrite(changes_.Find(kRound), false);
   EXPECT_TRUE(Behind(kFarPeer).empty());
   EXPECT_EQ(Missed(kNearPeer), 0u);
   EXPECT_EQ(Missed(kFarPeer), 1u);
@@ -241,48 +247,43 @@ TEST_F(ChangesOfAWrite, AnAbandonedOneThatAllHaveAnsweredIsMissedAtOnce) {
 TEST_F(ChangesOfAWrite, WhoHasMissedOneIsToldAllUntilItHasHeardThat) {
   Begin();
   const Standing before = changes_.StandingFor(kNearPeer);
-  changes_.OnNack(kNearPeer, kRound);
-  changes_.EndWrite(kRound, true);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_TRUE(changes_.LeaseFor(kNearPeer, before).all);
   EXPECT_FALSE(changes_.LeaseFor(kNearPeer, changes_.StandingFor(kNearPeer)).all);
 }
 
 TEST_F(ChangesOfAWrite, VnodesOfSeveralAreToldOnceAndInOrder) {
-  uint64_t round = kRound;
-  for (const uint32_t vnode : {7, 2, 7}) {
-    Changes::Write write = WriteOf("key");
-    write.vnode = vnode;
-    changes_.BeginWrite(++round, std::move(write));
-  }
+  BeginFrame(changes_, kRound, {7, 2, 7});
   EXPECT_EQ(Behind(kNearPeer), (Numbers{2, 7}));
 }
 
-TEST_F(ChangesOfAWrite, KeysThatTheWriterDoesNotWantDoNotComeWithAnswers) {
-  Changes::Write group = WriteOf("key");
-  group.keys.push_back({KeyNumber("other"), "", {10, 1001}});
-  changes_.BeginWrite(kRound, std::move(group));
-  EXPECT_TRUE(IsBehind(kNearPeer)) << "all the same";
-  const auto keys = changes_.OnAck(kNearPeer, kRound);
-  ASSERT_EQ(keys.size(), 1u);
-  EXPECT_EQ(keys[0].key, "key");
+TEST_F(ChangesOfAWrite, EachWriteOfAFrameIsAnsweredByItself) {
+  BeginFrame(changes_, kRound, {1, 2, 3});
+  const std::string taken = {AckFrame::kTaken, AckFrame::kNotTaken, AckFrame::kTaken,
+                             AckFrame::kTaken};
+  EXPECT_EQ(changes_.OnAck(kNearPeer, changes_.Find(kRound), taken), Changes::Indexes(0b101));
+  EXPECT_EQ(Behind(kNearPeer), Numbers{2});
+  EXPECT_TRUE(Acknowledge(changes_, kNearPeer, EntryId(kRound, 1)));
+  EXPECT_TRUE(Behind(kNearPeer).empty());
+  EXPECT_EQ(changes_.Find(EntryId(kRound, 3)).frame, nullptr);
 }
 
-TEST_F(ChangesOfAWrite, ItsKeysComeWithTheFirstAnswerOnly) {
+TEST_F(ChangesOfAWrite, OnlyTheFirstAnswerCountsAndTheFrameGoesWithTheLast) {
   Begin();
-  const auto keys = changes_.OnAck(kNearPeer, kRound);
-  ASSERT_EQ(keys.size(), 1u);
-  EXPECT_EQ(keys[0].key, "key");
-  EXPECT_EQ(keys[0].dot, (Dot{10, 1000}));
-  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound).empty());
-  EXPECT_EQ(changes_.OnAck(kFarPeer, kRound).size(), 1u);
-  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound + 1).empty()) << "nobody knows of such a write";
+  EXPECT_TRUE(Acknowledge(changes_, kNearPeer, kRound));
+  EXPECT_FALSE(Acknowledge(changes_, kNearPeer, kRound));
+  EXPECT_FALSE(Acknowledge(changes_, kFarPeer, kRound + 1)) << "nobody knows of such a write";
+  changes_.EndWrite(changes_.Find(kRound), true);
+  EXPECT_TRUE(Acknowledge(changes_, kFarPeer, kRound));
+  EXPECT_EQ(changes_.Find(kRound).frame, nullptr);
 }
 
 TEST_F(ChangesOfAWrite, AnAnswerAfterTheLinkBrokeDoesNotCount) {
   Begin();
   changes_.OnLinkDown(kNearPeer, kLane);
-  EXPECT_TRUE(changes_.OnAck(kNearPeer, kRound).empty());
-  changes_.EndWrite(kRound, true);
+  EXPECT_FALSE(Acknowledge(changes_, kNearPeer, kRound));
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_EQ(Missed(kNearPeer), 1u);
 }
 
@@ -293,27 +294,27 @@ TEST_F(ChangesOfAWrite, ItsKeyIsUndecidedWhileItIsOpen) {
   Begin();
   EXPECT_TRUE(changes_.HasUndecided("key"));
   EXPECT_FALSE(changes_.HasUndecided("other"));
-  changes_.OnAck(kNearPeer, kRound);
-  changes_.OnAck(kFarPeer, kRound);
+  Acknowledge(changes_, kNearPeer, kRound);
+  Acknowledge(changes_, kFarPeer, kRound);
   EXPECT_TRUE(changes_.HasUndecided("key"));
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
 TEST_F(ChangesOfAWrite, ADecidedOneThatNotAllHaveAnsweredIsDecidedAllTheSame) {
   Begin();
-  changes_.EndWrite(kRound, true);
+  changes_.EndWrite(changes_.Find(kRound), true);
   EXPECT_FALSE(changes_.HasUndecided("key"));
-  changes_.OnAck(kNearPeer, kRound);
-  changes_.OnNack(kFarPeer, kRound);
+  Acknowledge(changes_, kNearPeer, kRound);
+  changes_.OnNack(kFarPeer, changes_.Find(kRound));
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
 TEST_F(ChangesOfAWrite, AnAbandonedOneIsUndecidedUntilAllHaveAnswered) {
   Begin();
-  changes_.EndWrite(kRound, false);
+  changes_.EndWrite(changes_.Find(kRound), false);
   EXPECT_TRUE(changes_.HasUndecided("key"));
-  changes_.OnNack(kNearPeer, kRound);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
   EXPECT_TRUE(changes_.HasUndecided("key"));
   changes_.OnLinkDown(kFarPeer, kLane);
   EXPECT_FALSE(changes_.HasUndecided("key"));
@@ -321,47 +322,38 @@ TEST_F(ChangesOfAWrite, AnAbandonedOneIsUndecidedUntilAllHaveAnswered) {
 
 TEST_F(ChangesOfAWrite, AKeyIsUndecidedAsLongAsOneOfItsWritesIs) {
   Begin(kRound);
-  changes_.EndWrite(kRound, false);
+  changes_.EndWrite(changes_.Find(kRound), false);
   Begin(kRound + 1);
-  changes_.EndWrite(kRound + 1, true);
+  changes_.EndWrite(changes_.Find(kRound + 1), true);
   EXPECT_TRUE(changes_.HasUndecided("key")) << "somebody may yet take the first";
-  changes_.OnNack(kNearPeer, kRound);
-  changes_.OnNack(kFarPeer, kRound);
+  changes_.OnNack(kNearPeer, changes_.Find(kRound));
+  changes_.OnNack(kFarPeer, changes_.Find(kRound));
   EXPECT_FALSE(changes_.HasUndecided("key"));
 }
 
 // --- what is kept for repair
 
-Changes::Write WriteOfKey(std::string key) {
-  Changes::Write write;
-  write.vnode = kWrittenVnode;
-  write.lane = kLane;
-  write.keys.push_back({KeyNumber(key), std::move(key), {}});
-  write.unanswered = {kNearPeer, kFarPeer};
-  return write;
-}
-
 TEST(Changes, ADecidedWriteThatStaysUnansweredIsMissed) {
   Changes changes(kLife);
-  changes.BeginWrite(kRound, WriteOfKey("k"));
-  changes.OnAck(kNearPeer, kRound);
-  changes.EndWrite(kRound, true);
+  BeginFrame(changes, kRound);
+  Acknowledge(changes, kNearPeer, kRound);
+  changes.EndWrite(changes.Find(kRound), true);
   changes.SweepUnanswered();
   EXPECT_TRUE(changes.missed_writes().peers().empty()) << "its ack may be on its way";
   changes.SweepUnanswered();
   EXPECT_EQ(changes.missed_writes().peers(), std::vector{kFarPeer});
-  EXPECT_EQ(changes.missed_writes().TakeKeys(kFarPeer, 9), std::vector<std::string>{"k"});
+  EXPECT_EQ(changes.missed_writes().TakeKeys(kFarPeer, 9), std::vector<std::string>{"key"});
   EXPECT_EQ(changes.StandingFor(kFarPeer).missed, 1u) << "its leases end";
 }
 
 TEST(Changes, AWriteThatWasGivenUpMayBeAtOthersOnly) {
   Changes changes(kLife);
-  changes.BeginWrite(kRound, WriteOfKey("k"));
-  changes.EndWrite(kRound, false);
+  BeginFrame(changes, kRound);
+  changes.EndWrite(changes.Find(kRound), false);
   changes.SweepUnanswered();
   changes.SweepUnanswered();
   EXPECT_EQ(changes.missed_writes().peers(), std::vector{kSelf});
-  EXPECT_TRUE(changes.HasUndecided("k")) << "it may still be taken";
+  EXPECT_TRUE(changes.HasUndecided("key")) << "it may still be taken";
 }
 
 }  // namespace

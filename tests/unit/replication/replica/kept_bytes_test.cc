@@ -38,7 +38,7 @@ TEST_F(KeptBytesTest, FollowWhatIsWrittenAndDeleted) {
 TEST_F(KeptBytesTest, AWriteThatIsTakenBackDoesNotCount) {
   Set("a", 1000);
   const uint64_t before = kept();
-  stripe_.Log(Entry(Key("a")), RecordOf(StringAt({kMe, ++time_}, std::string(5000, 'v'))));
+  Log(Entry(Key("a")), RecordOf(StringAt({kMe, ++time_}, std::string(5000, 'v'))));
   EXPECT_EQ(kept(), before + 4000);
   stripe_.Revert(Entry(Key("a")));
   EXPECT_EQ(kept(), before);

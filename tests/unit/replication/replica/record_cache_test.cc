@@ -117,7 +117,8 @@ TEST(RecordCache, WhatSomebodyHoldsStays) {
   CachedRecord* pinned = cache.Insert("pinned", Record());
   pinned->pins = 1;
   CachedRecord* logged = cache.Insert("logged", Record());
-  logged->logged = std::make_unique<Record>();
+  Record next;
+  logged->logged = &next;
   CachedRecord* kept = cache.Insert("kept", Record());
   cache.Insert("free", Record());
   cache.Trim(kAllDurable, kept);

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -58,6 +59,11 @@ class StripeFixture : public testing::Test {
     return *entry;
   }
 
+  void Log(CachedRecord& entry, Record next) {
+    stripe_.Log(entry, &logged_.emplace_back(std::move(next)));
+    stripe_.CommitLogged();
+  }
+
   // What the disk holds, once it has synced; an empty record if nothing.
   Record OnDisk(std::string_view key) {
     store_.Sync();
@@ -76,6 +82,7 @@ class StripeFixture : public testing::Test {
 
   Counts::Number CountOf(uint8_t db = 0) const { return stripe_.counts().Of(kSlot, db); }
 
+  std::deque<Record> logged_;
   MemoryStore store_;
   CacheBudget budget_{1 << 20, 1};
   Stripe stripe_{store_, budget_};

@@ -59,7 +59,7 @@ TEST_F(StripeTest, LogDoesNotShow) {
   const Record old = RecordOf(StringAt({kMe, 1}, "old"));
   const Record next = RecordOf(StringAt({kMe, 2}, "new"));
   stripe_.Write(Entry(key), old);
-  stripe_.Log(Entry(key), next);
+  Log(Entry(key), next);
   EXPECT_EQ(Entry(key).record, old);
   EXPECT_EQ(OnDisk(key), next);
   EXPECT_FALSE(Entry(key).Evictable(store_.durable())) << "it would show what is only logged";
@@ -68,7 +68,7 @@ TEST_F(StripeTest, LogDoesNotShow) {
 TEST_F(StripeTest, ShowOfWhatWasLoggedWritesNothing) {
   const std::string key = Key("k");
   const Record next = RecordOf(StringAt({kMe, 1}, "v"));
-  stripe_.Log(Entry(key), next);
+  Log(Entry(key), next);
   const uint64_t logged = store_.last_sequence();
   EXPECT_TRUE(stripe_.ShowLogged(Entry(key)));
   EXPECT_EQ(Entry(key).record, next);
@@ -78,7 +78,7 @@ TEST_F(StripeTest, ShowOfWhatWasLoggedWritesNothing) {
 
 TEST_F(StripeTest, WhatIsWrittenTakesThePlaceOfWhatWasLogged) {
   const std::string key = Key("k");
-  stripe_.Log(Entry(key), RecordOf(StringAt({kMe, 1}, "logged")));
+  Log(Entry(key), RecordOf(StringAt({kMe, 1}, "logged")));
   const Record merged = RecordOf(StringAt({kMe, 2}, "merged"));
   stripe_.Write(Entry(key), merged);
   EXPECT_FALSE(stripe_.ShowLogged(Entry(key)));
@@ -90,7 +90,7 @@ TEST_F(StripeTest, RevertPutsBackWhatShows) {
   const std::string key = Key("k");
   const Record old = RecordOf(StringAt({kMe, 1}, "old", 5000));
   stripe_.Write(Entry(key), old);
-  stripe_.Log(Entry(key), RecordOf(TombstoneAt({kMe, 2})));
+  Log(Entry(key), RecordOf(TombstoneAt({kMe, 2})));
   EXPECT_EQ(CountOf(), (Counts::Number{0, 0}));
   stripe_.Revert(Entry(key));
   EXPECT_EQ(OnDisk(key), old);
@@ -102,7 +102,7 @@ TEST_F(StripeTest, RevertPutsBackWhatShows) {
 TEST_F(StripeTest, ALoggedCopyIsUncommittedUntilItShowsOrGoes) {
   const auto uncommitted = [this] { return stripe_.UncommittedCounts().Of(kSlot, 0).keys; };
   for (const char* name : {"shown", "reverted", "replaced", "flushed"})
-    stripe_.Log(Entry(Key(name)), RecordOf(StringAt({kMe, 1}, "v")));
+    Log(Entry(Key(name)), RecordOf(StringAt({kMe, 1}, "v")));
   EXPECT_EQ(uncommitted(), 4);
   stripe_.ShowLogged(Entry(Key("shown")));
   EXPECT_EQ(uncommitted(), 3);
@@ -112,13 +112,13 @@ TEST_F(StripeTest, ALoggedCopyIsUncommittedUntilItShowsOrGoes) {
   EXPECT_EQ(uncommitted(), 1);
   stripe_.Flush(0, 1);
   EXPECT_EQ(uncommitted(), 0);
-  stripe_.Log(Entry(Key("replaced")), RecordOf(TombstoneAt({kMe, 3})));
+  Log(Entry(Key("replaced")), RecordOf(TombstoneAt({kMe, 3})));
   EXPECT_EQ(uncommitted(), -1);
 }
 
 TEST_F(StripeTest, RevertOfANewKeyLeavesNothing) {
   const std::string key = Key("k");
-  stripe_.Log(Entry(key), RecordOf(StringAt({kMe, 1}, "v", 5000)));
+  Log(Entry(key), RecordOf(StringAt({kMe, 1}, "v", 5000)));
   stripe_.Revert(Entry(key));
   std::string bytes;
   store_.Sync();
@@ -262,7 +262,7 @@ TEST_F(StripeTest, AFlushReachesTheEntriesThatSomebodyHolds) {
 TEST_F(StripeTest, AFlushReachesWhatIsLoggedAndNotYetShown) {
   const Record first = RecordOf(StringAt({kMe, 10}, "v"));
   CachedRecord& entry = Entry(Key("k"));
-  stripe_.Log(entry, first);
+  Log(entry, first);
   stripe_.Flush(0, 10);
   EXPECT_EQ(CountOf(), (Counts::Number{0, 0}));
   EXPECT_TRUE(stripe_.ShowLogged(entry));
@@ -322,7 +322,7 @@ TEST_F(StripeTest, WhatIsLaterThanAFlushGoesOnToCount) {
 TEST_F(StripeTest, ARevertAfterAFlushCountsNothing) {
   CachedRecord& held = Entry(Key("k"));
   held.pins = 1;
-  stripe_.Log(held, RecordOf(StringAt({kMe, 10}, "v")));
+  Log(held, RecordOf(StringAt({kMe, 10}, "v")));
   stripe_.Flush(0, 10);
   stripe_.Revert(held);
   EXPECT_EQ(CountOf(), (Counts::Number{0, 0}));

@@ -1,0 +1,161 @@
+// How a primary writes a command of a frame that has nothing to wait for.
+#include "causal/collection_head.h"
+#include "history/history_entry.h"
+#include "primary/named_changes.h"
+#include "primary/primary.h"
+#include "state/node_pages.h"
+
+namespace kindred {
+
+namespace {
+
+// Siblings and edits have to be merged, pages have to be found, and a large value is too costly to
+// compute in vain.
+bool IsSmallAndPlain(const Record& record) {
+  if (record.versions.size() != 1) return record.versions.empty();
+  const Version& only = record.versions.front();
+  return only.payload.size() <= kFramedBytesMax &&
+         (!IsCollection(only.kind) ||
+          (AncestorOf(only) == 0 && CollectionHead::Of(only).pages == 0));
+}
+
+}  // namespace
+
+void Primary::FetchForWrite(uint32_t vnode) {
+  stripe_.FetchForWrite(vnode);
+  grants_.Fetch(vnode);
+  writes_.FetchFree();
+}
+
+// If not, an operation finds out why, and waits or is refused.
+bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
+                             uint32_t vnode, const Turn& turn) {
+  const CachedRecord& entry = *base.entries().front();
+  const bool is_free = entry.pins == 0 && stripe_.UndecidedOf(entry).empty() &&
+                       !unknown_.contains(entry.key()) && !parts_.cluster.IsDisplaced(entry.key());
+  if (!is_free || !IsSmallAndPlain(entry.record) || request.deadline_ms <= turn.now_ms)
+    return false;
+
+  const ClusterView& view = *turn.view;
+  const bool is_steady = !view.paused() && view.version() == parts_.cluster.view_version() &&
+                         !parts_.cluster.is_replaced();
+  if (!is_steady || parts_.disk.failed() || parts_.disk.full()) return false;
+
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  const bool has_quorum = replicas.Has(kSelf) && replicas.Majority() > 1 &&
+                          request.consistency->write.Of(replicas.n()) >= replicas.Majority() &&
+                          replicas.IsMajority(view.ReachableOf(replicas));
+  if (!has_quorum || !grants_.Use(vnode, turn)) return false;
+  if (!grants_.IsFresh(vnode) && !base.AreFresh(grants_.SinceOf(vnode))) return false;
+
+  // This node retries its own command only when that has ended.
+  return origin.sender == kSelf ||
+         (!replier_.MayFollowRetry(origin.attempt) &&
+          base.MayRun(0, origin.attempt.since, origin.attempt, parts_.clock.actor()));
+}
+
+// No change if it needs more than a write of its key. A majority has to confirm that nothing
+// changes, and that a key has expired of which subscribers are told.
+Change Primary::RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
+                          PendingReply* command, const Turn& turn) {
+  Call call = parts_.calls.Make(request.db, &command->lookups, turn);
+  call.events = parts_.events.ListenTo(&command->events);
+  call.may_block = true;  // it comes by itself
+  RunChoices choices{command->request ^ parts_.clock.actor()};
+  std::optional<NodePages> pages;
+  if (request.row->run != nullptr) {
+    const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+    call.is_replica_away = turn.view->AliveOf(replicas).size() < replicas.size();
+    call.pages = &pages.emplace(parts_.calls.pages(), turn.topology(), turn.now_ms, choices,
+                                [](const std::string&, uint32_t) { return NodePages::Lookup(); });
+    pages->set_fuel_max(parts_.settings.loop_fuel_max / 4);
+  }
+  Draft draft(record, turn.time_ms);
+  ReplyWriter reply(&command->reply, request.protocol, request.reply_bytes_max);
+  RunOnKey(*request.row, request.args, draft, call, /*buries=*/false, reply);
+  reply.Finish();
+  const bool has_pages = pages.has_value() && (pages->missed() > 0 || !draft.pages().pages.empty());
+  const bool tells_expiry = std::ranges::count(command->events, 'x', &KeyEvent::letter) > 0;
+  return has_pages || tells_expiry ? Change::None() : draft.TakeChange();
+}
+
+bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecord& entry,
+                       uint32_t vnode, const Turn& turn) {
+  const BaseRecords base(stripe_, {{&entry}});
+  if (!MayWriteAtOnce(request, origin, base, vnode, turn)) return false;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  PendingReply command{.request = origin.request,
+                       .loop = turn.loop,
+                       .need = request.consistency->write.Of(replicas.n()),
+                       .deadline_ms = request.deadline_ms,
+                       .writer = request.writer,
+                       .is_recorded = true};
+  Change change = RunAtOnce(request, entry.record, vnode, &command, turn);
+  if (change.what == Change::What::kNone) return false;
+
+  Guarded& message = write_deps_.senders[turn.loop].scratch();
+  Guarded::Item& item = message.items.front();
+  if (!NameItem(parts_, base, 0, grants_.UntilOf(vnode), turn.now_ms, &item)) return false;
+  OfKeys<Change> patches;
+  if (change.what == Change::What::kDelta) patches.push_back(change);
+  item.change = std::move(change);
+  CHECK(item.change.Complete(Newest(entry.record)));
+  message.history.clear();
+  HistoryEntry{{LinkOf(item, base, 0, parts_.settings.rules)},
+               {{origin.attempt.request, Outcome::kDone, command.reply}}}
+      .AppendTo(&message.history);
+
+  queues_.Claim(&entry);
+  PendingWrite& write = writes_.Add(write_deps_, vnode, base.entries());
+  write.command = std::move(command);
+  write.sent_us = turn.steady_us;
+  write.Send(message, patches, replicas, write.slot, turn);
+  stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
+  LookAt(MayHoldUpLocal(turn) ? turn.now_ms : request.deadline_ms);
+  return true;
+}
+
+void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
+  switch (write.Evaluate(turn)) {
+    case GuardedWrite::Outcome::kOpen:
+    case GuardedWrite::Outcome::kKept:
+      if (write.tally().OwnWouldDo()) LookAt(turn.now_ms);  // it waits for a lease to end
+      return;
+    case GuardedWrite::Outcome::kNobodyTook:
+      replier_.Return(write.command, {}, Abandon(write, /*taken=*/false), turn);
+      break;
+    case GuardedWrite::Outcome::kUnknown:
+      Abandon(write, /*taken=*/true);
+      break;
+    case GuardedWrite::Outcome::kDecided:
+      TimeReplicated(write.sent_us, turn);
+      replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
+      if (!write.command.answered && !write.tally().AllAnswered()) return LookAt(turn.now_ms);
+      break;
+  }
+  EndCommand(write, turn);
+}
+
+void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
+  if (!write.is_sent()) return LookAt(turn.now_ms);
+  const uint32_t slot = write.slot;
+  EvaluateCommand(write, turn);
+  if (writes_.At(slot) == nullptr) return;
+  // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
+  const bool holds_up = MayHoldUpLocal(turn);
+  const bool gives_up =
+      holds_up && !write.replicas().IsMajority(turn.view->AliveOf(write.replicas()));
+  if (!gives_up && !replier_.IsLate(write.command, turn))
+    return LookAt(holds_up ? turn.now_ms : write.command.deadline_ms);
+  if (!write.decided()) Abandon(write, /*taken=*/true);
+  EndCommand(write, turn);
+}
+
+void Primary::EndCommand(PendingWrite& write, const Turn& turn) {
+  if (!write.command.answered)
+    replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
+  queues_.Unclaim(write.entries().front());
+  writes_.Remove(write);
+}
+
+}  // namespace kindred

@@ -1,0 +1,13 @@
+#include "request/turn.h"
+
+#include "message/frame_entries.h"
+
+namespace kindred {
+
+void Turn::SendFrame(Peer to, uint32_t lane, Message frame) const {
+  if (view->peer_version() >= kFramesVersion)
+    return out->sends.push_back({to, lane, std::move(frame)});
+  for (Message& entry : Unframe(frame)) out->sends.push_back({to, lane, std::move(entry)});
+}
+
+}  // namespace kindred
