@@ -22,6 +22,7 @@ constexpr size_t kQueuedRequestBytesMax = size_t{8} << 20;
 constexpr std::chrono::milliseconds kQueuedFor(100);
 constexpr size_t kBatchRequestsMax = 256;
 constexpr size_t kBatchesInFlightMax = 24;
+constexpr uint32_t kDealtRoundsMax = 12;
 constexpr size_t kJoinedRequestsMax = 128;
 constexpr size_t kJoinedRequestBytesMax = 4096;
 constexpr size_t kBytesInFlightMax = size_t{8} << 20;
@@ -141,9 +142,10 @@ RetryingClient::Request RetryingClient::Format(Words words) {
   RedisClient::Format(words, &queued_.bytes);
   const uint16_t slot = words.size() > 1 ? Colocation().SlotOf(words[1]) : 0;
   const size_t size = queued_.bytes.size() - begin;
+  const bool is_dealt = vnodes_ > 1 && words[0] == "SET";
   const bool may_join =
-      size <= kJoinedRequestBytesMax && (words[0] == "SET" || words[0] == "RESTORE");
-  return {begin, size, 1, {}, nullptr, slot, may_join};
+      !is_dealt && size <= kJoinedRequestBytesMax && (words[0] == "SET" || words[0] == "RESTORE");
+  return {begin, size, 1, {}, nullptr, slot, may_join, nullptr, is_dealt};
 }
 
 absl::Status RetryingClient::Send(Words words, Harmless harmless) {
@@ -283,8 +285,13 @@ void RetryingClient::Dispatch(Batch batch) {
   std::vector<Request>& requests = batch.requests;
   if (!retries_ || batch.is_ordered || requests.size() <= kBatchRequestsMax)
     return Transmit(std::move(batch));
-  std::ranges::sort(requests, {},
-                    [](const Request& each) { return std::pair(each.may_join, each.slot); });
+  std::vector<uint32_t> rounds(kSlots);
+  // The rest of a crowded slot stays together, and the server runs it in segments.
+  for (Request& each : requests)
+    each.round = each.is_dealt ? std::min(rounds[each.slot]++, kDealtRoundsMax) : 0;
+  std::ranges::sort(requests, {}, [](const Request& each) {
+    return std::tuple(each.may_join, each.round, each.slot);
+  });
   for (auto rest = absl::MakeConstSpan(requests); !rest.empty();) {
     const auto next = rest.first(NextPartSize(rest));
     rest.remove_prefix(next.size());

@@ -3,8 +3,10 @@
 // breaks, is sent again for up to a minute.
 //
 // A long run of commands is sorted by slot, and spread over several connections. In a bulk load the
-// commands on one vnode are a transaction, which the cluster replicates as one write. If that
-// fails, they are sent again one by one.
+// RESTOREs on one vnode are a transaction, which the cluster replicates as one write. If that
+// fails, they are sent again one by one. So are the SETs for a single node. For a cluster they are
+// dealt out so that neighbours have different slots: then they travel in frames, and are logged
+// only once.
 //
 // An error may be that of an earlier command, which it names. Nothing is in flight after an error,
 // and the client can be used again. One thread.
@@ -102,6 +104,8 @@ class RetryingClient {
     uint16_t slot = 0;
     bool may_join = false;  // a transaction
     const OnRejected* on_rejected = nullptr;
+    bool is_dealt = false;
+    uint32_t round = 0;  // if so: how many of its batch are before it on its slot
   };
   struct Connection {
     std::optional<RedisClient> client;
