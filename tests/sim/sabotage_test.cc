@@ -42,7 +42,8 @@ TEST_P(Sabotage, IsCaught) {
 // them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 // The rules of range streams have their stories in range_stream_test.cc.
-// AckNoPending and GuardInOrder have theirs in frame_receiver_test.cc.
+// GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone in
+// golden/frame_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
@@ -74,13 +75,15 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"UndoVoidRuns", false, 500}, Variant{"ReturnToFront", false, 500},
         Variant{"MarkReads", true, 2000}, Variant{"ValidateByRoots", false, 2000},
         Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000},
-        Variant{"RestoreDeltas", false, 2000}, Variant{"CheckPages", false, 2000},
-        Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
-        Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
-        Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
-        Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
-        Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
-        Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500}),
+        Variant{"AckNoPending", true, 2000}, Variant{"NackNoPending", true, 2000},
+        Variant{"KeepRequestId", true, 4000}, Variant{"RestoreDeltas", false, 2000},
+        Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
+        Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", true, 2000},
+        Variant{"ConfirmOwners", false, 2000}, Variant{"HeedAnchors", false, 2000},
+        Variant{"WatchSources", false, 2000}, Variant{"PruneSources", false, 2000},
+        Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
+        Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500},
+        Variant{"StreamMerges", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -153,10 +153,17 @@ class Sites : public testing::TestWithParam<uint64_t> {
   // Node 1 hears from the home site before the other two of its site, which are a majority there.
   std::string LocalReadsAfterAMulti(const std::string& other_key, const Rules& rules) {
     Start(2, 6, 6, rules);
-    for (size_t from : {0, 2, 4}) {
-      for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = 30'000});
-    }
-    EXPECT_EQ(Await(SendMulti(1, {{"set", "{a}1", "v"}, {"set", other_key, "v"}})),
+    const auto delay = [this](uint64_t us) {
+ for (size_t from : {0, 2, 4}) {
+   for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = us});
+ }
+};
+delay(30'000);
+// Otherwise this news and the reply, which waits for their acks, would arrive at the same time.
+world_->on_message = [delay](const Message& message) {
+  if (message.Is<GroupDecided>()) delay(40'000);
+};
+EXPECT_EQ(Await(SendMulti(1, {{"set", "{a}1", "v"}, {"set", other_key, "v"}})),
               "*2\r\n+OK\r\n+OK\r\n");
     EXPECT_LT(took_us_, 8 * (RoundTripUs() + 30'000));
     const std::string first = Local(3, {"get", other_key});
@@ -414,7 +421,8 @@ TEST_P(Sites, ALargeCollectionIsReadInTheSiteWhileItIsWritten) {
 TEST_P(Sites, ASiteReadsWhatItsTransactionHasWritten) {
   for (const char* other_key : {"{a}2", "{b}2"}) {
     EXPECT_EQ(LocalReadsAfterAMulti(other_key, {}), Bulk("v") + Bulk("v"));
-    EXPECT_NE(LocalReadsAfterAMulti(other_key, {.site_barrier = false}), Bulk("v") + Bulk("v"));
+    EXPECT_NE(LocalReadsAfterAMulti(other_key, {.site_barrier = false}), Bulk("v") + Bulk("v"))
+        << other_key;
   }
 }
 

@@ -367,7 +367,10 @@ void World::SendOn(size_t opener, size_t other, bool answer, uint64_t number, Me
   at += link.fault.round_trip_us / 2;
   if (random_.Chance(0.02) && !options_.as_server) at += random_.Below(30'000);
   if (SiteOf(from) != SiteOf(to)) at += layout_.round_trip_us / 2;
-  if (message_us_ != 0) at = busy_until_us_[to] = std::max(at, busy_until_us_[to] + message_us_);
+  if (message_us_ != 0) {
+    const uint64_t cost_us = message_us_ * std::max<size_t>(Unframe(message).size(), 1);
+    at = busy_until_us_[to] = std::max(at, busy_until_us_[to] + cost_us);
+  }
   at = std::max(at, last);  // a link keeps its order
   last = at;
   if (options_.pieces) at = InPieces(link, from, answer, message, at);

@@ -232,7 +232,8 @@ class World {
   void SetWallClock(size_t index, int64_t ahead_ms);  // with `clocks`
   void CrashNode(size_t index);
   void PauseNode(size_t index, uint64_t for_us);
-  // Slow processors: each node takes so long for a message, and the others queue behind it.
+  // Slow processors: each node takes so long for a message, or an entry of a frame, and the others
+  // queue behind it.
   void set_message_us(uint64_t us) { message_us_ = us; }
   void StartNode(size_t index);
   void TryToJoin(size_t index);

@@ -86,13 +86,11 @@ void FrameReceiver::Apply(Peer from, LinkId link, bool is_framed, const Turn& tu
     return entry.write->items.front().key;
   };
   const auto fetch = [this](uint32_t vnode) { deps_.stripes.OfVnode(vnode).FetchForWrite(vnode); };
-  VisitByStripe(
-      entries_, deps_.stripes, *turn.view, key_of, fetch,
-      [&](Stripe& stripe, std::span<const Entry> entries) {
-        for (const Entry& entry : entries) GuardOne(stripe, entry, turn);
-        CommitBatch(
-            turn);  // under the lock, or two versions of a key could reach the log out of order
-      });
+  const auto guard = [&](Stripe& stripe, std::span<const Entry> entries) {
+    for (const Entry& entry : entries) GuardOne(stripe, entry, turn);
+    CommitBatch(turn);  // under the lock, or two versions of a key could reach the log out of order
+  };
+  VisitByStripe(entries_, deps_.stripes, *turn.view, key_of, fetch, guard);
   entries_.clear();
   if (to_reader) {  // while the ack waits for the disk
     AckFrame heard{.id = ack_.id, .taken = ack_.taken, .heard = true};

@@ -111,16 +111,15 @@ void FrameRouter::RunFrames(const Turn& turn) {
   const auto fetch = [this](uint32_t vnode) {
     deps_.primaries.OfVnode(vnode).FetchForWrite(vnode);
   };
-  VisitByStripe(located_, deps_.stripes, *turn.view, key_of, fetch,
-                [&](Stripe& stripe, std::span<const Located> commands) {
-                  for (const Located& command : commands) {
-                    // A hot key is not looked up again for each of its commands.
-                    const bool follows =
-                        !leaving.empty() && KeyOf(*leaving.back()) == KeyOf(command);
-                    if (follows || !TryRun(stripe, command, turn)) leaving.push_back(&command);
-                  }
-                  stripe.CommitLogged();
-                });
+  const auto run = [&](Stripe& stripe, std::span<const Located> commands) {
+    for (const Located& command : commands) {
+      // A hot key is not looked up again for each of its commands.
+      const bool follows = !leaving.empty() && KeyOf(*leaving.back()) == KeyOf(command);
+      if (follows || !TryRun(stripe, command, turn)) leaving.push_back(&command);
+    }
+    stripe.CommitLogged();
+  };
+  VisitByStripe(located_, deps_.stripes, *turn.view, key_of, fetch, run);
   for (const Located* command : leaving) RunAsJob(command->place, 0, turn);
 }
 

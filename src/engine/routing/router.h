@@ -1,5 +1,6 @@
 // Takes jobs to the primary of their keys, here or at another node, and brings back what came of
 // them.
+// Most writes of one key need no job, unless their first attempt fails (routing/frame_router.h).
 //
 // A primary that is gone. When the node that was sent a write falls silent, the next live replica
 // gets it: at once if the link breaks, else after 200 ms. So does a write whose primary could not

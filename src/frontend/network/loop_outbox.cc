@@ -23,16 +23,20 @@ void Loop::DrainOutbox() {
     server().TellChanged(&taken_.changed);
     RouteSends(taken_.sends);
     for (Outbox::Answer& answer : taken_.answers) {
-      if (answer.after <= deps_.store.durable()) {
+      const uint64_t after = answer.after;
+      if (after <= deps_.store.durable()) {
         links_.Answer(answer.link, answer.message);
       } else {
-        gate_.Add(answer.after, std::move(answer));
+        gate_.Add(after, std::move(answer));
       }
     }
     for (const Outbox::Sync& sync : taken_.syncs) gate_.Add(sync.after, sync);
     if (!taken_.handovers.empty()) RouteHandovers(taken_.handovers);
     for (Outbox::Load& load : taken_.loads) load_.push_back(std::move(load.key));
-    for (Outbox::Scan& scan : taken_.scans) gate_.Add(scan.after, std::move(scan));
+    for (Outbox::Scan& scan : taken_.scans) {
+      const uint64_t after = scan.after;
+      gate_.Add(after, std::move(scan));
+    }
     for (Outbox::Task& task : taken_.tasks) RunTask(std::move(task));
     RouteReplies(taken_.replies);
     taken_.sends.clear();

@@ -59,8 +59,8 @@ void AddEntriesOf(const ForwardFrame& frame, std::vector<Message>* messages) {
 }
 
 void AddEntriesOf(const ReplyFrame& frame, std::vector<Message>* messages) {
-  for (ByteReader in(frame.entries); auto reply = ReadReply(in);)
-    messages->emplace_back(*std::move(reply));
+  for (ByteReader in(frame.entries); const auto reply = ReadReply(in);)
+    messages->emplace_back(*reply);
 }
 
 void AddEntriesOf(const WriteFrame& frame, std::vector<Message>* messages) {

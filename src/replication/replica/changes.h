@@ -28,8 +28,8 @@
 #include "absl/container/btree_map.h"
 #include "message/frame_messages.h"
 #include "message/outbox.h"
+#include "quorum/sent_frame.h"
 #include "replica/missed_writes.h"
-#include "replica/sent_frame.h"
 
 namespace kindred {
 

@@ -2,8 +2,8 @@
 //
 // One loop fills it. From Changes::BeginFrame on it is constant, but for the members that say
 // otherwise.
-#ifndef KINDRED_REPLICA_SENT_FRAME_H_
-#define KINDRED_REPLICA_SENT_FRAME_H_
+#ifndef KINDRED_QUORUM_SENT_FRAME_H_
+#define KINDRED_QUORUM_SENT_FRAME_H_
 
 #include <atomic>
 #include <forward_list>
@@ -64,4 +64,4 @@ struct SentFrame {
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_SENT_FRAME_H_
+#endif  // KINDRED_QUORUM_SENT_FRAME_H_
