@@ -33,7 +33,7 @@ set(KINDRED_LONG
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
   disk_full:*filled_by_writes,*after_a_crash,*killed_compaction*,*others_have_filled*
   eviction:*replicas_agree*
-  exactly_once:*fifty*
+  exactly_once:*fifty*,*full_frames*
   expired_events:*rolling_restart*,*a_join*,*frozen_node*
   forgetting:*stood_still*
   hostile:*takes_nothing,*many_slow_readers

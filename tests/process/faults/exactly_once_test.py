@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import itertools
 import random
+import threading
 import time
 
 from kindred import Cluster, info, run, wait_until
@@ -136,6 +137,42 @@ def test_errors_without_a_majority_say_what_may_still_happen(directory):
         for other in others:
             other.kill()
         assert "may still" in str(swapper.read())
+
+
+def test_full_frames_on_five_nodes_with_several_loops(directory):
+    cluster = Cluster(directory, nodes=5, options=("--threads", 3)).start()
+    rounds, stops = [0] * 6, threading.Event()
+
+    def write(number):
+        incrs = [("incr", f"{number}:{n}") for n in range(200)]
+        others = [("incr", "hot"), ("set", f"large:{number}", "x" * 300_000)]
+        with cluster[number % 2].client(timeout=60) as client:
+            while not stops.is_set():
+                hot, large, *counts = client.pipeline(others + incrs)
+                rounds[number] += 1
+                assert isinstance(hot, int) and large == "OK", (hot, large)
+                assert counts == [rounds[number]] * len(incrs), counts
+
+    with concurrent.futures.ThreadPoolExecutor(len(rounds)) as pool:
+        running = [pool.submit(write, number) for number in range(len(rounds))]
+
+        def go_on():
+            before = list(rounds)
+            wait_until(lambda: any(each.done() for each in running) or
+                       all(now > then + 2 for now, then in zip(rounds, before)), 60)
+
+        try:
+            for fault in (kill, freeze_one) * 3:
+                go_on()
+                fault(cluster, go_on)
+                cluster.wait_ready()
+        finally:
+            stops.set()
+    for thread in running:
+        thread.result()
+    with cluster[2].client() as client:
+        assert int(client("get", "hot")) == sum(rounds)
+    assert sum(int(info(server, "kindred")["retried_writes"]) for server in cluster[:2]) > 0
 
 
 def test_fifty_kills_and_freezes(directory):
