@@ -18,7 +18,8 @@ namespace {
 constexpr uint64_t kSweepGroupsMs = 1000;
 constexpr size_t kDoubtsMax = 1000;      // groups that wait for a decision
 constexpr size_t kSweptGroupsMax = 100;  // in one go; the others' turn comes when these are done
-constexpr size_t kConfirmedKeysMax = 3;
+constexpr size_t kConfirmedKeysMin = 3;  // of one group in one sweep
+constexpr size_t kConfirmedKeysMax = 256;
 // Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
 // serving its links and clients.
 constexpr size_t kShownKeysMax = 2048;
@@ -181,11 +182,15 @@ void Concluder::DropOrConfirm(const UndecidedGroup& group, const Turn& turn) {
     });
     if (!held.has_value()) return;
     if (stripe.IsOver(*group)) return stripe.DropGroup(*group);
-    for (size_t i = 0; i < keys.size() && open.size() < kConfirmedKeysMax; ++i) {
+    for (size_t i = 0; i < keys.size(); ++i) {
       if (std::ranges::count(stripe.UndecidedOf(*held->entries()[i]), group) > 0)
         open.push_back(keys[i]);
     }
   }
+  // If only this replica has missed the end of the group, each key has to be confirmed. Asking for
+  // as many as are closed already doubles the pace with each sweep.
+  const size_t wanted = std::clamp(keys.size() - open.size(), kConfirmedKeysMin, kConfirmedKeysMax);
+  open.resize(std::min(open.size(), wanted));
   for (const std::string& key : open) parts_.reader.Confirm(key, turn);
 }
 
