@@ -154,16 +154,16 @@ class Sites : public testing::TestWithParam<uint64_t> {
   std::string LocalReadsAfterAMulti(const std::string& other_key, const Rules& rules) {
     Start(2, 6, 6, rules);
     const auto delay = [this](uint64_t us) {
- for (size_t from : {0, 2, 4}) {
-   for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = us});
- }
-};
-delay(30'000);
-// Otherwise this news and the reply, which waits for their acks, would arrive at the same time.
-world_->on_message = [delay](const Message& message) {
-  if (message.Is<GroupDecided>()) delay(40'000);
-};
-EXPECT_EQ(Await(SendMulti(1, {{"set", "{a}1", "v"}, {"set", other_key, "v"}})),
+      for (size_t from : {0, 2, 4}) {
+        for (size_t to : {3, 5}) world_->SetLinkFault(from, to, {.delay_us = us});
+      }
+    };
+    delay(30'000);
+    // Otherwise this news and the reply, which waits for their acks, would arrive at the same time.
+    world_->on_message = [delay](const Message& message) {
+      if (message.Is<GroupDecided>()) delay(40'000);
+    };
+    EXPECT_EQ(Await(SendMulti(1, {{"set", "{a}1", "v"}, {"set", other_key, "v"}})),
               "*2\r\n+OK\r\n+OK\r\n");
     EXPECT_LT(took_us_, 8 * (RoundTripUs() + 30'000));
     const std::string first = Local(3, {"get", other_key});
