@@ -109,6 +109,7 @@ TEST_F(FrameReceiverTest, AColdKeyIsNeitherTakenNorRefusedAndDelaysNoOther) {
   const Answers answers = SendWithColdKey();
   EXPECT_EQ(answers.taken, (WriteIds{1, 3}));
   EXPECT_TRUE(answers.refused.empty());
+  EXPECT_EQ(answers.messages, 1u);
   ServeDisk();
   EXPECT_EQ(Read(node_->outbox().answers).taken, WriteIds{2});
 }
