@@ -23,7 +23,6 @@ constexpr size_t kConfirmedKeysMax = 256;
 // Of one transaction in one turn. Its other keys wait for the next ticks, so that the loop goes on
 // serving its links and clients.
 constexpr size_t kShownKeysMax = 2048;
-constexpr size_t kConcludedKeysPerTimeout = 2000;
 
 // A part of a transaction that is done is a group like any other.
 UndecidedGroup WithoutDecision(Guarded part) {
@@ -32,10 +31,10 @@ UndecidedGroup WithoutDecision(Guarded part) {
 }
 
 // A conclusion that runs out of time becomes one more undecided group, so the next one gets longer.
-uint64_t TimeoutsToConclude(const std::vector<UndecidedGroup>& groups) {
+Effort EffortOf(const std::vector<UndecidedGroup>& groups) {
   size_t keys = 0;
   for (const UndecidedGroup& group : groups) keys += group->items.size();
-  return 1 + keys / kConcludedKeysPerTimeout;
+  return {.written_keys = keys};
 }
 
 }  // namespace
@@ -68,10 +67,9 @@ void Concluder::Conclude(std::vector<UndecidedGroup> groups, const Turn& turn) {
   });
   if (!held.has_value()) return;
   auto operation = std::make_shared<Operation>();
-  operation->commands = std::move(commands);
+  operation->job.commands = std::move(commands);
   operation->need = turn.view->ReplicasOf(*vnode).Majority();
-  operation->deadline_ms =
-      turn.DeadlineMs(parts_.settings.request_timeout_ms * TimeoutsToConclude(groups));
+  ExtendDeadline(&operation->deadline_ms, turn, EffortOf(groups));
   operation->concludes = std::move(decided);
   operation->entries = held->entries();
   // Once a decision is known a majority has to be asked again: it may have gone since.

@@ -237,9 +237,8 @@ void Coordinator::OnForward(Peer from, LinkId link, const Forward& forward,
   }
   job->then = std::move(answer);
   job->sender = from;
-  const PeerAttempt attempt{forward.once, forward.attempt, forward.confirm};
-  if (relay_to.has_value()) return Relay(*std::move(job), attempt, *relay_to, turn);
-  RunForPeer(*std::move(job), attempt, turn);
+  if (relay_to.has_value()) return Relay(*std::move(job), *relay_to, turn);
+  RunForPeer(*std::move(job), turn);
 }
 
 // If the frame is not taken, each of its commands gets the answer that it would get by itself.
@@ -251,16 +250,14 @@ void Coordinator::OnForwardFrame(Peer from, LinkId link, const ForwardFrame& fra
     OnForward(from, link, each.Get<Forward>(), std::nullopt, turn);
 }
 
-void Coordinator::RunForPeer(Job job, const PeerAttempt& attempt, const Turn& turn) {
-  if (for_room_.empty() && !WaitsForRoom(job, turn))
-    return RunForward(std::move(job), attempt, turn);
-  for_room_.emplace_back(std::move(job), attempt);
+void Coordinator::RunForPeer(Job job, const Turn& turn) {
+  if (for_room_.empty() && !WaitsForRoom(job, turn)) return RunForward(std::move(job), turn);
+  for_room_.push_back(std::move(job));
 }
 
-void Coordinator::Relay(Job job, const PeerAttempt& forward, uint64_t to, const Turn& turn) {
+void Coordinator::Relay(Job job, uint64_t to, const Turn& turn) {
   const std::optional<Peer> peer = turn.view->PeerNumbered(to);
-  if (peer.value_or(kSelf) != kSelf)
-    return parts_.router.RelayForPeer(std::move(job), forward, *peer, turn);
+  if (peer.value_or(kSelf) != kSelf) return parts_.router.RelayForPeer(std::move(job), *peer, turn);
   // Each node takes some time off, so that a read cannot go round for ever.
   job.deadline_ms -= parts_.settings.request_timeout_ms / 10;
   const bool may_read =
@@ -282,11 +279,11 @@ bool Coordinator::WaitsForRoom(const Job& job, const Turn& turn) {
   return false;
 }
 
-void Coordinator::RunForward(Job job, const PeerAttempt& forward, const Turn& turn) {
+void Coordinator::RunForward(Job job, const Turn& turn) {
   if (room_wait_.has_refused() && AddsData(*job.commands)) {
     return job.then(JobResult::Rejected(kOutOfMemory), turn);
   }
-  parts_.router.RunForPeer(std::move(job), forward, turn);
+  parts_.router.RunForPeer(std::move(job), turn);
 }
 
 bool Coordinator::Serves(Peer peer, const Turn& turn) const {
@@ -299,9 +296,8 @@ bool Coordinator::Serves(Peer peer, const Turn& turn) const {
 
 void Coordinator::OnTick(const Turn& turn) {
   transactions_.OnTick(turn);
-  for (; !for_room_.empty() && !WaitsForRoom(for_room_.front().first, turn);
-       for_room_.pop_front()) {
-    RunForward(std::move(for_room_.front().first), for_room_.front().second, turn);
+  for (; !for_room_.empty() && !WaitsForRoom(for_room_.front(), turn); for_room_.pop_front()) {
+    RunForward(std::move(for_room_.front()), turn);
   }
   if (turn.view->topology().is_moving()) {
     const auto& nodes = turn.view->topology().nodes();

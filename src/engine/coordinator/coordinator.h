@@ -1,4 +1,4 @@
-// Makes jobs (routing/job.h) of what the clients of one loop, and peers, want of keys,
+// Makes jobs (request/job.h) of what the clients of one loop, and peers, want of keys,
 // and starts each on its path (coordinator/path.h).
 //
 // Owned by its loop's Node.
@@ -17,8 +17,8 @@
 #include "coordinator/group_queue.h"
 #include "coordinator/path.h"
 #include "coordinator/transaction_starter.h"
+#include "request/job.h"
 #include "request/request.h"
-#include "routing/job.h"
 #include "state/room.h"
 
 namespace kindred {
@@ -42,7 +42,7 @@ class Coordinator {
 
   void OnForwardFrame(Peer from, LinkId link, const ForwardFrame& frame, const Turn& turn);
   // When there is room for it under maxmemory.
-  void RunForPeer(Job job, const PeerAttempt& attempt, const Turn& turn);
+  void RunForPeer(Job job, const Turn& turn);
   void OnTick(const Turn& turn);
   bool WantsEndTurn() const { return starter_.WantsEndTurn(); }
   void EndTurn(const Turn& turn) { starter_.EndTurn(turn); }
@@ -53,9 +53,9 @@ class Coordinator {
   void RunSplit(Request request, uint64_t id, const Turn& turn);
   void RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
-  void Relay(Job job, const PeerAttempt& forward, uint64_t to, const Turn& turn);
+  void Relay(Job job, uint64_t to, const Turn& turn);
   bool WaitsForRoom(const Job& job, const Turn& turn);
-  void RunForward(Job job, const PeerAttempt& forward, const Turn& turn);
+  void RunForward(Job job, const Turn& turn);
   bool Serves(Peer peer, const Turn& turn) const;
 
   const CoordinatorParts parts_;
@@ -63,7 +63,7 @@ class Coordinator {
   GroupQueue transactions_;
   RoomWait room_wait_;
   // A peer's write that waits for room under maxmemory, and those behind it, in their order.
-  std::deque<std::pair<Job, PeerAttempt>> for_room_;
+  std::deque<Job> for_room_;
   absl::flat_hash_set<uint64_t> clients_;           // requests whose replies are waited for
   absl::flat_hash_map<Peer, uint64_t> leaving_ms_;  // when a member was last seen to be leaving
 };

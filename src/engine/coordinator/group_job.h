@@ -12,8 +12,8 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
+#include "request/job.h"
 #include "request/settings.h"
-#include "routing/job.h"
 #include "script/script_context.h"
 #include "script/script_queries.h"
 #include "topology/topology.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "request/time_limit.h"
 #include "resp/errors.h"
 
 namespace kindred {
@@ -96,7 +97,7 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
       then(std::move(result), later);
       if (--running->jobs == 0) End(*running, later);
     };
-    if (stops_time) job.deadline_ms += turn.now_ms - waiting->since_ms;
+    if (stops_time && waiting->since_ms < turn.now_ms) ExtendDeadline(&job.deadline_ms, turn);
     if (stops_time || job.deadline_ms > turn.now_ms) {
       jobs.push_back(std::move(waiting->group));
     } else {

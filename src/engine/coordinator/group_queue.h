@@ -7,7 +7,7 @@
 // wait for each other. So after a batch that has had company its locks stay for a moment, until as
 // many jobs have come again.
 //
-// While those ahead of a job succeed its time stands still.
+// If those ahead of a job succeed, its time begins when it starts.
 //
 // Owned by its loop's Coordinator.
 #ifndef KINDRED_COORDINATOR_GROUP_QUEUE_H_

@@ -110,7 +110,7 @@ Job GroupRun::Attempt() {
 }
 
 void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
-  if (needs_->is_slow) RenewDeadline(turn);
+  if (needs_->is_slow) ExtendDeadline(&job_.deadline_ms, turn);
   if (result.outcome == Outcome::kNotHere) return RunHere(turn);
   if (result.outcome != Outcome::kWants) return job_.then(std::move(result), turn);
   ScriptWants wants;
@@ -119,7 +119,7 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   }
   if (job_.commands->is_segment && (wants.time || wants.queries))
     return job_.then(JobResult::Failed({FailureReason::kRejected}), turn);
-  RenewDeadline(turn);
+  ExtendDeadline(&job_.deadline_ms, turn);
   // The first time its thread may just have lost the processor, and a slow script loses to all
   // others.
   if (wants.time && std::exchange(has_wanted_time_, true)) needs_->is_slow = true;
@@ -134,7 +134,7 @@ void GroupRun::OnRan(JobResult&& result, const Turn& turn) {
   if (needs_->queries == nullptr) needs_->queries = NewQueries();
   const auto go_on = [self = shared_from_this(), discovers](JobResult&& asked, const Turn& then) {
     if (asked.failure) return self->job_.then(std::move(asked), then);
-    self->RenewDeadline(then);
+    ExtendDeadline(&self->job_.deadline_ms, then);
     discovers ? self->Discover(then) : self->Run(then);
   };
   std::make_shared<QueryRun>(parts_, job_, needs_->queries, go_on)->Run(turn);
@@ -164,7 +164,7 @@ void GroupRun::Discover(const Turn& turn) {
     if (queries->size() > 0) self->needs_->queries = queries;
     const bool is_large = self->keys() > kFoundKeysOnLoopMax;
     if (is_large && !then.view->is_alone()) self->needs_->is_slow = true;
-    self->RenewDeadline(then);
+    ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
   std::make_shared<KeyDiscovery>(parts_, job_, queries, checks_own, go_on)->Run(turn);
@@ -196,9 +196,6 @@ std::string_view GroupRun::AddSource(size_t command, const Turn& turn) {
   });
   return {};
 }
-
-// The time that earlier runs, queries or dry runs took is not counted.
-void GroupRun::RenewDeadline(const Turn& turn) { parts_.router.timeouts().Extend(job_, turn); }
 
 void GroupRun::Refuse(std::string_view error, const Turn& turn) {
   job_.then(JobResult::Rejected(error), turn);

@@ -24,7 +24,7 @@
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
 #include "coordinator/group_queue.h"
-#include "routing/job.h"
+#include "request/job.h"
 
 namespace kindred {
 
@@ -53,7 +53,6 @@ class GroupRun : public std::enable_shared_from_this<GroupRun> {
   std::string_view AddKeys(std::span<const ScriptWants::Key> keys);
   std::string_view AddSource(size_t command, const Turn& turn);
   size_t keys() const { return job_.commands->keys.size() + needs_->keys.size(); }
-  void RenewDeadline(const Turn& turn);
   void Refuse(std::string_view error, const Turn& turn);
 
   const CoordinatorParts& parts_;

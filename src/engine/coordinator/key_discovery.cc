@@ -111,10 +111,9 @@ void KeyDiscovery::OnDryRun(const Turn& turn) {
 }
 
 void KeyDiscovery::ReadUnchecked(const Turn& turn) {
-  const RecordFetch fetch{
-      .record_keys = unchecked_,
-      .read_ms = parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms(),
-      .bytes_max = checks_own_ ? SIZE_MAX : kScriptValueBytesMax - bytes_};
+  const RecordFetch fetch{.record_keys = unchecked_,
+                          .each = Effort(),
+                          .bytes_max = checks_own_ ? SIZE_MAX : kScriptValueBytesMax - bytes_};
   const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(std::move(fetched), then);
   };

@@ -23,7 +23,7 @@
 #include "absl/container/node_hash_map.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/record_fetch.h"
-#include "routing/job.h"
+#include "request/job.h"
 #include "routing/router.h"
 #include "script/script_context.h"
 #include "script/slow_scripts.h"

@@ -29,11 +29,10 @@ void LocalReadRun::Run(const Turn& turn) {
 
 // Each read has a request timeout of its own, as a large collection takes many.
 void LocalReadRun::Read(std::vector<std::string> record_keys, const Turn& turn) {
-  const RecordFetch fetch{
-      .record_keys = record_keys,
-      .in_site = true,
-      .read_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms) - turn.now_ms,
-      .bytes_max = kScriptValueBytesMax - bytes_};
+  const RecordFetch fetch{.record_keys = record_keys,
+                          .in_site = true,
+                          .each = Effort(),
+                          .bytes_max = kScriptValueBytesMax - bytes_};
   const auto hear = [self = shared_from_this(), keys = std::move(record_keys)](
                         FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(keys, std::move(fetched), then);
@@ -49,7 +48,7 @@ void LocalReadRun::OnRead(std::span<const std::string> record_keys, FetchedRecor
   bytes_ += fetched.bytes;
   if (bytes_ > kScriptValueBytesMax)
     return whole.then(JobResult::Rejected("ERR the command reads more than 2 GiB"), turn);
-  parts_.router.timeouts().Extend(whole, turn);
+  ExtendDeadline(&whole.deadline_ms, turn);
   for (size_t i = 0; i < record_keys.size(); ++i)
     records_.insert_or_assign(record_keys[i], std::move(fetched.records[i]));
   Compute(turn);

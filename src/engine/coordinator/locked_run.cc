@@ -119,7 +119,7 @@ void LockedRun::ComputeBeside(const CachedRecords& entries, const Turn& turn) {
   seen_.clear();
   for (const CachedRecord* entry : entries) seen_.push_back(entry->record);
   const auto go_on = [self = shared_from_this()](const Turn& then) {
-    self->parts_.router.timeouts().Extend(self->job_, then);
+    ExtendDeadline(&self->job_.deadline_ms, then);
     self->Run(then);
   };
   computation_ = std::make_shared<Computation>(parts_, std::span(&job_, 1), keys_, turn);
@@ -154,11 +154,10 @@ void LockedRun::Await(Awaits what) {
 void LockedRun::OnTick(const Turn& turn) {
   has_tick_ = false;
   if (awaits_ == Awaits::kNothing) return;
-  constexpr size_t kLoadedKeysPerMs = 10;
   const uint64_t deadline_ms =
-      (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms)
+      (job_.connection != 0 ? parts_.router.timeouts().CeilingMs(job_.deadline_ms, turn)
                             : job_.deadline_ms) +
-      keys_.size() / kLoadedKeysPerMs;
+      ExtraTimeMs({.loaded_keys = keys_.size()}, turn);
   if (deadline_ms > turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms)) {
     return awaits_ == Awaits::kKeys ? Run(turn) : Await(awaits_);
   }

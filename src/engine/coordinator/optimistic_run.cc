@@ -22,9 +22,6 @@ constexpr uint32_t kOrdinaryTriesMax = 1000;
 
 // After so many tries it queues for all of its keys, one vnode after the other.
 constexpr uint32_t kQueuesForAllAfter = 8;
-// A key is held for one request timeout more after every second try, up to so many: it may take
-// longer than one to queue for the others.
-constexpr uint32_t kHeldTimeoutsMax = 10;
 
 // A script that needs more runs to find its keys, or a batch with more keys, leaves that to dry
 // runs (coordinator/key_discovery.h). One that has begun to write gets more: while it was away
@@ -35,15 +32,6 @@ constexpr size_t kDiscoveredTogetherMax = 2048;
 
 // Sets the parts of several clients' jobs apart from every connection's own commands.
 constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
-
-// For its parts a large transaction has one request timeout, and another for each so many keys;
-// more with each try. If its coordinator dies, its keys wait for so long.
-constexpr uint64_t kKeysPerTimeout = 10'000;
-constexpr uint64_t kPartsMsMax = 300'000;
-// Large values get time by their size, and more with each of so many tries. Without it the primary
-// of a small part would drop the transaction while the large one is on its way, each time.
-constexpr uint64_t kValueBytesPerMs = 16'384;
-constexpr uint32_t kValueTriesMax = 8;
 
 // A key has changed, or the part has given way to an earlier transaction.
 bool IsOvertaken(const JobResult& result) {
@@ -108,46 +96,32 @@ void OptimisticRun::AskAll(size_t count, FanOut::CommandsOf commands_of, Router:
   };
   // Keys are held until the deadline of the job that holds them; and with very many keys this turn
   // may itself have taken longer than a request timeout.
-  const uint64_t timeout_ms = TimeoutMs(turn);
-  const uint64_t held_ms = timeout_ms * std::min(1 + tries_ / 2, kHeldTimeoutsMax);
-  const bool is_queueing = on_answer == &OptimisticRun::OnQueued;
+  Effort work = PartsEffort();
+  work.holds_keys = on_answer == &OptimisticRun::OnQueued;
   FanOut::Plan plan{.jobs = count,
                     .keys = seen_.size(),
                     .how = how,
-                    .job_ms = is_large_     ? timeout_ms + ExtraMs()
-                              : is_queueing ? held_ms
-                                            : 0,
+                    .each = is_large_ || work.holds_keys ? std::optional(work) : std::nullopt,
                     .commands_of = std::move(commands_of),
                     .on_answer = std::move(hear)};
   std::make_shared<FanOut>(parts_.router, terms_, std::move(plan))->Start(turn);
 }
 
-uint64_t OptimisticRun::TimeoutMs(const Turn& turn) const {
-  return parts_.settings.request_timeout_ms + turn.view->extra_timeout_ms();
+Effort OptimisticRun::PartsEffort() const {
+  return {.transaction_keys = is_large_ ? seen_.size() : 0, .tries = tries_};
 }
 
-uint64_t OptimisticRun::ExtraMs() const {
-  if (!is_large_) return 0;
-  const uint64_t timeouts = (1 + seen_.size() / kKeysPerTimeout) * (tries_ + 1);
-  return std::min(timeouts * parts_.settings.request_timeout_ms, kPartsMsMax);
-}
-
-uint64_t OptimisticRun::ValuesMs() const {
+uint64_t OptimisticRun::LargeValueBytes() const {
   uint64_t bytes = written_bytes_;
   for (const Record& record : seen_) {
     for (const Version& version : record.versions) bytes += version.payload.size();
   }
-  if (bytes < TimeoutExtension::kLargeBytes) return 0;
-  return std::min(bytes / kValueBytesPerMs * std::min(tries_ + 1, kValueTriesMax), kPartsMsMax);
+  return bytes < TimeoutExtension::kLargeBytes ? 0 : bytes;
 }
 
 bool OptimisticRun::HasTime(const Turn& turn) const {
   return turn.now_ms + parts_.settings.hedge_ms_max < terms_.deadline_ms ||
          parts_.router.timeouts().IsBelowCeiling(terms_, turn);
-}
-
-void OptimisticRun::RenewDeadline(const Turn& turn) {
-  parts_.router.timeouts().Extend(terms_, turn);
 }
 
 // A key that a transaction has, this one waits for here, while it has none itself.
@@ -167,7 +141,7 @@ void OptimisticRun::Read(size_t from, bool may_use_own, const Turn& turn) {
   }
   RecordFetch fetch;
   for (const size_t key : asked_) fetch.record_keys.push_back(keys_[key]);
-  if (is_large_) fetch.read_ms = TimeoutMs(turn) + ExtraMs();
+  if (is_large_) fetch.each = PartsEffort();
   ++round_;
   const auto hear = [self = shared_from_this()](FetchedRecords&& fetched, const Turn& then) {
     self->OnRead(std::move(fetched), then);
@@ -233,7 +207,7 @@ void OptimisticRun::OnQueued(size_t index, JobResult&& result, const Turn& turn)
     if (jobs_.size() > 1 && is_queued_[key] && tries_ == 0)
       contended_.Note(keys_[key], turn.now_ms);
   }
-  if (tries_ < Computation::kTriesMax) RenewDeadline(turn);
+  if (tries_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
   if (--open_ == 0) Queue(asked_.back() + 1, turn);
 }
 
@@ -283,7 +257,8 @@ void OptimisticRun::Compute(const Turn& turn) {
     return OnComputed(turn);
   }
   const auto go_on = [self = shared_from_this()](const Turn& then) {
-    self->RenewDeadline(then);  // what it took is not counted: others are asked only now
+    ExtendDeadline(&self->terms_.deadline_ms,
+                   then);  // what it took is not counted: others are asked only now
     self->OnComputed(then);
   };
   computation_->RunBeside(seen_, parts_.waits, go_on, turn);
@@ -390,7 +365,7 @@ void OptimisticRun::Discover(const Turn& turn) {
     staying.push_back(std::move(jobs_[i]));
   }
   jobs_ = std::move(staying);
-  RenewDeadline(turn);
+  ExtendDeadline(&terms_.deadline_ms, turn);
   ++discoveries_;
   ++round_;
   if (jobs_.empty()) TellVerdict(false, turn);
@@ -454,7 +429,7 @@ void OptimisticRun::OnKept(size_t index, JobResult&& result, const Turn& turn) {
   }
   if (Drop(IsAbandoned, turn)) return;
   // However long it has waited: to run out of time now would leave the outcome unknown.
-  RenewDeadline(turn);
+  ExtendDeadline(&terms_.deadline_ms, turn);
   may_be_decided_ = false;
   Decide(turn);
 }
@@ -499,7 +474,7 @@ void OptimisticRun::AwaitPrimaries(const Turn& turn) {
   const Request request{.row = parts_.commands.Find(args[0]),
                         .args = args,
                         .consistency = &terms_.consistency,
-                        .deadline_ms = turn.now_ms + ExtraMs()};
+                        .deadline_ms = turn.now_ms + ExtraTimeMs(PartsEffort(), turn)};
   const auto end = [self = shared_from_this()](const std::string&, const Failure&,
                                                const Turn& then) { self->AwaitSite(then); };
   parts_.keyspace.Submit(request, turn, end);
@@ -511,7 +486,7 @@ void OptimisticRun::AwaitSite(const Turn& turn) {
     self->after_ = std::max(self->after_, after);
     self->EndDone(then);
   };
-  RenewDeadline(turn);
+  ExtendDeadline(&terms_.deadline_ms, turn);
   parts_.router.site_barrier().Await(kept_, terms_.deadline_ms, end, turn);
 }
 
@@ -525,7 +500,9 @@ void OptimisticRun::PlanParts(bool holds, const Turn& turn) {
     return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
   };
   if (holds || split_.size() > 1 || std::ranges::any_of(jobs_, pops)) {
-    decision_ = NewDecision(parts_, since_, std::max(ExtraMs(), ValuesMs()), turn);
+    Effort work = PartsEffort();
+    work.value_bytes = LargeValueBytes();
+    decision_ = NewDecision(parts_, since_, ExtraTimeMs(work, turn), turn);
   }
 }
 
@@ -560,7 +537,7 @@ void OptimisticRun::TellVerdict(bool done, const Turn& turn) {
 // Others have got on, so the cluster works, and to wait for them is no reason to fail.
 void OptimisticRun::OnOvertaken(const Turn& turn) {
   if (Drop(GivesWay, turn)) return;
-  if (tries_ < Computation::kTriesMax) RenewDeadline(turn);
+  if (tries_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
   BeginAnew(turn);
 }
 
@@ -618,7 +595,7 @@ void OptimisticRun::Refuse(std::span<const size_t> keys, const JobResult& result
   const auto next = std::make_shared<OptimisticRun>(parts_, contended_, std::move(others), turn);
   // The router gives a client's jobs more time if their replicas respond, and only then.
   next->terms_.deadline_ms = std::max(next->terms_.deadline_ms, turn.now_ms);
-  if (next->terms_.connection == 0) next->RenewDeadline(turn);
+  if (next->terms_.connection == 0) ExtendDeadline(&next->terms_.deadline_ms, turn);
   next->Start(turn);
 }
 

@@ -59,11 +59,9 @@ class OptimisticRun : public std::enable_shared_from_this<OptimisticRun> {
   // Begins a round of `count` jobs; answers to earlier rounds are not heard any more.
   void AskAll(size_t count, FanOut::CommandsOf commands_of, Router::How how, OnAnswer on_answer,
               const Turn& turn);
-  uint64_t TimeoutMs(const Turn& turn) const;
-  uint64_t ExtraMs() const;              // for very many keys
-  uint64_t ValuesMs() const;             // for large values
+  Effort PartsEffort() const;
+  uint64_t LargeValueBytes() const;
   bool HasTime(const Turn& turn) const;  // to ask once more
-  void RenewDeadline(const Turn& turn);
 
   // The keys from the `from`-th on; likewise the parts.
   void Read(size_t from, bool may_use_own, const Turn& turn);

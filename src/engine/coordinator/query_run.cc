@@ -55,7 +55,7 @@ void QueryRun::Ask(Args args, uint8_t db, OnReply on_reply, const Turn& turn) {
                         .db = db,
                         .consistency = &consistency_,
                         .cluster_face = queries_->cluster_face,
-                        .deadline_ms = turn.DeadlineMs(parts_.settings.request_timeout_ms)};
+                        .deadline_ms = turn.DeadlineMs(turn.timeout_ms)};
   const auto hear = [self = shared_from_this(), on_reply](
                         const std::string& bytes, const Failure& failure, const Turn& then) {
     ReplyNode reply;

@@ -15,7 +15,7 @@
 #include <string_view>
 
 #include "coordinator/coordinator_parts.h"
-#include "routing/job.h"
+#include "request/job.h"
 #include "script/script_queries.h"
 
 namespace kindred {

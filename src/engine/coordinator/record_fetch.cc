@@ -65,7 +65,7 @@ void FetchRecords(const CoordinatorParts& parts, const Job& whole, RecordFetch f
   FanOut::Plan plan;
   plan.keys = fetch.record_keys.size();
   plan.how.when_durable = fetch.when_durable;
-  plan.job_ms = fetch.read_ms;
+  plan.each = fetch.each;
   if (fetch.in_site) plan.reader = &parts.reader;
   const auto reads =
       std::make_shared<RecordReads>(std::move(fetch), whole.commands->protocol, turn.topology());

@@ -14,7 +14,8 @@
 #include <vector>
 
 #include "coordinator/coordinator_parts.h"
-#include "routing/job.h"
+#include "request/job.h"
+#include "request/time_limit.h"
 
 namespace kindred {
 
@@ -22,7 +23,7 @@ struct RecordFetch {
   std::vector<std::string> record_keys;  // each once
   bool in_site = false;       // from a majority of this site, and not from the keys' primaries
   bool when_durable = false;  // see RouteOptions
-  uint64_t read_ms = 0;       // each read has at least so long from when it is sent
+  std::optional<Effort> each = {};  // see FanOut::Plan
   size_t bytes_max = SIZE_MAX;
 };
 

@@ -284,7 +284,7 @@ std::shared_ptr<const Commands> StagedRun::ChangeOfAnchor(const Change& change,
 Job StagedRun::Part(std::shared_ptr<const Commands> commands, Job::Then then,
                     const Turn& turn) const {
   Job part = job_.Part(std::move(commands), std::move(then));
-  parts_.router.timeouts().Extend(part, turn);
+  ExtendDeadline(&part.deadline_ms, turn);
   part.consistency.strict = true;
   part.consistency.context.reset();
   return part;

@@ -28,7 +28,7 @@
 #include "coordinator/group_queue.h"
 #include "coordinator/record_fetch.h"
 #include "coordinator/staged_pages.h"
-#include "routing/job.h"
+#include "request/job.h"
 
 namespace kindred {
 

@@ -46,7 +46,8 @@ void Node::OnSecond(uint64_t now_ms) {
 }
 
 Turn Node::TurnAt(uint64_t now_ms) {
-  return {now_ms, TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &outbox_, loop_};
+  return {now_ms,     TimeMs(shared_.clock(), now_ms), steady_us_, &view(), &outbox_, loop_,
+          timeout_ms_};
 }
 
 Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {

@@ -91,7 +91,7 @@ class Node {
   // What comes from now on has arrived before this, on a steady clock, in microseconds.
   void SetSteady(uint64_t steady_us) { steady_us_ = steady_us; }
 
-  void SetRequestTimeout(uint64_t ms) { router_.timeouts().set_timeout_ms(ms); }
+  void SetRequestTimeout(uint64_t ms) { timeout_ms_ = ms; }
 
   // Inputs from the edge. `link` is where an answer goes; for answers on our own links it is 0.
   void OnMessage(Peer from, LinkId link, Message&& message, uint64_t now_ms);
@@ -240,6 +240,7 @@ class Node {
   NextTick retry_delayed_{waits_, [this](const Turn& turn) { RetryDelayed(turn); }};
   DatabaseMap databases_;  // as of the last tick
   uint64_t steady_us_ = 0;
+  uint64_t timeout_ms_ = shared_.settings().request_timeout_ms;
   bool has_clients_ = false;
   std::vector<DelayedPrepare> delayed_prepares_;  // at most kDelayedPreparesMax
   std::vector<DelayedWrite> delayed_writes_;      // in the order in which they came

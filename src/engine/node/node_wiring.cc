@@ -34,9 +34,7 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       frame_router_(
           {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),
            shared.clock(), shared.cluster(), shared.eviction(), ids_, loader_, router_, replies_},
-          [this](Job job, const PeerAttempt& attempt, const Turn& turn) {
-            coordinator_.RunForPeer(std::move(job), attempt, turn);
-          }),
+          [this](Job job, const Turn& turn) { coordinator_.RunForPeer(std::move(job), turn); }),
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.changes(),
                shared.generations(), shared.hints(), shared.flushes(), ids_, loader_, timings_,

@@ -49,10 +49,11 @@ void BatchRun::RunOne(Operation& operation) {
   operation.outcome = Outcome::kDone;
   operation.is_recorded = false;
   if (!IsToRun(operation)) return;
-  const SharedDrafts::How how{.may_undo = (work_.batch.size() > 1 || operation.attempt.is_retry) &&
-                                          operation.commands->MayComeBack(),
-                              .is_replica_away = is_replica_away_,
-                              .computed = operation.long_run.get()};
+  const SharedDrafts::How how{
+      .may_undo = (work_.batch.size() > 1 || operation.job.attempt.is_retry) &&
+                  operation.job.commands->MayComeBack(),
+      .is_replica_away = is_replica_away_,
+      .computed = operation.long_run.get()};
   const auto guess = [this](std::string_view key, uint8_t db) { return Guess(key, db); };
   if (operation.choices.seed == 0)
     operation.choices.seed = operation.request ^ parts_.node.clock.actor();
@@ -76,17 +77,18 @@ void BatchRun::RunOne(Operation& operation) {
 // A marker overtakes nothing. That will not do where a read has met an undecided version; nor where
 // another node's run of the same script, with other discovered keys, has to lose to this one.
 void BatchRun::OnRan(Operation& operation) {
-  has_retry_ = has_retry_ || operation.once.second ||
-               (operation.attempt.is_retry && parts_.node.settings.rules.record_retries);
+  has_retry_ = has_retry_ || operation.job.once.second ||
+               (operation.job.attempt.is_retry && parts_.node.settings.rules.record_retries);
   const std::span<const size_t> touched = drafts_.touched();
-  const std::span<const size_t> declared = touched.first(operation.commands->keys.size());
+  const std::span<const size_t> declared = touched.first(operation.job.commands->keys.size());
   const auto is_changed = [this](size_t place) { return drafts_[place].changed(); };
-  const bool writes_only_others = operation.once.sent != 0 && declared.size() < touched.size() &&
-                                  std::ranges::none_of(declared, is_changed) &&
-                                  std::ranges::any_of(touched, is_changed);
+  const bool writes_only_others =
+      operation.job.once.sent != 0 && declared.size() < touched.size() &&
+      std::ranges::none_of(declared, is_changed) && std::ranges::any_of(touched, is_changed);
   if (operation.confirm || writes_only_others) may_mark_ = false;
-  operation.is_recorded = operation.attempt.is_retry ||
-                          (!operation.attempt.empty() && std::ranges::any_of(touched, is_changed));
+  operation.is_recorded =
+      operation.job.attempt.is_retry ||
+      (!operation.job.attempt.empty() && std::ranges::any_of(touched, is_changed));
 }
 
 // A slow script runs at its coordinator, where it can be killed. A segment is split there.
@@ -123,14 +125,14 @@ bool BatchRun::NoteMissed(Operation& operation) {
 // With the keys that it has discovered here, which saves the coordinator a run.
 void BatchRun::SendBack(Operation& operation) {
   ScriptWants& wants = operation.script->wants;
-  const size_t declared = operation.commands->keys.size();
+  const size_t declared = operation.job.commands->keys.size();
   for (size_t place :
        drafts_.touched().subspan(wants.source ? drafts_.touched().size() : declared)) {
     const std::string_view record_key = drafts_.KeyAt(place);
     wants.keys.push_back(
         {std::string(record_key.substr(kRecordKeyPrefixBytes)), FlaggedDbOf(record_key)});
   }
-  if (operation.attempt.is_retry) return Commit(operation, Outcome::kWants, wants.Encode());
+  if (operation.job.attempt.is_retry) return Commit(operation, Outcome::kWants, wants.Encode());
   parts_.replier.Answer(operation, Outcome::kWants, wants.Encode(), operation.undone, turn_);
 }
 

@@ -21,7 +21,7 @@ struct BatchRun::Past {
 };
 
 bool BatchRun::IsToRun(Operation& operation) {
-  if (operation.attempt.is_retry) return IsRetryToRun(operation);
+  if (operation.job.attempt.is_retry) return IsRetryToRun(operation);
   if (IsFirstRun(operation)) return true;
   Return(operation, {});
   return false;
@@ -34,16 +34,16 @@ void BatchRun::Return(Operation& operation, FailureReason why) {
 // Every run of it, at any node, leaves a dot on each key that it has declared. So this needs no
 // history, and what it lets through is nearly everything.
 bool BatchRun::IsFirstRun(const Operation& operation) {
-  const Attempt& attempt = operation.attempt;
-  if (operation.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
+  const Attempt& attempt = operation.job.attempt;
+  if (operation.job.once.sent == 0 || !parts_.node.settings.rules.run_once) return true;
   if (!attempt.empty()) {
-    if (operation.sender == kSelf) return true;  // it is retried only when it has ended
+    if (operation.job.sender == kSelf) return true;  // it is retried only when it has ended
     if (parts_.replier.MayFollowRetry(attempt)) return false;
   }
-  const auto& keys = operation.commands->keys;
+  const auto& keys = operation.job.commands->keys;
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t place = drafts_.PlaceOf(keys[i], i);
-    if (!work_.base.MayRun(place, operation.once.sent, attempt, parts_.node.clock.actor()))
+    if (!work_.base.MayRun(place, operation.job.once.sent, attempt, parts_.node.clock.actor()))
       return false;
   }
   return true;
@@ -51,7 +51,7 @@ bool BatchRun::IsFirstRun(const Operation& operation) {
 
 bool BatchRun::IsRetryToRun(Operation& operation) {
   const Rules& rules = parts_.node.settings.rules;
-  parts_.replier.OnRetry(operation.attempt);
+  parts_.replier.OnRetry(operation.job.attempt);
   Past past = PastOf(operation);
   if (past.outcome == Outcome::kUnknown) {
     Return(operation, FailureReason::kLacksHistory);
@@ -59,7 +59,7 @@ bool BatchRun::IsRetryToRun(Operation& operation) {
     Commit(operation, *past.outcome, std::move(past.reply));
     if (!rules.commit_replays) parts_.replier.AnswerDone(operation, 0, turn_);
   } else if (past.gap.has_value() && rules.heed_horizon) {
-    AskForHistory({*past.gap, operation.attempt.since});
+    AskForHistory({*past.gap, operation.job.attempt.since});
     Return(operation, FailureReason::kLacksHistory);
   } else {
     return true;
@@ -71,17 +71,18 @@ BatchRun::Past BatchRun::PastOf(const Operation& retry) {
   Past past;
   for (const OperationPtr& earlier : work_.batch) {
     if (earlier.get() == &retry) break;
-    if (earlier->is_recorded && !earlier->answered) past.Note(retry.attempt, earlier->completion());
+    if (earlier->is_recorded && !earlier->answered)
+      past.Note(retry.job.attempt, earlier->completion());
   }
   const auto note = [&](const HistoryEntry& entry, std::string_view) {
-    for (const Completion& completion : entry.completions) past.Note(retry.attempt, completion);
+    for (const Completion& completion : entry.completions) past.Note(retry.job.attempt, completion);
   };
-  const auto& keys = retry.commands->keys;
+  const auto& keys = retry.job.commands->keys;
   for (size_t i = 0; i < keys.size() && !past.outcome.has_value(); ++i) {
     const Dot head = work_.base.HeadOf(drafts_.PlaceOf(keys[i], i), parts_.node.settings.rules);
-    const Dot end = parts_.node.stripes.history().Walk(head, retry.attempt.since, note);
+    const Dot end = parts_.node.stripes.history().Walk(head, retry.job.attempt.since, note);
     const bool may_be_fetched = past.gap.has_value() && past.gap->actor != 0;
-    if (end.time > retry.attempt.since && !may_be_fetched) past.gap = end;
+    if (end.time > retry.job.attempt.since && !may_be_fetched) past.gap = end;
   }
   return past;
 }

@@ -24,7 +24,7 @@ bool NeedsWorker(const PrimaryWork& work, const Turn& turn) {
 void StartWorker(const PrimaryParts& parts, Stripe& stripe, PrimaryWork& work, const Turn& turn) {
   Operation& operation = *work.batch.front();
   const auto run = std::make_shared<LongRun>();
-  run->commands = operation.commands;
+  run->commands = operation.job.commands;
   for (size_t i = 0; i < work.base.size(); ++i) {
     run->inputs.push_back(
         {std::string(work.base.entries()[i]->key()), work.base[i], work.base.FlushedOf(i)});

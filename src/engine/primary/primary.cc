@@ -17,7 +17,7 @@ constexpr uint64_t kLookAtHeldMs = 20;
 constexpr uint64_t kAskedKeysPerMs = 20;
 
 bool ChangesLargeCollection(const Operation& operation) {
-  if ((operation.commands->list.front().row->flags & kFlagCollection) == 0) return false;
+  if ((operation.job.commands->list.front().row->flags & kFlagCollection) == 0) return false;
   const Version* const newest = Newest(operation.entries.front()->record);
   return newest != nullptr && CollectionHead::Of(*newest).pages > 0;
 }
@@ -26,10 +26,38 @@ bool ChangesLargeCollection(const Operation& operation) {
 // majority, whatever was asked for.
 uint32_t NeedOf(const Operation& operation, const ReplicaSet& replicas) {
   const uint32_t need = std::min(operation.need, replicas.n());
-  const bool as_asked = operation.context.has_value() ||
-                        (operation.commands->IsBlind() && !operation.confirm &&
-                         operation.attempt.empty() && !ChangesLargeCollection(operation));
+  const bool as_asked = operation.job.consistency.context.has_value() ||
+                        (operation.job.commands->IsBlind() && !operation.confirm &&
+                         operation.job.attempt.empty() && !ChangesLargeCollection(operation));
   return as_asked ? need : std::max(need, replicas.Majority());
+}
+
+OperationPtr NewOperation(const Job& job, uint64_t id, const Turn& turn) {
+  auto operation = std::make_shared<Operation>();
+  operation->job = job.ForPrimary();
+  if (job.how.confirm) operation->job.consistency.context.reset();
+  operation->request = id;
+  operation->loop = turn.loop;
+  operation->deadline_ms = job.deadline_ms;
+  operation->writer = job.writer;
+  operation->confirm = job.how.confirm;
+  operation->undone = job.undone;
+  operation->arrived_us = turn.steady_us;
+  return operation;
+}
+
+void ChooseQuorum(Operation& operation, const Rules& rules, const ClusterView& view) {
+  const Job& job = operation.job;
+  if (!operation.confirm) operation.need = static_cast<uint32_t>(job.WriteNeed(view));
+  if (!operation.confirm && job.consistency.write.IsLocalQuorum()) {
+    operation.is_local = (job.once.sent == 0 && job.SiteToWrite(view) != nullptr) ||
+                         (!rules.local_plain_only && job.commands->keys.size() == 1);
+    operation.awaits_site = !operation.is_local && rules.await_site;
+  }
+  const ReplicaSet& replicas = view.ReplicasOf(job.commands->vnode);
+  if (!operation.is_local) operation.need = NeedOf(operation, replicas);
+  operation.is_guarded = !operation.is_local && !job.consistency.context.has_value() &&
+                         operation.need >= replicas.Majority();
 }
 
 }  // namespace
@@ -49,13 +77,11 @@ Primary::Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSende
 
 Primary::~Primary() = default;
 
-void Primary::Run(OperationPtr operation, const Turn& turn) {
-  const Commands& commands = *operation->commands;
-  const ReplicaSet& replicas = turn.view->ReplicasOf(commands.vnode);
-  operation->arrived_us = turn.steady_us;
-  if (!operation->is_local) operation->need = NeedOf(*operation, replicas);
-  operation->is_guarded = !operation->is_local && !operation->context.has_value() &&
-                          operation->need >= replicas.Majority();
+void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn& turn) {
+  const Commands& commands = *job.commands;
+  const OperationPtr operation = NewOperation(job, id, turn);
+  operation->entries = std::move(entries);
+  ChooseQuorum(*operation, parts_.settings.rules, *turn.view);
   if (operation->is_local) {
     local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
     LookAt(turn.now_ms);  // at what may hold it up
@@ -114,7 +140,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   slot = std::make_unique<Work>(stripe_, first->entries);
   Work& work = *slot;
   work.number = last_work_;
-  work.vnode = first->commands->vnode;
+  work.vnode = first->job.commands->vnode;
   work.replicas = turn.view->ReplicasOf(work.vnode);
   if (!replier_.MayStart(*first, turn)) return End(work);
   work.batch.push_back(first);
@@ -211,12 +237,12 @@ void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
 
 // Whether it would wait for a transaction that it must not wait for (state/decisions.h).
 bool Primary::GivesWay(const Operation& part) const {
-  const std::string& own = part.commands->decision;
+  const std::string& own = part.job.commands->decision;
   const auto is_earlier = [&](const Operation& other) {
-    if (other.commands == nullptr || other.commands->decision.empty()) return false;
-    const std::string& its = other.commands->decision;
+    if (other.job.commands == nullptr || other.job.commands->decision.empty()) return false;
+    const std::string& its = other.job.commands->decision;
     if (!IsOfQueueing(its)) return IsEarlier(its, own);
-    return its != own && IsOfQueueing(own) && !part.commands->Queues();
+    return its != own && IsOfQueueing(own) && !part.job.commands->Queues();
   };
   return std::ranges::any_of(works_,
                              [&](const auto& each) {
@@ -232,8 +258,8 @@ bool Primary::GivesWay(const Operation& part) const {
 bool Primary::EndHeld(const Operation& part) {
   const auto found = std::ranges::find_if(works_, [&](const auto& each) {
     const Work& work = *each.second;
-    return work.state == State::kHeld && work.vnode == part.commands->vnode &&
-           work.batch.front()->commands->decision == part.commands->decision &&
+    return work.state == State::kHeld && work.vnode == part.job.commands->vnode &&
+           work.batch.front()->job.commands->decision == part.job.commands->decision &&
            work.base.SharesKeyWith(part.entries);
   });
   if (found == works_.end()) return false;
@@ -264,11 +290,9 @@ void Primary::OnTick(const Turn& turn) {
   Drain(turn);
 }
 
-void Primary::RenewDeadlines(Work& work, uint64_t timeouts, const Turn& turn) {
-  const uint64_t deadline_ms = turn.DeadlineMs(timeouts * parts_.settings.request_timeout_ms);
-  const auto renew = [deadline_ms](Operation& operation) {
-    if (operation.concludes.empty())
-      operation.deadline_ms = std::max(operation.deadline_ms, deadline_ms);
+void Primary::RenewDeadlines(Work& work, const Effort& effort, const Turn& turn) {
+  const auto renew = [&](Operation& operation) {
+    if (operation.concludes.empty()) ExtendDeadline(&operation.deadline_ms, turn, effort);
   };
   for (const OperationPtr& operation : work.batch) renew(*operation);
   for (CachedRecord* entry : work.base.entries()) queues_.ForWaiting(entry, renew);
@@ -278,7 +302,7 @@ void Primary::Tick(Work& work, const Turn& turn) {
   // A worker's time does not count.
   if (const auto& run = work.batch.front()->long_run;
       run != nullptr && run->commands != nullptr && !run->is_done) {
-    RenewDeadlines(work, 1, turn);
+    RenewDeadlines(work, {}, turn);
     LookAt(turn.now_ms + kLookAtHeldMs);
   }
   const uint64_t number = work.number;
@@ -309,8 +333,8 @@ void Primary::Tick(Work& work, const Turn& turn) {
   const bool is_sent = work.state == State::kWrite || work.state == State::kUnguarded;
   if (!is_sent && parts_.cluster.is_replaced()) return PassOn(work, turn);
   const Operation& first = *work.batch.front();
-  const bool holds_on =
-      work.state == State::kHeld && first.deadline_ms > over_ms && turn.view->link_up(first.sender);
+  const bool holds_on = work.state == State::kHeld && first.deadline_ms > over_ms &&
+                        turn.view->link_up(first.job.sender);
   if (holds_on) return LookAt(turn.now_ms + kLookAtHeldMs);
   if (work.answered()) {
     GiveUpWrite(work, true);

@@ -77,6 +77,7 @@
 #include "replica/stripe.h"
 #include "request/operation.h"
 #include "request/request.h"
+#include "request/time_limit.h"
 
 namespace kindred {
 
@@ -99,8 +100,9 @@ class Primary final : private HeldGrants::Owner {
 
   void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
-  // Takes an operation, with its keys' entries. Its outcome comes as a Handover, maybe at once.
-  void Run(OperationPtr operation, const Turn& turn);
+  // Takes this loop's job `id`, with its keys' entries. Its outcome comes as a Handover, maybe at
+  // once.
+  void Run(const Job& job, uint64_t id, CachedRecords entries, const Turn& turn);
   // Takes the conclusion of undecided groups, which comes before all that waits for these keys.
   void Conclude(const OperationPtr& operation, const Turn& turn);
   // Whether another conclusion of these groups would add nothing to one that is under way.
@@ -185,7 +187,7 @@ class Primary final : private HeldGrants::Owner {
   bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
   // For its operations, and those that wait for their keys.
-  void RenewDeadlines(Work& work, uint64_t timeouts, const Turn& turn);
+  void RenewDeadlines(Work& work, const Effort& effort, const Turn& turn);
   void LookAt(uint64_t at_ms) { look_at_ms_ = std::min(look_at_ms_, at_ms); }
 
   // --- batches (primary_batch.cc)

@@ -154,7 +154,7 @@ bool Primary::IsConcluding(const std::vector<UndecidedGroup>& groups) const {
 // What waits for a conclusion goes back to the front of its queues, and the conclusion before it.
 // So does what has yet to meet a large group: each such work would queue another conclusion.
 void Primary::Conclude(const OperationPtr& operation, const Turn& turn) {
-  grants_.Doubt(operation->commands->vnode);
+  grants_.Doubt(operation->job.commands->vnode);
   std::erase_if(conclusions_, [](const auto& each) { return each.expired(); });
   conclusions_.push_back(operation);
   const bool is_large = std::ranges::any_of(operation->concludes,

@@ -19,11 +19,11 @@ constexpr size_t kBatchBytesMax = size_t{4} << 20;
 
 bool MayShareRound(const Operation& operation) {
   return operation.is_guarded && operation.concludes.empty() &&
-         operation.commands->decision.empty() && operation.long_run == nullptr;
+         operation.job.commands->decision.empty() && operation.long_run == nullptr;
 }
 
 size_t BytesOf(const Operation& operation, std::span<CachedRecord* const> entries) {
-  size_t bytes = operation.commands->ArgumentBytes();
+  size_t bytes = operation.job.commands->ArgumentBytes();
   for (const CachedRecord* entry : entries) bytes += entry->record.MemoryBytes();
   return bytes;
 }
@@ -40,10 +40,10 @@ bool TellsExpiry(const Operations& batch) {
 void Primary::Gather(Work& work, const Turn& turn) {
   const OperationPtr first = work.batch.front();
   if (!MayShareRound(*first)) return;
-  size_t scripts = first->commands->HasScripts() ? 1 : 0, bytes = 0;
-  bool may_write = first->commands->MayWrite();
+  size_t scripts = first->job.commands->HasScripts() ? 1 : 0, bytes = 0;
+  bool may_write = first->job.commands->MayWrite();
   queues_.Gather(first, [&](const OperationPtr& next, std::span<CachedRecord* const> new_keys) {
-    const Commands& commands = *next->commands;
+    const Commands& commands = *next->job.commands;
     if (work.batch.size() == 1) {
       if (!work.replicas.IsMajority(turn.view->ReachableOf(work.replicas))) return false;
       bytes = BytesOf(*first, first->entries);
@@ -146,7 +146,7 @@ bool Primary::RefuseDisplaced(Work& work, const Turn& turn) {
   bool ends = std::ranges::any_of(work.base.entries(), is_displaced);
   for (const OperationPtr& operation : work.batch) {
     // The records that it has missed were located like its keys.
-    const Commands& commands = *operation->commands;
+    const Commands& commands = *operation->job.commands;
     const bool is_located = operation->misses > 0
                                 ? commands.located_by == turn.topology().colocation().digest()
                                 : commands.IsLocatedBy(turn.topology());
@@ -162,18 +162,18 @@ void Primary::EndUnchanged(Work& work, bool validated, bool has_retry, const Tur
   // A part that only reads is kept like any other, so that its keys stay until all is decided.
   const Operation& first = *work.batch.front();
   const bool is_nil = first.reply.starts_with("*-1") || first.reply.starts_with('_');
-  const bool holds = first.commands->HoldsKeys();
-  if (!first.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
+  const bool holds = first.job.commands->HoldsKeys();
+  if (!first.job.commands->decision.empty() && !is_nil && !holds) return Write(work, {}, turn);
   if (has_retry || work.base.AnyDiffers()) return Write(work, {}, turn);
   // What the commands saw has to be what a quorum has. Who queues has that checked later.
-  if (!validated && !first.commands->Queues()) return AskOthers(work, State::kCheck, turn);
+  if (!validated && !first.job.commands->Queues()) return AskOthers(work, State::kCheck, turn);
 
   uint64_t after = 0;
   for (const CachedRecord* entry : work.base.entries()) after = std::max(after, entry->sequence);
   for (const OperationPtr& operation : work.batch) {
     if (!operation->answered) replier_.AnswerDone(*operation, after, turn);
   }
-  if (!holds || parts_.decisions.Find(first.commands->decision).has_value()) return End(work);
+  if (!holds || parts_.decisions.Find(first.job.commands->decision).has_value()) return End(work);
   EndRound(work);
   work.state = State::kHeld;
   LookAt(turn.now_ms);

@@ -34,7 +34,9 @@ void Primary::WriteLocal(Work& work, const Turn& turn) {
   if (RefuseDisplaced(work, turn)) return;
   Operation& operation = *work.batch.front();
   const Record& base = work.base[0];
-  const Context& seen = operation.context.has_value() ? *operation.context : base.context;
+  const Context& seen = operation.job.consistency.context.has_value()
+                            ? *operation.job.consistency.context
+                            : base.context;
   if (!HearsContext(work, base, seen, turn)) return;
   if (UnguardedWrite::LeavesUndecided(parts_, base, seen)) return PassToAllSites(work, turn);
   BeginUnguarded(work, turn)

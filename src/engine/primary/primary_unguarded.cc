@@ -8,7 +8,9 @@ namespace kindred {
 void Primary::StartUnguarded(Work& work, const Turn& turn) {
   Operation& operation = *work.batch.front();
   const Record& own = operation.entries.front()->record;
-  const Context& seen = operation.context.has_value() ? *operation.context : own.context;
+  const Context& seen = operation.job.consistency.context.has_value()
+                            ? *operation.job.consistency.context
+                            : own.context;
   if (!HearsContext(work, own, seen, turn)) return;
   const PeerList reachable = turn.view->ReachableOf(work.replicas);
   if (!work.replicas.SufficeToKeep(reachable, operation.need)) return LetStandIn(work, turn);
@@ -80,7 +82,7 @@ void Primary::EvaluateUnguarded(Work& work, const Turn& turn) {
   if (work.unguarded->needs_guard()) {
     if (work.batch.front()->is_local) return PassToAllSites(work, turn);
     EndRound(work);
-    work.batch.front()->is_guarded = work.batch.front()->strict = true;
+    work.batch.front()->is_guarded = work.batch.front()->job.consistency.strict = true;
     return Start(work, turn);
   }
   work.unguarded->Evaluate(turn);

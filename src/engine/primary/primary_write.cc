@@ -11,8 +11,6 @@ namespace kindred {
 namespace {
 
 constexpr uint32_t kTriesMax = 8;  // in a row, of what nobody takes; then it waits for a tick
-// To give up on a large write costs more than to write it.
-constexpr size_t kWrittenKeysPerTimeout = 2000;
 
 // A work that runs again keeps its last write until it has the next.
 bool IsCurrent(const PendingWrite& write) {
@@ -52,12 +50,12 @@ void Primary::Write(Work& work, std::vector<Change> changes, const Turn& turn) {
   for (const UndecidedGroup& each : work.batch.front()->concludes) {
     message.concluded.push_back(NameOf(*each));
   }
-  const Commands* commands = work.batch.front()->commands.get();
+  const Commands* commands = work.batch.front()->job.commands.get();
   if (commands != nullptr && !commands->HoldsKeys() && !work.confirming) {
     message.decision = commands->decision;
   }
-  if (entries.size() >= kWrittenKeysPerTimeout)
-    RenewDeadlines(work, 1 + entries.size() / kWrittenKeysPerTimeout, turn);
+  const Effort effort{.written_keys = entries.size()};
+  if (ExtraTimeMs(effort, turn) > 0) RenewDeadlines(work, effort, turn);
   BeginRound(work, State::kWrite, turn);
   message.id = work.round;
   message.of_epoch = work.replicas.epoch();
@@ -132,8 +130,8 @@ bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& t
   std::vector<uint64_t> waiting, held;
   bool is_whole = true;
   for (const auto& [number, work] : works_) {
-    const bool holds =
-        work->state == State::kHeld && work->batch.front()->commands->decision == verdict.decision;
+    const bool holds = work->state == State::kHeld &&
+                       work->batch.front()->job.commands->decision == verdict.decision;
     if (holds) held.push_back(number);
     const bool waits = work->state == State::kWrite && work->write->kept() &&
                        work->write->message().decision == verdict.decision;

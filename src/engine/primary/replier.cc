@@ -27,7 +27,7 @@ bool TakesRoom(const Commands& commands) {
 bool IsOnItsWayToSite(const Operation& operation, const WriteTally& tally,
                       const ClusterView& view) {
   if (!operation.awaits_site || tally.AllAnswered()) return false;
-  const auto site = view.ReplicasInSiteOf(operation.sender, operation.commands->vnode);
+  const auto site = view.ReplicasInSiteOf(operation.job.sender, operation.job.commands->vnode);
   return site.has_value() && !site->IsMajority(tally.took()) &&
          site->IsMajority(view.AliveOf(*site));
 }
@@ -40,16 +40,16 @@ bool Replier::IsLate(const PendingReply& operation, const Turn& turn) const {
 
 bool Replier::WouldStart(const Operation& operation, const Turn& turn) const {
   return !IsLate(operation, turn) &&
-         !FailureOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn);
+         !FailureOfWriting(parts_.cluster, parts_.disk, *operation.job.commands, turn);
 }
 
 bool Replier::MayStart(Operation& operation, const Turn& turn) {
   if (IsLate(operation, turn)) {
     AnswerNoQuorum(operation, Outcome::kRefused, 0, turn);
   } else if (const Failure failure =
-                 FailureOfWriting(parts_.cluster, parts_.disk, *operation.commands, turn)) {
+                 FailureOfWriting(parts_.cluster, parts_.disk, *operation.job.commands, turn)) {
     Refuse(operation, failure, turn);
-  } else if (const std::string& decision = operation.commands->decision;
+  } else if (const std::string& decision = operation.job.commands->decision;
              !decision.empty() && parts_.decisions.Find(decision).has_value()) {
     // The part comes too late: others of its transaction have failed.
     AnswerNil(operation, turn);
@@ -64,19 +64,19 @@ bool Replier::Prepare(Operation& operation, SharedDrafts& drafts, SharedDrafts::
   operation.events.clear();
   Call call = parts_.calls.Make(0, &operation.lookups, turn);
   call.events = parts_.events.ListenTo(&operation.events);
-  if (operation.commands->MayComeBack()) {
+  if (operation.job.commands->MayComeBack()) {
     operation.script = std::make_unique<ScriptContext>();
     operation.script->scripts = &parts_.scripts;
     operation.script->guess = guess;
   }
   call.script = operation.script.get();
   call.pages = pages;
-  return drafts.Run(*operation.commands, call, how, &operation.reply);
+  return drafts.Run(*operation.job.commands, call, how, &operation.reply);
 }
 
 void Replier::AnswerNil(Operation& operation, const Turn& turn) {
   std::string reply;
-  ReplyWriter(&reply, operation.commands->protocol).NilArray();
+  ReplyWriter(&reply, operation.job.commands->protocol).NilArray();
   Answer(operation, Outcome::kDone, std::move(reply), 0, turn);
 }
 

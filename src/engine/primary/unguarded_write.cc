@@ -35,7 +35,7 @@ ReplicaSet CountedOf(const StandIns& with, const ReplicaSet& replicas) {
 }
 
 bool IsEdit(const Operation& operation) {
-  return (operation.commands->list.front().row->flags & kFlagCollection) != 0;
+  return (operation.job.commands->list.front().row->flags & kFlagCollection) != 0;
 }
 
 // An edit does not replace what it has not seen, so its dot must not cover a guarded write of this
@@ -64,24 +64,25 @@ bool UnguardedWrite::LeavesUndecided(const PrimaryParts& parts, const Record& re
 
 bool UnguardedWrite::MayUseStandIns(const PrimaryParts& parts, const Operation& operation,
                                     const ReplicaSet& replicas, const StandIns& with) {
-  if (parts.settings.hint_bytes_max == 0 || operation.strict || operation.confirm ||
+  if (parts.settings.hint_bytes_max == 0 || operation.job.consistency.strict || operation.confirm ||
       !operation.concludes.empty()) {
     return false;
   }
-  const Commands& commands = *operation.commands;
+  const Commands& commands = *operation.job.commands;
   const bool is_plain = commands.single() != nullptr && commands.keys.size() == 1 &&
                         commands.watches.empty() && !commands.HasScripts();
-  const bool needs_no_base = commands.IsBlind() || operation.context.has_value();
+  const bool needs_no_base = commands.IsBlind() || operation.job.consistency.context.has_value();
   // A stand-in has not kept what it wrote before, and its next name covers that. A plain write
   // comes after it all the same; what a client's context has not seen has to stay.
-  const bool may_lead = with.others.Has(kSelf) && !operation.context.has_value();
+  const bool may_lead = with.others.Has(kSelf) && !operation.job.consistency.context.has_value();
   const bool takes_part = replicas.Counts(kSelf) || may_lead;
   return is_plain && needs_no_base && takes_part && operation.need <= replicas.Majority() &&
          operation.need <= with.size();
 }
 
 void UnguardedWrite::Send(bool spread, const Turn& turn) {
-  const bool buries = operation_->context.has_value() && !entry_.record.versions.empty();
+  const bool buries =
+      operation_->job.consistency.context.has_value() && !entry_.record.versions.empty();
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
   if (!spread && IsEdit(*operation_)) dot = UnderSecondActor(dot);
   auto next = Compute(entry_.record, dot, buries, entry_.sequence, turn);
@@ -94,7 +95,7 @@ void UnguardedWrite::Send(bool spread, const Turn& turn) {
 void UnguardedWrite::SendLocal(const ReplicaSet& site, const Record& base, bool differs,
                                bool follows_unknown, const Turn& turn) {
   repairs_ = differs && !LeavesUndecided(parts_, base, {});
-  const bool buries = operation_->context.has_value() && !base.versions.empty();
+  const bool buries = operation_->job.consistency.context.has_value() && !base.versions.empty();
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
   if (follows_unknown) dot = UnderSecondActor(dot);
   auto next = Compute(base, dot, buries, entry_.sequence, turn);
@@ -111,19 +112,22 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   const bool is_replica = replicas_.Counts(kSelf);
   const Hints::Told kept = is_replica ? Hints::Told() : parts_.hints.Of(key);
   const Record& base = is_replica ? entry_.record : kept.record;
-  const Context seen = operation.context.has_value() ? *operation.context : base.context;
+  const Context seen = operation.job.consistency.context.has_value()
+                           ? *operation.job.consistency.context
+                           : base.context;
   // Whatever this node has written itself a plain write comes after; a client's context may not
   // have seen it.
-  const bool hides =
-      operation.context.has_value() && (follows_unknown || LeavesUndecided(parts_, base, seen));
+  const bool hides = operation.job.consistency.context.has_value() &&
+                     (follows_unknown || LeavesUndecided(parts_, base, seen));
   if (hides || !parts_.clock.Hear(seen, turn.now_ms) ||
       !parts_.clock.HearRecord(base, turn.now_ms)) {
     return refuse();
   }
   // Nothing would keep a second node from running it, too.
-  if (operation.once.sent != 0) return replier_.Return(operation, {}, 0, turn);
+  if (operation.job.once.sent != 0) return replier_.Return(operation, {}, 0, turn);
   // Who holds nothing of the key cannot say that there is nothing to delete.
-  const bool buries = !is_replica || (operation.context.has_value() && !base.versions.empty());
+  const bool buries =
+      !is_replica || (operation.job.consistency.context.has_value() && !base.versions.empty());
   Dot dot = {parts_.clock.actor(), parts_.clock.Name(turn.now_ms)};
   if (IsEdit(operation) && is_replica && follows_unknown) dot = UnderSecondActor(dot);
   if (IsEdit(operation) && !is_replica && parts_.settings.rules.stand_in_actors)
@@ -144,7 +148,7 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
     const Peer peer = with.others.begin()[i];
     if (peer == kSelf) continue;
     turn.out->sends.push_back(
-        {peer, parts_.stripes.LaneOfVnode(operation.commands->vnode),
+        {peer, parts_.stripes.LaneOfVnode(operation.job.commands->vnode),
          Hint{round_, std::move(hints[i].targets), key, *next, !is_replica, replicas_.epoch()}});
   }
 }
@@ -160,8 +164,9 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot
   const ValueView* const value = drafts[0].changed() ? drafts[0].value() : nullptr;
   const bool has_pages =
       value != nullptr && CollectionHead::Of(value->kind, value->payload).pages > 0;
-  if (has_pages || (pages.missed() > 0 && operation_->commands->list.front().row->run != nullptr)) {
-    needs_guard_ = !operation_->context.has_value();
+  if (has_pages ||
+      (pages.missed() > 0 && operation_->job.commands->list.front().row->run != nullptr)) {
+    needs_guard_ = !operation_->job.consistency.context.has_value();
     if (!needs_guard_) replier_.Reject(*operation_, kContextOfCollection, turn);
     return {};
   }
@@ -172,13 +177,15 @@ std::optional<Record> UnguardedWrite::Compute(const Record& base, const Dot& dot
   }
   Change change = drafts[0].TakeChange();
   change.Complete(Newest(base));
-  const Context& seen = operation_->context.has_value() ? *operation_->context : base.context;
+  const Context& seen = operation_->job.consistency.context.has_value()
+                            ? *operation_->job.consistency.context
+                            : base.context;
   return Put(base, seen, VersionOf(dot, std::move(change), false));
 }
 
 void UnguardedWrite::WriteOwn(Record record) {
   stripe_.Write(entry_, std::move(record));
-  parts_.lease_keeper.NoteChange(operation_->commands->vnode);
+  parts_.lease_keeper.NoteChange(operation_->job.commands->vnode);
 }
 
 void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& record, bool spread,
@@ -188,7 +195,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
   tally_.AddOwn();
   const auto frame = std::make_shared<SentFrame>();
   frame->id = round_;
-  frame->lane = parts_.stripes.LaneOfVnode(operation_->commands->vnode);
+  frame->lane = parts_.stripes.LaneOfVnode(operation_->job.commands->vnode);
   frame->sent_ms = turn.now_ms;
   WriteQuorum& all = frame->quorums.emplace_front(WriteQuorum{replicas_});
   for (Peer peer : replicas_) {
@@ -204,7 +211,7 @@ void UnguardedWrite::SendToReplicas(const ReplicaSet& counted, const Record& rec
     }
   }
   if (!replicas_.Has(kSelf)) return;  // a stand-in has hints instead
-  frame->writes.push_back({&all, operation_->commands->vnode});
+  frame->writes.push_back({&all, operation_->job.commands->vnode});
   parts_.changes.AddKey(*frame, entry_.key(), 0, /*is_wanted=*/true);
   parts_.changes.BeginFrame(frame);
   parts_.changes.EndWrite({frame, 0}, true);

@@ -282,9 +282,4 @@ PeerList ClusterView::ReachableOf(const ReplicaSet& replicas) const {
   return reachable;
 }
 
-std::optional<Peer> ClusterView::FirstAliveOf(uint32_t vnode) const {
-  const PeerList alive_ones = AliveOf(ReplicasOf(vnode));
-  return alive_ones.empty() ? std::nullopt : std::optional(alive_ones.front());
-}
-
 }  // namespace kindred

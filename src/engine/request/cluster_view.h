@@ -112,7 +112,6 @@ class ClusterView {
   // Those of a set that are alive, or that can be reached, in its order.
   PeerList AliveOf(const ReplicaSet& replicas) const;
   PeerList ReachableOf(const ReplicaSet& replicas) const;
-  std::optional<Peer> FirstAliveOf(uint32_t vnode) const;  // of its replicas
 
   // The replicas but for this node, in the order in which it asks them for a record: the one that
   // comes next after it among the members first. So a node asks few others, its questions and their

@@ -1,26 +1,19 @@
-// Commands on their way through their keys' primary.
+// How far a primary has got with a request.
 #ifndef KINDRED_REQUEST_OPERATION_H_
 #define KINDRED_REQUEST_OPERATION_H_
 
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "history/history_entry.h"
-#include "message/forward_messages.h"
-#include "message/outbox.h"
-#include "message/retry_messages.h"
 #include "replica/record_cache.h"
 #include "replica/undecided_groups.h"
-#include "request/cluster_view.h"
-#include "request/commands.h"
+#include "request/job.h"
 #include "request/long_run.h"
 #include "request/run_choices.h"
-#include "request/turn.h"
 #include "script/script_context.h"
 
 namespace kindred {
@@ -47,15 +40,9 @@ struct PendingReply {
   uint64_t group_time = 0;  // see JobResult
 };
 
-// Commands that wait for their keys, or for more (primary/primary.h).
+// A job that waits for its keys, or for more (primary/primary.h).
 struct Operation : PendingReply {
-  Peer sender = kSelf;  // the node that has forwarded it
-
-  std::shared_ptr<const Commands> commands;
-  bool strict = false;             // no stand-ins
-  std::optional<Context> context;  // the client's token: the write replaces just what it has seen
-  Once once;
-  Attempt attempt;
+  Job job;  // see Job::ForPrimary
   // Not empty: nobody has asked, and there are no commands. The keys are to be written as they are
   // with these groups, or without them (primary/conclusion.h).
   std::vector<UndecidedGroup> concludes = {};
@@ -80,7 +67,7 @@ struct Operation : PendingReply {
   bool is_local = false;
   bool awaits_site = false;
 
-  Completion completion() const { return {attempt.request, outcome, reply}; }
+  Completion completion() const { return {job.attempt.request, outcome, reply}; }
 };
 
 using OperationPtr = std::shared_ptr<Operation>;

@@ -20,10 +20,11 @@ struct Turn {
   const ClusterView* view = nullptr;
   Outbox* out = nullptr;
   uint32_t loop = 0;
+  uint64_t timeout_ms = 0;  // `request-timeout-ms`, which may change while the node runs
 
   // Of a request that begins now, and may have to go to other sites.
-  uint64_t DeadlineMs(uint64_t timeout_ms) const {
-    return now_ms + timeout_ms + view->extra_timeout_ms();
+  uint64_t DeadlineMs(uint64_t limit_ms) const {
+    return now_ms + limit_ms + view->extra_timeout_ms();
   }
   // As separate messages, until all members know frames.
   void SendFrame(Peer to, uint32_t lane, Message frame) const;

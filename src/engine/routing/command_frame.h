@@ -10,8 +10,8 @@
 
 #include "command/table.h"
 #include "message/frame_entries.h"
+#include "request/job.h"
 #include "request/request.h"
-#include "routing/job.h"
 #include "routing/reply_sender.h"
 
 namespace kindred {

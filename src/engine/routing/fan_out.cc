@@ -30,7 +30,7 @@ void FanOut::SendNext(const Turn& turn) {
     self->SendMore(then);
   };
   Job job = terms_.Part(plan_.commands_of(index, turn), std::move(hear));
-  if (plan_.job_ms != 0) job.deadline_ms = std::max(job.deadline_ms, turn.now_ms + plan_.job_ms);
+  if (plan_.each.has_value()) ExtendDeadline(&job.deadline_ms, turn, *plan_.each);
   if (plan_.reader == nullptr) return router_.Send(std::move(job), plan_.how, turn);
   job.is_plain = true;
   plan_.reader->Read(std::move(job), turn);

@@ -11,7 +11,8 @@
 #include <memory>
 #include <utility>
 
-#include "routing/job.h"
+#include "request/job.h"
+#include "request/time_limit.h"
 #include "routing/key_reader.h"
 #include "routing/router.h"
 
@@ -25,7 +26,7 @@ class FanOut : public std::enable_shared_from_this<FanOut> {
     size_t keys = 0;  // of all jobs together
     Router::How how = {};
     KeyReader* reader = nullptr;  // if set, it runs the jobs in place of the router, as plain reads
-    uint64_t job_ms = 0;          // each job has at least so long from when it is sent
+    std::optional<Effort> each = {};  // if set, each job has the time for it from when it is sent
     CommandsOf commands_of;
     // False: no further job is sent, and no further answer is passed on.
     std::function<bool(size_t index, JobResult&&, const Turn&)> on_answer;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "message/message_version.h"
 #include "replica/stored_entries.h"
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
@@ -18,6 +19,14 @@ namespace {
 
 // WatchedState::written travels in the context, under an actor that no node has.
 constexpr uint64_t kWrittenActor = 0;
+
+// At LOCAL_QUORUM, the peer takes a write without a time for a local one.
+Level ForwardedLevel(const Job& job, const ClusterView& view) {
+  if (job.how.site_replica != kSelf) return Level::LocalQuorum();
+  if (!job.consistency.write.IsLocalQuorum()) return job.consistency.write;
+  const bool is_clear = job.once.sent != 0 || job.SiteToWrite(view) != nullptr;
+  return view.has_sites() && is_clear ? job.consistency.write : Level::Quorum();
+}
 
 bool MayBeForwarded(const Request::Command& command) {
   const CommandRow* row = command.row;
@@ -84,18 +93,23 @@ bool IsAnswerTo(const Job& job, const Forwarded& answer, const Failure& failure)
 
 }  // namespace
 
-Forward ForwardOf(const Job& job, uint64_t now_ms) {
+Forward ForwardOf(const Job& job, const Turn& turn) {
   const Commands& commands = *job.commands;
   Forward forward;
-  forward.deadline_in_ms = job.deadline_ms - std::min(job.deadline_ms, now_ms);
+  forward.deadline_in_ms = job.deadline_ms - std::min(job.deadline_ms, turn.now_ms);
+  forward.once = job.once;
+  forward.attempt = job.attempt;
+  forward.confirm = job.how.confirm;
   forward.writer = job.writer;
   forward.protocol = static_cast<uint8_t>(commands.protocol);
   forward.multi = commands.multi;
-  forward.write_level = job.consistency.write.ToString();
+  forward.is_segment = commands.is_segment;
+  forward.write_level = ForwardedLevel(job, *turn.view).ToString();
   forward.strict = job.consistency.strict;
   forward.context = job.consistency.context;
   forward.decision = commands.decision;
-  if (const size_t kib = commands.reply_bytes_max / 1024 + 1; kib <= UINT32_MAX)
+  const size_t kib = commands.reply_bytes_max / 1024 + 1;
+  if (kib <= UINT32_MAX && turn.view->peer_version() >= kReplyLimitVersion)
     forward.reply_kib_max = static_cast<uint32_t>(kib);
   for (const Commands::Command& command : commands.list) {
     Forward::Command& into = forward.commands.emplace_back();
@@ -143,7 +157,10 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   job.consistency.context = forward.context;
   job.deadline_ms = now_ms + forward.deadline_in_ms;
   job.writer = forward.writer;
-  // At LOCAL_QUORUM, what its coordinator wants guarded comes with a time (Router::SendTo).
+  job.how = {.writes = !forward.confirm, .confirm = forward.confirm};
+  job.once = forward.once;
+  job.attempt = forward.attempt;
+  // At LOCAL_QUORUM, what its coordinator wants guarded comes with a time (ForwardedLevel).
   job.is_plain = forward.once.sent == 0 && !forward.confirm && forward.watches.empty() &&
                  forward.decision.empty();
   return job;

@@ -7,11 +7,11 @@
 
 #include "command/table.h"
 #include "message/forward_messages.h"
-#include "routing/job.h"
+#include "request/job.h"
 
 namespace kindred {
 
-Forward ForwardOf(const Job& job, uint64_t now_ms);
+Forward ForwardOf(const Job& job, const Turn& turn);
 
 // Nothing: there is something in it that this node cannot run.
 std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,

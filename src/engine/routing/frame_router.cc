@@ -203,6 +203,8 @@ Job FrameRouter::TakeJob(Place place, const Topology& topology) {
   Job job =
       Job::Plain(place.frame->RequestAt(place.index, &views_), topology, std::move(entry.then));
   job.sender = place.frame->sender.peer;
+  if (place.frame->first.time != 0) job.attempt = AttemptOf(place.frame->first, place.index);
+  job.once.sent = job.attempt.since;
   if (job.sender != kSelf) job.then = deps_.replies.To(place.frame->SenderOf(place.index));
   if (entry.request != 0) {
     job.then = [this, request = entry.request](JobResult&& result, const Turn& turn) {
@@ -217,21 +219,21 @@ Job FrameRouter::TakeJob(Place place, const Topology& topology) {
 // now.
 uint64_t FrameRouter::HandToRouter(Place place, uint64_t undone) {
   const CommandFrame& frame = *place.frame;
-  Router::FirstAttempt first{EntryId(frame.id, place.index), AttemptOf(frame.first, place.index),
-                             frame.primary, frame.sent_ms, undone};
-  if (!deps_.settings.rules.keep_request_id) ++first.attempt.request.actor;
-  deps_.router.Adopt(TakeJob(place, frame.view->topology()), first);
-  return first.id;
+  const uint64_t id = EntryId(frame.id, place.index), sent_ms = frame.sent_ms;
+  const Peer primary = frame.primary;
+  Job job = TakeJob(place, frame.view->topology());
+  job.undone = undone;
+  if (!deps_.settings.rules.keep_request_id) ++job.attempt.request.actor;
+  deps_.router.Adopt(std::move(job), id, primary, sent_ms);
+  return id;
 }
 
 void FrameRouter::RunAsJob(Place place, uint64_t undone, const Turn& turn) {
   if (place.frame->sender.peer == kSelf)
     return deps_.router.RunAdopted(HandToRouter(place, undone), turn);
-  const Attempt attempt = AttemptOf(place.frame->first, place.index);
-  const PeerAttempt its{.once = {attempt.since}, .attempt = attempt, .undone = undone};
   Job job = TakeJob(place, turn.topology());
-  undone == 0 ? run_for_peer_(std::move(job), its, turn)
-              : deps_.router.RunForPeer(std::move(job), its, turn);
+  job.undone = undone;
+  undone == 0 ? run_for_peer_(std::move(job), turn) : deps_.router.RunForPeer(std::move(job), turn);
 }
 
 // A frame that runs here needs no timer, as its primaries keep the deadline.

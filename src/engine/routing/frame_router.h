@@ -35,7 +35,7 @@ class FrameRouter {
     ReplySender& replies;
   };
   // Gets a peer's command that leaves its frame before it has run.
-  using RunForPeer = std::function<void(Job job, const PeerAttempt& attempt, const Turn& turn)>;
+  using RunForPeer = std::function<void(Job job, const Turn& turn)>;
 
   FrameRouter(const Deps& deps, RunForPeer run_for_peer)
       : deps_(deps), run_for_peer_(std::move(run_for_peer)) {}

@@ -14,7 +14,7 @@
 #include <memory>
 #include <string>
 
-#include "routing/job.h"
+#include "request/job.h"
 #include "routing/job_table.h"
 #include "routing/own_copy.h"
 #include "routing/read_parts.h"

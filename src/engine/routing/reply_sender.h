@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "routing/job.h"
+#include "request/job.h"
 #include "state/dot_clock.h"
 
 namespace kindred {

@@ -8,8 +8,9 @@
 
 #include <cstdint>
 
+#include "request/job.h"
 #include "request/settings.h"
-#include "routing/job.h"
+#include "request/time_limit.h"
 #include "state/cluster_state.h"
 #include "state/disk_health.h"
 #include "state/timeout_extension.h"
@@ -26,21 +27,13 @@ class RequestTimeouts {
         timeout_extension_(timeout_extension),
         disk_(disk) {}
 
-  // The option can be changed while the node runs.
-  void set_timeout_ms(uint64_t ms) { timeout_ms_ = ms; }
-  uint64_t timeout_ms() const { return timeout_ms_; }
-
   // What waits for a disk that has failed would wait in vain.
-  uint64_t CeilingMs(uint64_t deadline_ms) const {
+  uint64_t CeilingMs(uint64_t deadline_ms, const Turn& turn) const {
     const bool renews = settings_.rules.time_silence && !disk_.failed();
-    return deadline_ms + (renews ? (settings_.request_timeouts_max - 1) * timeout_ms_ : 0);
+    return deadline_ms + (renews ? (settings_.request_timeouts_max - 1) * turn.timeout_ms : 0);
   }
   bool IsOver(uint64_t deadline_ms, const Turn& turn) const {
     return deadline_ms <= turn.now_ms - timeout_extension_.MoreMs(turn.now_ms);
-  }
-  // A job that has made progress has a whole timeout from now, and `more_ms`.
-  void Extend(Job& job, const Turn& turn, uint64_t more_ms = 0) const {
-    job.deadline_ms = std::max(job.deadline_ms, turn.DeadlineMs(timeout_ms_ + more_ms));
   }
   bool IsBelowCeiling(const Job& job, const Turn& turn) const;
   // Whether the job is to go on beyond its first deadline.
@@ -59,7 +52,6 @@ class RequestTimeouts {
   const ClusterState& cluster_;
   const TimeoutExtension& timeout_extension_;
   const DiskHealth& disk_;
-  uint64_t timeout_ms_ = settings_.request_timeout_ms;
 };
 
 }  // namespace kindred

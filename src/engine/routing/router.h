@@ -35,11 +35,11 @@
 #include "loop/record_loader.h"
 #include "loop/waits.h"
 #include "primary/primaries.h"
+#include "request/job.h"
 #include "request/settings.h"
-#include "routing/job.h"
 #include "routing/job_table.h"
 #include "routing/request_timeouts.h"
-#include "routing/routed_job.h"
+#include "routing/route.h"
 #include "routing/site_barrier.h"
 #include "state/cluster_state.h"
 #include "state/dot_clock.h"
@@ -78,26 +78,19 @@ class Router {
   // The same for commands of this node's own, which have a request timeout.
   void SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then, const Turn& turn);
   // A peer takes this node for the primary, and hears whatever that says.
-  void RunForPeer(Job&& job, const PeerAttempt& forward, const Turn& turn);
+  void RunForPeer(Job&& job, const Turn& turn);
 
   // The same for a peer that cannot reach the primary `to`. REQUIRES: that is another node.
-  void RelayForPeer(Job&& job, const PeerAttempt& forward, Peer to, const Turn& turn);
+  void RelayForPeer(Job&& job, Peer to, const Turn& turn);
 
   // --- for commands in frames (routing/frame_router.h)
   // Where Send would send a write of one key, if that is guarded, and needs no relay or failover.
   std::optional<Peer> DirectPrimaryOf(const Request& request, uint32_t vnode,
                                       const Turn& turn) const;
-  struct FirstAttempt {
-    uint64_t id = 0;
-    Attempt attempt;
-    Peer primary = kSelf;
-    uint64_t sent_ms = 0;
-    uint64_t undone = 0;  // see PendingReply
-  };
   // Takes over a write that has gone to its primary, as if it had sent it.
-  void Adopt(Job&& job, const FirstAttempt& first);
+  void Adopt(Job&& job, uint64_t id, Peer primary, uint64_t sent_ms);
   // Gives such a write to this node's primary, which has not done it.
-  void RunAdopted(uint64_t id, const Turn& turn) { RunHere(routed_.At(id), turn); }
+  void RunAdopted(uint64_t id, const Turn& turn) { RunHere(routes_.At(id), turn); }
   bool HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, const Turn& turn);
 
   void OnForwarded(Forwarded&& forwarded, const Failure& failure, const Turn& turn);
@@ -113,40 +106,38 @@ class Router {
 
   RequestTimeouts& timeouts() { return timeouts_; }
 
-  size_t size() const { return routed_.size(); }
+  size_t size() const { return routes_.size(); }
 
  private:
-  using Routed = RoutedJob;
-
-  Routed& AddForPeer(Job&& job, const PeerAttempt& forward);
-  void Route(Routed& routed, const Turn& turn);
-  bool IsGuarded(const Routed& routed, const ClusterView& view) const;
+  Route& AddForPeer(Job&& job);
+  void Dispatch(Route& route, const Turn& turn);
+  bool IsGuarded(const Route& route, const ClusterView& view) const;
   bool RecordsCompletions(const ClusterView& view) const;
-  void NameOnce(Routed& routed, Peer primary, const Turn& turn);
-  void RunHere(Routed& routed, const Turn& turn);
-  void SendTo(Peer peer, Routed& routed, const Turn& turn);
-  void OnRan(Routed& routed, JobResult&& result, const Turn& turn);
-  bool MayFindQuorum(const Routed& routed, const JobResult& result, const Turn& turn) const;
-  void Retry(Routed& routed, uint64_t outdated_epoch, const Turn& turn);
+  void NameOnce(Route& route, Peer primary, const Turn& turn);
+  void RunHere(Route& route, const Turn& turn);
+  void SendTo(Peer peer, Route& route, const Turn& turn);
+  void OnRan(Route& route, JobResult&& result, const Turn& turn);
+  bool MayFindQuorum(const Route& route, const JobResult& result, const Turn& turn) const;
+  void Retry(Route& route, uint64_t outdated_epoch, const Turn& turn);
   void SendReturned(const Turn& turn);
-  void Refuse(Routed& routed, const Turn& turn);
-  void GiveUp(Routed& routed, const Turn& turn);  // its time is over, or who had it is gone
-  void End(Routed& routed, JobResult&& result, const Turn& turn);
+  void Refuse(Route& route, const Turn& turn);
+  void GiveUp(Route& route, const Turn& turn);  // its time is over, or who had it is gone
+  void End(Route& route, JobResult&& result, const Turn& turn);
   void EndWhenShown(Job&& job, JobResult&& result, const Turn& turn);
 
   // --- when no answer comes (router_failover.cc)
   Peer NextPrimary(uint32_t vnode, Peer has_it, const Turn& turn) const;
   bool IsSilent(Peer peer, const Turn& turn) const;
-  bool HasFallenSilent(const Routed& routed, const Turn& turn);
-  void OnSilence(Routed& routed, const Turn& turn);
-  void OnDeadline(Routed& routed, const Turn& turn);
-  void OnLost(Routed& routed, const Turn& turn);
-  void NoteUnknown(Routed& routed);
-  void SendReadToNext(Routed& routed, const Turn& turn);
+  bool HasFallenSilent(const Route& route, const Turn& turn);
+  void OnSilence(Route& route, const Turn& turn);
+  void OnDeadline(Route& route, const Turn& turn);
+  void OnLost(Route& route, const Turn& turn);
+  void NoteUnknown(Route& route);
+  void SendReadToNext(Route& route, const Turn& turn);
 
   const Parts parts_;
   RequestTimeouts timeouts_;
-  JobTable<Routed> routed_;
+  JobTable<Route> routes_;
   absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again
   SiteBarrier site_barrier_;
   absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when a peer was found to be

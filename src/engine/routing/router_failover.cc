@@ -55,68 +55,68 @@ bool Router::HasFallenSilent(Peer target, uint64_t sent_ms, bool may_retry, cons
 }
 
 // A second primary would only contend with one that is at work.
-bool Router::HasFallenSilent(const Routed& routed, const Turn& turn) {
-  return HasFallenSilent(routed.target, routed.sent_ms, routed.if_unknown != IfUnknown::kNoRetry,
+bool Router::HasFallenSilent(const Route& route, const Turn& turn) {
+  return HasFallenSilent(route.target, route.sent_ms, route.if_unknown != IfUnknown::kNoRetry,
                          turn) &&
-         (!turn.view->alive(routed.target) || !MayTakeLong(*routed.job.commands));
+         (!turn.view->alive(route.target) || !MayTakeLong(*route.job.commands));
 }
 
 // The next replica gets the read as well, unless there is none yet.
-void Router::SendReadToNext(Routed& routed, const Turn& turn) {
+void Router::SendReadToNext(Route& route, const Turn& turn) {
   // The next one may be in another site, whose majority need not have what this site has.
-  if (routed.how.site_replica != kSelf) return End(routed, {Outcome::kNotHere}, turn);
-  const Peer next = NextPrimary(routed.job.commands->vnode, routed.runner, turn);
-  if (next == routed.runner) return;
-  if (next != kSelf) return SendTo(next, routed, turn);
-  ++routed.attempt;
-  RunHere(routed, turn);
+  if (route.job.how.site_replica != kSelf) return End(route, {Outcome::kNotHere}, turn);
+  const Peer next = NextPrimary(route.job.commands->vnode, route.runner, turn);
+  if (next == route.runner) return;
+  if (next != kSelf) return SendTo(next, route, turn);
+  ++route.sends;
+  RunHere(route, turn);
 }
 
-void Router::OnSilence(Routed& routed, const Turn& turn) {
-  if (!routed.how.writes) return SendReadToNext(routed, turn);
-  if (routed.if_unknown == IfUnknown::kNoRetry) return;
-  if (NextPrimary(routed.job.commands->vnode, routed.runner, turn) == routed.runner) return;
-  if (!IsSilent(routed.target, turn)) silent_ms_[routed.target] = turn.now_ms;
-  OnLost(routed, turn);
+void Router::OnSilence(Route& route, const Turn& turn) {
+  if (!route.job.how.writes) return SendReadToNext(route, turn);
+  if (route.if_unknown == IfUnknown::kNoRetry) return;
+  if (NextPrimary(route.job.commands->vnode, route.runner, turn) == route.runner) return;
+  if (!IsSilent(route.target, turn)) silent_ms_[route.target] = turn.now_ms;
+  OnLost(route, turn);
 }
 
 // The attempt that is out may have run, or may still run.
-void Router::OnLost(Routed& routed, const Turn& turn) {
-  if (routed.if_unknown == IfUnknown::kEnd) return GiveUp(routed, turn);
-  NoteUnknown(routed);
-  Retry(routed, 0, turn);
+void Router::OnLost(Route& route, const Turn& turn) {
+  if (route.if_unknown == IfUnknown::kEnd) return GiveUp(route, turn);
+  NoteUnknown(route);
+  Retry(route, 0, turn);
 }
 
-void Router::NoteUnknown(Routed& routed) {
-  if (routed.if_unknown == IfUnknown::kRetry && !std::exchange(routed.recorded.is_retry, true))
+void Router::NoteUnknown(Route& route) {
+  if (route.if_unknown == IfUnknown::kRetry && !std::exchange(route.job.attempt.is_retry, true))
     parts_.counters.NoteRetried();
 }
 
-void Router::OnDeadline(Routed& routed, const Turn& turn) {
-  const bool is_out = routed.place == JobPlace::kForwarded;
-  const bool may_be_sent = !routed.how.writes || routed.if_unknown != IfUnknown::kNoRetry;
-  const bool may_be_awaited = routed.once.sent != 0 && turn.view->alive(routed.target);
+void Router::OnDeadline(Route& route, const Turn& turn) {
+  const bool is_out = route.place == JobPlace::kForwarded;
+  const bool may_be_sent = !route.job.how.writes || route.if_unknown != IfUnknown::kNoRetry;
+  const bool may_be_awaited = route.job.once.sent != 0 && turn.view->alive(route.target);
   if ((is_out && !may_be_sent && !may_be_awaited) ||
-      !timeouts_.Renew(routed.job, routed.how.writes, turn))
-    return GiveUp(routed, turn);
-  if (is_out && may_be_sent) OnLost(routed, turn);
+      !timeouts_.Renew(route.job, route.job.how.writes, turn))
+    return GiveUp(route, turn);
+  if (is_out && may_be_sent) OnLost(route, turn);
 }
 
 // A write that was on its way to the peer may have been done: only who is the primary now can tell.
 void Router::OnLinkDown(Peer peer, const Turn& turn) {
   std::vector<uint64_t> with_peer;
-  for (auto& [id, routed] : routed_) {
-    if (routed->place == JobPlace::kForwarded && routed->target == peer) with_peer.push_back(id);
+  for (auto& [id, route] : routes_) {
+    if (route->place == JobPlace::kForwarded && route->target == peer) with_peer.push_back(id);
   }
   for (uint64_t id : with_peer) {
-    Routed* routed = routed_.Find(id);
-    if (routed == nullptr) continue;
-    if (!routed->how.writes) {
-      End(*routed, {Outcome::kNotHere}, turn);
-    } else if (routed->if_unknown != IfUnknown::kNoRetry) {
-      OnLost(*routed, turn);
+    Route* route = routes_.Find(id);
+    if (route == nullptr) continue;
+    if (!route->job.how.writes) {
+      End(*route, {Outcome::kNotHere}, turn);
+    } else if (route->if_unknown != IfUnknown::kNoRetry) {
+      OnLost(*route, turn);
     } else {
-      GiveUp(*routed, turn);
+      GiveUp(*route, turn);
     }
   }
 }
@@ -124,30 +124,30 @@ void Router::OnLinkDown(Peer peer, const Turn& turn) {
 void Router::OnTick(const Turn& turn) {
   std::vector<uint64_t> ended, late, silent;
   const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
-  for (const auto& [id, routed] : routed_) {
-    const Job& job = routed->job;
-    const bool is_awaited = routed->place == JobPlace::kForwarded && !routed->is_for_peer;
+  for (const auto& [id, route] : routes_) {
+    const Job& job = route->job;
+    const bool is_awaited = route->place == JobPlace::kForwarded && !route->is_for_peer;
     // This node's primary has given it more time, for a long command.
-    const bool is_extended = routed->place == JobPlace::kHere && job.connection != 0 &&
+    const bool is_extended = route->place == JobPlace::kHere && job.connection != 0 &&
                              job.deadline_ms + parts_.settings.hedge_ms_max <= over_ms;
-    if (is_extended ? !timeouts_.MayGoOn(job, routed->how.writes, turn)
-                    : timeouts_.IsToEnd(job, routed->how.writes, turn)) {
+    if (is_extended ? !timeouts_.MayGoOn(job, route->job.how.writes, turn)
+                    : timeouts_.IsToEnd(job, route->job.how.writes, turn)) {
       ended.push_back(id);
-    } else if (routed->place != JobPlace::kHere && job.deadline_ms <= over_ms) {
+    } else if (route->place != JobPlace::kHere && job.deadline_ms <= over_ms) {
       late.push_back(id);
-    } else if (is_awaited && HasFallenSilent(*routed, turn)) {
+    } else if (is_awaited && HasFallenSilent(*route, turn)) {
       silent.push_back(id);
     }
   }
   for (uint64_t id : silent) {
-    if (Routed* routed = routed_.Find(id)) OnSilence(*routed, turn);
+    if (Route* route = routes_.Find(id)) OnSilence(*route, turn);
   }
   for (uint64_t id : late) {
-    Routed* routed = routed_.Find(id);
-    if (routed != nullptr && routed->job.deadline_ms <= over_ms) OnDeadline(*routed, turn);
+    Route* route = routes_.Find(id);
+    if (route != nullptr && route->job.deadline_ms <= over_ms) OnDeadline(*route, turn);
   }
   for (uint64_t id : ended) {
-    if (Routed* routed = routed_.Find(id)) GiveUp(*routed, turn);
+    if (Route* route = routes_.Find(id)) GiveUp(*route, turn);
   }
   absl::erase_if(silent_ms_, [&](const auto& each) { return !IsSilent(each.first, turn); });
   SendReturned(turn);

@@ -11,8 +11,8 @@
 #include <cstdint>
 #include <memory>
 
+#include "request/job.h"
 #include "routing/frame_router.h"
-#include "routing/job.h"
 #include "routing/join.h"
 #include "routing/key_reader.h"
 

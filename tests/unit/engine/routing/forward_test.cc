@@ -31,7 +31,8 @@ class ForwardTest : public NodeFixture {
 };
 
 TEST_F(ForwardTest, APeerGetsTheSameJobWithTheTimeThatIsLeft) {
-  const Job got = AtPeer(ForwardOf(job_, 1000), 50'000).value_or(Job());
+  const Job got =
+      AtPeer(ForwardOf(job_, {.now_ms = 1000, .view = &node_->view()}), 50'000).value_or(Job());
   ASSERT_NE(got.commands, nullptr);
   EXPECT_EQ(got.commands->keys, job_.commands->keys);
   EXPECT_EQ(got.commands->list.at(0).args.args().back(), "v");
@@ -53,7 +54,7 @@ TEST_F(ForwardTest, WhatCannotBeRunIsNoJob) {
       [](Forward& forward) { forward.write_level = "most"; },
       [](Forward& forward) { forward.protocol = 4; }};
   for (size_t i = 0; i < faults.size(); ++i) {
-    Forward forward = ForwardOf(job_, 0);
+    Forward forward = ForwardOf(job_, {.now_ms = 0, .view = &node_->view()});
     faults[i](forward);
     EXPECT_FALSE(AtPeer(forward).has_value()) << "fault " << i;
   }

@@ -1,4 +1,4 @@
-#include "routing/job.h"
+#include "request/job.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Commands that a coordinator has taken on, and who is to hear of their end: a client, a peer, or a
 // larger job of which they are a part. Whoever is given a job ends it, once, and maybe at once.
-#ifndef KINDRED_ROUTING_JOB_H_
-#define KINDRED_ROUTING_JOB_H_
+#ifndef KINDRED_REQUEST_JOB_H_
+#define KINDRED_REQUEST_JOB_H_
 
 #include <cstdint>
 #include <functional>
@@ -12,9 +12,11 @@
 #include <utility>
 
 #include "command/consistency.h"
+#include "message/forward_messages.h"
+#include "request/commands.h"
 #include "request/error_reply.h"
-#include "request/operation.h"
 #include "request/request.h"
+#include "request/turn.h"
 #include "resp/reply_parser.h"
 
 namespace kindred {
@@ -46,6 +48,19 @@ struct JobResult {
   }
 };
 
+// How a job is taken to its primary (routing/router.h).
+struct RouteOptions {
+  // If not, any number of nodes may run it, and it ends as kNotHere when its link breaks.
+  bool writes = true;
+  bool confirm = false;  // see PendingReply
+  // A read that the next node on the way to the primary is to coordinate. To have it confirmed
+  // would give a version on which replicas differ a new dot, which clients' tokens do not cover.
+  bool delegates = false;
+  // With `delegates`: this replica coordinates it instead, at LOCAL_QUORUM. kSelf: none.
+  Peer site_replica = kSelf;
+  bool when_durable = false;  // it ends only then, as others are told of it at once
+};
+
 struct ScriptNeeds;
 
 struct Job {
@@ -59,7 +74,7 @@ struct Job {
   Then then = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of its scripts; a part has none
   uint64_t connection = 0;                          // see Request
-  Peer sender = kSelf;                              // see Operation
+  Peer sender = kSelf;                              // the node that has forwarded it
   bool is_plain = false;           // a client's command by itself, and no part of anything
   uint64_t first_deadline_ms = 0;  // 0: it has not been renewed (routing/request_timeouts.h)
 
@@ -68,8 +83,23 @@ struct Job {
   // Of a blocking command: whether its client has gone. Then it is not committed.
   std::function<bool()> is_abandoned = {};
 
+  // Of the attempt that is under way. A part inherits none of them.
+  RouteOptions how = {};
+  Once once = {};
+  Attempt attempt = {};  // empty unless its completion is recorded
+  uint64_t undone = 0;   // see PendingReply
+
   // Of a command on one key.
   static Job Plain(const Request& request, const Topology& topology, Then then);
+  // What its primary needs to run it. Any loop may hold that copy.
+  Job ForPrimary() const {
+    return {.commands = commands,
+            .consistency = consistency,
+            .sender = sender,
+            .is_plain = is_plain,
+            .once = once,
+            .attempt = attempt};
+  }
   // Other commands on the same terms.
   Job Part(std::shared_ptr<const Commands> its_commands, Then its_then) const {
     return {std::move(its_commands), consistency, deadline_ms, writer,
@@ -107,4 +137,4 @@ struct Job {
 
 }  // namespace kindred
 
-#endif  // KINDRED_ROUTING_JOB_H_
+#endif  // KINDRED_REQUEST_JOB_H_
