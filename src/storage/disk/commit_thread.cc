@@ -68,7 +68,7 @@ std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
     }
   }
   std::ranges::reverse(lasting);
-  // Each is then inserted near the one before (rocks/rocks_options.cc).
+  // Each then takes nearly the same way through the skip list as the one before, which is cached.
   std::ranges::sort(expiry, {}, &Batch::Change::key);
   lasting.insert(lasting.end(), expiry.begin(), expiry.end());
   return lasting;

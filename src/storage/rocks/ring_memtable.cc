@@ -1,11 +1,13 @@
 #include "rocks/ring_memtable.h"
 
+#include <endian.h>
 #include <rocksdb/slice.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <cstring>
 #include <memory>
 #include <new>
 #include <optional>
@@ -40,8 +42,15 @@ size_t BucketOfKey(std::string_view key) {
   return std::min<uint64_t>(position >> (32 - kPlaceBits), kBuckets - 1);
 }
 
-size_t BucketOf(const Slice& internal_key) {
-  return BucketOfKey({internal_key.data(), internal_key.size() - kInternalTagBytes});
+// RocksDB's order: by user key, and then the higher tag first. Its comparator costs three indirect
+// calls.
+bool IsBefore(const Slice& a, const Slice& b) {
+  const size_t a_size = a.size() - kInternalTagBytes, b_size = b.size() - kInternalTagBytes;
+  if (const int order = Slice(a.data(), a_size).compare({b.data(), b_size})) return order < 0;
+  uint64_t a_tag = 0, b_tag = 0;
+  std::memcpy(&a_tag, a.data() + a_size, kInternalTagBytes);
+  std::memcpy(&b_tag, b.data() + b_size, kInternalTagBytes);
+  return le64toh(a_tag) > le64toh(b_tag);
 }
 
 struct ExpectedInserts {
@@ -81,16 +90,25 @@ struct Bucket {
 
 class RingMemtable : public rocksdb::MemTableRep {
  public:
-  RingMemtable(const KeyComparator& compare, rocksdb::Allocator* allocator)
-      : MemTableRep(allocator), compare_(compare), buckets_(New<Bucket>(kBuckets)) {}
+  RingMemtable(const KeyComparator& compare, rocksdb::Allocator* allocator, size_t buckets)
+      : MemTableRep(allocator),
+        compare_(compare),
+        bucket_count_(buckets),
+        arena_(buckets > 1 ? std::make_unique<HugePageArena>() : nullptr),
+        buckets_(New<Bucket>(buckets)) {}
 
   rocksdb::KeyHandle Allocate(size_t size, char** entry) override;
   void Insert(rocksdb::KeyHandle handle) override;
   bool Contains(const char* entry) const override;
-  size_t ApproximateMemoryUsage() override { return arena_.bytes(); }
+  size_t ApproximateMemoryUsage() override { return arena_ == nullptr ? 0 : arena_->bytes(); }
   Iterator* GetIterator(rocksdb::Arena* arena) override;
   Iterator* GetDynamicPrefixIterator(rocksdb::Arena* arena) override;
 
+  size_t bucket_count() const { return bucket_count_; }
+  size_t BucketOf(const Slice& internal_key) const {
+    return std::min(BucketOfKey({internal_key.data(), internal_key.size() - kInternalTagBytes}),
+                    bucket_count_ - 1);
+  }
   // The first entry of the bucket that is not before `internal_key`, or null.
   Node* AtOrAfter(size_t bucket, const Slice& internal_key) const;
   // The last entry of the bucket that is before `internal_key`, or null.
@@ -99,7 +117,10 @@ class RingMemtable : public rocksdb::MemTableRep {
   Node* First(size_t bucket) const {
     return buckets_[bucket].first.load(std::memory_order_acquire);
   }
-  Slice KeyOf(Node* node) const { return compare_.decode_key(node->entry()); }
+  Slice KeyOf(Node* node) const {
+    const auto size = static_cast<uint8_t>(*node->entry());  // the first byte of a varint
+    return size < 0x80 ? Slice(node->entry() + 1, size) : compare_.decode_key(node->entry());
+  }
   // Asks for the memory of entries that an iterator at the beginning of `bucket` comes to soon.
   void FetchBehind(size_t bucket) const;
 
@@ -110,12 +131,16 @@ class RingMemtable : public rocksdb::MemTableRep {
   Node* LastWhere(size_t bucket, const Before& before, Path* path) const;
   template <typename Thing>
   Thing* New(size_t count);
+  char* AllocateAligned(size_t bytes);
   void FetchExpected() const;
   uint8_t DrawHeight();
   void BuildTower(Bucket* bucket);
 
   const KeyComparator& compare_;
-  HugePageArena arena_;  // of the buckets, their towers, and the entries
+  const size_t bucket_count_;
+  // Of the buckets, their towers, and the entries. Null: they are in RocksDB's arena, which starts
+  // small.
+  const std::unique_ptr<HugePageArena> arena_;
   Bucket* const buckets_;
   uint64_t random_ = 0x9e3779b97f4a7c15;  // the writer's
 };
@@ -142,7 +167,7 @@ Node* RingMemtable::LastWhere(size_t bucket, const Before& before, Path* path) c
 }
 
 Node* RingMemtable::LastBefore(size_t bucket, const Slice& internal_key) const {
-  auto before = [&](Node* node) { return compare_(node->entry(), internal_key) < 0; };
+  auto before = [&](Node* node) { return IsBefore(KeyOf(node), internal_key); };
   return LastWhere(bucket, before, nullptr);
 }
 
@@ -150,7 +175,7 @@ Node* RingMemtable::AtOrAfter(size_t bucket, const Slice& internal_key) const {
   Node* last = LastBefore(bucket, internal_key);
   Node* next = last != nullptr ? last->Next(0) : First(bucket);
   // The writer may have put entries between the two looks.
-  while (next != nullptr && compare_(next->entry(), internal_key) < 0) next = next->Next(0);
+  while (next != nullptr && IsBefore(KeyOf(next), internal_key)) next = next->Next(0);
   return next;
 }
 
@@ -163,7 +188,7 @@ Node* RingMemtable::Last(size_t bucket) const {
 void RingMemtable::FetchBehind(size_t bucket) const {
   for (size_t depth = 0; depth < kFetchDepth; ++depth) {
     const size_t other = bucket + (kFetchDepth - depth) * kFetchStep;
-    if (other >= kBuckets) continue;
+    if (other >= bucket_count_) continue;
     Node* node = First(other);
     for (size_t i = 0; i < depth && node != nullptr; ++i) node = node->Next(0);
     if (node == nullptr) continue;
@@ -191,12 +216,19 @@ void RingMemtable::FetchExpected() const {
   }
 }
 
+char* RingMemtable::AllocateAligned(size_t bytes) {
+  if (arena_ != nullptr) return arena_->Allocate(bytes);
+  char* unaligned = nullptr;
+  MemTableRep::Allocate(bytes + HugePageArena::kAlignment - 1, &unaligned);
+  return unaligned + (0 - reinterpret_cast<uintptr_t>(unaligned)) % HugePageArena::kAlignment;
+}
+
 // Nothing in the arena is ever destroyed.
 template <typename Thing>
 Thing* RingMemtable::New(size_t count) {
   static_assert(alignof(Thing) <= HugePageArena::kAlignment &&
                 std::is_trivially_destructible_v<Thing>);
-  auto* things = reinterpret_cast<Thing*>(arena_.Allocate(count * sizeof(Thing)));
+  auto* things = reinterpret_cast<Thing*>(AllocateAligned(count * sizeof(Thing)));
   std::uninitialized_value_construct_n(things, count);
   return things;
 }
@@ -213,7 +245,7 @@ rocksdb::KeyHandle RingMemtable::Allocate(size_t size, char** entry) {
   uint8_t height = DrawHeight();
   size_t upper_bytes = (height - 1) * sizeof(std::atomic<Node*>);
   static_assert(alignof(Node) <= HugePageArena::kAlignment);
-  char* bytes = arena_.Allocate(upper_bytes + sizeof(Node) + size);
+  char* bytes = AllocateAligned(upper_bytes + sizeof(Node) + size);
   for (size_t offset = 0; offset < upper_bytes; offset += sizeof(std::atomic<Node*>)) {
     new (bytes + offset) std::atomic<Node*>(nullptr);
   }
@@ -223,7 +255,7 @@ rocksdb::KeyHandle RingMemtable::Allocate(size_t size, char** entry) {
 }
 
 void RingMemtable::Insert(rocksdb::KeyHandle handle) {
-  FetchExpected();
+  if (bucket_count_ == kBuckets) FetchExpected();
   Node* node = static_cast<Node*>(handle);
   Slice internal_key = KeyOf(node);
   size_t number = BucketOf(internal_key);
@@ -231,7 +263,7 @@ void RingMemtable::Insert(rocksdb::KeyHandle handle) {
   Tower* tower = bucket.tower.load(std::memory_order_relaxed);
 
   Path path{};
-  auto before = [&](Node* other) { return compare_(other->entry(), internal_key) < 0; };
+  auto before = [&](Node* other) { return IsBefore(KeyOf(other), internal_key); };
   LastWhere(number, before, &path);
   uint8_t height = tower != nullptr ? node->height() : 1;
   // From the bottom up, and each link after what it leads to: a reader sees the entry or not.
@@ -283,7 +315,7 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
   }
 
   void Seek(const Slice& internal_key, const char*) override {
-    bucket_ = BucketOf(internal_key);
+    bucket_ = table_.BucketOf(internal_key);
     node_ = table_.AtOrAfter(bucket_, internal_key);
     if (node_ == nullptr) ToNextBucket();
   }
@@ -291,7 +323,7 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
   // The last entry that is not behind the key. No two entries are equal, so it is the entry at
   // the key, if there is one, or else the last one before.
   void SeekForPrev(const Slice& internal_key, const char*) override {
-    bucket_ = BucketOf(internal_key);
+    bucket_ = table_.BucketOf(internal_key);
     node_ = table_.AtOrAfter(bucket_, internal_key);
     if (node_ != nullptr && table_.KeyOf(node_) == internal_key) return;
     node_ = table_.LastBefore(bucket_, internal_key);
@@ -305,14 +337,14 @@ class RingIterator : public rocksdb::MemTableRep::Iterator {
   }
 
   void SeekToLast() override {
-    bucket_ = kBuckets - 1;
+    bucket_ = table_.bucket_count() - 1;
     node_ = table_.Last(bucket_);
     if (node_ == nullptr) ToPreviousBucket();
   }
 
  private:
   void ToNextBucket() {
-    while (whole_ && node_ == nullptr && bucket_ + 1 < kBuckets) {
+    while (whole_ && node_ == nullptr && bucket_ + 1 < table_.bucket_count()) {
       node_ = table_.First(++bucket_);
       table_.FetchBehind(bucket_);
     }
@@ -363,13 +395,17 @@ rocksdb::MemTableRep::Iterator* RingMemtable::GetDynamicPrefixIterator(rocksdb::
 
 class RingMemtableFactory : public rocksdb::MemTableRepFactory {
  public:
+  explicit RingMemtableFactory(size_t buckets) : buckets_(buckets) {}
   const char* Name() const override { return "kindred.RingMemtable"; }
   rocksdb::MemTableRep* CreateMemTableRep(const rocksdb::MemTableRep::KeyComparator& compare,
                                           rocksdb::Allocator* allocator,
                                           const rocksdb::SliceTransform*,
                                           rocksdb::Logger*) override {
-    return new RingMemtable(compare, allocator);
+    return new RingMemtable(compare, allocator, buckets_);
   }
+
+ private:
+  const size_t buckets_;
 };
 
 }  // namespace
@@ -383,7 +419,11 @@ void ExpectRingInserts(std::span<const std::string_view> keys) {
 }
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory() {
-  return std::make_shared<RingMemtableFactory>();
+  return std::make_shared<RingMemtableFactory>(kBuckets);
+}
+
+std::shared_ptr<rocksdb::MemTableRepFactory> NewSkipListMemtableFactory() {
+  return std::make_shared<RingMemtableFactory>(1);
 }
 
 }  // namespace kindred

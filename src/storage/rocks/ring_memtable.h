@@ -9,6 +9,7 @@
 //
 // A bucket is a sorted list of a few entries. One that grows long (many keys under one hash tag, a
 // key that is written over and over) gets the upper levels of a skip list on top.
+// The column must have the bytewise comparator.
 //
 // Threads: one writer (RocksDB's allow_concurrent_memtable_write must be off), any number of
 // readers beside it without a lock. Nothing is ever removed; the whole table goes at once.
@@ -22,6 +23,9 @@
 namespace kindred {
 
 std::shared_ptr<rocksdb::MemTableRepFactory> NewRingMemtableFactory();
+// The same table with one bucket, for keys that do not begin with a hash. Debian builds RocksDB
+// with assertions, and then its own skip list checks all levels for each insert.
+std::shared_ptr<rocksdb::MemTableRepFactory> NewSkipListMemtableFactory();
 
 // A hint: this thread is about to insert these keys, in this order. The table then waits for the
 // memory of many buckets at once.

@@ -2,7 +2,6 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
-#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
 
@@ -14,7 +13,6 @@
 #include "rocks/ring_memtable.h"
 #include "rocks/rocks_log.h"
 #include "rocks/table_filters.h"
-#include "store/keys.h"
 #include "wal/log_file_system.h"
 
 namespace kindred {
@@ -61,6 +59,7 @@ rocksdb::ColumnFamilyOptions MakeColumnOptions(const std::shared_ptr<rocksdb::Ca
                                                const std::shared_ptr<BackgroundPace>& pace) {
   rocksdb::ColumnFamilyOptions options;
   options.compaction_filter_factory = pace;
+  options.memtable_factory = NewSkipListMemtableFactory();
   options.table_factory = MakeTableFactory(cache);
   options.compaction_style = rocksdb::kCompactionStyleLevel;
   options.level_compaction_dynamic_level_bytes = true;
@@ -88,25 +87,6 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   options.blob_compression_type = FastCompression();
   options.blob_cache = cache;
   options.enable_blob_garbage_collection = true;
-  return options;
-}
-
-// A writer's groups come and go in the order of their times, so each is put next to its last.
-rocksdb::ColumnFamilyOptions MakeMetaOptions(const std::shared_ptr<rocksdb::Cache>& cache,
-                                             const std::shared_ptr<BackgroundPace>& pace) {
-  constexpr size_t kUpToActorBytes = kUndecidedGroupPrefix.size() + sizeof(uint64_t);
-  rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
-  options.memtable_insert_with_hint_prefix_extractor.reset(
-      rocksdb::NewFixedPrefixTransform(kUpToActorBytes));
-  return options;
-}
-
-// A commit has its expiry entries in order. With a hint, the skip list searches for each from the
-// one before, and not from its top. Nearby times share the first byte, and so the hint.
-rocksdb::ColumnFamilyOptions MakeExpiryOptions(const std::shared_ptr<rocksdb::Cache>& cache,
-                                               const std::shared_ptr<BackgroundPace>& pace) {
-  rocksdb::ColumnFamilyOptions options = MakeColumnOptions(cache, pace);
-  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(1));
   return options;
 }
 
@@ -179,11 +159,9 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (size_t i = 0; i < kColumns; ++i) {
     const auto column = static_cast<Column>(i);
-    families.emplace_back(kColumnNames[i],
-                          column == Column::kRecords  ? MakeRecordsOptions(settings, cache, pace)
-                          : column == Column::kMeta   ? MakeMetaOptions(cache, pace)
-                          : column == Column::kExpiry ? MakeExpiryOptions(cache, pace)
-                                                      : MakeColumnOptions(cache, pace));
+    families.emplace_back(kColumnNames[i], column == Column::kRecords
+                                               ? MakeRecordsOptions(settings, cache, pace)
+                                               : MakeColumnOptions(cache, pace));
   }
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, MakeColumnOptions(cache, pace));
   return families;

@@ -17,13 +17,13 @@ namespace kindred {
 namespace {
 
 // A database whose memtable is never flushed, beside an ordered map that must agree with it.
-class RingMemtableTest : public testing::Test {
+class RingMemtableTest : public testing::TestWithParam<bool> {
  protected:
   RingMemtableTest() {
     rocksdb::Options options;
     options.create_if_missing = true;
     options.allow_concurrent_memtable_write = false;
-    options.memtable_factory = NewRingMemtableFactory();
+    options.memtable_factory = GetParam() ? NewRingMemtableFactory() : NewSkipListMemtableFactory();
     rocksdb::DB* db = nullptr;
     EXPECT_TRUE(rocksdb::DB::Open(options, directory_.path(), &db).ok());
     db_.reset(db);
@@ -68,7 +68,7 @@ class RingMemtableTest : public testing::Test {
   Random random_{42};
 };
 
-TEST_F(RingMemtableTest, AgreesWithAnOrderedMap) {
+TEST_P(RingMemtableTest, AgreesWithAnOrderedMap) {
   for (int i = 0; i < 20'000; ++i) {
     if (random_.Below(4) == 0) {
       Delete(DrawKey());
@@ -98,7 +98,7 @@ TEST_F(RingMemtableTest, AgreesWithAnOrderedMap) {
   EXPECT_FALSE(it->Valid());
 }
 
-TEST_F(RingMemtableTest, SeeksLandWhereAnOrderedMapSays) {
+TEST_P(RingMemtableTest, SeeksLandWhereAnOrderedMapSays) {
   for (int i = 0; i < 1000; ++i) Put(DrawKey(), std::to_string(i));
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
   for (int i = 0; i < 5000; ++i) {
@@ -118,7 +118,7 @@ TEST_F(RingMemtableTest, SeeksLandWhereAnOrderedMapSays) {
   }
 }
 
-TEST_F(RingMemtableTest, SnapshotsKeepOldVersionsOfAHotKey) {
+TEST_P(RingMemtableTest, SnapshotsKeepOldVersionsOfAHotKey) {
   Put("hot", "old");
   const rocksdb::Snapshot* snapshot = db_->GetSnapshot();
   for (int i = 0; i < 1000; ++i) Put("hot", std::to_string(i));
@@ -131,13 +131,13 @@ TEST_F(RingMemtableTest, SnapshotsKeepOldVersionsOfAHotKey) {
   db_->ReleaseSnapshot(snapshot);
 }
 
-TEST_F(RingMemtableTest, FlushesEverything) {
+TEST_P(RingMemtableTest, FlushesEverything) {
   for (int i = 0; i < 5000; ++i) Put(DrawKey(), std::to_string(i));
   ASSERT_TRUE(db_->Flush(rocksdb::FlushOptions()).ok());
   for (const auto& [key, value] : twin_) EXPECT_EQ(ValueOf(key), value);
 }
 
-TEST_F(RingMemtableTest, ReadersBesideTheWriterSeeWholeEntriesInOrder) {
+TEST_P(RingMemtableTest, ReadersBesideTheWriterSeeWholeEntriesInOrder) {
   std::atomic<bool> stop{false};
   std::atomic<uint64_t> mistakes{0};
   std::thread reader([&] {
@@ -161,6 +161,13 @@ TEST_F(RingMemtableTest, ReadersBesideTheWriterSeeWholeEntriesInOrder) {
   reader.join();
   EXPECT_EQ(mistakes, 0u);
 }
+
+TEST_P(RingMemtableTest, OrdersKeysWhoseLengthTakesOneByteOrTwo) {
+for (size_t size = 130; size > 110; --size) Put(std::string(size, '\xf0'), std::to_string(size));
+for (const auto& [key, value] : twin_) EXPECT_EQ(ValueOf(key), value);
+}
+
+INSTANTIATE_TEST_SUITE_P(HasBuckets, RingMemtableTest, testing::Bool());
 
 }  // namespace
 }  // namespace kindred
