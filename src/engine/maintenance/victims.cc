@@ -129,8 +129,11 @@ bool Victims::FindInStripe(Stripe& stripe, const Turn& turn) {
     return false;
   }
   const size_t count = std::min(candidates.size() / settings_.samples + 1, candidates.size());
-  std::ranges::partial_sort(candidates, candidates.begin() + static_cast<ptrdiff_t>(count), {},
-                            &Candidate::worth);
+  const auto rank = [](const Candidate& each) { return std::pair(each.worth, each.place); };
+  std::ranges::nth_element(candidates, candidates.begin() + static_cast<ptrdiff_t>(count), {},
+                           rank);
+  candidates.resize(count);
+  std::ranges::sort(candidates, {}, rank);
   size_t bytes = 0;
   for (size_t i = count; i-- > 0;) {
     const CachedRecord& entry = *cache.At(candidates[i].place, &opened);

@@ -212,6 +212,9 @@ void RecordCache::EndChange(size_t place) {
 }
 
 const CachedRecord* RecordCache::At(size_t place, CachedRecord* opened) const {
+  constexpr size_t kPlacesAhead = 12;  // callers walk through all places
+  if (const uintptr_t ahead = table_.At(std::min(place + kPlacesAhead, places() - 1)))
+    Prefetch(OpenAt(ahead & ~kPackedBit), sizeof(CachedRecord));
   const uintptr_t pointer = table_.At(place);
   const PackedRecord* packed = PackedAt(pointer);
   if (packed == nullptr) return OpenAt(pointer);
