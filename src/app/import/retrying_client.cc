@@ -112,8 +112,7 @@ absl::Status RetryingClient::LoadInBulk() {
       "");
   if (!replies.ok()) return replies.status();
   const std::string_view info((*replies)[0]->str, (*replies)[0]->len);
-  const int64_t vnodes = NumberOf(info, "nodes") == 1 ? 1 : NumberOf(info, "vnodes");
-  vnodes_ = static_cast<uint32_t>(std::clamp<int64_t>(vnodes, 0, kSlots));
+  nodes_ = NumberOf(info, "nodes");
   if (const redisReply* limit = ValueOf(*(*replies)[1], "proto-max-bulk-len")) {
     if (const auto bytes = ParseInt64({limit->str, limit->len}))
       argument_bytes_max_ = static_cast<size_t>(*bytes);
@@ -142,9 +141,9 @@ RetryingClient::Request RetryingClient::Format(Words words) {
   RedisClient::Format(words, &queued_.bytes);
   const uint16_t slot = words.size() > 1 ? Colocation().SlotOf(words[1]) : 0;
   const size_t size = queued_.bytes.size() - begin;
-  const bool is_dealt = vnodes_ > 1 && words[0] == "SET";
-  const bool may_join =
-      !is_dealt && size <= kJoinedRequestBytesMax && (words[0] == "SET" || words[0] == "RESTORE");
+  const bool is_whole_key = words[0] == "SET" || words[0] == "RESTORE";
+  const bool is_dealt = is_whole_key && nodes_ > 1;
+  const bool may_join = is_whole_key && !is_dealt && size <= kJoinedRequestBytesMax;
   return {begin, size, 1, {}, nullptr, slot, may_join, nullptr, is_dealt};
 }
 
@@ -297,7 +296,7 @@ void RetryingClient::Dispatch(Batch batch) {
     rest.remove_prefix(next.size());
     Batch part;
     part.connection = next_connection_++ % kConnections;
-    part.is_transaction = vnodes_ != 0 && next.front().may_join && next.size() > 1;
+    part.is_transaction = nodes_ == 1 && next.front().may_join && next.size() > 1;
     for (const Request& request : next)
       (failed_.requests.empty() ? part : failed_).Add(request, batch);
     Transmit(std::move(part));
@@ -306,11 +305,8 @@ void RetryingClient::Dispatch(Batch batch) {
 
 size_t RetryingClient::NextPartSize(absl::Span<const Request> requests) const {
   const Request& first = requests.front();
-  const bool joins = vnodes_ != 0 && first.may_join;
-  const auto is_other = [&](const Request& request) {
-    return request.may_join != first.may_join ||
-           (joins && request.slot * vnodes_ / kSlots != first.slot * vnodes_ / kSlots);
-  };
+  const bool joins = nodes_ == 1 && first.may_join;
+  const auto is_other = [&](const Request& request) { return request.may_join != first.may_join; };
   requests = requests.subspan(0, joins ? kJoinedRequestsMax : kBatchRequestsMax);
   return static_cast<size_t>(std::ranges::find_if(requests, is_other) - requests.begin());
 }
@@ -362,7 +358,7 @@ bool RetryingClient::ReceiveTransaction(const Batch& batch) {
     has_succeeded = false;
     failure_ = fmt::format("{} answers a transaction with: {}", connection.client->name(), error);
     const bool is_of_one_key = (*reply)->type == REDIS_REPLY_ARRAY && IsRejection(error);
-    if (!IsTransientError(error, retry_policy_) && !is_of_one_key) vnodes_ = 0;
+    if (!IsTransientError(error, retry_policy_) && !is_of_one_key) nodes_ = 0;
   }
   return has_succeeded;
 }

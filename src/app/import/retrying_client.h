@@ -2,11 +2,10 @@
 // in flight. A command that fails with a transient error such as NOQUORUM, or whose connection
 // breaks, is sent again for up to a minute.
 //
-// A long run of commands is sorted by slot, and spread over several connections. In a bulk load the
-// RESTOREs on one vnode are a transaction, which the cluster replicates as one write. If that
-// fails, they are sent again one by one. So are the SETs for a single node. For a cluster they are
-// dealt out so that neighbours have different slots: then they travel in frames, and are logged
-// only once.
+// A long run of commands is sorted by slot, and spread over several connections. A bulk load sends
+// its SETs and RESTOREs to a single node as transactions, and one by one if that fails. For a
+// cluster they are dealt out so that neighbours have different slots: then they travel in frames,
+// and are logged only once.
 //
 // An error may be that of an earlier command, which it names. Nothing is in flight after an error,
 // and the client can be used again. One thread.
@@ -142,7 +141,7 @@ class RetryingClient {
   std::array<Connection, kConnections> connections_;
   bool has_answered_ = false;
   bool has_aborted_ = false;
-  uint32_t vnodes_ = 0;  // of a bulk load; 0: it is none
+  int64_t nodes_ = 0;  // of a bulk load; 0: it is none
   size_t command_bytes_max_ = SIZE_MAX;
   std::optional<size_t> argument_bytes_max_;  // if the server has told it
   size_t next_connection_ = 0;

@@ -5,9 +5,9 @@
 namespace kindred {
 
 std::optional<std::string_view> KeyOfFramed(const CommandRow& row, Args args, uint8_t db) {
-  const bool is_plain = row.kind == RowKind::kWrite &&
-                        (row.flags & (kFlagBlocking | kFlagReadonly)) == 0 &&
-                        row.db_of_key == nullptr && !MakesCollection(row);
+  const bool is_plain =
+      row.kind == RowKind::kWrite && (row.flags & (kFlagBlocking | kFlagReadonly)) == 0 &&
+      row.db_of_key == nullptr && (!MakesCollection(row) || row.name == "restore");
   if (!is_plain || db >= kDatabases || (row.name.starts_with('_') && &row != &EvictRow()))
     return {};
   size_t bytes = args.size();
