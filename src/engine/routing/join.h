@@ -28,6 +28,7 @@ class JoinState {
     }
     replies_[index] = std::move(bytes);
     after_ = std::max(after_, after);
+    has_run_ = has_run_ || outcome != Outcome::kRefused;
     outcome_ = std::max(outcome_, outcome);
     --left_;
   }
@@ -39,6 +40,8 @@ class JoinState {
 
   const Failure& failure() const { return failure_; }  // of which Reply tells
 
+  // That part was refused, but another has run, or may have.
+  bool is_partial() const { return failure_.is_refused() && has_run_; }
   // The first error, where there is one. REQUIRES: Complete()
   std::string Reply(int protocol) const {
     CHECK(Complete());
@@ -53,6 +56,7 @@ class JoinState {
   Outcome outcome_ = Outcome::kDone;
   size_t first_error_ = SIZE_MAX;
   Failure failure_;
+  bool has_run_ = false;
 };
 
 }  // namespace kindred

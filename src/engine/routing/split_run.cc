@@ -4,12 +4,25 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "command/per_key.h"
 #include "request/error_reply.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 
 namespace kindred {
+
+namespace {
+
+// The error keeps its code and its cause, but no longer says that nothing was done.
+void MakeUnknown(JobResult* refusal) {
+  absl::StrReplaceAll({{"; nothing was done", "; the write may still take effect"}},
+                      &refusal->reply);
+  refusal->outcome = Outcome::kUnknown;
+  refusal->failure.reason = FailureReason::kWriteTimeout;
+}
+
+}  // namespace
 
 SplitRun::SplitRun(const Store& store, Waits& waits, Runners runners, const Request& request,
                    Job::Then then, uint64_t now_ms)
@@ -43,12 +56,13 @@ void SplitRun::GoOn(const Turn& turn) {
   }
   begins_ = false;
   if (!join_.Complete()) return;
-  std::exchange(then_, {})({.outcome = join_.outcome(),
-                            .after = join_.after(),
-                            .reply = join_.Reply(protocol_),
-                            .lookups = lookups_,
-                            .failure = join_.failure()},
-                           turn);
+  JobResult result{.outcome = join_.outcome(),
+                   .after = join_.after(),
+                   .reply = join_.Reply(protocol_),
+                   .lookups = lookups_,
+                   .failure = join_.failure()};
+  if (row_.kind == RowKind::kWrite && join_.is_partial()) MakeUnknown(&result);
+  std::exchange(then_, {})(std::move(result), turn);
 }
 
 // How many parts may be on their way. The values that other nodes send must fit the client's limit
