@@ -100,6 +100,7 @@ inline constexpr RuleName kRuleNames[] = {
     {"NackNoPending", &Rules::nack_no_pending},
     {"RefuseAlone", &Rules::refuse_alone},
     {"KeepRequestId", &Rules::keep_request_id},
+    {"UnchangedUnderLease", &Rules::unchanged_under_lease},
     {"GuardInOrder", &Rules::guard_in_order},
     {"RestoreDeltas", &Rules::restore_deltas},
     {"CheckPages", &Rules::check_pages},

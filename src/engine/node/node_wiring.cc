@@ -33,7 +33,8 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       replies_(shared.store(), shared.clock()),
       frame_router_(
           {shared.settings(), shared.commands(), shared.stripes(), shared.primaries(),
-           shared.clock(), shared.cluster(), shared.eviction(), ids_, loader_, router_, replies_},
+           shared.clock(), shared.cluster(), shared.eviction(), ids_, loader_, own_copy_, router_,
+           replies_},
           [this](Job job, const Turn& turn) { coordinator_.RunForPeer(std::move(job), turn); }),
       reader_({shared.settings(), shared.store(), shared.stripes(), shared.primaries(),
                shared.clock(), shared.cluster(), shared.timeout_extension(), shared.changes(),

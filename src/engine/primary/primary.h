@@ -94,9 +94,10 @@ class Primary final : private HeldGrants::Owner {
   };
   // Runs a command on one key, and adds its write to this loop's frame. Stripe::CommitLogged has to
   // follow. Its outcome comes as a Handover, which is kNotHere if no replica has taken it.
+  // A command that changes nothing is answered at once if the entry `is_leased`.
   // False: nothing was done, and it needs an operation.
   bool TryWrite(const Request& request, const Origin& origin, CachedRecord& entry, uint32_t vnode,
-                const Turn& turn);
+                absl::FunctionRef<bool()> is_leased, const Turn& turn);
 
   void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
@@ -216,8 +217,8 @@ class Primary final : private HeldGrants::Owner {
   // --- the write of one command (primary_command.cc)
   bool MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
                       uint32_t vnode, const Turn& turn);
-  Change RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
-                   PendingReply* command, const Turn& turn);
+  std::optional<Change> RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
+                                  PendingReply* command, const Turn& turn);
   void EvaluateCommand(PendingWrite& write, const Turn& turn);
   void TickCommand(PendingWrite& write, const Turn& turn);
   void EndCommand(PendingWrite& write, const Turn& turn);

@@ -54,10 +54,10 @@ bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const
           base.MayRun(0, origin.attempt.since, origin.attempt, parts_.clock.actor()));
 }
 
-// No change if it needs more than a write of its key. A majority has to confirm that nothing
-// changes, and that a key has expired of which subscribers are told.
-Change Primary::RunAtOnce(const Request& request, const Record& record, uint32_t vnode,
-                          PendingReply* command, const Turn& turn) {
+// Nothing if it needs more than its key. A majority has to confirm that a key has expired of which
+// subscribers are told.
+std::optional<Change> Primary::RunAtOnce(const Request& request, const Record& record,
+                                         uint32_t vnode, PendingReply* command, const Turn& turn) {
   Call call = parts_.calls.Make(request.db, &command->lookups, turn);
   call.events = parts_.events.ListenTo(&command->events);
   call.may_block = true;  // it comes by itself
@@ -76,11 +76,12 @@ Change Primary::RunAtOnce(const Request& request, const Record& record, uint32_t
   reply.Finish();
   const bool has_pages = pages.has_value() && (pages->missed() > 0 || !draft.pages().pages.empty());
   const bool tells_expiry = std::ranges::count(command->events, 'x', &KeyEvent::letter) > 0;
-  return has_pages || tells_expiry ? Change::None() : draft.TakeChange();
+  if (has_pages || tells_expiry) return {};
+  return draft.TakeChange();
 }
 
 bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecord& entry,
-                       uint32_t vnode, const Turn& turn) {
+                       uint32_t vnode, absl::FunctionRef<bool()> is_leased, const Turn& turn) {
   const BaseRecords base(stripe_, {{&entry}});
   if (!MayWriteAtOnce(request, origin, base, vnode, turn)) return false;
   const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
@@ -90,15 +91,20 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
                        .deadline_ms = request.deadline_ms,
                        .writer = request.writer,
                        .is_recorded = true};
-  Change change = RunAtOnce(request, entry.record, vnode, &command, turn);
-  if (change.what == Change::What::kNone) return false;
+  std::optional<Change> change = RunAtOnce(request, entry.record, vnode, &command, turn);
+  if (!change.has_value()) return false;
+  if (change->what == Change::What::kNone) {
+    if (is_leased())
+      replier_.Answer(command, Outcome::kDone, std::move(command.reply), entry.sequence, turn);
+    return command.answered;
+  }
 
   Guarded& message = write_deps_.senders[turn.loop].scratch();
   Guarded::Item& item = message.items.front();
   if (!NameItem(parts_, base, 0, grants_.UntilOf(vnode), turn.now_ms, &item)) return false;
   OfKeys<Change> patches;
-  if (change.what == Change::What::kDelta) patches.push_back(change);
-  item.change = std::move(change);
+  if (change->what == Change::What::kDelta) patches.push_back(*change);
+  item.change = *std::move(change);
   CHECK(item.change.Complete(Newest(entry.record)));
   message.history.clear();
   HistoryEntry{{LinkOf(item, base, 0, parts_.settings.rules)},

@@ -63,7 +63,8 @@ struct Rules {
   Rule nack_no_pending = true;  // nor are these refused
   Rule refuse_alone = true;     // a refusal says nothing of the other writes of its frame
   Rule keep_request_id = true;  // when a command leaves its frame (routing/frame_router.h)
-  Rule guard_in_order = true;   // a write is guarded against the earlier ones of its frame
+  Rule unchanged_under_lease = true;  // only then a write that changes nothing asks no replica
+  Rule guard_in_order = true;         // a write is guarded against the earlier ones of its frame
   Rule batch_in_order = true;   // an operation joins only if it is the first for all of its keys
   Rule batch_watches = true;    // a watch fails if an earlier operation of the batch has written
   Rule undo_void_runs = true;   // a script that lacked something leaves nothing in the drafts

@@ -137,8 +137,13 @@ bool FrameRouter::TryRun(Stripe& stripe, const Located& command, const Turn& tur
   }
   const Primary::Origin origin{EntryId(frame->id, index), frame->sender.peer,
                                AttemptOf(frame->first, index)};
+  const auto is_leased = [&] {
+    stripe.CommitLogged();  // as the wish for a lease may log a grant
+    return deps_.own_copy.IsLeased(stripe, *entry, command.vnode, turn) ||
+           !deps_.settings.rules.unchanged_under_lease;
+  };
   return deps_.primaries[command.stripe].TryWrite(frame->RequestAt(index, &views_), origin, *entry,
-                                                  command.vnode, turn);
+                                                  command.vnode, is_leased, turn);
 }
 
 // --- the way back

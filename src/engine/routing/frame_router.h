@@ -13,6 +13,7 @@
 
 #include "absl/container/btree_map.h"
 #include "routing/command_frame.h"
+#include "routing/own_copy.h"
 #include "routing/router.h"
 #include "state/eviction.h"
 
@@ -31,6 +32,7 @@ class FrameRouter {
     const Eviction& eviction;
     JobIds& ids;
     RecordLoader& loader;
+    const OwnCopy& own_copy;
     Router& router;
     ReplySender& replies;
   };

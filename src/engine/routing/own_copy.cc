@@ -11,6 +11,11 @@
 namespace kindred {
 namespace {
 
+// A local write does not wait for leases.
+bool HasLeases(const Settings& settings, const Turn& turn) {
+  return settings.lease_ms != 0 && !turn.view->has_sites() && !turn.topology().is_moving();
+}
+
 // How the key is used through this node. REQUIRES: the stripe's lock.
 void TellUse(Stripe& stripe, std::string_view record_key, Call* call) {
   const KeyUses& uses = stripe.uses();
@@ -222,16 +227,21 @@ bool OwnCopy::LeavesToOthers(uint64_t sequence, const ReplicaSet& replicas, uint
   return turn.view->AliveOf(replicas).size() > need;
 }
 
-// A local write does not wait for leases. REQUIRES: the stripe's lock.
+bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
+                       const Turn& turn) const {
+  return HasLeases(parts_.settings, turn) &&
+         IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
+}
+
+// REQUIRES: the stripe's lock.
 const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, const std::string& record_key,
                                         uint32_t vnode, const Turn& turn) {
-  const bool has_leases =
-      parts_.settings.lease_ms != 0 && !turn.view->has_sites() && !turn.topology().is_moving();
-  if (!has_leases || !turn.view->IsReplica(vnode) || parts_.loader.IsLoading(record_key))
+  if (!HasLeases(parts_.settings, turn) || !turn.view->IsReplica(vnode) ||
+      parts_.loader.IsLoading(record_key))
     return nullptr;
   CachedRecord* entry = stripe.FindToRead(record_key);
   if (entry == nullptr || !parts_.settings.rules.tell_leased) return entry;
-  return IsEnough(Covered::kByLease, stripe, *entry, vnode, turn) ? entry : nullptr;
+  return IsLeased(stripe, *entry, vnode, turn) ? entry : nullptr;
 }
 
 std::optional<Answered> OwnCopy::TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn) {

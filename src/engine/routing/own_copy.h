@@ -79,6 +79,8 @@ class OwnCopy {
   // no transaction keeps it. If not, it may or may not.
   bool IsLeasedAs(const std::string& record_key, const Record& seen, uint64_t seen_ms,
                   const Turn& turn);
+  // A majority has nothing newer than the entry, as a lease shows. REQUIRES: the stripe's lock.
+  bool IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode, const Turn& turn) const;
 
   // Runs a read on a record that others have told, in place of this node's. The result is void if
   // it has `missed` pages, which are this node's. Nothing: it takes more than `fuel_max`.
