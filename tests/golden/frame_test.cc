@@ -126,6 +126,24 @@ TEST(Frames, AWriteThatIsPendingDoesNotRunAgain) {
   EXPECT_EQ(tell({.nack_no_pending = false}), "121");
 }
 
+// The third node takes the vnode and deletes the key, and the old primary hears nothing of it.
+TEST(Frames, AWriteThatChangesNothingDoesNotTrustAnOutdatedPrimary) {
+  const auto tell = [](Rules rules) {
+    rules.first_alive_is_primary = false;
+    FrameStory story(rules);
+    const auto deleted = story.Start(FrameStory::kThird, {"del", "{k}1"});
+    for (int round = 0; round < 4; ++round) {
+      story.nodes.Deliver(FrameStory::kThird, FrameStory::kClient);
+      story.nodes.Deliver(FrameStory::kClient, FrameStory::kThird);
+    }
+    story.nodes.Lose(FrameStory::kThird, FrameStory::kPrimary);
+    EXPECT_EQ(*deleted, ":1\r\n");
+    return story.Run(FrameStory::kPrimary, {"setnx", "{k}1", "1"});
+  };
+  EXPECT_EQ(tell({}), ":1\r\n");
+  EXPECT_EQ(tell({.unchanged_under_lease = false}), ":0\r\n");
+}
+
 TEST(Frames, EachCommandOfALostFrameIsAppliedOnce) {
   FrameStory story;
   story.SendAround({"incrby", "{k}1", "5"});

@@ -42,7 +42,7 @@ TEST_P(Sabotage, IsCaught) {
 // them.
 // So does MarkKnownOnly: see AfterAWriteOfUnknownOutcome in group_test.cc.
 // The rules of range streams have their stories in range_stream_test.cc.
-// GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone in
+// GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone and UnchangedUnderLease in
 // golden/frame_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
@@ -76,14 +76,14 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"MarkReads", true, 2000}, Variant{"ValidateByRoots", false, 2000},
         Variant{"QueueInOrder", false, 500}, Variant{"AckOnlyTaken", true, 2000},
         Variant{"AckNoPending", true, 2000}, Variant{"NackNoPending", true, 2000},
-        Variant{"KeepRequestId", true, 4000}, Variant{"UnchangedUnderLease", true, 2000},
-        Variant{"RestoreDeltas", false, 2000}, Variant{"CheckPages", false, 2000},
-        Variant{"RootWithPages", false, 2000}, Variant{"VoidMissedPages", false, 2000},
-        Variant{"FlushTrees", true, 2000}, Variant{"ConfirmOwners", false, 2000},
-        Variant{"HeedAnchors", false, 2000}, Variant{"WatchSources", false, 2000},
-        Variant{"PruneSources", false, 2000}, Variant{"MergeEdits", false, 2000},
-        Variant{"LocalBase", false, 500}, Variant{"LocalReads", false, 500},
-        Variant{"LocalPlainOnly", false, 500}, Variant{"StreamMerges", false, 500}),
+        Variant{"KeepRequestId", true, 4000}, Variant{"RestoreDeltas", false, 2000},
+        Variant{"CheckPages", false, 2000}, Variant{"RootWithPages", false, 2000},
+        Variant{"VoidMissedPages", false, 2000}, Variant{"FlushTrees", true, 2000},
+        Variant{"ConfirmOwners", false, 2000}, Variant{"HeedAnchors", false, 2000},
+        Variant{"WatchSources", false, 2000}, Variant{"PruneSources", false, 2000},
+        Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
+        Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500},
+        Variant{"StreamMerges", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

@@ -159,7 +159,9 @@ void Workload::IssueRead(uint32_t client, size_t node) {
   Op op;
   op.key = kKeys[world_.random().Below(3)];
   op.kind = OpKind::kRead;
-  Issue(client, node, op, {"get", op.key}, Plain());
+  // GETEX takes the path of a write, and without options changes nothing.
+  const bool as_write = world_.batches() && history_.size() % 2 == 0;
+  Issue(client, node, op, {as_write ? "getex" : "get", op.key}, Plain());
 }
 
 // Independent writes of one turn.
