@@ -211,7 +211,8 @@ class Members {
   void StartByItself(Topology next, const Turn& turn);
 
   // --- cancelling and forced recovery (members_recovery.cc)
-  // REQUIRES, for these two: the topology has an origin.
+  static bool NeedsVote(const ClusterView& view);  // on the next topology
+                                                   // REQUIRES, for these two: NeedsVote
   static SuccessorVote::Voters VotersOf(const ClusterView& view);
   static bool HasVoters(const ClusterView& view);
   void StartCancel(const Joiner& asker, Topology before, const Turn& turn);

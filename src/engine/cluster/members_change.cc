@@ -5,8 +5,8 @@
 //      that it gave up before (maintenance/cleaner.h), and would accept no writes meanwhile.
 //   1. Agree on the next topology, by a conditional write to a key of the internal database that
 //      accepts only a later one (request/internal_commands.h). Of two concurrent proposals one
-//      wins, and the loser installs it. While data moves, the members use Paxos instead
-//      (cluster/successor_vote.h).
+//      wins, and the loser installs it. While data moves or the colocation changes, the members
+//      use Paxos instead (cluster/successor_vote.h).
 //   2. Pause new writes at all members and drain those in flight, so that none is refused for its
 //      epoch. Safety does not depend on this, or on every member answering: a replica refuses
 //      writes of another epoch.
@@ -54,7 +54,7 @@ std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next)
 
 void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
   running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs};
-  if (turn.topology().origin().has_value()) running_->from_epoch = turn.view->epoch();
+  if (NeedsVote(*turn.view)) running_->from_epoch = turn.view->epoch();
   BeginAgreeing(turn);
   GoOnWithChange(turn);
 }
@@ -162,7 +162,8 @@ void Members::AgreeOn(const Topology& next, const Turn& turn) {
 void Members::VoteOn(const Topology& next, const Turn& turn) {
   if (turn.view->epoch() != running_->from_epoch) return OnAgreed(turn.topology(), turn);
   const std::set<Peer>& survivors = running_->survivors;
-  const bool cancels = survivors.empty() && !next.is_moving() && PlanMoved(turn.topology()) != next;
+  const bool cancels = survivors.empty() && turn.topology().is_moving() && !next.is_moving() &&
+                       PlanMoved(turn.topology()) != next;
   if (cancels && !deps_.settings.rules.vote_on_cancel) return OnAgreed(next, turn);
   const auto hear = [this, id = running_->id](const auto& chosen, const Turn& then) {
     if (running_.has_value() && running_->id == id) OnAgreed(chosen, then);

@@ -137,7 +137,7 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const auto next = PlanReplace(view.topology(), gone, node);
   if (!next.ok()) return refuse(std::string(next.status().message()));
   running_ = {joiner, *next, ++last_id_, turn.now_ms + ReplaceMs(turn.topology()), gone};
-  if (view.topology().origin().has_value()) running_->from_epoch = view.epoch();
+  if (NeedsVote(view)) running_->from_epoch = view.epoch();
   SuspendLeases(turn);
   running_->open = TellMembers(Freeze{running_->id, gone}, turn);
   GoOn(turn);

@@ -21,6 +21,7 @@
 #include "base/quoted.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
+#include "message/message_version.h"
 #include "request/redundancy.h"
 #include "topology/moves.h"
 #include "topology/recovery_plan.h"
@@ -53,11 +54,25 @@ std::string WhyOthersAreLost(const Topology& topology, std::span<const std::stri
 
 }  // namespace
 
+// Each runner ends a change of colocation by itself, and one may complete what another aborts. If
+// the write of one of them timed out, it would go by the word of all members (Running::takes_all),
+// while the other's write succeeds. Two members have no majority without each other, and could not
+// replace one.
+bool Members::NeedsVote(const ClusterView& view) {
+  return view.topology().origin().has_value() ||
+         (view.topology().colocation_change().has_value() && view.members().size() > 2 &&
+          view.peer_version() >= kColocationVoteVersion);
+}
+
 SuccessorVote::Voters Members::VotersOf(const ClusterView& view) {
   SuccessorVote::Voters voters;
   const Topology& topology = view.topology();
-  for (const MoveOrigin::Member& member : topology.origin()->members)
-    voters.peers.insert(view.PeerOfNode(*topology.IndexOf(member.id)));
+  if (topology.origin().has_value()) {
+    for (const MoveOrigin::Member& member : topology.origin()->members)
+      voters.peers.insert(view.PeerOfNode(*topology.IndexOf(member.id)));
+  } else {
+    voters.peers.insert(view.members().begin(), view.members().end());
+  }
   voters.needed = voters.peers.size() / 2 + 1;
   return voters;
 }

@@ -4,7 +4,8 @@
 // Normally the successor is written to a key. While data moves, that write needs a majority of the
 // key's new replicas too, so a move whose new replicas are down could not be cancelled. The members
 // from before the move therefore vote on the next topology, whether it completes, cancels or
-// changes the move. The survivors of a forced recovery vote in the same way.
+// changes the move. The survivors of a forced recovery vote in the same way, and so do all members
+// while the colocation changes.
 //
 //   meta  successor-vote -> [epoch u64] TopologyPaxos::Vote
 //
