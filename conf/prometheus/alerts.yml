@@ -148,3 +148,13 @@ groups:
           action: >-
             Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
             errors).
+
+      - alert: KindredBackupTooOld
+        expr: time() - max by (job) (kindred_last_backup_timestamp_seconds != 0) > 26 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup of {{ $labels.job }} is more than 26 hours old."
+          action: >-
+            Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
+            again (docs/backup.md, Scheduled backups).

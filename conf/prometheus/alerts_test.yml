@@ -325,3 +325,24 @@ tests:
               action: >-
                 Read the node's log. Free some space, or replace the disk (docs/disks.md, Disk
                 errors).
+
+  - name: the latest backup that any node knows counts
+    interval: 5m
+    input_series:
+      - series: kindred_last_backup_timestamp_seconds{job="kindred",instance="a"}
+        values: -200000x6
+      - series: kindred_last_backup_timestamp_seconds{job="kindred",instance="b"}
+        values: -93000x6  # 26 hours before the tenth minute
+      - series: kindred_last_backup_timestamp_seconds{job="kindred",instance="c"}
+        values: 0x6  # knows of none
+    alert_rule_test:
+      - {alertname: KindredBackupTooOld, eval_time: 20m, exp_alerts: []}
+      - alertname: KindredBackupTooOld
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {job: kindred, severity: warning}
+            exp_annotations:
+              summary: "The last complete backup of kindred is more than 26 hours old."
+              action: >-
+                Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
+                again (docs/backup.md, Scheduled backups).

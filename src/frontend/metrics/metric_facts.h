@@ -45,7 +45,8 @@ struct MetricFacts {
   Primary::StageTimes stages;
   uint64_t siblings_added = 0;
   uint64_t differing_keys = 0;
-  uint64_t primary_keys = 0;  // As of the last second.
+  uint64_t primary_keys = 0;   // As of the last second.
+  uint64_t last_backup_s = 0;  // Unix time; 0: none is known.
   bool is_ready = false;
 };
 

@@ -248,6 +248,10 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Gauge("compaction_stalls_writes",
              "Whether writes are slowed down until compaction catches up.")
       .Add(facts.disk.stalls_writes);
+  metrics
+      .Gauge("last_backup_timestamp_seconds",
+             "Unix time of the last complete backup; 0 if none is known.")
+      .Add(facts.last_backup_s);
 }
 
 void AddProcessMetrics(const InfoFacts& info, Metrics& metrics) {

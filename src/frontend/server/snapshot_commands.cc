@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "acl/acl_check.h"
+#include "base/number.h"
 #include "clients/cluster_client.h"
 #include "command/handler_tools.h"
 #include "resp/errors.h"
@@ -49,16 +50,25 @@ void SyncRdb(Session& session, Args, ReplyWriter& reply, uint64_t) {
 }
 
 // It reads every key, whatever the user's patterns. So does SYNC, which an ACL may already deny.
-const CommandRow* SnapshotAtNode(Session& session, Args args) {
-  const bool may_sync =
-      session.user().MayDoAnything() ||
-      CheckAcl(session.user().user(), *session.server().commands().Find("sync"), args.first(1))
-              .denied == AclDenied::kNothing;
-  return may_sync ? &kSnapshotRow : nullptr;
+bool MayTakeSnapshots(Session& session, Args args) {
+  return session.user().MayDoAnything() ||
+         CheckAcl(session.user().user(), *session.server().commands().Find("sync"), args.first(1))
+                 .denied == AclDenied::kNothing;
 }
 
-void RefuseSnapshotToUser(Session&, Args, ReplyWriter& reply, uint64_t) {
-  reply.Error("NOPERM a snapshot needs the permission to run the 'sync' command");
+const CommandRow* SnapshotAtNode(Session& session, Args args) {
+  return MayTakeSnapshots(session, args) && !SameWord(args[2], "done") ? &kSnapshotRow : nullptr;
+}
+
+// What the node does not run: DONE, and all forms for a user who lacks the permission.
+void SnapshotAtSession(Session& session, Args args, ReplyWriter& reply, uint64_t) {
+  if (!MayTakeSnapshots(session, args))
+    return reply.Error("NOPERM a snapshot needs the permission to run the 'sync' command");
+  if (args.size() != 4 || !SameWord(args[2], "done")) return reply.Error(kSyntax);
+  const int64_t unix_s = ParseInt64(args[3]).value_or(-1);
+  if (unix_s < 0) return reply.Error(kNotInteger);
+  session.HoldReplyUntil(session.server().last_backup().Set(unix_s));
+  reply.Simple("OK");
 }
 
 constexpr SessionCommand kSnapshotCommands[] = {
@@ -83,14 +93,14 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .arity = -3,
              .flags = kFlagAdmin | kFlagNoScript | kFlagNoMulti | kFlagSkipSlowlog,
              .summary = "Takes a snapshot of the cluster, or reads its next page, for kindred "
-                        "backup and kindred export.",
+                        "backup and kindred export. DONE records the time of a complete backup.",
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments =
-                 "action=BEGIN|NEXT [PARTIAL] [count:integer] [slots={from:integer until:integer}]",
+             .arguments = "action=BEGIN|NEXT|DONE [PARTIAL] [count:integer] [slots={from:integer "
+                          "until:integer}] [unix-time:integer]",
              .tips = "nondeterministic_output"},
-     .run = RefuseSnapshotToUser,
+     .run = SnapshotAtSession,
      .at_node = SnapshotAtNode},
 };
 

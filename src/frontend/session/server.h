@@ -36,6 +36,7 @@
 #include "config/user_lines.h"
 #include "node/shared.h"
 #include "session/info.h"
+#include "session/last_backup.h"
 #include "session/loading.h"
 #include "session/migration.h"
 #include "session/session_command.h"
@@ -92,6 +93,7 @@ class Server {
   void ResetStatistics();
   Pause& pause() { return pause_; }
   Loading& loading() { return loading_; }
+  LastBackup& last_backup() { return last_backup_; }
   // Null: there is none. It is set before the loops run, and outlives them.
   RdbSaver* saver() { return saver_; }
   void set_saver(RdbSaver* saver) { saver_ = saver; }
@@ -228,6 +230,7 @@ class Server {
   Pause pause_;
   Loading loading_;
   RdbSaver* saver_ = nullptr;
+  LastBackup last_backup_{shared_.store()};
 
   mutable std::mutex mutex_;
   Config config_;             // Guarded by mutex_.
