@@ -83,7 +83,9 @@ kindred_layer(app/save backup session)
 kindred_layer(app/migrate session system tools)
 kindred_layer(app/process console disk import metrics migrate rest save server)
 kindred_layer(app/tools base resp)
-kindred_layer(app/import families rdb system tools)
+kindred_layer(app/files base)
+kindred_layer(app/s3 files system tools)
+kindred_layer(app/import families rdb s3)
 kindred_layer(app/follow import)
 
 # What comes from outside, and the lowest folder that may know it.
@@ -100,6 +102,7 @@ set_source_files_properties(frontend/config/toml_file.cc PROPERTIES SKIP_UNITY_B
 kindred_libraries(system spdlog::spdlog Threads::Threads)
 kindred_libraries(wal RocksDB::rocksdb)
 target_link_libraries(kindred_backup PRIVATE RocksDB::rocksdb)
+target_link_libraries(kindred_s3 PRIVATE PkgConfig::libcurl PkgConfig::pugixml)
 target_link_libraries(kindred_import PRIVATE ZLIB::ZLIB)
 kindred_libraries(network PkgConfig::libuv OpenSSL::SSL)
 kindred_libraries(http nlohmann_json::nlohmann_json)
@@ -112,7 +115,7 @@ target_link_libraries(kindred_tools PRIVATE nlohmann_json::nlohmann_json)
 
 # No client's command and no bulk data spends its time in these.
 kindred_optimize_less(kindred_cluster kindred_rollback kindred_config kindred_console
-  kindred_metrics kindred_recover kindred_process kindred_tools)
+  kindred_metrics kindred_recover kindred_process kindred_tools kindred_files kindred_s3)
 
 # The console's page is compiled into the program.
 file(GLOB page_files CONFIGURE_DEPENDS frontend/console/*.html frontend/console/*.css

@@ -184,10 +184,9 @@ int Import(const CLI::App& app, const LiveImportOptions& options) {
 CLI::App* AddImport(CLI::App* app, LiveImportOptions* options) {
   CLI::App* command = app->add_subcommand("import", "Import data from Redis into a cluster");
   command
-      ->add_option(
-          "source", options->source,
-          "An RDB file or an AOF (plain or gzip; - is standard input), an AOF's folder, or "
-          "redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
+      ->add_option("source", options->source,
+                   "An RDB file or an AOF (plain or gzip; - is standard input), an AOF's folder, "
+                   "any of these as s3://BUCKET/PATH, or redis[s]://[[USER]:PASSWORD@]HOST[:PORT]")
       ->option_text("FILE|URL")
       ->type_name("FILE")
       ->required();
@@ -315,26 +314,34 @@ Backups AddBackups(CLI::App* app, BackupOptions* options, TlsOptions* tls) {
     return command->add_option(name, *value, text)->option_text(type)->type_name(type)->required();
   };
   CLI::App* backup = app->add_subcommand(
-      "backup", "Back up a running cluster into a folder; later backups there are incremental");
+      "backup",
+      "Back up a running cluster into a folder or S3; later backups there are incremental");
   argument(backup, "address", &options->address, "HOST:PORT",
            "Any client port of any node; without it, --verify only checks the folder");
-  const CLI::Option* dir =
-      argument(backup, "dir", &options->path, "DIR", "The folder")->required(false);
+  const CLI::Option* dir = argument(backup, "dir", &options->path, "DIR",
+                                    "The folder, or s3://BUCKET/PREFIX with the AWS_* variables")
+                               ->required(false);
   backup->callback([dir, options] {
     if (dir->empty()) options->path.swap(options->address);
   });
   backup->add_flag("--full", options->is_full, "Take a full backup instead of an incremental one");
   backup->add_flag("--verify", options->verifies, "Read all backups in the folder, and check them");
+  backup
+      ->add_option("--keep", options->keep,
+                   "Then remove all backups but the latest N and those that they build on")
+      ->check(CLI::Range(1, 999'999).description(""))
+      ->option_text("N")
+      ->type_name("N");
 
   CLI::App* restore = app->add_subcommand("restore", "Restore a backup into an empty cluster");
-  argument(restore, "dir", &options->path, "DIR", "The backup folder");
+  argument(restore, "dir", &options->path, "DIR", "The backup folder, or s3://BUCKET/PREFIX");
   argument(restore, "address", &options->address, "HOST:PORT", "The standalone port of any node");
 
   CLI::App* rdb =
       app->add_subcommand("export", "Write all keys and functions into an RDB file for Redis");
   argument(rdb, "source", &options->address, "HOST:PORT",
-           "Any client port of any node, or a backup folder");
-  argument(rdb, "file", &options->path, "FILE", "The RDB file");
+           "Any client port of any node, a backup folder, or s3://BUCKET/PREFIX");
+  argument(rdb, "file", &options->path, "FILE", "The RDB file, or s3://BUCKET/PATH");
   rdb->add_option(
          "--redis", options->redis_version,
          "The oldest Redis that has to load it; 7.4 keeps the expiry of hash fields, and 8.8 "

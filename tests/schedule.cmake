@@ -9,7 +9,7 @@ set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
   disasters tls remove_dead founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
-  json_and_bloom migrate valkey_server_commands
+  json_and_bloom s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
   released_data older_peers install package surroundings config links subcommands command_list
   pushes queued_commands)
@@ -18,7 +18,7 @@ set(KINDRED_SIDE_BY_SIDE
 # Every feature keeps a case with real processes in `make test`.
 set(KINDRED_LONG
   bench_quick bench_quick_large bench_quick_transfers large_cluster memory service
-  json_and_bloom_peers newer_commands sim_large_cluster sim_third_node
+  json_and_bloom_peers minio newer_commands sim_large_cluster sim_third_node
   redis_compat_node_2 redis_compat_node_3 redis_compat_killed
   redis_compat_cluster_map_changes:*other_libraries*
   redis_compat_queues:*laravel*,*sidekiq,*rq,*celery

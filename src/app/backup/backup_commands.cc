@@ -8,11 +8,13 @@
 #include <vector>
 
 #include "backup/backup_folder.h"
-#include "backup/files.h"
 #include "backup/rdb_export.h"
 #include "backup/restore.h"
+#include "files/local_files.h"
+#include "files/local_folder.h"
 #include "fmt/chrono.h"
 #include "fmt/format.h"
+#include "s3/s3_folder.h"
 #include "tools/interrupt.h"
 #include "tools/members.h"
 #include "tools/progress.h"
@@ -23,6 +25,7 @@ namespace {
 
 constexpr int kBackupConnectMs = 5000;
 constexpr int kBackupReplyMs = 60'000;
+constexpr int kBackupReportMs = 2000;
 
 std::string DescribeBackup(const BackupManifest& backup) {
   return fmt::format("backup {} of {:%Y-%m-%d %H:%M:%S} UTC: {} {}, {}, {} bytes", backup.number,
@@ -50,24 +53,23 @@ class BackupCommand {
   }
 
   absl::Status Backup() {
-    const BackupFolder folder(options_.path, control_);
-    if (!options_.address.empty()) {
-      if (absl::Status status = FindNodes(); !status.ok()) return status;
-      if (options_.is_partial && folder.List().ok()) {
-        return absl::FailedPreconditionError(
-            "a partial backup needs a folder of its own, or it would be restored in the place of "
-            "the earlier ones");
-      }
-      const auto backup = folder.Add(
-          {.connect = ToAnyNode(), .with_users = true, .is_partial = options_.is_partial},
-          options_.is_full);
-      if (!backup.ok()) return WithHint(backup.status());
-      Say(DescribeBackup(*backup));
-      if (options_.is_partial && !options_.verifies) return ReadLatest();
-    } else if (!options_.verifies) {
+    if (options_.address.empty() && (!options_.verifies || options_.keep != 0))
       return absl::InvalidArgumentError("a backup needs HOST:PORT and DIR; see --help");
-    }
-    return options_.verifies ? Verify(folder) : absl::OkStatus();
+    auto folder = OpenFolder(options_.path);
+    if (!folder.ok()) return folder.status();
+    if (options_.address.empty()) return Verify(*folder).status;
+    if (absl::Status status = FindNodes(); !status.ok()) return status;
+    const auto backup =
+        folder->Add({.connect = ToAnyNode(), .with_users = true, .is_partial = options_.is_partial},
+                    ChainMax());
+    if (!backup.ok()) return WithHint(backup.status());
+    Say(DescribeBackup(*backup));
+    if (options_.is_partial) return options_.verifies ? Verify(*folder).status : ReadLatest();
+    Verdict verdict = options_.verifies ? Verify(*folder) : Verdict{.is_latest_good = true};
+    if (!verdict.is_latest_good) return verdict.status;
+    ReportToNodes(*backup);
+    if (options_.keep != 0) verdict.status.Update(Prune(*folder));
+    return verdict.status;
   }
 
   absl::Status Restore() {
@@ -88,10 +90,11 @@ class BackupCommand {
     if (options_.path == "-")
       return absl::InvalidArgumentError(
           "an export needs a file; redis-cli --rdb - writes to the standard output");
-    auto file = NewFile::Create(options_.path);
+    const auto file =
+        IsS3Url(options_.path) ? CreateS3File(options_.path) : CreateLocalFile(options_.path);
     if (!file.ok()) return file.status();
-    const auto written = ExportTo(*file);
-    if (absl::Status status = written.ok() ? file->Commit() : written.status(); !status.ok())
+    const auto written = ExportTo(**file);
+    if (absl::Status status = written.ok() ? (*file)->Commit() : written.status(); !status.ok())
       return WithHint(status);
     for (const std::string& gap : written->Gaps()) Warn(gap);
     Say(fmt::format("exported {} {} to {}: {} bytes", written->keys,
@@ -105,18 +108,61 @@ class BackupCommand {
  private:
   using Clock = std::chrono::steady_clock;
 
-  absl::StatusOr<ExportSummary> ExportTo(NewFile& file) {
+  struct Verdict {
+    absl::Status status = {};  // of all backups
+    bool is_latest_good = false;
+  };
+
+  absl::StatusOr<BackupFolder> OpenFolder(const std::string& path) const {
+    if (!IsS3Url(path)) return BackupFolder(std::make_unique<LocalFolder>(path), control_);
+    auto folder = OpenS3Folder(path);
+    if (!folder.ok()) return folder.status();
+    return BackupFolder(*std::move(folder), control_);
+  }
+
+  // A chain can only be removed as a whole, so --keep also limits its length.
+  size_t ChainMax() const {
+    if (options_.is_full) return 1;
+    return options_.keep != 0 ? options_.keep : BackupFolder::kChainMax;
+  }
+
+  absl::Status Prune(BackupFolder& folder) {
+    const auto removed = folder.Prune(options_.keep);
+    if (!removed.ok()) {
+      return {removed.status().code(), "the backup is complete, but older ones remain: " +
+                                           std::string(removed.status().message())};
+    }
+    if (*removed > 0)
+      Say(fmt::format("removed {} older {}", *removed, *removed == 1 ? "backup" : "backups"));
+    return absl::OkStatus();
+  }
+
+  // For their metrics. One node is enough, and those of older releases refuse it.
+  void ReportToNodes(const BackupManifest& backup) {
+    const std::vector<std::string> words = {"KINDRED", "SNAPSHOT", "DONE",
+                                            std::to_string(backup.time_ms / 1000)};
+    bool is_recorded = false;
+    for (const HostAndPort& node : nodes_) {
+      auto client = RedisClient::Connect(node, kBackupReportMs, tls_, LoginOf(options_.user));
+      if (client.ok() && client->AskText(words).ok()) is_recorded = true;
+    }
+    if (!is_recorded) Warn("no node has recorded the time of this backup for its metrics");
+  }
+
+  absl::StatusOr<ExportSummary> ExportTo(WritableFile& file) {
     const RdbVersion version = options_.redis_version == "7.0"   ? RdbVersion::kRedis70
                                : options_.redis_version == "7.4" ? RdbVersion::kRedis74
                                                                  : RdbVersion::kRedis88;
     const ByteSink append = [&file](std::string_view bytes) { return file.Append(bytes); };
-    if (std::error_code error; std::filesystem::is_directory(options_.address, error))
+    if (std::error_code error;
+        IsS3Url(options_.address) || std::filesystem::is_directory(options_.address, error))
       return ExportBackup(options_.address, version, append);
     if (options_.number != 0)
       return absl::InvalidArgumentError("--backup needs a backup folder as the source");
     if (absl::Status status = FindNodes(); !status.ok()) return status;
-    return ExportCluster({.connect = ToAnyNode(), .is_partial = options_.is_partial}, file.dir(),
-                         version, append, control_);
+    const std::string dir = IsS3Url(options_.path) ? TemporaryDir() : ParentDir(options_.path);
+    return ExportCluster({.connect = ToAnyNode(), .is_partial = options_.is_partial}, dir, version,
+                         append, control_);
   }
 
   absl::StatusOr<ExportSummary> ExportBackup(const std::string& dir, RdbVersion version,
@@ -133,11 +179,11 @@ class BackupCommand {
   }
 
   absl::StatusOr<RecordFiles> OpenBackup(const std::string& dir, BackupManifest* backup) {
-    const BackupFolder folder(dir, control_);
-    const auto chain = folder.ChainOf(options_.number);
+    const auto folder = OpenFolder(dir);
+    const auto chain = folder.ok() ? folder->ChainOf(options_.number) : folder.status();
     if (!chain.ok()) return chain.status();
     *backup = chain->back();
-    return folder.Open(*chain);
+    return folder->Open(*chain);
   }
 
   // Every value of it; and tells what a partial one lacks.
@@ -156,9 +202,9 @@ class BackupCommand {
   }
 
   // The checksums of all backups, and every value of the latest.
-  absl::Status Verify(const BackupFolder& folder) {
+  Verdict Verify(const BackupFolder& folder) {
     const auto numbers = folder.List();
-    if (!numbers.ok()) return numbers.status();
+    if (!numbers.ok()) return {numbers.status()};
     std::set<uint64_t> unusable;
     for (uint64_t number : *numbers) {
       const auto chain = folder.ChainOf(number);
@@ -166,7 +212,7 @@ class BackupCommand {
       if (status.ok() && unusable.contains(chain->back().parent))
         status = absl::DataLossError("it builds on a damaged backup");
       if (status.ok() && number == numbers->back()) status = ReadLatest();
-      if (absl::IsCancelled(status)) return status;
+      if (absl::IsCancelled(status)) return {status};
       if (status.ok()) {
         Say("verified " + DescribeBackup(chain->back()));
       } else {
@@ -174,9 +220,10 @@ class BackupCommand {
         Warn(fmt::format("backup {}: {}", number, std::string(status.message())));
       }
     }
-    if (unusable.empty()) return absl::OkStatus();
-    return absl::DataLossError(
-        fmt::format("{} of {} backups cannot be restored", unusable.size(), numbers->size()));
+    if (unusable.empty()) return {.is_latest_good = true};
+    return {absl::DataLossError(fmt::format("{} of {} backups cannot be restored", unusable.size(),
+                                            numbers->size())),
+            !unusable.contains(numbers->back())};
   }
 
   absl::StatusOr<RedisClient> Connect(const HostAndPort& address) const {

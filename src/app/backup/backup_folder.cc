@@ -1,17 +1,12 @@
 #include "backup/backup_folder.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <filesystem>
+#include <functional>
+#include <set>
 
 #include "absl/strings/numbers.h"
-#include "backup/files.h"
 #include "base/crc64.h"
 #include "fmt/format.h"
-#include "system/whole_file.h"
 
 namespace kindred {
 namespace {
@@ -25,6 +20,32 @@ constexpr std::pair<std::string_view, uint64_t BackupManifest::*> kManifestField
     {"checksum", &BackupManifest::checksum},
     {"parent", &BackupManifest::parent},
     {"parent_checksum", &BackupManifest::parent_checksum}};
+
+constexpr size_t kManifestBytesMax = 4096;  // a longer one is damaged
+
+std::string BackupFileName(uint64_t number, std::string_view extension) {
+  return fmt::format("{:06}.{}", number, extension);
+}
+
+// Ascending.
+std::vector<uint64_t> BackupNumbersIn(const std::vector<std::string>& names,
+                                      std::string_view extension) {
+  std::vector<uint64_t> numbers;
+  for (const std::string& name : names) {
+    uint32_t number = 0;
+    if (absl::SimpleAtoi(name.substr(0, name.find('.')), &number) && number > 0 &&
+        name == BackupFileName(number, extension))
+      numbers.push_back(number);
+  }
+  std::ranges::sort(numbers);
+  return numbers;
+}
+
+// 0: there is none.
+uint64_t LastBackupNumberIn(const std::vector<std::string>& names, std::string_view extension) {
+  const std::vector<uint64_t> numbers = BackupNumbersIn(names, extension);
+  return numbers.empty() ? 0 : numbers.back();
+}
 
 }  // namespace
 
@@ -48,48 +69,44 @@ absl::StatusOr<BackupManifest> BackupManifest::Decode(std::string_view text) {
   return manifest;
 }
 
-std::string BackupFolder::PathOf(uint64_t number, std::string_view extension) const {
-  return std::filesystem::path(dir_) / fmt::format("{:06}.{}", number, extension);
+absl::StatusOr<std::vector<uint64_t>> BackupFolder::List() const {
+  const auto names = folder_->List();
+  if (!names.ok()) return names.status();
+  std::vector<uint64_t> numbers = BackupNumbersIn(*names, "manifest");
+  if (numbers.empty()) return absl::NotFoundError(folder_->path() + " holds no complete backup");
+  return numbers;
 }
 
-absl::StatusOr<std::vector<uint64_t>> BackupFolder::List() const {
-  std::vector<uint64_t> numbers;
-  std::error_code error;
-  for (std::filesystem::directory_iterator file(dir_, error), end; !error && file != end;
-       file.increment(error)) {
-    uint32_t number = 0;
-    if (absl::SimpleAtoi(file->path().stem().string(), &number) && number > 0 &&
-        file->path() == PathOf(number, "manifest"))
-      numbers.push_back(number);
+absl::StatusOr<BackupManifest> BackupFolder::ReadManifest(uint64_t number) const {
+  const auto file = folder_->Open(BackupFileName(number, "manifest"));
+  std::string buffer(kManifestBytesMax, '\0');
+  const auto text = file.ok() ? (*file)->Read(0, buffer) : file.status();
+  if (!text.ok()) return text.status();
+  auto manifest = BackupManifest::Decode(*text);
+  if (!manifest.ok()) {
+    return absl::DataLossError(fmt::format("{} cannot be read: {}", (*file)->path(),
+                                           std::string(manifest.status().message())));
   }
-  if (error)
-    return absl::FailedPreconditionError(
-        fmt::format("{} cannot be read: {}", dir_, error.message()));
-  if (numbers.empty()) return absl::NotFoundError(dir_ + " holds no complete backup");
-  std::ranges::sort(numbers);
-  return numbers;
+  if (manifest->number != number)
+    return absl::DataLossError((*file)->path() + " belongs to another backup");
+  return manifest;
 }
 
 absl::StatusOr<std::vector<BackupManifest>> BackupFolder::ChainOf(uint64_t number) const {
   const auto numbers = List();
   if (!numbers.ok()) return numbers.status();
-  if (number > numbers->back()) {
-    return absl::NotFoundError(
-        fmt::format("{} has no backup {}; the last one is {}", dir_, number, numbers->back()));
+  if (number != 0 && !std::ranges::binary_search(*numbers, number)) {
+    return absl::NotFoundError(fmt::format("{} has no backup {}; the last one is {}",
+                                           folder_->path(), number, numbers->back()));
   }
   std::vector<BackupManifest> chain;
   for (uint64_t next = number != 0 ? number : numbers->back(); next != 0;
        next = chain.back().parent) {
-    const std::string path = PathOf(next, "manifest");
-    const auto text = ReadWholeFile(path);
-    const auto manifest = text.ok() ? BackupManifest::Decode(*text) : text.status();
-    if (!manifest.ok()) {
-      return absl::DataLossError(
-          fmt::format("{} cannot be read: {}", path, std::string(manifest.status().message())));
-    }
-    if (manifest->number != next ||
-        (!chain.empty() && chain.back().parent_checksum != manifest->checksum)) {
-      return absl::DataLossError(path + " belongs to another backup");
+    const auto manifest = ReadManifest(next);
+    if (!manifest.ok()) return manifest.status();
+    if (!chain.empty() && chain.back().parent_checksum != manifest->checksum) {
+      return absl::DataLossError(folder_->PathOf(BackupFileName(next, "manifest")) +
+                                 " belongs to another backup");
     }
     chain.push_back(*manifest);
   }
@@ -97,48 +114,45 @@ absl::StatusOr<std::vector<BackupManifest>> BackupFolder::ChainOf(uint64_t numbe
   return chain;
 }
 
-// Sets `bytes` and `checksum`.
-absl::Status BackupFolder::Measure(const std::string& path, BackupManifest* manifest) const {
-  const FileDescriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0) return FileError(path, "read");
-  const auto size = static_cast<uint64_t>(lseek(file.get(), 0, SEEK_END));
+absl::Status BackupFolder::Check(const BackupManifest& backup) const {
+  const auto opened = folder_->Open(BackupFileName(backup.number, "data"));
+  if (!opened.ok()) return opened.status();
+  ReadableFile& file = **opened;
+  if (file.size() != backup.bytes) {
+    return absl::DataLossError(fmt::format("{} is damaged: it has {} bytes instead of {}",
+                                           file.path(), file.size(), backup.bytes));
+  }
   std::string buffer(size_t{1} << 20, '\0');
-  manifest->bytes = manifest->checksum = 0;
-  while (true) {
-    const ssize_t got = pread(file.get(), buffer.data(), buffer.size(), manifest->bytes);
-    if (got <= 0) return got == 0 ? absl::OkStatus() : FileError(path, "read");
-    manifest->bytes += got;
-    manifest->checksum = Crc64(std::string_view(buffer).substr(0, got), manifest->checksum);
-    absl::Status status =
-        control_.on_progress(JobControl::Stage::kChecksums, manifest->bytes, size);
+  uint64_t checksum = 0;
+  for (uint64_t offset = 0; offset < file.size();) {
+    const auto bytes = file.Read(offset, buffer);
+    if (!bytes.ok()) return bytes.status();
+    offset += bytes->size();
+    checksum = Crc64(*bytes, checksum);
+    absl::Status status = control_.on_progress(JobControl::Stage::kChecksums, offset, file.size());
     if (!status.ok()) return status;
   }
-}
-
-absl::Status BackupFolder::Check(const BackupManifest& backup) const {
-  const std::string path = PathOf(backup.number, "data");
-  BackupManifest found = backup;
-  absl::Status status = Measure(path, &found);
-  if (!status.ok() || found == backup) return status;
-  if (found.bytes == backup.bytes)
-    return absl::DataLossError(path + " is damaged: its checksum is wrong");
-  return absl::DataLossError(
-      fmt::format("{} is damaged: it has {} bytes instead of {}", path, found.bytes, backup.bytes));
+  if (checksum == backup.checksum) return absl::OkStatus();
+  return absl::DataLossError(file.path() + " is damaged: its checksum is wrong");
 }
 
 absl::StatusOr<RecordFiles> BackupFolder::Open(const std::vector<BackupManifest>& chain) const {
-  std::vector<std::string> paths;
+  std::vector<std::shared_ptr<ReadableFile>> files;
   for (const BackupManifest& backup : chain) {
     if (absl::Status status = Check(backup); !status.ok()) return status;
-    paths.push_back(PathOf(backup.number, "data"));
+    auto file = folder_->Open(BackupFileName(backup.number, "data"));
+    if (!file.ok()) return file.status();
+    files.push_back(*std::move(file));
   }
-  return RecordFiles::Open(paths);
+  return RecordFiles::Open(files);
 }
 
 // No files: it has to be a full backup.
-RecordFiles BackupFolder::OpenParent(BackupManifest* next) const {
-  const auto chain = ChainOf(next->number - 1);
-  if (chain.ok() && chain->size() >= kChainMax) return {};
+RecordFiles BackupFolder::OpenParent(uint64_t parent, size_t chain_max,
+                                     BackupManifest* next) const {
+  if (parent == 0 || chain_max == 1) return {};
+  const auto chain = ChainOf(parent);
+  if (chain.ok() && chain->size() >= std::min(chain_max, kChainMax)) return {};
   auto files = chain.ok() ? Open(*chain) : chain.status();
   if (absl::IsCancelled(files.status())) return {};
   if (!files.ok()) {
@@ -150,37 +164,110 @@ RecordFiles BackupFolder::OpenParent(BackupManifest* next) const {
   return *std::move(files);
 }
 
-absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, bool is_full) const {
-  std::error_code error;
-  std::filesystem::create_directories(dir_, error);
-  if (error)
+absl::StatusOr<BackupManifest> BackupFolder::Add(const SnapshotSource& source, size_t chain_max) {
+  const absl::Status locked = folder_->Lock(control_.on_warning);
+  if (absl::IsAlreadyExists(locked))
+    return absl::FailedPreconditionError("another backup is being written to " + folder_->path());
+  const auto names = locked.ok() ? folder_->List() : locked;
+  if (!names.ok()) return names.status();
+  const uint64_t latest = LastBackupNumberIn(*names, "manifest");
+  if (source.is_partial && latest != 0) {
     return absl::FailedPreconditionError(
-        fmt::format("the folder '{}' cannot be created: {}", dir_, error.message()));
-  const FileDescriptor lock(open((dir_ + "/lock").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  if (lock.get() < 0) return FileError(dir_, "written");
-  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
-    return absl::FailedPreconditionError("another backup is being written to " + dir_);
-  const auto numbers = List();
-  if (!numbers.ok() && !absl::IsNotFound(numbers.status())) return numbers.status();
-  BackupManifest next{.number = numbers.ok() ? numbers->back() + 1 : 1};
-  RecordFiles base = numbers.ok() && !is_full ? OpenParent(&next) : RecordFiles();
+        "a partial backup needs a folder of its own, or it would be restored in the place of "
+        "the earlier ones");
+  }
+  BackupManifest next{.number = std::max(latest, LastBackupNumberIn(*names, "data")) + 1};
+  if (next.number > UINT32_MAX)
+    return absl::OutOfRangeError(folder_->path() + " has a file with the highest backup number");
+  RecordFiles base = OpenParent(latest, chain_max, &next);
   if (absl::Status status = Write(source, base, &next); !status.ok()) return status;
+  if (absl::Status status = RemoveUnfinished(latest, next.number); !status.ok())
+    control_.on_warning(std::string(status.message()));
   return next;
 }
 
 absl::Status BackupFolder::Write(const SnapshotSource& source, RecordFiles& base,
-                                 BackupManifest* next) const {
-  auto data = NewFile::Create(PathOf(next->number, "data"));
-  if (!data.ok()) return data.status();
-  const auto summary = DownloadSnapshot(source, data->partial_path(), base, control_);
+                                 BackupManifest* next) {
+  std::unique_ptr<WritableFile> data;
+  const auto append = [&](std::string_view bytes) {
+    next->bytes += bytes.size();
+    next->checksum = Crc64(bytes, next->checksum);
+    return data->Append(bytes);
+  };
+  const auto begin_file = [&]() -> absl::StatusOr<ByteSink> {
+    data.reset();
+    next->bytes = next->checksum = 0;
+    auto file = folder_->Create(BackupFileName(next->number, "data"));
+    if (!file.ok()) return file.status();
+    data = *std::move(file);
+    return append;
+  };
+  const auto summary = DownloadSnapshot(source, begin_file, base, control_);
   if (!summary.ok()) return summary.status();
   next->time_ms = summary->time_ms - summary->epoch_ms;
   next->keys = summary->keys;
-  if (absl::Status status = Measure(data->partial_path(), next); !status.ok()) return status;
-  auto manifest = NewFile::Create(PathOf(next->number, "manifest"));
-  absl::Status status = manifest.ok() ? manifest->Append(next->Encode()) : manifest.status();
+  const auto manifest = folder_->Create(BackupFileName(next->number, "manifest"));
+  absl::Status status = manifest.ok() ? (*manifest)->Append(next->Encode()) : manifest.status();
   if (status.ok()) status = data->Commit();
-  return status.ok() ? manifest->Commit() : status;
+  if (status.ok()) status = (*manifest)->Commit();
+  if (!status.ok()) return status;
+  status = folder_->ConfirmLock();
+  // The writer that has taken over may have removed the record file as unfinished.
+  if (absl::IsAborted(status) &&
+      absl::IsNotFound(folder_->Open(BackupFileName(next->number, "data")).status()))
+    folder_->Remove(BackupFileName(next->number, "manifest")).IgnoreError();
+  return status;
+}
+
+// What writers have left that ended between their two commits. Only now that a later backup exists
+// can it go without freeing its number.
+absl::Status BackupFolder::RemoveUnfinished(uint64_t after, uint64_t before) {
+  if (after + 1 == before) return absl::OkStatus();
+  const auto names = folder_->List();
+  if (!names.ok()) return names.status();
+  // A stalled writer may have finished since.
+  const std::vector<uint64_t> backups = BackupNumbersIn(*names, "manifest");
+  absl::Status status;
+  for (const uint64_t number : BackupNumbersIn(*names, "data")) {
+    if (number > after && number < before && !std::ranges::binary_search(backups, number))
+      status.Update(Remove(*names, number));
+  }
+  return status;
+}
+
+absl::Status BackupFolder::Remove(const std::vector<std::string>& names, uint64_t number) {
+  absl::Status status;
+  for (const char* extension : {"manifest", "manifest.partial", "data"}) {
+    const std::string name = BackupFileName(number, extension);
+    if (status.ok() && std::ranges::count(names, name) > 0) status = folder_->Remove(name);
+  }
+  return status;
+}
+
+absl::StatusOr<size_t> BackupFolder::Prune(size_t keep) {
+  const auto names = folder_->List();
+  if (!names.ok()) return names.status();
+  // A writer that takes over after this builds on the latest of these backups, which stays.
+  if (absl::Status status = folder_->ConfirmLock(); !status.ok()) return status;
+  const std::vector<uint64_t> backups = BackupNumbersIn(*names, "manifest");
+  if (backups.empty()) return size_t{0};
+  uint64_t first_needed = backups[backups.size() - std::min(keep, backups.size())];
+  auto older = backups.rbegin();
+  for (; older != backups.rend() && *older >= first_needed; ++older) {
+    const auto manifest = ReadManifest(*older);
+    if (!manifest.ok()) return manifest.status();
+    if (manifest->parent != 0) first_needed = std::min(first_needed, manifest->parent);
+  }
+  // The newest goes first, so that an interruption leaves no backup without its parent.
+  std::set<uint64_t, std::greater<>> obsolete(older, backups.rend());
+  const size_t count = obsolete.size();
+  for (const uint64_t number : BackupNumbersIn(*names, "data")) {
+    if (number < first_needed) obsolete.insert(number);
+  }
+  for (const uint64_t number : obsolete) {
+    if (absl::Status status = Remove(*names, number); !status.ok()) return status;
+  }
+  return count;
 }
 
 }  // namespace kindred

@@ -1,15 +1,17 @@
 // The folder of `kindred backup`. Backup 7 is the record file 000007.data, on top of its parent's
 // files, and 000007.manifest, which is written last. Without its manifest a backup does not exist.
-// No file of an earlier backup is ever written again.
+// No file is ever written again: a record file without a manifest uses up its number. So a writer
+// that has lost the lock of a bucket cannot mix its files with those of another.
 //
 // A manifest has lines `name:number`. The last is the CRC-64 of the text before it.
 //
-// Errors are sentences for the user. Blocks on the disk; one thread.
+// Errors are sentences for the user. Blocks on its files; one thread.
 #ifndef KINDRED_BACKUP_BACKUP_FOLDER_H_
 #define KINDRED_BACKUP_BACKUP_FOLDER_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,12 +41,12 @@ struct BackupManifest {
 
 class BackupFolder {
  public:
-  // A backup is a full one if it would otherwise need more files.
+  // The most files that a backup needs.
   static constexpr size_t kChainMax = 32;
 
   // `control` outlives it.
-  BackupFolder(std::string dir, const JobControl& control)
-      : dir_(std::move(dir)), control_(control) {}
+  BackupFolder(std::unique_ptr<Folder> folder, const JobControl& control)
+      : folder_(std::move(folder)), control_(control) {}
 
   // The numbers of its backups, ascending; an error if there is none.
   absl::StatusOr<std::vector<uint64_t>> List() const;
@@ -55,16 +57,23 @@ class BackupFolder {
   // Checks them first.
   absl::StatusOr<RecordFiles> Open(const std::vector<BackupManifest>& chain) const;
 
-  // Makes the folder if it is missing.
-  absl::StatusOr<BackupManifest> Add(const SnapshotSource& source, bool is_full) const;
+  // It is a full backup if it would otherwise need more than `chain_max` record files. Makes the
+  // folder if it is missing, and locks it for the life of this object.
+  absl::StatusOr<BackupManifest> Add(const SnapshotSource& source, size_t chain_max);
+  // Removes the backups before the latest `keep` and before all that those build on. Returns how
+  // many. It removes nothing if one of their manifests cannot be read.
+  // REQUIRES: Add has succeeded, and keep > 0
+  absl::StatusOr<size_t> Prune(size_t keep);
 
  private:
-  std::string PathOf(uint64_t number, std::string_view extension) const;
-  absl::Status Measure(const std::string& path, BackupManifest* manifest) const;
-  RecordFiles OpenParent(BackupManifest* next) const;
-  absl::Status Write(const SnapshotSource& source, RecordFiles& base, BackupManifest* next) const;
+  absl::StatusOr<BackupManifest> ReadManifest(uint64_t number) const;
+  RecordFiles OpenParent(uint64_t parent, size_t chain_max, BackupManifest* next) const;
+  absl::Status Write(const SnapshotSource& source, RecordFiles& base, BackupManifest* next);
+  absl::Status RemoveUnfinished(uint64_t after, uint64_t before);
+  // Those files of the backup that are among `names`.
+  absl::Status Remove(const std::vector<std::string>& names, uint64_t number);
 
-  const std::string dir_;
+  std::unique_ptr<Folder> folder_;
   const JobControl& control_;
 };
 

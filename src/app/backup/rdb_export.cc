@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "backup/files.h"
 #include "backup/snapshot_keys.h"
 #include "base/crc64.h"
 #include "base/quoted.h"
+#include "files/local_files.h"
 #include "fmt/format.h"
 #include "merging/merge_siblings.h"
 #include "rdb/object_writer.h"
@@ -78,6 +78,7 @@ class RdbExport {
     // What has been flushed of a key cannot be taken back.
     const bool is_left_out = !summary_.lack.empty() && !IsWhole(key, record);
     if (is_left_out || !TryToWrite(key, record)) {
+      status_.Update(files_.status());  // a failed read is not the fault of the key
       const std::string name = fmt::format("the key {} of database {}", Quoted(key.key), db);
       if (!is_left_out) status_.Update(absl::DataLossError(name + " is damaged"));
       summary_.damaged.push_back(name);
@@ -195,12 +196,17 @@ absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, c
 absl::StatusOr<ExportSummary> ExportCluster(const SnapshotSource& source, const std::string& dir,
                                             RdbVersion version, const ByteSink& sink,
                                             const JobControl& control) {
-  const auto temporary = CreateTemporaryFile(dir);
-  if (!temporary.ok()) return temporary.status();
+  std::unique_ptr<FileDescriptor> temporary;
+  const auto begin_file = [&]() -> absl::StatusOr<ByteSink> {
+    auto file = CreateTemporaryFile(dir);
+    if (!file.ok()) return file.status();
+    temporary = std::make_unique<FileDescriptor>(*std::move(file));
+    return [&](std::string_view bytes) { return temporary->Append(bytes, dir); };
+  };
   RecordFiles no_base;
-  const auto snapshot = DownloadSnapshot(source, temporary->path(), no_base, control);
-  if (!snapshot.ok()) return snapshot.status();
-  auto files = RecordFiles::Open({temporary->path()});
+  const auto snapshot = DownloadSnapshot(source, begin_file, no_base, control);
+  auto input = snapshot.ok() ? OpenLocalFile(temporary->path()) : snapshot.status();
+  auto files = input.ok() ? RecordFiles::Open({*std::move(input)}) : input.status();
   if (!files.ok()) return files.status();
   return WriteRdb(*files, version, sink, control);
 }

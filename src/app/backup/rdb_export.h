@@ -37,8 +37,6 @@ struct ExportSummary {
   std::vector<std::string> Gaps() const;
 };
 
-using ByteSink = std::function<absl::Status(std::string_view bytes)>;
-
 absl::StatusOr<ExportSummary> WriteRdb(RecordFiles& files, RdbVersion version, const ByteSink& sink,
                                        const JobControl& control);
 

@@ -4,6 +4,7 @@
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
 
+#include "backup/table_io.h"
 #include "fmt/format.h"
 
 namespace kindred {
@@ -15,9 +16,12 @@ rocksdb::Options RecordFileOptions() {
   table.format_version = 5;
   rocksdb::Options options;
   options.compression = rocksdb::kLZ4Compression;
-  options.bytes_per_sync = 1u << 20;
-  options.advise_random_on_open = false;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return options;
+}
+
+rocksdb::Options WithIo(rocksdb::Options options, const TableIo& io) {
+  options.env = io.env();
   return options;
 }
 
@@ -35,26 +39,30 @@ std::string SnapshotSummary::Encode() const {
 }
 
 struct RecordFiles::File {
-  File(const rocksdb::Options& options, const std::string& file_path)
-      : path(file_path), reader(options) {}
+  File(const rocksdb::Options& options, const std::shared_ptr<ReadableFile>& input)
+      : path(input->path()), io(input), reader(WithIo(options, io)) {}
 
   absl::Status Unreadable(const rocksdb::Status& why) const {
+    if (!io.status().ok()) return io.status();
     return absl::DataLossError(fmt::format("{} cannot be read: {}", path, why.ToString()));
   }
 
   const std::string path;
+  TableIo io;
   const rocksdb::ReadOptions read_options;
   rocksdb::SstFileReader reader;
   std::unique_ptr<rocksdb::Iterator> cursor;
   std::unique_ptr<rocksdb::Iterator> lookup;
 };
 
-absl::StatusOr<RecordFiles> RecordFiles::Open(const std::vector<std::string>& paths) {
+absl::StatusOr<RecordFiles> RecordFiles::Open(
+    const std::vector<std::shared_ptr<ReadableFile>>& inputs) {
   const rocksdb::Options options = RecordFileOptions();
   RecordFiles files;
-  for (auto path = paths.rbegin(); path != paths.rend(); ++path) {
-    File& file = *files.files_.emplace_back(std::make_shared<File>(options, *path));
-    if (const auto status = file.reader.Open(*path); !status.ok()) return file.Unreadable(status);
+  for (auto input = inputs.rbegin(); input != inputs.rend(); ++input) {
+    File& file = *files.files_.emplace_back(std::make_shared<File>(options, *input));
+    if (const auto status = file.reader.Open(file.path); !status.ok())
+      return file.Unreadable(status);
     file.cursor.reset(file.reader.NewIterator(file.read_options));
     file.lookup.reset(file.reader.NewIterator(file.read_options));
   }
@@ -65,7 +73,7 @@ absl::StatusOr<std::string> RecordFiles::Get(std::string_view key) {
   for (const auto& file : files_) {
     rocksdb::Iterator& it = *file->lookup;
     it.Seek(key);
-    if (!it.status().ok()) return file->Unreadable(it.status());
+    if (!it.status().ok()) return status_ = file->Unreadable(it.status());
     if (it.Valid() && it.key().ToStringView() == key) return it.value().ToString();
   }
   return std::string();
@@ -118,14 +126,17 @@ void RecordFiles::FindCurrent() {
 }
 
 struct RecordFileWriter::Table {
-  const rocksdb::Options options = RecordFileOptions();
+  explicit Table(ByteSink sink) : io(std::move(sink)) {}
+
+  TableIo io;
+  const rocksdb::Options options = WithIo(RecordFileOptions(), io);
   rocksdb::SstFileWriter writer{rocksdb::EnvOptions(options), options};
   rocksdb::Status status;  // nothing is written after an error
 };
 
-RecordFileWriter::RecordFileWriter(const std::string& path, RecordFiles& base)
-    : base_(base), table_(std::make_unique<Table>()) {
-  table_->status = table_->writer.Open(path);
+RecordFileWriter::RecordFileWriter(ByteSink sink, RecordFiles& base)
+    : base_(base), table_(std::make_unique<Table>(std::move(sink))) {
+  table_->status = table_->writer.Open("snapshot");
   base_.Seek("");
 }
 
@@ -136,6 +147,7 @@ void RecordFileWriter::Put(std::string_view key, std::string_view value) {
 }
 
 absl::Status RecordFileWriter::status() const {
+  if (!table_->io.status().ok()) return table_->io.status();
   if (table_->status.ok()) return base_.status();
   return absl::FailedPreconditionError(
       fmt::format("the snapshot cannot be written: {}", table_->status.ToString()));

@@ -1,4 +1,4 @@
-// A snapshot on disk: RocksDB table files, of which each holds what has changed since those before
+// A stored snapshot: RocksDB table files, of which each holds what has changed since those before
 // it. An empty value is a deletion.
 //
 //   record key            -> record                        snapshot/client_snapshots.h
@@ -8,7 +8,7 @@
 //   0xff "summary"        -> time_ms:u64 epoch_ms:u64 keys:u64 used_dbs:u16 databases
 //   0xff "users"          -> the lines of ACL LIST
 //
-// Errors are sentences for the user. Blocks on the disk; each object is of one thread.
+// Errors are sentences for the user. Blocks on its files; each object is of one thread.
 #ifndef KINDRED_BACKUP_RECORD_FILES_H_
 #define KINDRED_BACKUP_RECORD_FILES_H_
 
@@ -21,6 +21,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "files/folder.h"
 #include "topology/database_map.h"
 
 namespace kindred {
@@ -44,13 +45,13 @@ struct SnapshotSummary {
 class RecordFiles {
  public:
   // The oldest first; there may be none.
-  static absl::StatusOr<RecordFiles> Open(const std::vector<std::string>& paths);
+  static absl::StatusOr<RecordFiles> Open(const std::vector<std::shared_ptr<ReadableFile>>& inputs);
 
   // Empty: there is none.
   absl::StatusOr<std::string> Get(std::string_view key);
   absl::StatusOr<SnapshotSummary> Summary();
 
-  // A cursor, which Get does not move. It also ends with an error.
+  // A cursor, which Get does not move. It ends with the first error, also with one of Get.
   void Seek(std::string_view key);
   bool valid() const { return current_ != nullptr; }
   std::string_view key() const;
@@ -73,7 +74,7 @@ class RecordFiles {
 class RecordFileWriter {
  public:
   // `base` outlives it.
-  RecordFileWriter(const std::string& path, RecordFiles& base);
+  RecordFileWriter(ByteSink sink, RecordFiles& base);
   ~RecordFileWriter();
 
   // The keys must ascend.

@@ -269,13 +269,15 @@ class Download {
 }  // namespace
 
 absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
-                                                 const std::string& path, RecordFiles& base,
+                                                 const BeginFile& begin_file, RecordFiles& base,
                                                  const JobControl& control) {
   const DigestsOfSlots of_base = DigestsIn(base);
   for (int downloads = 1;; ++downloads) {
     auto client = source.connect();
     if (!client.ok()) return client.status();
-    RecordFileWriter file(path, base);
+    const auto sink = begin_file();
+    if (!sink.ok()) return sink.status();
+    RecordFileWriter file(*sink, base);
     Download download(*client, file, of_base, control);
     auto summary = download.Run(source);
     const bool is_lost = absl::IsUnavailable(summary.status()) && download.has_begun();

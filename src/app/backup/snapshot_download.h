@@ -32,8 +32,11 @@ struct SnapshotSource {
   std::vector<bool> slots = {};   // by slot, whether it is wanted; empty: all are
 };
 
+// Called for each attempt. It discards what the attempt before has written.
+using BeginFile = std::function<absl::StatusOr<ByteSink>()>;
+
 absl::StatusOr<SnapshotSummary> DownloadSnapshot(const SnapshotSource& source,
-                                                 const std::string& path, RecordFiles& base,
+                                                 const BeginFile& begin_file, RecordFiles& base,
                                                  const JobControl& control);
 
 }  // namespace kindred

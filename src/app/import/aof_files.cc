@@ -6,8 +6,10 @@
 #include "absl/strings/ascii.h"
 #include "base/number.h"
 #include "command/handler_tools.h"
+#include "files/local_folder.h"
 #include "fmt/format.h"
 #include "resp/command_parser.h"
+#include "s3/s3_folder.h"
 
 namespace kindred {
 namespace {
@@ -31,24 +33,39 @@ std::optional<std::pair<std::string, std::string>> NameAndTypeIn(std::string_vie
   return std::pair(name, type);
 }
 
-absl::StatusOr<std::string> FindManifest(const std::string& folder) {
-  std::vector<std::string> found;
-  std::error_code error;
-  for (std::filesystem::directory_iterator file(folder, error), end; !error && file != end;
-       file.increment(error)) {
-    const std::string name = file->path().filename();
-    if (name.ends_with(".manifest") && !name.starts_with("temp-")) found.push_back(file->path());
+absl::StatusOr<std::string> FindManifest(const Folder& folder,
+                                         const std::vector<std::string>& names) {
+  std::vector<std::filesystem::path> found;
+  for (const std::string& name : names) {
+    if (name.ends_with(".manifest") && !name.starts_with("temp-")) found.emplace_back(name);
   }
-  if (!found.empty() &&
-      std::filesystem::exists(std::filesystem::path(found.front()).replace_extension("data"),
-                              error)) {
-    return absl::FailedPreconditionError(folder + " holds backups; `kindred restore` reads them");
-  }
-  if (found.size() == 1) return found.front();
-  return absl::FailedPreconditionError(
-      error ? fmt::format("{} cannot be read: {}", folder, error.message())
-            : fmt::format("the folder {} has {} AOF manifests; name the file to import", folder,
-                          found.size()));
+  if (!found.empty() && std::ranges::count(names, found.front().stem().string() + ".data") > 0)
+    return absl::FailedPreconditionError(folder.path() +
+                                         " holds backups; `kindred restore` reads them");
+  if (found.size() == 1) return folder.PathOf(found.front());
+  return absl::FailedPreconditionError(fmt::format(
+      "the folder {} has {} AOF manifests; name the file to import", folder.path(), found.size()));
+}
+
+// The file, or the manifest in the folder.
+absl::StatusOr<InputFile> OpenLocalPath(const std::string& path) {
+  if (std::error_code error; !std::filesystem::is_directory(path, error))
+    return InputFile::Open(path);
+  LocalFolder folder(path);
+  const auto names = folder.List();
+  const auto manifest = names.ok() ? FindManifest(folder, *names) : names.status();
+  return manifest.ok() ? InputFile::Open(*manifest) : manifest.status();
+}
+
+// The same in a bucket, where a folder exists if it has files.
+absl::StatusOr<InputFile> OpenS3Path(const std::string& url) {
+  auto file = InputFile::Open(url);
+  if (!absl::IsNotFound(file.status()) && !absl::IsInvalidArgument(file.status())) return file;
+  const auto folder = OpenS3Folder(url);
+  const auto names = folder.ok() ? (*folder)->List() : folder.status();
+  if (names.ok() && names->empty()) return file;
+  const auto manifest = names.ok() ? FindManifest(**folder, *names) : names.status();
+  return manifest.ok() ? InputFile::Open(*manifest) : manifest.status();
 }
 
 absl::StatusOr<std::vector<InputFile>> OpenFilesOf(InputFile& manifest) {
@@ -175,12 +192,9 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text)
 }
 
 absl::StatusOr<std::vector<InputFile>> OpenImportFiles(const std::string& path) {
-  std::error_code error;
-  const auto name = std::filesystem::is_directory(path, error) ? FindManifest(path) : path;
-  if (!name.ok()) return name.status();
-  absl::StatusOr<InputFile> file = InputFile::Open(*name);
+  absl::StatusOr<InputFile> file = IsS3Url(path) ? OpenS3Path(path) : OpenLocalPath(path);
   if (!file.ok()) return file.status();
-  if (name->ends_with(".manifest")) return OpenFilesOf(*file);
+  if (file->path().ends_with(".manifest")) return OpenFilesOf(*file);
   std::vector<InputFile> files;
   files.push_back(*std::move(file));
   return files;

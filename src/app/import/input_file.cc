@@ -5,13 +5,13 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <utility>
 
 #include "base/check.h"
+#include "files/local_files.h"
 #include "fmt/format.h"
+#include "s3/s3_folder.h"
 
 namespace kindred {
 namespace {
@@ -19,17 +19,6 @@ namespace {
 constexpr size_t kInputBufferBytes = size_t{64} << 10;
 constexpr std::string_view kGzipMagic = "\x1f\x8b";
 constexpr int kGzipWindowBits = 16 + MAX_WBITS;
-
-absl::Status InputError(std::string_view path, std::string_view verb) {
-  return absl::FailedPreconditionError(
-      fmt::format("{} cannot be {}: {}", path, verb, std::strerror(errno)));
-}
-
-// Less than a full buffer at the end of the file, or on an error.
-void ReadBuffer(std::FILE* file, std::string* buffer) {
-  buffer->resize(kInputBufferBytes);
-  buffer->resize(std::fread(buffer->data(), 1, buffer->size(), file));
-}
 
 }  // namespace
 
@@ -44,8 +33,8 @@ class InputFile::Gunzip {
   Gunzip(const Gunzip&) = delete;
   ~Gunzip() { inflateEnd(&stream_); }
 
-  // As ReadBuffer. With an error, the buffer has what came before it.
-  absl::Status Read(std::FILE* file, std::string* buffer) {
+  // As ReadStored. With an error, the buffer has what came before it.
+  absl::Status Read(InputFile& file, std::string* buffer) {
     buffer->resize(kInputBufferBytes);
     stream_.next_out = reinterpret_cast<Bytef*>(buffer->data());
     stream_.avail_out = kInputBufferBytes;
@@ -60,10 +49,10 @@ class InputFile::Gunzip {
     stream_.avail_in = static_cast<uInt>(packed_.size());
   }
 
-  absl::Status Inflate(std::FILE* file) {
+  absl::Status Inflate(InputFile& file) {
     while (stream_.avail_out > 0) {
       if (stream_.avail_in == 0) {
-        ReadBuffer(file, &packed_);
+        if (absl::Status status = file.ReadStored(&packed_); !status.ok()) return status;
         OfferPacked();
       }
       if (stream_.avail_in == 0 && stream_.total_in == 0) break;
@@ -94,44 +83,68 @@ class InputFile::Gunzip {
 InputFile::InputFile(int fd, std::string path)
     : file_(fdopen(fd, "rb"), &std::fclose), path_(std::move(path)) {}
 
+InputFile::InputFile(std::unique_ptr<ReadableFile> object)
+    : file_(nullptr, &std::fclose), object_(std::move(object)), path_(object_->path()) {}
+
+absl::StatusOr<InputFile> InputFile::OpenObject(const std::string& url) {
+  auto object = OpenS3File(url);
+  std::string magic(kGzipMagic.size(), '\0');
+  const auto head = object.ok() ? (*object)->Read(0, magic) : object.status();
+  if (!head.ok()) return head.status();
+  InputFile input(*std::move(object));
+  if (*head != kGzipMagic) input.size_ = input.object_->size();
+  return input;
+}
+
 absl::StatusOr<InputFile> InputFile::Open(const std::string& path) {
+  if (IsS3Url(path)) return OpenObject(path);
   const bool is_stdin = path == "-";
   if (is_stdin && isatty(STDIN_FILENO) != 0)
     return absl::FailedPreconditionError("standard input is a terminal; pipe a file into it");
   const int fd = is_stdin ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return InputError(path, "read");
+  if (fd < 0) return FileError(path, "read");
   InputFile input(fd, is_stdin ? "standard input" : path);
   struct stat facts = {};
-  if (input.file_ == nullptr || fstat(fd, &facts) != 0) return InputError(path, "read");
+  if (input.file_ == nullptr || fstat(fd, &facts) != 0) return FileError(path, "read");
   input.is_pipe_ = !S_ISREG(facts.st_mode);
   if (input.is_pipe_) return input;
   input.begin_ = lseek(fd, 0, SEEK_CUR);
   std::string magic(kGzipMagic.size(), '\0');
-  if (pread(fd, magic.data(), magic.size(), input.begin_) < 0) return InputError(path, "read");
+  if (pread(fd, magic.data(), magic.size(), input.begin_) < 0) return FileError(path, "read");
   if (magic != kGzipMagic) input.size_ = facts.st_size;
   return input;
 }
 
 absl::StatusOr<InputFile> InputFile::Temporary() {
-  const char* folder = std::getenv("TMPDIR");
-  std::string path = fmt::format("{}/kindred-XXXXXX", folder == nullptr ? "/tmp" : folder);
+  std::string path = TemporaryDir() + "/kindred-XXXXXX";
   const int fd = mkstemp(path.data());
-  if (fd < 0) return InputError(path, "created (TMPDIR chooses the folder)");
+  if (fd < 0) return FileError(path, "created (TMPDIR chooses the folder)");
   unlink(path.c_str());
   return InputFile(fd, path);
+}
+
+absl::Status InputFile::ReadStored(std::string* buffer) {
+  buffer->resize(kInputBufferBytes);
+  if (object_ != nullptr) {
+    const auto bytes = object_->Read(stored_offset_, *buffer);
+    buffer->resize(bytes.value_or("").size());
+    stored_offset_ += buffer->size();
+    return bytes.status();
+  }
+  buffer->resize(std::fread(buffer->data(), 1, buffer->size(), file_.get()));
+  stored_offset_ += buffer->size();
+  if (std::ferror(file_.get()) == 0) return absl::OkStatus();
+  return FileError(path_, fmt::format("read at offset {}", stored_offset_));
 }
 
 absl::Status InputFile::Fill() {
   buffer_offset_ += std::exchange(at_, 0);
   if (gunzip_ == nullptr) {
-    ReadBuffer(file_.get(), &buffer_);
-    if (offset() == 0 && buffer_.starts_with(kGzipMagic))
-      gunzip_ = std::make_shared<Gunzip>(buffer_);
+    absl::Status status = ReadStored(&buffer_);
+    if (offset() != 0 || !buffer_.starts_with(kGzipMagic)) return status;
+    gunzip_ = std::make_shared<Gunzip>(buffer_);
   }
-  absl::Status status =
-      gunzip_ != nullptr ? gunzip_->Read(file_.get(), &buffer_) : absl::OkStatus();
-  if (std::ferror(file_.get()) == 0) return status;
-  return InputError(path_, fmt::format("read at offset {}", offset() + buffer_.size()));
+  return gunzip_->Read(*this, &buffer_);
 }
 
 absl::StatusOr<std::string_view> InputFile::Peek() {
@@ -141,19 +154,21 @@ absl::StatusOr<std::string_view> InputFile::Peek() {
 }
 
 absl::Status InputFile::Rewind() {
-  std::clearerr(file_.get());
-  if (fseeko(file_.get(), begin_, SEEK_SET) != 0) return InputError(path_, "read twice");
+  if (file_ != nullptr) {
+    std::clearerr(file_.get());
+    if (fseeko(file_.get(), begin_, SEEK_SET) != 0) return FileError(path_, "read twice");
+  }
   gunzip_.reset();
   status_ = absl::OkStatus();
   buffer_.clear();
-  buffer_offset_ = at_ = 0;
+  stored_offset_ = buffer_offset_ = at_ = 0;
   return absl::OkStatus();
 }
 
 absl::Status InputFile::Append(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = write(fileno(file_.get()), bytes.data(), bytes.size());
-    if (written < 0) return InputError(path_, "written");
+    if (written < 0) return FileError(path_, "written");
     bytes.remove_prefix(static_cast<size_t>(written));
     size_ += static_cast<uint64_t>(written);
   }

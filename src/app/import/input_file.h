@@ -10,13 +10,14 @@
 #include <memory>
 #include <string>
 
+#include "files/folder.h"
 #include "rdb/byte_source.h"
 
 namespace kindred {
 
 class InputFile final : public ByteSource {
  public:
-  // "-" is standard input.
+  // "-" is standard input. It may be an s3:// URL.
   static absl::StatusOr<InputFile> Open(const std::string& path);
   // A nameless file in $TMPDIR, for Append.
   static absl::StatusOr<InputFile> Temporary();
@@ -39,9 +40,15 @@ class InputFile final : public ByteSource {
 
   // Takes over `fd`.
   InputFile(int fd, std::string path);
+  explicit InputFile(std::unique_ptr<ReadableFile> object);
+  static absl::StatusOr<InputFile> OpenObject(const std::string& url);
+  // The next bytes as they are stored. Less than a full buffer at the end, or with an error.
+  absl::Status ReadStored(std::string* buffer);
   absl::Status Fill();
 
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;  // null: it is in a bucket
+  std::unique_ptr<ReadableFile> object_;
+  uint64_t stored_offset_ = 0;
   std::shared_ptr<Gunzip> gunzip_;  // null: it is no gzip file, or has not been read
   absl::Status status_;             // of what follows the buffer
   int64_t begin_ = 0;               // standard input may begin within a file

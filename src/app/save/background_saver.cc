@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "acl/secrets.h"
-#include "backup/files.h"
 #include "base/hex.h"
+#include "files/local_files.h"
 #include "fmt/format.h"
 #include "resp/reply_writer.h"
 #include "system/log.h"

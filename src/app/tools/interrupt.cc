@@ -3,10 +3,12 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <atomic>
+
 namespace kindred {
 namespace {
 
-volatile sig_atomic_t interrupted = 0;
+std::atomic<int> interrupted = 0;
 
 }  // namespace
 

@@ -4,7 +4,7 @@
 // Ctrl-C, for a tool that watches what nodes do by themselves: it ends the watching, with a last
 // word.
 //
-// The main thread.
+// The main thread; any thread may ask.
 
 namespace kindred {
 

@@ -2,7 +2,7 @@
 
 import random
 
-from kindred import ReplyError, run_binary
+from kindred import Cluster, ReplyError, run_binary
 from live_import import FAR_MS, start_redis
 
 LIBRARY = "#!lua name=answers\nredis.register_function('answer', function() return 42 end)"
@@ -16,6 +16,20 @@ def succeeds(*args):
     code, output, errors = run_binary(*args, seconds=120)
     assert code == 0, (args, output, errors)
     return output + errors
+
+
+def cluster_in(directory, name, nodes, *options):
+    cluster = Cluster(directory, nodes, ("--vnodes", 64, "--threads", 1, *options))
+    for server in cluster:
+        server.directory += name
+        server.log = server.directory + ".log"
+    return cluster.start()
+
+
+def fails(words, *args):
+    code, _, errors = run_binary(*args, seconds=60)
+    assert code == 1 and words in errors, (code, errors)
+    return errors
 
 
 def redis_in(directory, name):

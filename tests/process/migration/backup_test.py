@@ -6,26 +6,14 @@ import pathlib
 import random
 import signal
 import subprocess
-import threading
+import time
 
-from kindred import BINARY, Cluster, ReplyError, info, run, run_binary, wait_until
+from bank import Bank, check_bank
+from kindred import BINARY, ReplyError, info, run, wait_until
 from live_import import Import, writing
-from snapshots import address, digest, fill_all_types, fill_strings, redis_in, succeeds
-
-ACCOUNTS = [f"account:{i}" for i in range(20)]
-
-
-def cluster_in(directory, name, nodes, *options):
-    cluster = Cluster(directory, nodes, ("--vnodes", 64, "--threads", 1, *options))
-    for server in cluster:
-        server.directory += name
-        server.log = server.directory + ".log"
-    return cluster.start()
-
-
-def fails(words, *args):
-    code, _, errors = run_binary(*args, seconds=60)
-    assert code == 1 and words in errors, (code, errors)
+from monitoring import Scrape
+from snapshots import (address, cluster_in, digest, fails, fill_all_types, fill_strings, redis_in,
+                       succeeds)
 
 
 def started(*args):
@@ -74,28 +62,6 @@ def test_so_does_one_that_follows_a_redis_under_writes(directory):
     round_trip(directory, follow)
 
 
-class Bank(threading.Thread):
-    """Transfers money, adds jobs, and moves jobs from one list to another."""
-
-    def __init__(self, server, name):
-        super().__init__(name=name, daemon=True)
-        self.client, self.acknowledged, self.goes_on = server.client(timeout=30), [], True
-        self.start()
-
-    def run(self):
-        draw = random.Random(self.name)
-        for number in range(1_000_000):
-            if not self.goes_on:
-                return
-            (payer, payee), job = draw.sample(ACCOUNTS, 2), f"{self.name}:{number:0200}".encode()
-            *_, done, _ = self.client.pipeline([
-                ("multi",), ("decrby", payer, number), ("incrby", payee, number),
-                ("rpush", "waiting", job), ("incr", "jobs"), ("exec",),
-                ("lmove", "waiting", "taken", "left", "right") if number % 2 else ("ping",)])
-            if isinstance(done, list):
-                self.acknowledged.append(job)
-
-
 def check_backups_under_load(directory, *backups):
     """Each of `backups` is the number of the node to ask, and whether the third dies meanwhile."""
     cluster = cluster_in(directory, "a", 3)
@@ -117,18 +83,13 @@ def check_backups_under_load(directory, *backups):
         cluster.wait_ready()
     assert len(promised[1]) > len(promised[0]) + len(banks), "no load during the full backup"
     for bank in banks:
-        assert bank.is_alive()
-        bank.goes_on = False
-        bank.join()
+        bank.stop()
 
     target = cluster_in(directory, "b", 1)[0]
     for number, acknowledged in enumerate(promised, 1):
         succeeds("restore", f"{directory}/b", address(target), "--backup", number)
         with target.client() as client:
-            assert sum(int(balance or 0) for balance in client("mget", *ACCOUNTS)) == 0
-            jobs = client("lrange", "waiting", 0, -1) + client("lrange", "taken", 0, -1)
-            assert len(jobs) == len(set(jobs)) == int(client("get", "jobs"))
-            assert acknowledged <= set(jobs)
+            check_bank(client, acknowledged)
             assert len(client("keys", "key:*")) == 5000
             client("flushall")
 
@@ -217,6 +178,46 @@ def test_interrupted_commands_spoil_nothing_and_run_again(directory):
     assert "unfinished restore" in succeeds("backup", address(node), f"{directory}/other")
     succeeds("restore", folder, address(node))
     assert node.client()("dbsize") == 10_000
+
+
+def test_keep_removes_only_what_the_latest_backups_do_not_need(directory):
+    node, folder = cluster_in(directory, "a", 1)[0], pathlib.Path(directory, "b")
+
+    def back_up(*options):
+        succeeds("backup", address(node), folder, *options)
+        succeeds("backup", folder, "--verify")
+        return sorted({int(file.name[:6]) for file in folder.glob("0*")})
+
+    assert [back_up("--keep", 3) for _ in range(6)][-2:] == [[1, 2, 3, 4, 5], [4, 5, 6]]
+    for name in ("000007.data", "000007.manifest.partial", "1.data"):
+        (folder / name).write_text("no backup")
+    assert back_up() == [4, 5, 6, 8]
+    assert back_up("--keep", 2) == [4, 5, 6, 8, 9]
+    (folder / "000009.manifest").write_text("damaged")
+    fails("older ones remain", "backup", address(node), folder, "--keep", 2)
+    fails("needs HOST:PORT", "backup", folder, "--verify", "--keep", 1)
+    assert (folder / "000004.data").exists()
+    assert back_up("--keep", 1) == [11] and (folder / "1.data").exists()
+
+
+def test_every_node_remembers_the_time_of_the_last_complete_backup(directory):
+    cluster = cluster_in(directory, "a", 2)
+
+    def times():
+        return {Scrape(node)("last_backup_timestamp_seconds") for node in cluster}
+
+    client, done = cluster[0].client(), ("kindred", "snapshot", "done")
+    client("acl", "setuser", "app", "on", "nopass", "+@all", "-sync")
+    replies = client.pipeline([done, (*done, -1), (*done, "x"), ("auth", "app", "x"), (*done, 5)])
+    assert [str(reply).split()[0] for reply in replies] == ["ERR", "ERR", "ERR", "OK", "NOPERM"]
+    succeeds("backup", address(cluster[0]), f"{directory}/partial", "--partial")
+    fails("cannot be created", "backup", address(cluster[0]), cluster[0].log)
+    assert times() == {0}
+    begun = time.time()
+    succeeds("backup", address(cluster[0]), f"{directory}/b")
+    cluster[1].kill()
+    cluster[1].start().wait_ready()
+    assert len(times()) == 1 and begun - 2 < min(times()) < time.time() + 1
 
 
 def test_siblings_and_field_expiry_are_restored_and_a_password_stays(directory):

@@ -1,13 +1,15 @@
-// Files that are either complete or absent, whenever the process ends. Only their owner can read
-// them. Errors are sentences for the user. Blocks on the disk; each is of one thread.
-#ifndef KINDRED_BACKUP_FILES_H_
-#define KINDRED_BACKUP_FILES_H_
+// Files on a disk. Only their owner can read new ones. Errors are sentences for the user. Blocks on
+// the disk; each is of one thread.
+#ifndef KINDRED_FILES_LOCAL_FILES_H_
+#define KINDRED_FILES_LOCAL_FILES_H_
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "files/folder.h"
 
 namespace kindred {
 
@@ -23,37 +25,47 @@ class FileDescriptor {
   int get() const { return fd_; }
   // For libraries that open files themselves.
   std::string path() const { return "/proc/self/fd/" + std::to_string(fd_); }
+  // An error calls the file `name`.
+  absl::Status Append(std::string_view bytes, const std::string& name) const;
 
  private:
   int fd_;
 };
 
+// The folder that `path` is in.
+std::string ParentDir(const std::string& path);
+// $TMPDIR, or /tmp.
+std::string TemporaryDir();
+
 // A file without a name, on the disk of `dir`.
 absl::StatusOr<FileDescriptor> CreateTemporaryFile(const std::string& dir);
 
 // It is written as PATH.partial, under a lock, and removed unless it is committed.
-class NewFile {
+class NewFile final : public WritableFile {
  public:
   static absl::StatusOr<NewFile> Create(const std::string& path);
   NewFile(NewFile&&) = default;
-  ~NewFile();
+  ~NewFile() override;
 
-  std::string partial_path() const { return path_ + ".partial"; }
-  std::string dir() const;
-  absl::Status Append(std::string_view bytes);
+  absl::Status Append(std::string_view bytes) override;
   // Gives it the mode of the file that it replaces and, where allowed, its owner and group.
   absl::Status InheritPermissions();
-  // Syncs it, and gives it its name.
-  absl::Status Commit();
+  absl::Status Commit() override;
 
  private:
   NewFile(std::string path, FileDescriptor fd) : path_(std::move(path)), fd_(std::move(fd)) {}
+
+  std::string partial_path() const { return path_ + ".partial"; }
 
   std::string path_;
   FileDescriptor fd_;
   bool is_committed_ = false;
 };
 
+absl::StatusOr<std::unique_ptr<ReadableFile>> OpenLocalFile(const std::string& path);
+// A NewFile.
+absl::StatusOr<std::unique_ptr<WritableFile>> CreateLocalFile(const std::string& path);
+
 }  // namespace kindred
 
-#endif  // KINDRED_BACKUP_FILES_H_
+#endif  // KINDRED_FILES_LOCAL_FILES_H_

@@ -1,4 +1,4 @@
-#include "backup/files.h"
+#include "files/local_files.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -14,6 +14,24 @@
 #include "fmt/format.h"
 
 namespace kindred {
+namespace {
+
+class LocalReader final : public ReadableFile {
+ public:
+  LocalReader(const std::string& path, uint64_t size, FileDescriptor fd)
+      : ReadableFile(path, size), fd_(std::move(fd)) {}
+
+ private:
+  absl::StatusOr<size_t> ReadSome(uint64_t offset, std::span<char> buffer) override {
+    const ssize_t bytes = pread(fd_.get(), buffer.data(), buffer.size(), offset);
+    if (bytes < 0) return FileError(path(), "read");
+    return static_cast<size_t>(bytes);
+  }
+
+  const FileDescriptor fd_;
+};
+
+}  // namespace
 
 absl::Status FileError(const std::string& path, std::string_view participle) {
   return absl::FailedPreconditionError(
@@ -22,6 +40,27 @@ absl::Status FileError(const std::string& path, std::string_view participle) {
 
 FileDescriptor::~FileDescriptor() {
   if (fd_ >= 0) close(fd_);
+}
+
+absl::Status FileDescriptor::Append(std::string_view bytes, const std::string& name) const {
+  while (!bytes.empty()) {
+    const ssize_t written = write(fd_, bytes.data(), bytes.size());
+    if (written < 0 && errno != EINTR) return FileError(name, "written");
+    if (written > 0) bytes.remove_prefix(static_cast<size_t>(written));
+  }
+  // One sync of all of it would hold up the log of a node on the same disk.
+  sync_file_range(fd_, 0, 0, SYNC_FILE_RANGE_WRITE);
+  return absl::OkStatus();
+}
+
+std::string ParentDir(const std::string& path) {
+  const std::string parent = std::filesystem::path(path).parent_path();
+  return parent.empty() ? "." : parent;
+}
+
+std::string TemporaryDir() {
+  const char* dir = std::getenv("TMPDIR");
+  return dir == nullptr || *dir == '\0' ? "/tmp" : dir;
 }
 
 absl::StatusOr<FileDescriptor> CreateTemporaryFile(const std::string& dir) {
@@ -52,21 +91,7 @@ NewFile::~NewFile() {
   if (fd_.get() >= 0 && !is_committed_) unlink(partial_path().c_str());
 }
 
-std::string NewFile::dir() const {
-  const std::string parent = std::filesystem::path(path_).parent_path();
-  return parent.empty() ? "." : parent;
-}
-
-absl::Status NewFile::Append(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(fd_.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno != EINTR) return FileError(path_, "written");
-    if (written > 0) bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  // One sync of all of it would hold up the log of a node on the same disk.
-  sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
-  return absl::OkStatus();
-}
+absl::Status NewFile::Append(std::string_view bytes) { return fd_.Append(bytes, path_); }
 
 absl::Status NewFile::InheritPermissions() {
   struct stat old = {};
@@ -85,9 +110,22 @@ absl::Status NewFile::Commit() {
   if (fsync(fd_.get()) != 0 || rename(partial_path().c_str(), path_.c_str()) != 0)
     return FileError(path_, "written");
   is_committed_ = true;
-  const FileDescriptor folder(open(dir().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const FileDescriptor folder(open(ParentDir(path_).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (folder.get() < 0 || fsync(folder.get()) != 0) return FileError(path_, "synced");
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<ReadableFile>> OpenLocalFile(const std::string& path) {
+  FileDescriptor fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat facts = {};
+  if (fd.get() < 0 || fstat(fd.get(), &facts) != 0) return FileError(path, "read");
+  return std::make_unique<LocalReader>(path, facts.st_size, std::move(fd));
+}
+
+absl::StatusOr<std::unique_ptr<WritableFile>> CreateLocalFile(const std::string& path) {
+  auto file = NewFile::Create(path);
+  if (!file.ok()) return file.status();
+  return std::make_unique<NewFile>(*std::move(file));
 }
 
 }  // namespace kindred

@@ -1,0 +1,53 @@
+// A lock in a bucket. Its object is empty or absent while it is free. The holder rewrites it every
+// few seconds, and another process takes it over when that has stopped. All writes are conditional.
+//
+// A holder that stalls can lose the lease at any moment, so it must also never replace an object.
+//
+// One thread, and one more that renews; one lock.
+#ifndef KINDRED_S3_S3_LEASE_H_
+#define KINDRED_S3_S3_LEASE_H_
+
+#include <condition_variable>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "files/folder.h"
+#include "s3/s3_client.h"
+
+namespace kindred {
+
+class S3Lease {
+ public:
+  S3Lease(std::shared_ptr<S3Client> client, S3Url object);
+  ~S3Lease();
+
+  // If it is held, this waits until it is renewed or has expired. AlreadyExists: its holder lives.
+  absl::Status Acquire(const OnWarning& on_warning);
+  // Asks the server whether it is still held.
+  absl::Status Confirm();
+
+ private:
+  // The condition of the write that takes it.
+  absl::StatusOr<std::string> AwaitFree(const OnWarning& on_warning);
+  absl::Status Write(const std::string& condition, const std::string& text, bool is_best_effort);
+  void RewriteIfHeld(const std::string& text);
+  // Each differs from the last, and so does its ETag.
+  std::string NextText();
+  void KeepRenewing();
+
+  const std::shared_ptr<S3Client> client_;
+  const S3Url object_;
+  const std::string holder_ = NewS3WriterId();
+  std::thread renewer_;  // runs while it is held
+  std::mutex mutex_;
+  std::condition_variable released_;
+  bool is_released_ = false;  // guarded by mutex_, as is:
+  uint64_t writes_ = 0;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_S3_S3_LEASE_H_
