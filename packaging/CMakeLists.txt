@@ -16,7 +16,8 @@ add_custom_command(OUTPUT ${made}/copyright
 add_custom_target(installable ALL
   DEPENDS ${made}/kindred.1.gz ${made}/completion ${made}/copyright)
 set(installed kindred ${made}/kindred.1.gz ${made}/completion ${CMAKE_SOURCE_DIR}/conf/kindred.toml
-  ${made}/copyright kindred.service.in kindred.sysusers install_places.cmake)
+  ${made}/copyright kindred.service.in kindred-backup.service.in kindred-backup.timer
+  kindred.sysusers install_places.cmake)
 
 install(TARGETS kindred)
 install(FILES ${made}/kindred.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
@@ -24,6 +25,7 @@ install(FILES ${made}/completion RENAME kindred
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${made}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/kindred)
 install(FILES kindred.sysusers RENAME kindred.conf DESTINATION lib/sysusers.d)
+install(FILES kindred-backup.timer DESTINATION lib/systemd/system)
 install(CODE "set(kindred_source \"${CMAKE_SOURCE_DIR}\")\nset(kindred_made \"${made}\")")
 install(SCRIPT install_places.cmake)
 

@@ -15,7 +15,7 @@ destdir=${4:+$(realpath -ms -- "$4")}
 if [[ $what == uninstall ]]; then
   for file in bin/kindred lib/systemd/system/kindred.service lib/sysusers.d/kindred.conf \
     share/bash-completion/completions/kindred share/doc/kindred/copyright \
-    share/man/man1/kindred.1.gz; do
+    share/man/man1/kindred.1.gz lib/systemd/system/kindred-backup.{service,timer}; do
     rm -fv -- "$destdir$prefix/$file"
   done
   exit

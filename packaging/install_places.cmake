@@ -16,8 +16,10 @@ endif()
 string(RANDOM name)
 set(written ${kindred_made}/${name})
 
-configure_file(${CMAKE_CURRENT_LIST_DIR}/kindred.service.in ${written}/kindred.service @ONLY)
-file(INSTALL ${written}/kindred.service DESTINATION ${prefix}/lib/systemd/system)
+foreach(unit kindred.service kindred-backup.service)
+  configure_file(${CMAKE_CURRENT_LIST_DIR}/${unit}.in ${written}/${unit} @ONLY)
+  file(INSTALL ${written}/${unit} DESTINATION ${prefix}/lib/systemd/system)
+endforeach()
 
 # Settings that are there are somebody's.
 if(NOT EXISTS $ENV{DESTDIR}${sysconfdir}/kindred.toml)

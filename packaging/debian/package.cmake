@@ -13,7 +13,7 @@ set(CPACK_DEBIAN_FILE_NAME kindred.deb)
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR})
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd-standalone-sysusers | systemd")
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS redis-tools)
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, redis-tools")
 
 # The files name the places where they will be, not those where the package is put together.
 set(CPACK_SET_DESTDIR ON)

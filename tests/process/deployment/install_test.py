@@ -60,7 +60,9 @@ def test_it_runs_below_any_prefix_and_again_after_another_installation(directory
 def test_destdir_goes_before_the_places_that_files_name(directory):
     install("install", "/usr", os.path.join(directory, "stage"))
     assert files_below(os.path.join(directory, "stage")) == [
-        "etc/kindred/kindred.toml", "usr/bin/kindred", "usr/lib/systemd/system/kindred.service",
+        "etc/kindred/kindred.toml", "usr/bin/kindred",
+        "usr/lib/systemd/system/kindred-backup.service",
+        "usr/lib/systemd/system/kindred-backup.timer", "usr/lib/systemd/system/kindred.service",
         "usr/lib/sysusers.d/kindred.conf", "usr/share/bash-completion/completions/kindred",
         "usr/share/doc/kindred/copyright", "usr/share/man/man1/kindred.1.gz"]
     with open(os.path.join(directory, "stage/etc/kindred/kindred.toml")) as settings:

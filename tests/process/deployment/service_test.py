@@ -6,6 +6,7 @@ network. Where that is not allowed the test is left out."""
 
 import contextlib
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -115,7 +116,8 @@ def remove_group(group):
         return False
 
 
-def test_the_service_comes_back_and_says_who_has_its_port(directory):
+@contextlib.contextmanager
+def machine_with_package(directory):
     root = f"{directory}/root"
     make_root(root)
     shutil.copy(PACKAGE, f"{root}/kindred.deb")
@@ -126,6 +128,34 @@ def test_the_service_comes_back_and_says_who_has_its_port(directory):
             raise SkipTest("takes root, and a machine that lets systemd run in namespaces")
         code, said = there.run("dpkg", "-i", "/kindred.deb")
         assert code == 0 and "does not run" not in said, said
+        yield there
+
+
+def test_the_backup_timer_is_off_until_it_is_enabled(directory):
+    with machine_with_package(directory) as there:
+        assert there.run("systemctl", "is-enabled", "kindred-backup.timer")[1] == "disabled\n"
+        assert there.run("systemctl", "is-active", "kindred-backup.timer")[1] == "inactive\n"
+        assert there.run("systemctl", "start", "kindred-backup")[0] == 0
+        root = pathlib.Path(directory, "root")
+        assert (root / "var/lib/kindred-backup/000001.manifest").exists()
+
+        assert there.ask("CONFIG SET requirepass secret") == "+OK"
+        assert there.run("systemctl", "start", "kindred-backup")[0] != 0
+        settings = root / "etc/default/kindred-backup"
+        settings.touch(0o600)
+        settings.write_text("REDISCLI_AUTH=secret\nBACKUP_OPTIONS=--keep 1 --verify\n")
+        override = root / "etc/systemd/system/kindred-backup.timer.d/override.conf"
+        override.parent.mkdir()
+        override.write_text("[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\nRandomizedDelaySec=0\n")
+        there.run("systemctl", "enable", "--now", "kindred-backup.timer")
+        wait_until(lambda: sorted(os.listdir(root / "var/lib/kindred-backup")) ==
+                   ["000002.data", "000002.manifest", "lock"], 30, "the timer has taken a backup")
+        assert there.run("dpkg", "--purge", "kindred")[0] == 0
+        assert (root / "var/lib/kindred-backup/000002.data").exists()
+
+
+def test_the_service_comes_back_and_says_who_has_its_port(directory):
+    with machine_with_package(directory) as there:
         assert there.ask("SET k v") == "+OK", there.run("journalctl", "-u", "kindred")[1]
 
         there.run("systemctl", "kill", "--signal=KILL", "kindred")
