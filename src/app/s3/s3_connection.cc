@@ -2,7 +2,6 @@
 
 #include <curl/curl.h>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
 
@@ -10,6 +9,7 @@
 #include "base/hex.h"
 #include "base/number.h"
 #include "fmt/format.h"
+#include "s3/s3_signature.h"
 #include "tools/interrupt.h"
 
 namespace kindred {
@@ -27,24 +27,22 @@ CURL* NewCurl() {
   return initialized == CURLE_OK ? curl_easy_init() : nullptr;
 }
 
-std::string Sha256Hex(std::string_view bytes) {
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size(),
-         reinterpret_cast<uint8_t*>(digest.data()));
-  return HexEncode(digest);
-}
-
 bool HasBody(const S3Request& request) {
   return request.method == "PUT" || request.method == "POST";
 }
 
 CurlHeaders HeadersOf(const S3Settings& settings, const S3Request& request) {
   std::vector<std::string> lines = request.headers;
+  const std::string body_hash = Sha256Hex(request.body);
   // S3 checks the body against it. libcurl 7.88 does not add it.
-  lines.push_back("x-amz-content-sha256: " + Sha256Hex(request.body));
+  lines.push_back("x-amz-content-sha256: " + body_hash);
   if (HasBody(request)) lines.emplace_back("content-type: application/octet-stream");
   if (!settings.session_token.empty())
     lines.push_back("x-amz-security-token: " + settings.session_token);
+  if (!CanCurlSign(request.query)) {
+    lines = WithSignature(settings, request.method, settings.HttpUrl(request.object, request.query),
+                          lines, body_hash, std::time(nullptr));
+  }
   curl_slist* list = nullptr;
   for (const std::string& line : lines) list = curl_slist_append(list, line.c_str());
   return {list, curl_slist_free_all};
@@ -61,10 +59,13 @@ int OnTransferProgress(void*, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return IsInterrupted() ? 1 : 0;
 }
 
-void SetConnectionOptions(CURL* curl, const S3Settings& settings) {
+void SetSigningOptions(CURL* curl, const S3Settings& settings) {
   curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:s3", settings.region).c_str());
   curl_easy_setopt(curl, CURLOPT_USERNAME, settings.access_key.c_str());
   curl_easy_setopt(curl, CURLOPT_PASSWORD, settings.secret_key.c_str());
+}
+
+void SetConnectionOptions(CURL* curl, const S3Settings& settings) {
   if (!settings.ca_bundle.empty()) {
     curl_easy_setopt(curl, CURLOPT_CAINFO, settings.ca_bundle.c_str());
     curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);
@@ -142,6 +143,7 @@ absl::StatusOr<S3Response> S3Connection::Send(const S3Settings& settings,
   const CurlHeaders headers = HeadersOf(settings, request);
   S3Response response;
   char details[CURL_ERROR_SIZE] = "";
+  if (CanCurlSign(request.query)) SetSigningOptions(curl, settings);
   SetConnectionOptions(curl, settings);
   SetRequestOptions(curl, request);
   curl_easy_setopt(curl, CURLOPT_URL, settings.HttpUrl(request.object, request.query).c_str());

@@ -154,7 +154,7 @@ def test_a_bucket_is_nearly_as_fast_as_a_folder_in_bounded_memory(directory):
         raise SkipTest("a sanitizer distorts time and memory")
     Minio(directory)
     cluster = cluster_in(directory, "a", 3, "--appendfsync", "no")
-    fill_megabytes(cluster[0], 160, value_bytes=512)
+    fill_megabytes(cluster[0], 160, value_bytes=2048)
     with variables(TMPDIR=f"{directory}/missing"):
         rounds = [[measured("backup", address(cluster[0]), target, "--keep", 1)
                    for target in (f"{directory}/b", URL)] for _ in range(3)]
