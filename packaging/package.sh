@@ -2,7 +2,7 @@
 # package.sh [JOBS]: writes build/kindred.deb with profile-guided optimisation. The program is built
 # twice in build-package/. The first one counts its branches while redis-benchmark runs against
 # nodes of this script's own, on loopback ports from TRAINING_PORT on. The second is laid out by
-# these counts.
+# these counts. With PGO=no it is built once, without them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 jobs=${1:-$(nproc)}
@@ -61,13 +61,17 @@ train() {
   stop_cluster
 }
 
-build kindred -fprofile-generate
-find "$build" -name '*.gcda' -delete
-echo "Training the program."
-train 1
-train 3
-# Threads lose some counts, and code that was not trained is to be optimised as usual.
-build deb "-fprofile-use -fprofile-correction -fprofile-partial-training"
+if [[ ${PGO:-yes} == no ]]; then
+  build deb ""
+else
+  build kindred -fprofile-generate
+  find "$build" -name '*.gcda' -delete
+  echo "Training the program."
+  train 1
+  train 3
+  # Threads lose some counts, and code that was not trained is to be optimised as usual.
+  build deb "-fprofile-use -fprofile-correction -fprofile-partial-training"
+fi
 mkdir -p build
 cp "$build/kindred.deb" build/kindred.deb
 echo "build/kindred.deb is written."
