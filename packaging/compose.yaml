@@ -4,15 +4,6 @@ name: kindred
 x-node: &node
   image: kindred:0.2.0
   pull_policy: never
-  command:
-    - server
-    - --config=/run/secrets/kindred.toml
-    - --cluster-secret-file=/run/secrets/cluster-secret
-    - --dir=/var/lib/kindred/data
-    - --port=6379
-    - --bind=0.0.0.0
-    - --join=kindred-1,kindred-2,kindred-3
-    - --http-hosts=kindred-1 kindred-2 kindred-3
   secrets: [kindred.toml, cluster-secret]
   healthcheck:
     test: [CMD, curl, --fail, --silent, "http://127.0.0.1:6679/health/serving"]
@@ -24,14 +15,26 @@ x-node: &node
 services:
   kindred-1:
     <<: *node
+    command:
+      - server
+      - &config --config=/run/secrets/kindred.toml
+      - &secret --cluster-secret-file=/run/secrets/cluster-secret
+      - &dir --dir=/var/lib/kindred/data
+      - &port --port=6379
+      - &bind --bind=0.0.0.0
+      - &join --join=kindred-1,kindred-2,kindred-3
+      # By this name, a node that has lost its volume takes its own place again.
+      - --advertise-host=kindred-1
     ports: ["127.0.0.1:7001:6379", "127.0.0.1:7301:6679"]
     volumes: ["data-1:/var/lib/kindred"]
   kindred-2:
     <<: *node
+    command: [server, *config, *secret, *dir, *port, *bind, *join, --advertise-host=kindred-2]
     ports: ["127.0.0.1:7002:6379", "127.0.0.1:7302:6679"]
     volumes: ["data-2:/var/lib/kindred"]
   kindred-3:
     <<: *node
+    command: [server, *config, *secret, *dir, *port, *bind, *join, --advertise-host=kindred-3]
     ports: ["127.0.0.1:7003:6379", "127.0.0.1:7303:6679"]
     volumes: ["data-3:/var/lib/kindred"]
 
