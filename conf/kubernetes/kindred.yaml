@@ -1,57 +1,171 @@
-# A cluster of three nodes. docs/containers.md says how to build the image and create the secret.
+# A cluster of three nodes. docs/kubernetes.md says how to use it.
+# `make manifest` writes this file from the chart in conf/helm/kindred.
+---
+# Source: kindred/templates/budget.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "kindred"
+  labels:
+    app: "kindred"
+    app.kubernetes.io/name: kindred
+    app.kubernetes.io/instance: "kindred"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app: "kindred"
+
+---
+# Source: kindred/templates/scripts.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: kindred-scripts
+  labels:
+    app: "kindred"
+    app.kubernetes.io/name: kindred
+    app.kubernetes.io/instance: "kindred"
+data:
+  lifecycle.sh: |
+    #!/bin/bash
+    # lifecycle.sh has-started|wait-to-stop SECONDS: a pod's startup probe and its preStop hook. They
+    # keep a rollout or a drain from taking a second replica down, each for SECONDS at most.
+    set -uo pipefail
+    limit=$2
+  
+    # health CHECK [CURL_FLAG...]: prints "ok" or the reasons. The certificate does not name loopback.
+    health() {
+      curl --silent --insecure --noproxy '*' --max-time 2 "${@:2}" "$HEALTH_URL/$1"
+    }
+  
+    has_started() {
+      local reasons mark waited
+      reasons=$(health ready)
+      echo "$reasons"
+      [[ $reasons != ok ]] || return 0
+      [[ $(health serving) == ok ]] || return 1
+      # The folder outlives the container, so the name has the start time of the server.
+      mark=$TMPDIR/serving-$(cut -d ' ' -f 22 /proc/1/stat)
+      [[ -e $mark ]] || touch "$mark"
+      waited=$((EPOCHSECONDS - $(stat -c %Y "$mark")))
+      # While another node stays down, clients need this one, and the budget allows no eviction anyway.
+      [[ $waited -ge $limit || ($waited -ge 10 && $reasons == *"nodes down"*) ]]
+    }
+  
+    # The second lookup tells a deleted service from a failure of DNS.
+    is_uninstalled() {
+      ! getent hosts "$HEADLESS_SERVICE" && getent hosts kubernetes.default.svc
+    }
+  
+    # Pods that are deleted together would all see a whole cluster, so each has its own moment to look.
+    sleep_until_turn() {
+      local turn=4 round=20 ordinal=${POD_NAME##*-}
+      sleep $((round - (EPOCHSECONDS - ordinal * turn) % round))
+    }
+  
+    wait_to_stop() {
+      local reasons="it may not wait" unresolved=0
+      # Time for the proxies to take the pod out of the service.
+      sleep 3
+      while ((SECONDS < limit)); do
+        # A node that does not serve is part of no majority.
+        health serving --fail --retry 3 --retry-all-errors || return 0
+        sleep_until_turn
+        reasons=$(health ready)
+        [[ $reasons != ok ]] || return 0
+        if is_uninstalled; then ((++unresolved < 2)) || return 0; else unresolved=0; fi
+      done
+      echo "stopping although the cluster is not known to be whole: $reasons" >&2
+      return 1
+    }
+  
+    case $1 in
+      has-started) has_started ;;
+      wait-to-stop) wait_to_stop > /dev/null ;;
+      *) exit 2 ;;
+    esac
+
+---
+# Source: kindred/templates/services.yaml
 apiVersion: v1
 kind: Service
 metadata:
-  name: kindred
-  labels: {app: kindred}
+  name: "kindred"
+  labels:
+    app: "kindred"
+    app.kubernetes.io/name: kindred
+    app.kubernetes.io/instance: "kindred"
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
-  # The pods find each other by name before they are ready. And while one pod is down no pod is
-  # ready, though the others serve clients.
+  # The pods find each other by name before they are ready.
   publishNotReadyAddresses: true
-  selector: {app: kindred}
+  selector:
+    app: "kindred"
   ports:
     - {name: redis, port: 6379}
     - {name: cluster, port: 6479}
     - {name: peer, port: 6579}
     - {name: http, port: 6679}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# Source: kindred/templates/services.yaml
+apiVersion: v1
+kind: Service
 metadata:
-  name: kindred
+  name: kindred-client
+  labels:
+    app: "kindred"
+    app.kubernetes.io/name: kindred
+    app.kubernetes.io/instance: "kindred"
 spec:
-  maxUnavailable: 1
+  type: ClusterIP
   selector:
-    matchLabels: {app: kindred}
+    app: "kindred"
+  ports:
+    - {name: redis, port: 6379}
+    - {name: cluster, port: 6479}
+    - {name: http, port: 6679}
+
 ---
+# Source: kindred/templates/statefulset.yaml
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: kindred
+  name: "kindred"
+  labels:
+    app: "kindred"
+    app.kubernetes.io/name: kindred
+    app.kubernetes.io/instance: "kindred"
 spec:
-  serviceName: kindred
+  serviceName: "kindred"
   replicas: 3
   # No pod is ready before a majority of them has founded the cluster.
   podManagementPolicy: Parallel
-  # RollingUpdate ignores the disruption budget, and with Parallel it stops a pod while another is
-  # down. roll.sh restarts the pods instead. The null clears the default of an existing set.
-  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  # A rollout ignores the budget, and may delete a pod while another is down. preStop then waits.
+  updateStrategy: {type: RollingUpdate}
   selector:
-    matchLabels: {app: kindred}
+    matchLabels:
+      app: "kindred"
   template:
     metadata:
-      labels: {app: kindred}
+      labels:
+        app: "kindred"
+        app.kubernetes.io/name: kindred
+        app.kubernetes.io/instance: "kindred"
     spec:
-      terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
+      enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
+      # The wait of preStop, its last round, and a minute for the server to stop.
+      terminationGracePeriodSeconds: 1900
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -59,24 +173,30 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: kindred}
+                  matchLabels:
+                    app: "kindred"
       containers:
         - name: kindred
-          image: kindred:0.2.0
-          command: [kindred, server]
+          image: "kindred:0.2.0"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           args:
+            - server
             - --config=/run/secrets/kindred/kindred.toml
             - --cluster-secret-file=/run/secrets/kindred/cluster-secret
             # A subdirectory, because the root of a volume may hold lost+found.
             - --dir=/var/lib/kindred/data
             - --port=6379
-            # 127.0.0.1 is for `kubectl exec` and `kubectl port-forward`.
+            # 127.0.0.1 is for lifecycle.sh, `kubectl exec` and `kubectl port-forward`.
             - --bind=$(POD_IP) 127.0.0.1
             # By this name, a pod that has lost its volume takes its own place again.
-            - --advertise-host=$(POD_NAME).kindred.$(POD_NAMESPACE).svc
-            # Further pods join through these three.
+            - --advertise-host=$(POD_NAME).$(HEADLESS_SERVICE)
+            # Further pods join through these.
             - --join=kindred-0.kindred,kindred-1.kindred,kindred-2.kindred
-            - --http-hosts=kindred *.kindred *.svc *.svc.cluster.local
+            - "--http-hosts=kindred *.kindred kindred-client *.svc *.svc.cluster.local"
           env:
             - name: POD_NAME
               valueFrom:
@@ -87,6 +207,8 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+            - {name: HEADLESS_SERVICE, value: "kindred.$(POD_NAMESPACE).svc"}
+            - {name: HEALTH_URL, value: "http://127.0.0.1:6679/health"}
             # Imports buffer their input there, and the root is read-only.
             - {name: TMPDIR, value: /tmp}
           ports:
@@ -94,36 +216,45 @@ spec:
             - {name: cluster, containerPort: 6479}
             - {name: peer, containerPort: 6579}
             - {name: http, containerPort: 6679}
-          # Opening the store may take minutes after a crash.
+          # Before it catches up, a node has an hour to open its store and to reach a majority.
           startupProbe:
-            httpGet: {path: /health/live, port: http}
+            exec:
+              command: [bash, /opt/kindred/lifecycle.sh, has-started, "600"]
             periodSeconds: 2
-            failureThreshold: 300
+            timeoutSeconds: 10
+            failureThreshold: 2100
           livenessProbe:
-            httpGet: {path: /health/live, port: http}
+            httpGet: {path: /health/live, port: http, scheme: HTTP}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
-            httpGet: {path: /health/ready, port: http}
+            httpGet: {path: /health/serving, port: http, scheme: HTTP}
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 1
+            failureThreshold: 2
+          lifecycle:
+            preStop:
+              exec:
+                command: [bash, /opt/kindred/lifecycle.sh, wait-to-stop, "1800"]
           # The caches are sized by the memory limit.
           resources:
-            requests: {cpu: "1", memory: 2Gi}
-            limits: {memory: 2Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/kindred}
             - {name: secret, mountPath: /run/secrets/kindred, readOnly: true}
+            - {name: scripts, mountPath: /opt/kindred, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: secret
-          secret: {secretName: kindred}
+          secret: {secretName: "kindred"}
+        - name: scripts
+          configMap: {name: kindred-scripts}
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:

@@ -1,8 +1,8 @@
 """The Kubernetes manifest and the Compose file, without a container engine. The test takes their
 command lines and probes, and plays the platform's part: each container gets loopback addresses of
-its own, a folder for each volume, and a hosts file in the place of the platform's DNS."""
+its own, a folder for each volume, and a hosts file in the place of the platform's DNS.
+tests/containers runs them in real containers."""
 
-import contextlib
 import itertools
 import os
 import pathlib
@@ -13,7 +13,6 @@ from unittest import SkipTest
 
 import yaml
 
-from fake_kubectl import ScriptRun
 from kindred import BINARY, SLOWNESS, Client, RedisServer, Server, free_port, run, wait_until
 from load import Load
 from monitoring import ROOT, get
@@ -25,7 +24,8 @@ SECRETS = {"kindred.toml": f'requirepass = "{PASSWORD}"\n', "cluster-secret": "0
 IN_OWN_MOUNTS = ["unshare", "--mount", "--map-root-user"]
 
 MANIFEST = {document["kind"]: document for document
-            in yaml.safe_load_all((ROOT / "conf/kubernetes/kindred.yaml").read_text())}
+            in yaml.safe_load_all((ROOT / "conf/kubernetes/kindred.yaml").read_text())
+            if document["metadata"]["name"] != "kindred-client"}
 SET = MANIFEST["StatefulSet"]["spec"]
 (CONTAINER,) = SET["template"]["spec"]["containers"]
 PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
@@ -128,20 +128,22 @@ class Pod:
     def start(self):
         fields = {"metadata.name": self.name.partition(".")[0], "metadata.namespace": NAMESPACE,
                   "status.podIP": self.platform.hosts[self.name]}
-        env = {variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
-               for variable in CONTAINER["env"]}
+        env = {}
+
+        def expand(text):
+            return re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], text)
+
+        for variable in CONTAINER["env"]:
+            env[variable["name"]] = expand(variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]])
         folders = {volume["name"]: "secret" if "secret" in volume else f"{self.name}-{volume['name']}"
                    for volume in SET["template"]["spec"]["volumes"]}
         folders[SET["volumeClaimTemplates"][0]["metadata"]["name"]] = self.name
         mounts = {mount["mountPath"]: folders[mount["name"]] for mount in CONTAINER["volumeMounts"]}
-        program, *args = [re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], word)
-                          for word in CONTAINER["command"] + self.args]
-        assert program == "kindred"
-        self.container = Container(self.platform, self.name, args, mounts, env).start()
+        self.container = Container(self.platform, self.name, map(expand, self.args), mounts, env).start()
 
     def delete(self):
         self.container.is_stopping = True
-        assert self.container.stop(SET["template"]["spec"]["terminationGracePeriodSeconds"]) == 0
+        assert self.container.stop(60.0) == 0
 
     def start_elsewhere(self):
         self.platform.move(self.name)
@@ -154,15 +156,23 @@ class Pod:
         request = CONTAINER[probe]["httpGet"]
         return self.container.answers_at(PORTS[request["port"]], request["path"])
 
-    def is_ready(self):
-        return not self.container.is_stopping and self.passes("readinessProbe")
+    def has_started(self):
+        shell, path, *args = CONTAINER["startupProbe"]["exec"]["command"]
+        scheme = "https" if self.platform.tls else "http"
+        env = {**os.environ, "TMPDIR": str(self.platform.root),
+               "HEALTH_URL": f"{scheme}://{self.container.address}:{self.container.http_port}/health"}
+        # These pods share process 1, by which the probe tells one container from the next.
+        for mark in self.platform.root.glob("serving-*"):
+            mark.unlink()
+        return subprocess.run([shell, "-c", MANIFEST["ConfigMap"]["data"][os.path.basename(path)], path, *args],
+                              env=env, capture_output=True, check=False).returncode == 0
 
     def wait_ready(self):
-        wait_until(lambda: self.passes("startupProbe"), 30.0, f"{self.name} has started")
+        wait_until(lambda: self.passes("livenessProbe"), 30.0, f"{self.name} answers")
 
         def is_ready():
             assert self.passes("livenessProbe"), f"{self.name} would be killed"
-            return self.passes("readinessProbe")
+            return self.passes("readinessProbe") and self.has_started()
 
         wait_until(is_ready, 60.0, f"{self.name} is ready")
 
@@ -178,20 +188,23 @@ def need_mount_namespaces():
 
 def test_the_files_agree_with_each_other(_):
     service, budget = MANIFEST["Service"], MANIFEST["PodDisruptionBudget"]["spec"]
-    labels = SET["template"]["metadata"]["labels"]
+    labels = SET["selector"]["matchLabels"]
     assert service["metadata"]["name"] == SET["serviceName"]
     assert service["spec"]["selector"] == budget["selector"]["matchLabels"] == labels
-    assert SET["selector"]["matchLabels"] == labels
+    assert labels.items() <= SET["template"]["metadata"]["labels"].items()
     assert {port["name"]: port["port"] for port in service["spec"]["ports"]} == PORTS
     # What the other tests take for granted when they play the platform.
     assert service["spec"]["clusterIP"] == "None" and service["spec"]["publishNotReadyAddresses"]
     assert SET["podManagementPolicy"] == "Parallel" and budget["maxUnavailable"] == 1
-    assert SET["updateStrategy"]["type"] == "OnDelete", "Kubernetes would restart pods past the budget"
     user = SET["template"]["spec"]["securityContext"]["runAsUser"]
     assert f"\nUSER {user}:{user}\n" in CONTAINERFILE
     assert f"\nEXPOSE {' '.join(map(str, PORTS.values()))}\n" in CONTAINERFILE
     assert {node["image"] for node in COMPOSE.values()} == {CONTAINER["image"]}
     assert f"-t {CONTAINER['image']} " in CONTAINERFILE
+    assert f"\nIMAGE ?= {CONTAINER['image']}\n" in (ROOT / "Makefile").read_text()
+    version = re.search(r"project\(kindred VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+    chart = yaml.safe_load((ROOT / "conf/helm/kindred/Chart.yaml").read_text())
+    assert chart["version"] == chart["appVersion"] == version and CONTAINER["image"] == f"kindred:{version}"
 
 
 def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
@@ -208,16 +221,16 @@ def test_pods_start_at_once_move_and_roll_without_a_failed_request(directory):
     with Load(pods, threads=3) as load:
         load.wait_for_acks(200, "at first")
         pods[1].delete()
-        wait_until(lambda: not pods[0].passes("readinessProbe"), what="no further pod may go")
-        assert pods[0].passes("livenessProbe")
+        wait_until(lambda: not pods[0].has_started(), what="the startup probe sees that a pod is missing")
+        assert pods[0].passes("livenessProbe") and pods[0].passes("readinessProbe")
         load.wait_for_acks(200, "without a pod")
-        script = ROOT / "conf/kubernetes/roll.sh"
-        with contextlib.closing(ScriptRun(script, directory, NAMESPACE, pods, max_unavailable=1)) as roll:
-            wait_until(lambda: roll.serve() or len(roll.refused) == 2, 30.0, "the roll is held up")
-            assert (roll.process.poll(), roll.evicted) == (None, [])
-            pods[1].start_elsewhere()
-            wait_until(roll.serve, 180.0, "the roll has ended")
-        assert (roll.process.returncode, roll.evicted) == (0, ["kindred-2", "kindred-1", "kindred-0"])
+        pods[1].start_elsewhere()
+        pods[1].wait_ready()
+        for pod in reversed(pods):
+            wait_until(lambda: pod.container.answers_at(PORTS["http"], "/health/ready"), 60.0, "preStop ends")
+            pod.delete()
+            pod.start_elsewhere()
+            pod.wait_ready()
         load.wait_for_acks(200, "after the roll")
     assert not load.errors, load.errors
     assert not platform.lost_connections, platform.lost_connections

@@ -1,0 +1,8 @@
+{{- if .Values.alerts.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "kindred.fullname" . | quote }}
+  labels: {{- mergeOverwrite (include "kindred.labels" . | fromYaml) .Values.alerts.labels | toYaml | nindent 4 }}
+spec: {{- .Files.Get "files/alerts.yml" | nindent 2 }}
+{{- end }}

@@ -1,0 +1,64 @@
+{{- if .Values.backup.enabled }}
+{{- $name := include "kindred.fullname" . }}
+{{- $tls := .Values.tls.existingSecret }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $name }}-backup
+  labels: {{- include "kindred.labels" . | nindent 4 }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      activeDeadlineSeconds: {{ int .Values.backup.timeoutSeconds }}
+      template:
+        metadata:
+          # Not the label of the nodes, which the services and the budget select.
+          labels: {app: {{ $name }}-backup}
+        spec:
+          {{- include "kindred.podSettings" . | nindent 10 }}
+          restartPolicy: Never
+          containers:
+            - name: backup
+              {{- include "kindred.containerSettings" . | nindent 14 }}
+              args:
+                - backup
+                - {{ $name }}-client:6379
+                - {{ required "backup.destination is needed, as s3://BUCKET/PREFIX" .Values.backup.destination | include "kindred.literal" }}
+                - --keep={{ int .Values.backup.keep }}
+                {{- if $tls }}
+                - --tls
+                - --cacert=/run/secrets/tls/ca.crt
+                - --cert=/run/secrets/tls/tls.crt
+                - --key=/run/secrets/tls/tls.key
+                {{- end }}
+                {{- range .Values.backup.extraArgs }}
+                - {{ include "kindred.literal" . }}
+                {{- end }}
+              env:
+                - name: REDISCLI_AUTH
+                  valueFrom:
+                    secretKeyRef: {{- include "kindred.passwordRef" . | nindent 22 }}
+                {{- range $variable, $value := .Values.backup.env }}
+                - name: {{ quote $variable }}
+                  value: {{ include "kindred.literal" $value }}
+                {{- end }}
+              {{- with .Values.backup.existingSecret }}
+              envFrom:
+                - secretRef: {name: {{ quote . }}}
+              {{- end }}
+              resources: {{- toYaml .Values.backup.resources | nindent 16 }}
+              volumeMounts:
+                - {name: tmp, mountPath: /tmp}
+                {{- if $tls }}
+                - {name: tls, mountPath: /run/secrets/tls, readOnly: true}
+                {{- end }}
+          volumes:
+            - name: tmp
+              emptyDir: {}
+            {{- if $tls }}
+            - name: tls
+              secret: {secretName: {{ quote $tls }}}
+            {{- end }}
+{{- end }}

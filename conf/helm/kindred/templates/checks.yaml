@@ -1,0 +1,21 @@
+{{- /* Renders nothing. It refuses values for which the schema could give no helpful message. */ -}}
+{{- with .Values.auth }}
+{{- if and .password .existingSecret }}
+{{- fail "set either auth.password or auth.existingSecret, not both" }}
+{{- else if and .configKey (not .existingSecret) }}
+{{- fail "auth.configKey needs auth.existingSecret" }}
+{{- else if not (or .passwordKey .configKey) }}
+{{- fail "the nodes need a password: set auth.passwordKey or auth.configKey" }}
+{{- end }}
+{{- end }}
+
+{{- range list "advertise-host" "bind" "cluster-port" "cluster-secret-file" "config" "daemonize" "dir" "http-enabled" "http-port" "join" "peer-port" "port" "requirepass" "tls-cluster-port" "tls-port" }}
+{{- if hasKey $.Values.options . }}
+{{- fail (printf "options.%s is set by the chart" .) }}
+{{- end }}
+{{- end }}
+
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kindred.fullname" .) | dig "spec" "replicas" 0 | int }}
+{{- if and (eq $running 1) (gt (int .Values.nodes) 2) }}
+{{- fail "upgrade to nodes=2 first: two new pods that do not reach the first would found a cluster of their own" }}
+{{- end }}

@@ -1,0 +1,103 @@
+# docs/kubernetes.md explains these values.
+
+# The number of pods. A cluster needs three to survive the loss of one. Run `kindred leave` for a
+# node before you lower it.
+nodes: 3
+
+# The name of the StatefulSet, and the prefix of all other names. Empty means RELEASE-kindred, or
+# RELEASE if that contains "kindred".
+fullnameOverride: ""
+
+image:
+  repository: kindred
+  # Empty means the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of secrets.
+  pullSecrets: []
+
+# The caches are sized by the memory limit.
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 2Gi}
+
+# Kubernetes refuses to change these after the installation.
+storage:
+  size: 10Gi
+  # Empty means the default class.
+  className: ""
+
+auth:
+  # Empty means a random one, which upgrades keep.
+  password: ""
+  # A secret of yours, in place of the chart's.
+  existingSecret: ""
+  # The keys in the secret. passwordKey may be empty if the file in configKey sets requirepass.
+  passwordKey: password
+  clusterSecretKey: cluster-secret
+  # The key of a kindred.toml in existingSecret, for options that are secret.
+  configKey: ""
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt. It turns on TLS for clients, nodes and HTTP.
+  existingSecret: ""
+  # Whether clients need a certificate.
+  authClients: false
+
+zones:
+  # Spreads the pods evenly over the zones, and tells each node its zone.
+  enabled: false
+
+# Options of `kindred server`, such as {maxmemory: 8gb, maxmemory-policy: allkeys-lru}.
+options: {}
+
+rollout:
+  # How long a pod that serves is kept from being ready while the cluster catches up.
+  catchUpSeconds: 600
+  # How long a pod that is to stop waits for the cluster to be whole. It then stops all the same.
+  stopWaitSeconds: 1800
+
+# The service for clients.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# These need the Prometheus Operator. The labels are those by which your Prometheus selects them.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+alerts:
+  enabled: false
+  labels: {}
+
+backup:
+  enabled: false
+  schedule: "17 3 * * *"
+  # s3://BUCKET/PREFIX
+  destination: ""
+  # The number of backups to keep.
+  keep: 7
+  # A secret whose keys become variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # Further variables, such as AWS_REGION and AWS_ENDPOINT_URL.
+  env: {}
+  # Further flags of `kindred backup`, such as --rate=50mb.
+  extraArgs: []
+  # A job that takes longer fails, so that the next one can start.
+  timeoutSeconds: 43200
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Empty means that the pods prefer different machines.
+affinity: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
