@@ -8,6 +8,9 @@ PORT ?= 7001
 DIR ?= data
 PREFIX ?= /usr/local
 DESTDIR ?=
+PGO ?= yes
+IMAGE ?= kindred:0.2.0
+ENGINE ?= $(shell command -v docker > /dev/null && echo docker || echo podman)
 # The last release, with which this one has to link.
 RELEASE ?= ec3d8ae5
 
@@ -18,11 +21,13 @@ configure_tests = cmake --preset release -DKINDRED_TESTS=ON
 build = cmake --build --preset release -j $(JOBS)
 # Most tests wait, so more run than there are cores; tests/kindred_test.cmake sets the real limits.
 ctest = ctest -j $$(($(JOBS) + 3)) $(CTEST_FLAGS)
-PARTS ?= test lint test-long soak test-models upgrade-test test-package test-debian13 asan tsan
+PARTS ?= test lint test-long soak test-models upgrade-test test-package test-image test-chart \
+  test-debian13 asan tsan
 
 .DEFAULT_GOAL := help
 .PHONY: run build test check soak lint install uninstall installable package bench format asan tsan sim \
-  build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps
+  build-tests test-full parts test-long test-models test-package test-debian13 upgrade-test clean help deps \
+  image manifest test-image test-chart
 
 help:  ## Show this list
 	@grep -E '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -67,6 +72,12 @@ test-package: build-tests  ## Make the package, install it in a root of its own,
 	$(MAKE) package
 	$(ctest) --preset all -R '^process_(package|service)_test'
 
+test-image: deps-chroot-image  ## Build the image, and run it alone and from the Compose file
+	JOBS=$(JOBS) tests/containers/check.sh build image
+
+test-chart: deps-chroot-image  ## Install and upgrade the Helm chart, with its pods in real containers
+	JOBS=$(JOBS) tests/containers/check.sh build chart rollout
+
 test-debian13: deps-chroot  ## Build, run, package and test in a Debian 13 root (STEPS="run package" chooses)
 	JOBS=$(JOBS) tests/debian/check.sh $(STEPS)
 
@@ -91,8 +102,15 @@ installable: deps-build
 	$(configure)
 	$(build) --target installable
 
-package: deps-build-package  ## Write build/kindred.deb, a package for this Debian, with profile-guided optimisation
-	packaging/package.sh $(JOBS)
+package: deps-build-package  ## Write build/kindred.deb, a package for this Debian, with profile-guided optimisation (PGO=no)
+	PGO=$(PGO) packaging/package.sh $(JOBS)
+
+image: $(if $(filter podman,$(ENGINE)),deps-image)  ## Build the container image (IMAGE=, ENGINE=, BASE=, PGO=, IMAGE_FLAGS=)
+	$(ENGINE) build -f packaging/Containerfile -t $(IMAGE) --build-arg JOBS=$(JOBS) \
+	  --build-arg PGO=$(PGO) $(if $(BASE),--build-arg BASE=$(BASE)) $(IMAGE_FLAGS) .
+
+manifest:  ## Write conf/kubernetes/kindred.yaml anew from the Helm chart; needs helm
+	packaging/manifest.sh conf/kubernetes/kindred.yaml
 
 bench: deps-build-test  ## Compare speed with Redis, or PEER=path/to/server, and with KVROCKS=path (BENCH="--write docs/performance.md" keeps the table)
 	$(configure_tests)

@@ -1,0 +1,107 @@
+"""What the Helm chart renders and refuses, and its objects in a real API server. No pod runs."""
+
+import json
+import pathlib
+
+import yaml
+
+from control_plane import CHART, control_plane
+from engine import PASSWORD, attempt, output
+from kindred import run, wait_until
+from monitoring import ROOT
+
+EVERYTHING = {
+    "nodes": 5, "image": {"repository": "example/kindred", "tag": "1.10", "pullSecrets": ["123"]},
+    "storage": {"className": "fast", "size": "1Ti"}, "tls": {"existingSecret": "true", "authClients": True},
+    "zones": {"enabled": True}, "options": {"maxmemory": "1gb"}, "resources": {"limits": {"memory": "4Gi"}},
+    "service": {"type": "NodePort", "annotations": {"note": PASSWORD}}, "podAnnotations": {"note": PASSWORD},
+    "serviceMonitor": {"enabled": True, "labels": {"app": "watch"}}, "alerts": {"enabled": True},
+    "backup": {"enabled": True, "destination": "s3://bucket/a: b", "schedule": "*/5 * * * *"},
+    "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}]}
+
+
+def render(values, release="kindred", chart=CHART):
+    text = output("helm", "template", release, chart, "-f", "-", input=json.dumps(values))
+    return {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(text) if each}
+
+
+def test_lint_finds_nothing(_):
+    for values in ({}, EVERYTHING):
+        output("helm", "lint", "--strict", CHART, "-f", "-", input=json.dumps(values))
+
+
+def test_the_manifest_is_what_the_chart_gives(directory):
+    file = pathlib.Path(directory, "kindred.yaml")
+    output(ROOT / "packaging/manifest.sh", file)
+    assert file.read_text() == (ROOT / "conf/kubernetes/kindred.yaml").read_text(), "run `make manifest`"
+
+
+def test_wrong_values_are_refused_by_name(_):
+    for setting, error in (
+            ("nodes=0", "/nodes"), ("replicas=3", "'replicas'"), ("storage.size=10GB", "/storage/size"),
+            ("options.port=1", "options.port"), ("options.a b=1", "a b"), ("backup.keep=0", "/backup/keep"),
+            ("backup.enabled=true", "backup.destination"), ("backup.destination=/tmp", "/backup/destination"),
+            ("auth.password=a,auth.existingSecret=b", "not both"), ("auth.passwordKey=", "need a password"),
+            ("auth.configKey=a", "auth.existingSecret")):
+        done = attempt("helm", "template", CHART, "--set", setting)
+        assert done.returncode == 1 and error in done.stderr, done
+
+
+def test_the_packaged_chart_is_a_subchart_with_the_alerts(directory):
+    parent = pathlib.Path(directory)
+    (parent / "Chart.yaml").write_text(json.dumps({
+        "apiVersion": "v2", "name": "shop", "version": "1.0.0",
+        "dependencies": [{"name": "kindred", "version": "*", "alias": "redis", "condition": "redis.enabled"}]}))
+    output("helm", "package", CHART, "--destination", parent / "charts")
+    objects = render({"global": {"a": 1}, "redis": {"enabled": True, "alerts": {"enabled": True}}}, "shop", parent)
+    assert ("Service", "shop-redis-client") in objects
+    alerts = yaml.safe_load((ROOT / "conf/prometheus/alerts.yml").read_text())
+    assert objects["PrometheusRule", "shop-redis"]["spec"] == alerts
+
+
+def test_the_service_monitor_finds_each_pod_once_and_has_its_login(_):
+    objects = render(EVERYTHING)
+    monitor = objects["ServiceMonitor", "kindred"]["spec"]
+    assert [name for (kind, name), each in objects.items() if kind == "Service"
+            and monitor["selector"]["matchLabels"].items() <= each["metadata"]["labels"].items()] == ["kindred"]
+    for part in ("username", "password"):
+        reference = monitor["endpoints"][0]["basicAuth"][part]
+        assert reference["key"] in objects["Secret", reference["name"]]["data"]
+
+
+def test_the_api_server_takes_all_values_under_the_longest_name(directory):
+    with control_plane(directory) as api:
+        # The Prometheus Operator's kinds, without their schemas.
+        for kind in ("ServiceMonitor", "PrometheusRule"):
+            plural, group = f"{kind.lower()}s", "monitoring.coreos.com"
+            api.create("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural}.{group}", spec={
+                "group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural},
+                "versions": [{"name": "v1", "served": True, "storage": True, "schema": {
+                    "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]})
+        api.kubectl("wait", "--for=condition=Established", "crd", "--all")
+        (api.root / "values.json").write_text(json.dumps(EVERYTHING))
+        api.helm("install", "a." + "b" * 51, CHART, "-f", api.root / "values.json")
+        wait_until(lambda: len(api("pods")["items"]) == 5, 60, "there are five pods")
+        pod, claim = api("pods")["items"][0], api("persistentvolumeclaims")["items"][0]["spec"]
+        assert pod["metadata"]["annotations"] == {"note": PASSWORD}
+        assert pod["spec"]["containers"][0]["image"] == "example/kindred:1.10"
+        assert pod["spec"]["containers"][0]["resources"]["limits"] == {"memory": "4Gi"}
+        assert (claim["storageClassName"], claim["resources"]["requests"]) == ("fast", {"storage": "1Ti"})
+
+
+def test_the_secrets_survive_an_upgrade_and_a_reinstallation(directory):
+    with control_plane(directory) as api:
+        api.upgrade()
+        secret = api.secret("kindred")
+        api.upgrade(image={"tag": "next"})
+        assert api.secret("kindred") == secret
+        api.helm("uninstall", "kindred")
+        api.upgrade()
+        assert api.secret("kindred") == secret
+        api.upgrade(auth={"password": PASSWORD})
+        api.upgrade()
+        assert api.secret("kindred") == {**secret, "password": PASSWORD}
+
+
+if __name__ == "__main__":
+    run(globals())
