@@ -12,6 +12,8 @@ namespace {
 
 class S3Folder final : public Folder {
  public:
+  using Folder::kLockName;
+
   S3Folder(std::string path, std::shared_ptr<S3Client> client, S3Url prefix)
       : Folder(std::move(path)),
         client_(std::move(client)),
@@ -30,7 +32,14 @@ class S3Folder final : public Folder {
     return S3Reader::Open(client_, UrlOf(name));
   }
 
-  absl::Status Lock(const OnWarning& on_warning) override { return lease_.Acquire(on_warning); }
+  // MinIO lists nothing below a name that is also an object. Backups there could not be found.
+  absl::Status Lock(const OnWarning& on_warning) override {
+    const absl::Status acquired = lease_.Acquire(on_warning);
+    const auto names = acquired.ok() ? List() : acquired;
+    if (!names.ok() || !names->empty()) return names.status();
+    return absl::FailedPreconditionError("the server does not list what is written to " + path() +
+                                         "; if an object has that name, choose another prefix");
+  }
   absl::Status ConfirmLock() override { return lease_.Confirm(); }
 
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(const std::string& name) override {
@@ -82,7 +91,11 @@ absl::StatusOr<std::unique_ptr<ReadableFile>> OpenS3File(const std::string& url)
 absl::StatusOr<std::unique_ptr<WritableFile>> CreateS3File(const std::string& url) {
   const auto object = ParseObjectUrl(url);
   const auto client = object.ok() ? ClientFromEnvironment() : object.status();
-  return client.ok() ? S3Upload::Create(*client, *object, /*lease=*/nullptr) : client.status();
+  if (!client.ok()) return client.status();
+  const S3Url lock{object->bucket, object->key + "/" + S3Folder::kLockName};
+  if ((*client)->Send({.method = "HEAD", .object = lock, .is_best_effort = true}).ok())
+    return absl::InvalidArgumentError(url + " is a prefix of backups; name a file");
+  return S3Upload::Create(*client, *object, /*lease=*/nullptr);
 }
 
 }  // namespace kindred

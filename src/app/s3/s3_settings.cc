@@ -70,12 +70,11 @@ std::string UrlOfBucket(const S3Settings& settings, const std::string& bucket) {
 
 }  // namespace
 
-bool IsS3Url(std::string_view path) {
-  return path.starts_with(kS3Scheme) || path.starts_with("S3://");
-}
+// Also with one slash, which is then refused. As a path it would put backups on the local disk.
+bool IsS3Url(std::string_view path) { return path.starts_with("s3:/") || path.starts_with("S3:/"); }
 
 absl::StatusOr<S3Url> S3Url::Parse(std::string_view text) {
-  text = IsS3Url(text) ? text.substr(kS3Scheme.size()) : "";
+  text = IsS3Url(text) && text.substr(2).starts_with("://") ? text.substr(kS3Scheme.size()) : "";
   const std::string_view bucket = text.substr(0, text.find('/'));
   if (bucket.empty() || !absl::ascii_isalnum(bucket.front()) || !HasOnlyAlnumOr(bucket, "-._")) {
     return absl::InvalidArgumentError(

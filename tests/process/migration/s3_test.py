@@ -212,4 +212,15 @@ def test_a_read_that_fails_at_any_point_ends_an_export_with_its_reason(directory
             fails("AccessDenied", "export", URL, f"{directory}/dump.rdb")
 
 
+def test_a_target_where_backups_would_not_be_found_is_refused(directory):
+    node = node_with(directory, 1)
+    with FakeS3() as s3:
+        fails("s3://BUCKET/PATH", "backup", address(node), "s3:/bucket/b")
+        succeeds("backup", address(node), URL)
+        fails("a prefix of backups", "export", address(node), URL)
+        s3.intercept = lambda request: (
+            (200, "<ListBucketResult></ListBucketResult>", {}) if "list-type" in request.query else request.serve())
+        fails("does not list", "backup", address(node), "s3://bucket/hidden")
+
+
 run(globals())
