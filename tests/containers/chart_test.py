@@ -16,7 +16,7 @@ EVERYTHING = {
     "zones": {"enabled": True}, "options": {"maxmemory": "1gb"}, "resources": {"limits": {"memory": "4Gi"}},
     "service": {"type": "NodePort", "annotations": {"note": PASSWORD}}, "podAnnotations": {"note": PASSWORD},
     "serviceMonitor": {"enabled": True, "labels": {"app": "watch"}}, "alerts": {"enabled": True},
-    "backup": {"enabled": True, "destination": "s3://bucket/a: b", "schedule": "*/5 * * * *"},
+    "backup": {"enabled": True, "destination": "s3://bucket/a: b", "schedule": "*/5 * * * *", "existingSecret": "s3"},
     "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}]}
 
 
@@ -42,7 +42,9 @@ def test_wrong_values_are_refused_by_name(_):
             ("options.port=1", "options.port"), ("options.a b=1", "a b"), ("backup.keep=0", "/backup/keep"),
             ("backup.enabled=true", "backup.destination"), ("backup.destination=/tmp", "/backup/destination"),
             ("auth.password=a,auth.existingSecret=b", "not both"), ("auth.passwordKey=", "need a password"),
-            ("auth.configKey=a", "auth.existingSecret")):
+            ("auth.configKey=a", "auth.existingSecret"), ("auth.passwordKey=cluster-secret", "must differ"),
+            ("tls.authClients=true", "tls.existingSecret"), ("zones.enabled=true,options.zone=a", "options.zone"),
+            ("backup.enabled=true,backup.destination=s3://bucket/a", "backup.existingSecret")):
         done = attempt("helm", "template", CHART, "--set", setting)
         assert done.returncode == 1 and error in done.stderr, done
 

@@ -6,6 +6,18 @@
 {{- fail "auth.configKey needs auth.existingSecret" }}
 {{- else if not (or .passwordKey .configKey) }}
 {{- fail "the nodes need a password: set auth.passwordKey or auth.configKey" }}
+{{- else if eq .passwordKey .clusterSecretKey }}
+{{- fail "auth.passwordKey and auth.clusterSecretKey must differ" }}
+{{- end }}
+{{- end }}
+
+{{- with .Values }}
+{{- if and .tls.authClients (not .tls.existingSecret) }}
+{{- fail "tls.authClients needs tls.existingSecret" }}
+{{- else if and .zones.enabled (hasKey .options "zone") }}
+{{- fail "set either zones.enabled or options.zone, not both" }}
+{{- else if and .backup.enabled .backup.destination (not (or .backup.existingSecret .backup.env.AWS_ACCESS_KEY_ID)) }}
+{{- fail "the backup needs credentials: set backup.existingSecret" }}
 {{- end }}
 {{- end }}
 
