@@ -163,8 +163,8 @@ TEST_P(RingMemtableTest, ReadersBesideTheWriterSeeWholeEntriesInOrder) {
 }
 
 TEST_P(RingMemtableTest, OrdersKeysWhoseLengthTakesOneByteOrTwo) {
-for (size_t size = 130; size > 110; --size) Put(std::string(size, '\xf0'), std::to_string(size));
-for (const auto& [key, value] : twin_) EXPECT_EQ(ValueOf(key), value);
+  for (size_t size = 130; size > 110; --size) Put(std::string(size, '\xf0'), std::to_string(size));
+  for (const auto& [key, value] : twin_) EXPECT_EQ(ValueOf(key), value);
 }
 
 INSTANTIATE_TEST_SUITE_P(HasBuckets, RingMemtableTest, testing::Bool());
