@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/murmur.h"
+
 namespace kindred {
 
 namespace {
@@ -16,7 +18,16 @@ constexpr size_t kPaddingBytes = 6000;
 constexpr uint64_t kRecentItems = 24;
 
 std::string MemberName(uint64_t number) { return fmt::format("json{}", number % kMembers); }
-std::string FilterItem(uint64_t number) { return fmt::format("bloom{}", number); }
+
+// A filter tests the bits `first + i * step`, modulo a multiple of 64. A step that shares a large
+// factor with that size tests the same few bits again and again, so its item may be found by chance
+// at any error rate. These items have odd steps, and test at least 64 different bits.
+std::string FilterItem(uint64_t number) {
+  constexpr uint64_t kFirstHashSeed = 0xc6a4a7935bd1e995;  // see BloomChain::HashOf
+  std::string item = fmt::format("bloom{}", number);
+  while (Murmur64(item, Murmur64(item, kFirstHashSeed)) % 2 == 0) item += '_';
+  return item;
+}
 
 }  // namespace
 
