@@ -27,8 +27,9 @@ cut off and given up.
 import copy
 import itertools
 import random
-import sys
 from dataclasses import dataclass, field
+
+from checking import check
 
 Mark = tuple[int, int]  # timeline, position
 
@@ -267,19 +268,5 @@ class Recovery:
 MODELS = ((Rollbacks, ("G1", "G2", "G3", "G4", "G5")), (Cancel, ("C1", "C2", "C3")),
           (Recovery, ("R1", "R2")))
 
-
-def main() -> None:
-    seeds = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
-    failed = False
-    for model, rules in MODELS:
-        for without in (None, *rules):
-            wrong = next((f"seed {seed}: {what}" for seed in range(seeds)
-                          if (what := model(random.Random(seed), without).run())), None)
-            print(f"without {without}:" if without else f"{model.__name__}, the design:",
-                  wrong or "nothing wrong", flush=True)
-            failed |= bool(wrong) != bool(without)
-    sys.exit(failed)
-
-
 if __name__ == "__main__":
-    main()
+    check(MODELS)

@@ -15,11 +15,18 @@ crash; their clocks differ. Writes are unguarded and come with the context of an
   F4  A copy is as old as the oldest word in it: who reads keeps the lowest clock of those who have told it. Its own clock would say nothing.
   F5  Who reads leaves out what was told at or below the fence of another who told. Else it answers, and copies, what is dead.
 
-Whoever else may keep a version for a replica, as a stand-in would, has to be asked like one.
+A second model has nodes that are down (src/engine/maintenance/hint_holders.h). Three further nodes may stand in, one of them in each epoch, and all learn of epochs late.
+
+  H1  Only the stand-in of an epoch takes a hint.
+  H2  A former stand-in is asked, too, until it has said that it is empty.
+  H3  A node that has skipped an epoch asks everybody, until it is told better.
+  H4  What is told of one epoch says nothing of another.
+  H5  No other node is waited for. Else any dead node stops the collection.
+  H6  A node that was given up is not asked. If it returns, its data and its hints are discarded.
 """
 import collections
-import random
-import sys
+
+from checking import check
 
 RULES = ('F1', 'F2', 'F3', 'F4', 'F5')
 REPLICAS, READER = (0, 1, 2), 3
@@ -68,8 +75,8 @@ class Node:
 
 
 class World:
-    def __init__(self, seed, without):
-        self.rnd = random.Random(seed)
+    def __init__(self, rnd, without):
+        self.rnd = rnd
         self.rules = set(RULES) - {without}
         self.nodes = [Node(i, self.rnd) for i in range(4)]
         self.now, self.mail, self.lives = 0, [], 10
@@ -200,15 +207,75 @@ class World:
         return 'lost' if want - alive else 'back' if alive - want else 'stale read' if self.stale else None
 
 
-def main():
-    seeds = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
-    failed = False
-    for without in (None, *RULES):
-        wrong = next((f'seed {seed}: {what}' for seed in range(seeds) if (what := World(seed, without).run())), None)
-        print(f'without {without}:' if without else 'the design:', wrong or 'nothing wrong', flush=True)
-        failed |= bool(wrong) != bool(without)
-    sys.exit(failed)
+OTHERS = (3, 4, 5)
+
+
+class Outage:
+    def __init__(self, rnd, without):
+        self.rnd, self.without = rnd, without
+        self.stand_ins = [3]  # by epoch
+        self.epoch = dict.fromkeys(REPLICAS + OTHERS, 0)
+        self.holders = {node: {3} for node in self.epoch}  # who may keep a hint, as each knows it
+        self.has_value = set(REPLICAS)  # as a record, or as a hint
+        self.given_up = set()
+        self.is_collected = self.is_back = False
+
+    def change(self, _):
+        self.stand_ins.append(self.rnd.choice(OTHERS))
+
+    def learn(self, node):
+        last = len(self.stand_ins) - 1
+        if last > self.epoch[node] + 1 and self.without != 'H3':
+            self.holders[node] = set(OTHERS)
+        if self.without == 'H2':
+            self.holders[node] = set()
+        self.holders[node].add(self.stand_ins[last])
+        self.epoch[node] = last
+
+    def hint(self, node):
+        stands_in = node == self.stand_ins[self.epoch[node]] or self.without == 'H1'
+        if stands_in and node in OTHERS and self.epoch[node] == self.epoch[1] and 1 in self.has_value:
+            self.has_value.add(node)
+
+    def deliver(self, node):
+        """A hint; or a replica takes the tombstone."""
+        if node in self.has_value and (node not in self.given_up or self.without == 'H6'):
+            self.is_back |= self.is_collected
+        self.has_value.discard(node)
+
+    def tell(self, node):
+        if node not in self.has_value and node != self.stand_ins[self.epoch[node]]:
+            self.holders[node].discard(node)
+        for other in self.rnd.sample(REPLICAS + OTHERS, 3):
+            if self.epoch[other] == self.epoch[node] or self.without == 'H4':
+                self.holders[other] &= self.holders[node]
+
+    def give_up(self, node):
+        if node >= 2:
+            self.given_up.add(node)
+
+    def collect(self, dead):
+        """By node 0. It deletes the key first."""
+        asked = {*REPLICAS, *(OTHERS if self.without == 'H5' else self.holders[0])} - self.given_up
+        self.has_value -= set(REPLICAS) - self.given_up - {dead}
+        agree = all(node != dead and self.epoch[node] == self.epoch[0] and node not in self.has_value for node in asked)
+        self.is_collected |= agree
+        return agree
+
+    def run(self):
+        steps = (self.change, self.learn, self.hint, self.deliver, self.tell, self.give_up, self.collect)
+        for step in self.rnd.choices(steps, (2, 24, 12, 1, 3, 0.5, 1), k=self.rnd.randint(5, 90)):
+            step(self.rnd.randrange(6))
+        for step in (self.deliver, self.learn):
+            for node in self.epoch:
+                step(node)
+        if self.is_back:
+            return 'back'
+        dead = next(node for node in OTHERS if node != self.stand_ins[-1])
+        while dead in self.holders[0]:
+            self.tell(dead)
+        return None if self.collect(dead) else 'an unrelated node holds the tombstone'
 
 
 if __name__ == '__main__':
-    main()
+    check(((World, RULES), (Outage, ('H1', 'H2', 'H3', 'H4', 'H5', 'H6'))))
