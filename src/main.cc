@@ -208,6 +208,7 @@ struct Changes {
     CLI::App* app;
     std::string address;
     std::vector<std::string> words;  // the first one is its name
+    std::vector<std::string> more;   // words
     bool only_plans = false;
   };
   std::vector<std::unique_ptr<Each>> all;
@@ -236,6 +237,11 @@ Changes AddChanges(CLI::App* app, ConnectionOptions* connection) {
   const std::pair<std::string, std::string> node = {"node", "The node's id, or a prefix of it"};
   Changes changes;
   changes.Add(app, "leave", "Move a node's data to the others, and remove it from the cluster",
+              {node}, connection);
+  Changes::Each& leave = *changes.all.back();
+  leave.app->add_option("more", leave.more, "Further nodes that leave in the same change")
+      ->type_name("TEXT");
+  changes.Add(app, "give-up", "Treat a dead node's disk as lost, so that tombstones are collected",
               {node}, connection);
   changes.Add(
       app, "weight", "Change a node's share of the data",
@@ -493,8 +499,9 @@ int Main(int argc, char** argv) {
   if (*salvage) return Salvage(damaged_dir);
   if (*joins.join || *joins.replace) return RunJoin(join_options, connection);
   for (const auto& change : changes.all) {
-    if (*change->app)
-      return RunChange(change->address, change->words, change->only_plans, connection);
+    if (!*change->app) continue;
+    change->words.insert(change->words.end(), change->more.begin(), change->more.end());
+    return RunChange(change->address, change->words, change->only_plans, connection);
   }
   if (*described.manual || *described.completion) {
     app.name("kindred");

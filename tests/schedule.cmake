@@ -7,7 +7,7 @@
 set(KINDRED_SERVER_SLOTS 2)
 set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
-  disasters tls remove_dead founding import live_import live_import_sources local join acl metrics
+  disasters tls remove_dead outage founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
@@ -45,6 +45,7 @@ set(KINDRED_LONG
   long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
+  outage:*status_prints*,*every_change*,*cut_off*,*waits_for,*outdated_or*,*of_eight*
   overload:*fifth*,*as_many*,*strict_order,*a_node_dies
   package:*until_a_purge
   partial_partition:*firewall_drops_what_the_third*,*only_one_side*,*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one

@@ -136,8 +136,18 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within six hours."
           action: >-
-            Enlarge the disk, add a node, or delete keys. Deleted keys free no space while a node
+            Enlarge the disk, add a node, or delete keys. Deleted keys free no space while a replica
             is down.
+
+      - alert: KindredTombstonesKept
+        expr: kindred_tombstone_bytes / kindred_disk_size_bytes > 0.05
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tombstones take over 5% of the disk of {{ $labels.instance }}."
+          action: >-
+            Run `kindred status`. Start the node that they are kept for, replace it, or run
+            `kindred give-up` (docs/failures.md, Giving up a dead node).
 
       - alert: KindredDiskRefusesWrites
         expr: kindred_disk_writable == 0

@@ -82,6 +82,7 @@ def test_the_overview_follows_a_node_that_is_killed_and_comes_back(directory):
             assert (figures["Nodes up"], figures["Under-replicated vnodes"],
                     figures["Unavailable vnodes"]) == ("2 of 3", "1,024", "0"), figures
             assert f"{address(victim)} is unavailable" in console.texts("#activity b")
+            assert any("kindred status prints" in text for text in console.texts("#activity span"))
             assert ring_color() != color
             wait_until(lambda: [line[-1] is None for line in console.lines("ops").values()]
                        == [False, False, True], 20, "only the dead node's line ends")

@@ -38,7 +38,7 @@ kindred_optimize_less(sim_test kindred_sim gossip_table cost_table)
 set(single_fault NoError*:NoMajority.*:Overload.*:RollingRestart.*)
 set(third_node *ThirdNode.*:ThirdNodeSabotage.*:ClusterVersion*)
 set(disasters Rollback*:Cancel*:Leave.*:Recovery*:Runbook.*)
-set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*)
+set(apart ${single_fault}:${third_node}:${disasters}:Snapshot*:Outage*)
 
 kindred_test(sim_checkers sim 2400 sim_test --gtest_filter=-*Sabotage*:${apart})
 if(NOT KINDRED_SANITIZER)
@@ -63,6 +63,10 @@ endif()
 kindred_test(sim_disasters sim 1200 sim_test --gtest_filter=${disasters})
 kindred_test(soak_disasters soak 2400 ${CMAKE_COMMAND} -E env DISASTER_SEEDS=2000
   $<TARGET_FILE:sim_test> --gtest_filter=Runbook.*)
+
+kindred_test(sim_outages sim 1200 sim_test --gtest_filter=Outage*)
+kindred_test(soak_outages soak 2400 ${CMAKE_COMMAND} -E env OUTAGE_SEEDS=1000
+  $<TARGET_FILE:sim_test> --gtest_filter=OutageOperator.*)
 
 # SNAPSHOT_SEEDS in the environment runs more seeds.
 kindred_test(sim_snapshots sim 1200 sim_test --gtest_filter=Snapshots.*)

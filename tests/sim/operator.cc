@@ -26,6 +26,13 @@ WorldOptions Operator::Servers(size_t nodes, const Rules& rules, bool joiner) {
   return options;
 }
 
+WorldOptions Operator::ThreeZones(size_t nodes, const Rules& rules) {
+  WorldOptions options = Servers(nodes, rules, /*joiner=*/true);
+  options.sites = true;
+  options.layout = {3, options.nodes, 3, 1000};
+  return options;
+}
+
 bool Operator::IsMember(size_t node) {
   TestNode& its = world_.node(node);
   return its.up() && !its.shared().cluster().is_replaced() &&
@@ -36,7 +43,8 @@ void Operator::HeedRefusals() {
   for (size_t node = 0; node < world_.size(); ++node) {
     const auto refusal = world_.node(node).up() ? RefusalOf(node) : std::nullopt;
     if (!refusal.has_value() || !refills) continue;
-    const bool is_outdated = refusal->why == RollbackGuard::Refusal::Why::kOutdated;
+    const bool is_outdated = refusal->why == RollbackGuard::Refusal::Why::kOutdated ||
+                             refusal->why == RollbackGuard::Refusal::Why::kVacated;
     if (is_outdated && !refusal->may_refill) continue;
     Wipe(node);
     world_.StartNode(node);
@@ -94,6 +102,34 @@ std::optional<std::string> Operator::Change(size_t node, std::vector<std::string
 void Operator::Join(size_t node, size_t member) {
   if (world_.can_serve(node) && world_.IsLinked(node, member))
     world_.node(node).Join(member, world_.NowMs(node));
+}
+
+// A TestNode has no option `replace`, so its request is made for it.
+void Operator::Replace(size_t node, const std::string& lost_id, size_t member) {
+  const JoinAsk ask{1, view(node).topology().nodes().front(), lost_id, kMessageVersion};
+  world_.node(member).OnRequestMessage(node, 1, ask, world_.NowMs(member));
+  const auto is_taken = [&] {
+    return IsMember(member) && view(member).topology().IndexOf(ask.node.id).has_value();
+  };
+  if (WaitUntil(is_taken, 2)) Join(node, member);
+}
+
+void Operator::SetCut(const std::vector<size_t>& some, const std::vector<size_t>& others,
+                      bool is_cut) {
+  for (size_t one : some) {
+    for (size_t other : others) {
+      world_.SetLinkFault(one, other, {.drops = is_cut});
+      world_.SetLinkFault(other, one, {.drops = is_cut});
+    }
+  }
+}
+
+std::vector<size_t> Operator::AllBut(const std::vector<size_t>& nodes) {
+  std::vector<size_t> rest;
+  for (size_t node = 0; node < world_.size(); ++node) {
+    if (std::ranges::count(nodes, node) == 0) rest.push_back(node);
+  }
+  return rest;
 }
 
 void Operator::Restore(size_t node, const MemoryStore& image) {

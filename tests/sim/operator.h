@@ -21,11 +21,14 @@ class Operator {
 
   // For so many servers with default settings; with `joiner` one more that is empty.
   static WorldOptions Servers(size_t nodes, const Rules& rules = {}, bool joiner = false);
+  // The same with a joiner. Node i is in zone i % 3.
+  static WorldOptions ThreeZones(size_t nodes, const Rules& rules = {});
 
   Operator(uint64_t seed, const WorldOptions& options) : world_(seed, options) { Wait(0.3); }
 
   World& world() { return world_; }
   const ClusterView& view(size_t node) { return world_.node(node).node().view(); }
+  std::string IdOf(size_t node) { return world_.node(node).id(); }
   bool IsMember(size_t node);  // it is up, and has a cluster
   std::optional<RollbackGuard::Refusal> RefusalOf(size_t node) {
     return world_.node(node).shared().guard().refusal();
@@ -38,7 +41,11 @@ class Operator {
   // The error; nothing: no answer.
   std::optional<std::string> Change(size_t node, std::vector<std::string> words);
   void BeginChange(size_t node, std::vector<std::string> words);
-  void Join(size_t node, size_t member);  // asks once
+  void Join(size_t node, size_t member);                                 // asks once
+  void Replace(size_t node, const std::string& lost_id, size_t member);  // likewise
+  // Drops all messages between the nodes of the two groups, or ends that.
+  void SetCut(const std::vector<size_t>& some, const std::vector<size_t>& others, bool is_cut);
+  std::vector<size_t> AllBut(const std::vector<size_t>& nodes);
   void Restore(size_t node, const MemoryStore& image);
   void Wipe(size_t node);  // it stays down
 

@@ -44,6 +44,7 @@ TEST_P(Sabotage, IsCaught) {
 // The rules of range streams have their stories in range_stream_test.cc.
 // GuardInOrder has its story in frame_receiver_test.cc, and RefuseAlone and UnchangedUnderLease in
 // golden/frame_test.cc.
+// The rules for members that are down have theirs in outage_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
 // stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.

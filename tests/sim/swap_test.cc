@@ -24,6 +24,21 @@ TEST(Swap, WhatWasAgreedOnIsInstalledThoughNobodyRunsItAnyMore) {
   calm.calm = true;
   World world(1, calm);
   const Topology next = PlanSwap(TopologyAt(world, 0), 0, 1);
+  for (size_t node = 1; node < world.size(); ++node)
+    world.node(node).OnRequestMessage(0, 1, SuccessorAsk{{1, next.Encode()}, next.epoch() - 1},
+                                      world.NowMs(node));
+  HealAndWait(world);
+  for (size_t node = 0; node < world.size(); ++node) EXPECT_EQ(TopologyAt(world, node), next);
+}
+
+TEST(Swap, SoIsWhatANodeOfTheLastReleaseHasWrittenToTheKey) {
+  WorldOptions calm;
+  calm.calm = calm.versions = true;
+  World world(1, calm);
+  for (size_t node = 0; node < world.size(); ++node)
+    world.node(node).shared().cluster().OnPeerVersion(world.node((node + 1) % world.size()).id(),
+                                                      kOldestMessageVersion);
+  const Topology next = PlanSwap(TopologyAt(world, 0), 0, 1);
   world.Command(
       0, {std::string(SucceedRow().name), "topology", next.Encode()}, {}, 300,
       [](const std::string&) {}, kOwnDatabase);

@@ -440,7 +440,7 @@ void World::WhenRunning(size_t index, std::function<void()> what) {
 void World::TickNode(size_t index) {
   if (can_serve(index)) nodes_[index]->OnTick(NowMs(index));
   if (can_serve(index) && options_.marks) EndRefusedLinks(index);
-  if (can_serve(index) && options_.cancels) NoteTopology(index);
+  if (can_serve(index) && (options_.cancels || options_.is_by_hand)) NoteTopology(index);
   After(kTickUs, [this, index] { TickNode(index); });
 }
 

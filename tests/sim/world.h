@@ -140,6 +140,7 @@ class World {
   // Microseconds of virtual time.
   uint64_t now_us() const { return now_us_; }
   uint64_t NowMs(size_t index) const;  // by a node's clock
+  uint64_t SteadyUs(size_t index) const;
   Random& random() { return random_; }
   size_t size() const { return nodes_.size(); }
   bool duels() const { return options_.duels; }
@@ -268,7 +269,6 @@ class World {
     LinkFault fault;
   };
 
-  uint64_t SteadyUs(size_t index) const;
   int64_t DrawWallClock();
   void DrawClockFault();
   size_t WrongClocksMax() const;

@@ -14,6 +14,9 @@ from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
 from large_collections import TYPES, element, fill, is_whole, pages_of  # noqa: E402
+from load import Load  # noqa: E402
+from outages import (attempt, field, for_keys, kill, short_id, start_empty, tombstones,  # noqa: E402
+                     tool, wait_whole, zoned_cluster)
 from released_redis8 import check_redis8, redis8_keys, write_redis8  # noqa: E402
 
 RELEASED = ""
@@ -281,6 +284,52 @@ def test_the_release_takes_the_contexts_of_an_upgraded_node(directory: str) -> N
                 else:
                     assert request(old, "PUT", f"/kv/{key}?context={seen}", "second").status == 200
                 assert client("siblings", key)[1] == [b"second"]
+
+
+def test_zones_are_lost_during_and_after_an_upgrade(directory: str) -> None:
+    cluster = zoned_cluster(directory, binary=RELEASED)
+    cluster.servers[:4] = sorted(cluster[:4], key=short_id)  # the lowest id runs the changes
+    at = cluster[3]
+
+    def upgrade(server: Server) -> None:
+        assert server.stop() == 0
+        server.binary = BINARY
+        server.start().wait_ready()
+        cluster.wait_ready()
+
+    upgrade(at)
+    with Load([at], threads=1) as load:
+        for weight, server in enumerate(cluster[:2], 2):
+            tool("weight", at, short_id(at), weight)
+            upgrade(server)
+        # One dead node is replaced as before. The new rules wait for the last old member.
+        kill(cluster, [cluster[4]])
+        cluster[4].binary = BINARY
+        start_empty([cluster[4]], [at])
+        wait_whole(cluster.servers)
+        dead, _ = kill(cluster, cluster[4:])
+        assert "all members are upgraded" in attempt("give-up", at, dead)[1]
+        tool("weight", at, short_id(at), 1)
+        start_empty([cluster[4]], [at])
+        wait_until(lambda: "until all members are upgraded" in cluster[4].log_text())
+        cluster[5].binary = BINARY
+        cluster[5].start()
+        wait_whole(cluster.servers)
+        upgrade(cluster[2])
+        wait_until(lambda: protocols(cluster) == {field(at, "peer_protocol")})
+
+        ids = kill(cluster, cluster[4:])
+        assert set(for_keys(at, "del", "KEY")) == {1}
+        for dead in ids:
+            tool("give-up", at, dead)
+        wait_until(lambda: tombstones(cluster[:4]) == 0, 30.0, "the tombstones are collected")
+        cluster[4].start()
+        start_empty([cluster[5]], [at])
+        wait_whole(cluster.servers, None)
+        tool("leave", at, *kill(cluster, cluster[4:]))
+        wait_whole(cluster[:4], None)
+    assert not load.errors and not load.unknown, load.errors
+    load.check([cluster[0]])
 
 
 if __name__ == "__main__":

@@ -71,7 +71,9 @@ absl::Status ClusterSearch::AwaitCluster() {
     if (timeout.count() != 0 && Clock::now() > begun + timeout) return WhyNoCluster();
     if (Clock::now() > tell_at) {
       tell_at += kTellSearchEvery;
-      Log(LogLevel::kNotice, "still looking for a cluster: {}", search_.report);
+      if (!trouble.empty()) Log(LogLevel::kNotice, "still waiting to be accepted: {}", trouble);
+      if (trouble.empty())
+        Log(LogLevel::kNotice, "still looking for a cluster: {}", search_.report);
     }
     if (search_.trouble != trouble) {
       trouble = search_.trouble;

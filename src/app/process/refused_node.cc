@@ -27,15 +27,19 @@ absl::Status RefusedNode::Look(Shared& shared) {
         id, refusal->known_address.empty() ? " elsewhere" : " at " + refusal->known_address,
         id.substr(0, 8)));
   }
-  const std::string cause = fmt::format(
-      "the data in {} has gone back in time, as after restoring a snapshot: the node at {} knows "
-      "of later writes here",
-      dir_, refusal->by);
+  const std::string cause =
+      refusal->why == Why::kVacated
+          ? fmt::format("the cluster has given up this node, so the data in {} is obsolete", dir_)
+          : fmt::format(
+                "the data in {} has gone back in time, as after restoring a snapshot: the node at "
+                "{} knows "
+                "of later writes here",
+                dir_, refusal->by);
   const absl::Status may =
       refusal->may_refill
           ? CheckRoomForSuccessor(dir_)
           : absl::UnavailableError(
-                "it is refilled when all other nodes are well and keys have at least 3 replicas; "
+                "it is refilled when its keys, and the members, have a majority without it; "
                 "otherwise run `kindred recover` at that node");
   if (may.ok()) {
     successor_ = {.member = refusal->by, .gone = id};

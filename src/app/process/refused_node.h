@@ -1,8 +1,9 @@
 // What a process does when the other members refuse its node (rollback/rollback_guard.h).
 //
-// A copy of another process's directory, and a node that was given up, end. A node whose own disk
-// has gone back is succeeded like a damaged one (process/succession.h), as soon as a member says
-// that the others can do without it. Until then it serves only what needs no other node.
+// A copy of another process's directory, and a node that a forced recovery gave up, end. A node
+// whose own disk has gone back, or that has left a vacancy, is succeeded like a damaged one
+// (process/succession.h), as soon as a member says that the others can do without it. Until then it
+// serves only what needs no other node.
 //
 // The main thread.
 #ifndef KINDRED_PROCESS_REFUSED_NODE_H_

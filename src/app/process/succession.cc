@@ -1,10 +1,11 @@
 #include "process/succession.h"
 
-#include <algorithm>
+#include <set>
 
 #include "disk/data_directory.h"
 #include "disk/successor.h"
 #include "fmt/format.h"
+#include "request/awaited_members.h"
 #include "state/boot.h"
 #include "system/log.h"
 
@@ -28,11 +29,10 @@ absl::Status CheckCopiesAndRoom(const Topology& topology, const std::string& dir
 
 absl::Status CheckMayBeSucceeded(Shared& shared, const std::string& dir) {
   const auto view = shared.cluster().view();
-  const bool others_are_well = std::ranges::all_of(view->members(), [&](Peer peer) {
-    return peer == kSelf ||
-           (view->alive(peer) && !view->IsFilling(peer) && !view->refuses_writes(peer));
-  });
-  if (!others_are_well) return absl::UnavailableError("another node is down or unhealthy");
+  const auto is_well = [&](Peer peer) { return view->alive(peer) && !view->refuses_writes(peer); };
+  if (const std::set<Peer> awaited = AwaitedToReplace(*view, kSelf, is_well); !awaited.empty())
+    return absl::UnavailableError("another node is down or unhealthy: " +
+                                  ShortIdsOf(*view, awaited));
   return CheckCopiesAndRoom(view->topology(), dir);
 }
 

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdio>
+#include <optional>
 #include <string_view>
 #include <thread>
 
@@ -63,18 +64,57 @@ void TellPlan(const redisReply& nodes) {
              moved, all, all == 0 ? 0 : (100 * moved + all / 2) / all);
 }
 
-// After a change has ended, asking for it again would move nothing, or name a node that is gone.
-bool IsUndone(RedisClient& client, const std::vector<std::string>& words) {
+struct PlanSummary {
+  std::vector<int64_t> before, after;  // the vnodes of each node
+  int64_t left_out = 0;                // vnode replicas, for nodes that are down
+};
+
+std::optional<PlanSummary> AskForPlan(RedisClient& client, const std::vector<std::string>& words) {
   std::vector<std::string> command = {"KINDRED", "PLAN"};
   command.insert(command.end(), words.begin(), words.end());
   const auto plan = client.Ask(command);
-  if (!plan.ok() || (*plan)->type != REDIS_REPLY_ARRAY) return false;
-  bool moves = words.front() == "leave";
+  if (!plan.ok() || (*plan)->type != REDIS_REPLY_ARRAY) return std::nullopt;
+  PlanSummary summary;
   for (size_t i = 0; i < (*plan)->elements; ++i) {
     const redisReply& node = *(*plan)->element[i];
-    moves = moves || NumberIn(node, "replicas-before") != NumberIn(node, "replicas-after");
+    summary.before.push_back(NumberIn(node, "replicas-before"));
+    summary.after.push_back(NumberIn(node, "replicas-after"));
+    summary.left_out += NumberIn(node, "replicas-left-out");
   }
-  return moves;
+  return summary;
+}
+
+// After a change has ended, asking for it again would move nothing.
+// One that has left out vnodes may still move some.
+bool IsUndone(RedisClient& client, const std::vector<std::string>& words,
+              const PlanSummary& first) {
+  if (words.front() == "leave") {
+    const auto nodes = client.AskText({"INFO", "nodes"});
+    return nodes.ok() && nodes->find(":id=" + words[1]) != std::string::npos;
+  }
+  const auto plan = AskForPlan(client, words);
+  if (!plan.has_value()) return false;
+  if (first.left_out + plan->left_out == 0) return plan->before != plan->after;
+  return plan->before == first.before && first.before != first.after;
+}
+
+void TellLeftOut(const PlanSummary& plan) {
+  if (plan.left_out == 0) return;
+  fmt::print(
+      "{} vnode replicas cannot go where they belong, as nodes are down.\nRun `kindred rebalance` "
+      "when those are back or replaced.\n",
+      plan.left_out);
+}
+
+void TellGiveUp(const std::string& node, bool only_plans) {
+  fmt::print(
+      "Giving up node {} lets tombstones be collected without it. The risks:\n"
+      "- Writes that only this node has are lost: those made with W ONE or LOCAL_QUORUM, and its "
+      "hints.\n"
+      "- Its data never counts again. If it returns, it is refilled from the other replicas.\n"
+      "- Until then its keys have one copy less. If they lose their majority, it cannot restore "
+      "that.\n{}\n",
+      node, only_plans ? "Nothing was changed." : "done");
 }
 
 }  // namespace
@@ -104,13 +144,19 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
     return FailChange(std::string(greeting.status().message()));
   }
+  const PlanSummary plan = AskForPlan(*client, words).value_or(PlanSummary());
   std::vector<std::string> command = {"KINDRED"};
   if (only_plans) command.emplace_back("PLAN");
   command.insert(command.end(), words.begin(), words.end());
   const auto reply = AskForChange(*client, command);
   if (!reply.ok()) return FailChange(std::string(reply.status().message()));
+  if (words.front() == "give-up") {
+    TellGiveUp(words[1], only_plans);
+    return 0;
+  }
   if (only_plans) {
     TellPlan(**reply);
+    TellLeftOut(plan);
     return 0;
   }
   if (words.front() == "cancel") {
@@ -118,10 +164,11 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
     return 0;
   }
   fmt::print("accepted; data is moving, and `kindred status {}` shows the progress\n", name);
+  TellLeftOut(plan);
   std::fflush(stdout);
   const int code = AwaitMoves(*where, connection, /*may_leave=*/true, [&] {
     auto again = connection.Open(*where, kChangeTimeoutMs);
-    return again.ok() && IsUndone(*again, words);
+    return again.ok() && IsUndone(*again, words, plan);
   });
   if (words.front() == "replicas") WarnOfQuorums(*where, connection);
   return code;

@@ -1,5 +1,5 @@
 // `kindred leave`, `weight`, `zone`, `replicas` and `rebalance`: has a cluster deal its data to its
-// nodes anew, and waits until that has moved; or tells what would move.
+// nodes anew, and waits until that has moved; or tells what would move. Also `kindred give-up`.
 #ifndef KINDRED_TOOLS_CHANGE_H_
 #define KINDRED_TOOLS_CHANGE_H_
 

@@ -17,18 +17,22 @@ constexpr size_t kShortIdDigits = 8;
 
 // The conditions are those of cluster/dead_node_remover.h.
 std::string RemovalText(const DeadNodeFacts& facts) {
-  if (!facts.keys_have_majority) return "Start it if you can: some keys have no majority.";
+  if (!facts.keys_have_majority)
+    return facts.is_given_up ? "Some of its keys have no majority."
+                             : "Start it if you can: some keys have no majority.";
+  if (!facts.has_voters)
+    return "Nothing can be changed without a majority of the members: start them, or see `kindred "
+           "recover`.";
   std::vector<int64_t> after_s = facts.remove_after_s;
   std::erase(after_s, 0);
   std::ranges::sort(after_s);
   const auto majority = static_cast<size_t>(facts.members / 2 + 1);
-  if (after_s.empty())
-    return "Start it, replace it, or remove it with `kindred leave`; remove-dead-after is off.";
-  if (facts.members <= facts.replicas) {
+  if (after_s.empty()) return "It stays a member, as remove-dead-after is off.";
+  if (facts.members - facts.others_down <= facts.replicas) {
     return fmt::format("It is not removed, as fewer than {} nodes would remain.", facts.replicas);
   }
-  if (facts.others_unfit > 0) return "It is not removed while another node is down or filling.";
-  if (facts.is_moving) return "Data is moving; no removal begins before that has ended.";
+  if (facts.is_mixed && facts.others_down > 0)
+    return "During an upgrade, it is not removed while another node is down.";
   if (after_s.size() < majority) {
     return "It is not removed, as remove-dead-after is not set on a majority of the nodes.";
   }
@@ -72,10 +76,52 @@ std::string SiteWarnings(std::map<std::string, SiteFields> sites) {
 }  // namespace
 
 std::string DeadNodeText(const DeadNodeFacts& facts) {
+  if (facts.is_given_up) {
+    return fmt::format(
+        "Node {} was given up. Its keys have one copy less; if it returns, it is refilled.\n{}\n",
+        facts.id.substr(0, kShortIdDigits), RemovalText(facts));
+  }
   return fmt::format(
       "No node has heard from {} for {} s: it is dead, or cut off from all others.\nSince then its "
-      "keys have had one copy less, and no tombstone was collected.\n{}\n",
+      "keys have had one copy less, and their tombstones are kept.\n{}\n",
       facts.id.substr(0, kShortIdDigits), facts.dead_s, RemovalText(facts));
+}
+
+std::string HealingText(const std::vector<DeadNodeFacts>& dead, const std::string& address,
+                        const std::string& peer_address) {
+  std::string replace, leave, give_up;
+  for (const DeadNodeFacts& node : dead) {
+    if (!node.keys_have_majority || !node.has_voters) continue;
+    const std::string id = node.id.substr(0, kShortIdDigits);
+    if (!node.is_mixed || node.others_down == 0)
+      replace +=
+          fmt::format("    kindred server --dir NEW --join {} --replace {}\n", peer_address, id);
+    if (node.members - node.others_down > node.replicas) leave += " " + id;
+    if (!node.is_mixed && !node.is_given_up)
+      give_up += fmt::format("    kindred give-up {} {}\n", address, id);
+  }
+  std::string text;
+  if (!replace.empty()) text += "  Restore the copies on new, empty nodes:\n" + replace;
+  if (!leave.empty())
+    text += fmt::format("  Restore the copies on the remaining nodes:\n    kindred leave {}{}\n",
+                        address, leave);
+  if (!give_up.empty())
+    text += "  Only collect tombstones again (--plan shows the risks):\n" + give_up;
+  return text.empty() ? text
+                      : "\nStart the dead nodes if you can. Otherwise do one of these:\n" + text;
+}
+
+std::set<std::string> IdsIn(const std::string& field) {
+  return absl::StrSplit(field, ',', absl::SkipEmpty());
+}
+
+std::string AwaitedNodesText(const std::set<std::string>& ids, bool is_moving) {
+  std::string names;
+  for (const std::string& id : ids)
+    names += (names.empty() ? "" : ", ") + id.substr(0, kShortIdDigits);
+  return fmt::format("The change waits for nodes that are down: {}.\nStart them, {}.\n", names,
+                     is_moving ? "replace them, have them leave, or run `kindred cancel`"
+                               : "or see `kindred recover` if they are lost for good");
 }
 
 std::string NextStepText(const OutageFacts& facts) {
@@ -83,7 +129,7 @@ std::string NextStepText(const OutageFacts& facts) {
   for (const std::string& id : facts.outdated) {
     text += fmt::format(
         "\nThe data of node {} has gone back in time, so the node does not count. It is refilled "
-        "when all\nothers are well and keys have at least 3 replicas. Otherwise see `kindred "
+        "when its\nkeys, and the members, have a majority without it. Otherwise see `kindred "
         "recover`.\n",
         id.substr(0, kShortIdDigits));
   }
@@ -102,6 +148,8 @@ std::string NextStepText(const OutageFacts& facts) {
                 : "Start the nodes that are down. If they are lost for good, see `kindred "
                   "recover`.\n";
   }
+  if (!facts.awaited.empty() && !facts.is_recovering && facts.blocked_by_move == 0)
+    return text + "\n" + AwaitedNodesText(facts.awaited, facts.is_moving);
   if (!facts.is_moving || facts.nodes_down == 0) return text;
   if (facts.is_recovering)
     return text + "It waits for the nodes that are down: start them, or recover again.\n";

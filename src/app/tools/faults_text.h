@@ -14,15 +14,27 @@ struct DeadNodeFacts {
   std::string id;
   int64_t dead_s = 0;
   int64_t members = 0;
-  int64_t replicas = 0;      // of a key
-  int64_t others_unfit = 0;  // other members that are down, or being filled
-  bool is_moving = false;
+  int64_t replicas = 0;  // of a key
+  int64_t others_down = 0;
   // The setting of each member that has told it; 0: off.
   std::vector<int64_t> remove_after_s;
-  bool keys_have_majority = true;
+  bool keys_have_majority = true;  // those of this node
+  bool is_given_up = false;
+  bool is_mixed = false;   // some member runs release 0.2.0
+  bool has_voters = true;  // a majority of the members is up
 };
 
 std::string DeadNodeText(const DeadNodeFacts& facts);
+
+// The commands that restore the copies of these dead nodes. `address` and `peer_address` are those
+// of a live member.
+std::string HealingText(const std::vector<DeadNodeFacts>& dead, const std::string& address,
+                        const std::string& peer_address);
+
+// Of a field of INFO that lists them.
+std::set<std::string> IdsIn(const std::string& field);
+// What to do if a move, or else the filling of a node, waits for nodes that are down.
+std::string AwaitedNodesText(const std::set<std::string>& ids, bool is_moving);
 
 struct OutageFacts {
   int64_t without_majority = 0;  // vnodes
@@ -31,6 +43,7 @@ struct OutageFacts {
   bool is_moving = false;
   bool is_recovering = false;
   std::vector<std::string> outdated = {};  // ids
+  std::set<std::string> awaited = {};      // likewise, by the change in progress
 };
 
 // Paragraphs on what needs an operator, each with the next step; empty: nothing does.

@@ -60,11 +60,15 @@ absl::StatusOr<HostAndPort> PeerAddressOf(const HostAndPort& member,
 absl::Status AwaitMembership(const HostAndPort& address, const std::string& run_id,
                              const ConnectionOptions& connection) {
   const auto until = std::chrono::steady_clock::now() + kJoinMax;
+  std::string told;
   while (!IsInterrupted() && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(kJoinAskEvery);
     const auto info = AskInfo(address, kJoinTimeoutMs, connection);
     if (!info.ok()) {
       const std::string why(info.status().message());
+      if (const size_t at = why.find("not accepted yet");
+          at != std::string::npos && std::exchange(told, why) != why)
+        fmt::print(stderr, "kindred: waiting; {}\n", why.substr(at));
       // It has the cluster's users now.
       if (why.find("NOAUTH") != std::string::npos || why.find("WRONGPASS") != std::string::npos) {
         return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "fmt/format.h"
+#include "tools/faults_text.h"
 #include "tools/interrupt.h"
 #include "tools/members.h"
 
@@ -45,6 +46,7 @@ Progress MovesOf(std::string_view info) {
 }
 
 void Moves::Tell(const std::string& node, std::string_view info) {
+  awaited_.merge(IdsIn(FieldOf(info, "change_waits_for")));
   const Progress now = MovesOf(info);
   Progress& known = nodes_[node];
   if (now.all > 0) {
@@ -71,6 +73,7 @@ int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, 
   auto client = connection.Open(address, kMovesTimeoutMs);
   Moves moves;
   ProgressLine line;
+  std::set<std::string> awaited;
   for (int asked = 0; !IsInterrupted(); ++asked) {
     const auto info = client.ok() ? client->AskText({"INFO", "kindred"})
                                   : absl::StatusOr<std::string>(client.status());
@@ -96,7 +99,15 @@ int AwaitMoves(const HostAndPort& address, const ConnectionOptions& connection, 
       fmt::print("done\n");
       return 0;
     }
-    if (asked % kAskMembersEvery == 1) AskMembers(address, connection, &moves);
+    if (asked % kAskMembersEvery == 1) {
+      AskMembers(address, connection, &moves);
+      const auto before = std::exchange(awaited, moves.TakeAwaited());
+      if (awaited != before && !awaited.empty()) {
+        line.Clear();
+        fmt::print(stderr, "kindred: {}",
+                   AwaitedNodesText(awaited, NumberOf(*info, "moving") != 0));
+      }
+    }
     line.Show(moves.Sum());
     std::this_thread::sleep_for(kMovesAskEvery);
   }

@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "tools/progress.h"
 #include "tools/redis_client.h"
@@ -22,9 +24,12 @@ class Moves {
  public:
   void Tell(const std::string& node, std::string_view info);
   Progress Sum() const;
+  // Ids of the nodes that are down, and that it was said to wait for since the last call.
+  std::set<std::string> TakeAwaited() { return std::exchange(awaited_, {}); }
 
  private:
   std::map<std::string, Progress> nodes_;
+  std::set<std::string> awaited_;
 };
 
 // Waits until nothing moves any more, and shows how far it is. `address`: any client port of a

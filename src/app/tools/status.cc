@@ -23,7 +23,8 @@ namespace {
 
 constexpr int kStatusTimeoutMs = 2000;
 constexpr int64_t kSlots = 16384;
-constexpr int64_t kDeadMinS = 10;  // who is back sooner was not missed
+constexpr int64_t kMajoritiesProtocol = 30;  // see message/message_version.h
+constexpr int64_t kDeadMinS = 10;            // who is back sooner was not missed
 
 struct NodeRow : Member {
   bool writes = true;                          // its disk takes them
@@ -46,6 +47,8 @@ struct NodeRow : Member {
   std::string version;                         // empty if it has not answered
   std::string commit;                          // also empty before 0.2.0
   bool is_outdated = false;
+  bool is_given_up = false;
+  bool keys_have_majority = true;
   bool is_dead = false;  // in the view of the asked node
 };
 
@@ -57,6 +60,8 @@ struct ClusterStatus {
   int64_t replicas = 0;  // of a key
   bool is_moving = false;
   bool is_recovering = false;
+  bool is_mixed = false;               // some member runs release 0.2.0
+  std::set<std::string> awaited;       // by the change in progress
   int64_t blocked_by_move = 0;         // vnodes
   std::set<std::string> broken_links;  // as INFO tells them
   std::vector<std::string> sites;      // likewise
@@ -83,15 +88,19 @@ void CountSlots(const redisReply& shards, ClusterStatus* status) {
     }
     status->replicas = static_cast<int64_t>(replicas->elements);
     size_t alive = 0;
+    std::vector<NodeRow*> holders;
     for (size_t j = 0; j < replicas->elements; ++j) {
       const redisReply* id = ValueOf(*replicas->element[j], "id");
       const auto node = id == nullptr ? by_id.end() : by_id.find({id->str, id->len});
       if (node == by_id.end()) continue;
       alive += IsUp(*node->second, *status) && !node->second->is_filling ? 1 : 0;
+      holders.push_back(node->second);
       node->second->replica_slots += slots;
       if (j == 0) node->second->first_slots += slots;
     }
-    if (alive * 2 > replicas->elements) status->slots_without_majority -= slots;
+    const bool has_majority = alive * 2 > replicas->elements;
+    if (has_majority) status->slots_without_majority -= slots;
+    for (NodeRow* node : holders) node->keys_have_majority &= has_majority;
   }
 }
 
@@ -159,6 +168,8 @@ void AskNode(const ConnectionOptions& connection, NodeRow* node, ClusterStatus* 
   if (!client.ok()) return;
   const auto info = client->AskText({"INFO", "kindred", "nodes", "keyspace", "persistence"});
   if (!info.ok()) return;
+  if (FieldOf(*info, "node_id") != node->id) return;  // another one has its address
+  status->awaited.merge(IdsIn(FieldOf(*info, "change_waits_for")));
   node->writes = FieldOf(*info, "aof_last_write_status") != "err";
   node->clock = FieldOf(*info, "clock");
   node->is_filling = NumberOf(*info, "filling") == 1;
@@ -198,10 +209,13 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
   status.is_moving = NumberOf(*info, "moving") != 0;
   status.is_recovering = NumberOf(*info, "recovering") != 0;
   status.blocked_by_move = NumberOf(*info, "vnodes_blocked_by_move");
+  status.is_mixed = NumberOf(*info, "cluster_peer_protocol") < kMajoritiesProtocol;
+  const std::set<std::string> given_up = IdsIn(FieldOf(*info, "given_up_nodes"));
   const auto members = AskForMembers(*face);
   if (!members.ok()) return members.status();
   for (const Member& member : *members) {
     static_cast<Member&>(status.nodes.emplace_back()) = member;
+    status.nodes.back().is_given_up = given_up.contains(member.id);
   }
   NoteNodes(*info, &status.nodes);
   NoteOutdated(*info, FieldOf(*info, "node_id"), &status);
@@ -228,6 +242,7 @@ absl::StatusOr<ClusterStatus> AskCluster(const HostAndPort& address,
 }
 
 std::string_view StateOf(const NodeRow& node) {
+  if (node.is_given_up) return "given up";
   if (node.is_outdated) return "outdated";
   if (node.clock == "off") return "clock off";
   if (node.clock == "waits") return "waits";
@@ -260,20 +275,39 @@ void PrintKeptKeys(const std::vector<NodeRow>& nodes) {
   fmt::print("\n{}\n", KeptKeysText(longest->floor_age_s, longest->floor_held_by, state));
 }
 
-void PrintDead(const NodeRow& dead, const ClusterStatus& status) {
+DeadNodeFacts FactsOfDead(const NodeRow& dead, const ClusterStatus& status) {
   DeadNodeFacts facts;
   facts.id = dead.id;
   facts.dead_s = dead.dead_s;
   facts.members = static_cast<int64_t>(status.nodes.size());
   facts.replicas = status.replicas;
-  facts.is_moving = status.is_moving;
-  facts.keys_have_majority = status.slots_without_majority == 0;
+  facts.is_given_up = dead.is_given_up;
+  facts.is_mixed = status.is_mixed;
+  facts.keys_have_majority = status.slots_without_majority == 0 || dead.keys_have_majority;
   for (const NodeRow& node : status.nodes) {
     if (&node == &dead) continue;
     if (node.remove_dead_after_s) facts.remove_after_s.push_back(*node.remove_dead_after_s);
-    if (node.is_filling || !IsUp(node, status)) ++facts.others_unfit;
+    if (!IsUp(node, status)) ++facts.others_down;
   }
-  fmt::print("\n{}", DeadNodeText(facts));
+  facts.has_voters = 2 * (facts.others_down + 1) < facts.members;
+  return facts;
+}
+
+// Nodes that die together are not last heard of in the same second.
+void PrintDead(const ClusterStatus& status) {
+  const auto is_missed = [](const NodeRow& node) {
+    return node.dead_s >= kDeadMinS || node.is_given_up;
+  };
+  if (std::ranges::none_of(status.nodes, is_missed)) return;
+  std::vector<DeadNodeFacts> dead;
+  for (const NodeRow& node : status.nodes) {
+    if ((node.dead_s > 0 || node.is_given_up) && !node.is_outdated)
+      fmt::print("\n{}", DeadNodeText(dead.emplace_back(FactsOfDead(node, status))));
+  }
+  const auto asked = std::ranges::find_if(status.nodes, &NodeRow::is_asked);
+  if (asked == status.nodes.end() || status.is_recovering) return;
+  fmt::print("{}", HealingText(dead, AddressOf(*asked),
+                               fmt::format("{}:{}", asked->cluster_face.host, asked->peer_port)));
 }
 
 void PrintFilling(const NodeRow& node) {
@@ -300,7 +334,8 @@ OutageFacts OutageOf(const ClusterStatus& status) {
   OutageFacts facts{.without_majority = VnodesOf(status.slots_without_majority, status),
                     .blocked_by_move = status.blocked_by_move,
                     .is_moving = status.is_moving,
-                    .is_recovering = status.is_recovering};
+                    .is_recovering = status.is_recovering,
+                    .awaited = status.awaited};
   for (const NodeRow& node : status.nodes) {
     if (node.is_outdated) facts.outdated.push_back(node.id);
     if (!IsUp(node, status)) ++facts.nodes_down;
@@ -322,9 +357,7 @@ void Print(const ClusterStatus& status) {
                node.zone.empty() ? "" : "  " + node.zone);
   }
   if (!status.sites.empty()) fmt::print("\n{}", SitesText(status.sites));
-  for (const NodeRow& node : status.nodes) {
-    if (node.dead_s >= kDeadMinS && !node.is_outdated) PrintDead(node, status);
-  }
+  PrintDead(status);
   if (!status.broken_links.empty()) fmt::print("\n{}", BrokenLinksText(status.broken_links));
   if (std::ranges::any_of(status.nodes, [](const NodeRow& node) { return !node.writes; })) {
     fmt::print("\nThe disk of a node refuses writes; its log says why.\n");
@@ -349,6 +382,28 @@ void Print(const ClusterStatus& status) {
   PrintQuorumWarnings(status.nodes);
   fmt::print("{}", NextStepText(OutageOf(status)));
   if (status.slots_without_majority > 0) fmt::print("{}", LocalServiceText(status.sites));
+}
+
+// Changes leave out vnodes while nodes are down. Only an administrator may ask for a plan, and a
+// monitoring user is not to fill the ACL LOG.
+void PrintMisplaced(const HostAndPort& address, const ConnectionOptions& connection) {
+  if (!connection.user.empty()) return;
+  auto client = connection.Open(address, kStatusTimeoutMs);
+  if (!client.ok()) return;
+  const auto plan = client->Ask({"KINDRED", "PLAN", "REBALANCE"});
+  if (!plan.ok()) return;
+  int64_t misplaced = 0;
+  for (size_t i = 0; i < (*plan)->elements; ++i) {
+    for (const char* field : {"replicas-moved-here", "replicas-left-out"}) {
+      if (const redisReply* count = ValueOf(*(*plan)->element[i], field))
+        misplaced += count->integer;
+    }
+  }
+  if (misplaced == 0) return;
+  fmt::print(
+      "\n{} vnode replicas are not where they belong. Run `kindred rebalance` when all nodes are "
+      "up.\n",
+      misplaced);
 }
 
 using Json = nlohmann::ordered_json;
@@ -402,6 +457,8 @@ int RunStatus(const std::string& address, bool as_json, const ConnectionOptions&
     return 1;
   }
   as_json ? PrintJson(*status) : Print(*status);
+  if (!as_json && !status->is_moving && std::ssize(status->nodes) > status->replicas)
+    PrintMisplaced(*where, connection);
   return status->slots_without_majority == 0 ? 0 : 1;
 }
 

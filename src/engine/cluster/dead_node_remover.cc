@@ -1,7 +1,11 @@
 #include "cluster/dead_node_remover.h"
 
 #include <algorithm>
-#include <optional>
+#include <utility>
+#include <vector>
+
+#include "request/awaited_members.h"
+#include "request/redundancy.h"
 
 namespace kindred {
 namespace {
@@ -9,20 +13,12 @@ namespace {
 // A member that has not repeated its vote for so long has withdrawn it.
 constexpr uint64_t kVoteLastsMs = 1500;
 
-// The id of the only member that is down, if the cluster can do without it now.
-std::optional<std::string> FindRemovable(const ClusterView& view) {
-  const Topology& topology = view.topology();
-  const bool is_changing = topology.is_moving() || topology.colocation_change().has_value();
-  if (is_changing || topology.nodes().size() <= topology.replicas_wanted()) return std::nullopt;
-  std::optional<std::string> down;
-  for (size_t i = 0; i < topology.nodes().size(); ++i) {
-    const Peer peer = view.PeerOfNode(i);
-    const bool is_up = view.alive(peer) || view.IsRelayed(peer);
-    if (is_up && !view.IsFilling(peer)) continue;
-    if (is_up || peer == kSelf || down.has_value()) return std::nullopt;
-    down = topology.nodes()[i].id;
-  }
-  return down;
+bool IsRemovable(const ClusterView& view, Peer dead) {
+  const auto is_up = [&](Peer peer) { return peer == kSelf || IsMemberUp(view, peer); };
+  if (is_up(dead) || view.IsLeaving(dead)) return false;
+  const auto stays = [&](Peer peer) { return is_up(peer) && !view.IsLeaving(peer); };
+  return std::ranges::count_if(view.members(), stays) >= view.topology().replicas_wanted() &&
+         AwaitedToReplace(view, dead, is_up).empty();
 }
 
 }  // namespace
@@ -38,27 +34,29 @@ bool DeadNodeRemover::IsOverdue(const std::string& node_id, uint64_t now_ms) con
 
 void DeadNodeRemover::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  if (deps_.cluster.is_replaced()) return;
-  const std::optional<std::string> down = FindRemovable(view);
-  if (!down.has_value() || !IsOverdue(*down, turn.now_ms)) return;
-  const RemovalVote vote{*down, view.epoch()};
+  if (deps_.cluster.is_replaced() || view.are_all_alive()) return votes_.clear();
   const Peer runner = Members::RunnerOf(view);
-  runner == kSelf ? OnVote(kSelf, vote, turn) : turn.out->sends.push_back({runner, 0, vote});
+  const auto is_fresh = [&](const auto& vote) { return turn.now_ms < vote.second + kVoteLastsMs; };
+  std::vector<std::string> outvoted;
+  for (size_t i = 0; i < view.members().size(); ++i) {
+    if (view.alive(view.PeerOfNode(i))) continue;
+    const RemovalVote vote{view.topology().nodes()[i].id, view.epoch()};
+    const bool is_overdue = IsOverdue(vote.node, turn.now_ms);
+    if ((!is_overdue && !votes_.contains(vote.node)) || !IsRemovable(view, view.PeerOfNode(i)))
+      continue;
+    if (is_overdue)
+      runner == kSelf ? OnVote(kSelf, vote, turn) : turn.out->sends.push_back({runner, 0, vote});
+    if (2 * std::ranges::count_if(votes_[vote.node], is_fresh) > std::ssize(view.members()))
+      outvoted.push_back(vote.node);
+  }
+  if (runner == kSelf && !outvoted.empty()) deps_.members.Remove(std::move(outvoted), turn);
 }
 
 void DeadNodeRemover::OnVote(Peer from, const RemovalVote& vote, const Turn& turn) {
   const ClusterView& view = *turn.view;
-  if (turn.loop != 0 || !view.IsMember(from) || Members::RunnerOf(view) != kSelf) return;
-  votes_[from] = {vote, turn.now_ms};
-  std::erase_if(votes_, [&](const auto& each) {
-    const Vote& its = each.second;
-    return its.vote.epoch != view.epoch() || turn.now_ms >= its.at_ms + kVoteLastsMs;
-  });
-  const auto agrees = [&](const auto& each) { return each.second.vote.node == vote.node; };
-  const auto votes = static_cast<size_t>(std::ranges::count_if(votes_, agrees));
-  if (2 * votes > view.members().size() && FindRemovable(view) == vote.node) {
-    deps_.members.Remove(vote.node, turn);
-  }
+  if (turn.loop == 0 && view.IsMember(from) && vote.epoch == view.epoch() &&
+      view.topology().IndexOf(vote.node).has_value())
+    votes_[vote.node][from] = turn.now_ms;
 }
 
 }  // namespace kindred

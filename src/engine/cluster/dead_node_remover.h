@@ -1,13 +1,12 @@
-// Removes a member that stays dead (`remove-dead-after`), so that its keys get N copies again and
+// Removes members that stay dead (`remove-dead-after`), so that their keys get N copies again and
 // tombstones can be collected.
 //
-// Once a second, each node votes to remove a member of which gossip has brought no news for as long
-// as its own setting says. The runner (cluster/members.h) counts the votes. With a majority of all
-// members it removes the dead one, as KINDRED LEAVE would. A node votes only if
+// Once a second, each node votes to remove every member of which gossip has brought no news for as
+// long as its own setting says. The runner (cluster/members.h) counts the votes. It removes those
+// that have a majority of all members in one change, as KINDRED LEAVE would. A node votes only if
 //
-//   - no other change of the cluster is under way, so that one node is removed at a time;
-//   - all other members are up and hold their data, or the move could not end;
-//   - as many nodes remain as a key has replicas.
+//   - the other replicas of the dead one's vnodes can restore them (request/awaited_members.h);
+//   - as many nodes are up, and stay, as a key has replicas.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_CLUSTER_DEAD_NODE_REMOVER_H_
@@ -38,15 +37,10 @@ class DeadNodeRemover {
   void OnVote(Peer from, const RemovalVote& vote, const Turn& turn);
 
  private:
-  struct Vote {
-    RemovalVote vote;
-    uint64_t at_ms = 0;
-  };
-
   bool IsOverdue(const std::string& node_id, uint64_t now_ms) const;
 
   const Deps deps_;
-  std::map<Peer, Vote> votes_;  // the last one of each member
+  std::map<std::string, std::map<Peer, uint64_t>> votes_;  // by dead node and voter: when last
 };
 
 }  // namespace kindred

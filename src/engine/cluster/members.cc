@@ -6,11 +6,15 @@
 
 #include "routing/legacy_failures.h"
 #include "topology/planner.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 
 Members::Members(const Deps& deps, DisplacedKeys& displaced_keys, std::string_view stored_vote)
-    : deps_(deps), displaced_keys_(displaced_keys), vote_(deps.store, deps.cluster, stored_vote) {}
+    : deps_(deps),
+      displaced_keys_(displaced_keys),
+      vote_(deps.store, deps.cluster, stored_vote),
+      key_(deps.settings, deps.store, deps.router, *deps.cluster.view()) {}
 
 // --- heartbeats
 
@@ -108,12 +112,9 @@ void Members::OnTick(const Turn& turn) {
       if (peer != kSelf && turn.view->link_up(peer)) turn.out->sends.push_back({peer, 0, news});
     }
   }
-  if (running_.has_value() && turn.now_ms >= running_->deadline_ms) {
-    const char* const why = running_->from_epoch == 0
-                                ? "the members did not answer in time; nothing was changed"
-                                : "the members did not answer in time; it may still change";
-    EndJoin({.why = why, .is_transient = true, .is_unknown = true}, turn);
-  }
+  if (running_.has_value() && turn.now_ms >= running_->deadline_ms) TimeOut(turn);
+  if (deferred_.has_value()) Adopt(*std::exchange(deferred_, std::nullopt), turn);
+  if (turn.loop == 0) key_.OnTick(turn);
   vote_.OnTick(turn);
   if (running_.has_value() && running_->install_at_ms != 0) GoOn(turn);
   TickRequested(turn);
@@ -134,11 +135,31 @@ void Members::OnMessage(Peer from, LinkId, TopologyTell message, const Turn& tur
   // The nodes that were given up may have gone on, and have taken in others.
   const bool may_be_theirs = !turn.view->IsMember(from) && deps_.guard.has_given_up_any();
   if (may_be_theirs && join_state_ != JoinState::kAsking) return;
-  if (topology->IndexOf(deps_.cluster.self_id()).has_value()) {
-    deps_.cluster.Install(*topology);
-  } else if (turn.view->IsMember(from) && topology->epoch() > turn.view->epoch()) {
-    deps_.cluster.NoteReplaced();
+  if (topology->IndexOf(deps_.cluster.self_id()).has_value() || turn.view->IsMember(from))
+    Adopt(*topology, turn);
+}
+
+// A node that was replaced may still read under a lease of this one, if this one has missed the
+// Freeze. Writes of the new epoch would not wait for it.
+bool Members::Adopt(const Topology& topology, const Turn& turn) {
+  // This node was given up. The next handshake says so, and has it refilled.
+  if (HasVacancyOf(topology, deps_.cluster.self_id())) return true;
+  const auto view = deps_.cluster.view();
+  std::vector<Peer> dropped;
+  for (size_t i = 0; topology.epoch() > view->epoch() && i < view->members().size(); ++i) {
+    const NodeInfo& node = view->topology().nodes()[i];
+    if (!node.is_leaving && !topology.IndexOf(node.id).has_value())
+      dropped.push_back(view->PeerOfNode(i));
   }
+  if (!dropped.empty() && deps_.settings.rules.outwait_leases) {
+    deps_.leases.Suspend(turn.steady_us + Leases::kMsMax * 1000);
+    if (!deps_.leases.ReadersOf(dropped, turn.steady_us).empty()) {
+      deferred_ = topology;
+      return false;
+    }
+  }
+  deps_.cluster.Install(topology);
+  return true;
 }
 
 void Members::OnMessage(Peer from, LinkId link, Install message, const Turn& turn) {

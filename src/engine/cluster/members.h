@@ -8,9 +8,10 @@
 // sees a later epoch or roster in a heartbeat fetches it.
 //
 // A joining node can also replace a member whose disk was lost, by naming it or by having its
-// address. The other members confirm that they cannot reach the old node, and its leases must have
-// expired. The next epoch gives its vnodes to the new node, which is filled afterwards
-// (maintenance/filler.h). Writes continue meanwhile.
+// address. The members that are up confirm that they cannot reach the old node, and its leases must
+// have expired. The next epoch gives its vnodes to the new node, which is filled afterwards
+// (maintenance/filler.h). Writes continue meanwhile. A node that is given up is replaced in the
+// same way, by a vacancy (topology/vacancy.h).
 //
 // Colocation patterns change only if no stored key would change its slot (members_colocation.cc). A
 // move can be cancelled, and an operator can force a recovery from a lost majority
@@ -30,6 +31,7 @@
 
 #include "cluster/displaced_keys.h"
 #include "cluster/successor_vote.h"
+#include "cluster/topology_key.h"
 #include "message/broadcast_messages.h"
 #include "primary/primaries.h"
 #include "replica/hints.h"
@@ -120,8 +122,8 @@ class Members {
   // The member that runs joins: of those that can be reached the one with the lowest id, and
   // without a broken link if there is such a one.
   static Peer RunnerOf(const ClusterView& view);
-  // Has a member leave, unless another change is running. REQUIRES: this node is the runner.
-  void Remove(const std::string& node_id, const Turn& turn);
+  // Has members leave, unless another change is running. REQUIRES: this node is the runner.
+  void Remove(std::vector<std::string> node_ids, const Turn& turn);
 
   // CONFIG SET colocate PATTERNS, KINDRED LEAVE and the like.
   static bool Runs(const CommandRow& row);
@@ -137,27 +139,24 @@ class Members {
     bool is_nobody = false;  // or nobody has asked
     uint8_t version = 0;     // of the asker's peer protocol
   };
-  // A join that this node runs, in two steps: all members suspend their leases, all install.
+  // The change that this node runs.
   struct Running {
+    enum class Step : uint8_t { kFreezes, kChecks, kGivesUp, kAgrees, kPauses, kInstalls };
     Joiner joiner;
     Topology next;
     uint64_t id = 0;  // what the members' answers name
     uint64_t deadline_ms = 0;
-    std::string gone = {};       // the member that is replaced,
-    bool is_agreed = false;      // and all go by that, or nobody can object
-    bool reaches = false;        // one of them reaches the node to be replaced
-    uint64_t install_at_ms = 0;  // when the leases of that one have ended
-    std::set<Peer> open = {};    // members that have not answered the present step
-    bool installed = false;      // it is the second one
-    // There are keys, and they move (members_change.cc).
-    enum class Step : uint8_t { kNone, kChecks, kGivesUp, kAgrees, kPauses, kInstalls };
-    Step step = Step::kNone;
+    uint64_t from_epoch = 0;  // of which it is the successor
+    Step step = Step::kFreezes;
+    uint64_t install_at_ms = 0;   // when the present step goes on
+    std::set<Peer> open = {};     // members that have not answered it
     std::set<Peer> unclean = {};  // get vnodes, and have not said that they could install it
-    bool takes_all = false;       // each member has to answer
+    bool is_proposed = false;     // so it may be chosen, whatever becomes of this run
     // Clients see the difference: the requester is answered when all members have it, or is told.
     bool is_for_all = false;
-    // Not 0: members vote on it as the successor of this epoch (cluster/successor_vote.h).
-    uint64_t from_epoch = 0;
+    // Of a replacement, which begins with kFreezes.
+    std::string gone = {};
+    bool reaches = false;  // some member reaches that node
     // Of a forced recovery, which begins with kChecks.
     std::vector<std::string> lost = {};
     std::set<Peer> survivors = {};
@@ -171,12 +170,16 @@ class Members {
   uint64_t KeysHere() const;
   void AnswerJoin(const Joiner& joiner, ChangeFailure failure, const Turn& turn);
   void StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& turn);
+  void StartReplacement(const Joiner& asker, const std::string& gone, Topology next,
+                        const Turn& turn);
+  // Installs a topology. False: that has to wait for a lease, and happens by itself.
+  bool Adopt(const Topology& topology, const Turn& turn);
   void SuspendLeases(const Turn& turn);
   bool TakeAnswer(Peer from, uint64_t id);
   std::string ReasonAgainst(const Running& join, const Turn& turn) const;
   void GoOn(const Turn& turn);
   void EndJoin(ChangeFailure failure, const Turn& turn);
-  void OnAgreedToReplace(bool is_known, const Turn& turn);
+  void TimeOut(const Turn& turn);
 
   // --- what clients want (members_requested.cc)
   void TickRequested(const Turn& turn);
@@ -184,8 +187,8 @@ class Members {
   void EndOwnChange(std::string error);
   void StartWanted(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
   void StartSwap(const Joiner& asker, const std::vector<std::string>& words, const Turn& turn);
-  // Why no data can begin to move, in one sentence; empty: it can.
-  static std::string WhyNothingMoves(const ClusterView& view);
+  // The first epoch of the move to `target`, as far as the members that are up allow.
+  absl::StatusOr<Topology> PlanMovesTo(const Topology& target, const ClusterView& view) const;
   // Why no change can begin that takes all members, in one sentence; empty: it can.
   std::string WhyNotWithAll(const ClusterView& view) const;
 
@@ -195,11 +198,12 @@ class Members {
   void GoOnWithChange(const Turn& turn);
   bool AskWhetherClean(const Turn& turn);  // true: somebody has to answer first
   // Has all nodes agree on the successor of their topology. OnAgreed hears which one stands, maybe
-  // at once. The empty topology only asks, and OnToldAgreed hears of it.
-  void AgreeOn(const Topology& next, const Turn& turn);
+  // at once.
+  void Agree(const Turn& turn);
+  SuccessorVote::Voters VotersOfRunning(const ClusterView& view) const;
   void VoteOn(const Topology& next, const Turn& turn);
   void OnAgreed(const std::optional<Topology>& stands, const Turn& turn);
-  void OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn);
+  void FinishSwap(const Topology& next, const Turn& turn);
   void BeginPause(const Turn& turn);
   void Pause(const Turn& turn);
   void OnPause(LinkId link, const Freeze& message, const Turn& turn);
@@ -211,10 +215,6 @@ class Members {
   void StartByItself(Topology next, const Turn& turn);
 
   // --- cancelling and forced recovery (members_recovery.cc)
-  static bool NeedsVote(const ClusterView& view);  // on the next topology
-                                                   // REQUIRES, for these two: NeedsVote
-  static SuccessorVote::Voters VotersOf(const ClusterView& view);
-  static bool HasVoters(const ClusterView& view);
   void StartCancel(const Joiner& asker, Topology before, const Turn& turn);
   bool CancelIfBlocking(const Turn& turn);
   // `named`: beginnings of the ids of the lost members; none: all that are unreachable.
@@ -236,6 +236,8 @@ class Members {
   const Deps deps_;
   DisplacedKeys& displaced_keys_;
   SuccessorVote vote_;
+  TopologyKey key_;
+  std::optional<Topology> deferred_;       // by Adopt
   std::map<Peer, uint64_t> heartbeat_ms_;  // when each has last sent one
   struct Blocked {
     uint64_t epoch = 0;
@@ -254,7 +256,7 @@ class Members {
   uint64_t paused_until_ms_ = 0;          // 0: writes do not wait
   Joiner paused_for_;                     // the runner that waits for writes to drain
   std::map<Peer, Filled> filled_;         // what each has told last
-  uint64_t asked_at_view_ = 0;            // its version, when it was last asked what is agreed on
+  uint64_t undecided_epoch_ = 0;          // whose successor this node had accepted a second ago
   uint64_t look_at_moves_ms_ = 0;
   uint64_t moved_ms_ = 0;  // the next epoch may come; 0: not all have done what this one asks
   // The requester of new colocation patterns, when these are known to all, from that epoch on.

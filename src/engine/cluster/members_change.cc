@@ -3,10 +3,8 @@
 //
 //   0. Wait for cleanup. A member refuses an epoch that gives it vnodes until it has freed those
 //      that it gave up before (maintenance/cleaner.h), and would accept no writes meanwhile.
-//   1. Agree on the next topology, by a conditional write to a key of the internal database that
-//      accepts only a later one (request/internal_commands.h). Of two concurrent proposals one
-//      wins, and the loser installs it. While data moves or the colocation changes, the members
-//      use Paxos instead (cluster/successor_vote.h).
+//   1. Agree on the next topology, by a vote of the members (cluster/successor_vote.h). Of two
+//      concurrent proposals one wins, and the loser installs it.
 //   2. Pause new writes at all members and drain those in flight, so that none is refused for its
 //      epoch. Safety does not depend on this, or on every member answering: a replica refuses
 //      writes of another epoch.
@@ -20,9 +18,9 @@
 #include <utility>
 
 #include "cluster/members.h"
-#include "request/internal_commands.h"
-#include "request/locate.h"
-#include "store/keys.h"
+#include "fmt/format.h"
+#include "request/awaited_members.h"
+#include "request/redundancy.h"
 #include "topology/moves.h"
 
 namespace kindred {
@@ -44,7 +42,8 @@ std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next)
       const auto index = view.topology().IndexOf(next.nodes()[node].id);
       if (!index.has_value()) continue;  // it joins
       const Peer peer = view.PeerOfNode(*index);
-      if (peer != kSelf && !view.ReplicasOf(vnode).Has(peer)) getting.insert(peer);
+      if (peer != kSelf && !view.gone(peer) && !view.ReplicasOf(vnode).Has(peer))
+        getting.insert(peer);
     }
   }
   return getting;
@@ -53,8 +52,7 @@ std::set<Peer> PeersGainingVnodes(const ClusterView& view, const Topology& next)
 }  // namespace
 
 void Members::StartChange(const Joiner& asker, Topology next, const Turn& turn) {
-  running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs};
-  if (NeedsVote(*turn.view)) running_->from_epoch = turn.view->epoch();
+  running_ = {asker, std::move(next), ++last_id_, turn.now_ms + kAgreeMs, turn.view->epoch()};
   BeginAgreeing(turn);
   GoOnWithChange(turn);
 }
@@ -70,7 +68,7 @@ void Members::BeginAgreeing(const Turn& turn) {
 }
 
 bool Members::AskWhetherClean(const Turn& turn) {
-  std::erase_if(running_->unclean, [&](Peer peer) { return !turn.view->alive(peer); });
+  std::erase_if(running_->unclean, [&](Peer peer) { return turn.view->IsRelayed(peer); });
   for (Peer peer : running_->unclean) {
     turn.out->sends.push_back({peer, turn.loop, CleanAsk{running_->id}});
   }
@@ -95,22 +93,20 @@ void Members::GoOnWithChange(const Turn& turn) {
   if (change.step < Running::Step::kAgrees) return;
   if (change.step == Running::Step::kAgrees) {
     if (turn.now_ms < change.install_at_ms) return;
+    const auto is_gone = [&](Peer peer) { return IsMemberGone(*turn.view, peer); };
+    if (std::ranges::any_of(change.unclean, is_gone)) return TimeOut(turn);  // to be planned anew
     // Nor could this node install it (ClusterState::Install).
-    if (AskWhetherClean(turn) || !deps_.cluster.is_clean()) {
+    if (AskWhetherClean(turn) || (change.gone.empty() && !deps_.cluster.is_clean())) {
       change.install_at_ms = turn.now_ms + kAskAgainMs;
       return;
     }
     if (turn.view->is_alone()) return BeginPause(turn);
     change.install_at_ms = UINT64_MAX;  // OnAgreed goes on
-    return AgreeOn(change.next, turn);
+    return Agree(turn);
   }
   const bool waits = turn.now_ms < change.install_at_ms;
   if (change.step == Running::Step::kPauses) {
     if (waits && (!change.open.empty() || !IsAtRest())) return;
-    if (change.takes_all && !change.open.empty()) {
-      return EndJoin(ChangeFailure::Transient("not all members have answered; nothing was changed"),
-                     turn);
-    }
     change.step = Running::Step::kInstalls;
     change.id = ++last_id_;
     change.install_at_ms = turn.now_ms + kInstallMs;
@@ -129,9 +125,8 @@ void Members::GoOnWithChange(const Turn& turn) {
     }
     if (!change.open.empty()) return;
   }
-  if (!change.open.empty() && waits) return;
+  if ((!change.open.empty() && waits) || !Adopt(change.next, turn)) return;
   const Running done = *std::exchange(running_, std::nullopt);
-  deps_.cluster.Install(done.next);
   if (done.is_for_all && !done.open.empty()) {
     return AnswerJoin(done.joiner,
                       {"the change is applied, so do not repeat it; a member has not answered, and "
@@ -139,81 +134,94 @@ void Members::GoOnWithChange(const Turn& turn) {
                       turn);
   }
   const auto& colocation = done.next.colocation_change();
-  if (!colocation.has_value()) return AnswerJoin(done.joiner, {}, turn);
+  if (!colocation.has_value() || !done.gone.empty()) return AnswerJoin(done.joiner, {}, turn);
   if (done.joiner.is_nobody) return;
   colocating_ = {done.joiner, colocation->other, done.next.epoch()};  // answered at the end
 }
 
-void Members::AgreeOn(const Topology& next, const Turn& turn) {
-  if (running_.has_value() && running_->from_epoch != 0) return VoteOn(next, turn);
-  const std::string bytes = next.Encode();
-  const std::string_view args[] = {SucceedRow().name, kTopologyKey, bytes};
-  const bool only_asks = next.epoch() == 0;
-  const auto hear = [this, only_asks](JobResult&& result, const Turn& then) {
-    const auto stands = Topology::Decode(result.Text().value_or(""));
-    const auto known = stands.ok() ? std::optional(*stands) : std::nullopt;
-    if (running_.has_value() && running_->from_epoch != 0) return;  // it was given up meanwhile
-    only_asks ? OnToldAgreed(known, then) : OnAgreed(known, then);
+void Members::TimeOut(const Turn& turn) {
+  const std::string ids =
+      ShortIdsOf(*turn.view, running_->unclean.empty() ? running_->open : running_->unclean);
+  std::string why =
+      fmt::format("{} did not answer in time; {}", ids.empty() ? "the members" : ids,
+                  running_->is_proposed ? "it may still change" : "nothing was changed");
+  EndJoin({.why = std::move(why), .is_transient = true, .is_unknown = true}, turn);
+}
+
+void Members::Agree(const Turn& turn) {
+  Running& change = *running_;
+  change.is_proposed = true;
+  // In these cases the key has no majority, and release 0.2.0 does without it, too.
+  const bool lacks_key =
+      !change.survivors.empty() || (!change.gone.empty() && turn.view->replicas() <= 2);
+  if (lacks_key || !key_.IsInUse(*turn.view)) return VoteOn(change.next, turn);
+  const auto hear = [this, id = change.id](const auto& stands, const Turn& then) {
+    if (!running_.has_value() || running_->id != id) return;
+    if (then.view->epoch() != running_->from_epoch) return OnAgreed(then.topology(), then);
+    const bool succeeds = stands.has_value() && stands->epoch() == running_->next.epoch();
+    succeeds ? VoteOn(*stands, then) : OnAgreed({}, then);
   };
-  deps_.router.SendOwn(LocateCommand(turn.topology(), {&SucceedRow(), args, kOwnDatabase}),
-                       {.confirm = only_asks, .when_durable = true}, hear, turn);
+  key_.Write(change.next, hear, turn);
+}
+
+SuccessorVote::Voters Members::VotersOfRunning(const ClusterView& view) const {
+  if (!running_->survivors.empty()) return {running_->survivors, running_->survivors.size()};
+  std::set<Peer> voters = TopologyVoters(view);
+  // One of two replaces the other by itself. It has been part of every majority.
+  if (const auto gone = view.topology().IndexOf(running_->gone);
+      gone.has_value() && voters.size() <= 2)
+    voters.erase(view.PeerOfNode(*gone));
+  if (!deps_.settings.rules.member_majority)
+    std::erase_if(voters, [&](Peer peer) { return !view.alive(peer); });
+  return {voters, voters.size() / 2 + 1};
 }
 
 void Members::VoteOn(const Topology& next, const Turn& turn) {
   if (turn.view->epoch() != running_->from_epoch) return OnAgreed(turn.topology(), turn);
-  const std::set<Peer>& survivors = running_->survivors;
-  const bool cancels = survivors.empty() && turn.topology().is_moving() && !next.is_moving() &&
-                       PlanMoved(turn.topology()) != next;
-  if (cancels && !deps_.settings.rules.vote_on_cancel) return OnAgreed(next, turn);
+  const bool cancels = running_->survivors.empty() && turn.topology().is_moving() &&
+                       !next.is_moving() && PlanMoved(turn.topology()) != next;
+  SuccessorVote::Voters voters = VotersOfRunning(*turn.view);
+  if (voters.peers.empty() || (cancels && !deps_.settings.rules.vote_on_cancel))
+    return OnAgreed(next, turn);
   const auto hear = [this, id = running_->id](const auto& chosen, const Turn& then) {
     if (running_.has_value() && running_->id == id) OnAgreed(chosen, then);
   };
-  vote_.Propose(
-      next,
-      survivors.empty() ? VotersOf(*turn.view) : SuccessorVote::Voters{survivors, survivors.size()},
-      hear, turn);
+  vote_.Propose(next, std::move(voters), hear, turn);
 }
 
 // `stands`: what the nodes have agreed on; nothing: that is not known.
 void Members::OnAgreed(const std::optional<Topology>& stands, const Turn& turn) {
-  if (!running_.has_value()) return;
   Running& change = *running_;
-  const bool replaces = change.step == Running::Step::kNone;
-  if (!replaces && change.step != Running::Step::kAgrees) return;
-  if (stands.has_value() && *stands != change.next) {
-    TellMembers(Install{++last_id_, stands->Encode()}, turn);
-    deps_.cluster.Install(*stands);
-    return EndJoin(ChangeFailure::Transient("a concurrent change came first"), turn);
-  }
-  if (replaces) return OnAgreedToReplace(stands.has_value(), turn);
   if (!stands.has_value()) {
-    // Where nothing can be written, as the nodes' clocks differ, it takes all of them.
-    const ClusterView& view = *turn.view;
-    change.takes_all = !change.is_for_all && change.from_epoch == 0 &&
-                       std::ranges::all_of(view.members(), [&](Peer p) { return view.link_up(p); });
     change.install_at_ms = turn.now_ms + kAskAgainMs;
-    if (change.takes_all) BeginPause(turn);
     return;
   }
-  BeginPause(turn);
+  if (*stands == change.next) return BeginPause(turn);
+  TellMembers(Install{++last_id_, stands->Encode()}, turn);
+  Adopt(*stands, turn);
+  // Another member may have finished this swap, and a second one would undo it.
+  if (change.is_for_all && stands->databases() == change.next.databases())
+    return EndJoin({.why = "the change is applied, so do not repeat it"}, turn);
+  EndJoin(ChangeFailure::Transient("a concurrent change came first"), turn);
 }
 
 // A runner may have died after its change was agreed on, and before any node installed it. The next
 // change would find that out, but databases are not to be swapped days after a client has asked.
 void Members::OnSecond(const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool is_idle = !running_.has_value() && !view.topology().is_moving();
-  if (view.is_alone() || !is_idle || RunnerOf(view) != kSelf) return;
-  if (std::exchange(asked_at_view_, view.version()) != view.version()) AgreeOn(Topology(), turn);
+  if (view.is_alone() || running_.has_value() || view.topology().is_moving()) return;
+  if (RunnerOf(view) == kSelf || view.peer_version() >= kMajoritiesVersion)
+    key_.Look([this](const auto& stands, const Turn& then) { FinishSwap(*stands, then); }, turn);
+  const std::optional<Topology> accepted = vote_.Accepted(view);
+  if (accepted.has_value() && std::exchange(undecided_epoch_, view.epoch()) == view.epoch())
+    FinishSwap(*accepted, turn);
 }
 
-void Members::OnToldAgreed(const std::optional<Topology>& stands, const Turn& turn) {
-  if (!stands.has_value() || running_.has_value()) {
-    asked_at_view_ = 0;
-  } else if (stands->epoch() > turn.view->epoch() &&
-             stands->databases() != turn.view->topology().databases()) {
-    StartByItself(*stands, turn);
-  }
+void Members::FinishSwap(const Topology& next, const Turn& turn) {
+  const bool is_swap =
+      next.epoch() == turn.view->epoch() + 1 && next.databases() != turn.topology().databases();
+  if (is_swap && !running_.has_value() && AwaitedVoters(*turn.view).empty())
+    StartByItself(next, turn);
 }
 
 void Members::BeginPause(const Turn& turn) {
@@ -271,14 +279,9 @@ bool Members::AreAllFilled(const ClusterView& view) const {
   for (Peer peer : view.members()) {
     if (view.IsLeaving(peer) && !view.gone(peer) && !HasLooked(peer, view)) return false;
   }
-  const auto lacks = [&](uint32_t vnode, Peer peer) {
-    // A replacement may die before it is filled, and then be told to leave.
-    const bool is_dropped = view.gone(peer) && view.IsLeaving(peer);
-    return view.ReplicasOf(vnode).HasToFill(peer) && !is_dropped && !HasLooked(peer, view);
-  };
   for (uint32_t vnode = 0; vnode < view.topology().vnode_count(); ++vnode) {
     for (Peer peer : view.ReplicasOf(vnode)) {
-      if (lacks(vnode, peer)) return false;
+      if (MoveAwaits(view, vnode, peer) && !HasLooked(peer, view)) return false;
     }
   }
   return true;
@@ -302,8 +305,7 @@ void Members::TickMoves(const Turn& turn) {
   if (runner != kSelf) blocked_.reset();
   if (runner == kSelf && CancelIfBlocking(turn)) return;
   // A vote that cannot end would keep the runner from a recovery.
-  const bool lacks_voters = view.topology().origin().has_value() && !HasVoters(view);
-  if (runner != kSelf || lacks_voters || !AreAllFilled(view)) {
+  if (runner != kSelf || !AwaitedVoters(view).empty() || !AreAllFilled(view)) {
     moved_ms_ = 0;
     return;
   }

@@ -5,13 +5,15 @@
 #include "absl/status/statusor.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
+#include "request/awaited_members.h"
 #include "topology/moves.h"
 #include "topology/planner.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
 
-constexpr uint64_t kAgreeAgainMs = 50;
+constexpr uint64_t kVoteOnReplacementMs = 4000;
 
 // A replacement that takes longer is given up. With sites it waits for longer leases.
 uint64_t ReplaceMs(const Topology& topology) { return topology.HasSites() ? 4000 : 1000; }
@@ -35,7 +37,7 @@ std::string SaidOfNode(const NodeInfo& node, std::string_view what) {
 absl::StatusOr<std::optional<size_t>> FindReplaced(const JoinAsk& ask, const ClusterView& view) {
   const std::vector<NodeInfo>& nodes = view.topology().nodes();
   const auto is_meant = [&](const NodeInfo& node) {
-    return ask.replaces.empty() ? HasAddressOf(ask.node, node) : node.id.starts_with(ask.replaces);
+    return ask.replaces.empty() ? HasAddressOf(ask.node, node) : IsNamedBy(node, ask.replaces);
   };
   const auto found = std::ranges::find_if(nodes, is_meant);
   if (found == nodes.end()) {
@@ -114,8 +116,10 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
   const auto put_off = [&](std::string why) {
     AnswerJoin(joiner, ChangeFailure::Transient(std::move(why)), turn);
   };
-  if (node.id.size() != 40) return refuse("the joining node did not identify itself");
-  if (running_.has_value()) return put_off("another node is joining at this moment");
+  if (node.id.size() != 40 || IsVacancy(node))
+    return refuse("the joining node did not identify itself");
+  if (running_.has_value())
+    return put_off("another node is joining at this moment, so this one waits for its turn");
   const auto replaced = FindReplaced(ask, view);
   if (absl::IsUnavailable(replaced.status()))
     return put_off(std::string(replaced.status().message()));
@@ -125,19 +129,39 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
     if (view.topology().colocation_change().has_value()) {
       return put_off("colocate is being changed");
     }
-    if (const std::string why = WhyNothingMoves(view); !why.empty()) return put_off(why);
     const auto target = PlanJoin(view.topology(), node);
     if (!target.ok()) return refuse(std::string(target.status().message()));
-    return StartChange(joiner, PlanMoves(view.topology(), *target), turn);
+    const auto next = PlanMovesTo(*target, view);
+    if (!next.ok()) return put_off(std::string(next.status().message()));
+    return StartChange(joiner, *next, turn);
   }
-  for (size_t i = 0; i < view.members().size(); ++i) {
-    if (view.link_up(view.PeerOfNode(i)) || i == *replaced) continue;
-    return put_off("another member is down, too; all others have to be up when a node is replaced");
-  }
-  const auto next = PlanReplace(view.topology(), gone, node);
+  if (view.topology().is_recovering()) return put_off("a forced recovery is under way");
+  const auto next = PlanReplace(view.topology(), gone, node, deps_.settings.rules.redeal_replaced);
   if (!next.ok()) return refuse(std::string(next.status().message()));
-  running_ = {joiner, *next, ++last_id_, turn.now_ms + ReplaceMs(turn.topology()), gone};
-  if (NeedsVote(view)) running_->from_epoch = view.epoch();
+  StartReplacement(joiner, gone, *next, turn);
+}
+
+void Members::StartReplacement(const Joiner& asker, const std::string& gone, Topology next,
+                               const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  const std::set<Peer> awaited = AwaitedToReplace(view, deps_.cluster.PeerOf(gone),
+                                                  [&](Peer peer) { return view.link_up(peer); });
+  if (!awaited.empty() && deps_.settings.rules.await_sources) {
+    const char* const reason =
+        view.replicas() <= 2 ? "with fewer than 3 replicas all other members are needed"
+        : ReplacingNeedsAll(view)
+            ? "until all members are upgraded, all others are needed"
+            : "no majority is left without them; see kindred recover if they are lost for good";
+    std::string why = fmt::format(
+        "the cluster cannot do without node {} while others are down or filling ({}): {}",
+        gone.substr(0, 8), ShortIdsOf(view, awaited), reason);
+    // A newcomer waits for them, but an operator is refused at once.
+    return AnswerJoin(asker, {.why = std::move(why), .is_transient = !HasVacancyOf(next, gone)},
+                      turn);
+  }
+  running_ = {asker, std::move(next), ++last_id_, turn.now_ms + ReplaceMs(turn.topology()),
+              view.epoch()};
+  running_->gone = gone;
   SuspendLeases(turn);
   running_->open = TellMembers(Freeze{running_->id, gone}, turn);
   GoOn(turn);
@@ -160,17 +184,14 @@ void Members::OnMessage(Peer from, LinkId link, Freeze message, const Turn& turn
 }
 
 void Members::OnMessage(Peer from, LinkId, Frozen message, const Turn& turn) {
-  // Where their word stands for the agreement, that of a member that has a successor already does
-  // not.
-  if (running_.has_value() && running_->takes_all && message.epoch > turn.view->epoch()) return;
   if (!TakeAnswer(from, message.id)) return;
   running_->reaches = running_->reaches || message.reaches;
   GoOn(turn);
 }
 
 void Members::OnMessage(Peer from, LinkId, Installed message, const Turn& turn) {
-  if (!TakeAnswer(from, message.id)) return;
-  deps_.cluster.Install(running_->next);
+  if (!TakeAnswer(from, message.id) || running_->step != Running::Step::kInstalls) return;
+  Adopt(running_->next, turn);
   GoOn(turn);
 }
 
@@ -178,67 +199,41 @@ bool Members::TakeAnswer(Peer from, uint64_t id) {
   return running_.has_value() && running_->id == id && running_->open.erase(from) != 0;
 }
 
-// Why the join cannot go on, now that all members have answered.
+// Why the join cannot go on, now that the members have answered.
 std::string Members::ReasonAgainst(const Running& join, const Turn& turn) const {
   const bool reaches = join.reaches || turn.view->link_up(deps_.cluster.PeerOf(join.gone));
   return reaches ? fmt::format("node {} may not be gone yet", join.gone) : "";
 }
 
 void Members::GoOn(const Turn& turn) {
-  if (running_->step != Running::Step::kNone) return GoOnWithChange(turn);
+  if (running_->step != Running::Step::kFreezes) return GoOnWithChange(turn);
   if (!running_->open.empty()) return;
-  if (running_->installed) return EndJoin({}, turn);
   if (std::string why = ReasonAgainst(*running_, turn); !why.empty()) {
     return EndJoin(ChangeFailure::Transient(std::move(why)), turn);
   }
   if (running_->install_at_ms == 0)
     running_->install_at_ms = turn.now_ms + Leases::AllEndedMs(turn.topology().HasSites());
   if (turn.now_ms < running_->install_at_ms) return;
-  if (!running_->is_agreed) {
-    // Two replicas are no majority without the one that is gone: nobody else can agree on anything.
-    const auto& origin = turn.topology().origin();
-    const bool is_needed =
-        origin.has_value()
-            ? origin->members.size() <= 2 &&
-                  std::ranges::count(origin->members, running_->gone, &MoveOrigin::Member::id) > 0
-            : turn.view->replicas() <= 2;
-    if (is_needed) return OnAgreedToReplace(true, turn);
-    running_->install_at_ms = UINT64_MAX;  // OnAgreed goes on
-    return AgreeOn(running_->next, turn);
-  }
-  running_->installed = true;
-  deps_.cluster.Install(running_->next);
-  running_->open = TellMembers(Install{running_->id, running_->next.Encode()}, turn);
-  GoOn(turn);
-}
-
-// Another member may have taken itself for the one that runs joins, and have made another change
-// (members_change.cc).
-void Members::OnAgreedToReplace(bool is_known, const Turn& turn) {
-  running_->is_agreed = is_known;
-  running_->install_at_ms = turn.now_ms + (is_known ? 0 : kAgreeAgainMs);
-  if (is_known) GoOn(turn);
+  // A member of release 0.2.0 gives leases again after a while, and does not outwait them (Adopt).
+  if (turn.view->peer_version() >= kMajoritiesVersion)
+    running_->deadline_ms += kVoteOnReplacementMs;
+  BeginAgreeing(turn);
+  GoOnWithChange(turn);
 }
 
 void Members::EndJoin(ChangeFailure failure, const Turn& turn) {
-  const Running join = *std::exchange(running_, std::nullopt);
-  // Once the next topology is installed anywhere it stands; a member that missed it learns of it by
-  // heartbeats.
-  AnswerJoin(join.joiner, join.installed ? ChangeFailure() : std::move(failure), turn);
+  AnswerJoin(std::exchange(running_, std::nullopt)->joiner, std::move(failure), turn);
 }
 
 void Members::OnLinkDown(Peer peer, const Turn& turn) {
-  const bool moves = running_.has_value() && running_->step != Running::Step::kNone;
-  if (moves && running_->survivors.contains(peer) && running_->step < Running::Step::kPauses) {
-    EndJoin(Unreachable("a survivor could not be reached"), turn);
-  } else if (moves) {
-    const bool is_asked_for = running_->takes_all && running_->step == Running::Step::kPauses;
-    if (!running_->is_for_all && !is_asked_for) running_->open.erase(peer);
-  } else if (running_.has_value() && running_->open.contains(peer)) {
-    EndJoin(
-        Unreachable(
-            "a member could not be reached, and all others have to be up when a node is replaced"),
-        turn);
+  if (running_.has_value()) {
+    if (running_->survivors.contains(peer) && running_->step < Running::Step::kPauses) {
+      EndJoin(Unreachable("a survivor could not be reached"), turn);
+    } else if (running_->step == Running::Step::kFreezes && running_->open.contains(peer)) {
+      EndJoin(Unreachable("a member could not be reached"), turn);
+    } else if (!running_->is_for_all) {
+      running_->open.erase(peer);
+    }
   }
   std::erase_if(passed_on_, [&](const auto& each) {
     const bool is_lost = each.second.passed_to == peer;

@@ -21,10 +21,11 @@
 #include "base/quoted.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
-#include "message/message_version.h"
+#include "request/awaited_members.h"
 #include "request/redundancy.h"
 #include "topology/moves.h"
 #include "topology/recovery_plan.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
@@ -39,7 +40,7 @@ std::string WhyOthersAreLost(const Topology& topology, std::span<const std::stri
   if (named.empty()) return {};
   std::set<std::string> open(lost.begin(), lost.end());
   for (const std::string& beginning : named) {
-    const auto is_meant = [&](const NodeInfo& node) { return node.id.starts_with(beginning); };
+    const auto is_meant = [&](const NodeInfo& node) { return IsNamedBy(node, beginning); };
     const auto node = std::ranges::find_if(topology.nodes(), is_meant);
     if (node == topology.nodes().end() && lost.empty()) continue;  // it has been given up
     if (std::ranges::count_if(topology.nodes(), is_meant) != 1)
@@ -54,39 +55,10 @@ std::string WhyOthersAreLost(const Topology& topology, std::span<const std::stri
 
 }  // namespace
 
-// Each runner ends a change of colocation by itself, and one may complete what another aborts. If
-// the write of one of them timed out, it would go by the word of all members (Running::takes_all),
-// while the other's write succeeds. Two members have no majority without each other, and could not
-// replace one.
-bool Members::NeedsVote(const ClusterView& view) {
-  return view.topology().origin().has_value() ||
-         (view.topology().colocation_change().has_value() && view.members().size() > 2 &&
-          view.peer_version() >= kColocationVoteVersion);
-}
-
-SuccessorVote::Voters Members::VotersOf(const ClusterView& view) {
-  SuccessorVote::Voters voters;
-  const Topology& topology = view.topology();
-  if (topology.origin().has_value()) {
-    for (const MoveOrigin::Member& member : topology.origin()->members)
-      voters.peers.insert(view.PeerOfNode(*topology.IndexOf(member.id)));
-  } else {
-    voters.peers.insert(view.members().begin(), view.members().end());
-  }
-  voters.needed = voters.peers.size() / 2 + 1;
-  return voters;
-}
-
-bool Members::HasVoters(const ClusterView& view) {
-  const SuccessorVote::Voters voters = VotersOf(view);
-  const auto is_there = [&](Peer peer) { return !view.gone(peer); };
-  return static_cast<size_t>(std::ranges::count_if(voters.peers, is_there)) >= voters.needed;
-}
-
 // --- cancelling
 
 void Members::StartCancel(const Joiner& asker, Topology before, const Turn& turn) {
-  if (!HasVoters(*turn.view)) {
+  if (!AwaitedVoters(*turn.view).empty()) {
     return AnswerJoin(asker,
                       {"cancelling needs a majority of the members from before the change; start "
                        "them, or see kindred recover if they are lost for good"},
@@ -99,7 +71,7 @@ void Members::StartCancel(const Joiner& asker, Topology before, const Turn& turn
 bool Members::CancelIfBlocking(const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool may_cancel = view.topology().origin().has_value() && !view.topology().is_recovering();
-  const bool blocks = may_cancel && !view.are_all_alive() && HasVoters(view) &&
+  const bool blocks = may_cancel && !view.are_all_alive() && AwaitedVoters(view).empty() &&
                       LastingRedundancyOf(view).blocked_by_move > 0;
   if (!blocks || !deps_.settings.rules.cancel_blocking) {
     blocked_.reset();
@@ -145,8 +117,7 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
     EndJoin({.why = "a forced recovery has begun; it may still change", .is_unknown = true}, turn);
   if (running_.has_value()) return put_off("the cluster is being changed at this moment");
   running_ = {asker, PlanRecovery(view.topology(), lost, deps_.settings.rules.recover_from_all), 0,
-              turn.now_ms + kGiveUpMs};
-  running_->from_epoch = view.epoch();
+              turn.now_ms + kGiveUpMs, view.epoch()};
   running_->lost = std::move(lost);
   running_->survivors = std::move(survivors);
   AskToGiveUp(Running::Step::kChecks, turn);
@@ -155,6 +126,7 @@ void Members::StartRecovery(const Joiner& asker, std::span<const std::string> na
 void Members::AskToGiveUp(Running::Step step, const Turn& turn) {
   Running& recovery = *running_;
   recovery.step = step;
+  recovery.is_proposed = step == Running::Step::kGivesUp;
   recovery.id = ++last_id_;
   recovery.open = recovery.survivors;
   const GiveUpAsk ask{recovery.id, recovery.lost, step == Running::Step::kGivesUp};

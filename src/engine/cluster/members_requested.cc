@@ -1,14 +1,13 @@
 // Cluster-wide changes that clients request: CONFIG SET colocate, SWAPDB, and KINDRED LEAVE,
-// WEIGHT, ZONE, REPLICAS, REBALANCE, CANCEL and RECOVER FORCE. The runner applies one at a time.
-// The client is answered when the change is committed; data may move for long after that.
+// WEIGHT, ZONE, REPLICAS, REBALANCE, CANCEL, GIVE-UP and RECOVER FORCE. The runner applies one at a
+// time. The client is answered when the change is committed; data may move for long after that.
 #include <algorithm>
 #include <utility>
 
 #include "base/number.h"
 #include "cluster/members.h"
 #include "fmt/format.h"
-#include "request/internal_commands.h"
-#include "request/locate.h"
+#include "request/awaited_members.h"
 #include "request/redundancy.h"
 #include "store/keys.h"
 #include "topology/moves.h"
@@ -48,8 +47,7 @@ absl::StatusOr<std::vector<std::string>> WordsOf(const Request& request, const T
   return words;
 }
 
-// Whether keys that have a majority of their replicas now would have none. Nothing could be agreed
-// on then, not even to take it back.
+// Whether keys that have a majority of their replicas now would have none.
 bool LosesMajority(const ClusterView& view, const Topology& next) {
   const auto is_up = [&](uint16_t node) { return view.link_up(view.PeerOfNode(node)); };
   for (uint32_t vnode = 0; vnode < next.vnode_count(); ++vnode) {
@@ -61,17 +59,20 @@ bool LosesMajority(const ClusterView& view, const Topology& next) {
   return false;
 }
 
-// Whether too many replicas of the key that holds the topology have been down for a while.
-bool CannotAgree(const ClusterView& view) {
-  if (view.topology().origin().has_value()) return false;  // members vote
-  std::string record_key;
-  const ReplicaSet& replicas =
-      view.ReplicasOf(LocateKey(view.topology(), kTopologyKey, kOwnDatabase, &record_key));
-  PeerList left;
-  for (Peer peer : replicas) {
-    if (!view.gone(peer) || view.IsRelayed(peer)) left.push_back(peer);
-  }
-  return left.size() < replicas.size() && !replicas.IsMajority(left);
+// Whether most of the members that remain are gone, so that they could not vote.
+bool LosesVoters(const ClusterView& view, const Topology& target) {
+  const auto is_gone = [&](const NodeInfo& node) {
+    return IsMemberGone(view, view.PeerOfNode(*view.topology().IndexOf(node.id)));
+  };
+  return 2 * std::ranges::count_if(target.nodes(), is_gone) >= std::ssize(target.nodes());
+}
+
+// Empty: it can be given up.
+std::string WhyNotToGiveUp(const ClusterView& view, Peer peer) {
+  if (view.peer_version() < kMajoritiesVersion)
+    return "a node can be given up only when all members are upgraded; replace it, or have it "
+           "leave";
+  return peer == kSelf || IsMemberUp(view, peer) ? "that node is alive; have it leave instead" : "";
 }
 
 }  // namespace
@@ -179,29 +180,35 @@ void Members::StartWanted(const Joiner& asker, const std::vector<std::string>& w
   const auto target = PlanWanted(topology, words);
   if (!target.ok()) return AnswerJoin(asker, {std::string(target.status().message())}, turn);
   if (words[0] == "cancel") return StartCancel(asker, *target, turn);
-  if (std::string why = WhyNothingMoves(*turn.view); !why.empty())
+  if (words[0] == "give-up") {
+    if (*target == topology) return AnswerJoin(asker, {}, turn);
+    const std::string gone = *IdOfMember(topology, words[1]);
+    std::string why = WhyNotToGiveUp(*turn.view, deps_.cluster.PeerOf(gone));
+    if (why.empty()) return StartReplacement(asker, gone, *target, turn);
     return AnswerJoin(asker, {std::move(why)}, turn);
-  Topology next = PlanMoves(topology, *target);
-  if (IsSameButEpoch(topology, next)) return AnswerJoin(asker, {}, turn);
-  if (CannotAgree(*turn.view)) {
-    return AnswerJoin(asker,
-                      {"a change of the cluster needs a majority of the replicas, and too many "
-                       "nodes are down or cut off"},
-                      turn);
   }
-  if (LosesMajority(*turn.view, next)) {
+  auto next = PlanMovesTo(*target, *turn.view);
+  if (!next.ok()) return AnswerJoin(asker, {std::string(next.status().message())}, turn);
+  if (IsSameButEpoch(topology, *next)) return AnswerJoin(asker, {}, turn);
+  if (LosesMajority(*turn.view, *next)) {
     return AnswerJoin(asker,
                       {"some keys would have no majority of their replicas; first start the nodes "
                        "that are down, or have those leave"},
                       turn);
   }
-  StartChange(asker, std::move(next), turn);
+  if (LosesVoters(*turn.view, *target))
+    return AnswerJoin(asker,
+                      {"no majority of the members would be up; first start the nodes that are "
+                       "down, or have those leave"},
+                      turn);
+  StartChange(asker, *std::move(next), turn);
 }
 
-void Members::Remove(const std::string& node_id, const Turn& turn) {
+void Members::Remove(std::vector<std::string> node_ids, const Turn& turn) {
   Joiner nobody;
   nobody.is_nobody = true;
-  StartWanted(nobody, {"leave", node_id}, turn);
+  node_ids.insert(node_ids.begin(), "leave");
+  StartWanted(nobody, node_ids, turn);
 }
 
 // A member that had not heard of it would serve its clients from the other database.
@@ -219,18 +226,25 @@ void Members::StartSwap(const Joiner& asker, const std::vector<std::string>& wor
       turn);
 }
 
-// Such a vnode could not be copied, so the move would never end.
-std::string Members::WhyNothingMoves(const ClusterView& view) {
+absl::StatusOr<Topology> Members::PlanMovesTo(const Topology& target,
+                                              const ClusterView& view) const {
   if (view.topology().is_recovering())
-    return "a forced recovery is under way, and kindred status shows how far it is";
-  const Redundancy redundancy = LastingRedundancyOf(view);
-  const uint32_t lost = redundancy.without_majority - redundancy.blocked_by_move;
-  const bool lacks_voters = view.topology().origin().has_value() && !HasVoters(view);
-  if (lost == 0 && !lacks_voters) return {};
-  return fmt::format(
-      "a change of the cluster needs a majority of the replicas, but {}. Nothing was changed: "
-      "start the nodes that are down, or see kindred recover if they are lost for good",
-      lost == 0 ? "most members are down" : fmt::format("{} vnodes have none", lost));
+    return absl::FailedPreconditionError(
+        "a forced recovery is under way, and kindred status shows how far it is");
+  const auto possible = deps_.settings.rules.plan_around ? PlanAroundGone(view, target) : target;
+  if (!possible.ok()) return possible.status();
+  if (const std::set<Peer> awaited = AwaitedVoters(view); !awaited.empty()) {
+    return absl::FailedPreconditionError(fmt::format(
+        "a change of the cluster needs a majority of the members. Nothing was changed: "
+        "start the nodes that are down ({}), or see kindred recover if they are lost for good",
+        ShortIdsOf(view, awaited)));
+  }
+  if (key_.IsInUse(view) && LastingRedundancyOf(view).without_majority > 0) {
+    return absl::FailedPreconditionError(
+        "during an upgrade, a change of the cluster needs a majority of the replicas of every "
+        "vnode; start the nodes that are down, or see kindred recover");
+  }
+  return PlanMoves(view.topology(), *possible);
 }
 
 std::string Members::WhyNotWithAll(const ClusterView& view) const {

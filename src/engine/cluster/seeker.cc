@@ -17,7 +17,7 @@ constexpr uint64_t kPauseMsMax = 2000;
 // So long after a node has come the others are waited for before most of them found a cluster: one
 // of them may be in a cluster already.
 constexpr uint64_t kFoundingDelayMs = 3000;
-constexpr uint64_t kFoundingDelayWithAloneMs = 10000;  // it is asked again meanwhile
+constexpr uint64_t kFoundingDelayWithMemberMs = 10000;  // it is asked again meanwhile
 constexpr size_t kNobodyFounds = SIZE_MAX;
 // Longer than a join may take (cluster/members_join.cc).
 constexpr uint64_t kJoinMsMax = 10000;
@@ -77,7 +77,7 @@ void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
     if (seeds_.contains(from)) voters_.insert(from);
     return Count(tell, turn);
   }
-  if (joins_ != kSelf || IsToWaitFor(tell, turn)) return;
+  if (IsToWaitFor(tell, turn) || joins_ != kSelf) return;
   joins_ = from;
   may_be_member_ = true;
   join_until_ms_ = turn.now_ms + kJoinMsMax;
@@ -85,19 +85,21 @@ void Seeker::OnMessage(Peer from, const FoundTell& tell, const Turn& turn) {
 }
 
 bool Seeker::IsToWaitFor(const FoundTell& member, const Turn& turn) {
+  // Newcomers that wait for their turn must not found a second cluster, even if they are most
+  // seeds.
+  found_at_ms_ = turn.now_ms + kFoundingDelayWithMemberMs;
   const auto topology = Topology::Decode(member.topology);
   if (nodes_ == 0 || !topology.ok() || topology->nodes().empty()) return true;
   if (nodes_ == 2 || topology->nodes().size() > 1 || member.accepted != 0) return false;
   const NodeInfo& node = topology->nodes().front();
   trouble_ = fmt::format("the node at {}:{} serves alone: start it with the same join, too",
                          node.host, node.peer_port);
-  found_at_ms_ = turn.now_ms + kFoundingDelayWithAloneMs;
   return true;
 }
 
 void Seeker::OnSeedUp(Peer peer, const Turn& turn) {
   if (state_ != State::kSeeking || !seeds_.insert(peer).second) return;
-  found_at_ms_ = turn.now_ms + kFoundingDelayMs;
+  found_at_ms_ = std::max(found_at_ms_, turn.now_ms + kFoundingDelayMs);
   pause_ms_ = kPauseMsMin;
   try_at_ms_ = std::min(try_at_ms_, turn.now_ms + random_.Below(kPauseMsMin));
 }

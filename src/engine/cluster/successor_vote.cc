@@ -38,6 +38,12 @@ FoundTell SuccessorVote::Answer(const FoundAsk& ask, const ClusterView& view) {
   return tell;
 }
 
+std::optional<Topology> SuccessorVote::Accepted(const ClusterView& view) const {
+  if (epoch_ != view.epoch() || !paxos_.has_value()) return std::nullopt;
+  const auto accepted = Topology::Decode(paxos_->vote().topology);
+  return accepted.ok() ? std::optional(*accepted) : std::nullopt;
+}
+
 // Of two epochs, the node that has the earlier one hears of the later one by heartbeats.
 void SuccessorVote::OnAsk(Peer from, LinkId link, const SuccessorAsk& ask, const Turn& turn) {
   if (turn.loop != 0 || !turn.view->IsMember(from)) return;

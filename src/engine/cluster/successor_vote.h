@@ -1,11 +1,8 @@
 // Chooses the successor of one topology, by single-decree Paxos among named members
 // (membership/topology_paxos.h).
 //
-// Normally the successor is written to a key. While data moves, that write needs a majority of the
-// key's new replicas too, so a move whose new replicas are down could not be cancelled. The members
-// from before the move therefore vote on the next topology, whether it completes, cancels or
-// changes the move. The survivors of a forced recovery vote in the same way, and so do all members
-// while the colocation changes.
+// A majority of the members decides. While data moves, only the members from before the move vote,
+// so that a dead joiner cannot block its cancellation. A forced recovery takes all survivors.
 //
 //   meta  successor-vote -> [epoch u64] TopologyPaxos::Vote
 //
@@ -41,6 +38,9 @@ class SuccessorVote {
 
   // For the view's epoch. An earlier proposal is void, and hears nothing.
   void Propose(const Topology& next, Voters voters, Then then, const Turn& turn);
+
+  // What this node has accepted as the successor of the view's topology. It may have been chosen.
+  std::optional<Topology> Accepted(const ClusterView& view) const;
 
   void OnAsk(Peer from, LinkId link, const SuccessorAsk& ask, const Turn& turn);
   void OnTell(Peer from, const SuccessorTell& tell, const Turn& turn);

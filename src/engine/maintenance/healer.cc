@@ -73,7 +73,7 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
   if (view.version() == view_version_) return;
   const bool has_started = std::exchange(view_version_, view.version()) == 0;
   for (Peer peer : view.members()) {
-    if (peer == kSelf) continue;
+    if (peer == kSelf || view.IsVacant(peer)) continue;
     if (!view.alive(peer) || view.IsFilling(peer)) {
       passed_over_.insert(peer);
       if (view.IsInOtherSite(peer))
@@ -83,7 +83,8 @@ void Healer::NoteReturns(const ClusterView& view, uint64_t now_ms) {
     }
   }
   std::erase_if(passed_over_, [&](Peer peer) { return !view.IsMember(peer); });
-  if (passed_over_.empty()) ForgetSlotsWithDead(deps_.stripes);
+  const bool is_redealt = std::exchange(dealt_epoch_, view.dealt_epoch()) != view.dealt_epoch();
+  if (passed_over_.empty() || (is_redealt && !has_started)) ForgetSlotsWithDead(deps_.stripes);
 }
 
 bool Healer::IsFilling(const ClusterView& view) const {

@@ -172,6 +172,7 @@ class Healer : private AntiEntropy::Host {
   uint32_t timed_stripes_ = 0;     // whose numbers of live keys lack nothing
   std::set<Peer> passed_over_;     // by writers, when the view was this version
   uint64_t view_version_ = 0;
+  uint64_t dealt_epoch_ = 0;
   std::set<Peer> returned_;  // and not yet compared with
 };
 

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "request/stand_ins.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -32,11 +33,16 @@ void HintKeeper::OnHint(LinkId link, const Hint& hint, const Turn& turn) {
   const Version& newest = hint.record.versions.front();
   const bool is_dead = newest.dot.time <= deps_.flushes.flushed(DbOf(hint.key));
   std::optional<uint64_t> after;
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(hint.key);
+  // During an upgrade any node stands in, until it has told for which vnodes it does.
+  const bool is_eligible = StandIns::AreAllEligible(*turn.view) ||
+                           StandIns::Eligible(*turn.view, vnode).Has(kSelf) ||
+                           !deps_.settings.rules.fixed_stand_ins;
   if (!is_dead && !deps_.disk.failed() && !deps_.disk.full()) {
-    const uint32_t stripe = deps_.stripes.IndexOf(turn.view->VnodeOfRecordKey(hint.key));
-    std::lock_guard lock(deps_.stripes[stripe].mutex());
+    std::lock_guard lock(deps_.stripes.OfVnode(vnode).mutex());
     if (deps_.cluster.IsDisplaced(hint.key)) return;
-    after = deps_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms);
+    after = deps_.hints.Keep(hint.targets, hint.key, hint.record, hint.is_only_copy, turn.time_ms,
+                             is_eligible ? turn.view->epoch() : 0);
   }
   if (after.has_value()) {
     turn.out->answers.push_back({link, *after, Ack{hint.id}});
@@ -100,6 +106,7 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
   const ClusterView& view = *turn.view;
   std::vector<std::string> ids;
   for (uint16_t node : view.topology().NextReplicasOf(turn.view->VnodeOfRecordKey(key))) {
+    if (view.IsVacant(view.PeerOfNode(node))) continue;
     ids.push_back(view.topology().nodes()[node].id);
     if (ids.back() != target) continue;
     const Peer peer = view.PeerOfNode(node);
@@ -107,7 +114,7 @@ std::optional<Peer> HintKeeper::AddresseeOf(const std::string& target, const std
                                                                 : std::nullopt;
   }
   if (!deps_.settings.rules.hints_for_all) ids.resize(1);
-  deps_.hints.Readdress(target, key, ids);
+  if (!ids.empty()) deps_.hints.Readdress(target, key, ids);
   return std::nullopt;
 }
 

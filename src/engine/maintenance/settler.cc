@@ -5,12 +5,15 @@
 #include <utility>
 
 #include "loop/key_prefetcher.h"
+#include "request/redundancy.h"
+#include "request/stand_ins.h"
 #include "store/keys.h"
 
 namespace kindred {
 namespace {
 
 constexpr uint32_t kSettleTriesMax = 5;
+constexpr uint32_t kAwayTriesMax = 3;
 constexpr size_t kRoundItems = 500;  // so that no stripe is held for long
 constexpr uint64_t kSettleAnswerMs = 1000;
 constexpr uint64_t kPollEveryMs = 250;
@@ -21,6 +24,21 @@ bool HasWatchedKeys(Stripes& stripes) {
     if (!stripes[i].watched().empty()) return true;
   }
   return false;
+}
+
+std::vector<uint64_t> PassedOver(const ReplicaSet& replicas, const ClusterView& view) {
+  std::vector<uint64_t> numbers;
+  for (Peer peer : view.members()) {
+    if (!view.link_up(peer) && !view.IsVacant(peer) && !replicas.Has(peer))
+      numbers.push_back(view.NumberOf(peer));
+  }
+  return numbers;
+}
+
+bool AreAllGone(const std::vector<uint64_t>& numbers, const ClusterView& view) {
+  return std::ranges::all_of(numbers, [&](uint64_t number) {
+    return view.gone(view.PeerNumbered(number).value_or(kSelf));
+  });
 }
 
 }  // namespace
@@ -89,36 +107,54 @@ void Settler::OnTick(const Turn& turn) {
   }
 }
 
-// The nodes that may keep hints of what these replicas hold.
-std::vector<Peer> Settler::OthersThan(const ReplicaSet& replicas, const ClusterView& view) const {
-  std::vector<Peer> others;
-  if (!deps_.settings.rules.hints_hold_floors) return others;
-  std::ranges::copy_if(view.members(), std::back_inserter(others),
-                       [&](Peer peer) { return peer != kSelf && !replicas.Has(peer); });
-  return others;
+Settler::Round Settler::NewRound(const ReplicaSet& replicas, uint32_t tries,
+                                 const ClusterView& view) const {
+  Round round{replicas, {}, {}, {}, 0, 0, tries};
+  for (Peer peer : view.members()) {
+    if (replicas.Has(peer)) {
+      if (view.IsVacant(peer)) round.told.push_back(peer);
+    } else if (peer != kSelf && view.link_up(peer) && deps_.settings.rules.hints_hold_floors) {
+      round.silent.push_back(peer);
+    }
+  }
+  return round;
+}
+
+bool Settler::HasReplicas(const ReplicaSet& replicas, const ClusterView& view) const {
+  if (!deps_.settings.rules.settle_with_all) return replicas.IsMajority(view.AliveOf(replicas));
+  return std::ranges::all_of(replicas, [&](Peer p) { return view.alive(p) || view.IsVacant(p); });
+}
+
+// A member that is no replica, cannot be asked, and may not be passed over.
+std::optional<Peer> Settler::FindAwaited(uint32_t vnode, const ClusterView& view) const {
+  if (view.are_all_alive() || !deps_.settings.rules.hints_hold_floors) return std::nullopt;
+  for (Peer peer : view.members()) {
+    if (view.link_up(peer) || view.IsVacant(peer) || view.ReplicasOf(vnode).Has(peer)) continue;
+    if (!IsMemberGone(view, peer) || deps_.hint_holders.MayHold(peer, vnode, view)) return peer;
+  }
+  return std::nullopt;
 }
 
 void Settler::Begin(Waiting waiting, const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const bool takes_all = deps_.settings.rules.settle_with_all;
   std::vector<std::string> keys = std::move(waiting.keys), again;
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  deps_.floors.NoteKeys(keys);
   std::vector<Round> rounds;
   for (std::string& key : keys) {
     const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
     const ReplicaSet& replicas = view.ReplicasOf(vnode);
     if (replicas.size() == 1) continue;
-    const PeerList alive = view.AliveOf(replicas);
-    const bool enough = takes_all ? alive.size() == replicas.size() : replicas.IsMajority(alive);
-    if (!enough) {  // until the absent replica returns (Healer)
+    if (!HasReplicas(replicas, view)) {  // until the absent replica returns (Healer)
       deps_.floors.Hold(vnode, NoticedMs(waiting.tries, turn));
       continue;
     }
-    const std::vector<Peer> others = OthersThan(replicas, view);
-    const auto away = std::ranges::find_if_not(others, [&](Peer p) { return view.link_up(p); });
-    if (away != others.end()) {
+    if (const auto away = FindAwaited(vnode, view)) {
       deps_.floors.Hold(vnode, NoticedMs(waiting.tries, turn), *away);
+      // It may have gone only just now, or another node may know that it has no hints.
+      if (waiting.tries < kAwayTriesMax && !StandIns::Eligible(view, vnode).Has(*away))
+        again.push_back(std::move(key));
       continue;
     }
     if (view.PrimaryOf(vnode) != kSelf) continue;
@@ -145,7 +181,7 @@ void Settler::Begin(Waiting waiting, const Turn& turn) {
     };
     auto round = std::ranges::find_if(rounds, fits);
     if (round == rounds.end()) {
-      round = rounds.insert(rounds.end(), Round{replicas, {}, {}, others, 0, 0, waiting.tries});
+      round = rounds.insert(rounds.end(), NewRound(replicas, waiting.tries, view));
     }
     round->items.push_back({std::move(key), *digest});
   }
@@ -160,6 +196,7 @@ RollbackGuard::OwnMark Settler::OwnMark() {
 
 void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
   const RollbackGuard::OwnMark own = OwnMark();
+  const Rules& rules = deps_.settings.rules;
   const uint64_t poll = turn.view->is_large() ? ++last_id_ : 0;
   for (Round& round : rounds) {
     round.poll = poll;
@@ -167,10 +204,13 @@ void Settler::AskForRounds(std::vector<Round> rounds, const Turn& turn) {
     round.own_mark_after = own.after;
     round.fence = deps_.clock.Name(turn.now_ms) + 1;
     round.until_ms = turn.now_ms + kSettleAnswerMs;
-    const SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
+    SettleAsk ask{++last_id_, round.items, round.fence, round.replicas.epoch()};
+    if (rules.veto_passing_over && rules.hints_hold_floors)
+      ask.passed_over = PassedOver(round.replicas, *turn.view);
     for (Peer peer : round.replicas) {
       if (peer != kSelf) turn.out->sends.push_back({peer, turn.loop, ask});
     }
+    ask.passed_over.clear();
     for (Peer peer : round.silent) {
       if (poll == 0) turn.out->sends.push_back({peer, turn.loop, ask});
     }
@@ -202,7 +242,7 @@ void Settler::OnPolled(Peer from, const SettleTell& tell, const Turn& turn) {
 // Hints that are still on their way here come from before the key was buried, and are refused from
 // now on; those that were dropped must not come back.
 void Settler::OnSettleAsk(LinkId link, const SettleAsk& ask, const Turn& turn) {
-  if (!deps_.clock.Hear(ask.clock, turn.now_ms)) return;
+  if (!deps_.clock.Hear(ask.clock, turn.now_ms) || !AreAllGone(ask.passed_over, *turn.view)) return;
   deps_.hints.RefuseBefore(deps_.clock.Name(turn.now_ms));
   const auto answer = std::make_shared<Answer>(Answer{link, {ask.id, {}, 0}, ask.items.size() + 1});
   if (ask.items.empty() && (!deps_.hints.IsEmpty() || HasWatchedKeys(deps_.stripes)))

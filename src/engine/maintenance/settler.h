@@ -17,6 +17,9 @@
 //   7. With the fence, each replica stores the marks of the others' disks
 //      (rollback/rollback_guard.h). A disk that is rolled back to before the tombstone is then
 //      refused.
+//   8. A member that is gone is *passed over* if it can have no hint for the vnode
+//      (maintenance/hint_holders.h), and no replica reaches it. It then fails its watches of absent
+//      keys (state/contacts.h). A vacancy (topology/vacancy.h) has no data, and is never asked.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|
@@ -24,9 +27,9 @@
 //       |         a second                   |
 //       |--- Settle keys, digests, fence --->|
 //
-// The stripes report new tombstones. While a replica is down, they are kept. When it returns, the
-// Healer rescans the slots with tombstones, which reports them again. state/floors.h tells which
-// replica holds up the collection.
+// The stripes report new tombstones. While a needed node is down, they are kept. When it returns,
+// the Healer rescans the slots with tombstones, which reports them again. state/floors.h tells
+// which replica holds up the collection.
 //
 // Each loop's Node has one, for its own stripes.
 #ifndef KINDRED_MAINTENANCE_SETTLER_H_
@@ -36,10 +39,12 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "loop/record_loader.h"
+#include "maintenance/hint_holders.h"
 #include "replica/hints.h"
 #include "replica/missed_writes.h"
 #include "replica/stripe.h"
@@ -64,6 +69,7 @@ class Settler {
     const DiskHealth& disk;
     MissedWrites& missed_writes;
     Hints& hints;
+    const HintHolders& hint_holders;
     Floors& floors;
     InfoCounters& counters;
     Store& store;
@@ -89,7 +95,7 @@ class Settler {
   struct Round {
     ReplicaSet replicas;
     std::vector<SettleAsk::Item> items;
-    PeerList told;
+    PeerList told;             // and the vacancies
     std::vector<Peer> silent;  // among the nodes that are not replicas
     uint64_t fence = 0;
     uint64_t until_ms = 0;  // then it is over: it has been told by all, or is tried again
@@ -112,7 +118,9 @@ class Settler {
   void End(Round& round, const Turn& turn);
   RollbackGuard::OwnMark OwnMark();  // none where there are no marks
   bool HasAll(const Round& round) const;
-  std::vector<Peer> OthersThan(const ReplicaSet& replicas, const ClusterView& view) const;
+  Round NewRound(const ReplicaSet& replicas, uint32_t tries, const ClusterView& view) const;
+  bool HasReplicas(const ReplicaSet& replicas, const ClusterView& view) const;
+  std::optional<Peer> FindAwaited(uint32_t vnode, const ClusterView& view) const;
   uint64_t NoticedMs(uint32_t tries, const Turn& turn) const;
   void OnRefused(std::vector<std::string> keys, Peer by, uint32_t tries, const Turn& turn);
   void LookAt(const SettleAsk::Item& item, uint32_t index, const std::shared_ptr<Answer>& answer,

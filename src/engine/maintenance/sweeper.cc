@@ -68,8 +68,9 @@ void Sweeper::OnTick(const Turn& turn) {
 void Sweeper::BeginDecisions(const Turn& turn) {
   decisions_ms_ = turn.now_ms + kDecisionsMs;
   const bool keeps = deps_.settings.rules.keep_decisions;
-  const uint64_t needed_ms =
-      keeps ? deps_.decisions.PartsFromMs(turn.view->members()) : turn.time_ms;
+  std::vector<Peer> members(turn.view->members().begin(), turn.view->members().end());
+  std::erase_if(members, [&](Peer peer) { return turn.view->IsVacant(peer); });
+  const uint64_t needed_ms = keeps ? deps_.decisions.PartsFromMs(members) : turn.time_ms;
   if (needed_ms == 0) return;
   from_ = ExpiryKey(kExpiryOfDone, {});
   until_ms_ = kExpiryOfDone + needed_ms - 1;

@@ -314,6 +314,7 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             },
             [&](LinkReport& m) { link_watcher_.OnReport(from, std::move(m), turn); },
             [&](Heartbeat& m) {
+              if (loop_ == 0) shared_.contacts().OnHeartbeat(from, link, turn.now_ms);
               link_watcher_.OnHeartbeat(from, link, turn);
               members_.OnMessage(from, link, std::move(m), turn);
             },
@@ -366,6 +367,8 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](SettleAsk& m) { settler_.OnSettleAsk(link, m, turn); },
             [&](SettleTell& m) { settler_.OnSettleTell(from, m, turn); },
             [&](Settle& m) { settler_.OnSettle(m, turn); },
+            [&](HoldersAsk& m) { shared_.hint_holders().OnAsk(link, m, turn); },
+            [&](HoldersTell& m) { shared_.hint_holders().OnTell(m); },
             [&](UseAsk& m) { evictor_.OnUseAsk(link, m, turn); },
             [&](UseTell& m) { evictor_.OnUseTell(from, m, turn); },
             [&](FoundAsk& m) { seeker_.OnMessage(from, link, m, turn); },
@@ -594,6 +597,7 @@ void Node::OnTick(uint64_t now_ms) {
     stripe.TrimCache();
     settler_.Take(stripe, turn);
   });
+  if (loop_ == 0) shared_.hint_holders().OnTick(turn);
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
   snapshot_rounds_.OnTick(turn);

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
+#include "maintenance/hint_holders.h"
 #include "primary/primaries.h"
 #include "repair/pacer.h"
 #include "repair/requested_repair.h"
@@ -28,6 +29,7 @@
 #include "state/call_maker.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
+#include "state/contacts.h"
 #include "state/current_roster.h"
 #include "state/decisions.h"
 #include "state/disk_health.h"
@@ -63,6 +65,8 @@ class Shared {
   CacheGenerations& generations() { return generations_; }
   Leases& leases() { return leases_; }
   Hints& hints() { return hints_; }
+  HintHolders& hint_holders() { return hint_holders_; }
+  Contacts& contacts() { return contacts_; }
   TimeoutExtension& timeout_extension() { return timeout_extension_; }
   Pacer& pacer() { return pacer_; }
   Eviction& eviction() { return eviction_; }
@@ -106,6 +110,8 @@ class Shared {
   CacheGenerations generations_;
   Leases leases_;
   Hints hints_;
+  HintHolders hint_holders_;
+  Contacts contacts_;
   TimeoutExtension timeout_extension_;
   Pacer pacer_;
   Eviction eviction_;

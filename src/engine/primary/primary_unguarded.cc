@@ -35,7 +35,7 @@ bool Primary::HearsContext(Work& work, const Record& base, const Context& seen, 
 }
 
 void Primary::LetStandIn(Work& work, const Turn& turn) {
-  const StandIns with = StandIns::Of(*turn.view, work.vnode, true);
+  const StandIns with = StandIns::Of(*turn.view, work.vnode, true, parts_.settings.rules);
   // Links come up in a moment if a node has just joined, or this one has just started.
   const bool waits =
       (turn.view->topology().is_moving() || parts_.cluster.stands_down()) && !with.is_lasting;

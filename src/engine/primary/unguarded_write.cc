@@ -139,7 +139,10 @@ void UnguardedWrite::SendWithStandIns(const StandIns& with, bool follows_unknown
   if (is_replica) {
     WriteOwn(*next);
   } else {
-    const auto after = parts_.hints.Keep(hints.front().targets, key, *next, true, turn.time_ms);
+    const bool is_eligible =
+        StandIns::Eligible(*turn.view, operation.job.commands->vnode).Has(kSelf);
+    const auto after = parts_.hints.Keep(hints.front().targets, key, *next, true, turn.time_ms,
+                                         is_eligible ? turn.view->epoch() : 0);
     if (!after.has_value()) return refuse();
     hinted_ = *after;
   }

@@ -12,6 +12,7 @@
 #include "replica/stored_entries.h"
 #include "store/keys.h"
 #include "topology/slot.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 
@@ -29,7 +30,11 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
   for (const NodeInfo& node : topology_->nodes()) {
     members_.push_back(peer_of(node));
     if (members_.back() == kSelf) has_left_ = is_replaced && node.is_leaving;
-    if (node.is_filling && filling_.size() < PeerList::kMax) filling_.push_back(members_.back());
+    if (!node.is_filling) continue;
+    const size_t peer = members_.back();
+    filling_.resize(std::max(filling_.size(), peer + 1));
+    filling_[peer] = true;
+    if (IsVacancy(node) && peer < states_.size()) states_[peer].gone = true;
   }
   TakeCuts();
   are_all_alive_ = std::ranges::all_of(members_, [this](Peer peer) { return alive(peer); });
@@ -43,7 +48,7 @@ ClusterView::ClusterView(std::shared_ptr<const Topology> topology,
       for (uint16_t node : topology_->NextReplicasOf(number)) next.push_back(members_[node]);
     }
     vnode.replicas =
-        ReplicaSet(dealt_epoch(), replicas, filling_, next, topology_->SeatsOf(number));
+        ReplicaSet(dealt_epoch(), replicas, FillingOf(replicas), next, topology_->SeatsOf(number));
     replicas_ = std::max(replicas_, vnode.replicas.n());
     if (nodes.empty()) continue;
     has_single_copies_ = has_single_copies_ && vnode.replicas.size() == 1;
@@ -76,6 +81,16 @@ void ClusterView::TakeSites() {
   }
 }
 
+PeerList ClusterView::FillingOf(const PeerList& peers) const {
+  PeerList filling;
+  std::ranges::copy_if(peers, std::back_inserter(filling), [&](Peer p) { return IsFilling(p); });
+  return filling;
+}
+
+bool ClusterView::IsVacant(Peer peer) const {
+  return IsFilling(peer) && IsVacancy(topology_->nodes()[NodeIndexOf(peer)]);
+}
+
 bool ClusterView::IsInOtherSite(Peer peer) const {
   return peer < zones_.size() && zones_[peer].has_value() && zones_[peer] != zones_[kSelf];
 }
@@ -90,7 +105,8 @@ std::optional<ReplicaSet> ClusterView::ReplicasInSiteOf(Peer peer, uint32_t vnod
     return peers;
   };
   const PeerList next = in_site(topology_->NextReplicasOf(vnode));
-  const ReplicaSet site(dealt_epoch(), in_site(topology_->ReplicasOf(vnode)), filling_, next);
+  const PeerList now = in_site(topology_->ReplicasOf(vnode));
+  const ReplicaSet site(dealt_epoch(), now, FillingOf(now), next);
   if (next.empty() || !site.IsMajority(site) || site.size() == ReplicasOf(vnode).size()) return {};
   return site;
 }

@@ -90,7 +90,9 @@ class ClusterView {
   uint64_t NumberOf(Peer peer) const;  // REQUIRES: IsMember(peer)
   std::optional<Peer> PeerNumbered(uint64_t number) const;
   // A member that has taken another's place and does not count yet.
-  bool IsFilling(Peer peer) const { return filling_.Has(peer); }
+  bool IsFilling(Peer peer) const { return peer < filling_.size() && filling_[peer]; }
+  // The place of a node that was given up (topology/vacancy.h). It is filling, and gone.
+  bool IsVacant(Peer peer) const;
   // REQUIRES: IsMember(peer)
   bool IsLeaving(Peer peer) const { return topology_->nodes()[NodeIndexOf(peer)].is_leaving; }
 
@@ -167,6 +169,7 @@ class ClusterView {
   };
   void TakeCuts();
   void TakeSites();
+  PeerList FillingOf(const PeerList& peers) const;
   Peer FindPrimary(uint32_t number, const ReplicaSet& replicas) const;
   size_t CutsOf(Peer peer) const;  // to or from how many others
   bool TakesWrites(Peer peer) const;
@@ -181,7 +184,7 @@ class ClusterView {
   std::vector<bool> responding_;   // likewise
   std::vector<Cut> cuts_;          // most often none
   std::vector<Peer> members_;
-  PeerList filling_;  // most often nobody
+  std::vector<bool> filling_;  // by Peer; most often empty
   std::vector<Vnode> vnodes_;
   // With sites only.
   std::vector<std::optional<std::string_view>> zones_;  // by Peer, of members; into topology_

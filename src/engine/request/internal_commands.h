@@ -42,7 +42,7 @@ const CommandRow& EvictRow();
 const CommandRow& ExpireRow();
 const CommandRow& DecideRow();
 const CommandRow& SucceedRow();
-inline constexpr std::string_view kTopologyKey = "topology";  // its key, in kOwnDatabase
+inline constexpr std::string_view kTopologyKey = "topology";  // see cluster/topology_key.h
 const CommandRow& RosterRow();
 
 // Runs _expire, which has to see the expired value that a handler is not shown.

@@ -133,6 +133,17 @@ struct Rules {
   Rule cancel_blocking = true;   // a move that costs a vnode its majority is cancelled
   Rule recover_from_all = true;  // all surviving replicas are asked, not a majority of them
   Rule refuse_given_up = true;
+  // While members are down (docs/internals/outages.md).
+  Rule member_majority = true;     // a majority of all members chooses a topology
+  Rule key_before_vote = true;     // it heeds what release 0.2.0 has chosen
+  Rule redeal_replaced = true;     // a replacement ends the requests of earlier epochs
+  Rule outwait_leases = true;      // of a replaced node, before its successor's epoch is served
+  Rule await_sources = true;       // a node is replaced only if its successor can be filled
+  Rule plan_around = true;         // no vnode moves to a node that is down
+  Rule fixed_stand_ins = true;     // no other node takes a vnode's hints
+  Rule former_stand_ins = true;    // they hold back its tombstones until they are empty
+  Rule sloppy_spans_zones = true;  // one zone of three is no sloppy quorum
+  Rule veto_passing_over = true;   // a member that any replica reaches hears of a tombstone
   // `expired` events (maintenance/sweeper.h, channels/event_delivery.h).
   Rule expire_by_write = true;  // a majority orders an expiry, not each replica's own sweeper
   Rule tell_unknown = true;     // it is told also if the outcome of that write is unknown,

@@ -1,15 +1,54 @@
 #include "request/stand_ins.h"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
+#include <string_view>
 
 namespace kindred {
 namespace {
 
-constexpr size_t kAskedMax = 8;  // for their hints
+constexpr size_t kAskedMax = 8;               // for their hints
+constexpr uint32_t kFollowingVnodesMax = 64;  // then stand-ins are taken in the order of their ids
+
+bool IsZoneIsolated(const ClusterView& view, uint32_t vnode, const StandIns& with) {
+  std::set<std::string_view> zones;
+  for (uint16_t node : view.topology().ReplicasOf(vnode))
+    zones.insert(view.topology().nodes()[node].zone);
+  const auto is_outside = [&](Peer peer) { return view.alive(peer) && view.IsInOtherSite(peer); };
+  return zones.size() >= 3 && view.peer_version() >= kMajoritiesVersion &&
+         std::ranges::none_of(with.replicas, is_outside) &&
+         std::ranges::none_of(with.others, is_outside);
+}
 
 }  // namespace
 
-StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes) {
+// The beginning of Topology::PreferenceList, whose rest takes long to find.
+PeerList StandIns::Eligible(const ClusterView& view, uint32_t vnode) {
+  const Topology& topology = view.topology();
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  PeerList eligible;
+  if (AreAllEligible(view)) {
+    std::ranges::copy_if(view.members(), std::back_inserter(eligible),
+                         [&](Peer peer) { return !replicas.Has(peer); });
+    return eligible;
+  }
+  for (uint32_t step = 1; step < std::min(topology.vnode_count(), kFollowingVnodesMax); ++step) {
+    for (uint16_t node : topology.ReplicasOf((vnode + step) % topology.vnode_count())) {
+      const Peer peer = view.PeerOfNode(node);
+      if (replicas.Has(peer) || eligible.Has(peer) || view.IsVacant(peer)) continue;
+      eligible.push_back(peer);
+      if (eligible.size() == replicas.Majority()) return eligible;
+    }
+  }
+  for (Peer peer : view.members()) {
+    const bool is_new = !replicas.Has(peer) && !eligible.Has(peer);
+    if (is_new && eligible.size() < replicas.Majority()) eligible.push_back(peer);
+  }
+  return eligible;
+}
+
+StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules) {
   StandIns all;
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   PeerList may_be_back;
@@ -21,7 +60,10 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes) {
   all.is_lasting = !replicas.IsMajority(may_be_back);
   const size_t others_max =
       writes ? all.away.size() : std::max(kAskedMax, all.replicas.size()) - all.replicas.size();
+  const PeerList eligible = Eligible(view, vnode);
+  const bool is_fixed = rules.fixed_stand_ins && view.peer_version() >= kMajoritiesVersion;
   const auto add = [&](Peer peer) {
+    if (writes && is_fixed && !eligible.Has(peer)) return;
     const bool may_stand_in = peer == kSelf || (view.alive(peer) && view.link_up(peer));
     const bool is_fit = !replicas.Has(peer) && !view.IsFilling(peer) &&
                         !(writes && (view.refuses_writes(peer) || view.IsLeaving(peer)));
@@ -31,6 +73,7 @@ StandIns StandIns::Of(const ClusterView& view, uint32_t vnode, bool writes) {
   };
   add(kSelf);
   for (uint16_t node : view.topology().PreferenceList(vnode)) add(view.PeerOfNode(node));
+  if (rules.sloppy_spans_zones && IsZoneIsolated(view, vnode, all)) all.others = {};
   return all;
 }
 

@@ -5,6 +5,8 @@
 // While a majority is reachable there are no stand-ins, since quorums would no longer intersect. A
 // replica must also have been unreachable for a while, because a broken link usually reconnects at
 // once.
+// Only a fixed few nodes take a vnode's hints, so that no other holds back its tombstones
+// (maintenance/hint_holders.h). And one zone of three is no quorum: the other two may replace it.
 //
 // A plain value.
 #ifndef KINDRED_REQUEST_STAND_INS_H_
@@ -13,6 +15,7 @@
 #include <cstdint>
 
 #include "request/cluster_view.h"
+#include "request/settings.h"
 
 namespace kindred {
 
@@ -24,7 +27,13 @@ struct StandIns {
 
   // For a write these are as many as are away at most, and whose disk takes it; for a read all that
   // may keep something.
-  static StandIns Of(const ClusterView& view, uint32_t vnode, bool writes);
+  static StandIns Of(const ClusterView& view, uint32_t vnode, bool writes, const Rules& rules);
+  // The nodes that may take the vnode's hints in this epoch, up or not: a majority's worth.
+  static PeerList Eligible(const ClusterView& view, uint32_t vnode);
+  // The cluster is so small that each node is a replica or a stand-in of every vnode.
+  static bool AreAllEligible(const ClusterView& view) {
+    return view.members().size() <= view.replicas() + view.replicas() / 2 + 1;
+  }
 
   uint32_t size() const { return static_cast<uint32_t>(replicas.size() + others.size()); }
 };

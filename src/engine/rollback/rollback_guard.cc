@@ -5,6 +5,8 @@
 
 #include "fmt/format.h"
 #include "membership/gossip.h"
+#include "request/awaited_members.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
@@ -18,12 +20,9 @@ std::string PeerAddressOf(const NodeInfo& node) {
 }
 
 bool MayRefill(const ClusterView& view, size_t index) {
-  const Peer outdated = view.PeerOfNode(index);
-  const auto is_well = [&](Peer peer) {
-    return peer == outdated || (view.alive(peer) && !view.IsFilling(peer));
-  };
+  const auto is_up = [&](Peer peer) { return view.alive(peer); };
   return view.replicas() >= 3 && !view.topology().is_recovering() &&
-         std::ranges::all_of(view.members(), is_well);
+         AwaitedToReplace(view, view.PeerOfNode(index), is_up).empty();
 }
 
 uint64_t LiveTimelineOf(const Identity& identity, const Rules& rules) {
@@ -59,7 +58,9 @@ LinkHistory RollbackGuard::Tell(std::string_view node_id) {
   if (const auto index = view->topology().IndexOf(node_id)) {
     history.seen = state_.MarkOf(NumberOfNode(node_id));
     history.known_address = PeerAddressOf(view->topology().nodes()[*index]);
-    history.may_refill = MayRefill(*view, *index);
+    history.may_refill = !history.has_given_up && MayRefill(*view, *index);
+  } else if (HasVacancyOf(view->topology(), node_id)) {
+    history.has_given_up = history.may_refill = true;
   }
   return history;
 }
@@ -69,6 +70,8 @@ std::string RollbackGuard::Admit(std::string_view node_id, const LinkHistory& th
   std::lock_guard lock(mutex_);
   if (state_.given_up.contains(node_id) && settings_.rules.refuse_given_up)
     return fmt::format("node {} was given up in a forced recovery", node_id);
+  if (HasVacancyOf(view->topology(), node_id) && settings_.rules.refuse_given_up)
+    return fmt::format("node {} was given up, and has to be refilled", node_id);
   if (view->topology().IndexOf(node_id).has_value() || view->is_alone())
     TakeAmnestyLocked(theirs.amnesty);
   if (std::string why = JudgeLocked(node_id, theirs, *view); !why.empty()) return why;
@@ -90,6 +93,7 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
   const bool is_behind =
       checks && theirs.amnesty >= state_.amnesty && !state_.own.Contains(theirs.seen);
   const bool is_given_up = theirs.has_given_up && settings_.rules.refuse_given_up;
+  const bool is_vacated = is_given_up && theirs.may_refill && theirs.known_address.empty();
 
   const std::string id(node_id);
   // A clone says nothing about the member whose id it has.
@@ -100,7 +104,8 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
   // An old disk does not know the members that have joined since.
   const bool heeds = is_member || theirs.epoch > view.epoch();
   if (heeds && (is_given_up || (is_behind && !are_they_behind))) {
-    const auto why = is_given_up                        ? Refusal::Why::kGivenUp
+    const auto why = is_vacated                         ? Refusal::Why::kVacated
+                     : is_given_up                      ? Refusal::Why::kGivenUp
                      : theirs.known_address == address_ ? Refusal::Why::kOutdated
                                                         : Refusal::Why::kCopy;
     if (refused_by_.empty()) refusals_.fetch_add(1, std::memory_order_release);
@@ -108,6 +113,7 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
   } else {
     refused_by_.erase(id);
   }
+  if (is_vacated) return fmt::format("node {} was given up", cluster_.self_id());
   if (is_given_up)
     return fmt::format("node {} was given up in a forced recovery", cluster_.self_id());
   if (!is_behind && !are_they_behind) return {};
@@ -116,9 +122,10 @@ std::string RollbackGuard::JudgeLocked(std::string_view node_id, const LinkHisto
 }
 
 bool RollbackGuard::Refuses(std::string_view node_id) const {
+  const bool is_vacated = HasVacancyOf(cluster_.view()->topology(), node_id);
   std::lock_guard lock(mutex_);
   return !refused_by_.empty() ||
-         (state_.given_up.contains(node_id) && settings_.rules.refuse_given_up);
+         ((is_vacated || state_.given_up.contains(node_id)) && settings_.rules.refuse_given_up);
 }
 
 void RollbackGuard::NoteTwin(std::string by) {
@@ -230,6 +237,8 @@ void RollbackGuard::SeeLocked(const TimelineMark& mark) {
 }
 
 void RollbackGuard::ForgetNonMembersLocked(const ClusterView& view) {
+  if (std::ranges::any_of(view.topology().nodes(), IsVacancy))
+    refusals_.fetch_add(1, std::memory_order_release);
   std::erase_if(state_.seen, [&](const auto& each) {
     const bool is_gone = !view.PeerNumbered(each.first).has_value();
     if (is_gone) unstored_.insert(each.first);

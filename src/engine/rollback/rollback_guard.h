@@ -12,7 +12,8 @@
 //      link is closed, so a stray copy cannot stop a cluster.
 //
 // An operator can declare an *amnesty*, which voids all marks, and spreads with links and marks.
-// Nodes that a forced recovery has given up are refused in the same place, for ever.
+// Nodes that a forced recovery has given up are refused in the same place, for ever. So is a node
+// that has left a vacancy (topology/vacancy.h), but that one is told to refill itself.
 //
 // A node does not store that it was refused: after a restart it is refused again.
 //
@@ -47,7 +48,8 @@ class RollbackGuard final : public LinkVetter {
     enum class Why : uint8_t {
       kOutdated,  // its disk has gone back
       kCopy,      // likewise, or the node runs twice; and it was last at another address
-      kGivenUp,
+      kVacated,   // by `kindred give-up`
+      kGivenUp,   // by a forced recovery
     };
     Why why = Why::kOutdated;
     std::string by = {};             // that member's address

@@ -337,7 +337,7 @@ bool KeyReader::AskStandIns(Reading& reading, uint32_t need, const Turn& turn) {
       reading.what_for != For::kJob || need > turn.view->ReplicasOf(reading.vnode()).Majority()) {
     return false;
   }
-  const StandIns with = StandIns::Of(*turn.view, reading.vnode(), false);
+  const StandIns with = StandIns::Of(*turn.view, reading.vnode(), false, settings.rules);
   if (with.size() < need) return false;
   reading.awaits = with.is_lasting ? Awaits::kHints : Awaits::kReplicas;
   if (!with.is_lasting) return true;

@@ -24,6 +24,7 @@ constexpr char kRosterKey[] = "roster";
 constexpr char kPeerVersionsKey[] = "peer-versions";
 constexpr char kDigestsLifeKey[] = "digests-life";
 constexpr char kSuccessorVoteKey[] = "successor-vote";
+constexpr char kMajoritiesLifeKey[] = "majorities-life";
 constexpr char kOldDigestsKey[] = "digests";  // older releases wrote it at a clean shutdown
 
 Batch MetaBatch(std::string key, std::string value) {
@@ -181,6 +182,17 @@ void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view k
   } while (!from.empty());
 }
 
+// Release 0.2.0 leaves these entries in place, but does not keep what they promise
+// (maintenance/hint_holders.h, cluster/topology_key.h).
+void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
+  std::string stored;
+  if (store.Load(Column::kMeta, kMajoritiesLifeKey, &stored) != Found::kFound ||
+      stored == TimeEntry(last_life))
+    return;
+  for (const char* key : {"hint-holders", "topology-key-retired"})
+    batch->Delete(Column::kMeta, key);
+}
+
 }  // namespace
 
 Identity StoredIdentity(std::span<const Entry> meta) {
@@ -267,11 +279,13 @@ absl::StatusOr<Booted> Boot(Store& store, const BootOptions& options, uint64_t n
         PlanFirst(identity.self, options.replicas, options.vnodes, options.colocation);
     batch = TopologyBatch(identity.topology);
   }
+  ForgetAfterDowngrade(store, identity.life, &batch);
   identity.life = std::max({identity.life + 1, identity.clock, TimeOfMs(now_ms)});
   // Times that are named after it would wrap around.
   if (identity.life > INT64_MAX) return absl::DataLossError("a stored time is damaged");
   batch.Put(Column::kMeta, kLifeKey, TimeEntry(identity.life));
   batch.Put(Column::kMeta, kDigestsLifeKey, TimeEntry(identity.life));
+  batch.Put(Column::kMeta, kMajoritiesLifeKey, TimeEntry(identity.life));
   if (!has_digests) batch.digests.push_back(kForgetDigests);
   if (booted.was_clean) {
     batch.Delete(Column::kMeta, kCleanKey);

@@ -17,7 +17,9 @@ bool MayHaveDead(Stripes& stripes, const Topology& topology, uint32_t vnode) {
 
 std::optional<Peer> HolderOf(const Floors::Floor& floor, const ReplicaSet& replicas,
                              const ClusterView& view) {
-  const auto lacks = [&](Peer peer) { return !view.alive(peer) || !replicas.Counts(peer); };
+  const auto lacks = [&](Peer peer) {
+    return (!view.alive(peer) || !replicas.Counts(peer)) && !view.IsVacant(peer);
+  };
   const Peer* found = std::find_if(replicas.begin(), replicas.end(), lacks);
   if (found != replicas.end()) return *found;
   const bool refused = floor.refused_by.has_value() && view.IsMember(*floor.refused_by);
@@ -45,6 +47,18 @@ void Floors::Hold(uint32_t vnode, uint64_t at_ms, std::optional<Peer> refused_by
   std::lock_guard lock(mutex_);
   Floor& floor = held_.try_emplace(vnode, Floor{at_ms, {}}).first->second;
   if (refused_by.has_value()) floor.refused_by = refused_by;
+}
+
+void Floors::NoteKeys(std::span<const std::string> keys) {
+  std::lock_guard lock(mutex_);
+  keys_ += keys.size();
+  for (const std::string& key : keys) key_bytes_ += key.size();
+}
+
+uint64_t Floors::TombstoneBytes() const {
+  constexpr uint64_t kBesideKeyBytes = 48;  // about: a context, a dot, and the store's own
+  std::lock_guard lock(mutex_);
+  return kBesideKeyBytes + key_bytes_ / std::max<uint64_t>(keys_, 1);
 }
 
 void Floors::Release(uint32_t vnode) {

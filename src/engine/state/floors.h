@@ -10,6 +10,8 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <span>
+#include <string>
 
 #include "message/outbox.h"
 #include "request/cluster_view.h"
@@ -29,9 +31,15 @@ class Floors {
   void Release(uint32_t vnode);
   std::map<uint32_t, Floor> held() const;
 
+  // Record keys of tombstones, and the mean size of a stored tombstone that follows from them.
+  void NoteKeys(std::span<const std::string> keys);
+  uint64_t TombstoneBytes() const;
+
  private:
   mutable std::mutex mutex_;
-  std::map<uint32_t, Floor> held_;  // by vnode; guarded by mutex_
+  std::map<uint32_t, Floor> held_;  // by vnode; guarded by mutex_, as all below
+  uint64_t keys_ = 0;
+  uint64_t key_bytes_ = 0;
 };
 
 struct HeldFloor {

@@ -22,6 +22,12 @@ inline constexpr std::string_view kBusyFunction =
 // Clients try again after this code.
 inline constexpr std::string_view kHasNoCluster =
     "LOADING this node looks for the other nodes of its cluster; its log says more";
+// With the reason for which a cluster has put this node off, if one has.
+inline std::string HasNoCluster(std::string trouble) {
+  std::erase_if(trouble, [](char c) { return c == '\r' || c == '\n'; });
+  return fmt::format("{}{}{}", kHasNoCluster,
+                     trouble.empty() ? "" : "; not accepted yet: ", trouble);
+}
 inline constexpr std::string_view kLoadingDataset =
     "LOADING Redis is loading the dataset in memory";
 inline constexpr std::string_view kProtectedMode =

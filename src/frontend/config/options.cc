@@ -232,7 +232,7 @@ constexpr std::array kRows = {
     Integer("anti-entropy-interval", "600", {0, 31536000}, kCluster, kAtStart,
             "Seconds between anti-entropy runs, which compare and repair all replicas. Writes known to be missed are repaired at once; 0 disables both."),
     Integer("remove-dead-after", "0", {0, 31536000}, kCluster, kRunTime,
-            "Seconds after which this node votes to remove a dead member and re-replicate its keys. Removal needs a majority of votes, and all other members up; 0 means never."),
+            "Seconds after which this node votes to remove a dead member and re-replicate its keys. Removal needs a majority of all members, and of the replicas of its keys; 0 means never."),
     Bytes("hint-max-bytes", "", "128mb", {0, kNoMax}, kCluster, kAtStart,
           "Memory and disk space for hints: plain writes stored for unreachable replicas when a key has no majority (sloppy quorum). Further writes are refused; 0 disables sloppy reads and writes."),
     Integer("hint-window", "10800", {1, 31536000}, kCluster, kAtStart,

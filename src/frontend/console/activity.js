@@ -1,6 +1,6 @@
 // What is moving or healing, and what keeps it from doing so; and what is overloaded.
 
-import { cluster, isOutdated, nodeById, numbered, ownInfo, redundancy } from "./cluster.js";
+import { cluster, isGivenUp, isOutdated, nodeById, numbered, ownInfo, redundancy } from "./cluster.js";
 import { $, el, update } from "./dom.js";
 import { count, counted, duration, size } from "./text.js";
 
@@ -85,26 +85,35 @@ function* overload(node) {
 function* disasters() {
   for (const node of cluster.nodes.filter(isOutdated)) {
     yield { tone: "bad", title: `The data of ${node.address} has gone back in time`,
-            text: "it is refilled when all other nodes are well; otherwise see kindred recover" };
+            text: "it is refilled when its keys have a majority without it; otherwise see kindred recover" };
   }
   const [{ unavailable }, blocked] = [redundancy(), Number(ownInfo().vnodes_blocked_by_move ?? 0)];
   if (unavailable > blocked) {
     yield { tone: "bad", title: `${counted(unavailable - blocked, "vnode")} without a majority`,
             text: "start the nodes that are down; if they are lost for good, see kindred recover" };
   }
+  const awaited = cluster.nodes.filter(({ id }) => cluster.nodes.some((node) => node.info?.change_waits_for?.includes(id)));
   if (blocked > 0) {
     yield { tone: "bad", title: `${counted(blocked, "vnode")} blocked by the change in progress`,
             text: "it is cancelled within seconds, or at once by kindred cancel" };
-  } else if (cluster.ring.next.length > 0 && ownInfo().recovering !== "1" && cluster.nodes.some((node) => !node.up)) {
-    yield { tone: "warn", title: "Data is moving while a node is down",
-            text: "if the move does not end, start that node, or run kindred cancel" };
+  } else if (awaited.length > 0) {
+    const mayCancel = cluster.ring.next.length > 0 && ownInfo().recovering !== "1";
+    yield { tone: "warn", title: `The change waits for ${awaited.map((node) => node.address).join(", ")}`,
+            text: mayCancel ? "start or replace them, have them leave, or run kindred cancel"
+                            : "start them; if they are lost for good, see kindred recover" };
   }
+}
+
+function adviceFor(node) {
+  const ifBack = isGivenUp(node) ? "it was given up, and is refilled when it is back" : "it catches up when it is back";
+  if (node.gossip?.state !== "dead" || redundancy().unavailable > 0) return ifBack;
+  return `${ifBack}; if it is lost, kindred status prints the commands that restore its copies`;
 }
 
 function* outages() {
   for (const node of cluster.nodes.filter((each) => !each.up && !isOutdated(each))) {
     const heard = node.gossip && `last heard ${duration(node.gossip.heard_sec)} ago; `;
-    yield { tone: "bad", title: `${node.address} is unavailable`, text: `${heard ?? ""}it catches up when it is back` };
+    yield { tone: "bad", title: `${node.address} is unavailable`, text: `${heard ?? ""}${adviceFor(node)}` };
   }
   const missed = cluster.nodes.reduce((sum, node) => sum + Number(node.info?.missed_keys ?? 0), 0);
   if (missed > 0) yield { tone: "warn", title: "Missed writes", text: `${counted(missed, "key")} to be sent to a replica` };

@@ -36,7 +36,10 @@ export const ownInfo = () => cluster.nodes.find((node) => node.self)?.info ?? {}
 // Its disk has gone back in time.
 export const isOutdated = (node) => node.info?.outdated === "1" || (ownInfo().outdated_nodes ?? "").includes(node.id);
 
+export const isGivenUp = (node) => (ownInfo().given_up_nodes ?? "").includes(node.id);
+
 function stateOf(node) {
+  if (isGivenUp(node)) return ["bad", "Given up"];
   if (isOutdated(node)) return ["bad", "Outdated"];
   if (node.info?.clock === "off") return ["warn", "Clock off"];
   if (!node.up) return node.gossip?.state === "dead" ? ["bad", "Dead"] : ["warn", "Suspect"];

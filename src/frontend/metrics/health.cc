@@ -42,7 +42,8 @@ std::vector<std::string> WhyNotReady(const HealthFacts& facts) {
   add_members("down, or with a wrong clock", [&](Peer peer) { return !IsMemberUp(view, peer); });
   add_members("starting, stopping, or with a disk that refuses writes",
               [&](Peer peer) { return view.alive(peer) && view.refuses_writes(peer); });
-  add_members("being filled after a lost disk", [&](Peer peer) { return view.IsFilling(peer); });
+  add_members("being filled after a lost disk",
+              [&](Peer peer) { return view.IsFilling(peer) && !view.IsVacant(peer); });
   if (!view.cuts().empty()) reasons.emplace_back("a link between two nodes is broken");
   if (view.topology().is_moving()) reasons.emplace_back("data is moving between nodes");
   if (facts.returned_peers > 0) {

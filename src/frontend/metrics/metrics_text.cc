@@ -218,6 +218,9 @@ void AddRepairMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Gauge("oldest_tombstone_age_seconds",
              "Age of the oldest tombstone that cannot be collected.")
       .Add(SecondsOfMs(info.floor_age_ms));
+  metrics.Gauge("tombstones", "Tombstones that this node stores.").Add(info.tombstones);
+  metrics.Gauge("tombstone_bytes", "Their estimated size before compression.")
+      .Add(info.tombstone_bytes);
 }
 
 void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {

@@ -24,7 +24,7 @@ constexpr std::string_view kRunsOnCopy = "so this one runs on a copy of its dire
 // renewed.
 bool IsRoutine(const Message& message) {
   return message.Is<Heartbeat, HeartbeatSeen, ClusterVersion, MarkNews, GossipAsk, GossipTell,
-                    Prepare, Prepared>();
+                    HoldersAsk, HoldersTell, Prepare, Prepared>();
 }
 
 // A turn touches few links, and most of them many times.

@@ -128,7 +128,7 @@ void Seeds::OnFound(size_t index, int error, const addrinfo* found) {
 
 void Seeds::OnUp(const std::string& host, uint16_t port) {
   Place& place = places_[{host, port}];
-  place.trouble = "it is also looking for a cluster";
+  place.trouble = "it answers";
   place.refused = false;
 }
 

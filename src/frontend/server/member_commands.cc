@@ -1,8 +1,9 @@
-// KINDRED LEAVE, WEIGHT, ZONE, REPLICAS, REBALANCE and CANCEL: what an administrator wants the
-// cluster to be. The nodes agree on it (cluster/members_requested.cc); KINDRED PLAN tells what it
-// would move. KINDRED JOIN and REPLACE, and CLUSTER MEET, have this node join one.
+// KINDRED LEAVE, WEIGHT, ZONE, REPLICAS, REBALANCE, GIVE-UP and CANCEL: what an administrator wants
+// the cluster to be. The nodes agree on it (cluster/members_requested.cc); KINDRED PLAN tells what
+// it would move. KINDRED JOIN and REPLACE, and CLUSTER MEET, have this node join one.
 #include <arpa/inet.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "clients/cluster_replies.h"
 #include "clients/session_errors.h"
 #include "fmt/format.h"
+#include "request/awaited_members.h"
 #include "server/command_families.h"
 #include "server/help.h"
 #include "server/joining.h"
@@ -22,15 +24,22 @@ namespace kindred {
 namespace {
 
 void Plan(Session& session, Args args, ReplyWriter& reply, uint64_t) {
-  const Topology& topology = session.node().view().topology();
+  const ClusterView& view = session.node().view();
+  const Topology& topology = view.topology();
   std::vector<std::string> words(args.begin() + 2, args.end());
   words.front() = absl::AsciiStrToLower(words.front());
   const auto target = PlanWanted(topology, words);
   if (!target.ok()) return reply.Error("ERR " + std::string(target.status().message()));
-  const std::vector<NodeMoves> moves = MovesBetween(topology, *target);
+  const bool moves_data = words.front() != "cancel" && words.front() != "give-up";
+  const auto possible = moves_data ? PlanAroundGone(view, *target) : target;
+  if (!possible.ok()) return reply.Error("ERR " + std::string(possible.status().message()));
+  std::map<std::string, uint32_t> left_out;
+  for (const NodeMoves& node : MovesBetween(*possible, *target)) left_out[node.id] = node.gets;
+  const std::vector<NodeMoves> moves =
+      MovesBetween(topology, words.front() == "give-up" ? topology : *possible);
   reply.Array(moves.size());
   for (const NodeMoves& node : moves) {
-    reply.Map(4);
+    reply.Map(left_out[node.id] == 0 ? 4 : 5);
     reply.Bulk("node");
     reply.Bulk(node.id);
     reply.Bulk("replicas-before");
@@ -39,6 +48,9 @@ void Plan(Session& session, Args args, ReplyWriter& reply, uint64_t) {
     reply.Integer(node.after);
     reply.Bulk("replicas-moved-here");
     reply.Integer(node.gets);
+    if (left_out[node.id] == 0) continue;
+    reply.Bulk("replicas-left-out");
+    reply.Integer(left_out[node.id]);
   }
 }
 
@@ -80,14 +92,14 @@ void Meet(Session& session, Args args, ReplyWriter& reply, uint64_t) {
 constexpr std::string_view kSince = "0.2.0";
 
 constexpr SessionCommand Wanted(std::string_view name, int arity, std::string_view summary,
-                                std::string_view arguments) {
+                                std::string_view arguments, std::string_view since = kSince) {
   CommandRow row;
   row.name = name;
   row.arity = arity;
   row.flags = kFlagAdmin | kFlagNoScript | kFlagStale;
   row.kind = RowKind::kKeyspace;
   row.summary = summary;
-  row.since = kSince;
+  row.since = since;
   row.group = "server";
   row.complexity = "O(N) for N nodes and vnodes; data moves afterwards";
   row.arguments = arguments;
@@ -127,8 +139,11 @@ constexpr SessionCommand kMemberCommands[] = {
           "member"),
     Joins("kindred|replace", 4, Replace, "Makes this empty, single node replace a lost member.",
           "node member"),
-    Wanted("kindred|leave", 3,
-           "Moves a node's data to the others, and removes it from the cluster.", "node"),
+    Wanted("kindred|leave", -3,
+           "Moves the nodes' data to the others, and removes them from the cluster.", "node..."),
+    Wanted("kindred|give-up", 3,
+           "Treats a dead node's disk as lost, so that tombstones are collected without it.",
+           "node", "0.3.0"),
     Wanted("kindred|weight", 4, "Changes a node's share of the data.", "node weight:integer"),
     Wanted("kindred|zone", 4, "Sets a node's zone, and rebalances the data.", "node zone"),
     Wanted(

@@ -5,16 +5,21 @@
 #include <utility>
 
 #include "request/locate.h"
+#include "request/stand_ins.h"
 
 namespace kindred {
 
-AbsenceWatch::AbsenceWatch(Stripes& stripes, const ClusterView& view, std::string_view key,
-                           uint8_t db)
-    : db_(db) {
+AbsenceWatch::AbsenceWatch(Shared& shared, const ClusterView& view, std::string_view key,
+                           uint8_t db, uint64_t now_ms)
+    : shared_(shared),
+      db_(db),
+      began_ms_(now_ms),
+      dealt_epoch_(view.dealt_epoch()),
+      were_all_asked_(StandIns::AreAllEligible(view)) {
   std::string record_key;
-  const uint32_t vnode = LocateKey(view.topology(), key, db, &record_key);
-  is_replica_ = view.IsReplica(vnode);
-  stripe_ = &stripes.OfVnode(vnode);
+  vnode_ = LocateKey(view.topology(), key, db, &record_key);
+  is_replica_ = view.IsReplica(vnode_);
+  stripe_ = &shared.stripes().OfVnode(vnode_);
   std::lock_guard lock(stripe_->mutex());
   flushed_ = stripe_->flushed(db);
   watch_ = stripe_->watched().Add(std::move(record_key));
@@ -25,7 +30,17 @@ AbsenceWatch::~AbsenceWatch() {
   stripe_->watched().Remove(watch_);
 }
 
-bool AbsenceWatch::WasWritten(const WatchedState& read) const {
+bool AbsenceWatch::MayHaveBeenPassedOver(uint64_t now_ms) const {
+  if (now_ms < began_ms_ + shared_.settings().settle_rest_ms) return false;  // no round is so quick
+  const auto view = shared_.cluster().view();
+  if (were_all_asked_ && StandIns::AreAllEligible(*view)) return false;
+  if (view->dealt_epoch() != dealt_epoch_) return true;
+  const ReplicaSet& replicas = view->ReplicasOf(vnode_);
+  return !replicas.Has(kSelf) && !shared_.contacts().HasKeptAny(replicas, began_ms_, now_ms);
+}
+
+bool AbsenceWatch::WasWritten(const WatchedState& read, uint64_t now_ms) const {
+  if (MayHaveBeenPassedOver(now_ms)) return true;
   std::lock_guard lock(stripe_->mutex());
   const WatchedKeys::Seen& seen = watch_->second;
   if (seen.tombstone != 0 && seen.tombstone != digest_) return true;

@@ -3,8 +3,9 @@
 // none, and a flush leaves none. So the client's node notes what it sees of the key meanwhile.
 //
 // A tombstone is collected only when all replicas have it, and all other nodes have been asked
-// about it (maintenance/settler.h). So every node learns of it first. A node that does not hold the
-// key cannot tell what a flush has removed, and takes the flush for a change.
+// about it (maintenance/settler.h). So every node learns of it first, unless it was cut off from
+// all replicas; then it takes that for a change. A node that does not hold the key cannot tell what
+// a flush has removed, and takes the flush for a change.
 //
 // Owned by a session. Each call takes the lock of the key's stripe.
 #ifndef KINDRED_SESSION_ABSENCE_WATCH_H_
@@ -14,26 +15,34 @@
 #include <string_view>
 
 #include "causal/watched_state.h"
+#include "node/shared.h"
 #include "replica/watched_keys.h"
 #include "request/cluster_view.h"
-#include "state/stripes.h"
 
 namespace kindred {
 
 class AbsenceWatch {
  public:
-  // It begins before the key is read. `db` is the stored number. `stripes` outlive it.
-  AbsenceWatch(Stripes& stripes, const ClusterView& view, std::string_view key, uint8_t db);
+  // It begins before the key is read. `db` is the stored number. `shared` outlives it.
+  AbsenceWatch(Shared& shared, const ClusterView& view, std::string_view key, uint8_t db,
+               uint64_t now_ms);
   ~AbsenceWatch();
   AbsenceWatch(const AbsenceWatch&) = delete;
   AbsenceWatch& operator=(const AbsenceWatch&) = delete;
 
   void OnRead(const Record& record) { digest_ = record.Digest(); }
   // `read` is the state of that record.
-  bool WasWritten(const WatchedState& read) const;
+  bool WasWritten(const WatchedState& read, uint64_t now_ms) const;
 
  private:
+  bool MayHaveBeenPassedOver(uint64_t now_ms) const;
+
+  Shared& shared_;
   const uint8_t db_;
+  const uint64_t began_ms_;
+  const uint64_t dealt_epoch_;
+  const bool were_all_asked_;  // in that epoch, about every tombstone
+  uint32_t vnode_ = 0;
   Stripe* stripe_ = nullptr;
   WatchedKeys::Table::iterator watch_;
   bool is_replica_ = false;

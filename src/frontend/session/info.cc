@@ -337,6 +337,7 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("admission_wait_ms", facts.totals[Counter::kAdmissionWaitMs]);
   lines("retried_writes", facts.retried_writes);
   lines("unknown_outcomes", facts.totals[Counter::kUnknownOutcomes]);
+  lines("tombstones", facts.tombstones)("tombstone_bytes", facts.tombstone_bytes);
   lines("oldest_floor_age_sec", (facts.floor_age_ms + 999) / 1000);
   lines("oldest_floor_held_by", facts.floor_held_by);
   uint64_t hints = 0, age_ms = 0;
@@ -381,6 +382,8 @@ void KindredSection(const InfoFacts& facts, Lines lines) {
   lines("vnodes_blocked_by_move", facts.vnodes_blocked_by_move);
   lines("recovering", facts.is_recovering ? 1 : 0)("outdated", facts.is_outdated ? 1 : 0);
   lines("outdated_nodes", absl::StrJoin(facts.outdated_nodes, ","));
+  lines("given_up_nodes", absl::StrJoin(facts.given_up_nodes, ","));
+  lines("change_waits_for", absl::StrJoin(facts.change_waits_for, ","));
   lines("join_trouble", facts.join_trouble);
   if (!facts.below_majority.empty()) lines("below_majority", facts.below_majority);
   lines("clock", facts.clock)("clock_off_ms", facts.clock_off_ms);

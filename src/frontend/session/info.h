@@ -104,10 +104,12 @@ struct InfoFacts {
   uint64_t vnodes_without_majority = 0;
   uint64_t vnodes_blocked_by_move = 0;
   bool is_recovering = false;
-  bool is_outdated = false;                 // other members refuse this node's data
-  std::vector<std::string> outdated_nodes;  // ids of members whose data this node refuses
-  std::string join_trouble;                 // see Host
-  std::string below_majority;               // see Server::QuorumsBelowMajority
+  bool is_outdated = false;                   // other members refuse this node's data
+  std::vector<std::string> outdated_nodes;    // ids of members whose data this node refuses
+  std::vector<std::string> given_up_nodes;    // ids of vacancies
+  std::vector<std::string> change_waits_for;  // ids of members that are down
+  std::string join_trouble;                   // see Host
+  std::string below_majority;                 // see Server::QuorumsBelowMajority
   uint64_t evicted_keys = 0;
   uint64_t kept_bytes = 0;  // of data; known only where it is bounded by
   uint64_t maxmemory = 0;   // this
@@ -116,6 +118,8 @@ struct InfoFacts {
   uint64_t compared_keys = 0;
   uint64_t healed_keys = 0;
   uint64_t settled_keys = 0;
+  uint64_t tombstones = 0;
+  uint64_t tombstone_bytes = 0;  // an estimate
   uint64_t retried_writes = 0;
   uint64_t reaped_pages = 0;
   uint64_t staged_pages = 0;

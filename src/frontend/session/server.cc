@@ -14,6 +14,7 @@
 #include "families/families.h"
 #include "fmt/format.h"
 #include "node/node.h"
+#include "request/awaited_members.h"
 #include "request/redundancy.h"
 #include "script/eval_commands.h"
 
@@ -104,8 +105,13 @@ std::string_view NamesTls(std::span<const std::string_view> names_and_values) {
   return {};
 }
 
-// Names the replica that holds up the collection of tombstones.
+// Counts the tombstones, and names the node that holds up their collection.
 void FillFloor(Shared& shared, const ClusterView& view, InfoFacts* facts) {
+  for (uint32_t i = 0; !view.is_alone() && i < shared.stripes().size(); ++i) {
+    std::lock_guard lock(shared.stripes()[i].mutex());
+    facts->tombstones += shared.stripes()[i].digests().CountDead();
+  }
+  facts->tombstone_bytes = facts->tombstones * shared.floors().TombstoneBytes();
   const auto floor = OldestFloor(shared.floors(), shared.stripes(), view);
   if (!floor.has_value()) return;
   facts->floor_age_ms = facts->now_ms - std::min(floor->at_ms, facts->now_ms);
@@ -176,6 +182,15 @@ void FillFaults(Shared& shared, const ClusterView& view, InfoFacts* facts) {
   const MissedWrites& missed = shared.changes().missed_writes();
   for (Peer peer : missed.peers()) facts->missed_keys += missed.keys_of(peer);
   const auto id_of = [&](Peer peer) { return view.topology().nodes()[view.NodeIndexOf(peer)].id; };
+  const std::set<Peer> awaited = AwaitedByChange(view);
+  const std::vector<std::string> hinted = shared.hints().Targets();
+  for (Peer peer : view.members()) {
+    if (view.IsVacant(peer)) facts->given_up_nodes.push_back(id_of(peer));
+    // A node leaves only when it has delivered its hints.
+    const bool is_owed =
+        view.gone(peer) && view.IsLeaving(kSelf) && std::ranges::count(hinted, id_of(peer)) > 0;
+    if (is_owed || awaited.contains(peer)) facts->change_waits_for.push_back(id_of(peer));
+  }
   for (const ClusterView::Cut& cut : view.cuts()) {
     facts->broken_links.push_back(fmt::format("from={},to={}", id_of(cut.from), id_of(cut.to)));
   }

@@ -319,7 +319,7 @@ class Session final : private Pipeline::Owner {
             Args args);
   bool IsCrossSlot(const CommandRow& row, Args args) const;
   Ran BeginSteps(const CommandRow& row, Args args, uint64_t now_ms);
-  bool Watch(const CommandRow& row, Args args);
+  bool Watch(const CommandRow& row, Args args, uint64_t now_ms);
   void RunSteps(uint64_t now_ms);
   void RunSessionStep(size_t index, uint64_t now_ms);
   Submitted SubmitStep(std::string* reply, uint64_t now_ms);

@@ -70,7 +70,7 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
     if (IsCrossSlot(row, args)) return Reject(row, args, kCrossSlot);
     steps_ticket_ = TicketOf(row, args);
     if (!Admit(steps_ticket_, now_ms)) return Ran::kWaits;
-    if (!Watch(row, args)) return Ran::kYes;
+    if (!Watch(row, args, now_ms)) return Ran::kYes;
     BeginCommand(row, args);
   } else {
     if (!transaction.open) return Fail(row, args, kExecWithoutMulti);
@@ -102,7 +102,8 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
       ExecInPipeline(row, args, now_ms);
       return Ran::kYes;
     }
-    if (transaction.WasAbsentKeyWritten()) ReplyWriter(&transaction.outcome, protocol_).NilArray();
+    if (transaction.WasAbsentKeyWritten(now_ms))
+      ReplyWriter(&transaction.outcome, protocol_).NilArray();
   }
   transaction.running = true;
   transaction.open = false;
@@ -112,7 +113,7 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
 }
 
 // False: it was refused.
-bool Session::Watch(const CommandRow& row, Args args) {
+bool Session::Watch(const CommandRow& row, Args args, uint64_t now_ms) {
   Transaction& transaction = *transaction_;
   if (transaction.open) {
     // An error, but none that ends the transaction.
@@ -131,7 +132,7 @@ bool Session::Watch(const CommandRow& row, Args args) {
         [&](const Transaction::Watched& each) { return each.key == key && each.db == db_; });
     if (known) continue;
     auto absence =
-        std::make_shared<AbsenceWatch>(server_.shared().stripes(), node_.view(), key, stored);
+        std::make_shared<AbsenceWatch>(server_.shared(), node_.view(), key, stored, now_ms);
     transaction.watches.push_back({std::string(key), db_, std::move(absence), {}, stored});
   }
   transaction.is_exec = false;

@@ -47,9 +47,9 @@ bool Transaction::IsOfOneSlot(const Topology& topology) const {
                      [&](const Watched& watched) { return slot.Add(watched.key); });
 }
 
-bool Transaction::WasAbsentKeyWritten() const {
-  return std::ranges::any_of(watches, [](const Watched& watched) {
-    return watched.absence != nullptr && watched.absence->WasWritten(watched.state);
+bool Transaction::WasAbsentKeyWritten(uint64_t now_ms) const {
+  return std::ranges::any_of(watches, [now_ms](const Watched& watched) {
+    return watched.absence != nullptr && watched.absence->WasWritten(watched.state, now_ms);
   });
 }
 

@@ -110,7 +110,7 @@ class Transaction {
   // Whether all its keys, watched ones included, are of one slot.
   bool IsOfOneSlot(const Topology& topology) const;
   // Whether this node has seen a write of a key that was absent when it was watched.
-  bool WasAbsentKeyWritten() const;
+  bool WasAbsentKeyWritten(uint64_t now_ms) const;
   // The steps of EXEC. `db`: the session's; `may_select`: SELECT works.
   void PlanCompounds(uint8_t db, bool may_select);
   // The steps of WATCH, for the watches from `from` on.

@@ -78,6 +78,16 @@ bool SlotDigests::MayHaveDead(uint16_t slot) {
   return !Of(slot).has_value() || runs_[slot / kRunSlots]->dead[slot % kRunSlots] != 0;
 }
 
+uint64_t SlotDigests::CountDead() {
+  AddGathered();
+  uint64_t sum = 0;
+  for (const std::unique_ptr<Run>& run : runs_) {
+    if (run == nullptr) continue;
+    for (uint32_t dead : run->dead) sum += dead <= INT32_MAX ? dead : 0;  // or it is below zero
+  }
+  return sum;
+}
+
 void SlotDigests::Restore(uint16_t slot, uint64_t digest, uint32_t dead) {
   if (counting_ != 0) Forget(slot);
   follows_ = true;

@@ -67,6 +67,8 @@ class SlotDigests {
   void Restore(uint16_t slot, uint64_t digest, uint32_t dead = 0);
   // False: it has been counted, and holds nothing dead.
   bool MayHaveDead(uint16_t slot);
+  // The dead records of all slots. Those that have never been counted may have more.
+  uint64_t CountDead();
 
   // A count of all records that were there when it began, each once. Returns its number; 0: the
   // slot has been counted, or somebody is about it. With `verifies` a slot that has been counted is

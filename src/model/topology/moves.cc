@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "topology/planner.h"
+#include "topology/vacancy.h"
 
 namespace kindred {
 namespace {
@@ -31,24 +32,48 @@ std::vector<uint16_t> Replicas(const Topology& topology, Of which,
   return replicas;
 }
 
-absl::StatusOr<std::string> IdOf(const Topology& topology, std::string_view beginning) {
-  std::vector<std::string_view> ids;
-  for (const NodeInfo& node : topology.nodes()) {
-    if (!beginning.empty() && node.id.starts_with(beginning)) ids.push_back(node.id);
-  }
-  if (ids.size() == 1) return std::string(ids.front());
-  return absl::NotFoundError(absl::StrCat(
-      ids.empty() ? "there is no node " : "there are several nodes whose ids begin with ",
-      std::string(beginning)));
-}
-
 absl::StatusOr<uint32_t> NumberOf(const std::string& text) {
   uint32_t number = 0;
   if (absl::SimpleAtoi(text, &number)) return number;
   return absl::InvalidArgumentError(absl::StrCat("\"", text, "\" is not a number"));
 }
 
+absl::StatusOr<Topology> PlanLeaveOfAll(const Topology& topology,
+                                        std::span<const std::string> named) {
+  std::vector<NodeInfo> nodes = topology.nodes();
+  for (const std::string& beginning : named) {
+    const auto id = IdOfMember(topology, beginning);
+    if (!id.ok()) return id.status();
+    std::erase_if(nodes, [&](const NodeInfo& node) { return node.is_leaving || node.id == *id; });
+  }
+  if (nodes.empty()) return absl::FailedPreconditionError("the last node cannot leave");
+  return PlanNodes(topology, std::move(nodes));
+}
+
+absl::StatusOr<Topology> PlanGiveUp(const Topology& topology, const std::string& id) {
+  NodeInfo vacancy = topology.nodes()[*topology.IndexOf(id)];
+  if (IsVacancy(vacancy)) return topology;
+  if (topology.replicas_per_vnode() < 3) {
+    return absl::FailedPreconditionError(
+        "with fewer than 3 replicas its keys have no majority without it; replace it, or see "
+        "kindred recover");
+  }
+  vacancy.id = VacancyIdOf(id);
+  return PlanReplace(topology, id, std::move(vacancy));
+}
+
 }  // namespace
+
+absl::StatusOr<std::string> IdOfMember(const Topology& topology, std::string_view beginning) {
+  std::vector<std::string_view> ids;
+  for (const NodeInfo& node : topology.nodes()) {
+    if (!beginning.empty() && IsNamedBy(node, beginning)) ids.push_back(node.id);
+  }
+  if (ids.size() == 1) return std::string(ids.front());
+  return absl::NotFoundError(absl::StrCat(
+      ids.empty() ? "there is no node " : "there are several nodes whose ids begin with ",
+      std::string(beginning)));
+}
 
 Topology PlanMoves(const Topology& topology, const Topology& target) {
   std::optional<MoveOrigin> origin = topology.origin();
@@ -128,12 +153,13 @@ absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const st
     const auto replicas = NumberOf(words[1]);
     return replicas.ok() ? PlanReplicas(topology, *replicas) : replicas.status();
   }
-  if (!is("leave", 2) && !is("weight", 3) && !is("zone", 3)) {
+  if (what == "leave" && words.size() >= 2) return PlanLeaveOfAll(topology, words.subspan(1));
+  if (!is("give-up", 2) && !is("weight", 3) && !is("zone", 3)) {
     return absl::InvalidArgumentError("this change of the cluster is not known");
   }
-  const auto id = IdOf(topology, words[1]);
+  const auto id = IdOfMember(topology, words[1]);
   if (!id.ok()) return id.status();
-  if (what == "leave") return PlanLeave(topology, *id);
+  if (what == "give-up") return PlanGiveUp(topology, *id);
   if (what == "zone") return PlanZone(topology, *id, words[2]);
   const auto weight = NumberOf(words[2]);
   return weight.ok() ? PlanWeight(topology, *id, *weight) : weight.status();

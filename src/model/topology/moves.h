@@ -32,8 +32,12 @@ Topology PlanMoved(const Topology& topology);
 // Or instead the cluster as it was before the move. Errors are one sentence for the user.
 absl::StatusOr<Topology> PlanCancel(const Topology& topology);
 
+// The id of the one member that begins so. Errors are one sentence for the client.
+absl::StatusOr<std::string> IdOfMember(const Topology& topology, std::string_view beginning);
+
 // What an administrator wants, in words:
-//   leave NODE | weight NODE NUMBER | zone NODE ZONE | replicas NUMBER | rebalance | cancel
+//   leave NODE... | weight NODE NUMBER | zone NODE ZONE | replicas NUMBER | rebalance | cancel |
+//   give-up NODE
 // where a node is named by its id, or by the beginning of it. Errors are one sentence for the
 // client.
 absl::StatusOr<Topology> PlanWanted(const Topology& topology, std::span<const std::string> words);

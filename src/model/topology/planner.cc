@@ -279,8 +279,8 @@ Topology PlanRebalance(const Topology& topology) {
   return Plan(topology, NodesThatStay(topology), topology.replicas_wanted());
 }
 
-absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone,
-                                     NodeInfo node) {
+absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone, NodeInfo node,
+                                     bool redeals) {
   const std::optional<size_t> index = topology.IndexOf(gone);
   if (!index) return absl::NotFoundError(absl::StrCat("there is no node ", std::string(gone)));
   if (topology.IndexOf(node.id)) {
@@ -288,12 +288,6 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   }
   if (topology.is_recovering())
     return absl::FailedPreconditionError("a forced recovery is under way; try again");
-  for (const NodeInfo& other : topology.nodes()) {
-    if (!other.is_filling || other.id == gone) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", other.id,
-                     " is still being filled, and nodes are filled one at a time; try again"));
-  }
   std::vector<NodeInfo> nodes = topology.nodes();
   node.zone = nodes[*index].zone;
   node.weight = nodes[*index].weight;
@@ -317,7 +311,7 @@ absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view 
   std::ranges::for_each(replicas, rename);
   std::ranges::for_each(next, rename);
   return Topology(topology.epoch() + 1, topology.replicas_wanted(), topology.vnode_count(),
-                  std::move(nodes), std::move(replicas), topology.dealt_epoch(),
+                  std::move(nodes), std::move(replicas), redeals ? 0 : topology.dealt_epoch(),
                   topology.colocation(), std::move(next), topology.colocation_change(),
                   topology.databases(), topology.primary_zone(), std::move(origin));
 }

@@ -47,11 +47,11 @@ absl::StatusOr<Topology> PlanPrimaryZone(const Topology& topology, const std::st
 
 // The next epoch, with `node` in the place of the member `gone`, whose disk was lost: it is a
 // replica of the same vnodes, at the same places, and has the other's zone and weight. Nothing else
-// changes, and it is filling. Refuses an id that is a member already, and to replace a node while
-// another one than that is still being filled: two disks that were lost may have had the only
-// copies of a write.
-absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone,
-                                     NodeInfo node);
+// changes, and it is filling. Refuses an id that is a member already.
+// The vnodes count as dealt anew, or a member that has missed the change could still form a quorum
+// with the old node. `redeals`: only the simulator leaves that out.
+absl::StatusOr<Topology> PlanReplace(const Topology& topology, std::string_view gone, NodeInfo node,
+                                     bool redeals = true);
 
 // The next epochs on the way to other patterns of which keys share a slot
 // (cluster/members_colocation.cc): these are known, but do not hold yet; they hold, and the old

@@ -115,8 +115,8 @@ class Topology {
            std::string primary_zone = {}, std::optional<MoveOrigin> origin = {});
 
   uint64_t epoch() const { return epoch_; }
-  // When the vnodes were last dealt anew. Later epochs have only put a node into another's place: a
-  // majority that does without the two is one before and after, and so what is on its way goes on.
+  // When the vnodes were last dealt anew. Requests name this epoch. Later ones, such as that of a
+  // SWAPDB, have changed no quorum, so what is on its way goes on.
   uint64_t dealt_epoch() const { return dealt_epoch_; }
   // The N asked for; a vnode has fewer replicas while there are fewer nodes.
   uint32_t replicas_wanted() const { return replicas_wanted_; }

@@ -45,8 +45,8 @@ struct LinkHistory {
 
   TimelineMark seen = {};
   std::string known_address = {};  // empty: the other is no member here
-  bool has_given_up = false;
-  bool may_refill = false;  // all other members are up, and are a majority without it
+  bool has_given_up = false;       // in a forced recovery; with `may_refill`: it has left a vacancy
+  bool may_refill = false;         // the members that are up can do without it
 };
 
 // Before a forced recovery (cluster/members_recovery.cc): whether the receiver reaches one of these

@@ -11,6 +11,7 @@
 #include "message/field_codec.h"
 #include "message/frame_fields.h"
 #include "message/node_fields.h"
+#include "message/settle_fields.h"
 
 namespace kindred {
 
@@ -311,6 +312,11 @@ void Extension(auto& io, Is<DigestTell> auto& tell) { io.List("marks", tell.mark
 inline bool HasExtension(const SettleTell& tell) { return tell.mark != TimelineMark(); }
 void Extension(auto& io, Is<SettleTell> auto& tell) { io.Group("mark", tell.mark); }
 
+inline bool HasExtension(const SettleAsk& ask) { return !ask.passed_over.empty(); }
+void Extension(auto& io, Is<SettleAsk> auto& ask) {
+  io.List("passed-over", ask.passed_over, kAsWord);
+}
+
 inline bool HasExtension(const Settle& settle) { return !settle.marks.empty(); }
 void Extension(auto& io, Is<Settle> auto& settle) { io.List("marks", settle.marks, kAsFields); }
 
@@ -450,30 +456,6 @@ void Fields(auto& io, Is<RangeFrame> auto& frame) {
 }
 
 // --- letting go
-
-void Fields(auto& io, Is<SettleAsk::Item> auto& item) {
-  io.Key("", item.key);
-  io.Word("digest", item.digest);
-}
-
-void Fields(auto& io, Is<SettleAsk> auto& ask) {
-  io.Id(ask.id);
-  io.List("", ask.items, kAsFields);
-  io.Id(ask.clock);
-  io.Id(ask.of_epoch);
-}
-
-void Fields(auto& io, Is<SettleTell> auto& tell) {
-  io.Id(tell.id);
-  io.List("others", tell.others, kAsNumber);
-  io.Id(tell.clock);
-}
-
-void Fields(auto& io, Is<Settle> auto& settle) {
-  io.List("", settle.items, kAsFields);
-  io.Id(settle.fence);
-  io.Id(settle.of_epoch);
-}
 
 // --- eviction
 

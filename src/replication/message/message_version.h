@@ -16,10 +16,11 @@ namespace kindred {
 inline constexpr uint8_t kMessageVersion = 30;
 // From this one on, failures are sent as values: ForwardFailed and ChangeFailed.
 inline constexpr uint8_t kTypedFailuresVersion = 30;
-inline constexpr uint8_t kReplyLimitVersion = 30;      // Forward::reply_kib_max
-inline constexpr uint8_t kScanVnodesVersion = 30;      // ScanAsk::vnodes
-inline constexpr uint8_t kFramesVersion = 30;          // message/frame_messages.h
-inline constexpr uint8_t kColocationVoteVersion = 30;  // Members::NeedsVote
+inline constexpr uint8_t kReplyLimitVersion = 30;  // Forward::reply_kib_max
+inline constexpr uint8_t kScanVnodesVersion = 30;  // ScanAsk::vnodes
+inline constexpr uint8_t kFramesVersion = 30;      // message/frame_messages.h
+// Changes of the cluster, and the collection of tombstones, go on while members are down.
+inline constexpr uint8_t kMajoritiesVersion = 30;
 // The oldest release that this one links with, and its version.
 inline constexpr std::string_view kOldestLinkedRelease = "0.2.0";
 inline constexpr uint8_t kOldestMessageVersion = 29;

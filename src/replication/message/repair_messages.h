@@ -75,6 +75,7 @@ struct SettleAsk {
   std::vector<Item> items;
   uint64_t clock = 0;  // the asker's
   uint64_t of_epoch = 0;
+  std::vector<uint64_t> passed_over = {};  // extension: members that are not asked, by NumberOfNode
 };
 struct SettleTell {
   uint64_t id = 0;
@@ -90,6 +91,20 @@ struct Settle {
   std::vector<TimelineMark> marks = {};  // extension: theirs
 };
 
+// For which vnodes these members may keep hints (maintenance/hint_holders.h).
+struct HoldersAsk {
+  std::vector<std::string> nodes;  // ids
+  uint64_t at_epoch = 0;
+};
+struct HoldersTell {
+  struct Item {
+    std::string node;
+    std::string vnodes;  // a bit for each
+  };
+  std::vector<Item> items;
+  uint64_t at_epoch = 0;
+};
+
 // The sender has many keys left that the receiver has missed, and is mending them. A comparison
 // would only find the same keys, at the cost of reading their slots (maintenance/catch_up.h).
 struct CatchingUp {};
@@ -102,6 +117,8 @@ KINDRED_MESSAGE_TYPE(SettleAsk, 36);
 KINDRED_MESSAGE_TYPE(SettleTell, 37);
 KINDRED_MESSAGE_TYPE(Settle, 38);
 KINDRED_MESSAGE_TYPE(CatchingUp, 61);
+KINDRED_MESSAGE_TYPE(HoldersAsk, 91);
+KINDRED_MESSAGE_TYPE(HoldersTell, 92);
 
 }  // namespace kindred
 

@@ -86,11 +86,12 @@ void Hints::Commit(Batch batch) {
 }
 
 std::optional<uint64_t> Hints::Keep(std::span<const std::string> targets, const std::string& key,
-                                    const Record& record, bool is_only_copy, uint64_t time_ms) {
+                                    const Record& record, bool is_only_copy, uint64_t time_ms,
+                                    uint64_t epoch) {
   std::lock_guard lock(mutex_);
   const Version* newest = Newest(record);
   const size_t more = targets.size() * BytesOf(key, record);
-  const bool is_late = newest == nullptr || newest->dot.time < refused_before_;
+  const bool is_late = newest == nullptr || newest->dot.time < refused_before_ || epoch < epoch_;
   if (is_late || bytes_ + more > limits_.bytes_max) {
     refused_.fetch_add(1, std::memory_order_relaxed);
     return std::nullopt;
@@ -157,6 +158,11 @@ std::optional<std::string> Hints::FindKey(
 void Hints::RefuseBefore(uint64_t time) {
   std::lock_guard lock(mutex_);
   refused_before_ = std::max(refused_before_, time);
+}
+
+void Hints::RefuseBeforeEpoch(uint64_t epoch) {
+  std::lock_guard lock(mutex_);
+  epoch_ = epoch;
 }
 
 std::vector<std::string> Hints::Targets() const {

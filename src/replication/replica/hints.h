@@ -65,9 +65,11 @@ class Hints {
   static std::pair<std::string, Record> DecodeEntry(const Entry& entry);
 
   // Merges a record into what is kept of the key for these nodes. Returns the sequence of all that
-  // is kept; nothing: it is refused, and nothing has changed.
+  // is kept; nothing: it is refused, and nothing has changed. `epoch`: by which this node stands
+  // in.
   std::optional<uint64_t> Keep(std::span<const std::string> targets, const std::string& key,
-                               const Record& record, bool is_only_copy, uint64_t time_ms);
+                               const Record& record, bool is_only_copy, uint64_t time_ms,
+                               uint64_t epoch = 0);
   // What is kept of the key for one node is kept for these instead, however much there is.
   void Readdress(const std::string& target, const std::string& key,
                  std::span<const std::string> targets);
@@ -81,6 +83,8 @@ class Hints {
   // This node is about to say that it keeps nothing of some key: what was named before `time`, and
   // is still on its way, must not make that untrue.
   void RefuseBefore(uint64_t time);
+  // Nor must a loop that still goes by an earlier epoch.
+  void RefuseBeforeEpoch(uint64_t epoch);
   // Of the last change: when that is durable no crash brings back what has been dropped.
   uint64_t sequence() const { return sequence_.load(std::memory_order_acquire); }
 
@@ -134,6 +138,7 @@ class Hints {
   uint64_t bytes_ = 0;
   uint64_t last_number_ = 0;
   uint64_t refused_before_ = 0;
+  uint64_t epoch_ = 0;
 };
 
 }  // namespace kindred

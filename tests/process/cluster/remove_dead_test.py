@@ -1,5 +1,5 @@
 """`remove-dead-after`: the others remove a node that stays dead and restore its copies, but only if
-a majority of all members wants that, all other members are up, and enough nodes remain."""
+a majority of all members wants that, its keys have a majority, and enough nodes remain."""
 
 import re
 import time
@@ -128,7 +128,7 @@ def test_a_node_that_one_other_still_reaches_is_not_removed(directory):
         check_nobody_is_removed(cluster, before)
 
 
-def test_of_two_dead_nodes_none_is_removed(directory):
+def test_of_two_dead_nodes_that_share_keys_none_is_removed(directory):
     cluster = Cluster(directory, 5, REMOVING).start()
     before = settled_membership(cluster)
     cluster[3].kill()

@@ -86,6 +86,7 @@ def test_all_log_in_as_the_given_user(directory):
         lost = id_at(at(third))
         assert "would move" in as_admin("leave", address, lost, "--plan")
         third.kill()
+        assert "risks" in as_admin("give-up", address, lost, "--plan")
         assert as_admin("replace", at(fourth), lost, address).endswith("done\n")
     assert not untried, untried
 

@@ -13,16 +13,35 @@ std::string LastLine(const DeadNodeFacts& facts) {
 }
 
 TEST(DeadNodeText, SaysWhenAMajorityWillVoteOrWhyNot) {
-  DeadNodeFacts facts{std::string(40, 'a'), 12, 5, 3, 0, false, {60, 0, 600, 30}};
+  DeadNodeFacts facts{std::string(40, 'a'), 12, 5, 3, 0, {60, 0, 600, 30}};
   EXPECT_EQ(LastLine(facts), "It is removed when it has been dead for 600 s.\n");
   facts.remove_after_s[2] = 0;
   EXPECT_NE(LastLine(facts).find("not set on a majority"), std::string::npos);
-  facts.others_unfit = 1;
+  facts.others_down = 1;
+  facts.is_mixed = true;
   EXPECT_NE(LastLine(facts).find("another node is down"), std::string::npos);
   facts.members = 3;
   EXPECT_NE(LastLine(facts).find("fewer than 3 nodes"), std::string::npos);
   facts.keys_have_majority = false;
   EXPECT_EQ(LastLine(facts), "Start it if you can: some keys have no majority.\n");
+}
+
+TEST(HealingText, NamesOnlyCommandsThatWouldWork) {
+  DeadNodeFacts facts{std::string(40, 'a'), 12, 6, 3, 1, {}};
+  const auto commands = [&] {
+    std::string named;
+    for (const char* word : {"replace", "leave", "give-up"}) {
+      if (HealingText({facts}, "h:1", "h:2").find(word) != std::string::npos) named += word[0];
+    }
+    return named;
+  };
+  EXPECT_EQ(commands(), "rlg");
+  facts.is_mixed = true;
+  EXPECT_EQ(commands(), "l");
+  facts = {facts.id, 12, 3, 3, 0, {}};
+  EXPECT_EQ(commands(), "rg");
+  facts.keys_have_majority = false;
+  EXPECT_EQ(commands(), "");
 }
 
 TEST(NextStepText, NamesRecoverOnlyIfCancellingWouldNotDo) {

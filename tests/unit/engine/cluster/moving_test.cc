@@ -64,19 +64,17 @@ TEST_F(Moving, WhoGetsNoVnodeNeedNotWaitForThat) {
 TEST_F(Moving, AChangeWaitsUntilThoseWhoGetVnodesCouldInstallIt) {
   RunFour();
   const uint64_t epoch = node_->view().epoch();
-  const auto agrees = [](const Outbox& out) {
-    return !SentIn<Forward>(out).empty() || !SentIn<Prepare>(out).empty();
-  };
+  const auto agrees = [](const Outbox& out) { return !SentIn<SuccessorAsk>(out).empty(); };
   shared_->requested_change().Request({"leave", std::string(40, 'f')});
   Outbox out = Tick();
   for (const uint64_t clean_epoch : {epoch - 1, epoch}) {
-    EXPECT_FALSE(agrees(out));
+    EXPECT_FALSE(agrees(out) || agrees(Tick()));
     const auto asked = SentIn<CleanAsk>(out);
     ASSERT_EQ(asked.size(), 2u) << "those who stay";
     for (const auto& [peer, ask] : asked) Answer(peer, CleanTell{ask.id, clean_epoch});
     out = Tick();
   }
-  EXPECT_TRUE(agrees(out));
+  EXPECT_TRUE(agrees(out) || agrees(Tick()));
 }
 
 TEST_F(Moving, OnlyAMemberPausesWrites) {

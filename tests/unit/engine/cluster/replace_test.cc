@@ -33,11 +33,16 @@ class ReplaceTest : public NodeFixture {
   }
   // The members hear of its replacement before anybody goes by that.
   void Agree() {
-    const auto forwards = Sent<Forward>();
-    ASSERT_EQ(forwards.size(), 1u);
-    const std::string& next = forwards[0].second.commands.at(0).args.at(2);
-    const std::string reply = "$" + std::to_string(next.size()) + "\r\n" + next + "\r\n";
-    Answer(forwards[0].first, Forwarded{forwards[0].second.id, Outcome::kDone, reply});
+    NodeInfo other;
+    other.id = peer_ids_[0];
+    TopologyPaxos voter(other, {}, {});
+    for (int phase = 0; phase < 2; ++phase) {
+      store_.Sync();
+      Pass(10);
+      const SuccessorAsk ask = Sent<SuccessorAsk>().at(0).second;
+      Answer(kOther, SuccessorTell{voter.OnAsk(ask.ask), ask.at_epoch});
+    }
+    Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3});
   }
   void Pass(uint64_t ms) {
     for (; ms > 0; ms -= 10) node_->OnTick(now_ms_ += 10);
@@ -75,7 +80,9 @@ TEST_F(ReplaceTest, TakesItsPlaceWhenItsLeasesHaveEnded) {
   Ask(peer_ids_[1]);
   Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3, false});
   Pass(140);
-  EXPECT_TRUE(Sent<Forward>().empty());
+  store_.Sync();
+  node_->OnTick(now_ms_);
+  EXPECT_TRUE(Sent<SuccessorAsk>().empty());
   Pass(20);
   Agree();
   const auto installs = Sent<Install>();
@@ -85,7 +92,7 @@ TEST_F(ReplaceTest, TakesItsPlaceWhenItsLeasesHaveEnded) {
   const auto view = shared_->cluster().view();
   EXPECT_FALSE(view->IsMember(kGone));
   EXPECT_TRUE(view->IsFilling(joiner_));
-  EXPECT_EQ(view->ReplicasOf(0).epoch(), before.epoch()) << "what is on its way goes on";
+  EXPECT_GT(view->ReplicasOf(0).epoch(), before.epoch()) << "what is on its way may count on it";
 }
 
 TEST_F(ReplaceTest, WhoHasTheAddressOfTheGoneOneIsTakenForIt) {
@@ -104,6 +111,7 @@ TEST_F(ReplaceTest, NobodyHeedsTheOldNode) {
   Answer(kOther, Frozen{Sent<Freeze>().at(0).second.id, 3, false});
   Pass(160);
   Agree();
+  Answer(kOther, Installed{Sent<Install>().at(0).second.id, 4});
   ServeDisk();
   DigestAsk ask;
   Receive(kGone, ask);

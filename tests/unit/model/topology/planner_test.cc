@@ -367,7 +367,7 @@ RC_GTEST_PROP(PlanReplace, ExchangesOneIdAndNothingElse, ()) {
   for (auto& replicas : wanted) std::ranges::replace(replicas, gone, PlannedNode(100).id);
   RC_ASSERT(IdsOf(*after) == wanted);
   RC_ASSERT(after->epoch() == before.epoch() + 1);
-  RC_ASSERT(after->dealt_epoch() == before.epoch());
+  RC_ASSERT(after->dealt_epoch() == after->epoch());
   const NodeInfo& node = after->nodes()[*after->IndexOf(PlannedNode(100).id)];
   RC_ASSERT(node.is_filling);
   RC_ASSERT(node.weight == 1u);
@@ -375,12 +375,12 @@ RC_GTEST_PROP(PlanReplace, ExchangesOneIdAndNothingElse, ()) {
   RC_ASSERT(*Topology::Decode(after->Encode()) == *after);
 }
 
-TEST(PlanReplace, OneNodeAtATime) {
+TEST(PlanReplace, SeveralNodesMayBeFilling) {
   const Topology before = EqualNodes(3, 3, 8);
   EXPECT_FALSE(PlanReplace(before, "nobody", PlannedNode(100)).ok());
   EXPECT_FALSE(PlanReplace(before, PlannedNode(0).id, PlannedNode(1)).ok()) << "a member";
   const Topology filling = *PlanReplace(before, PlannedNode(0).id, PlannedNode(100));
-  EXPECT_FALSE(PlanReplace(filling, PlannedNode(1).id, PlannedNode(101)).ok());
+  EXPECT_TRUE(PlanReplace(filling, PlannedNode(1).id, PlannedNode(101)).ok());
   EXPECT_TRUE(PlanReplace(filling, PlannedNode(100).id, PlannedNode(101)).ok())
       << "its disk may be lost, too";
   const Topology filled = PlanFilled(filling, PlannedNode(100).id);
