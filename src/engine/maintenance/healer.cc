@@ -58,6 +58,13 @@ void Healer::OnLinkUp(Peer peer) {
 
 void Healer::CompareWithReturned(Peer peer) {
   ForgetSlotsWithDead(deps_.stripes);
+  // It may also have held back vnodes that it only stands in for, which a comparison with it leaves
+  // out.
+  const auto view = deps_.cluster.view();
+  const bool may_have_held = deps_.settings.settle_after_ms != 0 && view->IsMember(peer);
+  for (uint32_t vnode = 0; may_have_held && vnode < view->topology().vnode_count(); ++vnode) {
+    if (view->IsReplica(vnode) && !view->ReplicasOf(vnode).Has(peer)) DigestsOf(vnode);
+  }
   anti_entropy_.CompareWith(peer);
   returned_.insert(peer);
   deps_.counters.set_returned_peers(returned_.size());

@@ -118,7 +118,8 @@ Topology PlanMoved(const Topology& topology) {
 absl::StatusOr<Topology> PlanCancel(const Topology& topology) {
   const auto refusal = [](const char* why) { return absl::FailedPreconditionError(why); };
   if (!topology.is_moving()) {
-    return refusal(std::ranges::any_of(topology.nodes(), &NodeInfo::is_filling)
+    const auto fills = [](const NodeInfo& node) { return node.is_filling && !IsVacancy(node); };
+    return refusal(std::ranges::any_of(topology.nodes(), fills)
                        ? "a replacement cannot be cancelled; let it fill, or replace it again"
                        : "no change is in progress");
   }
