@@ -358,13 +358,11 @@ std::string DeleteBeforeTheyReturn(Operator& op, size_t at, const Nodes& dead) {
   op.Ask(at, {"del", "h"});
   op.Wait(6);
   Start(op, dead);
-  EXPECT_TRUE(op.WaitUntil(
-      [&] {
-        return op.Ask(at, {"get", "h"}) == kOld || IsCollected(op, "h", at);
-      },
-      10));
-  op.Wait(2);
-  return op.Ask(at, {"get", "h"});
+  op.Wait(6);
+  if (IsCollected(op, "h", at)) return kAbsent;
+  Consistency all;
+  all.read = Level::All();
+  return op.Ask(at, {"get", "h"}, all) == kOld ? kOld : "the tombstone stays";
 }
 
 std::string HintAtAnUnrelatedNode(const Rules& rules) {

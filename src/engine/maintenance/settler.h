@@ -19,7 +19,8 @@
 //      refused.
 //   8. A member that is gone is *passed over* if it can have no hint for the vnode
 //      (maintenance/hint_holders.h), and no replica reaches it. It then fails its watches of absent
-//      keys (state/contacts.h). A vacancy (topology/vacancy.h) has no data, and is never asked.
+//      keys (maintenance/contacts.h). A vacancy (topology/vacancy.h) has no data, and is never
+//      asked.
 //
 //     primary                            each other node
 //       |--- SettleAsk keys, digests ------->|

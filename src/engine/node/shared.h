@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "channels/channel_directory.h"
+#include "maintenance/contacts.h"
 #include "maintenance/hint_holders.h"
 #include "primary/primaries.h"
 #include "repair/pacer.h"
@@ -29,7 +30,6 @@
 #include "state/call_maker.h"
 #include "state/cluster_state.h"
 #include "state/cluster_time.h"
-#include "state/contacts.h"
 #include "state/current_roster.h"
 #include "state/decisions.h"
 #include "state/disk_health.h"

@@ -3,8 +3,8 @@
 // (maintenance/settler.h), so one unbroken contact rules that out.
 //
 // Loop 0 feeds it, and any loop reads it.
-#ifndef KINDRED_STATE_CONTACTS_H_
-#define KINDRED_STATE_CONTACTS_H_
+#ifndef KINDRED_MAINTENANCE_CONTACTS_H_
+#define KINDRED_MAINTENANCE_CONTACTS_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -52,4 +52,4 @@ class Contacts {
 
 }  // namespace kindred
 
-#endif  // KINDRED_STATE_CONTACTS_H_
+#endif  // KINDRED_MAINTENANCE_CONTACTS_H_
