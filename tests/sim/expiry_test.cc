@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/operator.h"
 #include "tests/sim/world.h"
 
 namespace kindred {
@@ -171,6 +172,17 @@ TEST(ExpiredEvents, EachRuleThatIsLeftOutIsNoticed) {
   EXPECT_TRUE(IsMissed(&Rules::expire_decided, 216));
   EXPECT_TRUE(IsMissed(&Rules::resend_events));
   EXPECT_TRUE(IsMissed(&Rules::drop_repeats));
+}
+
+TEST(ExpiredInFlight, AKeyThatExpiresBeforeItIsAcknowledgedIsCollected) {
+  Operator op(1, Operator::Servers(3));
+  std::string key = "k";
+  while (op.world().node(0).node().RouteOf(key) != kSelf) key += "k";
+  ASSERT_EQ(op.Ask(0, {"set", key, "v"}), "+OK\r\n");
+  for (size_t node : {1, 2}) op.world().PauseNode(node, 150'000);
+  ASSERT_EQ(op.Ask(0, {"set", key, "v", "px", "1"}), "+OK\r\n");
+  op.Wait(6);
+  EXPECT_EQ(op.world().node(0).StoredRecord(key), "");
 }
 
 }  // namespace

@@ -208,12 +208,12 @@ bool Sweeper::BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool
     return true;
   }
   const bool by_write = ExpiresByWrite(key, turn);
+  const bool has_it = std::ranges::count(entry->record.versions, ms, &Version::expires_ms) > 0;
   // The entry may be that of a write in flight, which does not show yet.
-  if (by_write && entry->logged != nullptr) {
+  if ((by_write || !has_it) && entry->logged != nullptr) {
     left_ms_ = std::min(left_ms_, ms);
     return true;
   }
-  const bool has_it = std::ranges::count(entry->record.versions, ms, &Version::expires_ms) > 0;
   if (by_write && has_it && !is_told) return false;
   const Version* newest = Newest(entry->record);
   const bool ends =
