@@ -94,14 +94,15 @@ std::string HealingText(const std::vector<DeadNodeFacts>& dead, const std::strin
     if (!node.keys_have_majority || !node.has_voters) continue;
     const std::string id = node.id.substr(0, kShortIdDigits);
     if (!node.is_mixed || node.others_down == 0)
-      replace +=
-          fmt::format("    kindred server --dir NEW --join {} --replace {}\n", peer_address, id);
+      replace += fmt::format("    kindred server --dir new-{1} --join {0} --replace {1}\n",
+                             peer_address, id);
     if (node.members - node.others_down > node.replicas) leave += " " + id;
     if (!node.is_mixed && !node.is_given_up)
       give_up += fmt::format("    kindred give-up {} {}\n", address, id);
   }
   std::string text;
-  if (!replace.empty()) text += "  Restore the copies on new, empty nodes:\n" + replace;
+  if (!replace.empty())
+    text += "  Restore the copies on new machines, with your usual options:\n" + replace;
   if (!leave.empty())
     text += fmt::format("  Restore the copies on the remaining nodes:\n    kindred leave {}{}\n",
                         address, leave);

@@ -20,12 +20,9 @@ std::string TimeText(int64_t s) {
 }
 
 // What is the matter with the node, and until when.
-std::string Reason(std::string_view state, std::string_view id) {
-  if (state == "suspect" || state == "dead") {
-    return fmt::format(
-        "is down; they are collected when it is back, or replaced (kindred server --replace {})",
-        id);
-  }
+std::string Reason(std::string_view state) {
+  if (state == "suspect" || state == "dead")
+    return "is down; they are collected when it is back, or replaced or given up";
   if (state == "clock off") return "has a wrong clock; they are collected when that is corrected";
   if (state == "waits")
     return "is waiting for its clock; they are collected when it rejoins the quorums";
@@ -71,7 +68,7 @@ std::string KeptKeysText(int64_t age_s, const std::string& held_by, std::string_
   const size_t comma = held_by.find(",addr=");
   if (!held_by.starts_with("id=") || comma == std::string::npos) return {};
   return fmt::format("Tombstones have been kept for {}: node {} {}.", TimeText(age_s),
-                     held_by.substr(comma + 6), Reason(state, held_by.substr(3, 8)));
+                     held_by.substr(comma + 6), Reason(state));
 }
 
 }  // namespace kindred

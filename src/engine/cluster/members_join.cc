@@ -144,17 +144,8 @@ void Members::StartJoin(const Joiner& joiner, const JoinAsk& ask, const Turn& tu
 void Members::StartReplacement(const Joiner& asker, const std::string& gone, Topology next,
                                const Turn& turn) {
   const ClusterView& view = *turn.view;
-  const std::set<Peer> awaited = AwaitedToReplace(view, deps_.cluster.PeerOf(gone),
-                                                  [&](Peer peer) { return view.link_up(peer); });
-  if (!awaited.empty() && deps_.settings.rules.await_sources) {
-    const char* const reason =
-        view.replicas() <= 2 ? "with fewer than 3 replicas all other members are needed"
-        : ReplacingNeedsAll(view)
-            ? "until all members are upgraded, all others are needed"
-            : "no majority is left without them; see kindred recover if they are lost for good";
-    std::string why = fmt::format(
-        "the cluster cannot do without node {} while others are down or filling ({}): {}",
-        gone.substr(0, 8), ShortIdsOf(view, awaited), reason);
+  std::string why = WhyNotToReplace(view, deps_.cluster.PeerOf(gone));
+  if (!why.empty() && deps_.settings.rules.await_sources) {
     // A newcomer waits for them, but an operator is refused at once.
     return AnswerJoin(asker, {.why = std::move(why), .is_transient = !HasVacancyOf(next, gone)},
                       turn);

@@ -67,14 +67,6 @@ bool LosesVoters(const ClusterView& view, const Topology& target) {
   return 2 * std::ranges::count_if(target.nodes(), is_gone) >= std::ssize(target.nodes());
 }
 
-// Empty: it can be given up.
-std::string WhyNotToGiveUp(const ClusterView& view, Peer peer) {
-  if (view.peer_version() < kMajoritiesVersion)
-    return "a node can be given up only when all members are upgraded; replace it, or have it "
-           "leave";
-  return peer == kSelf || IsMemberUp(view, peer) ? "that node is alive; have it leave instead" : "";
-}
-
 }  // namespace
 
 bool Members::Runs(const CommandRow& row) {

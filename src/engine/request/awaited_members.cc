@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "fmt/format.h"
 #include "request/redundancy.h"
 #include "topology/outage_plan.h"
 
@@ -29,6 +30,10 @@ std::set<Peer> MissingVoters(const ClusterView& view, absl::FunctionRef<bool(Pee
   return missing;
 }
 
+bool ReplacingNeedsAll(const ClusterView& view) {
+  return view.replicas() <= 2 || view.peer_version() < kMajoritiesVersion;
+}
+
 }  // namespace
 
 std::set<Peer> TopologyVoters(const ClusterView& view) {
@@ -42,10 +47,6 @@ std::set<Peer> TopologyVoters(const ClusterView& view) {
 
 std::set<Peer> AwaitedVoters(const ClusterView& view) {
   return MissingVoters(view, [&](Peer peer) { return !view.gone(peer); });
-}
-
-bool ReplacingNeedsAll(const ClusterView& view) {
-  return view.replicas() <= 2 || view.peer_version() < kMajoritiesVersion;
 }
 
 std::set<Peer> AwaitedToReplace(const ClusterView& view, Peer lost,
@@ -62,6 +63,24 @@ std::set<Peer> AwaitedToReplace(const ClusterView& view, Peer lost,
   }
   awaited.erase(lost);
   return awaited;
+}
+
+std::string WhyNotToReplace(const ClusterView& view, Peer lost) {
+  const std::set<Peer> awaited =
+      AwaitedToReplace(view, lost, [&](Peer peer) { return view.link_up(peer); });
+  if (awaited.empty()) return {};
+  const char* reason = "no majority is left without them; see kindred recover if they are lost";
+  if (ReplacingNeedsAll(view)) reason = "until all members are upgraded, all others are needed";
+  if (view.replicas() <= 2) reason = "with fewer than 3 replicas all other members are needed";
+  return fmt::format(
+      "the cluster cannot do without node {} while others are down or filling ({}): {}",
+      ShortIdsOf(view, {lost}), ShortIdsOf(view, awaited), reason);
+}
+
+std::string WhyNotToGiveUp(const ClusterView& view, Peer lost) {
+  if (view.peer_version() < kMajoritiesVersion)
+    return "a node can be given up only when all members are upgraded; replace or remove it";
+  return lost == kSelf || IsMemberUp(view, lost) ? "that node is alive; have it leave instead" : "";
 }
 
 // A replacement that is gone does not count in the next epoch either. But it may have been filled

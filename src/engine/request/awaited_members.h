@@ -18,11 +18,13 @@ std::set<Peer> TopologyVoters(const ClusterView& view);
 // Empty if a majority of them is left; else those that are gone.
 std::set<Peer> AwaitedVoters(const ClusterView& view);
 
-// Whether a replacement needs all other members, and not just majorities.
-bool ReplacingNeedsAll(const ClusterView& view);
 // The members that have to be up, or filled, before the cluster can do without the data of `lost`.
 std::set<Peer> AwaitedToReplace(const ClusterView& view, Peer lost,
                                 absl::FunctionRef<bool(Peer)> is_up);
+
+// Why the member cannot be replaced, or given up, now: one sentence. Empty: it can.
+std::string WhyNotToReplace(const ClusterView& view, Peer lost);
+std::string WhyNotToGiveUp(const ClusterView& view, Peer lost);  // beyond the former
 
 // Whether the present move ends only when `peer` has got the vnode.
 bool MoveAwaits(const ClusterView& view, uint32_t vnode, Peer peer);

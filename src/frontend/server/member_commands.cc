@@ -30,6 +30,12 @@ void Plan(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   words.front() = absl::AsciiStrToLower(words.front());
   const auto target = PlanWanted(topology, words);
   if (!target.ok()) return reply.Error("ERR " + std::string(target.status().message()));
+  if (words.front() == "give-up") {
+    const Peer lost = view.PeerOfNode(*topology.IndexOf(*IdOfMember(topology, words[1])));
+    for (const std::string& why : {WhyNotToGiveUp(view, lost), WhyNotToReplace(view, lost)}) {
+      if (!why.empty()) return reply.Error("ERR " + why);
+    }
+  }
   const bool moves_data = words.front() != "cancel" && words.front() != "give-up";
   const auto possible = moves_data ? PlanAroundGone(view, *target) : target;
   if (!possible.ok()) return reply.Error("ERR " + std::string(possible.status().message()));

@@ -181,7 +181,8 @@ def test_one_of_eight_holds_back_only_some_tombstones_and_fails_its_watches(dire
 def test_one_of_three_is_given_up_and_refilled_when_it_returns(directory):
     cluster = Cluster(directory, 3, SMALL).start()
     write_keys(cluster[0])
-    assert "is alive" in attempt("give-up", cluster[0], short_id(cluster[2]))[1]
+    for flags in ((), ("--plan",)):
+        assert "is alive" in attempt("give-up", cluster[0], short_id(cluster[2]), *flags)[1]
     [dead] = kill(cluster, [cluster[2]])
     assert set(for_keys(cluster[0], "del", "KEY")) == {1}
     assert "Nothing was changed" in tool("give-up", cluster[0], dead, "--plan")

@@ -5,7 +5,7 @@ import os
 import re
 from unittest import mock
 
-from kindred import Server, free_port, info, run, run_binary
+from kindred import Server, free_port, info, run, run_binary, wait_until
 
 OFFLINE = {"server", "local", "salvage"}
 CONNECTION_FLAGS = {"--user", "--tls", "--cacert", "--cert", "--key", "--sni", "--insecure"}
@@ -86,7 +86,8 @@ def test_all_log_in_as_the_given_user(directory):
         lost = id_at(at(third))
         assert "would move" in as_admin("leave", address, lost, "--plan")
         third.kill()
-        assert "risks" in as_admin("give-up", address, lost, "--plan")
+        wait_until(lambda: as_admin("status", address).count(" alive ") == 2)
+        assert "risks" in as_admin("give-up", address, lost)
         assert as_admin("replace", at(fourth), lost, address).endswith("done\n")
     assert not untried, untried
 

@@ -11,7 +11,7 @@ TEST(KeptKeys, WhoIsAwayIsToComeBackOrToBeReplaced) {
   EXPECT_EQ(KeptKeysText(12 * 60 + 5, kHeldBy, "suspect"),
             "Tombstones have been kept for 12 min: node 10.0.0.3:6379 is down; they are collected "
             "when it is back, "
-            "or replaced (kindred server --replace cd852a1c).");
+            "or replaced or given up.");
 }
 
 TEST(KeptKeys, EachStateHasItsWayOut) {
