@@ -45,7 +45,7 @@ set(KINDRED_LONG
   long_commands:*a_million*,*and_a_crash
   model:*a_node_answers*
   moves:*gone_for_good*,*grows_into*
-  outage:*status_prints*,*every_change*,*cut_off*,*waits_for,*outdated_or*,*of_eight*
+  outage:*status_prints*,*every_change*,*cut_off*,*waits_for,*outdated_or*,*of_eight*,*for_damage
   overload:*fifth*,*as_many*,*strict_order,*a_node_dies
   package:*until_a_purge
   partial_partition:*firewall_drops_what_the_third*,*only_one_side*,*link_takes*,*after_all_nodes*,*dials_one_and*,*no_bytes_from_one

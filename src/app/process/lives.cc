@@ -11,6 +11,8 @@ namespace kindred {
 absl::Status Lives::Run() {
   if (absl::Status status = ResumePromotion(config_.data_dir()); !status.ok()) return status;
   if (HasSuccessor(config_.data_dir())) role_ = Role::kSuccessor;  // it may be a member already
+  if (role_ != Role::kSuccessor && IsOutdated(config_.data_dir()))
+    KeepAsOutdated(config_.data_dir());
   while (true) {
     const auto end = role_ == Role::kSuccessor ? RunSuccessor() : RunNode();
     if (end.has_value()) return *end;
@@ -29,6 +31,7 @@ std::optional<absl::Status> Lives::RunNode() {
     Log(LogLevel::kWarning, "{}; this node is refilled", std::string(status.message()));
     config_ = life.config();
     refill_ = life.refill();
+    SetOutdated(config_.data_dir(), true);
     role_ = Role::kSuccessor;
   } else if (life.join_target().has_value()) {
     config_ = life.config();
@@ -55,7 +58,7 @@ std::optional<absl::Status> Lives::RunSuccessor() {
     if (life.told_to_end()) return status;
     if (life.has_failed_to_join() && life.may_be_member()) return {};
   }
-  const bool is_outdated = std::exchange(refill_, std::nullopt).has_value();
+  const bool is_outdated = std::exchange(refill_, std::nullopt).has_value() || IsOutdated(dir);
   if (!status.ok() && is_outdated) {
     Log(LogLevel::kWarning, "this node was not refilled: {}", std::string(status.message()));
     DiscardSuccessor(dir);

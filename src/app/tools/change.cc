@@ -106,6 +106,13 @@ void TellLeftOut(const PlanSummary& plan) {
       plan.left_out);
 }
 
+// Shorter prefixes may be ambiguous, and are left to the server.
+bool IsGivenUp(RedisClient& client, const std::string& node) {
+  const std::string ids =
+      "," + FieldOf(client.AskText({"INFO", "kindred"}).value_or(""), "given_up_nodes");
+  return node.size() >= 8 && ids.find("," + node) != std::string::npos;
+}
+
 void TellGiveUp(const std::string& node, bool only_plans) {
   fmt::print(
       "Giving up node {} lets tombstones be collected without it. The risks:\n"
@@ -143,6 +150,10 @@ int RunChange(const std::string& address, const std::vector<std::string>& words,
   // If it wants a password this is refused with a hint.
   if (const auto greeting = client->AskText({"PING"}); !greeting.ok()) {
     return FailChange(std::string(greeting.status().message()));
+  }
+  if (words.front() == "give-up" && IsGivenUp(*client, words[1])) {
+    fmt::print("node {} has been given up already\n", words[1]);
+    return 0;
   }
   const PlanSummary plan = AskForPlan(*client, words).value_or(PlanSummary());
   std::vector<std::string> command = {"KINDRED"};

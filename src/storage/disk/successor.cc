@@ -16,6 +16,8 @@ namespace fs = std::filesystem;
 
 std::string HalfwayDir(const std::string& dir) { return DamagedDir(dir) + ".tmp"; }
 
+std::string OutdatedMark(const std::string& dir) { return dir + "/outdated.tmp"; }
+
 bool Exists(const std::string& path) {
   std::error_code error;
   return fs::exists(path, error);
@@ -75,6 +77,15 @@ absl::Status CheckRoomForSuccessor(const std::string& dir) {
   return absl::ResourceExhaustedError(fmt::format("that takes {} free bytes in {}", bytes, dir));
 }
 
+void SetOutdated(const std::string& dir, bool is_outdated) {
+  std::error_code error;
+  is_outdated ? fs::create_directory(OutdatedMark(dir), error)
+              : fs::remove(OutdatedMark(dir), error);
+  SyncDirectory(dir);
+}
+
+bool IsOutdated(const std::string& dir) { return Exists(OutdatedMark(dir)); }
+
 absl::Status PromoteSuccessor(const std::string& dir) {
   std::error_code error;
   fs::create_directory(HalfwayDir(dir), error);
@@ -87,13 +98,14 @@ std::string KeepAsOutdated(const std::string& dir) {
   for (int number = 2; Exists(kept); ++number) kept = fmt::format("{}/outdated.{}", dir, number);
   std::error_code error;
   fs::rename(DamagedDir(dir), kept, error);
-  SyncDirectory(dir);
+  SetOutdated(dir, false);
   return error ? DamagedDir(dir) : kept;
 }
 
 void DiscardSuccessor(const std::string& dir) {
   std::error_code error;
   fs::remove_all(SuccessorDir(dir), error);
+  SetOutdated(dir, false);
 }
 
 absl::Status ResumePromotion(const std::string& dir) {

@@ -5,6 +5,7 @@
 //   DIR/damaged       they all are; then those of the new one go to DIR
 //   DIR/outdated      takes its place afterwards if the old files were whole, but out of date;
 //                     `outdated.2` and so on if that exists
+//   DIR/outdated.tmp  an empty folder that says so until then
 //
 // So each step can be seen, and what a crash has interrupted goes on. No data is ever deleted.
 //
@@ -24,6 +25,10 @@ inline std::string DamagedDir(const std::string& dir) { return dir + "/damaged";
 bool HasSuccessor(const std::string& dir);
 // A disk that has damaged one store is not given a third, and needs room for the second. Any time.
 absl::Status CheckRoomForSuccessor(const std::string& dir);
+
+// Before a successor begins: whether the old files are out of date, and not damaged.
+void SetOutdated(const std::string& dir, bool is_outdated);
+bool IsOutdated(const std::string& dir);
 
 absl::Status PromoteSuccessor(const std::string& dir);
 // Nothing if none has begun.

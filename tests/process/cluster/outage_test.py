@@ -189,14 +189,29 @@ def test_one_of_three_is_given_up_and_refilled_when_it_returns(directory):
     wait_until(lambda: dead in field(cluster[0], "oldest_floor_held_by"))
     assert tombstones(cluster[:2]) == 2 * len(KEYS)
     assert int(field(cluster[0], "tombstone_bytes")) > 50 * len(KEYS)
-    for server in cluster[:2]:  # it can be repeated
-        assert "Writes that only this node has are lost" in tool("give-up", server, dead)
+    assert "Writes that only this node has are lost" in tool("give-up", cluster[0], dead)
+    assert "given up already" in tool("give-up", cluster[1], dead)
     assert re.search(rf"^{dead} .* given up ", tool("status", cluster[0]), re.MULTILINE)
     wait_until(lambda: tombstones(cluster[:2]) == 0, 15.0, "the tombstones are collected")
     cluster[2].start()
     wait_until(lambda: "all data will be copied" in cluster[2].log_text(), 30.0)
     wait_whole(cluster.servers, None)
     assert set(for_keys(cluster[2], "with", "r", "local", "get", "KEY")) == {None}
+
+
+def test_a_restart_during_a_refill_is_not_taken_for_damage(directory):
+    cluster = Cluster(directory, 3, SMALL).start()
+    write_keys(cluster[0])
+    tool("give-up", cluster[0], *kill(cluster, [cluster[1]]))
+    kill(cluster, [cluster[2]])
+    cluster[1].start()
+    wait_until(lambda: "cannot do without" in cluster[1].log_text())
+    cluster[1].kill()
+    for server in cluster[1:]:
+        server.start()
+    wait_whole(cluster.servers)
+    assert [name for name in os.listdir(cluster[1].directory)
+            if name.startswith(("outdated", "damaged"))] == ["outdated"]
 
 
 run(globals())
