@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -154,8 +155,12 @@ class OutageOperator {
     op_.Wait(2);
     for (auto& [key, ops] : history_) {
       if (ops.back().outcome != OpOutcome::kDone) return key + " cannot be read";
-      std::erase_if(ops, [](const Op& op) {
-        return op.kind == OpKind::kRead && op.outcome != OpOutcome::kDone;
+      // Every command tells the value that it found. So one of unknown outcome matters only if it
+      // deletes, or if its value was seen.
+      std::set<std::string> seen;
+      for (const Op& op : ops) seen.insert(op.value.value_or(""));
+      std::erase_if(ops, [&](const Op& op) {
+        return op.outcome != OpOutcome::kDone && op.kind != OpKind::kDel && !seen.contains(op.arg);
       });
       const Finding finding = CheckKey(ops, 3'000'000);
       if (finding.verdict != Judgement::kLinearizable) return key + ": " + finding.details;
