@@ -307,6 +307,29 @@ tests:
                 Enlarge the disk, add a node, or delete keys. Deleted keys free no space while a
                 replica is down.
 
+  - name: tombstones that stay, and others that are collected
+    interval: 5m
+    input_series:
+      - series: kindred_tombstone_bytes{job="kindred",instance="a"}
+        values: 400 600x6
+      - series: kindred_tombstone_bytes{job="kindred",instance="b"}
+        values: 400 600 600 400x4
+      - series: kindred_disk_size_bytes{job="kindred",instance="a"}
+        values: 10000x7
+      - series: kindred_disk_size_bytes{job="kindred",instance="b"}
+        values: 10000x7
+    alert_rule_test:
+      - {alertname: KindredTombstonesKept, eval_time: 15m, exp_alerts: []}
+      - alertname: KindredTombstonesKept
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {job: kindred, instance: a, severity: warning}
+            exp_annotations:
+              summary: "Tombstones take over 5% of the disk of a."
+              action: >-
+                Run `kindred status`. Start the node that they are kept for, replace it, or run
+                `kindred give-up` (docs/failures.md, Giving up a dead node).
+
   - name: a disk that recovers at once does not count
     interval: 1m
     input_series:
@@ -346,26 +369,3 @@ tests:
               action: >-
                 Read the log of the backup job, such as `journalctl -u kindred-backup`, and run it
                 again (docs/backup.md, Scheduled backups).
-
-  - name: tombstones that stay, and others that are collected
-    interval: 5m
-    input_series:
-      - series: kindred_tombstone_bytes{job="kindred",instance="a"}
-        values: 400 600x6
-      - series: kindred_tombstone_bytes{job="kindred",instance="b"}
-        values: 400 600 600 400x4
-      - series: kindred_disk_size_bytes{job="kindred",instance="a"}
-        values: 10000x7
-      - series: kindred_disk_size_bytes{job="kindred",instance="b"}
-        values: 10000x7
-    alert_rule_test:
-      - {alertname: KindredTombstonesKept, eval_time: 15m, exp_alerts: []}
-      - alertname: KindredTombstonesKept
-        eval_time: 25m
-        exp_alerts:
-          - exp_labels: {job: kindred, instance: a, severity: warning}
-            exp_annotations:
-              summary: "Tombstones take over 5% of the disk of a."
-              action: >-
-                Run `kindred status`. Start the node that they are kept for, replace it, or run
-                `kindred give-up` (docs/failures.md, Giving up a dead node).

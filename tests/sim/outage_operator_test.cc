@@ -73,6 +73,9 @@ class OutageOperator {
     const OpKind write = random_.Chance(0.4) ? OpKind::kDel : OpKind::kGetSet;
     if (op_.IsMember(node))
       Send(node, "k" + std::to_string(number), random_.Chance(0.7) ? OpKind::kRead : write);
+    // As a server does, a newcomer asks again if it has missed that it was accepted.
+    const bool is_empty = world().node(node).up() && op_.view(node).is_alone();
+    if (is_empty && op_.view(0).topology().IndexOf(op_.IdOf(node)).has_value()) op_.Join(node, 0);
     world().After(random_.Below(20'000), [this] {
       if (!is_over_) RunClients();
     });
