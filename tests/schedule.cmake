@@ -7,7 +7,9 @@
 set(KINDRED_SERVER_SLOTS 2)
 set(KINDRED_SIDE_BY_SIDE
   redis_compat_node_1 redis_compat_reference redis_compat_running
-  disasters tls remove_dead outage founding import live_import live_import_sources local join acl metrics
+  disasters tls blocking remove_dead roster sites succession clock forgetting expired_events
+  colocation watch repair scripts unblocking
+  outage founding import live_import live_import_sources local join acl metrics
   collection_conflicts rest undecodable disk_faults export sentinel majority gossip
   json_and_bloom s3 migrate valkey_server_commands
   startup_import disk_damage swapdb avg_ttl key_events report redis_settings refusals
@@ -28,6 +30,7 @@ set(KINDRED_LONG
   collection_faults:*death_of_each*,*while_another_leaves,*just_before_a_crash
   collection_keyspace:*do_not_hold_up*
   collections:*one_node_with_tiny*,*three_nodes,*only_some_of*
+  console:*a_repair_shows*,*a_joining_node*
   convergence:*after_a_leave,*after_a_join,*primary_has_died,*catches_up*,*frequent_comparisons
   disasters:*two_restored*,*lacks_pages*,*false_alarm*,*on_request,*runbook*,*under_load*,*of_five*
   disk_faults:*each_second,*errors_stay,*interrupted,*quota,*all_but_the_log,*cannot_be_read*
@@ -52,7 +55,7 @@ set(KINDRED_LONG
   pause:*second_node,*third_node
   prometheus:*the_dashboard*
   range_stream:*over_tls,*missed_much*,*own_site,*zone_or_replicas*,*under_overload
-  remove_dead:*too_few_would*,*has_the_option,*of_two_dead*
+  remove_dead:*too_few_would*,*has_the_option,*one_other_still*,*of_two_dead*
   repair:*dies_in_the_middle*,*who_interrupts*
   restart:*expire_together*
   returning:*rolling_restart*
