@@ -13,7 +13,8 @@ PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), TESTS / "README.
 FILES_MAX = 45
 PAGE_BYTES_MAX = 20_000
 # Each may include only those before it.
-AREAS = ("common", "model", "storage", "commands", "replication", "engine", "frontend", "app")
+AREAS = ("common", "model", "storage", "commands", "search", "replication", "engine", "frontend",
+         "app")
 
 
 def folders(parent):

@@ -1,0 +1,259 @@
+#include "index/evaluator.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "vectors/distance.h"
+
+namespace kindred::search {
+
+// The k nearest so far. Keys break ties.
+class Evaluator::NearestKeys {
+ public:
+  explicit NearestKeys(size_t k) : k_(k) {}
+
+  // Nothing beyond it can enter.
+  const double& radius() const { return radius_; }
+  const auto& entries() const { return entries_; }
+
+  void Add(std::optional<double> distance, std::string_view key) {
+    if (!distance || *distance > radius_) return;
+    entries_.emplace(*distance, key);
+    if (entries_.size() > k_) entries_.erase(std::prev(entries_.end()));
+    if (entries_.size() == k_) radius_ = entries_.rbegin()->first;
+  }
+
+ private:
+  const size_t k_;
+  double radius_ = std::numeric_limits<double>::infinity();
+  std::set<std::pair<double, std::string>> entries_;
+};
+
+Evaluator::Evaluator(const IndexDefinition& index, const Query& query, const IndexView& view)
+    : index_(index),
+      query_(query),
+      view_(view),
+      deadline_(view.is_late),
+      keys_(index.id),
+      postings_(index, view.reader, deadline_),
+      distances_(query.vectors.size()) {
+  for (const VectorClause& clause : query.vectors)
+    vectors_.emplace_back(index, clause, view, deadline_);
+  Analyzer analyzer(index);
+  for (const auto& [key, document] : view.marked) {
+    Analysis& analysis = marked_[key] = analyzer.Analyze(key, document).value_or(Analysis());
+    deadline_.SpendBytes(analysis.row.size());
+  }
+}
+
+void Evaluator::MoveTo(std::string_view key, const Analysis* marked) {
+  key_ = key;
+  analysis_ = marked;
+  has_row_ = marked != nullptr;
+  if (has_row_) row_.Read(marked->row, view_.now_ms);
+  std::ranges::fill(distances_, std::nullopt);
+}
+
+bool Evaluator::MoveToIndexed(std::string_view key, const Lifetime& posted,
+                              std::string_view row_bytes) {
+  if (!view_.accepts(key) || marked_.contains(key)) return false;
+  MoveTo(key);
+  has_row_ = !row_bytes.empty();
+  if (has_row_) row_.Read(row_bytes, view_.now_ms);
+  return IsVisible(posted) || IsVisible(row().lifetime());
+}
+
+IndexRow& Evaluator::row() {
+  if (has_row_) return row_;
+  // A vector set may be ahead of the snapshot. The row then has an error, and matches nothing.
+  if (!view_.reader.Get(keys_.Row(key_), &row_bytes_)) row_bytes_.clear();
+  deadline_.SpendBytes(row_bytes_.size());
+  row_.Read(row_bytes_, view_.now_ms);
+  has_row_ = true;
+  return row_;
+}
+
+std::optional<double> Evaluator::DistanceTo(size_t clause) {
+  std::optional<double>& distance = distances_[clause];
+  if (distance) return distance;
+  const VectorClause& wanted = query_.vectors[clause];
+  // If the field can expire, the row has been read.
+  if (has_row_ && !row_.ValueOf(wanted.field)) return std::nullopt;
+  if (analysis_ == nullptr) return distance = vectors_[clause].DistanceOf(key_);
+  return distance = Distance(index_.fields[wanted.field].vector, wanted.vector.data(),
+                             analysis_->vectors.at(wanted.field).data());
+}
+
+std::optional<double> Evaluator::Test(const Condition& condition,
+                                      const WordStatistics* statistics) {
+  const auto distance_to = [this](size_t clause) { return DistanceTo(clause); };
+  return Matcher(index_, query_, row(), distance_to, deadline_, statistics).Score(condition);
+}
+
+double Evaluator::Score() {
+  return statistics_ ? index_.score * Test(query_.filter, &*statistics_).value_or(0) : 0;
+}
+
+double Evaluator::CountDocumentsWith(const Condition& word) {
+  double count = 0;
+  KeySet seen;
+  const bool may_repeat = postings_.MayRepeat(word);
+  postings_.Read(word, [&](std::string_view key, const Lifetime&) {
+    if (!marked_.contains(key) && (!may_repeat || seen.Insert(key))) ++count;
+    return true;
+  });
+  for (const auto& [key, analysis] : marked_) {
+    MoveTo(key, &analysis);
+    if (Test(word)) ++count;
+  }
+  return count;
+}
+
+void Evaluator::PrepareScores() {
+  if (query_.words == 0) return;
+  IndexTotals totals = IndexTotals::Load(keys_, view_.reader);
+  for (const KeyedDocument& keyed : view_.marked) {
+    MoveTo(keyed.key);
+    totals.words -= row().words();
+    totals.rows -= row_bytes_.empty() ? 0 : 1;
+    const Analysis& analysis = marked_[keyed.key];
+    MoveTo(keyed.key, &analysis);
+    totals.words += row().words();
+    totals.rows += analysis.row.empty() ? 0 : 1;
+  }
+  WordStatistics& statistics = statistics_.emplace();
+  const double documents = totals.rows;
+  if (totals.words > 0) statistics.average_words = totals.words / documents;
+  statistics.idf.resize(query_.words);
+  ForEachCondition(query_.filter, [&](const Condition& condition) {
+    if (!condition.word) return;
+    const double count = std::min(CountDocumentsWith(condition), documents);
+    statistics.idf[*condition.word] = std::log(1 + (documents - count + 0.5) / (count + 0.5));
+  });
+}
+
+void Evaluator::ForEachMarked(Visit visit) {
+  for (const KeyedDocument& keyed : view_.marked) {
+    const Analysis& analysis = marked_[keyed.key];
+    if (analysis.row.empty() || !view_.accepts(keyed.key)) continue;
+    MoveTo(keyed.key, &analysis);
+    if (IsVisible(row_.lifetime())) visit();
+  }
+}
+
+bool Evaluator::ForEachIndexed(bool reads_rows, uint64_t rows_max, Visit visit) {
+  if (index_.lists_keys && !reads_rows) {
+    return postings_.ReadList(kKeyList, [&](std::string_view key, const Lifetime& lifetime) {
+      if (MoveToIndexed(key, lifetime)) visit();
+      return --rows_max > 0;
+    });
+  }
+  ScanPrefix(view_.reader, keys_.Row(""), [&](std::string_view key, std::string_view bytes) {
+    deadline_.SpendBytes(bytes.size());
+    if (MoveToIndexed(key, {}, bytes) && row().error().empty()) visit();
+    return --rows_max > 0;
+  });
+  return rows_max > 0;
+}
+
+void Evaluator::ForEachIndexedMatch(bool reads_rows, Visit visit) {
+  const Plan plan = Planner(postings_).MakePlan(query_.filter);
+  if (!plan.source) {
+    const bool takes_all = query_.filter.is_everything();
+    ForEachIndexed(reads_rows || !takes_all, UINT64_MAX, [&] {
+      if (takes_all || PassesFilter()) visit();
+    });
+    return;
+  }
+  const std::vector<const Condition*>& leaves = plan.source->leaves;
+  const bool may_repeat = leaves.size() != 1 || postings_.MayRepeat(*leaves[0]);
+  KeySet seen;
+  const auto consider = [&](std::string_view key, const Lifetime& lifetime) {
+    const bool is_reliable = IsVisible(lifetime);
+    if (is_reliable && !plan.Admits(key)) return true;
+    if (!MoveToIndexed(key, lifetime) || (may_repeat && !seen.Insert(key))) return true;
+    if ((is_reliable && plan.is_exact) || PassesFilter()) visit();
+    return true;
+  };
+  for (const Condition* leaf : leaves) {
+    if (leaf->kind == Condition::Kind::kNear) {
+      vectors_[leaf->clause].ForEachInRange([&](const Neighbor& near) { consider(near.key, {}); });
+    } else {
+      postings_.Read(*leaf, consider);
+    }
+  }
+}
+
+void Evaluator::FindNearestIndexed(NearestKeys& nearest) {
+  const size_t knn = vectors_.size() - 1;
+  const VectorClause& clause = query_.vectors[knn];
+  VectorSearch& search = vectors_[knn];
+  KeySet seen;
+  const auto consider = [&](const Neighbor& near) {
+    if (near.distance > nearest.radius() || !seen.Insert(near.key) ||
+        !MoveToIndexed(near.key, near.lifetime))
+      return;
+    const bool is_certain = query_.filter.is_everything() && IsVisible(near.lifetime);
+    if (is_certain || (PassesFilter() && row().ValueOf(clause.field)))
+      nearest.Add(near.distance, near.key);
+  };
+  const auto is_enough = [&](std::span<const Neighbor> neighbors) {
+    std::ranges::for_each(neighbors, consider);
+    return !neighbors.empty() && nearest.entries().size() == clause.k &&
+           nearest.radius() <= neighbors.back().distance;
+  };
+
+  if (search.has_graph() && !Planner(postings_).IsSelective(query_.filter) &&
+      search.Widen(clause.k, is_enough))
+    return;
+  if (!Planner::HasSource(query_.filter)) return search.ScanExactly(nearest.radius(), consider);
+  ForEachIndexedMatch(/*reads_rows=*/false, [&] {
+    if (!seen.Contains(key_)) nearest.Add(DistanceTo(knn), key_);
+  });
+}
+
+void Evaluator::ForEachMatch(bool reads_rows, Visit visit) {
+  if (!query_.has_knn) {
+    ForEachMarked([&] {
+      if (PassesFilter()) visit();
+    });
+    return ForEachIndexedMatch(reads_rows, visit);
+  }
+  const size_t knn = vectors_.size() - 1;
+  if (query_.vectors[knn].k == 0) return;
+  NearestKeys nearest(query_.vectors[knn].k);
+  ForEachMarked([&] {
+    if (PassesFilter()) nearest.Add(DistanceTo(knn), key_);
+  });
+  FindNearestIndexed(nearest);
+  for (const auto& [distance, key] : nearest.entries()) {
+    const auto marked = marked_.find(key);
+    MoveTo(key, marked == marked_.end() ? nullptr : &marked->second);
+    distances_[knn] = distance;
+    if (!reads_rows || row().error().empty()) visit();
+  }
+}
+
+void Evaluator::ForEachFailure(Visit visit) {
+  ForEachMarked([&] {
+    if (!row().error().empty()) visit();
+  });
+  postings_.ReadList(kFailureList, [&](std::string_view key, const Lifetime& lifetime) {
+    if (MoveToIndexed(key, lifetime)) visit();
+    return true;
+  });
+}
+
+uint64_t Evaluator::CountDocuments(uint64_t rows_max) {
+  uint64_t count = 0;
+  if (!ForEachIndexed(/*reads_rows=*/false, rows_max, [&] { ++count; }))
+    count = count * IndexTotals::Load(keys_, view_.reader).rows / rows_max;
+  ForEachMarked([&] { count += row().error().empty() ? 1 : 0; });
+  return count;
+}
+
+}  // namespace kindred::search

@@ -1,0 +1,74 @@
+// The layout of an index in the store. Behind IndexPrefix come
+//
+//   "d" key                       -> row                     schema/index_row.h
+//   "p" list:u16 term 0x00 key    -> lifetime                a posting
+//   "s"                           -> rows:varint words:varint
+//   "v" field:u16 key             -> lifetime vector
+//
+// A list is a field's number, or one of those below, whose term is empty. The vnode is not part of
+// a key, so one seek finds a term's postings in all vnodes.
+//
+// Invariant: a document's lifetime includes that of each of its postings and vectors. So a visible
+// posting needs no look at the row, and a write touches only the postings whose terms change,
+// unless it brings the expiry forward. The postings of a document with an expiring field are never
+// visible, which leaves the decision to the row.
+#ifndef KINDRED_INDEX_INDEX_KEYS_H_
+#define KINDRED_INDEX_INDEX_KEYS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "index/index_store.h"
+
+namespace kindred::search {
+
+inline constexpr uint16_t kFirstMissingList = 0x8000;  // plus the field's number
+inline constexpr uint16_t kKeyList = 0xFFF0;           // IndexDefinition::lists_keys
+inline constexpr uint16_t kFailureList = 0xFFF1;
+
+// Each view lasts until the next call. A value of one thread.
+class IndexKeys {
+ public:
+  explicit IndexKeys(uint64_t index_id)
+      : buffer_(IndexPrefix(index_id)), prefix_bytes_(buffer_.size()) {}
+
+  std::string_view Row(std::string_view key) { return Begin('d').append(key); }
+  std::string_view Totals() { return Begin('s'); }
+  std::string_view Vector(uint16_t field, std::string_view key) {
+    return Begin('v', field).append(key);
+  }
+  std::string_view List(uint16_t list) { return Begin('p', list); }
+  std::string_view Posting(uint16_t list, std::string_view term, std::string_view key) {
+    return Begin('p', list).append(term).append(1, '\0').append(key);
+  }
+
+ private:
+  std::string& Begin(char kind);
+  std::string& Begin(char kind, uint16_t number);
+
+  std::string buffer_;
+  const size_t prefix_bytes_;
+};
+
+// Of all rows that a node has, also those for which it does not answer.
+struct IndexTotals {
+  static IndexTotals Load(IndexKeys& keys, IndexReader& reader);
+  void Store(IndexKeys& keys, IndexBatch& batch) const;
+  bool operator==(const IndexTotals&) const = default;
+
+  uint64_t rows = 0;
+  uint64_t words = 0;
+};
+
+// The first key behind all that begin with `prefix`.
+std::string PrefixEnd(std::string_view prefix);
+
+// Visits what begins with `prefix`, from `prefix` + `first` on. The keys come without the prefix.
+void ScanPrefix(IndexReader& reader, std::string_view prefix, IndexReader::Visit visit,
+                std::string_view first = {});
+
+}  // namespace kindred::search
+
+#endif  // KINDRED_INDEX_INDEX_KEYS_H_

@@ -1,0 +1,166 @@
+#include "index/index_writer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "index/index_keys.h"
+#include "schema/analyzer.h"
+#include "schema/index_row.h"
+#include "vectors/vector_set.h"
+
+namespace kindred::search {
+
+namespace {
+
+// What the index has, or is to have, for one key.
+struct Entries {
+  void Read(const IndexDefinition& index, std::string_view bytes) {
+    exists = !bytes.empty();
+    row.Read(bytes);
+    lifetime = row.lifetime();
+    postings.clear();
+    if (!exists) return;
+    if (!row.error().empty()) return postings.push_back({kFailureList, ""});
+    for (size_t i = 0; i < index.fields.size(); ++i) {
+      for (const IndexRow::Term& term : row.TermsOf(i)) postings.emplace_back(i, term.text);
+      if (row.Expires(i)) lifetime = {};
+    }
+    for (size_t i = 0; i < index.fields.size(); ++i) {
+      if (index.fields[i].indexes_missing && (row.IsMissing(i) || row.Expires(i)))
+        postings.emplace_back(kFirstMissingList + i, "");
+    }
+    if (index.lists_keys) postings.emplace_back(kKeyList, "");
+  }
+
+  bool exists = false;
+  IndexRow row;
+  Lifetime lifetime;                                            // for the postings
+  std::vector<std::pair<uint16_t, std::string_view>> postings;  // lists and terms, sorted
+};
+
+class Updater {
+ public:
+  Updater(const IndexDefinition& index, IndexReader& reader, IndexBatch& batch,
+          VectorCache& vectors)
+      : index_(index),
+        reader_(reader),
+        batch_(batch),
+        vectors_(vectors),
+        keys_(index.id),
+        analyzer_(index) {}
+
+  void Update(const KeyedDocument& keyed) {
+    if (!reader_.Get(keys_.Row(keyed.key), &old_bytes_)) old_bytes_.clear();
+    const Analysis analysis = analyzer_.Analyze(keyed.key, keyed.document).value_or(Analysis());
+    old_.Read(index_, old_bytes_);
+    new_.Read(index_, analysis.row);
+    lifetime_bytes_.clear();
+    ByteWriter lifetime(&lifetime_bytes_);
+    new_.lifetime.Write(lifetime);
+
+    for (size_t i = 0; i < index_.fields.size(); ++i) {
+      if (index_.fields[i].type == FieldType::kVector) UpdateVector(keyed.key, i, analysis);
+    }
+    if (analysis.row == old_bytes_) return;
+    UpdatePostings(keyed.key);
+    if (new_.exists) {
+      batch_.Put(keys_.Row(keyed.key), analysis.row);
+    } else {
+      batch_.Delete(keys_.Row(keyed.key));
+    }
+    added_.rows += int{new_.exists} - int{old_.exists};
+    added_.words += new_.row.words() - old_.row.words();
+  }
+
+  void Finish() {
+    if (added_ == IndexTotals()) return;
+    const IndexTotals old = IndexTotals::Load(keys_, reader_);
+    IndexTotals{old.rows + added_.rows, old.words + added_.words}.Store(keys_, batch_);
+  }
+
+ private:
+  bool KeepsOldEntries() const { return new_.lifetime.Includes(old_.lifetime); }
+
+  void UpdatePostings(std::string_view key) {
+    for (const auto& posting : old_.postings) {
+      if (!std::ranges::binary_search(new_.postings, posting))
+        batch_.Delete(keys_.Posting(posting.first, posting.second, key));
+    }
+    for (const auto& posting : new_.postings) {
+      if (!KeepsOldEntries() || !std::ranges::binary_search(old_.postings, posting))
+        batch_.Put(keys_.Posting(posting.first, posting.second, key), lifetime_bytes_);
+    }
+  }
+
+  // The set is told even if the row stays, as it may be ahead by a batch that was not stored.
+  void UpdateVector(std::string_view key, size_t field, const Analysis& analysis) {
+    const auto vector = analysis.vectors.find(field);
+    if (vector == analysis.vectors.end()) {
+      if (old_.row.ValueOf(field)) batch_.Delete(keys_.Vector(field, key));
+      vectors_.SetOf(index_, field)->Erase(key);
+    } else {
+      if (!KeepsOldEntries() || old_.row.ValueOf(field) != new_.row.ValueOf(field))
+        batch_.Put(keys_.Vector(field, key), lifetime_bytes_ + vector->second);
+      vectors_.SetOf(index_, field)->Put(key, vector->second, new_.lifetime);
+    }
+    vectors_.Renew(index_, field);
+  }
+
+  const IndexDefinition& index_;
+  IndexReader& reader_;
+  IndexBatch& batch_;
+  VectorCache& vectors_;
+  IndexKeys keys_;
+  Analyzer analyzer_;
+  IndexTotals added_;  // modulo 2^64
+
+  // Of the current key.
+  std::string old_bytes_, lifetime_bytes_;
+  Entries old_, new_;
+};
+
+}  // namespace
+
+void UpdateIndex(const IndexDefinition& index, std::span<const KeyedDocument> documents,
+                 IndexReader& reader, IndexBatch& batch, VectorCache& vectors) {
+  Updater updater(index, reader, batch, vectors);
+  for (const KeyedDocument& keyed : documents) {
+    if (index.Covers(keyed.key)) updater.Update(keyed);
+  }
+  updater.Finish();
+}
+
+void LoadVectors(const IndexDefinition& index, size_t count_max, IndexReader& reader,
+                 VectorCache& vectors) {
+  IndexKeys keys(index.id);
+  for (size_t field = 0; field < index.fields.size(); ++field) {
+    if (index.fields[field].type != FieldType::kVector) continue;
+    vectors.Renew(index, field);
+    const std::shared_ptr<VectorSet> set = vectors.SetOf(index, field);
+    if (!set->NeedsLoading()) continue;
+    std::optional<std::string> next_key;
+    const auto load = [&](std::string_view key, std::string_view value) {
+      if (count_max == 0) {
+        next_key = key;
+        return false;
+      }
+      --count_max;
+      ByteReader in(value);
+      const Lifetime lifetime = Lifetime::Read(in);
+      set->Put(key, in.Raw(in.remaining()), lifetime);
+      return true;
+    };
+    ScanPrefix(reader, keys.Vector(field, ""), load, set->ResumeLoading());
+    set->PauseLoading(std::move(next_key));
+    vectors.Renew(index, field);
+  }
+}
+
+}  // namespace kindred::search

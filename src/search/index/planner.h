@@ -1,0 +1,67 @@
+// Decides which postings to read for a filter. An intersection is driven by its smallest operand,
+// which is found by counting all of them up to a growing bound. So the cost follows the most
+// selective condition, and not the size of the index.
+//
+// A value on the stack of one thread.
+#ifndef KINDRED_INDEX_PLANNER_H_
+#define KINDRED_INDEX_PLANNER_H_
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "index/key_set.h"
+#include "index/posting_reader.h"
+
+namespace kindred::search {
+
+// So few documents are compared with a vector one by one, which is exact.
+inline constexpr size_t kSelectiveMax = 2000;
+
+// Conditions whose postings together have all matches.
+struct Source {
+  std::vector<const Condition*> leaves;
+  bool is_exact = true;  // and nothing else
+};
+
+struct Plan {
+  // Whether the key of a visible posting passes the other operands that were read.
+  bool Admits(std::string_view key) const;
+
+  std::optional<Source> source;  // nothing: all rows are to be tested
+  std::vector<KeySet> required, excluded;
+  bool is_exact = false;  // whatever it admits is a match
+};
+
+class Planner {
+ public:
+  // `postings` outlives it.
+  explicit Planner(PostingReader& postings) : postings_(postings) {}
+
+  Plan MakePlan(const Condition& filter);
+  // Whether postings narrow it to at most kSelectiveMax documents.
+  bool IsSelective(const Condition& filter) { return Cost(filter, kSelectiveMax).has_value(); }
+  // Whether postings narrow it at all.
+  static bool HasSource(const Condition& condition);
+
+ private:
+  struct Choice {
+    const Condition* operand = nullptr;
+    size_t cost = 0;
+  };
+
+  // The postings to read. Nothing: more than `bound`.
+  std::optional<size_t> Cost(const Condition& condition, size_t bound);
+  // REQUIRES, for both: HasSource
+  Choice Cheapest(const Condition& all);
+  void AddToSource(const Condition& condition, Source& source);
+  // Nothing: postings do not decide it, or they are more than `*steps_left`.
+  std::optional<KeySet> Matches(const Condition& condition, size_t* steps_left);
+
+  PostingReader& postings_;
+};
+
+}  // namespace kindred::search
+
+#endif  // KINDRED_INDEX_PLANNER_H_

@@ -1,0 +1,52 @@
+// Reads the postings that satisfy a condition without children, other than kNear.
+//
+// A value on the stack of one thread, which its arguments outlive.
+#ifndef KINDRED_INDEX_POSTING_READER_H_
+#define KINDRED_INDEX_POSTING_READER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "index/index_keys.h"
+#include "query/query.h"
+#include "schema/deadline.h"
+#include "schema/index_definition.h"
+#include "schema/index_row.h"
+
+namespace kindred::search {
+
+// False ends the reading, which then returns false.
+using VisitPosting = absl::FunctionRef<bool(std::string_view key, const Lifetime& lifetime)>;
+
+class PostingReader {
+ public:
+  PostingReader(const IndexDefinition& index, IndexReader& reader, Deadline& deadline)
+      : index_(index), reader_(reader), deadline_(deadline), keys_(index.id) {}
+
+  // It takes a step for each posting that it looks at, and ends when `*steps_left` is 0.
+  bool Read(const Condition& leaf, VisitPosting visit, size_t* steps_left = nullptr);
+  bool ReadList(uint16_t list, VisitPosting visit);
+  // Whether Read may visit a key more than once.
+  bool MayRepeat(const Condition& leaf) const;
+
+ private:
+  struct Range {
+    std::string from, until;
+  };
+
+  std::vector<Range> RangesOf(const Condition& leaf, uint16_t field);
+  bool ReadRange(const Condition& leaf, Range range, VisitPosting visit, size_t& steps_left);
+
+  const IndexDefinition& index_;
+  IndexReader& reader_;
+  Deadline& deadline_;
+  IndexKeys keys_;
+};
+
+}  // namespace kindred::search
+
+#endif  // KINDRED_INDEX_POSTING_READER_H_

@@ -1,0 +1,29 @@
+#include "query/query.h"
+
+#include <algorithm>
+
+#include "base/glob.h"
+#include "schema/terms.h"
+
+namespace kindred::search {
+
+bool Condition::Accepts(std::string_view term) const {
+  if (kind == Kind::kTerms) return std::ranges::binary_search(terms, term);
+  if (kind == Kind::kRange) return terms[0] <= term && term <= terms[1];
+  if (kind == Kind::kPattern) return GlobMatch(terms[1], term);
+  return center.MetersTo(GeoPoint::OfScore(NumberOfTerm(term))) <= radius_m;
+}
+
+std::optional<size_t> Query::FindDistance(std::string_view name) const {
+  for (size_t i = 0; i < vectors.size() && !name.empty(); ++i) {
+    if (vectors[i].distance_name == name) return i;
+  }
+  return std::nullopt;
+}
+
+void ForEachCondition(const Condition& condition, absl::FunctionRef<void(const Condition&)> visit) {
+  visit(condition);
+  for (const Condition& child : condition.children) ForEachCondition(child, visit);
+}
+
+}  // namespace kindred::search

@@ -1,0 +1,58 @@
+#include "results/column_source.h"
+
+#include <algorithm>
+
+#include "schema/argument_reader.h"
+#include "text/words.h"
+
+namespace kindred::search {
+
+namespace {
+
+Cell ReadCell(const IndexDefinition& index, const ColumnSource& source, Evaluator& match) {
+  using enum ColumnSource::Kind;
+  if (source.kind == kKey) return Cell::Text(match.key());
+  if (source.kind == kScore) return Cell::Number(match.Score());
+  if (source.kind == kDistance) return Cell::Number(match.DistanceTo(source.number));
+  const std::optional<std::string_view> value = match.row().ValueOf(source.number);
+  if (!value) return {};
+  if (index.fields[source.number].type == FieldType::kNumeric)
+    return Cell::Number(ParseNumber(*value));
+  return source.kind == kFoldedField ? Cell::Text(FoldCase(*value)) : Cell::Text(value);
+}
+
+}  // namespace
+
+std::optional<ColumnSource> ColumnSource::Find(const IndexDefinition& index, const Query& query,
+                                               std::string_view name) {
+  if (const std::optional<size_t> clause = query.FindDistance(name))
+    return ColumnSource{Kind::kDistance, *clause};
+  const std::optional<size_t> number = index.FindField(name);
+  if (!number || index.fields[*number].type == FieldType::kVector) return std::nullopt;
+  const Field& field = index.fields[*number];
+  return ColumnSource{
+      field.is_sortable && !field.is_unnormalized ? Kind::kFoldedField : Kind::kField, *number};
+}
+
+void ForEachMatchingRow(const IndexDefinition& index, const Query& query, const IndexView& view,
+                        std::span<const ColumnSource> sources, size_t width,
+                        absl::FunctionRef<void(Row&, Deadline&)> visit) {
+  using enum ColumnSource::Kind;
+  const auto has = [&](ColumnSource::Kind kind) {
+    return std::ranges::count(sources, kind, &ColumnSource::kind) > 0;
+  };
+  Evaluator evaluator(index, query, view);
+  if (has(kScore)) evaluator.PrepareScores();
+  Row row(width);
+  evaluator.ForEachMatch(has(kField) || has(kFoldedField), [&] {
+    size_t bytes = 0;
+    for (const ColumnSource& source : sources) {
+      row[source.column] = ReadCell(index, source, evaluator);
+      bytes += row[source.column].text.size();
+      CheckLimit(bytes, kResultBytesMax, "bytes of results");
+    }
+    visit(row, evaluator.deadline());
+  });
+}
+
+}  // namespace kindred::search

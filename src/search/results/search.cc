@@ -1,0 +1,56 @@
+#include "results/search.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "results/search_kinds.h"
+#include "schema/search_limits.h"
+#include "tree/tree_stop.h"
+
+namespace kindred::search {
+
+absl::StatusOr<std::unique_ptr<Search>> Search::Parse(Catalog::Definition index,
+                                                      std::span<const std::string_view> args) try {
+  size_t bytes = 0;
+  for (const std::string_view argument : args) bytes += 1 + argument.size();
+  CheckLimit(bytes, kRequestBytesMax, "bytes in a query");
+
+  const ArgumentReader in(args);
+  const std::string_view command = args.size() < 2 ? "" : args[0];
+  if (IsKeyword(command, "FT.SEARCH")) return ParseDocumentSearch(std::move(index), in);
+  if (IsKeyword(command, "FT.AGGREGATE")) return ParseAggregation(std::move(index), in);
+  if (IsKeyword(command, "FT.TAGVALS")) return ParseTagValues(std::move(index), in);
+  if (IsKeyword(command, "FT.INFO")) return ParseIndexInfo(std::move(index), in);
+  Fail("ERR syntax error");
+} catch (const CommandError& error) {
+  return absl::InvalidArgumentError(error.text);
+}
+
+absl::StatusOr<std::string> Search::Answer(const IndexView& view) const try {
+  std::string answer;
+  ByteWriter out(&answer);
+  WriteAnswer(view, out);
+  CheckLimit(answer.size(), kAnswerBytesMax, "bytes of results from one node");
+  return answer;
+} catch (const CommandError& error) {
+  return absl::AbortedError(error.text);
+}
+
+absl::StatusOr<std::vector<std::string>> Search::Merge(std::span<const std::string> answers) try {
+  for (const std::string& answer : answers) {
+    ByteReader in(answer);
+    ReadAnswer(in);
+    if (!in.AtEnd()) Fail("ERR a node has sent a malformed search result");
+  }
+  return FinishMerge();
+} catch (const CommandError& error) {
+  return absl::AbortedError(error.text);
+}
+
+void Search::Reply(std::span<const std::optional<Document>> documents, ReplyWriter& reply) try {
+  WriteReply(documents, reply);
+} catch (const CommandError& error) {
+  reply.Error(error.text);
+}
+
+}  // namespace kindred::search

@@ -1,0 +1,40 @@
+// A hierarchical navigable small world graph (Malkov and Yashunin, 2016), by hnswlib. It holds
+// pointers to the vectors, so growing it does not copy them. Slots are numbered from 0, without
+// gaps. An erased one stays in the graph as a waypoint until it is used again.
+//
+// Searches may run at the same time as each other, but not as a change.
+#ifndef KINDRED_VECTORS_HNSW_GRAPH_H_
+#define KINDRED_VECTORS_HNSW_GRAPH_H_
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "schema/index_definition.h"
+
+namespace kindred::search {
+
+class HnswGraph {
+ public:
+  // Estimates of its memory. The library has a table of 65,536 mutexes.
+  static constexpr size_t kEmptyBytes = size_t{2560} << 10;
+  static size_t BytesPerSlot(const VectorOptions& options) { return 12 * options.m + 160; }
+
+  explicit HnswGraph(const VectorOptions& options);
+  ~HnswGraph();
+
+  // `vector` stays in place as long as the graph, and changes only just before another Put.
+  void Put(size_t slot, const char* vector);
+  void Erase(size_t slot);
+  // Distances and slots, the nearest first. `count` is also the width of the search, "ef".
+  std::vector<std::pair<double, size_t>> Nearest(const char* vector, size_t count) const;
+
+ private:
+  struct Library;
+  const std::unique_ptr<Library> library_;
+};
+
+}  // namespace kindred::search
+
+#endif  // KINDRED_VECTORS_HNSW_GRAPH_H_
