@@ -61,6 +61,10 @@ std::vector<Batch::Change> LastingChanges(const PendingCommit& commit) {
   for (auto batch = commit.batches.rbegin(); batch != commit.batches.rend(); ++batch) {
     for (size_t i = batch->size(); i > 0; --i) {
       const Batch::Change change = (*batch)[i - 1];
+      if (change.column == Column::kSearch) {  // whose keys are seldom written twice
+        lasting.push_back(change);
+        continue;
+      }
       auto& keys = replaced[static_cast<size_t>(change.column)];
       const bool lasts = change.what == Batch::What::kPatch ? !keys.contains(change.key)
                                                             : keys.insert(change.key).second;
@@ -78,6 +82,7 @@ rocksdb::Status AddTo(rocksdb::WriteBatch* batch, rocksdb::ColumnFamilyHandle* c
                       const Batch::Change& change) {
   const rocksdb::Slice key = BytesSlice(change.key), value = BytesSlice(change.value);
   if (change.what == Batch::What::kDelete) return batch->Delete(column, key);
+  if (change.what == Batch::What::kDeleteRange) return batch->DeleteRange(column, key, value);
   return change.what == Batch::What::kPatch ? batch->Merge(column, key, value)
                                             : batch->Put(column, key, value);
 }

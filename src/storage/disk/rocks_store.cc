@@ -17,6 +17,7 @@
 #include "disk/disk_probe.h"
 #include "disk/page_reader.h"
 #include "disk/reserve.h"
+#include "disk/rocks_snapshot.h"
 #include "store/patch.h"
 #include "system/log.h"
 #include "system/worker_pool.h"
@@ -240,6 +241,15 @@ Page RocksStore::Scan(const ScanRequest& request) {
     return status.ok() ? CheckEntries(settings_, request.column, page) : status;
   });
   return page;
+}
+
+void RocksStore::ReadColumn(Column column, ReadSnapshot read) {
+  ReadForSure(column, [&](rocksdb::DB& db, rocksdb::ColumnFamilyHandle* handle) {
+    RocksSnapshot snapshot(db, handle);
+    rocksdb::Status status = snapshot.Run(read);
+    found_.fetch_add(snapshot.blocks(), std::memory_order_relaxed);
+    return status;
+  });
 }
 
 bool RocksStore::Freeze(uint64_t snapshot, uint64_t frozen_ms_max) {

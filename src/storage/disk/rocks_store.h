@@ -62,6 +62,7 @@ class RocksStore : public Store {
   std::vector<Found> TryLoad(std::span<const std::string> keys, std::vector<std::string>* values);
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
+  void ReadColumn(Column column, ReadSnapshot read) override;
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
   bool Thaw(uint64_t snapshot) override { return commit_thread_->freezes().End(snapshot); }
   std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) override;

@@ -163,7 +163,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
                                                ? MakeRecordsOptions(settings, cache, pace)
                                                : MakeColumnOptions(cache, pace));
   }
-  families.emplace_back(rocksdb::kDefaultColumnFamilyName, MakeColumnOptions(cache, pace));
+  // As for the records: a flush of index data must not stop the commits.
+  families[static_cast<size_t>(Column::kSearch)].options.max_write_buffer_number = 4;
   return families;
 }
 

@@ -60,17 +60,17 @@ inline uint64_t LeastFreeBytes(const RocksSettings& settings) {
   return settings.disk_reserve_bytes / 4;
 }
 
-// The names of the column families, in the order of Column.
+// The names of the column families, in the order of Column. kSearch is in the one that every
+// RocksDB has, so directories of earlier releases have it too.
 inline constexpr std::array<const char*, kColumns> kColumnNames = {"records", "expiry", "hints",
-                                                                   "meta"};
+                                                                   "meta", "default"};
 
 rocksdb::DBOptions MakeDbOptions(const RocksSettings& settings);
 
 // And of the levels, which have to fit: as for a column without data (rocks/level_shape.h).
 void SetMemtableBytes(size_t bytes, rocksdb::ColumnFamilyOptions* options);
 
-// One per column, then RocksDB's own "default", which has to be opened and stays empty. Their
-// background work keeps to `pace`.
+// One per column. Their background work keeps to `pace`.
 std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
     const RocksSettings& settings, const std::shared_ptr<BackgroundPace>& pace);
 

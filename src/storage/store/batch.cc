@@ -26,6 +26,10 @@ void Batch::Patch(std::string_view key, std::string patch) {
 
 void Batch::Delete(Column column, std::string_view key) { AddKey(column, What::kDelete, key, 0); }
 
+void Batch::DeleteSearchRange(std::string_view from, std::string until) {
+  Add(Column::kSearch, What::kDeleteRange, from, std::move(until));
+}
+
 Batch::Change Batch::operator[](size_t index) const {
   const Entry& entry = entries_[index];
   const size_t begin = index == 0 ? 0 : entries_[index - 1].end;

@@ -18,18 +18,18 @@
 
 namespace kindred {
 
-enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3 };
-inline constexpr size_t kColumns = 4;
+enum class Column : uint8_t { kRecords = 0, kExpiry = 1, kHints = 2, kMeta = 3, kSearch = 4 };
+inline constexpr size_t kColumns = 5;
 
 class Batch {
  public:
-  enum class What : uint8_t { kPut, kPatch, kDelete };
+  enum class What : uint8_t { kPut, kPatch, kDelete, kDeleteRange };
   // Its views last until the batch is changed or moved.
   struct Change {
     Column column;
     What what;
     std::string_view key;
-    std::string_view value;  // empty for a delete
+    std::string_view value;  // empty for a delete; the end of a range
   };
 
   void Put(Column column, std::string_view key, std::string value);
@@ -39,6 +39,8 @@ class Batch {
   // Of a record; see store/patch.h.
   void Patch(std::string_view key, std::string patch);
   void Delete(Column column, std::string_view key);
+  // Of the column kSearch, up to but without `until`.
+  void DeleteSearchRange(std::string_view from, std::string until);
 
   // The changes, in the order in which they were made. Counts and digests are none.
   size_t size() const { return entries_.size(); }

@@ -6,6 +6,9 @@
 //   expiry   [ms u64][record key]                  -> empty
 //   hints    [node id, 40 bytes][record key]       -> see replica/hints.h
 //   meta     a name, such as "identity" or "grant/0007", or "group/" and a group's first dot
+//   search   "a"[number u64]                       -> a record key (replica/stale_keys.h)
+//            "b"                                   -> see indexing/index_builds.h
+//            "i"[index u64]...                     -> see index/index_store.h
 #ifndef KINDRED_STORE_KEYS_H_
 #define KINDRED_STORE_KEYS_H_
 
@@ -35,6 +38,12 @@ inline constexpr char kFormatOfRedis8 = 5;
 
 // In the place of a time in `expiry`: the record's siblings are to be merged (causal/record.h).
 inline constexpr uint64_t kMergeDueMs = 1;
+
+// In `search`. Marks come first, so that no query passes over the many deleted ones. Deleting all
+// from kIndexBuildsKey up to kIndexDataEnd makes a node rebuild its indexes.
+inline constexpr char kStaleMarkPrefix[] = "a";
+inline constexpr char kIndexBuildsKey[] = "b";
+inline constexpr char kIndexDataEnd[] = "j";
 
 struct RecordKeyFields {
   uint16_t slot = 0;

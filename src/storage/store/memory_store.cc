@@ -6,6 +6,29 @@
 #include "store/patch.h"
 
 namespace kindred {
+namespace {
+
+class MapSnapshot final : public ColumnSnapshot {
+ public:
+  using Entries = std::map<std::string, std::string, std::less<>>;
+
+  explicit MapSnapshot(const Entries& entries) : entries_(entries) {}
+
+  bool Get(std::string_view key, std::string* value) override {
+    const auto found = entries_.find(key);
+    if (found != entries_.end()) *value = found->second;
+    return found != entries_.end();
+  }
+  void Scan(std::string_view from, std::string_view until, Visit visit) override {
+    auto it = entries_.lower_bound(from);
+    while (it != entries_.end() && it->first < until && visit(it->first, it->second)) ++it;
+  }
+
+ private:
+  const Entries& entries_;
+};
+
+}  // namespace
 
 uint64_t MemoryStore::Commit(Batch batch) {
   ++queued_;
@@ -60,6 +83,11 @@ void MemoryStore::ReleaseSnapshot(uint64_t snapshot) {
 
 Page MemoryStore::Scan(const ScanRequest& request) { return ScanColumns(columns_, request); }
 
+void MemoryStore::ReadColumn(Column column, ReadSnapshot read) {
+  MapSnapshot snapshot(columns_[static_cast<size_t>(column)]);
+  read(snapshot);
+}
+
 Page MemoryStore::ScanColumns(const Columns& columns, const ScanRequest& request) {
   const auto& entries = columns[static_cast<size_t>(request.column)];
   Page page;
@@ -99,6 +127,8 @@ void MemoryStore::ApplyFront() {
     auto& entries = columns_[static_cast<size_t>(change.column)];
     if (change.what == Batch::What::kDelete) {
       entries.erase(key);
+    } else if (change.what == Batch::What::kDeleteRange) {
+      entries.erase(entries.lower_bound(key), entries.lower_bound(change.value));
     } else if (change.what == Batch::What::kPatch) {
       const bool fits = ApplyPatch(change.value, &entries[key]);
       CHECK(fits);  // this disk has no gaps

@@ -30,6 +30,7 @@ class MemoryStore : public Store {
   Found Load(Column column, std::string_view key, std::string* value) override;
   std::vector<std::string> LoadAll(Column column, std::span<const std::string_view> keys) override;
   Page Scan(const ScanRequest& request) override;
+  void ReadColumn(Column column, ReadSnapshot read) override;
   bool Freeze(uint64_t snapshot, uint64_t frozen_ms_max) override;
   bool Thaw(uint64_t snapshot) override { return frozen_for_.erase(snapshot) > 0; }
   std::optional<Page> ScanSnapshot(uint64_t snapshot, const ScanRequest& request) override;

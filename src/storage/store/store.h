@@ -53,6 +53,20 @@ struct VerifiedFile {
   uint64_t bytes = 0;
 };
 
+// One column at one moment. A read that fails throws, and its caller has to let that pass.
+class ColumnSnapshot {
+ public:
+  // False ends the scan. It may call Get, but not Scan.
+  using Visit = absl::FunctionRef<bool(std::string_view key, std::string_view value)>;
+
+  virtual bool Get(std::string_view key, std::string* value) = 0;
+  // In ascending order, up to but without `until`.
+  virtual void Scan(std::string_view from, std::string_view until, Visit visit) = 0;
+
+ protected:
+  ~ColumnSnapshot() = default;
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -82,6 +96,10 @@ class Store {
   // Reads a page, with I/O: for worker threads. Sees all batches that were durable when it was
   // called. Ends early where it has had to pass over too much that is deleted.
   virtual Page Scan(const ScanRequest& request) = 0;
+  // Calls `read` with a snapshot that has all durable batches, and again if one of its reads fails.
+  // With I/O: for worker threads. REQUIRES: `read` does not call the store
+  using ReadSnapshot = absl::FunctionRef<void(ColumnSnapshot& snapshot)>;
+  virtual void ReadColumn(Column column, ReadSnapshot read) = 0;
 
   // Takes a snapshot that has all durable batches, and freezes the store: durable() does not go
   // beyond the snapshot until Thaw. As a full queue blocks the caller's thread, the store may thaw
