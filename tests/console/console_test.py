@@ -211,6 +211,14 @@ def test_hot_keys_and_slow_commands_of_all_nodes_are_shown_as_text(directory):
         assert console.evaluate("document.querySelectorAll('main img, main script').length") == 0
 
 
+def test_indexes_are_shown_as_text(directory):
+    server = single_node(directory)
+    with Console(server, "indexes") as console, server.client() as client:
+        client("ft.create", MARKUP, "prefix", 1, "doc:", "schema", "kind", "tag")
+        console.wait_for("#view-indexes tbody tr", lambda rows: len(rows) == 1 and all(
+            text in rows[0] for text in (MARKUP, "doc:*", "kind TAG", "100%")))
+
+
 def test_siblings_are_shown_side_by_side_and_merged_by_hand(directory):
     server = single_node(directory)
     with Console(server, "keys") as console, server.client() as client:

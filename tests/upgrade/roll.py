@@ -10,6 +10,7 @@ import time
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "process/lib"))
+import indexes  # noqa: E402
 from http_client import request  # noqa: E402
 from kindred import (BINARY, Client, Cluster, ReplyError, Server, free_port, info, run,  # noqa: E402
                      wait_until)
@@ -330,6 +331,35 @@ def test_zones_are_lost_during_and_after_an_upgrade(directory: str) -> None:
         wait_whole(cluster[:4], None)
     assert not load.errors and not load.unknown, load.errors
     load.check([cluster[0]])
+
+
+def test_search_starts_with_the_last_upgrade(directory: str) -> None:
+    cluster = Cluster(directory)
+    cluster[0].binary = RELEASED
+    with cluster.start()[1].client() as client:
+        client.pipeline([indexes.document(i) for i in range(100)])
+        assert "upgraded" in indexes.error_of(client, "ft.create", "docs", *indexes.SCHEMA)
+        assert cluster[0].stop() == 0
+        cluster[0].binary = BINARY
+        cluster[0].start().wait_ready()
+        wait_until(lambda: protocols(cluster) == {field(cluster[1], "peer_protocol")})
+        client("ft.create", "docs", *indexes.SCHEMA)
+        assert indexes.count(client) == 100
+
+
+def test_an_index_is_rebuilt_after_the_release_has_written(directory: str) -> None:
+    server = Server(os.path.join(directory, "node"), free_port())
+    add_user_and_function(server.start().wait_ready(), "before")
+    with server.client() as client:
+        client.pipeline([("ft.create", "docs", *indexes.SCHEMA), indexes.document(1)])
+        assert indexes.count(client) == 1
+    assert server.stop() == 0
+    server.binary = RELEASED
+    check_roster([server.start().wait_ready()], ["before"])
+    server.client().pipeline([("del", "doc:1"), indexes.document(2)])
+    assert server.stop() == 0
+    server.binary = BINARY
+    assert server.start().wait_ready().client()("ft.search", "docs", "*", "nocontent") == [1, b"doc:2"]
 
 
 if __name__ == "__main__":

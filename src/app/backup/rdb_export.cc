@@ -10,6 +10,7 @@
 #include "base/quoted.h"
 #include "files/local_files.h"
 #include "fmt/format.h"
+#include "import/imported_indexes.h"
 #include "merging/merge_siblings.h"
 #include "rdb/object_writer.h"
 #include "rdb/payload.h"
@@ -50,6 +51,14 @@ class RdbExport {
     out_.Raw(kAuxOpcode);
     out_.String("ctime");
     out_.String(std::to_string((snapshot_.time_ms - snapshot_.epoch_ms) / 1000));
+    const auto indexes = files_.Get(kIndexesEntry);
+    if (!indexes.ok()) return indexes.status();
+    summary_.has_indexes = !indexes->empty();
+    if (summary_.has_indexes) {
+      out_.Raw(kAuxOpcode);
+      out_.String(kIndexesAuxField);
+      out_.String(*indexes);
+    }
     out_.Raw(functions->substr(0, functions->size() - kPayloadFooterBytes));
     status_.Update(ForEachSnapshotKey(files_, snapshot_,
                                       [this](const auto&... each) { return TryKey(each...); }));
@@ -179,6 +188,7 @@ std::string ExportSummary::Omitted() const {
   add("consumers' active times", with_active_times, "stream", "streams");
   add("producers and XNACK marks", with_stream_state, "stream", "streams");
   add("older siblings", with_siblings, "key", "keys");
+  if (has_indexes) phrases.emplace_back("the search indexes in a form that Redis reads");
   return absl::StrJoin(phrases, ", ");
 }
 

@@ -27,6 +27,7 @@ struct ExportSummary {
   uint64_t with_stream_state = 0;
   uint64_t with_active_times = 0;
   uint64_t with_siblings = 0;
+  bool has_indexes = false;  // which only Kindred reads from the file
   // Of a partial snapshot: what it may lack, and the keys that were left out as they lack pages.
   std::string lack = {};
   std::vector<std::string> damaged = {};

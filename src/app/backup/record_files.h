@@ -4,6 +4,7 @@
 //   record key            -> record                        snapshot/client_snapshots.h
 //   0xff "digest" slot:u16 -> digest:u64                   where the slot has one
 //   0xff "functions"      -> the payload of FUNCTION DUMP
+//   0xff "indexes"        -> the commands that define search indexes, in RESP   if there are any
 //   0xff "partial"        -> a sentence on what it may lack   only in a partial one
 //   0xff "summary"        -> time_ms:u64 epoch_ms:u64 keys:u64 used_dbs:u16 databases
 //   0xff "users"          -> the lines of ACL LIST
@@ -28,6 +29,7 @@ namespace kindred {
 
 inline constexpr std::string_view kDigestEntry = "\377digest";
 inline constexpr std::string_view kFunctionsEntry = "\377functions";
+inline constexpr std::string_view kIndexesEntry = "\377indexes";
 inline constexpr std::string_view kPartialEntry = "\377partial";
 inline constexpr std::string_view kSummaryEntry = "\377summary";
 inline constexpr std::string_view kUsersEntry = "\377users";

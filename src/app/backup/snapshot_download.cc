@@ -89,7 +89,9 @@ class Download {
     const auto functions = client_.AskText({"FUNCTION", "DUMP"});
     if (!functions.ok()) return functions.status();
     const auto users = source.with_users ? AskForUsers() : std::string();
+    const auto indexes = source.with_keys ? AskForIndexes() : std::string();
     absl::Status status = users.status();
+    status.Update(indexes.status());
     only_collections_ = source.only_collections;
     wanted_ = source.slots;
     if (status.ok() && source.with_keys) status = Begin(source.is_partial);
@@ -97,6 +99,7 @@ class Download {
       status = IsSkipped(slot_) ? KeepSlot() : CopyPage();
     if (status.ok()) status = AddDigests();
     if (status.ok()) status = file_.Add(kFunctionsEntry, *functions);
+    if (status.ok() && !indexes->empty()) status = file_.Add(kIndexesEntry, *indexes);
     if (status.ok() && !lack_.empty()) status = file_.Add(kPartialEntry, lack_);
     if (status.ok()) status = file_.Add(kSummaryEntry, summary_.Encode());
     if (status.ok()) status = file_.Add(kUsersEntry, *users);
@@ -138,6 +141,16 @@ class Download {
     for (size_t i = 0; i < (*reply)->elements; ++i)
       lines.append(TextOfReply(*(*reply)->element[i])).append("\n");
     return lines;
+  }
+
+  // Release 0.2.0 has none, and answers with an ERR.
+  absl::StatusOr<std::string> AskForIndexes() {
+    const auto reply = client_.Ask({"KINDRED", "SNAPSHOT", "INDEXES"});
+    if (!reply.ok()) return reply.status();
+    std::string text(TextOfReply(**reply));
+    if ((*reply)->type == REDIS_REPLY_STRING) return text;
+    if (text.starts_with("ERR")) return std::string();
+    return absl::UnavailableError(fmt::format("{} answers: {}", client_.name(), text));
   }
 
   absl::Status Begin(bool is_partial) {

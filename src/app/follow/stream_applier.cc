@@ -11,6 +11,7 @@
 #include "fmt/format.h"
 #include "follow/import_state.h"
 #include "follow/rewrite.h"
+#include "import/imported_indexes.h"
 #include "resp/command_parser.h"
 #include "system/wall_clock.h"
 #include "tools/rate_limiter.h"
@@ -32,6 +33,11 @@ bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> name
 bool IsClusterCommand(const CommandWords& command, const char* subcommand) {
   return command.size() > 1 && command[0] == "CLUSTER" &&
          absl::EqualsIgnoreCase(command[1], subcommand);
+}
+
+std::optional<CommandWords> AsIndexCommand(const CommandWords& command) {
+  if (command.empty() || command[0].find("FT.") == std::string::npos) return {};
+  return IndexCommandOf(std::vector<std::string_view>(command.begin(), command.end()));
 }
 
 // FUNCTION LOAD and FUNCTION RESTORE fail on a library that exists.
@@ -81,7 +87,8 @@ absl::Status StreamApplier::Take(CommandWords command, int64_t bytes) {
   absl::Status status = command.empty() ? absl::OkStatus() : names_.Resolve(command[0]);
   if (!status.ok()) return status;
   const std::string name = command.empty() ? "" : command[0];
-  const bool runs_alone = IsOneOf(name, {"FLUSHALL", "FLUSHDB", "SWAPDB", "FUNCTION", "SCRIPT"});
+  const bool runs_alone = IsOneOf(name, {"FLUSHALL", "FLUSHDB", "SWAPDB", "FUNCTION", "SCRIPT"}) ||
+                          AsIndexCommand(command).has_value();
   if (name == "MULTI" || name == "EXEC") {
     in_transaction_ = name == "MULTI";
   } else if (name == "SELECT") {
@@ -149,6 +156,12 @@ absl::Status StreamApplier::RunAlone(CommandWords command) {
   if (command[0] == "FLUSHALL") return DeleteSlots(target_, slots);
   if (command[0] == "FLUSHDB") return DeleteSlots(target_, slots, position_.db);
   if (command[0] == "SWAPDB") return SwapDatabases(command);
+  if (const auto on_index = AsIndexCommand(command)) {
+    absl::Status status = SendIndexCommand(target_, position_.db, *on_index);
+    if (!absl::IsFailedPrecondition(status)) return status;
+    shard_.Note("skipped: " + std::string(status.message()));
+    return absl::OkStatus();
+  }
   if (command[0] == "FUNCTION") AllowReplacing(command);
   absl::Status status = target_.Send(std::vector<std::string_view>(command.begin(), command.end()),
                                      "ERR Library not found");

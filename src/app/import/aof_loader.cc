@@ -54,6 +54,9 @@ class AofReplay {
     if (!status.ok()) return status;
     ++summary_.commands;
     if (command.Is("function")) return loader_.libraries().Apply(command.words);
+    if (loader_.indexes().Add(static_cast<int64_t>(command.database), command.words)) return status;
+    if (command.Is("flushall") || (command.Is("flushdb") && command.database == 0))
+      loader_.indexes().Clear();
     if (command.Is("restore") && command.words.size() >= 4) return ReplayRestore(command);
     std::string time;
     if (HoldExpiryIn(command.words, &time)) has_held_ = true;

@@ -8,6 +8,7 @@
 #include "command/table.h"
 #include "families/families.h"
 #include "fmt/format.h"
+#include "import/imported_indexes.h"
 #include "import/metered_source.h"
 #include "import/translation.h"
 
@@ -34,6 +35,7 @@ bool AofCommand::IsKnown() const {
     return SameWord(words[1], "load") || SameWord(words[1], "delete") ||
            SameWord(words[1], "flush") || SameWord(words[1], "restore");
   }
+  if (IndexCommandOf(words).has_value()) return true;
   return Is("move") || Is("swapdb") || Is("eval") || Is("evalsha") || Is("script");
 }
 

@@ -125,6 +125,8 @@ std::string LoadedText(const LoadSummary& summary) {
     parts.push_back(CountedText(summary.keys, "key", "keys"));
   if (summary.libraries > 0)
     parts.push_back(CountedText(summary.libraries, "function library", "function libraries"));
+  if (summary.indexes > 0)
+    parts.push_back(CountedText(summary.indexes, "search index", "search indexes"));
   if (summary.commands > 0) parts.push_back(CountedText(summary.commands, "command", "commands"));
   if (parts.size() == 1) return parts.front();
   return fmt::format("{} and {}", absl::StrJoin(parts.begin(), parts.end() - 1, ", "),

@@ -23,6 +23,7 @@ struct LoadSummary {
   uint64_t skipped_keys = 0;
   uint64_t libraries = 0;  // of functions
   uint64_t skipped_libraries = 0;
+  uint64_t indexes = 0;
   uint64_t commands = 0;  // of an AOF
   uint64_t skipped_commands = 0;
   std::map<std::string, std::string> aux;  // the first 64 auxiliary fields, such as "repl-id"

@@ -21,6 +21,7 @@ RdbLoader::RdbLoader(RetryingClient& target, const LoadOptions& options, LoadSum
       began_ms_(WallClockMs()) {}
 
 void RdbLoader::OnAux(std::string_view name, std::string_view value) {
+  if (name == kIndexesAuxField) return indexes_.AddScript(value);
   if (summary_.aux.size() < kAuxFieldsMax && name.size() + value.size() <= kAuxBytesMax)
     summary_.aux[std::string(name)] = value;
 }
@@ -83,14 +84,20 @@ absl::Status RdbLoader::DeferRejection(absl::Status status) {
   return absl::OkStatus();
 }
 
+void RdbLoader::OnIndexCommand(const std::vector<std::string>& command) {
+  indexes_.Add(0, std::vector<std::string_view>(command.begin(), command.end()));
+}
+
 void RdbLoader::OnModuleData(std::string_view sentence) { WarnOfSkipped(options_, sentence); }
 
 absl::Status RdbLoader::Finish(const absl::Status& outcome) {
   absl::Status status = target_.Flush();
   if (large_.has_value()) large_->Abandon().IgnoreError();
   large_.reset();
-  if (status.ok() && (outcome.ok() || IsFaultOfInput(outcome)))
+  if (status.ok() && (outcome.ok() || IsFaultOfInput(outcome))) {
     status = libraries_.SendTo(target_, options_, summary_);
+    if (status.ok()) status = indexes_.SendTo(target_, options_, summary_);
+  }
   return status.ok() ? outcome : status;
 }
 

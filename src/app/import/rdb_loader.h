@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 
+#include "import/imported_indexes.h"
 #include "import/large_value.h"
 #include "import/libraries.h"
 #include "import/load_options.h"
@@ -30,6 +31,7 @@ class RdbLoader final : public RdbVisitor {
   absl::Status OnValue(const RdbKey& key, RdbObject& value, RawObject raw) override;
   absl::Status OnUnknownKey(std::string_view sentence) override;
   absl::Status OnRejectedKey(std::string_view sentence) override;
+  void OnIndexCommand(const std::vector<std::string>& command) override;
   void OnModuleData(std::string_view sentence) override;
 
   // Waits for all writes, and deletes a value that is incomplete. Returns the target's error if it
@@ -37,6 +39,7 @@ class RdbLoader final : public RdbVisitor {
   absl::Status Finish(const absl::Status& outcome);
 
   ImportedLibraries& libraries() { return libraries_; }
+  ImportedIndexes& indexes() { return indexes_; }
 
  private:
   uint64_t Mapped(const RdbKey& key, uint64_t expires_ms) const;
@@ -55,6 +58,7 @@ class RdbLoader final : public RdbVisitor {
   const MapExpiry map_expiry_;
   const uint64_t began_ms_;
   ImportedLibraries libraries_;
+  ImportedIndexes indexes_;
   std::optional<LargeValue> large_;
   std::string large_rejection_;
   const RetryingClient::OnRejected on_rejected_ =

@@ -18,8 +18,9 @@ constexpr uint64_t kBlockCacheBytesMin = 8u << 20;  // if there is so much
 MemoryPlan PlanMemory(uint64_t bytes, const MemoryNeed& need) {
   MemoryPlan plan{.all_bytes = bytes};
   plan.memtable_bytes = std::clamp(bytes / 6, kMemtableBytesMin, kMemtableBytesMax);
-  const uint64_t rest =
-      std::max(bytes - std::min(bytes, kMemtables * plan.memtable_bytes), bytes / 2);
+  uint64_t rest = std::max(bytes - std::min(bytes, kMemtables * plan.memtable_bytes), bytes / 2);
+  plan.vector_bytes_max = rest / 4 * 3;
+  rest -= std::min(need.vector_bytes, plan.vector_bytes_max);
   const uint64_t for_blocks =
       std::min(need.stored_entries * kBytesOfEntry + rest / 16, rest / 4 * 3);
   const uint64_t for_records = std::max(need.record_bytes + bytes / 8, rest / 2);

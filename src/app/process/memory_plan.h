@@ -18,15 +18,17 @@ inline constexpr uint64_t kMemtableBytesMin = 8u << 20;
 
 struct MemoryPlan {
   uint64_t all_bytes = 0;
-  uint64_t record_bytes = 0;    // at hand, for the core
-  uint64_t block_bytes = 0;     // of the store's files, with their filters and indexes
-  uint64_t memtable_bytes = 0;  // of one memtable of the records
+  uint64_t record_bytes = 0;      // at hand, for the core
+  uint64_t block_bytes = 0;       // of the store's files, with their filters and indexes
+  uint64_t memtable_bytes = 0;    // of one memtable of the records
+  uint64_t vector_bytes_max = 0;  // of search indexes; what they use the caches give up
 };
 
 struct MemoryNeed {
   uint64_t record_bytes = 0;    // that are at hand
   uint64_t stored_entries = 0;  // in the store's files
   uint64_t read_records = 0;    // from them, lately
+  uint64_t vector_bytes = 0;
 };
 
 // It holds until records have grown by an eighth of all, and is made anew before.

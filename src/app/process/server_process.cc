@@ -17,6 +17,7 @@
 #include "disk/successor.h"
 #include "fmt/format.h"
 #include "http/http_port.h"
+#include "indexing/indexes.h"
 #include "lua/meter.h"
 #include "network/acceptor.h"
 #include "network/hmac.h"
@@ -54,7 +55,7 @@ constexpr size_t kWorkersMin = 2;
 constexpr size_t kWorkersMax = 8;
 // Work that may wait for the pool; loops keep the rest.
 constexpr size_t kWorkerTasksMax = 10000;
-constexpr size_t kScriptWorkers = 16;  // so many scripts that take long run at a time
+constexpr size_t kScriptWorkers = 16;  // for long scripts and commands, and for searches
 
 uint64_t RandomSeed() {
   uint64_t seed = 0;
@@ -229,6 +230,7 @@ void ServerProcess::MakeServer(uint32_t loops) {
   shared_ = std::make_unique<Shared>(settings, *store_, identity_);
   handshake_.vetter = &shared_->guard();
   LuaMeter::SetClock(SteadyClockUs);
+  shared_->indexes().vectors().set_bytes_max(memory_.vector_bytes_max);
   shared_->scripts().set_log(
       [](int level, std::string_view text) { Log(static_cast<LogLevel>(level), "{}", text); });
   shared_->leases().BeginAt(began_us_);
@@ -416,6 +418,7 @@ void ServerProcess::ShareMemory() {
   const RocksStore::MemoryFigures store = store_->memory();
   need_.record_bytes = records.used();
   need_.stored_entries = store.entries;
+  need_.vector_bytes = shared_->indexes().vectors().bytes();
   need_.read_records -= need_.read_records / kLooksRemembered;
   need_.read_records += store.found - std::exchange(found_in_store_, store.found);
   const MemoryPlan plan = PlanMemory(memory_.all_bytes, need_);
@@ -445,6 +448,7 @@ void ServerProcess::Stop() {
   for (auto& loop : loops_) loop->Join();
   workers_->Stop();
   shared_->slow_scripts().KillAll();
+  shared_->indexes().Stop();
   script_workers_->Stop();
   // Nothing can name a time any more, and all that was named is queued before the mark.
   store_->Commit(LastBatch(*shared_));

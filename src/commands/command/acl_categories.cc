@@ -30,6 +30,7 @@ constexpr AclCategoryName kNames[] = {
     {kAclScripting, "@scripting"},
     {kAclJson, "@json"},
     {kAclBloom, "@bloom"},
+    {kAclSearch, "@search"},
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ struct LeftOutFeature {
 };
 
 constexpr LeftOutFeature kLeftOutFeatures[] = {
-    {"search", "ft."},
+    {"this search command", "ft."},
     {"time series", "ts."},
     {"cuckoo filters", "cf."},
     {"count-min sketches", "cms."},

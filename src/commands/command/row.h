@@ -161,6 +161,7 @@ enum AclCategory : uint32_t {
   kAclStream = 1u << 20,
   kAclJson = 1u << 21,
   kAclBloom = 1u << 22,
+  kAclSearch = 1u << 23,
 };
 
 // What a command does to its keys, for the key specifications of COMMAND INFO: one of the first

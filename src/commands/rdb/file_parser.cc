@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "base/quoted.h"
 #include "fmt/format.h"
+#include "rdb/index_definitions.h"
 #include "rdb/module_values.h"
 #include "rdb/object_parser.h"
 #include "resp/errors.h"
@@ -129,7 +130,7 @@ class FileParser {
         StopUnlessOk(visitor_.OnLibrary(in_.String()));
         return true;
       case FileItem::kModuleData:
-        SkipModuleData();
+        ReadModuleData();
         return true;
       case FileItem::kIdleTime:
         in_.Length();
@@ -210,8 +211,16 @@ class FileParser {
     StopUnlessOk(visitor_.OnUnknownKey(sentence));
   }
 
-  void SkipModuleData() {
-    const std::string name = ModuleTypeName(in_.Length());
+  void ReadIndexes(uint64_t version) {
+    const RdbIndexes indexes = ParseIndexDefinitions(version, in_);
+    for (const auto& command : indexes.commands) visitor_.OnIndexCommand(command);
+    for (const std::string& phrase : indexes.left_out) visitor_.OnModuleData(phrase);
+  }
+
+  void ReadModuleData() {
+    const uint64_t module = in_.Length();
+    const std::string name = ModuleTypeName(module);
+    if (name == kIndexModuleName) return ReadIndexes(VersionOfModule(module));
     SkipModuleValues(in_);
     visitor_.OnModuleData(fmt::format("offset {} has data of the module {}", item_offset_, name));
   }

@@ -26,6 +26,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "rdb/byte_source.h"
@@ -62,6 +63,8 @@ class RdbVisitor {
   virtual absl::Status OnRejectedKey(std::string_view sentence) {
     return absl::DataLossError(std::string(sentence));
   }
+  // FT.CREATE or FT.ALIASUPDATE, for database 0 (rdb/index_definitions.h).
+  virtual void OnIndexCommand(const std::vector<std::string>& /*command*/) {}
   // Data of a module was skipped that is not a key.
   virtual void OnModuleData(std::string_view /*sentence*/) {}
 };

@@ -23,8 +23,6 @@ constexpr uint64_t ModuleIdOf(std::string_view name, uint64_t version) {
   return id << kModuleVersionBits | version;
 }
 
-uint64_t VersionOfModule(uint64_t id) { return id & ((1 << kModuleVersionBits) - 1); }
-
 RdbReader& Tagged(ModuleTag tag, RdbReader& in) {
   in.ExpectFraming(in.Length() == static_cast<uint64_t>(tag));
   return in;
@@ -184,14 +182,20 @@ RdbObject ParseModuleObject(uint64_t id, RdbReader& in, const ObjectBuilder::OnP
   return std::move(out.part());
 }
 
+uint64_t VersionOfModule(uint64_t id) { return id & ((1 << kModuleVersionBits) - 1); }
+
+bool SkipModuleValue(uint64_t number, RdbReader& in) {
+  ExpectWellFormed(number <= static_cast<uint64_t>(ModuleTag::kString));
+  const auto tag = static_cast<ModuleTag>(number);
+  if (tag == ModuleTag::kSigned || tag == ModuleTag::kUnsigned) in.Length();
+  if (tag == ModuleTag::kFloat) in.Raw(sizeof(float));
+  if (tag == ModuleTag::kDouble) in.Raw(sizeof(double));
+  if (tag == ModuleTag::kString) in.SkipString();
+  return tag != ModuleTag::kEnd;
+}
+
 void SkipModuleValues(RdbReader& in) {
-  while (const uint64_t number = in.Length()) {
-    ExpectWellFormed(number <= static_cast<uint64_t>(ModuleTag::kString));
-    const auto tag = static_cast<ModuleTag>(number);
-    if (tag <= ModuleTag::kUnsigned) in.Length();
-    if (tag == ModuleTag::kFloat) in.Raw(sizeof(float));
-    if (tag == ModuleTag::kDouble) in.Raw(sizeof(double));
-    if (tag == ModuleTag::kString) in.SkipString();
+  while (SkipModuleValue(in.Length(), in)) {
   }
 }
 

@@ -34,12 +34,15 @@ namespace kindred {
 enum class ModuleTag : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
 
 std::string ModuleTypeName(uint64_t id);
+uint64_t VersionOfModule(uint64_t id);
 // Nothing: Kindred has no such type, or not in that version.
 std::optional<Kind> KindOfModule(uint64_t id);
 
 // These two read the values behind the id. The first is as ParseObject.
 RdbObject ParseModuleObject(uint64_t id, RdbReader& in, const ObjectBuilder::OnPart& on_part);
 void SkipModuleValues(RdbReader& in);
+// The one behind the tag with this number. False: that was the end.
+bool SkipModuleValue(uint64_t number, RdbReader& in);
 
 void WriteJsonObject(std::string_view text, RdbWriter& out);
 // `write_bytes` is to write that part of the filter's bits, as they are.

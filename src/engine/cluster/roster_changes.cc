@@ -25,10 +25,14 @@ RosterChanges::RosterChanges(const Deps& deps) : deps_(deps) {}
 
 uint64_t RosterChanges::Submit(RosterChange change, const Turn& turn) {
   const uint64_t id = deps_.broadcast.NewNumber();
+  Submit(id, std::move(change), turn);
+  return id;
+}
+
+void RosterChanges::Submit(uint64_t id, RosterChange change, const Turn& turn) {
   change.deadline_ms += deps_.roster.snapshot().roster->text().size() / kRosterBytesPerMs;
   waiting_.push_back({id, std::move(change)});
   GoOn(turn);
-  return id;
 }
 
 void RosterChanges::Insist(RosterChange change, const Turn& turn) {
@@ -47,13 +51,14 @@ bool RosterChanges::IsOrdered(const ClusterView& view) const {
 
 // Returns the text of the next roster.
 std::string RosterChanges::Edit(const Roster& base, Batch& batch) {
-  RosterSections sections{std::string(base.users()), std::string(base.functions())};
+  RosterSections sections{std::string(base.users()), std::string(base.functions()),
+                          std::string(base.indexes())};
   for (Pending& pending : batch) {
     pending.reply.clear();
     ReplyWriter reply(&pending.reply, pending.change.protocol);
     pending.is_edited = pending.change.edit(&sections, reply);
   }
-  return Roster::Join(sections.users, sections.functions);
+  return Roster::Join(sections);
 }
 
 void RosterChanges::GoOn(const Turn& turn) {

@@ -54,6 +54,8 @@ class RosterChanges {
 
   // A client's change. The reply comes with the id that is returned, maybe within this turn.
   uint64_t Submit(RosterChange change, const Turn& turn);
+  // The same for a request that has its id.
+  void Submit(uint64_t id, RosterChange change, const Turn& turn);
   // A change that nobody waits for. It has no deadline, and is tried until a majority takes it.
   void Insist(RosterChange change, const Turn& turn);
 

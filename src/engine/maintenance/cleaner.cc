@@ -49,6 +49,7 @@ void Cleaner::OnTick(const Turn& turn) {
   if (view.epoch() != epoch_) OnEpoch(turn);
   if (!pages_.MayRead(turn) || deps_.disk.failed()) return;
   if (deps_.cluster.clean_epoch() == epoch_) return;
+  if (deps_.stripes.index_backlog().holds_background) return;
   const uint32_t vnodes = view.topology().vnode_count();
   while (vnode_ < vnodes && holds_[vnode_]) ++vnode_;
   if (vnode_ == vnodes) {

@@ -141,7 +141,8 @@ void Healer::OnTick(const Turn& turn) {
   const bool fills = IsFilling(*turn.view);
   // Also when all has moved meanwhile.
   filler_.TakeDue(turn.now_ms, &to_mend_);
-  if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle(), turn);
+  const bool is_indexed = !deps_.stripes.index_backlog().holds_filling;
+  if (fills) filler_.OnTick(anti_entropy_, IsIdle() && filler_.IsIdle() && is_indexed, turn);
   anti_entropy_.OnTick(turn.now_ms);
   stream_.OnTick(turn);
   deps_.counters.set_vnodes_to_compare(anti_entropy_.vnodes_left());

@@ -84,7 +84,9 @@ class RangeStream {
 
   // What is taken over key by key counts for `move-rate-bytes`, too.
   void Charge(size_t bytes, uint64_t now_ms) { AddCost(CostUs(1, bytes, Pacer::kFull), now_ms); }
-  bool MayGoOn(uint64_t now_ms) const { return now_ms * 1000 >= charged_until_us_; }
+  bool MayGoOn(uint64_t now_ms) const {
+    return now_ms * 1000 >= charged_until_us_ && !deps_.stripes.index_backlog().holds_background;
+  }
 
   void AskForFrames(const Turn& turn);
   void OnFrame(Peer from, RangeFrame&& frame, const Turn& turn);

@@ -8,6 +8,7 @@
 #include "replica/valid_messages.h"
 #include "resp/reply_parser.h"
 #include "routing/legacy_failures.h"
+#include "scatter/search_service.h"
 #include "state/stored_interests.h"
 #include "store/keys.h"
 
@@ -72,6 +73,8 @@ Submitted Node::Submit(Request request, std::string* reply, uint64_t now_ms) {
     return Settled(members_.SubmitChange(request, reply, turn), reply, turn);
   }
   has_clients_ = true;
+  if ((request.row->acl & kAclSearch) != 0)
+    return Settled({.id = search_->Submit(request, turn)}, reply, turn);
   const Submitted submitted = request.row->kind == RowKind::kKeyspace
                                   ? keyspace_.Submit(request, turn)
                                   : coordinator_.Submit(request, reply, turn);
@@ -191,6 +194,7 @@ Submitted Node::Settled(const Submitted& submitted, std::string* reply, const Tu
 void Node::Abandon(uint64_t id) {
   coordinator_.Abandon(id);
   keyspace_.Abandon(id);
+  search_->Abandon(id);
   announcer_.Abandon(id);
   publisher_.Abandon(id);
 }
@@ -343,7 +347,14 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](DigestAsk& m) { healer_.OnDigestAsk(link, m, turn); },
             [&](DigestTell& m) { healer_.OnDigestTell(from, m, turn); },
             [&](RangeAsk& m) { healer_.OnRangeAsk(link, m, turn); },
-            [&](RangeTell& m) { healer_.OnRangeTell(from, m, turn); },
+            [&](RangeTell& m) {
+              if (!search_->OnRangeTell(from, m, turn)) healer_.OnRangeTell(from, m, turn);
+            },
+            [&](SearchAsk& m) { search_->OnAsk(from, link, std::move(m), turn); },
+            [&](SearchTell& m) { search_->OnTell(from, std::move(m), turn); },
+            [&](StampAsk& m) { search_->OnAsk(link, m, turn); },
+            [&](StampTell& m) { search_->OnTell(from, std::move(m), turn); },
+            [&](IndexerNews& m) { search_->OnNews(from, m, turn); },
             [&](RangeRead& m) {
               if (link != 0) range_source_.OnRangeRead(link, m, turn);
             },
@@ -510,6 +521,7 @@ void Node::OnLinkDown(Peer peer, uint64_t now_ms) {
   frame_router_.OnLinkDown(peer, turn);
   reader_.OnLinkDown(peer, turn);
   keyspace_.OnLinkDown(peer, turn);
+  search_->OnLinkDown(peer, turn);
   snapshot_rounds_.OnLinkDown(peer);
   broadcast_.OnLinkDown(peer, turn);
   members_.OnLinkDown(peer, turn);
@@ -600,6 +612,7 @@ void Node::OnTick(uint64_t now_ms) {
   if (loop_ == 0) shared_.hint_holders().OnTick(turn);
   settler_.OnTick(turn);
   keyspace_.OnTick(turn);
+  search_->OnTick(turn);
   snapshot_rounds_.OnTick(turn);
   snapshots_.OnTick(turn);
   broadcast_.OnTick(turn);

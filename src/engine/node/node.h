@@ -47,6 +47,8 @@
 
 namespace kindred {
 
+class SearchService;
+
 class Node {
  public:
   // `shared` outlives the node.
@@ -223,6 +225,7 @@ class Node {
 
   Announcer announcer_;
   Publisher publisher_;
+  const std::unique_ptr<SearchService> search_;
 
   struct DelayedPrepare {
     Peer from = kSelf;

@@ -1,6 +1,7 @@
 // The dependencies of each component of a loop: members of Shared, and earlier components of the
 // same loop.
 #include "node/node.h"
+#include "scatter/search_service.h"
 #include "state/stored_interests.h"
 
 namespace kindred {
@@ -122,7 +123,30 @@ Node::Node(Shared& shared, uint32_t loop, uint64_t seed)
       script_library_({shared.store(), shared.clock(), shared.roster(), shared.scripts(),
                        shared.slow_scripts(), broadcast_, roster_changes_}),
       announcer_(shared.channels(), loop, shared.changes().life()),
-      publisher_(shared.channels(), loop) {
+      publisher_(shared.channels(), loop),
+      search_(std::make_unique<SearchService>(SearchParts{shared.settings(),
+                                                          shared.store(),
+                                                          shared.stripes(),
+                                                          shared.primaries(),
+                                                          shared.clock(),
+                                                          shared.cluster(),
+                                                          shared.disk(),
+                                                          shared.timeout_extension(),
+                                                          shared.changes(),
+                                                          shared.generations(),
+                                                          shared.flushes(),
+                                                          shared.pacer(),
+                                                          shared.calls(),
+                                                          shared.indexes(),
+                                                          ids_,
+                                                          waits_,
+                                                          loader_,
+                                                          timings_,
+                                                          own_copy_,
+                                                          router_,
+                                                          reader_,
+                                                          roster_changes_},
+                                              loop)) {
   if (loop == 0) RestoreInterests(shared.channels(), shared.cluster(), shared.store());
 }
 

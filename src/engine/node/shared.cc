@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "indexing/indexes.h"
 #include "state/boot.h"
 
 namespace kindred {
@@ -37,12 +38,16 @@ Shared::Shared(const Settings& settings, Store& store, const Identity& identity,
       calls_(settings_, time_, eviction_, stripes_, clock_, flushes_),
       primaries_({settings_, store_, stripes_, clock_, cluster_, disk_, timeout_extension_,
                   changes_, generations_, leases_, lease_keeper_, hints_, decisions_, calls_,
-                  scripts_, channels_, events_}) {
+                  scripts_, channels_, events_}),
+      indexes_(std::make_unique<Indexes>(
+          Indexes::Deps{settings_, store, stripes_, flushes_, roster_}, identity.topology)) {
   eviction_.set_active_expiry(settings.active_expiry);
   pacer_.set_rate_bytes(settings.move_rate_bytes);
   scripts_.set_commands(commands_);
   scripts_.set_libraries(identity.roster.functions());
 }
+
+Shared::~Shared() = default;
 
 Batch LastBatch(Shared& shared) {
   bool has_unknown = false;

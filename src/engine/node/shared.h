@@ -50,6 +50,8 @@
 
 namespace kindred {
 
+class Indexes;
+
 class Shared {
  public:
   // `store` outlives it.
@@ -57,6 +59,7 @@ class Shared {
   Shared(const Settings& settings, Store& store, const Identity& identity,
          const CommandTable& commands = NodeCommands());
   Shared(const Shared&) = delete;
+  ~Shared();
 
   const Settings& settings() const { return settings_; }
   const CommandTable& commands() const { return commands_; }
@@ -95,6 +98,7 @@ class Shared {
   CallMaker& calls() { return calls_; }
   Primaries& primaries() { return primaries_; }
   HeldSnapshots& snapshots() { return snapshots_; }
+  Indexes& indexes() { return *indexes_; }
   // Answers a question of KINDRED REPORT (session/node_report.h). Any other question is a type of
   // CLIENT LIST (empty: any), answered with this node's clients; for a peer, only with named ones.
   // Set before the loops run, by whoever has clients.
@@ -139,6 +143,7 @@ class Shared {
   CallMaker calls_;
   Primaries primaries_;
   HeldSnapshots snapshots_{settings_, store_};
+  const std::unique_ptr<Indexes> indexes_;
 };
 
 // What an orderly stop leaves: the next start goes on as the same actor, if it may.

@@ -12,6 +12,7 @@
 #include "families/families.h"
 #include "hashes/hash_families.h"
 #include "request/decision_key.h"
+#include "request/document_command.h"
 #include "request/roster_key.h"
 #include "request/staged_trees.h"
 #include "resp/errors.h"
@@ -221,6 +222,7 @@ const CommandTable& NodeCommands() {
     families.push_back(InternalCommands());
     families.push_back(StagingCommands());
     families.push_back({&TrimRow(), 1});
+    families.push_back({&DocumentRow(), 1});
     families.push_back({&ScriptRow(), 1});
     families.push_back(EvalCommands());
     return families;

@@ -17,6 +17,7 @@
 //                        :0 if one does; :2 if it has deleted detached pages of that tree;
 //                        :-1: ask again (maintenance/reaper.h)
 //   _stage, _unstage     see request/staged_trees.h
+//   _document ...        see request/document_command.h
 //   _script ...          runs a script (script/script_call.h)
 //
 // The rows live as long as the process. Any thread.

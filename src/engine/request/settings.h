@@ -163,6 +163,21 @@ struct Rules {
   Rule yield_to_local = true;    // a write that is stuck does not hold up local ones
   Rule follow_links = true;      // timeouts grow with measured round trips
   Rule far_leases = true;        // a flush outwaits the longer leases of other sites
+  // Search (docs/internals/search.md, tests/sim/search_test.cc).
+  Rule restore_marks = true;   // marks outlast a restart
+  Rule index_shown = true;     // a primary's own copy is not indexed before it is committed
+  Rule keep_marks = true;      // of a key that has such a copy,
+  Rule await_pages = true;     // or whose pages are not all here
+  Rule compare_vnodes = true;  // with a majority, before their primary answers
+  Rule confirm_stamps = true;  // for each query
+  Rule read_marked = true;     // marked keys are tested directly,
+  Rule read_undecided = true;  // and so are those of undecided groups
+  Rule search_expiry = true;   // it is applied at query time,
+  Rule search_flushes = true;  // as are flush watermarks
+  Rule search_all = true;      // no vnode is left out
+  Rule await_build = true;     // an index answers when it is built
+  Rule index_first = true;     // a new replica counts when its indexes are built
+
   // Liveness (tests/sim/liveness_test.cc).
   Rule route_around = true;     // broken links (membership/broken_links.h)
   Rule repair_misses = true;    // at once (maintenance/catch_up.h)

@@ -183,7 +183,7 @@ void DeleteFrom(Store& store, Column column, bool (*is_to_go)(std::string_view k
 }
 
 // Release 0.2.0 leaves these entries in place, but does not keep what they promise
-// (maintenance/hint_holders.h, cluster/topology_key.h).
+// (maintenance/hint_holders.h, cluster/topology_key.h). Nor does it mark keys for the indexes.
 void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
   std::string stored;
   if (store.Load(Column::kMeta, kMajoritiesLifeKey, &stored) != Found::kFound ||
@@ -191,6 +191,7 @@ void ForgetAfterDowngrade(Store& store, uint64_t last_life, Batch* batch) {
     return;
   for (const char* key : {"hint-holders", "topology-key-retired"})
     batch->Delete(Column::kMeta, key);
+  batch->DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
 }
 
 }  // namespace
@@ -210,6 +211,7 @@ bool ForgetOwnCluster(Store& store, const Identity& identity) {
   if (!identity.lived_before || alone.nodes().size() != 1 || has_keys) return false;
   Batch forget;
   forget.digests.push_back(kForgetDigests);
+  forget.DeleteSearchRange(kIndexBuildsKey, kIndexDataEnd);
   store.Commit(std::move(forget));
   for (const Column column : {Column::kRecords, Column::kExpiry, Column::kHints}) {
     DeleteFrom(store, column, [](std::string_view) { return true; });

@@ -27,6 +27,7 @@ class Stripes {
   Stripe& OfVnode(uint32_t vnode) { return *stripes_[IndexOf(vnode)]; }
   CacheBudget& cache_budget() { return cache_budget_; }
   WriteHistory& history() { return history_; }
+  IndexBacklog& index_backlog() { return index_backlog_; }
 
   // Which loop's links carry the writes of a stripe, its grants and its repairs. Writes to a key
   // may come from any loop, and would overtake each other on the links of several.
@@ -54,6 +55,7 @@ class Stripes {
   Store& store_;
   CacheBudget cache_budget_;
   WriteHistory history_;
+  IndexBacklog index_backlog_;
   std::vector<std::unique_ptr<Stripe>> stripes_;
 };
 

@@ -28,6 +28,15 @@ uint8_t PermissionsFor(uint32_t key_use) {
   return permissions;
 }
 
+// In a star that is neither escaped nor, as far as one can tell, within brackets.
+bool EndsInWildcard(std::string_view pattern) {
+  if (!pattern.ends_with('*') || pattern.ends_with("\\*")) return false;
+  const size_t bracket = pattern.find_last_of("[]");
+  if (bracket == std::string_view::npos) return true;
+  const std::string_view before = pattern.substr(0, bracket);
+  return pattern[bracket] == ']' && !before.ends_with('\\') && !before.ends_with('-');
+}
+
 bool MayUseKey(const AclSelector& selector, std::string_view key, uint8_t permissions) {
   return std::any_of(selector.keys.begin(), selector.keys.end(), [&](const AclKeyPattern& known) {
     return (known.permissions & permissions) == permissions && GlobMatch(known.pattern, key);
@@ -115,6 +124,18 @@ bool MayUseChannel(const AclUser& user, std::string_view name, bool is_pattern) 
   return std::any_of(
       user.selectors.begin(), user.selectors.end(),
       [&](const AclSelector& selector) { return MayUseChannel(selector, name, is_pattern); });
+}
+
+bool MayUsePrefix(const AclUser& user, const CommandRow& row, Args args, std::string_view prefix,
+                  uint8_t permissions) {
+  const auto covers = [&](const AclKeyPattern& known) {
+    return (known.permissions & permissions) == permissions && EndsInWildcard(known.pattern) &&
+           (known.pattern == "*" || GlobMatch(known.pattern, prefix));
+  };
+  return std::ranges::any_of(user.selectors, [&](const AclSelector& selector) {
+    return MayRun(selector, row, args) &&
+           (selector.all_keys || std::ranges::any_of(selector.keys, covers));
+  });
 }
 
 bool MayDoAnything(const AclUser& user) {

@@ -29,6 +29,11 @@ AclVerdict CheckAcl(const AclUser& user, const CommandRow& row, Args args);
 // is, not just what fits it.
 bool MayUseChannel(const AclUser& user, std::string_view name, bool is_pattern);
 
+// Whether a selector that allows the command also allows every key that begins with `prefix`.
+// `permissions`: bits of KeyPermission.
+bool MayUsePrefix(const AclUser& user, const CommandRow& row, Args args, std::string_view prefix,
+                  uint8_t permissions);
+
 // Nothing would ever be denied: there is no need to check.
 bool MayDoAnything(const AclUser& user);
 

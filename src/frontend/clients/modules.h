@@ -14,7 +14,8 @@ struct BuiltInModule {
   std::string_view name;
   std::string_view group;  // of its commands' rows
 };
-inline constexpr BuiltInModule kBuiltInModules[] = {{"ReJSON", "json"}, {"bf", "bf"}};
+inline constexpr BuiltInModule kBuiltInModules[] = {
+    {"ReJSON", "json"}, {"bf", "bf"}, {"search", "search"}};
 inline constexpr int64_t kModuleVersion = 80800;  // that of Redis 8.8.0
 
 // As MODULE LIST and HELLO tell them.

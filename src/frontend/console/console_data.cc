@@ -162,6 +162,8 @@ void ServeSlowLog(HttpExchange& exchange) { RespondWithReports(exchange, "slowlo
 
 void ServeHotKeys(HttpExchange& exchange) { RespondWithReports(exchange, "hot", "50"); }
 
+void ServeIndexes(HttpExchange& exchange) { RespondWithReports(exchange, "indexes", "200"); }
+
 void ServeKey(HttpExchange& exchange) {
   const std::optional<std::string_view> named = exchange.request().Query("key");
   if (!named) return exchange.Respond(HttpError(400, "bad_request", "the query names no key"));

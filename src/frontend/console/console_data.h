@@ -16,6 +16,7 @@ void ServeCluster(HttpExchange& exchange);
 // KINDRED REPORT SLOWLOG and HOT.
 void ServeSlowLog(HttpExchange& exchange);
 void ServeHotKeys(HttpExchange& exchange);
+void ServeIndexes(HttpExchange& exchange);
 // ?key=K: its owners, type, siblings and first elements, and whether the user may write it.
 void ServeKey(HttpExchange& exchange);
 

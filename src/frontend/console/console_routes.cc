@@ -40,6 +40,7 @@ HttpRoutes ConsoleRoutes() {
   HttpRoutes routes = {{.method = "GET", .path = "/console/cluster", .handle = ServeCluster},
                        {.method = "GET", .path = "/console/slowlog", .handle = ServeSlowLog},
                        {.method = "GET", .path = "/console/hot", .handle = ServeHotKeys},
+                       {.method = "GET", .path = "/console/indexes", .handle = ServeIndexes},
                        {.method = "GET", .path = "/console/key", .handle = ServeKey}};
   for (const PageFile& file : PageFiles()) routes.push_back(RouteOfFile(file));
   return routes;

@@ -4,13 +4,14 @@ import { cluster, redundancy, refreshCluster } from "./cluster.js";
 import { $, el, update } from "./dom.js";
 import { enterKeys } from "./keys.js";
 import { renderOverview } from "./overview.js";
-import { refreshHotKeys, refreshSlowLog } from "./reports.js";
+import { refreshHotKeys, refreshIndexes, refreshSlowLog } from "./reports.js";
 import { clock } from "./text.js";
 
 const REFRESH_MS = 1000;
 const VIEWS = new Map([
   ["overview", { title: "Overview", refresh: () => cluster.epoch !== null && renderOverview() }],
   ["keys", { title: "Keys", enter: enterKeys }],
+  ["indexes", { title: "Indexes", refresh: refreshIndexes }],
   ["hot", { title: "Hot keys", refresh: refreshHotKeys }],
   ["slow", { title: "Slow log", refresh: refreshSlowLog }],
 ]);

@@ -1,10 +1,10 @@
-// The hot keys and the slow log of all nodes.
+// The hot keys, the slow log and the search indexes of all nodes.
 
 import { fields, pairs, request } from "./api.js";
 import { cluster, nodeById } from "./cluster.js";
 import { $, el, fillTable, nodeLabel } from "./dom.js";
 import { keyLink } from "./keys.js";
-import { count, latency, moment, readable } from "./text.js";
+import { count, latency, moment, readable, size } from "./text.js";
 
 const HOT_KEYS_MAX = 25;
 const SLOW_COMMANDS_MAX = 200;
@@ -56,6 +56,26 @@ function slowRows(entries) {
       [readable(client), name && el("small", readable(name))]],
   }));
 }
+
+// An index is built as far as its slowest node has got.
+function indexRows(entries) {
+  const sums = new Map();
+  for (const index of entries.map(([, entry]) => fields(entry))) {
+    const name = `${index.db} ${index.name}`;
+    const { built, bytes } = sums.get(name) ?? { built: 1, bytes: 0 };
+    sums.set(name, { ...index, built: Math.min(built, index.built), bytes: bytes + index["vector-bytes"] });
+  }
+  return [...sums.values()].map((index) => ({ cells: [
+    el("code", el("b", readable(index.name))),
+    [el("code", index.prefixes.map((prefix) => `${readable(prefix)}*`).join(" ")), el("small", index.on)],
+    el("code", pairs(index.fields).map(([name, type]) => `${readable(name)} ${type}`).join(", ")),
+    String(index.db),
+    `${Math.floor(100 * index.built)}%`,
+    size(index.bytes)] }));
+}
+
+export const refreshIndexes = () =>
+  showReport("indexes", $("#view-indexes table"), indexRows, "There is no search index. FT.CREATE defines one.");
 
 export const refreshHotKeys = () =>
   showReport("hot", $("#view-hot table"), hotRows, "No key has been used in the last seconds.");

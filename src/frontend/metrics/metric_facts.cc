@@ -4,7 +4,9 @@
 #include <map>
 #include <mutex>
 
+#include "base/quoted.h"
 #include "fmt/format.h"
+#include "indexing/indexes.h"
 #include "metrics/health.h"
 
 namespace kindred {
@@ -37,6 +39,22 @@ void AddStripeFigures(Shared& shared, MetricFacts* facts) {
   }
 }
 
+SearchFacts SearchFactsOf(Shared& shared, const Topology& topology) {
+  const Indexes::Counters& counters = shared.indexes().counters();
+  SearchFacts facts{{},
+                    shared.stripes().index_backlog().marked,
+                    counters.indexed_keys,
+                    counters.direct_keys,
+                    counters.compared_vnodes,
+                    counters.throttled_ms};
+  for (const auto& [index, fraction_built, vector_bytes] : shared.indexes().Statuses()) {
+    const std::string quoted = Quoted(index.definition->name);
+    facts.indexes.push_back({quoted.substr(1, quoted.size() - 2),
+                             topology.databases().Named(index.db), fraction_built, vector_bytes});
+  }
+  return facts;
+}
+
 // Counting them anew would hold the locks of all stripes at once.
 uint64_t GossipedKeys(Shared& shared) {
   for (const KnownNode& node : shared.known_nodes().all()) {
@@ -58,6 +76,7 @@ MetricFacts GatherMetrics(Server& server, const MeasureDisk& measure_disk, uint6
   facts.redundancy = RedundancyOf(*health.view);
   facts.peers = PeerFactsOf(shared.changes(), *health.view, now_ms);
   AddStripeFigures(shared, &facts);
+  facts.search = SearchFactsOf(shared, health.view->topology());
   facts.differing_keys = shared.counters().differing_keys();
   facts.primary_keys = GossipedKeys(shared);
   facts.last_backup_s = server.last_backup().unix_s();

@@ -37,12 +37,28 @@ struct PeerFacts {
   uint64_t missed_keys = 0;
 };
 
+struct SearchFacts {
+  struct Index {
+    std::string name;  // Printable.
+    int db = 0;
+    double fraction_built = 0;
+    uint64_t vector_bytes = 0;
+  };
+  std::vector<Index> indexes;
+  uint64_t marked_keys = 0;
+  uint64_t indexed_keys = 0;
+  uint64_t direct_keys = 0;
+  uint64_t compared_vnodes = 0;
+  uint64_t throttled_ms = 0;
+};
+
 struct MetricFacts {
   InfoFacts info;  // With commands and the hottest key, but without the keyspace.
   DiskFacts disk;
   Redundancy redundancy;
   std::vector<PeerFacts> peers;  // The other members.
   Primary::StageTimes stages;
+  SearchFacts search;
   uint64_t siblings_added = 0;
   uint64_t differing_keys = 0;
   uint64_t primary_keys = 0;   // As of the last second.

@@ -257,6 +257,28 @@ void AddStorageMetrics(const MetricFacts& facts, Metrics& metrics) {
       .Add(facts.last_backup_s);
 }
 
+void AddSearchMetrics(const SearchFacts& search, Metrics& metrics) {
+  const auto labels_of = [](const SearchFacts::Index& index) -> Labels {
+    return {{"index", index.name}, {"db", std::to_string(index.db)}};
+  };
+  Series built = metrics.Gauge("index_built_ratio", "How far this node has built a search index.");
+  for (const auto& index : search.indexes) built.Add(index.fraction_built, labels_of(index));
+  Series vectors = metrics.Gauge("index_vector_bytes", "Memory of an index's vectors and graphs.");
+  for (const auto& index : search.indexes) vectors.Add(index.vector_bytes, labels_of(index));
+  metrics.Gauge("index_backlog_keys", "Changed keys that await the indexer.")
+      .Add(search.marked_keys);
+  metrics.Counter("indexed_keys_total", "Keys that the indexer has processed.")
+      .Add(search.indexed_keys);
+  metrics.Counter("index_throttled_seconds_total", "Time in which writers waited for an indexer.")
+      .Add(SecondsOfMs(search.throttled_ms));
+  metrics.Counter("search_direct_keys_total", "Changed keys that queries have tested directly.")
+      .Add(search.direct_keys);
+  metrics
+      .Counter("search_compared_vnodes_total",
+               "Comparisons of a vnode with another replica before a query.")
+      .Add(search.compared_vnodes);
+}
+
 void AddProcessMetrics(const InfoFacts& info, Metrics& metrics) {
   metrics.Gauge("node_info", "Always 1; the labels describe this node.")
       .Add(1, {{"node", info.node_id.substr(0, 8)}, {"version", info.identity.version}});
@@ -294,6 +316,7 @@ std::string MetricsText(const MetricFacts& facts) {
   AddClusterMetrics(facts, metrics);
   AddRepairMetrics(facts, metrics);
   AddStorageMetrics(facts, metrics);
+  AddSearchMetrics(facts.search, metrics);
   AddProcessMetrics(facts.info, metrics);
   return metrics.Text();
 }

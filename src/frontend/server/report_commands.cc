@@ -1,4 +1,4 @@
-// KINDRED REPORT: the load, the slow log or the hot keys of all nodes, gathered by this one.
+// KINDRED REPORT: the load, slow log, hot keys or indexes of all nodes, gathered by this one.
 #include <optional>
 #include <string>
 
@@ -18,6 +18,7 @@ namespace {
 const CommandRow* LocalRowOfTopic(const CommandTable& commands, std::string_view topic) {
   if (SameWord(topic, "load")) return commands.Find("info");
   if (SameWord(topic, "slowlog")) return commands.FindSubcommand("slowlog", "get");
+  if (SameWord(topic, "indexes")) return commands.Find("ft.info");
   if (SameWord(topic, "hot")) return commands.FindSubcommand("kindred", "hot");
   return nullptr;
 }
@@ -50,12 +51,12 @@ constexpr SessionCommand kReportCommands[] = {
              .flags = kFlagNoScript | kFlagNoMulti | kFlagStale | kFlagAllowBusy |
                       kFlagSkipMonitor | kFlagSkipSlowlog,
              .acl = kAclDangerous,
-             .summary = "Returns the recent load, the slow log or the hot keys of every node that "
+             .summary = "Returns the recent load, slow log, hot keys or indexes of every node that "
                         "answers, by node id.",
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(N * count) for N nodes",
-             .arguments = "topic=LOAD|SLOWLOG|HOT count:integer",
+             .arguments = "topic=LOAD|SLOWLOG|HOT|INDEXES count:integer",
              .tips = "nondeterministic_output"},
      .run = RefuseReport,
      .at_node = ReportAtNode},

@@ -5,6 +5,7 @@
 #include "base/number.h"
 #include "clients/cluster_client.h"
 #include "command/handler_tools.h"
+#include "indexing/indexes.h"
 #include "resp/errors.h"
 #include "server/command_families.h"
 #include "session/server.h"
@@ -57,13 +58,35 @@ bool MayTakeSnapshots(Session& session, Args args) {
 }
 
 const CommandRow* SnapshotAtNode(Session& session, Args args) {
-  return MayTakeSnapshots(session, args) && !SameWord(args[2], "done") ? &kSnapshotRow : nullptr;
+  const bool is_local = SameWord(args[2], "done") || SameWord(args[2], "indexes");
+  return MayTakeSnapshots(session, args) && !is_local ? &kSnapshotRow : nullptr;
 }
 
-// What the node does not run: DONE, and all forms for a user who lacks the permission.
+// The commands that define all search indexes and aliases, in RESP.
+std::string IndexScript(const Catalogs& catalogs, const DatabaseMap& databases) {
+  std::string script;
+  const auto add = [&script](const std::vector<std::string>& command) {
+    ReplyWriter out(&script, 2);
+    out.Array(command.size());
+    for (const std::string& word : command) out.Bulk(word);
+  };
+  for (uint8_t db = 0; db < kDatabases; ++db) {
+    const search::Catalog& catalog = catalogs[databases.Stored(db)];
+    if (!catalog.empty()) add({"SELECT", std::to_string(db)});
+    for (const auto& index : catalog.indexes()) add(index->command);
+    for (const auto& [alias, name] : catalog.aliases()) add({"FT.ALIASUPDATE", alias, name});
+  }
+  return script;
+}
+
+// What the node does not run: DONE, INDEXES, and all forms for a user who lacks the permission.
 void SnapshotAtSession(Session& session, Args args, ReplyWriter& reply, uint64_t) {
   if (!MayTakeSnapshots(session, args))
     return reply.Error("NOPERM a snapshot needs the permission to run the 'sync' command");
+  if (args.size() == 3 && SameWord(args[2], "indexes")) {
+    return reply.Bulk(IndexScript(session.server().shared().indexes().Current()->catalogs,
+                                  session.node().view().topology().databases()));
+  }
   if (args.size() != 4 || !SameWord(args[2], "done")) return reply.Error(kSyntax);
   const int64_t unix_s = ParseInt64(args[3]).value_or(-1);
   if (unix_s < 0) return reply.Error(kNotInteger);
@@ -97,8 +120,9 @@ constexpr SessionCommand kSnapshotCommands[] = {
              .since = "0.2.0",
              .group = "server",
              .complexity = "O(count)",
-             .arguments = "action=BEGIN|NEXT|DONE [PARTIAL] [count:integer] [slots={from:integer "
-                          "until:integer}] [unix-time:integer]",
+             .arguments =
+                 "action=BEGIN|NEXT|INDEXES|DONE [PARTIAL] [count:integer] [slots={from:integer "
+                 "until:integer}] [unix-time:integer]",
              .tips = "nondeterministic_output"},
      .run = SnapshotAtSession,
      .at_node = SnapshotAtNode},

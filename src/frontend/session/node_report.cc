@@ -8,6 +8,7 @@
 #include "base/number.h"
 #include "command/handler_tools.h"
 #include "fmt/format.h"
+#include "indexing/indexes.h"
 #include "session/server.h"
 
 namespace kindred {
@@ -38,6 +39,39 @@ void WriteLoadSample(const LoadSample& sample, uint64_t now_ms, ReplyWriter& rep
   sample.p99_us.has_value() ? WriteCount(*sample.p99_us, reply) : reply.Nil();
   WriteCount(sample.disk_bytes, reply);
   WriteCount(sample.memory_bytes, reply);
+}
+
+void WriteIndex(const Indexes::Status& status, const DatabaseMap& databases, ReplyWriter& reply) {
+  const search::IndexDefinition& index = *status.index.definition;
+  reply.Map(7);
+  reply.Bulk("name");
+  reply.Bulk(index.name);
+  reply.Bulk("db");
+  reply.Integer(databases.Named(status.index.db));
+  reply.Bulk("on");
+  reply.Bulk(NameOf(index.type));
+  reply.Bulk("prefixes");
+  reply.Array(index.prefixes.size());
+  for (const std::string& prefix : index.prefixes) reply.Bulk(prefix);
+  reply.Bulk("fields");
+  reply.Map(index.fields.size());
+  for (const search::Field& field : index.fields) {
+    reply.Bulk(field.name);
+    reply.Bulk(NameOf(field.type));
+  }
+  reply.Bulk("built");
+  reply.Double(status.fraction_built);
+  reply.Bulk("vector-bytes");
+  WriteCount(status.vector_bytes, reply);
+}
+
+void WriteIndexes(Shared& shared, size_t count, ReplyWriter& reply) {
+  std::vector<Indexes::Status> statuses = shared.indexes().Statuses();
+  statuses.resize(std::min(count, statuses.size()));
+  const auto view = shared.cluster().view();
+  reply.Array(statuses.size());
+  for (const Indexes::Status& status : statuses)
+    WriteIndex(status, view->topology().databases(), reply);
 }
 
 void WriteLoad(Server& server, size_t samples, uint64_t now_ms, ReplyWriter& reply) {
@@ -108,6 +142,8 @@ std::string Server::Report(std::string_view question, uint64_t now_ms) {
     WriteLoad(*this, count, now_ms, reply);
   } else if (SameWord(words[2], "slowlog")) {
     WriteCommandLog(command_logs_.slow, std::min(count, kReportedEntriesMax), reply);
+  } else if (SameWord(words[2], "indexes")) {
+    WriteIndexes(shared(), count, reply);
   } else if (SameWord(words[2], "hot")) {
     WriteHotKeys(*this, std::min(count, kReportedEntriesMax), reply);
   }

@@ -13,6 +13,7 @@
 #include "config/event_classes.h"
 #include "families/families.h"
 #include "fmt/format.h"
+#include "indexing/indexes.h"
 #include "node/node.h"
 #include "request/awaited_members.h"
 #include "request/redundancy.h"
@@ -260,6 +261,12 @@ Server::Server(const SessionFamilies& families, const Config& config, Shared& sh
   scripts.set_permissions([this](std::string_view name, const CommandRow& row, Args args) {
     return acl_.WhyDenied(name, row, args);
   });
+  shared.indexes().permits = [this](std::string_view name, const CommandRow& row, Args args,
+                                    std::string_view prefix, bool writes) {
+    const auto user = acl_.Now().users->Find(name);
+    return user != nullptr &&
+           MayUsePrefix(*user, row, args, prefix, writes ? kMayReadAndWrite : kMayRead);
+  };
 }
 
 const SessionCommand* Server::SessionCommandOf(const CommandRow* row) const {

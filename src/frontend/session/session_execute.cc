@@ -8,6 +8,7 @@
 #include "command/handler_tools.h"
 #include "command/left_out.h"
 #include "command/with.h"
+#include "indexing/indexes.h"
 #include "resp/errors.h"
 #include "session/follow_up.h"
 #include "session/server.h"
@@ -54,6 +55,13 @@ bool DeclaresNoWrites(Scripts& scripts, const CommandRow& row, Args args) {
 bool IsThrottled(Shared& shared, const CommandRow& row) {
   return MayAddData(row) && shared.eviction().room() == Eviction::Room::kScarce &&
          RoomNow(shared.eviction(), shared.stripes()) == Eviction::Room::kScarce;
+}
+
+// It has to wait until an indexer has caught up (indexing/back_pressure.h).
+bool AwaitsIndexer(Node& node, const CommandRow& row, Args args, uint8_t db) {
+  return node.shared().stripes().index_backlog().holds_writers &&
+         node.shared().indexes().MayMarkKeys(row, args,
+                                             node.view().topology().databases().Stored(db));
 }
 
 // Whether a key is to be in another database than that of the cluster face (COPY ... DB). What else
@@ -375,13 +383,14 @@ void Session::Tell(const CommandRow& row, Args args, uint8_t db) {
   server_.monitors().Feed(row, args, client_, db, server_.host().WallUs());
 }
 
-// CLIENT PAUSE, or more is written than can be evicted: the command stays in the input, and is
-// tried again with each tick.
+// CLIENT PAUSE, or more is written than can be evicted or indexed: the command stays in the input,
+// and is tried again with each tick.
 bool Session::IsPaused(const CommandRow& row, Args args, uint64_t now_ms) {
   const bool is_held =
       server_.pause().Holds(row, now_ms) && !client_.is_internal &&
       (server_.pause().HoldsAll() || !DeclaresNoWrites(server_.shared().scripts(), row, args));
-  const bool paused = is_held || IsThrottled(server_.shared(), row);
+  const bool paused =
+      is_held || IsThrottled(server_.shared(), row) || AwaitsIndexer(node_, row, args, db_);
   if (paused != is_paused()) client_.blocked.store(paused, std::memory_order_relaxed);
   return paused;
 }

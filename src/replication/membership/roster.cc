@@ -9,11 +9,36 @@ namespace {
 
 constexpr uint8_t kRosterFormat = 1;
 
+std::pair<std::string_view, std::string_view> IndexesAndFunctionsOf(const Roster& roster) {
+  std::string_view rest = roster.text();
+  rest.remove_prefix(std::min(roster.users().size() + 1, rest.size()));
+  if (!rest.starts_with('\0')) return {{}, rest};
+  ByteReader in(rest.substr(1));
+  const std::string_view indexes = in.Bytes();
+  return {indexes, in.Raw(in.remaining())};
+}
+
 }  // namespace
 
 Roster::Roster(uint64_t time, std::string text)
     : version_{time, Hash64(text)}, text_(std::move(text)) {
   CHECK(time > 0);
+}
+
+std::string_view Roster::indexes() const { return IndexesAndFunctionsOf(*this).first; }
+
+std::string_view Roster::functions() const { return IndexesAndFunctionsOf(*this).second; }
+
+std::string Roster::Join(const RosterSections& sections) {
+  std::string text = sections.users;
+  ByteWriter out(&text);
+  if (!sections.indexes.empty() || !sections.functions.empty()) out.U8(0);
+  if (!sections.indexes.empty()) {
+    out.U8(0);
+    out.Bytes(sections.indexes);
+  }
+  out.Raw(sections.functions);
+  return text;
 }
 
 std::string Roster::Encode() const {

@@ -2,8 +2,8 @@
 #define KINDRED_MEMBERSHIP_ROSTER_H_
 
 // Who may do what in the cluster (its users, their passwords and permissions), and the functions
-// that it knows, as one versioned value that the core carries without reading it; acl/acl_users.h
-// and script/function_libraries.h know what the text says.
+// and search indexes that it knows, as one versioned value that the core carries without reading
+// it; acl/acl_users.h and script/function_libraries.h know what the text says.
 //
 // Every member keeps a copy, and takes any later version that it hears of. cluster/roster_changes.h
 // says how versions are made.
@@ -23,10 +23,11 @@ namespace kindred {
 // Of the users and the functions together; a change that would exceed it is refused.
 inline constexpr size_t kRosterBytesMax = size_t{16} << 20;
 
-// The two parts of a roster's text, while it is edited.
+// The parts of a roster's text, while it is edited.
 struct RosterSections {
   std::string users;
   std::string functions;
+  std::string indexes = {};
 };
 
 class Roster {
@@ -40,17 +41,13 @@ class Roster {
   uint64_t time() const { return version_.time; }
   const std::string& text() const { return text_; }
 
-  // The text has two parts: the users, and the libraries of functions that clients have loaded
-  // (script/function_libraries.h), where there are any, behind a zero byte.
+  //   text := users [0x00 [0x00 indexes:bytes] functions]
+  // See indexing/catalogs.h and script/function_libraries.h. Release 0.2.0 takes the indexes for
+  // two malformed libraries, and skips them.
   std::string_view users() const { return std::string_view(text_).substr(0, text_.find('\0')); }
-  std::string_view functions() const {
-    return std::string_view(text_).substr(std::min(users().size() + 1, text_.size()));
-  }
-  static std::string Join(std::string_view users, std::string_view functions) {
-    std::string text(users);
-    if (!functions.empty()) text.append(1, '\0').append(functions);
-    return text;
-  }
+  std::string_view indexes() const;
+  std::string_view functions() const;
+  static std::string Join(const RosterSections& sections);
 
   // [1][time u64][text]
   std::string Encode() const;

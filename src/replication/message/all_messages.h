@@ -18,6 +18,7 @@
 #include "message/record_messages.h"
 #include "message/repair_messages.h"
 #include "message/retry_messages.h"
+#include "message/search_messages.h"
 #include "message/snapshot_messages.h"
 #include "message/topology_messages.h"
 
@@ -37,13 +38,14 @@
   X(ClusterVersion) X(GroupAsk) X(GroupTell) X(HistoryAsk) X(HistoryTell) X(RangeRead) \
   X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \
   X(ForwardFailed) X(ChangeFailed) X(ForwardFrame) X(ReplyFrame) X(WriteFrame) X(AckFrame) \
-  X(HoldersAsk) X(HoldersTell)
+  X(HoldersAsk) X(HoldersTell) \
+  X(SearchAsk) X(SearchTell) X(StampAsk) X(StampTell) X(IndexerNews)
 // clang-format on
 
 namespace kindred {
 
 // Their numbers are 0 to kMessageTypes - 1.
-inline constexpr size_t kMessageTypes = 93;
+inline constexpr size_t kMessageTypes = 98;
 
 // Calls `visitor` with the struct that `message` holds.
 template <typename Visitor, typename MessageRef>

@@ -11,6 +11,7 @@
 #include "message/field_codec.h"
 #include "message/frame_fields.h"
 #include "message/node_fields.h"
+#include "message/search_fields.h"
 #include "message/settle_fields.h"
 
 namespace kindred {

@@ -16,6 +16,7 @@ namespace kindred {
 inline constexpr uint8_t kMessageVersion = 30;
 // From this one on, failures are sent as values: ForwardFailed and ChangeFailed.
 inline constexpr uint8_t kTypedFailuresVersion = 30;
+inline constexpr uint8_t kSearchVersion = 30;      // message/search_messages.h
 inline constexpr uint8_t kReplyLimitVersion = 30;  // Forward::reply_kib_max
 inline constexpr uint8_t kScanVnodesVersion = 30;  // ScanAsk::vnodes
 inline constexpr uint8_t kFramesVersion = 30;      // message/frame_messages.h

@@ -66,6 +66,12 @@ bool IsDead(const Record& record) {
                              [](const Version& v) { return v.kind == Kind::kTombstone; });
 }
 
+bool HasDocument(const Record& record) {
+  return std::ranges::any_of(record.versions, [](const Version& version) {
+    return version.kind == Kind::kHash || version.kind == Kind::kJson;
+  });
+}
+
 bool LeavesTree(const Record& before, const Record& after) {
   return std::ranges::any_of(before.versions, [&](const Version& version) {
     if (version.kind == Kind::kPage)
@@ -176,6 +182,7 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   }
   entry.is_as_stored = true;
   loads_.OnChange(key);
+  if (stale_.IsIndexed(key)) MarkStale(entry, after, batch);
   ChangeExpiry(key, before, after, batch);
   const auto parts = SplitRecordKey(key);
   CHECK(parts.has_value());
@@ -190,6 +197,11 @@ void Stripe::AddTo(Batch* batch, CachedRecord& entry, const Record& after) {
   if (was == is || parts->db >= kDatabases) return;
   batch->counts.push_back(CountChangeOf(parts->slot, parts->db, is - was));
   counts_.Apply(batch->counts.back());
+}
+
+void Stripe::MarkStale(const CachedRecord& entry, const Record& after, Batch* batch) {
+  if (entry.logged != nullptr) stale_.NoteWithdrawal();
+  if (HasDocument(entry.record) || HasDocument(after)) stale_.Add(entry.key(), batch);
 }
 
 void Stripe::NoteCollections(uint16_t slot, const Record& before, const Record& after,

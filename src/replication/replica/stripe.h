@@ -27,6 +27,7 @@
 #include "replica/kept_bytes.h"
 #include "replica/loads.h"
 #include "replica/record_cache.h"
+#include "replica/stale_keys.h"
 #include "replica/undecided_groups.h"
 #include "replica/watched_keys.h"
 #include "store/keys.h"
@@ -56,6 +57,7 @@ class Stripe {
   // Null also if it may have changed since.
   CachedRecord* FindAsOf(uint64_t sequence, const std::string& key, std::string_view bytes);
   WatchedKeys& watched() { return watched_; }
+  StaleKeys& stale() { return stale_; }
   Loads& loads() { return loads_; }
   AwaitedKeys& awaited() { return cache_.awaited(); }
   // What a load brought. Does nothing if the key has come in meanwhile. False: it is no record.
@@ -215,6 +217,7 @@ class Stripe {
   void ChangeDigest(uint16_t slot, std::string_view key, const Record& before, const Record& after,
                     Batch* batch);
   void NoteCollections(uint16_t slot, const Record& before, const Record& after, Batch* batch);
+  void MarkStale(const CachedRecord& entry, const Record& after, Batch* batch);
   void ForgetDigests();
   void Shown(CachedRecord& entry, Record&& next, uint64_t sequence);
   void LogWhole(std::string_view key, Batch* batch);
@@ -258,6 +261,7 @@ class Stripe {
   std::array<uint64_t, 256> collected_{};
   uint64_t collected_unseen_ = 0;
   bool is_alone_ = false;
+  StaleKeys stale_;
 };
 
 // About what a record and its key take in the store; 0: it is dead.

@@ -16,6 +16,8 @@ bool IsValidEntry(Column column, std::string_view key, std::string_view value) {
     }
     case Column::kHints:
       return Hints::IsValidEntry(key, value);
+    case Column::kSearch:
+      return !key.starts_with(kStaleMarkPrefix) || IsRecordKey(value);
     case Column::kMeta:
       break;
   }

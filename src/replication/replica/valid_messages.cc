@@ -92,7 +92,15 @@ bool HasValidFields(const Settle& m) {
   return HaveRecordKeys(m.items) && HaveDistinctKeys(m.items);
 }
 
-bool HasValidFields(const SnapshotRead& m) { return m.column < kColumns; }
+bool HasValidFields(const SearchAsk& m) { return m.db < kDatabases && m.args.size() >= 2; }
+
+bool HasValidFields(const StampTell& m) {
+  return m.flushed.size() <= kDatabases && std::ranges::all_of(m.items, [](const auto& item) {
+           return std::ranges::all_of(item.undecided, IsRecordKey);
+         });
+}
+
+bool HasValidFields(const SnapshotRead& m) { return m.column <= static_cast<int>(Column::kMeta); }
 bool HasValidFields(const Verdict& m) { return IsRecordKey(m.decision); }
 bool HasValidFields(const UseAsk& m) { return std::ranges::all_of(m.keys, IsRecordKey); }
 bool HasValidFields(const Filled& m) { return IsRecordKeyOrEmpty(m.displaced); }

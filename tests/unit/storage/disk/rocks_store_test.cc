@@ -37,6 +37,34 @@ TEST_F(RocksStoreTest, ReadsBackWhatIsDurable) {
   EXPECT_EQ(store_->Get(Column::kRecords, "a", &value), Found::kMissing);
 }
 
+std::string KeysIn(ColumnSnapshot& snapshot, std::string_view from, std::string_view until) {
+  std::string keys;
+  snapshot.Scan(from, until, [&](std::string_view key, std::string_view) {
+    keys += key;
+    return true;
+  });
+  return keys;
+}
+
+TEST_F(RocksStoreTest, AColumnIsReadAtOneMomentWithinEachScansBounds) {
+  Batch puts, deletion;
+  for (const char* key : {"a", "b", "c", "d"}) puts.Put(Column::kSearch, key, "v");
+  deletion.DeleteSearchRange("b", "d");
+  CommitNow(*store_, std::move(puts));
+  Reopen();
+  store_->ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
+    CommitNow(*store_, deletion);
+    std::string value;
+    EXPECT_TRUE(snapshot.Get("b", &value));
+    EXPECT_EQ(KeysIn(snapshot, "b", "c"), "b");
+    EXPECT_EQ(KeysIn(snapshot, "a", "z"), "abcd");
+    EXPECT_EQ(KeysIn(snapshot, "b", "d"), "bc");
+  });
+  Reopen();
+  store_->ReadColumn(Column::kSearch,
+                     [](ColumnSnapshot& snapshot) { EXPECT_EQ(KeysIn(snapshot, "a", "z"), "ad"); });
+}
+
 TEST_F(RocksStoreTest, TheFormatNeverFalls) {
   for (const char format : {kFormatOfRedis8, kFormatOfCollections}) {
     Batch batch;

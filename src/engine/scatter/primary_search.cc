@@ -1,0 +1,213 @@
+#include "scatter/primary_search.h"
+
+#include <algorithm>
+#include <mutex>
+
+#include "command/handler_tools.h"
+#include "indexing/own_documents.h"
+#include "indexing/stored_index.h"
+#include "request/document_command.h"
+#include "scatter/key_commands.h"
+#include "scatter/stamps.h"
+
+namespace kindred {
+
+namespace {
+
+// With more marked keys it is cheaper to wait for the indexer. But a query waits only so long,
+// unless they are beyond the second bounds.
+constexpr size_t kFewMarkedKeys = 512;
+constexpr uint64_t kAwaitIndexerMs = 200;
+constexpr size_t kMarkedKeysMax = 65'536;
+constexpr size_t kMarkedBytesMax = size_t{64} << 20;
+
+}  // namespace
+
+PrimarySearch::PrimarySearch(const Deps& deps, SearchAsk ask,
+                             std::shared_ptr<const search::Search> search, Then then)
+    : parts_(deps.parts),
+      checks_(deps.checks),
+      workers_(deps.workers),
+      ask_(std::move(ask)),
+      search_(std::move(search)),
+      then_(std::move(then)) {}
+
+bool PrimarySearch::HasIndex() {
+  indexes_ = parts_.indexes.Current();
+  index_ = indexes_->catalogs[ask_.db].FindById(ask_.index);
+  return index_ != nullptr && index_->revision == ask_.revision;
+}
+
+void PrimarySearch::Begin(const Turn& turn) {
+  using What = SearchTell::What;
+  const uint32_t vnodes = turn.topology().vnode_count();
+  const bool are_valid =
+      !ask_.vnodes.empty() && ask_.vnodes.back() < vnodes &&
+      std::ranges::adjacent_find(ask_.vnodes, std::greater_equal()) == ask_.vnodes.end();
+  if (!are_valid || !HasIndex() || !parts_.clock.knows_time() || turn.view->has_left())
+    return End(What::kAskAgain, {}, turn);
+  const IndexBuild build = parts_.indexes.BuildOf(ask_.index);
+  fraction_built_ = build.FractionOf(*index_);
+  const bool needs_build =
+      !SameWord(ask_.args.front(), "ft.info") && parts_.settings.rules.await_build;
+  if (needs_build && !build.Answers(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
+  tenure_ = TenureOf(parts_, ask_.vnodes, turn);
+  view_ = parts_.cluster.view();
+  if (tenure_ == 0 || view_->epoch() != turn.view->epoch()) return End(What::kAskAgain, {}, turn);
+  if (ask_.vnodes.size() < vnodes) {
+    vnodes_.resize(vnodes);
+    for (uint32_t vnode : ask_.vnodes) vnodes_[vnode] = true;
+  }
+  const auto go_on = [self = shared_from_this()](bool is_confirmed, const Turn& then) {
+    self->checked_ms_ = then.now_ms;
+    is_confirmed ? self->Evaluate(then) : self->End(What::kAskAgain, {}, then);
+  };
+  checks_.Check(ask_.vnodes, go_on, turn);
+}
+
+void PrimarySearch::Evaluate(const Turn& turn) {
+  time_ms_ = turn.time_ms;
+  marked_max_ = turn.now_ms < checked_ms_ + kAwaitIndexerMs ? kFewMarkedKeys : kMarkedKeysMax;
+  const auto self = shared_from_this();
+  workers_.Run([self] { self->Run(); }, [self](const Turn& then) { self->OnEvaluated(then); },
+               turn);
+}
+
+void PrimarySearch::OnEvaluated(const Turn& turn) {
+  using What = SearchTell::What;
+  if (answer_.has_value()) {
+    // The data of an index that was dropped meanwhile may have been missing.
+    if (!HasIndex() || TenureOf(parts_, ask_.vnodes, turn) != tenure_)
+      return End(What::kAskAgain, {}, turn);
+    if (!answer_->ok()) return End(What::kError, std::string(answer_->status().message()), turn);
+    return End(What::kAnswer, **std::move(answer_), turn);
+  }
+  if (is_late_) return End(What::kAskAgain, {}, turn);
+  if (has_marked_) return Fetch(turn);
+  if (turn.now_ms > checked_ms_ + kAwaitIndexerMs + turn.timeout_ms)
+    return End(What::kBuilding, {}, turn);
+  parts_.waits.UntilTick([self = shared_from_this()](const Turn& then) { self->Evaluate(then); });
+}
+
+void PrimarySearch::Fetch(const Turn& turn) {
+  const auto go_on = [self = shared_from_this()](KeyCommands::Result&& result, const Turn& then) {
+    if (result.failure.has_value()) return self->End(SearchTell::What::kAskAgain, {}, then);
+    self->fetched_ = std::move(result.replies);
+    self->Evaluate(then);
+  };
+  KeyCommands::Run(parts_, {DocumentRow(), ask_.db}, {to_fetch_.begin(), to_fetch_.end()}, go_on,
+                   turn);
+}
+
+// What shows here may not be durable yet.
+void PrimarySearch::End(SearchTell::What what, std::string bytes, const Turn& turn) {
+  const uint64_t after = what == SearchTell::What::kAnswer ? parts_.store.last_sequence() : 0;
+  then_({ask_.id, what, std::move(bytes)}, after, turn);
+}
+
+// The timeout leaves out the waits for replicas and for a worker.
+void PrimarySearch::OnTick(const Turn& turn) {
+  if (!is_answering_) return;
+  if (deadline_ms_ == 0) deadline_ms_ = turn.now_ms + ask_.timeout_ms;
+  if (turn.now_ms >= deadline_ms_) is_late_ = true;
+}
+
+// --- on a worker, where the store may end a run and begin it again
+
+void PrimarySearch::Run() {
+  if (is_late_) return;
+  if (!step_.has_value()) CollectUndecided();
+  has_marked_ = has_marked_ || ReadMarked();
+  if (!has_marked_ || fetched_.size() < to_fetch_.size()) return;
+  auto reply = fetched_.begin();
+  for (const std::string& key : std::exchange(to_fetch_, {}))
+    direct_.push_back({key, DocumentOfReply(*reply++)});
+  Answer();
+  parts_.indexes.counters().direct_keys += direct_.size();
+  direct_ = {};
+}
+
+bool PrimarySearch::IsWanted(std::string_view record_key) const {
+  const RecordKeyFields fields = *SplitRecordKey(record_key);
+  if (fields.db != ask_.db || !index_->Covers(fields.key)) return false;
+  return vnodes_.empty() ||
+         vnodes_[view_->topology().VnodeOf(view_->topology().SlotOf(fields.key))];
+}
+
+// A transaction is acknowledged before its shares show. One that shows meanwhile marks its keys, so
+// the step is read last.
+void PrimarySearch::CollectUndecided() {
+  for (uint32_t i = 0; i < parts_.stripes.size() && parts_.settings.rules.read_undecided; ++i) {
+    Stripe& stripe = parts_.stripes[i];
+    std::lock_guard lock(stripe.mutex());
+    if (stripe.undecided().empty()) continue;
+    stripe.undecided().ForRange({}, {}, [this](const std::string& key, const auto&) {
+      if (IsWanted(key)) to_fetch_.insert(key.substr(kRecordKeyPrefixBytes));
+    });
+  }
+  step_ = parts_.stripes.index_backlog().step;
+}
+
+bool PrimarySearch::ReadMarked() {
+  if (parts_.stripes.index_backlog().marked == 0 || !parts_.settings.rules.read_marked) return true;
+  std::vector<std::string> keys;
+  for (uint32_t i = 0; i < parts_.stripes.size(); ++i) {
+    std::lock_guard lock(parts_.stripes[i].mutex());
+    parts_.stripes[i].stale().ForEachUpTo(*step_, [&](const std::string& key) {
+      if (keys.size() <= marked_max_ && IsWanted(key))
+        keys.push_back(key.substr(kRecordKeyPrefixBytes));
+    });
+    if (keys.size() > marked_max_) return false;
+  }
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  OwnDocuments own(parts_.stripes, parts_.calls.pages(), indexes_->catalogs, view_->topology(),
+                   time_ms_);
+  std::vector<search::KeyedDocument> documents;
+  size_t bytes = 0;
+  for (std::string& key : keys) {
+    if (to_fetch_.contains(key)) continue;
+    if (bytes > kMarkedBytesMax) return false;
+    OwnDocuments::Read read = own.Of(key, ask_.db);
+    bytes += read.bytes;
+    if (read.is_whole) {
+      documents.push_back({std::move(key), std::move(read.document)});
+    } else {
+      to_fetch_.insert(std::move(key));
+    }
+  }
+  direct_ = std::move(documents);
+  return true;
+}
+
+void PrimarySearch::Answer() {
+  is_answering_ = true;
+  if (search_ == nullptr) {
+    const std::vector<std::string_view> args(ask_.args.begin(), ask_.args.end());
+    auto parsed = search::Search::Parse(index_, args);
+    if (!parsed.ok()) {
+      answer_ = parsed.status();
+      return;
+    }
+    search_ = *std::move(parsed);
+  }
+  const Rules& rules = parts_.settings.rules;
+  const Topology& topology = view_->topology();
+  const auto accepts = [&](std::string_view key) {
+    return vnodes_.empty() || vnodes_[topology.VnodeOf(topology.SlotOf(key))];
+  };
+  parts_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
+    StoredIndexReader reader(snapshot);
+    answer_ =
+        search_->Answer({.reader = reader,
+                         .vectors = parts_.indexes.vectors(),
+                         .marked = direct_,
+                         .accepts = accepts,
+                         .now_ms = rules.search_expiry ? time_ms_ : 0,
+                         .time_min = rules.search_flushes ? parts_.flushes.flushed(ask_.db) + 1 : 0,
+                         .is_late = [this] { return is_late_ || parts_.indexes.is_stopped(); },
+                         .fraction_built = fraction_built_});
+  });
+}
+
+}  // namespace kindred

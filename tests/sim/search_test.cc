@@ -1,0 +1,162 @@
+// Searches under all faults of the swarm (searches.h). SEARCH_FROM, SEARCH_SEEDS and SEARCH_TRACE
+// in the environment choose the seeds, and print their events.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "indexing/indexes.h"
+#include "message/search_messages.h"
+#include "tests/sim/operator.h"
+#include "tests/sim/searches.h"
+#include "tests/sim/swarm.h"
+
+namespace kindred {
+
+namespace {
+
+uint64_t SearchSetting(const char* name, uint64_t usual) {
+  const char* text = std::getenv(name);
+  return text != nullptr ? std::stoull(text) : usual;
+}
+
+WorldOptions SearchWorld(uint64_t seed) {
+  WorldOptions options = DrawOptions(seed, {});
+  options.collections = true;
+  options.trace = SearchSetting("SEARCH_TRACE", 0) != 0;
+  return options;
+}
+
+std::string RunSearches(uint64_t seed, const Rules& rules, size_t* answered_in_faults) {
+  WorldOptions options = SearchWorld(seed);
+  options.rules = rules;
+  World world(seed, options);
+  Searches searches(world, {.flushes = seed % 5 == 0, .sweeps = seed % 3 != 0});
+  world.RunUntil(2'000'000);
+  *answered_in_faults += searches.answered();
+  searches.Finish();
+  return searches.wrong();
+}
+
+TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
+  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 60);
+  size_t answered = 0;
+  for (uint64_t seed = first; seed < first + seeds; ++seed)
+    EXPECT_EQ(RunSearches(seed, {}, &answered), "")
+        << "seed " << seed << Describe(SearchWorld(seed));
+  EXPECT_GT(answered, 15 * seeds);
+}
+
+// A mark that stays would only show that the rule is missing, and not what it is for.
+bool SearchesFailWithout(Rule Rules::*rule) {
+  Rules rules;
+  rules.*rule = false;
+  size_t answered = 0;
+  for (uint64_t seed = 1; seed <= 2000; ++seed) {
+    const std::string wrong = RunSearches(seed, rules, &answered);
+    if (!wrong.empty() && !wrong.starts_with("a mark")) return true;
+  }
+  return false;
+}
+
+TEST(SearchSabotage, RestoreMarks) { EXPECT_TRUE(SearchesFailWithout(&Rules::restore_marks)); }
+TEST(SearchSabotage, IndexShown) { EXPECT_TRUE(SearchesFailWithout(&Rules::index_shown)); }
+TEST(SearchSabotage, KeepMarks) { EXPECT_TRUE(SearchesFailWithout(&Rules::keep_marks)); }
+TEST(SearchSabotage, AwaitPages) { EXPECT_TRUE(SearchesFailWithout(&Rules::await_pages)); }
+TEST(SearchSabotage, CompareVnodes) { EXPECT_TRUE(SearchesFailWithout(&Rules::compare_vnodes)); }
+TEST(SearchSabotage, ConfirmStamps) { EXPECT_TRUE(SearchesFailWithout(&Rules::confirm_stamps)); }
+TEST(SearchSabotage, ReadMarked) { EXPECT_TRUE(SearchesFailWithout(&Rules::read_marked)); }
+TEST(SearchSabotage, ReadUndecided) { EXPECT_TRUE(SearchesFailWithout(&Rules::read_undecided)); }
+TEST(SearchSabotage, SearchExpiry) { EXPECT_TRUE(SearchesFailWithout(&Rules::search_expiry)); }
+TEST(SearchSabotage, SearchFlushes) { EXPECT_TRUE(SearchesFailWithout(&Rules::search_flushes)); }
+TEST(SearchSabotage, SearchAll) { EXPECT_TRUE(SearchesFailWithout(&Rules::search_all)); }
+TEST(SearchSabotage, AwaitBuild) { EXPECT_TRUE(SearchesFailWithout(&Rules::await_build)); }
+TEST(SearchSabotage, IndexFirst) { EXPECT_TRUE(SearchesFailWithout(&Rules::index_first)); }
+
+// Servers with an index of 40 documents.
+class SearchStory : public testing::Test {
+ protected:
+  SearchStory() {
+    op_.Wait(1);
+    Write(0, 0, 40);
+    EXPECT_EQ(Ask(0, {"ft.create", "i", "schema", "n", "numeric"}), "+OK\r\n");
+    EXPECT_EQ(Count(0), "*1\r\n:40\r\n");
+  }
+
+  void Write(size_t node, int from, int until) {
+    for (int i = from; i < until; ++i)
+      EXPECT_EQ(op_.Ask(node, {"hset", "d" + std::to_string(i), "n", "1"}), ":1\r\n");
+  }
+  std::string Ask(size_t node, const std::vector<std::string>& args) {
+    const auto reply = std::make_shared<std::string>();
+    SubmitSearch(op_.world(), node, args, [reply](const std::string& its) { *reply = its; });
+    op_.WaitUntil([&] { return !reply->empty(); }, 3);
+    return *reply;
+  }
+  std::string Count(size_t node) {
+    return Ask(node, {"ft.search", "i", "@n:[1 1]", "limit", "0", "0"});
+  }
+  Shared& shared(size_t node) { return op_.world().node(node).shared(); }
+
+  Operator op_{1, Operator::Servers(3)};
+};
+
+TEST_F(SearchStory, WritesCauseNoFurtherComparison) {
+  op_.Wait(1);
+  Count(0);
+  const uint64_t compared = shared(1).indexes().counters().compared_vnodes;
+  Write(2, 40, 80);
+  EXPECT_EQ(Count(0), "*1\r\n:80\r\n");
+  EXPECT_EQ(shared(1).indexes().counters().compared_vnodes, compared);
+}
+
+TEST_F(SearchStory, AFailoverAndAReturnCauseNoError) {
+  op_.world().CrashNode(1);
+  EXPECT_EQ(Count(0), "*1\r\n:40\r\n");
+  Write(0, 40, 80);
+  op_.world().StartNode(1);
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(Count(2), "*1\r\n:80\r\n");
+}
+
+TEST_F(SearchStory, APausedNodeIsPassedOver) {
+  op_.world().PauseNode(1, 10 * Operator::kSecondUs);
+  EXPECT_EQ(Count(0), "*1\r\n:40\r\n");
+}
+
+TEST_F(SearchStory, ABrokenLinkIsRoutedAround) {
+  op_.SetCut({0}, {1}, true);
+  op_.Wait(3);
+  for (size_t node = 0; node < 3; ++node) EXPECT_EQ(Count(node), "*1\r\n:40\r\n") << node;
+}
+
+TEST_F(SearchStory, AMinorityRefusesInTime) {
+  op_.SetCut({0}, {1, 2}, true);
+  EXPECT_TRUE(Count(0).starts_with("-NOQUORUM"));
+  EXPECT_EQ(Count(1), "*1\r\n:40\r\n");
+}
+
+TEST_F(SearchStory, ADroppedIndexLeavesNoData) {
+  EXPECT_EQ(Ask(1, {"ft.dropindex", "i"}), "+OK\r\n");
+  Write(0, 40, 50);
+  op_.Wait(0.5);
+  for (size_t node = 0; node < 3; ++node) {
+    const Page left = op_.world().node(node).store().Scan({Column::kSearch, {}, {}});
+    ASSERT_EQ(left.size(), 1u);
+    EXPECT_EQ(left.front().key, kIndexBuildsKey);
+  }
+}
+
+TEST_F(SearchStory, AnIndexerThatIsBehindHoldsTheWritersOfAllNodes) {
+  Stripe& stripe = shared(1).stripes()[0];
+  Batch marks;
+  for (int i = 0; i < 50'000; ++i)
+    stripe.stale().Add(RecordKeyOf({0, 0, 0, std::to_string(i)}), &marks);
+  const auto is_held = [this] { return shared(0).stripes().index_backlog().holds_writers.load(); };
+  EXPECT_TRUE(op_.WaitUntil(is_held, 0.1));
+  EXPECT_TRUE(shared(1).stripes().index_backlog().holds_background);
+  EXPECT_TRUE(op_.WaitUntil([&] { return !is_held(); }, 3));
+}
+
+}  // namespace
+
+}  // namespace kindred
