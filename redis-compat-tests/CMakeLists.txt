@@ -29,3 +29,5 @@ kindred_test(redis_compat_queues "compat;process" 600
   ${CMAKE_CURRENT_SOURCE_DIR}/queues/queues_test.py)
 kindred_test(redis_compat_sentinel "compat;process" 300
   ${CMAKE_CURRENT_SOURCE_DIR}/sentinel/failover_test.py)
+kindred_test(redis_compat_search "compat;process" 600
+  ${CMAKE_CURRENT_SOURCE_DIR}/search/search_test.py)

@@ -14,6 +14,14 @@ if(NOT KINDRED_SANITIZER)
   target_link_libraries(plain_store PRIVATE PkgConfig::jemalloc)
 endif()
 
+# hnswlib by itself, the peer of vector search.
+add_executable(vector_load vector_load.cc)
+target_include_directories(vector_load SYSTEM PRIVATE ${HNSWLIB})
+target_link_libraries(vector_load PRIVATE kindred_base PkgConfig::hiredis Threads::Threads)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  target_compile_options(vector_load PRIVATE -mavx2 -mfma)
+endif()
+
 # How large clusters are planned; run by hand.
 add_executable(kindred_plans plans_main.cc)
 target_include_directories(kindred_plans PRIVATE ${CMAKE_SOURCE_DIR})
@@ -35,5 +43,12 @@ kindred_test(bench_quick_large bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/compare.py --quick --large)
 kindred_test(bench_quick_transfers bench 300
   ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/transfers.py --keys 20000 --seconds 0.3 --rounds 1)
+if(NOT KINDRED_SANITIZER)
+  # hnswlib's prefetching reads beyond its lists.
+  kindred_test(bench_quick_search bench 300 ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/search.py --documents 10000 --vectors 2500 --rounds 1)
+  set_property(TEST bench_quick_search APPEND PROPERTY ENVIRONMENT
+    "KINDRED_VECTOR_LOAD=$<TARGET_FILE:vector_load>")
+endif()
 set_property(TEST bench_quick bench_quick_large bench_quick_transfers APPEND PROPERTY ENVIRONMENT
   "KINDRED_LOAD=$<TARGET_FILE:kindred_load>" "KINDRED_PLAIN_STORE=$<TARGET_FILE:plain_store>")

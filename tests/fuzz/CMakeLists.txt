@@ -15,7 +15,7 @@ set(fuzz_flags -std=c++20 -O1 -gline-tables-only -Wall -Wextra -fno-omit-frame-p
   -I${CMAKE_SOURCE_DIR})
 set(fuzz_libraries -lfmt -lxxhash -labsl_hash -labsl_city -labsl_low_level_hash -labsl_raw_hash_set
   -labsl_status -labsl_statusor -labsl_strings -labsl_throw_delegate -labsl_base -labsl_cord
-  -llua5.1-c++ -lre2)
+  -llua5.1-c++ -lre2 -lstemmer -lutf8proc)
 
 # kindred_fuzzer(<name> <folders or single sources of src/ that it is made of>...)
 function(kindred_fuzzer name)
@@ -58,12 +58,15 @@ kindred_fuzzer(rdb base/bytes.cc base/lzf.cc base/number.cc base/quoted.cc rdb/e
 kindred_fuzzer(json_path base/bytes.cc base/splices.cc json/json_value.cc json/json_numbers.cc
   json/json_text.cc json/json_path.cc json/path_search.cc json/json_edits.cc json/edit_list.cc
   json/json_lookup.cc json/json_matches.cc json/regex_*.cc)
+kindred_fuzzer(search_query base/bytes.cc base/glob.cc base/number.cc resp/double_text.cc
+  resp/reply_writer.cc geo/geo_point.cc text schema/argument_reader.cc schema/index_*.cc
+  schema/terms.cc query aggregate/cell.cc aggregate/expression*.cc)
 kindred_fuzzer(lua_formats base/bytes.cc lua/api.cc lua/meter.cc lua/msgpack_library.cc
   lua/struct_library.cc lua/json_library.cc lua/json_encoder.cc lua/json_decoder.cc)
 
 # Never built: it gives clang-tidy the compile commands of the fuzzers' sources.
 file(GLOB fuzzer_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzzer.cc)
 add_library(fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzer_sources})
-target_link_libraries(fuzzer_sources PRIVATE kindred_rdb kindred_script)
+target_link_libraries(fuzzer_sources PRIVATE kindred_rdb kindred_results kindred_script)
 target_include_directories(fuzzer_sources PRIVATE ${CMAKE_SOURCE_DIR})
 set_target_properties(fuzzer_sources PROPERTIES UNITY_BUILD OFF)

@@ -56,8 +56,7 @@ Cell Substring(const Row& a) {
     return static_cast<size_t>(number > 0 ? std::min(number, size) : 0);
   };
   const size_t begin = within(offset < 0 ? size + offset : offset);
-  return Cell::Text(text.substr(
-      begin, count == -1 ? text.size() : within(count < 0 ? size - begin + count : count)));
+  return Cell::Text(text.substr(begin, within(count < 0 ? size - begin + count : count)));
 }
 
 Cell Occurrences(const Row& a) {

@@ -75,7 +75,10 @@ class AggregatePlanner {
     for (const VectorClause& clause : plan_.query.vectors) {
       if (!clause.distance_name.empty()) Use(clause.distance_name);
     }
-    if (adds_scores_) Name("__score", AddSource({ColumnSource::Kind::kScore}));
+    if (adds_scores_) {
+      common_.CheckScorer();
+      Name("__score", AddSource({ColumnSource::Kind::kScore}));
+    }
     for (const Clause& clause : clauses) clause();
     FinishStages();
     return std::move(plan_);

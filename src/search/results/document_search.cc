@@ -29,6 +29,12 @@ namespace kindred::search {
 namespace {
 
 constexpr size_t kDefaultPageSize = 10;
+constexpr size_t kLightPartsMax = 64;
+
+// It visits no value twice.
+bool IsSimplePath(const std::string& path) {
+  return path.find_first_of("?,") == std::string::npos && path.find("..") == std::string::npos;
+}
 
 class DocumentSearch final : public Search {
  public:
@@ -45,6 +51,7 @@ class DocumentSearch final : public Search {
       query_.filter.children.insert(query_.filter.children.end(), filters_.begin(), filters_.end());
     }
     PlanColumns();
+    if (score_column_ != 0) common.CheckScorer();
     merged_ = std::make_unique<TopRows>(gathering_, sources_.size());
   }
 
@@ -55,6 +62,17 @@ class DocumentSearch final : public Search {
       return query_.FindDistance(item.identifier).has_value();
     };
     return has_content_ && (returned_.empty() || !std::ranges::all_of(returned_, is_distance));
+  }
+
+  bool is_light() const override {
+    size_t parts = returned_.size();
+    const bool has_simple_paths =
+        std::ranges::all_of(returned_, IsSimplePath, &Projection::identifier) &&
+        std::ranges::all_of(index_->fields, IsSimplePath, &Field::identifier);
+    ForEachCondition(query_.filter, [&](const Condition& condition) {
+      parts += condition.kind == Condition::Kind::kPattern ? condition.terms[1].size() : 1;
+    });
+    return has_simple_paths && parts <= kLightPartsMax;
   }
 
  private:
@@ -254,7 +272,7 @@ class DocumentSearch final : public Search {
   std::vector<Projection> returned_;  // empty: all
   bool is_descending_ = false, has_content_ = true, has_scores_ = false, has_sort_keys_ = false;
   std::vector<ColumnSource> sources_;
-  size_t score_column_ = 0;
+  size_t score_column_ = 0;  // 0: there is none
   Ordering page_ = {.count = kDefaultPageSize};
   Ordering gathering_;  // the page, or the k nearest
 

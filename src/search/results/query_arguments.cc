@@ -33,10 +33,14 @@ void QueryArguments::ParseOption(ArgumentReader& in) {
     options.in_fields = in.List("INFIELDS");
     CheckLimit(options.in_fields.size(), kFieldsMax, "fields");
   } else if (in.Skip("SCORER")) {
-    if (!in.Skip("BM25STD")) FailUnsupported("SCORER " + std::string(in.Text("SCORER")));
+    scorer = in.Text("SCORER");
   } else if (!in.Skip("WITHCOUNT") && !in.Skip("WITHOUTCOUNT")) {  // The count is always exact.
     in.ExpectEnd();
   }
+}
+
+void QueryArguments::CheckScorer() const {
+  if (!IsKeyword(scorer, "BM25STD")) FailUnsupported("SCORER " + std::string(scorer));
 }
 
 void ParseLimit(ArgumentReader& in, Ordering& ordering) {

@@ -21,8 +21,12 @@ struct QueryArguments {
   explicit QueryArguments(ArgumentReader& in);
   // Takes the next option. It fails if that is none of the common ones.
   void ParseOption(ArgumentReader& in);
+  // For a query that computes scores. Others take any scorer: redis-py names TFIDF in every
+  // aggregate.
+  void CheckScorer() const;
 
   std::string_view text;
+  std::string_view scorer = "BM25STD";
   QueryOptions options;
   uint64_t timeout_ms = kDefaultTimeoutMs;
 };

@@ -35,6 +35,8 @@ class Search {
   // From TIMEOUT, or the default. Never 0.
   virtual uint64_t timeout_ms() const = 0;
   virtual bool needs_documents() const = 0;
+  // Whether Reply takes little time for small answers and documents.
+  virtual bool is_light() const { return false; }
 
   // A node's partial result. For worker threads.
   absl::StatusOr<std::string> Answer(const IndexView& view) const;

@@ -50,6 +50,7 @@ std::string PackComponents(std::span<const JsonValue> components) {
 std::optional<Analysis> Analyzer::Analyze(std::string_view key,
                                           const std::optional<Document>& document) {
   if (!document || document->type != index_.type || !index_.Covers(key)) return std::nullopt;
+  reader_.ResetWork();
   fields_.clear();
   terms_.clear();
   vector_.clear();

@@ -38,7 +38,8 @@ std::vector<JsonValue> FieldReader::Select(const Document& json, std::string_vie
   const std::optional<JsonPath>& parsed = known->second;
   if (!parsed) return {};
 
-  JsonWork work(nullptr);
+  JsonWork& work = work_ ? *work_ : work_.emplace(nullptr);
+  work.AllowFor(json.json.size());
   JsonLookup lookup(work);
   std::vector<JsonValue> values;
   for (const JsonMatch& match : SearchPath(JsonValue(json.json), parsed->steps, lookup))

@@ -14,6 +14,7 @@
 
 #include "json/json_path.h"
 #include "json/json_value.h"
+#include "json/json_work.h"
 #include "schema/document.h"
 
 namespace kindred::search {
@@ -25,6 +26,9 @@ class FieldReader {
   // As replies have it: a string without quotes, a boolean as 1 or 0, anything else as JSON.
   static std::string TextOf(const JsonValue& value);
 
+  // Paths share the work limit of one JSON command until this is called.
+  void ResetWork() { work_.reset(); }
+
   // Views of the document. A malformed path selects nothing.
   std::vector<JsonValue> Select(const Document& json, std::string_view path);
   // The text of a hash's field, or of the first value of a path. Nothing also for null.
@@ -32,6 +36,7 @@ class FieldReader {
 
  private:
   std::map<std::string, std::optional<JsonPath>, std::less<>> paths_;
+  std::optional<JsonWork> work_;
 };
 
 }  // namespace kindred::search

@@ -5,6 +5,7 @@
 #include <hnswlib/hnswlib.h>
 
 #include <cstring>
+#include <stdexcept>
 
 #include "vectors/distance.h"
 
@@ -13,6 +14,8 @@ namespace kindred::search {
 namespace {
 
 constexpr size_t kFirstCapacity = 256;
+// Of a vector that has moved. Relinking all would cost the cube of M.
+constexpr float kRelinkedNeighbors = 32;
 
 class PointerSpace final : public hnswlib::SpaceInterface<double> {
  public:
@@ -53,15 +56,26 @@ HnswGraph::HnswGraph(const VectorOptions& options) : library_(std::make_unique<L
 
 HnswGraph::~HnswGraph() = default;
 
-void HnswGraph::Put(size_t slot, const char* vector) {
-  if (slot == library_->graph.max_elements_) library_->graph.resizeIndex(slot + slot / 2);
-  // For a known slot, this takes back the deletion and links it anew.
-  library_->graph.addPoint(&vector, slot);
+void HnswGraph::Put(size_t slot, const char* vector) try {
+  if (is_broken_) return;
+  hnswlib::HierarchicalNSW<double>& graph = library_->graph;
+  if (slot == graph.cur_element_count) {
+    if (slot == graph.max_elements_) graph.resizeIndex(slot + slot / 2);
+    return graph.addPoint(&vector, slot);
+  }
+  // The library's ids are also given in order, so they are the slots.
+  if (graph.isMarkedDeleted(slot)) graph.unmarkDelete(slot);
+  graph.updatePoint(&vector, slot, kRelinkedNeighbors / graph.maxM0_);
+} catch (const std::runtime_error&) {
+  is_broken_ = true;
 }
 
-void HnswGraph::Erase(size_t slot) { library_->graph.markDelete(slot); }
+void HnswGraph::Erase(size_t slot) {
+  if (!is_broken_) library_->graph.markDelete(slot);
+}
 
 std::vector<std::pair<double, size_t>> HnswGraph::Nearest(const char* vector, size_t count) const {
+  if (is_broken_) return {};
   return library_->graph.searchKnnCloserFirst(&vector, count);
 }
 

@@ -24,6 +24,9 @@ class HnswGraph {
   explicit HnswGraph(const VectorOptions& options);
   ~HnswGraph();
 
+  // The library throws if it finds its links inconsistent. The graph then finds nothing any more,
+  // which leaves all queries to the exact search.
+  //
   // `vector` stays in place as long as the graph, and changes only just before another Put.
   void Put(size_t slot, const char* vector);
   void Erase(size_t slot);
@@ -33,6 +36,7 @@ class HnswGraph {
  private:
   struct Library;
   const std::unique_ptr<Library> library_;
+  bool is_broken_ = false;
 };
 
 }  // namespace kindred::search

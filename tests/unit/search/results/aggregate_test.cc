@@ -1,0 +1,93 @@
+#include <gtest/gtest.h>
+
+#include "fmt/format.h"
+#include "tests/unit/search/results/search_world.h"
+
+namespace kindred::search {
+
+namespace {
+
+class Aggregates : public testing::Test {
+ protected:
+  Aggregates() {
+    world_.Hash("a", {"t", "x", "n", "1", "extra", "p,q"});
+    world_.Hash("b", {"t", "x", "n", "3", "extra", "q"});
+    world_.Hash("c", {"t", "x", "n", "8"});
+    world_.Index();
+    world_.Hash("d", {"t", "y", "n", "3"});
+    world_.Hash("e", {"n", "5"});
+  }
+
+  SearchWorld world_{"SCHEMA t TAG n NUMERIC"};
+};
+
+TEST_F(Aggregates, ReduceAcrossNodes) {
+  for (const auto& [reducer, result] : Cases{{"COUNT 0", "5"},
+                                             {"SUM 1 @n", "20"},
+                                             {"AVG 1 @n", "4"},
+                                             {"MIN 1 @n", "1"},
+                                             {"MAX 1 @n", "8"},
+                                             {"STDDEV 1 @n", "2.64575131106"},
+                                             {"QUANTILE 2 @n 0.5", "3"},
+                                             {"COUNT_DISTINCT 1 @n", "4"},
+                                             {"TOLIST 1 @t", "[x y]"},
+                                             {"FIRST_VALUE 1 @n", "1"},
+                                             {"FIRST_VALUE 4 @n BY @t DESC", "3"}}) {
+    EXPECT_EQ(world_.Aggregate(fmt::format("GROUPBY 0 REDUCE {} AS r", reducer)),
+              fmt::format("[1 [r {}]]", result));
+  }
+}
+
+TEST_F(Aggregates, RunTheirStepsInOrder) {
+  for (const auto& [steps, rows] :
+       Cases{{"GROUPBY 1 @t REDUCE SUM 1 @n AS s SORTBY 2 @s DESC",
+              "[3 [t x s 12] [t nil s 5] [t y s 3]]"},
+             {"GROUPBY 1 @t REDUCE COUNT 0 AS c FILTER @c==1 GROUPBY 0 REDUCE SUM 1 @c",
+              "[1 [__generated_aliassumc 2]]"},
+             {"APPLY @n*2 AS n FILTER @n>6 LOAD 1 @__key", "[2 [n 16 __key c] [n 10 __key e]]"},
+             {"LIMIT 1 2 SORTBY 2 @n DESC", "[5 [n 5] [n 3]]"},
+             {"SORTBY 1 @n MAX 3 FILTER @n>1", "[2 [n 3] [n 3]]"},
+             {"LOAD 1 extra APPLY split(@extra) AS e GROUPBY 1 @e REDUCE COUNT 0 AS c",
+              "[3 [e nil c 3] [e p c 1] [e q c 2]]"},
+             {"GROUPBY 1 @t SORTBY 1 @n", "Property `n` not loaded nor in schema"},
+             {"SCORER TFIDF LIMIT 0 0", "[5]"},
+             {"SCORER TFIDF ADDSCORES", "ERR SCORER TFIDF is not supported"},
+             {"WITHCURSOR", "ERR WITHCURSOR is not supported"}}) {
+    EXPECT_EQ(world_.Aggregate(steps), rows) << steps;
+  }
+}
+
+TEST_F(Aggregates, FetchOnlyThePage) {
+  EXPECT_EQ(world_.Aggregate("LOAD * SORTBY 1 @n LIMIT 0 1"), "[5 [n 1 t x extra p,q]]");
+  EXPECT_EQ(world_.fetches, 1);
+}
+
+TEST_F(Aggregates, EvaluateExpressions) {
+  for (const auto& [expression, value] :
+       Cases{{"1 + 2*3 - 4/8", "6.5"},
+             {"2^3^2 % 10", "2"},
+             {"8-2-1", "5"},
+             {"-(1)", "-1"},
+             {"1/0", "inf"},
+             {"!0 && 1<2 || 'x'+1", "1"},
+             {"'10' > 9", "1"},
+             {"NULL + 1", "nil"},
+             {"case(exists(NULL), 'a', 'b')", "b"},
+             {"floor(sqrt(10)) + log2(8)", "6"},
+             {"upper('é')", "É"},
+             {"substr('hello', -4, 2)", "el"},
+             {"substr('hello', 1, -1)", "ell"},
+             {"format('%s%%%s', 1, 'b')", "1%b"},
+             {"contains('banana', 'an')", "2"},
+             {"timefmt(month(1700000000))", "2023-11-01T00:00:00Z"},
+             {"dayofweek(parsetime('2024-02-29', '%F'))", "4"},
+             {"geodistance('0,0', 0, 1)", "111226.3"}}) {
+    EXPECT_EQ(world_.Run({"FT.AGGREGATE", "i", "@t:{y}", "APPLY", expression, "AS", "r"}),
+              fmt::format("[1 [r {}]]", value))
+        << expression;
+  }
+}
+
+}  // namespace
+
+}  // namespace kindred::search

@@ -1,0 +1,194 @@
+// The index "i" on a few nodes in memory. Each has all documents and answers for a part of the
+// keys. A written key is marked until Index() is called.
+#ifndef KINDRED_RESULTS_SEARCH_WORLD_H_
+#define KINDRED_RESULTS_SEARCH_WORLD_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/hash.h"
+#include "fmt/format.h"
+#include "index/index_writer.h"
+#include "json/json_parser.h"
+#include "resp/reply_parser.h"
+#include "results/search.h"
+
+namespace kindred::search {
+
+using Words = std::vector<std::string>;
+
+inline Words Split(const std::string& line) { return absl::StrSplit(line, ' ', absl::SkipEmpty()); }
+inline std::vector<std::string_view> Views(const Words& words) {
+  return {words.begin(), words.end()};
+}
+
+template <typename Float = float>
+std::string Blob(const std::vector<Float>& components) {
+  return {reinterpret_cast<const char*>(components.data()), components.size() * sizeof(Float)};
+}
+
+// "[2 a [n 1]]", with braces for a map.
+inline std::string Shown(const ReplyNode& reply) {
+  using enum ReplyNode::Type;
+  if (reply.type == kNil) return "nil";
+  if (reply.type == kInteger) return std::to_string(reply.integer);
+  if (reply.type == kDouble) return fmt::format("{:.4}", reply.number);
+  if (reply.type != kArray && reply.type != kMap && reply.type != kSet) return reply.text;
+  std::string items;
+  for (const ReplyNode& item : reply.items) items += (items.empty() ? "" : " ") + Shown(item);
+  return reply.type == kMap ? "{" + items + "}" : "[" + items + "]";
+}
+
+struct MapStore final : IndexReader, IndexBatch {
+  bool Get(std::string_view key, std::string* value) override {
+    ++reads;
+    const auto entry = entries.find(key);
+    if (entry != entries.end()) *value = entry->second;
+    return entry != entries.end();
+  }
+  void Scan(std::string_view from, std::string_view until, Visit visit) override {
+    CHECK(!is_scanning);
+    is_scanning = true;
+    for (auto entry = entries.lower_bound(from); entry != entries.end() && entry->first < until;
+         ++entry) {
+      ++reads;
+      if (!visit(entry->first, entry->second)) break;
+    }
+    is_scanning = false;
+  }
+  void Put(std::string_view key, std::string_view value) override {
+    ++writes;
+    entries[std::string(key)] = value;
+  }
+  void Delete(std::string_view key) override {
+    ++writes;
+    entries.erase(std::string(key));
+  }
+
+  std::map<std::string, std::string, std::less<>> entries;
+  size_t reads = 0, writes = 0;
+  bool is_scanning = false;
+};
+
+struct SearchWorld {
+  explicit SearchWorld(const std::string& definition, size_t node_count = 3) : nodes(node_count) {
+    CHECK(catalog.Apply(Views(Split("FT.CREATE i " + definition)), 1).ok());
+  }
+
+  const Catalog::Definition& index() const { return catalog.indexes()[0]; }
+
+  Document& Write(const std::string& key) {
+    marks.insert(key);
+    Document& document = documents[key] = Document();
+    document.time = ++time;
+    return document;
+  }
+  Document& Hash(const std::string& key, const Words& pairs) {
+    Document& document = Write(key);
+    for (size_t i = 0; i < pairs.size(); i += 2)
+      document.fields.push_back({pairs[i], pairs[i + 1]});
+    return document;
+  }
+  void Json(const std::string& key, std::string_view text) {
+    JsonWork work(nullptr);
+    Document& document = Write(key);
+    document.type = DocumentType::kJson;
+    document.json = ParseJson(text, work).bytes;
+  }
+  void Delete(const std::string& key) {
+    marks.insert(key);
+    documents.erase(key);
+  }
+
+  std::optional<Document> Fetch(const std::string& key) const {
+    return documents.contains(key) ? std::optional(documents.at(key)) : std::nullopt;
+  }
+  std::vector<KeyedDocument> Marked() const {
+    std::vector<KeyedDocument> marked;
+    marked.reserve(marks.size());
+    for (const std::string& key : marks) marked.push_back({key, Fetch(key)});
+    return marked;
+  }
+
+  void Index() {
+    UpdateIndex(*index(), Marked(), store, store, vectors);
+    marks.clear();
+  }
+  void IndexAndLoad() {
+    Index();
+    while (vectors.NeedsLoading(*index())) LoadVectors(*index(), 100, store, vectors);
+  }
+
+  std::string Run(const Words& args) {
+    const auto parsed = Search::Parse(index(), Views(args));
+    if (!parsed.ok()) return std::string(parsed.status().message());
+    Search& search = **parsed;
+    const std::vector<KeyedDocument> marked = Marked();
+    Words answers;
+    for (size_t node = 0; node < nodes; ++node) {
+      store.is_scanning = false;
+      const auto accepts = [&](std::string_view key) { return Hash64(key) % nodes == node; };
+      const auto answer = search.Answer(
+          {store, vectors, marked, accepts, now_ms, time_min, [&] { return is_late; }});
+      if (!answer.ok()) return std::string(answer.status().message());
+      answers.push_back(*answer);
+    }
+    before_merge(answers);
+    const auto keys = search.Merge(answers);
+    if (!keys.ok()) return std::string(keys.status().message());
+    std::vector<std::optional<Document>> fetched;
+    for (size_t i = 0; i < keys->size() && search.needs_documents(); ++i)
+      fetched.push_back(Fetch((*keys)[i]));
+    fetches = fetched.size();
+
+    std::string bytes;
+    ReplyWriter writer(&bytes, protocol);
+    search.Reply(fetched, writer);
+    ReplyNode reply;
+    CHECK(ParseReply(bytes, &reply).value() == bytes.size());
+    return Shown(reply);
+  }
+
+  // `vector` is the parameter $v.
+  std::string Ask(const std::string& command, const std::string& query, const std::string& options,
+                  const std::string& vector = "") {
+    Words args = {command, "i", query, "DIALECT", "2", "PARAMS", "2", "v", vector};
+    for (const std::string& word : Split(options)) args.push_back(word);
+    return Run(args);
+  }
+  std::string Find(const std::string& query, const std::string& options = "NOCONTENT",
+                   const std::string& vector = "") {
+    return Ask("FT.SEARCH", query, options, vector);
+  }
+  std::string Aggregate(const std::string& options) { return Ask("FT.AGGREGATE", "*", options); }
+
+  const size_t nodes;
+  Catalog catalog;
+  MapStore store;
+  VectorCache vectors{SIZE_MAX / 2};
+  std::map<std::string, Document> documents;
+  std::set<std::string> marks;
+  uint64_t time = 0, time_min = 0, now_ms = 1000;
+  int protocol = 2;
+  bool is_late = false;
+  size_t fetches = 0;
+  std::function<void(Words& answers)> before_merge = [](Words&) {};
+};
+
+// Pairs of an input and what is expected of it.
+using Cases = std::initializer_list<std::pair<const char*, const char*>>;
+
+}  // namespace kindred::search
+
+#endif  // KINDRED_RESULTS_SEARCH_WORLD_H_
