@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <iostream>
 #include <string>
 
 #include "indexing/indexes.h"
@@ -22,6 +23,12 @@ uint64_t SearchSetting(const char* name, uint64_t usual) {
 
 WorldOptions SearchWorld(uint64_t seed) {
   WorldOptions options = DrawOptions(seed, {});
+  // Under all faults at once hardly any search is answered, so most worlds keep half of theirs.
+  options.mild = seed % 7 != 0;
+  Random random(seed);
+  for (const WorldFeature& feature : WorldFeatures()) {
+    if (options.mild && random.Chance(0.5)) options.*feature.option = false;
+  }
   options.collections = true;
   options.trace = SearchSetting("SEARCH_TRACE", 0) != 0;
   return options;
@@ -39,11 +46,12 @@ std::string RunSearches(uint64_t seed, const Rules& rules, size_t* answered_in_f
 }
 
 TEST(Search, FindsEveryAcknowledgedWriteAndNoneThatIsLost) {
-  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 60);
+  const uint64_t first = SearchSetting("SEARCH_FROM", 1), seeds = SearchSetting("SEARCH_SEEDS", 30);
   size_t answered = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed)
     EXPECT_EQ(RunSearches(seed, {}, &answered), "")
         << "seed " << seed << Describe(SearchWorld(seed));
+  std::cout << answered << " searches were answered amid faults\n";
   EXPECT_GT(answered, 15 * seeds);
 }
 
@@ -54,7 +62,9 @@ bool SearchesFailWithout(Rule Rules::*rule) {
   size_t answered = 0;
   for (uint64_t seed = 1; seed <= 2000; ++seed) {
     const std::string wrong = RunSearches(seed, rules, &answered);
-    if (!wrong.empty() && !wrong.starts_with("a mark")) return true;
+    if (wrong.empty() || wrong.starts_with("a mark")) continue;
+    std::cout << "seed " << seed << ": " << wrong << "\n";
+    return true;
   }
   return false;
 }

@@ -236,6 +236,8 @@ void Searches::Ask(size_t node, const Words& args, std::function<void(const Repl
   SubmitSearch(world_, node, args, [this, create, check](const std::string& bytes) {
     world_.Trace("searched " + bytes.substr(0, bytes.find('\r')));
     if (bytes.starts_with("-NOQUORUM") || bytes.starts_with("-TRYAGAIN")) return;
+    // As for a GET of a version that its primary has to write anew.
+    if (bytes.starts_with("-MISCONF the disk")) return;
     if (bytes.starts_with("-Unknown index")) return world_.After(1, create);
     ReplyNode reply;
     if (!ParseReply(bytes, &reply).ok() || reply.items.empty())

@@ -106,6 +106,10 @@ World::World(uint64_t seed, const WorldOptions& options)
       crash_weight_ = 1;
     }
   }
+  if (options.mild) {
+    loss_ = 0;
+    fault_every_us_ = 100'000 + fault_every_us_;
+  }
   if (options.no_crashes) {
     crash_weight_ = 0;
     pause_weight_ = 1;

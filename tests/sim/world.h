@@ -101,6 +101,8 @@ struct WorldOptions {
   bool users = false;
   // No node crashes; the other faults stay.
   bool no_crashes = false;
+  // Only cuts lose messages, and faults are rarer: for requests that need all primaries at once.
+  bool mild = false;
   // With `moves`: nodes only join, and get other shares.
   bool nobody_leaves = false;
   // With `healing`: there is no periodic comparison, so replicas have to know what was missed.

@@ -1,5 +1,7 @@
 #include "indexing/index_step.h"
 
+#include <algorithm>
+
 #include "index/index_writer.h"
 #include "indexing/stored_index.h"
 #include "repair/anti_entropy.h"
@@ -70,7 +72,9 @@ IndexStep::Result IndexStep::Read(std::string_view record_key, const Entry* scan
   return known->second = read.is_in_flight ? Result::kInFlight : Result::kIndexed;
 }
 
-void IndexStep::Update(std::span<const DbIndex> indexes, const Documents& documents) {
+void IndexStep::Update(std::span<const DbIndex> indexes, Documents& documents) {
+  // Then the look-ups of their rows meet the same blocks one after the other.
+  for (auto& [db, its] : documents.by_db) std::ranges::sort(its, {}, &search::KeyedDocument::key);
   deps_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
     StoredIndexReader reader(snapshot);
     StoredIndexBatch batch;

@@ -60,7 +60,7 @@ class IndexStep {
   };
 
   Result Read(std::string_view record_key, const Entry* scanned, Documents* documents);
-  void Update(std::span<const DbIndex> indexes, const Documents& documents);
+  void Update(std::span<const DbIndex> indexes, Documents& documents);
 
   const Deps deps_;
   const std::shared_ptr<const Indexes::Snapshot> snapshot_;

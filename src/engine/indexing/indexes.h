@@ -48,7 +48,9 @@ class Indexes {
     std::atomic<uint64_t> direct_keys = 0;  // that queries have tested without an index
     std::atomic<uint64_t> compared_vnodes = 0;
     std::atomic<uint64_t> throttled_ms = 0;
-    std::atomic<size_t> busy_workers = 0;  // with queries
+    // On workers now (scatter/search_workers.h).
+    std::atomic<size_t> medium_queries = 0;
+    std::atomic<size_t> long_queries = 0;
   };
 
   // Restores the marks, and has the stripes mark keys from now on. Blocks on the disk.

@@ -69,8 +69,9 @@ void PrimarySearch::Evaluate(const Turn& turn) {
   time_ms_ = turn.time_ms;
   marked_max_ = turn.now_ms < checked_ms_ + kAwaitIndexerMs ? kFewMarkedKeys : kMarkedKeysMax;
   const auto self = shared_from_this();
-  workers_.Run([self] { self->Run(); }, [self](const Turn& then) { self->OnEvaluated(then); },
-               turn);
+  workers_.Run(
+      SearchWorkers::kShort, [self](SearchWorkers::Seat& seat) { self->Run(seat); },
+      [self](const Turn& then) { self->OnEvaluated(then); }, turn);
 }
 
 void PrimarySearch::OnEvaluated(const Turn& turn) {
@@ -107,14 +108,15 @@ void PrimarySearch::End(SearchTell::What what, std::string bytes, const Turn& tu
 
 // The timeout leaves out the waits for replicas and for a worker.
 void PrimarySearch::OnTick(const Turn& turn) {
-  if (!is_answering_) return;
-  if (deadline_ms_ == 0) deadline_ms_ = turn.now_ms + ask_.timeout_ms;
-  if (turn.now_ms >= deadline_ms_) is_late_ = true;
+  const uint64_t passed_ms = turn.now_ms - std::exchange(tick_ms_, turn.now_ms);
+  const bool is_answering = is_answering_;
+  if (std::exchange(was_answering_, is_answering) && is_answering) answering_ms_ += passed_ms;
+  if (is_answering && answering_ms_ >= ask_.timeout_ms) is_late_ = true;
 }
 
-// --- on a worker, where the store may end a run and begin it again
+// --- on a worker, where a run may be ended and begun again
 
-void PrimarySearch::Run() {
+void PrimarySearch::Run(SearchWorkers::Seat& seat) {
   if (is_late_) return;
   if (!step_.has_value()) CollectUndecided();
   has_marked_ = has_marked_ || ReadMarked();
@@ -122,7 +124,10 @@ void PrimarySearch::Run() {
   auto reply = fetched_.begin();
   for (const std::string& key : std::exchange(to_fetch_, {}))
     direct_.push_back({key, DocumentOfReply(*reply++)});
-  Answer();
+  is_answering_ = true;
+  Answer(seat);
+  is_answering_ = false;
+  if (seat.is_evicted()) return;
   parts_.indexes.counters().direct_keys += direct_.size();
   direct_ = {};
 }
@@ -180,8 +185,7 @@ bool PrimarySearch::ReadMarked() {
   return true;
 }
 
-void PrimarySearch::Answer() {
-  is_answering_ = true;
+void PrimarySearch::Answer(SearchWorkers::Seat& seat) {
   if (search_ == nullptr) {
     const std::vector<std::string_view> args(ask_.args.begin(), ask_.args.end());
     auto parsed = search::Search::Parse(index_, args);
@@ -198,15 +202,15 @@ void PrimarySearch::Answer() {
   };
   parts_.store.ReadColumn(Column::kSearch, [&](ColumnSnapshot& snapshot) {
     StoredIndexReader reader(snapshot);
-    answer_ =
-        search_->Answer({.reader = reader,
-                         .vectors = parts_.indexes.vectors(),
-                         .marked = direct_,
-                         .accepts = accepts,
-                         .now_ms = rules.search_expiry ? time_ms_ : 0,
-                         .time_min = rules.search_flushes ? parts_.flushes.flushed(ask_.db) + 1 : 0,
-                         .is_late = [this] { return is_late_ || parts_.indexes.is_stopped(); },
-                         .fraction_built = fraction_built_});
+    answer_ = search_->Answer(
+        {.reader = reader,
+         .vectors = parts_.indexes.vectors(),
+         .marked = direct_,
+         .accepts = accepts,
+         .now_ms = rules.search_expiry ? time_ms_ : 0,
+         .time_min = rules.search_flushes ? parts_.flushes.flushed(ask_.db) + 1 : 0,
+         .is_late = [&] { return is_late_ || parts_.indexes.is_stopped() || !seat.Spend(); },
+         .fraction_built = fraction_built_});
   });
 }
 

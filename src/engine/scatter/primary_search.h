@@ -56,11 +56,11 @@ class PrimarySearch : public std::enable_shared_from_this<PrimarySearch> {
   void End(SearchTell::What what, std::string bytes, const Turn& turn);
 
   // --- on a worker
-  void Run();
+  void Run(SearchWorkers::Seat& seat);
   bool IsWanted(std::string_view record_key) const;
   void CollectUndecided();
   bool ReadMarked();  // false: there are too many
-  void Answer();
+  void Answer(SearchWorkers::Seat& seat);
 
   const SearchParts& parts_;
   VnodeChecks& checks_;
@@ -86,7 +86,11 @@ class PrimarySearch : public std::enable_shared_from_this<PrimarySearch> {
   std::vector<std::string> fetched_;  // replies, by to_fetch_
   std::optional<absl::StatusOr<std::string>> answer_;
 
-  uint64_t deadline_ms_ = 0;  // of the loop; 0: Answer has not begun
+  // Of the loop, as of its last tick.
+  uint64_t tick_ms_ = 0;
+  uint64_t answering_ms_ = 0;
+  bool was_answering_ = false;
+
   std::atomic<bool> is_answering_ = false;
   std::atomic<bool> is_late_ = false;
 };

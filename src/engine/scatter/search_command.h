@@ -2,6 +2,7 @@
 #ifndef KINDRED_SCATTER_SEARCH_COMMAND_H_
 #define KINDRED_SCATTER_SEARCH_COMMAND_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,7 @@ struct SearchCommand {
   std::vector<std::string> args;
   uint8_t db = 0;
   int protocol = 2;
-  std::string user;  // see Request
+  std::optional<std::string> user;  // nothing: it may do anything
   size_t reply_bytes_max = kNoReplyLimit;
   uint64_t connection = 0;
 };

@@ -10,6 +10,7 @@ namespace kindred {
 namespace {
 
 constexpr size_t kBytesOnLoopMax = size_t{32} << 10;  // more is parsed or merged on a worker
+constexpr size_t kShortBytesMax = size_t{1} << 20;
 constexpr size_t kAnswersBytesMax = size_t{512} << 20;
 // So many request timeouts a search waits for a failover, or for its index to be built.
 constexpr uint64_t kSearchTimeoutsMax = 10;
@@ -69,7 +70,7 @@ void SearchRun::Begin(const Turn& turn) {
   Compute(&Work::Parse, bytes, &SearchRun::AskAll, turn);
 }
 
-// An aggregate's expressions may take long on few bytes.
+// An aggregate's expressions, or the paths of RETURN, may take long on few bytes.
 void SearchRun::Compute(void (Work::*task)(), size_t bytes, Next next, const Turn& turn) {
   const auto go_on = [weak = weak_from_this(), next](const Turn& then) {
     const auto self = weak.lock();
@@ -77,8 +78,12 @@ void SearchRun::Compute(void (Work::*task)(), size_t bytes, Next next, const Tur
     self->work_->status.ok() ? (*self.*next)(then)
                              : self->End(RejectedFor(self->work_->status), then);
   };
-  if (bytes > kBytesOnLoopMax || work_->command.row->name == "ft.aggregate")
-    return deps_.workers.Run([work = work_, task] { (*work.*task)(); }, go_on, turn);
+  const bool is_light = task == &Work::Parse || work_->search->is_light();
+  if (bytes > kBytesOnLoopMax || !is_light) {
+    return deps_.workers.Run(
+        bytes > kShortBytesMax ? SearchWorkers::kMedium : SearchWorkers::kShort,
+        [work = work_, task](SearchWorkers::Seat&) { (*work.*task)(); }, go_on, turn);
+  }
   (*work_.*task)();
   go_on(turn);
 }

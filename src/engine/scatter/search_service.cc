@@ -29,8 +29,8 @@ bool DeletesDocuments(const Request& request) {
 SearchService::SearchService(const SearchParts& parts, uint32_t loop)
     : parts_(parts),
       indexer_(loop == 0 ? NewIndexer(parts_) : nullptr),
-      workers_(
-          std::make_unique<SearchWorkers>(parts_.waits, parts_.indexes.counters().busy_workers)),
+      workers_(std::make_unique<SearchWorkers>(parts_.waits, parts_.indexes.counters(),
+                                               parts_.settings.loops)),
       checks_(std::make_unique<VnodeChecks>(parts_)),
       exchange_(
           std::make_unique<SearchExchange>(PrimarySearch::Deps{parts_, *checks_, *workers_})) {}
@@ -128,7 +128,7 @@ void SearchService::OnLinkDown(Peer peer, const Turn& turn) {
 
 void SearchService::OnTick(const Turn& turn) {
   if (indexer_ != nullptr) indexer_->OnTick(turn);
-  workers_->GoOn(turn);
+  workers_->OnTick(turn);
   checks_->OnTick(turn);
   exchange_->OnTick(turn);
   std::vector<std::shared_ptr<SearchRun>> runs;  // each may end

@@ -132,6 +132,7 @@ class RingMemtable : public rocksdb::MemTableRep {
   template <typename Thing>
   Thing* New(size_t count);
   char* AllocateAligned(size_t bytes);
+  bool AdvancePath(const Slice& internal_key, Path* path) const;
   void FetchExpected() const;
   uint8_t DrawHeight();
   void BuildTower(Bucket* bucket);
@@ -143,6 +144,7 @@ class RingMemtable : public rocksdb::MemTableRep {
   const std::unique_ptr<HugePageArena> arena_;
   Bucket* const buckets_;
   uint64_t random_ = 0x9e3779b97f4a7c15;  // the writer's
+  Path finger_{};  // likewise: with a single bucket, the path up to the entry that came last
 };
 
 // Walks down from the top level and on as long as `before(node)`; so far as that holds for a
@@ -254,6 +256,24 @@ rocksdb::KeyHandle RingMemtable::Allocate(size_t size, char** entry) {
   return node;
 }
 
+// A finger search, as expiry entries and index data come in sorted runs: it climbs only as far as
+// the last entry's path is wrong for this one. False: it has to be found from the top.
+bool RingMemtable::AdvancePath(const Slice& internal_key, Path* path) const {
+  const auto before = [&](Node* node) {
+    return node != nullptr && IsBefore(KeyOf(node), internal_key);
+  };
+  if (!before((*path)[0])) return false;
+  uint8_t level = 0;
+  while (level < kLevels && (*path)[level] != nullptr && before((*path)[level]->Next(level)))
+    ++level;
+  if (level == kLevels || (*path)[level] == nullptr) return false;
+  if (level == 0) return true;
+  for (Node* last = (*path)[level - 1]->Next(level - 1); level > 0; (*path)[--level] = last) {
+    while (before(last->Next(level - 1))) last = last->Next(level - 1);
+  }
+  return true;
+}
+
 void RingMemtable::Insert(rocksdb::KeyHandle handle) {
   if (bucket_count_ == kBuckets) FetchExpected();
   Node* node = static_cast<Node*>(handle);
@@ -262,9 +282,11 @@ void RingMemtable::Insert(rocksdb::KeyHandle handle) {
   Bucket& bucket = buckets_[number];
   Tower* tower = bucket.tower.load(std::memory_order_relaxed);
 
-  Path path{};
+  Path own_path{};
+  const bool has_finger = bucket_count_ == 1 && tower != nullptr;
+  Path& path = has_finger ? finger_ : own_path;
   auto before = [&](Node* other) { return IsBefore(KeyOf(other), internal_key); };
-  LastWhere(number, before, &path);
+  if (!has_finger || !AdvancePath(internal_key, &path)) LastWhere(number, before, &path);
   uint8_t height = tower != nullptr ? node->height() : 1;
   // From the bottom up, and each link after what it leads to: a reader sees the entry or not.
   for (uint8_t level = 0; level < height; ++level) {
@@ -273,6 +295,7 @@ void RingMemtable::Insert(rocksdb::KeyHandle handle) {
                                                       : bucket.first;
     node->Link(level).store(link.load(std::memory_order_relaxed), std::memory_order_relaxed);
     link.store(node, std::memory_order_release);
+    path[level] = node;
   }
   if (tower == nullptr && ++bucket.entries > kEntriesPlain) BuildTower(&bucket);
 }

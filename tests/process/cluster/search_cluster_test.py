@@ -91,10 +91,10 @@ def test_a_user_needs_access_to_all_keys_of_an_index(directory):
     admin = server.client()
     admin("ft.aliasadd", "alias", "docs")
 
-    def user(*rules):
-        admin("acl", "setuser", "app", "reset", "on", "nopass", "+@transaction", "+@search", *rules)
+    def user(*rules, name="app"):
+        admin("acl", "setuser", name, "reset", "on", "nopass", "+@transaction", "+@search", *rules)
         client = server.client()
-        client("auth", "app", "")
+        client("auth", name, "")
         return client
 
     for rules in (["~doc:1*"], ["~doc:"], ["%W~doc:*"], ["~other:*", "(~doc:* +get)"]):
@@ -105,6 +105,7 @@ def test_a_user_needs_access_to_all_keys_of_an_index(directory):
             assert error_of(client, *command).startswith("NOPERM"), (rules, command)
         in_multi = client.pipeline([("multi",), ("ft.search", "docs", "*"), ("exec",)])[-1][0]
         assert str(in_multi).startswith("NOPERM") and client("ft._list") == []
+    assert error_of(user("~other", name=""), "ft.search", "docs", "*").startswith("NOPERM")
     client = user("%R~d*")
     assert count(client) == 5 and client("ft._list") == ["docs"]
     assert error_of(client, "ft.dropindex", "docs", "dd").startswith("NOPERM")
