@@ -113,6 +113,10 @@ set_source_files_properties(search/vectors/avx_kernels.cc PROPERTIES
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   set_source_files_properties(search/vectors/avx_kernels.cc PROPERTIES COMPILE_OPTIONS -mavx)
 endif()
+if(KINDRED_SANITIZER STREQUAL "address")
+  # hnswlib copies an empty list of links to a null pointer.
+  target_compile_options(kindred_vectors PRIVATE -fno-sanitize=nonnull-attribute)
+endif()
 kindred_libraries(lua PkgConfig::lua ${LUA_BITOP})
 kindred_libraries(script OpenSSL::Crypto)
 target_link_libraries(kindred_config PRIVATE PkgConfig::tomlplusplus)

@@ -17,6 +17,9 @@ from kindred import BINARY, Cluster, run  # noqa: E402  (the path has to be set 
 from lib import suite  # noqa: E402
 from search_twin import blob  # noqa: E402
 
+# This Redis OM fails with a later pydantic.
+PYTHON_PACKAGES = ("redisvl=0.16", "redis-om=0.3.5", "pydantic<2.10")
+
 
 def three_nodes(directory):
     return Cluster(directory, 3, ("--vnodes", 64)).start()
@@ -44,7 +47,7 @@ def test_redisvl_and_redis_om_for_python(directory):
         if not shutil.which("micromamba"):
             raise SkipTest("it needs micromamba to install the libraries")
         subprocess.run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--override-channels",
-                        "--channel", "conda-forge", "redisvl=0.16", "redis-om=0.3.5"], check=True)
+                        "--channel", "conda-forge", *PYTHON_PACKAGES], check=True)
     url = f"redis://127.0.0.1:{three_nodes(directory)[0].port}"
     for script in ("use_redisvl.py", "use_redis_om.py"):
         subprocess.run([prefix / "bin/python", "-I", FOLDER / script], check=True, timeout=120,

@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from statistics import median
 
@@ -66,9 +67,9 @@ def print_table(title, turns, rounds):
 
 def measure_documents(folder, options):
     many, few = options.documents, options.documents // 10
-    large = filled(kindred_one(f"{folder}/large", 0), many)
-    plain = filled(kindred_one(f"{folder}/plain", 0), many, is_indexed=False)
-    searched = [("Kindred", filled(kindred_one(f"{folder}/small", 0), few), few), ("Kindred", large, many)]
+    large = filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), many)
+    plain = filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), many, is_indexed=False)
+    searched = [("Kindred", filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), few), few), ("Kindred", large, many)]
     if KVROCKS:
         peer = Kvrocks(f"{folder}/kvrocks", kindred.free_port(), "--workers", os.cpu_count())
         searched.append(("Kvrocks", filled(Group([peer.start().wait_ready()]), many), many))

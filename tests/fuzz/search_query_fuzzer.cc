@@ -27,7 +27,7 @@ IndexDefinition FuzzedIndex() {
     field.name = name;
     field.type = static_cast<FieldType>(index.fields.size());
     field.indexes_empty = field.indexes_missing = true;
-    field.vector.dimensions = 1;
+    field.vector = {.is_hnsw = true, .dimensions = 1};
     index.fields.push_back(field);
   }
   return index;

@@ -38,6 +38,7 @@ async function useRepository(client, dataStructure) {
     [where('sizes').containsOneOf('l', 'm'), [7.5, 9]],
     [where('text').matches('teas steaming'), [9]],
     [where('text').matches('cof*'), [7.5]],
+    [where('text').matches('cofee', {fuzzyMatching: true}), [7.5]],
     [where('text').matchesExactly('black tea'), [5]],
     [where('added').after(new Date(2021, 6)), [9]],
     [where('origin').inRadius((circle) => circle.origin(43, 31).radius(100).miles), [7.5]],

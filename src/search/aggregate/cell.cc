@@ -13,8 +13,11 @@ namespace kindred::search {
 
 namespace {
 
+constexpr size_t kPrintedDigits = 12;
+
 Cell ReadScalar(Cell::Type type, ByteReader& in) {
-  if (type == Cell::Type::kNumber) return Cell::Number(std::bit_cast<double>(in.U64()));
+  if (type == Cell::Type::kNumber)
+    return {type, std::bit_cast<double>(in.U64()), std::string(in.Bytes())};
   if (type == Cell::Type::kText) return Cell::Text(in.Bytes());
   if (type != Cell::Type::kNull) in.Fail();
   return {};
@@ -35,6 +38,12 @@ Cell Cell::Text(std::optional<std::string_view> text) {
   return text ? Cell{Type::kText, 0, std::string(*text)} : Cell();
 }
 
+Cell Cell::StoredNumber(std::string_view digits) {
+  Cell cell = Number(ParseNumber(digits));
+  if (digits.size() > kPrintedDigits && cell.number != 0) cell.text = digits;
+  return cell;
+}
+
 Cell Cell::List(Row items) { return {.type = Type::kList, .items = std::move(items)}; }
 
 Cell Cell::Read(ByteReader& in) {
@@ -51,7 +60,7 @@ Cell Cell::Read(ByteReader& in) {
 void Cell::Write(ByteWriter& out) const {
   out.U8(static_cast<uint8_t>(type));
   if (type == Type::kNumber) out.U64(std::bit_cast<uint64_t>(number));
-  if (type == Type::kText) out.Bytes(text);
+  if (type == Type::kNumber || type == Type::kText) out.Bytes(text);
   if (type == Type::kList) WriteRow(items, out);
 }
 
@@ -62,11 +71,11 @@ std::optional<double> Cell::ToNumber() const {
 }
 
 std::string Cell::ToText() const {
-  if (type != Type::kNumber) return text;
+  if (type != Type::kNumber || !text.empty()) return text;
   if (std::isnan(number)) return "nan";
   if (std::abs(number) < 0x1p63 && number == std::floor(number))
     return std::to_string(static_cast<int64_t>(number));
-  return fmt::format("{:.12g}", number);
+  return fmt::format("{:.{}g}", number, kPrintedDigits);
 }
 
 size_t Cell::Bytes() const { return sizeof(Cell) + text.size() + BytesOf(items); }
@@ -80,7 +89,12 @@ void Cell::Reply(ReplyWriter& reply) const {
 
 int Cell::Compare(const Cell& other) const {
   if (type != other.type) return type < other.type ? -1 : 1;
-  if (type == Type::kNumber) return CompareNumbers(number, other.number);
+  if (type == Type::kNumber) {
+    if (number != other.number || std::abs(number) < 0x1p53)
+      return CompareNumbers(number, other.number);
+    // Large integers that differ may be the same double.
+    return number > 0 ? ToText().compare(other.ToText()) : other.ToText().compare(ToText());
+  }
   if (type == Type::kText) return text.compare(other.text);
   for (size_t i = 0; i < std::min(items.size(), other.items.size()); ++i) {
     if (const int order = items[i].Compare(other.items[i]); order != 0) return order;

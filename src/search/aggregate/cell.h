@@ -1,6 +1,6 @@
 // A value in a row of results: null, a number, a string, or a list of such.
 //
-//   cell := 0 | 1 bits:u64 | 2 bytes | 3 row
+//   cell := 0 | 1 bits:u64 digits:bytes | 2 bytes | 3 row
 //   row  := count:varint cell*
 //
 // Plain values.
@@ -28,6 +28,9 @@ struct Cell {
   // Each is null for nothing.
   static Cell Number(std::optional<double> number);
   static Cell Text(std::optional<std::string_view> text);
+  // A number from a document or an expression's text. Unlike a computed one, it keeps all its
+  // digits.
+  static Cell StoredNumber(std::string_view digits);
   static Cell List(Row items);
   static Cell Read(ByteReader& in);
 
@@ -35,7 +38,7 @@ struct Cell {
   bool IsTrue() const;
   // Also of a string that spells one.
   std::optional<double> ToNumber() const;
-  // As in Redis, a fraction has 12 digits.
+  // As in Redis, a computed fraction has 12 digits.
   std::string ToText() const;
   // An estimate of its memory.
   size_t Bytes() const;
@@ -49,8 +52,8 @@ struct Cell {
 
   Type type = Type::kNull;
   double number = 0;
-  std::string text = {};
-  Row items = {};  // none is a list
+  std::string text = {};  // also the digits of a long StoredNumber
+  Row items = {};         // none is a list
 };
 
 size_t BytesOf(const Row& row);

@@ -24,7 +24,7 @@ constexpr Operator kOperators[] = {{"||", 1}, {"&&", 2}, {"==", 4}, {"!=", 4}, {
 
 void AddOperand(Expression& parent, Expression operand) {
   parent.height = std::max(parent.height, operand.height + 1);
-  CheckLimit(parent.height, kQueryDepthMax, "levels in an expression");
+  CheckLimit(parent.height, kExpressionDepthMax, "levels in an expression");
   parent.operands.push_back(std::move(operand));
 }
 
@@ -88,7 +88,7 @@ class ExpressionParser {
 
   // Precedence climbing.
   Expression Above(int precedence) {
-    CheckLimit(++depth_, kQueryDepthMax, "levels in an expression");
+    CheckLimit(++depth_, kExpressionDepthMax, "levels in an expression");
     CheckLimit(++*terms_, kExpressionTermsMax, "terms in expressions");
     Expression left = Operand();
     while (const Operator* const next = SkipOperatorAbove(precedence)) {
@@ -122,8 +122,7 @@ class ExpressionParser {
     double number = 0;
     const auto [end, error] = std::from_chars(rest_.data(), rest_.data() + rest_.size(), number);
     if (error != std::errc()) return Call();
-    rest_.remove_prefix(end - rest_.data());
-    return {.constant = Cell::Number(number)};
+    return {.constant = Cell::StoredNumber(Take(end - rest_.data()))};
   }
 
   Expression String(std::string_view quote) {

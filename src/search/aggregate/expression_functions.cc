@@ -27,10 +27,14 @@ double NumberOf(const Cell& cell) {
   return *number;
 }
 
+Cell AsNumber(const Cell& cell) {
+  return cell.type == Cell::Type::kText ? Cell::StoredNumber(cell.text) : cell;
+}
+
 // A string that spells a number is compared with a number as one.
 int Order(const Row& a) {
   if (a[0].type != a[1].type && a[0].ToNumber() && a[1].ToNumber())
-    return Cell::Number(a[0].ToNumber()).Compare(Cell::Number(a[1].ToNumber()));
+    return AsNumber(a[0]).Compare(AsNumber(a[1]));
   return a[0].Compare(a[1]);
 }
 
@@ -84,7 +88,7 @@ Cell Format(const Row& a) {
   return Cell::Text(text);
 }
 
-Cell Split(const Row& a) {
+Cell SplitText(const Row& a) {
   const std::string text = a[0].ToText();
   const std::string separators = a.size() > 1 ? a[1].text : ",",
                     strip = a.size() > 2 ? a[2].text : " ";
@@ -104,9 +108,9 @@ Cell Split(const Row& a) {
 // In UTC.
 std::optional<std::tm> DateOf(const Cell& cell) {
   constexpr double kSecondsMax = 1e15;
-  const double seconds = cell.ToNumber().value_or(-1);
-  if (!(seconds >= 0 && seconds < kSecondsMax)) return std::nullopt;
-  const auto time = static_cast<time_t>(seconds);
+  const double seconds = cell.ToNumber().value_or(kSecondsMax);
+  if (!(std::abs(seconds) < kSecondsMax)) return std::nullopt;
+  const auto time = static_cast<time_t>(std::floor(seconds));
   std::tm date = {};
   gmtime_r(&time, &date);
   return date;
@@ -142,7 +146,8 @@ Cell ParseTime(const Row& a) {
   std::tm date = {};
   date.tm_mday = 1;
   if (strptime(a[0].ToText().c_str(), a[1].text.c_str(), &date) == nullptr) return {};
-  return Cell::Number(timegm(&date));
+  const time_t zone_seconds = date.tm_gmtoff;  // timegm clears it
+  return Cell::Number(static_cast<double>(timegm(&date)) - zone_seconds);
 }
 
 // Each of two places is a string, or two numbers.
@@ -193,7 +198,7 @@ constexpr ExpressionFunction kFunctions[] = {
     {"contains", 2, 2, Occurrences},
     {"substr", 3, 3, Substring},
     {"format", 1, 64, Format, true},
-    {"split", 1, 3, Split},
+    {"split", 1, 3, SplitText},
     {"timefmt", 1, 2, FormatTime},
     {"parsetime", 2, 2, ParseTime},
     {"minute", 1, 1, [](const Row& a) { return RoundTime(a[0], 60); }},

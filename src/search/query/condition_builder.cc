@@ -76,6 +76,17 @@ Condition ConditionBuilder::WordOrStem(const FieldList& fields, const std::strin
   return any;
 }
 
+// A number such as 3.14, or a parameter. A document has it as one word only with escapes.
+Condition ConditionBuilder::WholeOrParts(const FieldList& fields, std::string_view text) {
+  Condition any = Wrap(Condition::Kind::kOr, Word(fields, WordTerm(FoldCase(Unescape(text)))));
+  Condition parts = {.kind = Condition::Kind::kAnd};
+  ForEachWord(text, [&](const std::string& word) {
+    if (!IsIgnored(word)) parts.children.push_back(WordOrStem(fields, word));
+  });
+  if (!parts.children.empty()) any.children.push_back(std::move(parts));
+  return any;
+}
+
 void ConditionBuilder::CheckIndexesEmpty(const FieldList& fields) const {
   if (std::ranges::none_of(fields, [&](size_t i) { return index_.fields[i].indexes_empty; }))
     Fail("Use `INDEXEMPTY` in field creation in order to index and query for empty strings");
@@ -93,15 +104,23 @@ std::optional<Condition> ConditionBuilder::Text(const FieldList& fields, const L
   }
   if (!literal.is_quoted) {
     const std::string word = FoldCase(Unescape(literal.text));
-    return IsIgnored(word) ? std::nullopt : std::optional(WordOrStem(fields, word));
+    if (IsIgnored(word) && !literal.is_parameter) return std::nullopt;
+    if (WordLength(literal.text) == literal.text.size()) return WordOrStem(fields, word);
+    return WholeOrParts(fields, literal.text);
   }
   Condition phrase = {.kind = Condition::Kind::kPhrase, .fields = fields};
   ForEachWord(literal.text, [&](const std::string& word) {
     if (!IsIgnored(word)) phrase.children.push_back(Word(fields, WordTerm(word)));
   });
-  // Unlike a bare stop word, a phrase is never dropped, which would widen the query.
   if (phrase.children.empty()) return Condition();
   return std::move(phrase.children.size() == 1 ? phrase.children[0] : phrase);
+}
+
+Condition ConditionBuilder::Fuzzy(const FieldList& fields, std::string_view word, size_t edits) {
+  return Scored({.kind = Condition::Kind::kPattern,
+                 .fields = fields,
+                 .terms = {WordTerm(""), WordTerm(FoldCase(word))},
+                 .edits = edits});
 }
 
 Condition ConditionBuilder::Tags(uint16_t field, std::span<const Literal> tags) const {

@@ -37,8 +37,10 @@ class ConditionBuilder {
   size_t words() const { return words_; }
   void CountTerms(size_t count);
 
-  // Nothing: it has only stop words.
+  // Nothing: it is a bare stop word. A phrase or parameter is never dropped, which would widen the
+  // query.
   std::optional<Condition> Text(const FieldList& fields, const Literal& literal);
+  Condition Fuzzy(const FieldList& fields, std::string_view word, size_t edits);
   Condition Tags(uint16_t field, std::span<const Literal> tags) const;
   static Condition Range(const FieldList& fields, Bound low, Bound high);
   static Condition Circle(const FieldList& fields, GeoPoint center, double radius,
@@ -49,6 +51,7 @@ class ConditionBuilder {
   Condition Scored(Condition condition);
   Condition Word(const FieldList& fields, std::string term);
   Condition WordOrStem(const FieldList& fields, const std::string& word);
+  Condition WholeOrParts(const FieldList& fields, std::string_view text);
   void CheckIndexesEmpty(const FieldList& fields) const;
 
   const IndexDefinition& index_;

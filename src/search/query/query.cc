@@ -4,13 +4,15 @@
 
 #include "base/glob.h"
 #include "schema/terms.h"
+#include "text/words.h"
 
 namespace kindred::search {
 
 bool Condition::Accepts(std::string_view term) const {
   if (kind == Kind::kTerms) return std::ranges::binary_search(terms, term);
   if (kind == Kind::kRange) return terms[0] <= term && term <= terms[1];
-  if (kind == Kind::kPattern) return GlobMatch(terms[1], term);
+  if (kind == Kind::kPattern)
+    return edits > 0 ? IsWithinEdits(terms[1], term, edits) : GlobMatch(terms[1], term);
   return center.MetersTo(GeoPoint::OfScore(NumberOfTerm(term))) <= radius_m;
 }
 

@@ -27,7 +27,7 @@ struct Condition {
     // These hold if one of `fields` has a term that
     kTerms,    // is among `terms`, which are sorted,
     kRange,    // lies from terms[0] to terms[1],
-    kPattern,  // begins with terms[0] and matches the glob terms[1],
+    kPattern,  // begins with terms[0] and matches the glob terms[1], or is within `edits` of it,
     kCircle,   // is a place within radius_m of `center`.
   };
 
@@ -41,6 +41,7 @@ struct Condition {
   std::vector<std::string> terms = {};
   GeoPoint center = {};
   double radius_m = 0;
+  size_t edits = 0;
   size_t clause = 0;
   double weight = 1;
   std::optional<size_t> word = {};  // its number among the conditions that have a score

@@ -54,6 +54,9 @@ class QueryParser {
       : index_(index), options_(options), in_(text, options), build_(index, options) {}
 
   Query Parse() {
+    for (const std::string_view name : options_.in_fields) {
+      if (!index_.FindField(name)) FailAbout("Unknown field `{}` in INFIELDS", name);
+    }
     FieldList scope;
     for (size_t i = 0; i < index_.fields.size(); ++i) {
       if (index_.fields[i].type == FieldType::kText && IsSearched(i)) scope.push_back(i);
@@ -131,7 +134,7 @@ class QueryParser {
     }
     if (in_.Skip("@")) return OnField();
     if (in_.SkipLoneStar()) return Condition{.kind = Kind::kAnd};
-    if (in_.Sees("%")) FailUnsupported("fuzzy matching (%word%)");
+    if (in_.Sees("%")) return Fuzzy(scope);
     if (in_.Sees("ismissing", "(")) return Missing();
 
     const bool takes_more = is_dialect_1() && in_.SeesPlainWord();
@@ -140,6 +143,15 @@ class QueryParser {
       words.Add(build_.Text(scope, in_.Word()));
     } while (takes_more && in_.SeesPlainWord());
     return words.Take();
+  }
+
+  Condition Fuzzy(const FieldList& scope) {
+    constexpr size_t kEditsMax = 3;
+    size_t edits = 0;
+    while (edits < kEditsMax && in_.Skip("%")) ++edits;
+    const std::string word = in_.Value();
+    for (size_t i = 0; i < edits; ++i) in_.Expect("%");
+    return build_.Fuzzy(scope, word, edits);
   }
 
   Condition Missing() {
@@ -173,6 +185,7 @@ class QueryParser {
     }
     std::erase_if(scope, [&](size_t field) { return !IsSearched(field); });
     in_.Expect(":");
+    if (in_.SkipLoneStar()) in_.FailHere("Syntax error", "*");
     return is_dialect_1() ? Any(scope) : Unary(scope);
   }
 
@@ -216,7 +229,8 @@ class QueryParser {
       return near;
     }
     const ConditionBuilder::Bound first = Bound();
-    const auto second = in_.Sees("]") && !is_dialect_1() && !first.is_exclusive ? first : Bound();
+    if (in_.Sees("]")) RequireDialect2("a single number");
+    const auto second = in_.Sees("]") && !first.is_exclusive ? first : Bound();
     if (in_.Sees("]"))
       return ConditionBuilder::Range(Resolve(name, FieldType::kNumeric), first, second);
     const double radius = in_.Number();
@@ -276,6 +290,9 @@ class QueryParser {
   }
 
   void SetVectorAttribute(VectorClause& clause, const std::string& name, const std::string& value) {
+    if ((IsKeyword(name, "EF_RUNTIME") || IsKeyword(name, "EPSILON")) &&
+        !index_.fields[clause.field].vector.is_hnsw)
+      FailAbout("Invalid option: {} needs an HNSW field", name);
     if (IsKeyword(name, "AS") || IsKeyword(name, "YIELD_DISTANCE_AS")) {
       if (index_.FindField(value) || query_.FindDistance(value))
         FailAbout("Property `{}` already exists", value);

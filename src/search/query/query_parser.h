@@ -5,6 +5,7 @@
 //   all        := unary+
 //   unary      := ("-" | "~") unary | primary attributes*
 //   primary    := "(" any ")" | "*" | "ismissing" "(" "@" name ")" | word
+//               | "%" value "%" | "%%" value "%%" | "%%%" value "%%%"
 //               | "@" name ("|" name)* ":" unary
 //               | "@" name ":" "{" tag ("|" tag)* "}"
 //               | "@" name ":" "[" (bound [bound] | number number number unit) "]"

@@ -132,6 +132,7 @@ bool QueryScanner::SkipLoneStar() {
 bool QueryScanner::TakeSpecial(Literal& literal) {
   if (rest_.starts_with('$')) {
     literal.text = Parameter();
+    literal.is_parameter = true;
     return true;
   }
   literal.is_wildcard =

@@ -26,6 +26,7 @@ struct Literal {
   bool is_pattern() const { return is_wildcard || has_star_before || has_star_after; }
 
   std::string text;  // still with its escapes
+  bool is_parameter = false;
   bool is_quoted = false;
   bool is_wildcard = false;  // w'a?c*'
   bool has_star_before = false;

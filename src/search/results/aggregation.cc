@@ -36,7 +36,8 @@ Cell AllFieldsOf(const Document& document) {
 Cell LoadCell(const Document& document, const std::string& identifier, FieldReader& reader) {
   if (document.type == DocumentType::kJson && identifier.starts_with('$')) {
     const std::vector<JsonValue> values = reader.Select(document, identifier);
-    if (!values.empty() && values[0].is_number()) return Cell::Number(values[0].number());
+    if (!values.empty() && values[0].is_number())
+      return Cell::StoredNumber(FieldReader::TextOf(values[0]));
   }
   return Cell::Text(reader.Text(document, identifier));
 }

@@ -152,6 +152,8 @@ class DocumentSearch final : public Search {
     if (sorts_by_score) page_.keys.push_back({score_column_, true});
     if (sort_by_) {
       const std::optional<ColumnSource> source = ColumnSource::Find(*index_, query_, *sort_by_);
+      if (!source && index_->FindField(*sort_by_))
+        Fail("ERR SORTBY needs the name of a distance, not a vector field");
       if (!source) FailAbout("Property `{}` not loaded nor in schema", *sort_by_);
       if (!only_counts) page_.keys.push_back({AddColumn(*source), is_descending_});
     }

@@ -65,8 +65,9 @@ std::string_view ArgumentReader::Text(std::string_view what) {
 }
 
 std::span<const std::string_view> ArgumentReader::List(std::string_view what) {
-  const std::string_view text = Text(what);
-  const size_t count = RequireCount(text, what, 0, rest_.size());
+  const size_t count = Count(what, 0, INT32_MAX);
+  if (count > rest_.size())
+    FailAbout("Bad arguments for {}: fewer follow than its count says", what);
   return std::exchange(rest_, rest_.subspan(count)).first(count);
 }
 

@@ -114,6 +114,7 @@ Catalog::Definition Catalog::Require(std::string_view name_or_alias) const {
 }
 
 void Catalog::Add(IndexDefinition index) {
+  if (aliases_.contains(index.name)) Fail("Index already exists: the name is an alias");
   if (Find(index.name).ok() || FindById(index.id) != nullptr) Fail("Index already exists");
   indexes_.push_back(std::make_shared<const IndexDefinition>(std::move(index)));
   CheckLimit(indexes_.size(), kIndexesMax, "indexes");

@@ -102,7 +102,7 @@ Field ParseField(ArgumentReader& in, DocumentType document_type) {
 
   in.RefuseUnsupported({"GEOSHAPE"});
   const std::optional<FieldType> type = SkipNameUpTo(FieldType::kVector, in);
-  if (!type) FailAbout("Invalid field type for field `{}`", field.name);
+  if (!type) FailAbout("Invalid field type for field `{}`, or a misplaced option", field.name);
   field.type = *type;
   if (field.type == FieldType::kVector) field.vector = ParseVectorOptions(in);
   if (field.type == FieldType::kTag && !is_json) field.separator = ',';
@@ -147,8 +147,8 @@ IndexDefinition ParseDefinition(std::span<const std::string_view> args) {
   in.Text("FT.CREATE");
   IndexDefinition index;
   index.name = in.Text("FT.CREATE");
-  if (index.name.find_first_of("\r\n") != std::string::npos)
-    Fail("ERR the name of an index cannot have a line break");
+  if (index.name.empty() || index.name.find_first_of("\r\n") != std::string::npos)
+    Fail("ERR the name of an index cannot be empty or have a line break");
   while (!in.Skip("SCHEMA")) ParseIndexOption(in, index);
   if (index.prefixes.empty()) index.prefixes.emplace_back();
 

@@ -25,7 +25,7 @@ inline constexpr size_t kDocumentIndexBytesMax = size_t{64} << 20;
 
 // Beyond these, a query fails.
 inline constexpr size_t kRequestBytesMax = size_t{4} << 20;
-inline constexpr size_t kQueryDepthMax = 128;
+inline constexpr size_t kQueryDepthMax = 512;  // Libraries add a level for each "and" and "or".
 inline constexpr size_t kQueryTermsMax = 65536;
 inline constexpr size_t kVectorClausesMax = 16;
 inline constexpr size_t kEfRuntimeMax = 100'000;
@@ -35,6 +35,7 @@ inline constexpr size_t kResultsMax = 1'000'000;
 inline constexpr size_t kResultBytesMax = size_t{256} << 20;  // in memory
 inline constexpr size_t kAnswerBytesMax = size_t{64} << 20;   // between nodes
 inline constexpr size_t kColumnsMax = 1024;
+inline constexpr size_t kExpressionDepthMax = 128;
 inline constexpr size_t kExpressionTermsMax = 4096;
 inline constexpr size_t kComputedBytesMax = size_t{1} << 20;
 

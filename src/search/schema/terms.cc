@@ -26,7 +26,7 @@ std::string PrepareComponents(const VectorOptions& options, std::string_view byt
   std::memcpy(components.data(), bytes.data(), bytes.size());
   double squares = 0;
   for (const double component : components) squares += component * component;
-  if (!std::isfinite(squares)) Fail("ERR the length of the vector is not finite");
+  if (!std::isfinite(squares)) Fail("ERR a component of the vector is NaN, infinite or too large");
   if (options.metric == Metric::kCosine && squares > 0) {
     const double length = std::sqrt(squares);
     for (Float& component : components) component = static_cast<Float>(component / length);

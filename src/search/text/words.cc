@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 
@@ -38,6 +39,13 @@ std::string MapCharacters(std::string_view text, void (*append)(int32_t, std::st
     text.remove_prefix(std::max<ptrdiff_t>(length, 1));
   }
   return mapped;
+}
+
+// Takes nothing from an empty text.
+std::string_view TakeCharacter(std::string_view& text) {
+  size_t length = text.empty() ? 0 : 1;
+  while (length < text.size() && (text[length] & 0xC0) == 0x80) ++length;
+  return std::exchange(text, text.substr(length)).substr(0, length);
 }
 
 }  // namespace
@@ -96,6 +104,16 @@ void ForEachWord(std::string_view text, absl::FunctionRef<void(const std::string
     if (length > 0) visit(FoldCase(Unescape(text.substr(0, length))));
     text.remove_prefix(std::max<size_t>(length, 1));
   }
+}
+
+bool IsWithinEdits(std::string_view a, std::string_view b, size_t edits) {
+  while (!a.empty() || !b.empty()) {
+    const std::string_view whole_a = a, whole_b = b;
+    if (TakeCharacter(a) == TakeCharacter(b)) continue;
+    return edits > 0 && (IsWithinEdits(a, b, edits - 1) || IsWithinEdits(whole_a, b, edits - 1) ||
+                         IsWithinEdits(a, whole_b, edits - 1));
+  }
+  return true;
 }
 
 bool IsDefaultStopWord(std::string_view word) {

@@ -27,6 +27,9 @@ size_t WordLength(std::string_view text);
 // Each is unescaped and folded.
 void ForEachWord(std::string_view text, absl::FunctionRef<void(const std::string&)> visit);
 
+// Whether the Levenshtein distance, in characters, is at most `edits`. Each edit triples the time.
+bool IsWithinEdits(std::string_view a, std::string_view b, size_t edits);
+
 bool IsDefaultStopWord(std::string_view word);
 
 }  // namespace kindred::search

@@ -57,6 +57,17 @@ TEST_F(Aggregates, RunTheirStepsInOrder) {
   }
 }
 
+TEST(StoredNumbers, KeepTheirDigits) {
+  SearchWorld world("ON JSON SCHEMA $.n AS n NUMERIC");
+  for (const std::string n : {"9007199254740993", "9007199254740992", "1700000000.123456"})
+    world.Json(n, "{\"n\":" + n + "}");
+  for (const std::string load : {"", "LOAD 3 $.n AS n"}) {
+    EXPECT_EQ(world.Aggregate(load + " GROUPBY 1 @n"),
+              "[3 [n 1700000000.123456] [n 9007199254740992] [n 9007199254740993]]");
+    EXPECT_EQ(world.Aggregate(load + " FILTER @n==9007199254740993"), "[1 [n 9007199254740993]]");
+  }
+}
+
 TEST_F(Aggregates, FetchOnlyThePage) {
   EXPECT_EQ(world_.Aggregate("LOAD * SORTBY 1 @n LIMIT 0 1"), "[5 [n 1 t x extra p,q]]");
   EXPECT_EQ(world_.fetches, 1);
@@ -81,6 +92,8 @@ TEST_F(Aggregates, EvaluateExpressions) {
              {"contains('banana', 'an')", "2"},
              {"timefmt(month(1700000000))", "2023-11-01T00:00:00Z"},
              {"dayofweek(parsetime('2024-02-29', '%F'))", "4"},
+             {"parsetime('1970-01-02 +0200', '%F %z')", "79200"},
+             {"year(-1)", "1969"},
              {"geodistance('0,0', 0, 1)", "111226.3"}}) {
     EXPECT_EQ(world_.Run({"FT.AGGREGATE", "i", "@t:{y}", "APPLY", expression, "AS", "r"}),
               fmt::format("[1 [r {}]]", value))

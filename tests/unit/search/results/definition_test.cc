@@ -20,7 +20,7 @@ TEST(Catalog, NamesWhatItRefusesAndStaysAsItWas) {
            {"FT.CREATE i SCHEMA t TAG", "Index already exists"},
            {"FT.CREATE j", "No schema found"},
            {"FT.CREATE j SCHEMA t TAG t TEXT", "Duplicate field in schema - t"},
-           {"FT.CREATE j SCHEMA t BLOB", "Invalid field type for field `t`"},
+           {"FT.CREATE j SCHEMA t BLOB", "Invalid field type for field `t`, or a misplaced option"},
            {"FT.CREATE j FILTER @a>1 SCHEMA t TAG", "ERR FILTER is not supported"},
            {"FT.CREATE j SCHEMA t TEXT PHONETIC dm:en", "ERR PHONETIC is not supported"},
            {"FT.CREATE j LANGUAGE chinese SCHEMA t TEXT", "ERR LANGUAGE chinese is not supported"},
@@ -28,7 +28,7 @@ TEST(Catalog, NamesWhatItRefusesAndStaysAsItWas) {
             "ERR the vector type INT8 is not supported"},
            {"FT.ALTER i SCHEMA ADD t TEXT", "Duplicate field in schema - t"},
            {"FT.ALTER i SCHEMA ADD CASESENSITIVE u TAG",
-            "Invalid field type for field `CASESENSITIVE`"},
+            "Invalid field type for field `CASESENSITIVE`, or a misplaced option"},
            {"FT.ALIASADD i i", "Alias conflicts with an existing index name"},
            {"FT.ALIASDEL a", "Alias does not exist"},
            {"FT.DROPINDEX j", "Unknown index name"}}) {

@@ -75,6 +75,9 @@ TEST(Query, FindsWords) {
               {R"("run")", "[0]"},
               {"the", "[0]"},
               {"the dogs", "[1 a]"},
+              {"%dog% %sdogs% %σοφxς%", "[1 a]"},
+              {"%dgos%", "[0]"},
+              {"%%dgos%%", "[1 a]"},
               {"runn*", "[1 a]"},
               {"*uns", "[1 b]"},
               {R"(e\-mail)", "[1 b]"},
@@ -84,9 +87,18 @@ TEST(Query, FindsWords) {
              "SORTBY n");
   EXPECT_EQ(world.Find("runs", "NOCONTENT VERBATIM"), "[1 b]");
   EXPECT_EQ(world.Find("dogs", "NOCONTENT INFIELDS 1 s"), "[0]");
+  EXPECT_EQ(world.Find("rain $p", "PARAMS 2 p the"), "[0]");
   EXPECT_EQ(world.Find("running"), "[2 a b]");
   EXPECT_EQ(world.Find("runs"), "[2 b a]");
   EXPECT_EQ(world.Find("runs ~dogs=>{$weight: 9}"), "[2 a b]");
+}
+
+TEST(Query, SplitsNumbersAndParametersAsItDoesDocuments) {
+  SearchWorld world("SCHEMA s TEXT");
+  world.Hash("a", {"s", "green tea 3.14 v1.2 10.0.0.1 covid-19"});
+  world.Hash("b", {"s", "tea 3"});
+  for (const char* query : {"3.14", "v1.2", "10.0.0.1", "covid-19", "$v"})
+    EXPECT_EQ(world.Find(query, "NOCONTENT", "the teas, | -green"), "[1 a]") << query;
 }
 
 TEST(Query, TheDialectsDifferInPrecedence) {
@@ -152,15 +164,16 @@ TEST(Query, LeavesOutAFetchedDocumentThatNoLongerMatches) {
 
 TEST(Query, NamesWhatItRefuses) {
   SearchWorld world("SCHEMA s TEXT t TAG");
-  ExpectKeys(world, {{"%fox%", "ERR fuzzy matching (%word%) is not supported"},
+  ExpectKeys(world, {{"@g:[WITHIN $p]", "ERR GEOSHAPE is not supported"},
                      {"(a b)=>{$slop: 1}", "ERR the attribute $slop is not supported"},
                      {"@t:{x", "Syntax error at offset 5 near the end"},
                      {"@s:{x}", "Expected a TAG field at offset 2 near s"},
+                     {"@s:*", "Syntax error at offset 4 near *"},
                      {"$p", "No such parameter `p`"}});
   EXPECT_EQ(world.Find("*", "HIGHLIGHT"), "ERR HIGHLIGHT is not supported");
   EXPECT_EQ(world.Find("fox", "SCORER TFIDF"), "ERR SCORER TFIDF is not supported");
   EXPECT_EQ(world.Find(std::string(100'000, '(')),
-            "ERR the limit of 128 levels in a query is exceeded");
+            "ERR the limit of 512 levels in a query is exceeded");
   std::string tags = "@t:{x";
   for (int i = 0; i < 70'000; ++i) tags += "|x";
   EXPECT_EQ(world.Find(tags + "}"), "ERR the limit of 65536 terms in a query is exceeded");
