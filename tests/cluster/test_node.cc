@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
-#include "replica/read_page.h"
+#include "loop/read_page.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 

@@ -4,8 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "base/quoted.h"
 #include "fmt/format.h"
-#include "rdb/file_parser.h"
 #include "rdb/module_values.h"
 
 namespace kindred {
@@ -209,7 +209,7 @@ void ReadIndex(uint64_t version, ModuleValueReader& in, RdbIndexes* indexes) {
   }
   if ((flags & kHasSynonyms) != 0) {
     SkipSynonyms(in);
-    indexes->left_out.push_back("the synonyms of the search index " + QuotedName(name));
+    indexes->left_out.push_back("the synonyms of the search index " + Quoted(name));
   }
   const uint64_t timeout_ms = in.Number();
   if ((flags & kIsTemporary) != 0)

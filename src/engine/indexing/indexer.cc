@@ -76,6 +76,9 @@ void Indexer::FollowDefinitions(const Turn& turn) {
       batch.DeleteSearchRange(search::IndexPrefix(id),
                               id == UINT64_MAX ? kIndexDataEnd : search::IndexPrefix(id + 1));
     CommitBuilds(std::move(batch), then);
+    if (dropped.empty()) return;
+    deps_.waits.UntilDurable(
+        deps_.store.last_sequence(), [this](const Turn&) { deps_.store.FreeDeleted(); }, then);
   };
   Begin([&vectors = deps_.indexes.vectors(), ids] { vectors.Retain(ids); }, commit, turn);
 }

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "loop/read_page.h"
 #include "network/loop.h"
-#include "replica/read_page.h"
 #include "session/server.h"
 
 namespace kindred {

@@ -24,7 +24,9 @@ int Dependencies::RoundOf(const Footprint& command, uint16_t slot) const {
   if (command.publishes && has_waiting_message_) return kLater;
   Front before = barrier_;
   if (command.is_ordered && rules_->pipeline_barriers) before.Merge(all_);
-  if (command.publishes) before.Merge(writes_);
+  if (command.publishes || command.searches) before.Merge(writes_);
+  if (command.writes || (command.searches && search_count_ >= kSearchesMax))
+    before.Merge(searches_);
   if (command.hands_over && rules_->hand_over_last) {
     before.Merge(plain_writes_);
     before.Merge(script_writes_);
@@ -42,6 +44,10 @@ void Dependencies::Add(const Footprint& command, int round) {
   AddKeys(command, own);
   if (command.is_ordered && rules_->pipeline_barriers) barrier_.Merge(own);
   if (command.is_ordered || !command.publishes) all_.Merge(own);
+  if (command.searches) {
+    searches_.Merge(own);
+    ++search_count_;
+  }
   if (command.writes) writes_.Merge(own);
   if (command.writes && !command.hands_over)
     (command.is_confined ? script_writes_ : plain_writes_).Merge(own);
@@ -69,7 +75,8 @@ void Dependencies::AddKeys(const Footprint& command, const Front& own) {
 
 void Dependencies::Clear() {
   slots_.erase(slots_.begin(), slots_.end());  // unlike clear() it keeps the memory
-  all_ = barrier_ = writes_ = plain_writes_ = script_writes_ = {};
+  all_ = barrier_ = writes_ = plain_writes_ = script_writes_ = searches_ = {};
+  search_count_ = 0;
   has_message_ = has_waiting_message_ = false;
 }
 

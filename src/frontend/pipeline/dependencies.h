@@ -5,7 +5,8 @@
 //      confined script may do either, so it counts as both, except towards another of its kind;
 //   3. everything, if it is ordered; and whatever is ordered;
 //   4. the earlier one of two commands of which one reads a key and the other writes it, if it
-//      stands behind both.
+//      stands behind both;
+//   5. earlier writes, if it searches; and earlier searches, if it writes.
 //
 // Commands are added in their order, each with its *round*: how many round trips it has to wait
 // for. Commands of one slot that wait only for each other have the same round, because its primary
@@ -27,6 +28,7 @@ class Dependencies {
  public:
   // The round of a command that runs or cannot be planned, and so of all that depends on it.
   static constexpr int kLater = 1 << 20;
+  static constexpr size_t kSearchesMax = 16;  // side by side
 
   // `rules` outlives it.
   explicit Dependencies(const Rules& rules);
@@ -67,6 +69,8 @@ class Dependencies {
   Front writes_;
   Front plain_writes_;   // that hand nothing over
   Front script_writes_;  // of confined scripts
+  Front searches_;
+  size_t search_count_ = 0;
   bool has_message_ = false;
   bool has_waiting_message_ = false;
 };

@@ -29,7 +29,9 @@ void Footprint::Add(const CommandRow& row, Args args, uint8_t db, const Topology
   writes = writes || is_write;
   hands_over = (row.flags & kFlagHandsOver) != 0;
   if (is_script) ++scripts;
-  if (is_script || row.kind == RowKind::kKeyspace) MakeStrict();
+  const bool is_search = (row.acl & kAclSearch) != 0 && !is_write;
+  searches = searches || is_search;
+  if (is_script || (row.kind == RowKind::kKeyspace && !is_search)) MakeStrict();
   if (row.kind == RowKind::kManyKeys || (is_alone && is_write && range.count > 1))
     is_ordered = true;
   if (keys.size() + range.count > kKeysMax) {

@@ -46,6 +46,7 @@ struct Footprint {
   bool hands_over = false;  // see kFlagHandsOver
   bool is_ordered = false;  // it comes after all earlier commands, and before all later ones
   bool is_confined = false;
+  bool searches = false;          // it may read any key
   bool publishes = false;         // by PUBLISH, which only the client's node runs
   bool follows_messages = false;  // it comes after an earlier PUBLISH, too
   bool may_join = true;           // a segment

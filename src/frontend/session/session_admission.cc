@@ -23,6 +23,8 @@ bool LacksMajority(const ClusterView& view, std::string_view key) {
 
 // An operator's commands need no room. Nor do those that can only wait for their timeout.
 Admission::Ticket Session::TicketOf(const CommandRow& row, Args args) {
+  // Searches have their own queues, and a long one is no sign of overload.
+  if ((row.acl & kAclSearch) != 0) return {.weight = 0};
   const KeyRange keys = KeysOf(row, args);
   const std::string_view key = keys.count > 0 ? args[keys.first] : row.name;
   const bool is_free = (row.flags & (kFlagAdmin | kFlagAllowBusy)) != 0 && keys.count == 0;

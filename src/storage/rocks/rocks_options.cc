@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "rocks/index_deletions.h"
 #include "rocks/level_shape.h"
 #include "rocks/patch_merger.h"
 #include "rocks/ring_memtable.h"
@@ -90,6 +91,15 @@ rocksdb::ColumnFamilyOptions MakeRecordsOptions(const RocksSettings& settings,
   return options;
 }
 
+void TuneForSearch(rocksdb::ColumnFamilyOptions* options) {
+  options->table_properties_collector_factories = {NewCompactOnIndexDeletion()};
+  options->max_write_buffer_number = 4;
+  options->bottommost_compression = FastCompression();
+  // The indexer looks up each changed document's last row, which is seldom in the memtable.
+  options->memtable_whole_key_filtering = true;
+  options->memtable_prefix_bloom_size_ratio = 0.02;
+}
+
 // The write-ahead log. A node has told others about a group as soon as its sync has returned, so
 // two things must hold after a power loss: the group is read back, and the torn remains of a later
 // write do not keep the node from starting.
@@ -163,8 +173,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeColumnFamilies(
                                                ? MakeRecordsOptions(settings, cache, pace)
                                                : MakeColumnOptions(cache, pace));
   }
-  // As for the records: a flush of index data must not stop the commits.
-  families[static_cast<size_t>(Column::kSearch)].options.max_write_buffer_number = 4;
+  TuneForSearch(&families[static_cast<size_t>(Column::kSearch)].options);
   return families;
 }
 

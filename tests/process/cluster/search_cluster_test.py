@@ -1,6 +1,8 @@
 """Searches of a whole cluster: through kill -9, joins and refills, on both ports, and beside users,
 databases, transactions and pipelines."""
 
+import os
+import pathlib
 import shutil
 
 from indexes import SCHEMA, WriteAndSearch, count, document, error_of
@@ -84,6 +86,25 @@ def test_an_index_follows_its_keys_and_its_database(directory):
     assert client(*counted) == [16]
     assert client("ft.dropindex", "docs", "dd") == "OK"
     assert sorted(client("keys", "*")) == [b"doc:1", b"other"] and client("ft._list") == []
+
+
+def test_a_dropped_index_frees_its_disk_space(directory):
+    server = cluster_in(directory, "", 1)[0]
+    tags = ",".join(f"{i * 2654435761 % 2**32:x}" for i in range(1000))
+    write_all(server, [("hset", os.urandom(30), "kind", tags) for _ in range(100)])
+    server.client()("ft.create", "docs", "schema", "kind", "tag")
+    assert count(server.client()) == 100 and server.stop() == 0
+    server.start().wait_ready()  # which brings the log into table files
+
+    def table_bytes():
+        try:
+            return sum(path.stat().st_size for path in pathlib.Path(server.directory).glob("*.sst"))
+        except FileNotFoundError:
+            return table_bytes()
+
+    with_index = table_bytes()
+    server.client()("ft.dropindex", "docs")
+    wait_until(lambda: table_bytes() < with_index / 2)
 
 
 def test_a_user_needs_access_to_all_keys_of_an_index(directory):

@@ -46,7 +46,7 @@ def test_they_survive_crashes_copies_backups_and_files(directory):
 def test_they_take_part_in_transactions_scripts_events_and_rules(directory):
     cluster = Cluster(directory, 3, ("--notify-keyspace-events", "Ed")).start()
     client, listener = cluster[0].client(), cluster[1].client()
-    assert [module[1] for module in client("module", "list")] == [b"ReJSON", b"bf"]
+    assert [module[1] for module in client("module", "list")] == [b"ReJSON", b"bf", b"search"]
     assert client.pipeline([("multi",), ("json.mset", "a", "$", "[1]", "b", "$", "{}"), ("bf.add", "f", 1),
                             ("json.arrappend", "a", "$", 2), ("exec",)])[-1] == ["OK", 1, [2]]
     assert client("json.mget", "a", "b", "f", "$") == [b"[[1,2]]", b"[{}]", None]

@@ -83,7 +83,7 @@ TEST_F(ServerCommandsTest, ShutdownEndsTheProcessAndTheConnectionIsItsAnswer) {
 }
 
 TEST_F(ServerCommandsTest, ModulesAreListedButNoneIsLoaded) {
-  EXPECT_TRUE(Say("MODULE LIST\r\n").starts_with("*2\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n"));
+  EXPECT_TRUE(Say("MODULE LIST\r\n").starts_with("*3\r\n*8\r\n$4\r\nname\r\n$6\r\nReJSON\r\n"));
   EXPECT_TRUE(Say("MODULE LOAD x\r\n").starts_with("-ERR MODULE command not allowed. If the "));
   EXPECT_EQ(Say("MODULE\r\n"), "-ERR wrong number of arguments for 'module' command\r\n");
 }

@@ -1,6 +1,6 @@
 // Reads what a node wants to have scanned (Outbox::Scan), with I/O: for worker threads.
-#ifndef KINDRED_REPLICA_READ_PAGE_H_
-#define KINDRED_REPLICA_READ_PAGE_H_
+#ifndef KINDRED_LOOP_READ_PAGE_H_
+#define KINDRED_LOOP_READ_PAGE_H_
 
 #include "message/outbox.h"
 #include "store/store.h"
@@ -13,4 +13,4 @@ Page ReadPage(Store& store, const Outbox::Scan& scan);
 
 }  // namespace kindred
 
-#endif  // KINDRED_REPLICA_READ_PAGE_H_
+#endif  // KINDRED_LOOP_READ_PAGE_H_

@@ -1,4 +1,4 @@
-#include "replica/read_page.h"
+#include "loop/read_page.h"
 
 #include <string>
 #include <string_view>
