@@ -263,7 +263,8 @@ class AggregatePlanner {
   }
 
   void Limit(const Ordering& limit) {
-    Ordering& ordering = PreviousOrdering() != nullptr ? *PreviousOrdering() : EndStage().ordering;
+    Ordering* const previous = PreviousOrdering();
+    Ordering& ordering = previous != nullptr ? *previous : EndStage().ordering;
     ordering.offset = limit.offset;
     ordering.count = limit.count;
   }
