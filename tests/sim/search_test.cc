@@ -81,7 +81,29 @@ TEST(SearchSabotage, SearchExpiry) { EXPECT_TRUE(SearchesFailWithout(&Rules::sea
 TEST(SearchSabotage, SearchFlushes) { EXPECT_TRUE(SearchesFailWithout(&Rules::search_flushes)); }
 TEST(SearchSabotage, SearchAll) { EXPECT_TRUE(SearchesFailWithout(&Rules::search_all)); }
 TEST(SearchSabotage, AwaitBuild) { EXPECT_TRUE(SearchesFailWithout(&Rules::await_build)); }
-TEST(SearchSabotage, IndexFirst) { EXPECT_TRUE(SearchesFailWithout(&Rules::index_first)); }
+
+// Without this rule answers come late, but are not wrong.
+bool JoinEndsWhileItsIndexerIsBehind(const Rules& rules) {
+  Operator op(1, Operator::Servers(3, rules, true));
+  op.Wait(1);
+  SubmitSearch(op.world(), 0, {"ft.create", "i", "schema", "n", "numeric"},
+               [](const std::string& reply) { EXPECT_EQ(reply, "+OK\r\n"); });
+  op.Wait(1);
+  op.Join(3, 0);
+  EXPECT_TRUE(op.WaitUntil([&] { return op.IsMember(3) && op.view(3).has_to_fill(); }, 5));
+  auto& queued = op.world().node(3).shared().stripes().index_backlog().queued;
+  const auto has_ended = [&] { return op.IsHealthy(0, 4); };
+  queued += 100'000;
+  const bool ends_early = op.WaitUntil(has_ended, 10);
+  queued -= 100'000;
+  EXPECT_TRUE(op.WaitUntil(has_ended, 10));
+  return ends_early;
+}
+
+TEST(SearchSabotage, IndexFirst) {
+  EXPECT_FALSE(JoinEndsWhileItsIndexerIsBehind({}));
+  EXPECT_TRUE(JoinEndsWhileItsIndexerIsBehind({.index_first = false}));
+}
 
 // Servers with an index of 40 documents.
 class SearchStory : public testing::Test {

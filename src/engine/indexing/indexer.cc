@@ -41,7 +41,8 @@ void Indexer::OnTick(const Turn& turn) {
   const bool is_built = snapshot_ == deps_.indexes.Current() && is_built_;
   const bool is_stuck =
       deps_.disk.failed() || (is_busy_ && turn.now_ms > begun_ms_ + kIndexerStuckMs);
-  back_pressure_.OnTick({step_keys_, is_stuck, is_built || !deps_.rules.index_first}, turn);
+  back_pressure_.OnTick({step_keys_, is_stuck, is_built}, turn);
+  if (!deps_.rules.index_first) backlog_.holds_filling = backlog_.holds_background = false;
 }
 
 void Indexer::GoOn(const Turn& turn) {

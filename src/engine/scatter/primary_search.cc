@@ -20,6 +20,8 @@ constexpr size_t kFewMarkedKeys = 512;
 constexpr uint64_t kAwaitIndexerMs = 200;
 constexpr size_t kMarkedKeysMax = 65'536;
 constexpr size_t kMarkedBytesMax = size_t{64} << 20;
+// So long FT.INFO waits for a build, too: clients take a small index for complete at once.
+constexpr uint64_t kNewIndexMs = 500;
 
 }  // namespace
 
@@ -48,8 +50,9 @@ void PrimarySearch::Begin(const Turn& turn) {
     return End(What::kAskAgain, {}, turn);
   const IndexBuild build = parts_.indexes.BuildOf(ask_.index);
   fraction_built_ = build.FractionOf(*index_);
+  const bool is_new = turn.time_ms < MsOfTime(ask_.index) + kNewIndexMs;
   const bool needs_build =
-      !SameWord(ask_.args.front(), "ft.info") && parts_.settings.rules.await_build;
+      (is_new || !SameWord(ask_.args.front(), "ft.info")) && parts_.settings.rules.await_build;
   if (needs_build && !build.Answers(*index_, ask_.args)) return End(What::kBuilding, {}, turn);
   tenure_ = TenureOf(parts_, ask_.vnodes, turn);
   view_ = parts_.cluster.view();
