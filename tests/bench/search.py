@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from statistics import median
 
 sys.dont_write_bytecode = True
@@ -41,7 +42,7 @@ def load(group, requests, numbers, *command):
     return float(report.splitlines()[-1].split('","')[1]), (group.cpu_seconds() - before) / requests * 1e6
 
 
-def filled(group, documents, is_indexed=True):
+def fill(group, documents, is_indexed=True):
     owners = documents // MATCHES
     with group.servers[0].client(timeout=120.0) as client:
         if is_indexed:
@@ -52,7 +53,6 @@ def filled(group, documents, is_indexed=True):
             assert set(replies) == {3}, set(replies)
         assert not is_indexed or client("FT.SEARCH", "docs", f"@owner:{{u{1:012}}}")[0] == MATCHES
     settle(group)
-    return group
 
 
 def print_table(title, turns, rounds):
@@ -67,18 +67,22 @@ def print_table(title, turns, rounds):
 
 def measure_documents(folder, options):
     many, few = options.documents, options.documents // 10
-    large = filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), many)
-    plain = filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), many, is_indexed=False)
-    searched = [("Kindred", filled(kindred_one(tempfile.mkdtemp(dir=folder), 0), few), few), ("Kindred", large, many)]
+    small, large, plain = (kindred_one(tempfile.mkdtemp(dir=folder), 0) for _ in range(3))
+    searched = [("Kindred", small, few), ("Kindred", large, many)]
     if KVROCKS:
         peer = Kvrocks(f"{folder}/kvrocks", kindred.free_port(), "--workers", os.cpu_count())
-        searched.append(("Kvrocks", filled(Group([peer.start().wait_ready()]), many), many))
+        searched.append(("Kvrocks", Group([peer.start().wait_ready()]), many))
+    with ThreadPoolExecutor() as pool:
+        fills = [pool.submit(fill, group, count) for _, group, count in searched]
+        fill(plain, many, is_indexed=False)
+        for each in fills:
+            each.result()
 
     def queries(group, documents):
         return lambda: load(group, many // 25, documents // MATCHES, "FT.SEARCH", "docs", "@owner:{u__rand_int__}")
 
     def writes(group):
-        return lambda: load(group, many // 4, many, "HSET", "doc:__rand_int__", "owner", "u__rand_int__",
+        return lambda: load(group, many // 5, many, "HSET", "doc:__rand_int__", "owner", "u__rand_int__",
                             "kind", "k__rand_int__", "price", "__rand_int__")
 
     print_table("tag query", {f"{name}, {count:,} documents": queries(group, count)
