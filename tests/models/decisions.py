@@ -1,25 +1,29 @@
 #!/usr/bin/env python3
 """Executable model of how commands on keys of several slots become one (src/engine/state/decisions.h).
 
-Each key has its own primary, which any of the three replicas can take for itself at any moment. A transaction adds its name to what several keys hold; whoever
+Each key has its own primary, which any of its three replicas among four nodes can take for itself at any moment. A transaction adds its name to what several keys hold; whoever
 reads all keys finds it in all of them or in none. Messages are lost and delayed, nodes crash, primaries duel.
 
     python3 decisions.py 3000     the design must show 0 wrong; then each rule is left out, and what comes of it is caught
 
-  T1  The primary of each key keeps its *part* aside at a majority of the replicas, computed from just what the coordinator has read, before anything is decided.
-  T2  One *decision*, a linearizable key that is written once, says what becomes of all parts: "done" by the coordinator when all are kept, or "dropped" by whoever
-      meets a part and does not want to wait. All heed what stands there.
+  T1  The primary of each key keeps its *share* aside at a majority of the replicas, computed from just what the coordinator has read, before anything is decided.
+  T2  One *decision*, a linearizable key that is written once, says what becomes of all shares: "done" by the coordinator when all are kept, or "dropped" by whoever
+      meets a share and does not want to wait. All heed what stands there.
   T3  What a primary has kept itself stays kept when another takes over, and what a majority keeps is met by that one.
   T4  The coordinator tells "dropped" only if it has not asked for "done": that may stand there though nobody has told it so.
-  T5  "Done" goes only when no node keeps a part any more: who finds nothing there takes the part for dropped.
-  T6  Who has learned what became of a part asks a majority again before he writes: the decision may have gone because all have been told of it.
+  T5  "Done" goes only when no node keeps a share any more: who finds nothing there takes the share for dropped.
+  T6  Who has learned what became of a share asks a majority again before he writes: the decision may have gone because all have been told of it.
   T7  Who reads several keys without writing reads all twice, until nothing has changed in between.
+  T8  The shares of one primary travel as one *part*. It counts as prepared only when each of them is, at a majority of its own replicas.
+  T9  A part of unknown outcome is not sent again. Nothing would stop a *blind* share, which has read nothing, from being applied twice.
+  T10 The collection of "done" passes over a node that is down only if that is no replica of any share.
 """
 import random
 import sys
 
-RULES = ('T1', 'T2', 'T3', 'T4', 'T5', 'T6', 'T7')
-NODES, KEYS = (0, 1, 2), (0, 1, 2)
+RULES = ('T1', 'T2', 'T3', 'T4', 'T5', 'T6', 'T7', 'T8', 'T9', 'T10')
+NODES, KEYS = (0, 1, 2, 3), (0, 1, 2)
+REPLICAS = ((0, 1, 2), (0, 1, 2), (1, 2, 3))  # by key
 
 
 class Replica:
@@ -33,7 +37,8 @@ class World:
     def __init__(self, seed, without):
         self.rnd, self.rules = random.Random(seed), set(RULES) - {without}
         self.now, self.count, self.events = 0, 0, []
-        self.up, self.life = [True] * 3, [0] * 3
+        self.up, self.life = [True] * len(NODES), [0] * len(NODES)
+        self.passed_over = 0
         self.data = [[Replica() for _ in KEYS] for _ in NODES]
         self.busy = set()  # (node, life, key)
         self.sent, self.heard = 0, {}
@@ -93,7 +98,7 @@ class World:
     # The same to all replicas; None if too few have answered.
     def ask_all(self, me, key, handle):
         answers = []
-        for to in self.rnd.sample(NODES, 3):
+        for to in self.rnd.sample(REPLICAS[key], 3):
             answer = yield from self.ask(me, to, lambda to=to: handle(self.data[to][key]))
             if answer is not None and answer is not False:
                 answers.append(answer)
@@ -148,7 +153,7 @@ class World:
                 return False
             replica.grant = grant
             if 'T3' not in self.rules:
-                for name in [n for n, part in replica.kept.items() if part[2] is replica and part[3] != me]:
+                for name in [n for n, share in replica.kept.items() if share[2] is replica and share[3] != me]:
                     del replica.kept[name]
             return replica.dot, replica.value, replica.seen, dict(replica.kept)
 
@@ -158,16 +163,16 @@ class World:
             if told is None:
                 return self.release(place)
             dot, value, seen, _ = max(told, key=lambda each: each[0])
-            parts = {name: part for each in told for name, part in each[3].items() if name not in seen}
-            unknown = [name for name in parts if name not in verdicts]
+            shares = {name: share for each in told for name, share in each[3].items() if name not in seen}
+            unknown = [name for name in shares if name not in verdicts]
             for name in unknown:
                 verdicts[name] = yield from self.resolve(me, name, 20)
             if not unknown or 'T6' not in self.rules:
                 break
-        adopted = {name for name in parts if verdicts[name] == 'done'}
+        adopted = {name for name in shares if verdicts[name] == 'done'}
         value = value | adopted
         base = ((grant, self.number()), value, seen | adopted)
-        concluded = set(parts) | seen
+        concluded = set(shares) | seen
         if (yield from self.write(me, key, grant, dot, base, concluded)) is None:
             return self.release(place)
         return place, grant, base
@@ -191,27 +196,29 @@ class World:
         self.release(taken[0])
         return taken[2][:2]
 
-    # Keeps the part; `kept` hears of it. Then the key waits for the decision.
-    def part(self, me, key, name, seen, kept):
+    # Keeps the share; `kept` hears of it. Then the key waits for the decision.
+    def share(self, me, key, name, seen, kept):
         taken = yield from self.take(me, key)
         if taken is None:
             return kept.append(False)
         place, grant, (dot, value, all_seen) = taken
-        if value != seen:
+        if seen is not None and value != seen:
             self.release(place)
             return kept.append(False)
         new = (grant, self.number())
 
-        def on_part(replica):
+        def on_share(replica):
             if replica.grant != grant or replica.dot != dot or replica.kept:
                 return False
             own = replica if replica is self.data[me][key] else None
             replica.kept[name] = (new, value | {name}, own, me)
             return True
 
-        got = yield from self.ask_all(me, key, on_part)
+        got = yield from self.ask_all(me, key, on_share)
         kept.append(got is not None or 'T1' not in self.rules)
         verdict = yield from self.resolve(me, name, 60)
+        if verdict == 'done' and got is not None and name in value:
+            self.wrong = f'{name} is applied twice'
 
         def on_verdict(replica):
             if name in replica.kept:
@@ -219,19 +226,19 @@ class World:
                 if verdict == 'done' and new_dot > replica.dot:
                     replica.dot, replica.value, replica.seen = new_dot, new_value, replica.seen | {name}
             return name in replica.seen
-        for to in NODES:
+        for to in REPLICAS[key]:
             yield from self.ask(me, to, lambda to=to: on_verdict(self.data[to][key]))
         self.release(place)
 
     # --- clients
 
-    def primary(self):
-        alive = [node for node in NODES if self.up[node]]
+    def primary(self, key):
+        alive = [node for node in REPLICAS[key] if self.up[node]]
         return alive[0] if self.rnd.random() < self.favour else self.rnd.choice(alive)
 
     # Runs at the key's primary; None if nothing is heard of it.
-    def at_primary(self, process_of):
-        node, answer = self.primary(), []
+    def at_primary(self, key, process_of):
+        node, answer = self.primary(key), []
 
         def run():
             answer.append((yield from process_of(node)))
@@ -242,25 +249,34 @@ class World:
                 return answer[0]
         return None
 
+    # None: nothing is heard of the part in time.
+    def prepare(self, node, part, name, seen):
+        votes, delay = [], self.delay() * (100 if self.rnd.random() < self.loss else 1)
+        for key in part:
+            self.spawn(self.share(node, key, name, seen.get(key), votes), node, delay)
+        for _ in range(60):
+            yield 5
+            if len(votes) == len(part):
+                return all(votes) if 'T8' in self.rules else any(votes)
+        return None
+
     def transact(self, me):
         name, keys = self.number(), sorted(self.rnd.sample(KEYS, self.rnd.choice((2, 2, 3))))
         self.transactions[name] = [set(keys), None]
-        seen = {}
-        for key in keys:
-            got = yield from self.at_primary(lambda node, key=key: self.read(node, key))
+        seen, is_blind = {}, self.rnd.random() < 0.3
+        for key in () if is_blind else keys:
+            got = yield from self.at_primary(key, lambda node, key=key: self.read(node, key))
             if got is None:
                 return self.end(name, 'refused')
             seen[key] = got[1]
-        holders = []
+        holders = {}
         for key in keys:
-            kept, node = [], self.primary()
-            holders.append(node)
-            self.spawn(self.part(node, key, name, seen[key], kept), node, self.delay())
-            for _ in range(60):
-                yield 5
-                if kept:
-                    break
-            if kept != [True]:
+            holders.setdefault(self.primary(key), []).append(key)
+        for node, part in holders.items():
+            is_prepared = yield from self.prepare(node, part, name, seen)
+            if is_prepared is None and 'T9' not in self.rules:
+                is_prepared = yield from self.prepare(self.primary(part[0]), part, name, seen)
+            if not is_prepared:
                 self.tell(holders, name, 'dropped')
                 return self.end(name, 'refused')
         verdict = yield from self.decide(name, 'done')
@@ -270,9 +286,15 @@ class World:
             return None
         self.end(name, verdict)
         self.tell(holders, name, verdict)
+        if self.rnd.random() < 0.3:
+            self.crash()  # while shares await the verdict
+            yield 0
         for node in NODES:
             for _ in range(40):
                 yield 20
+                if not self.up[node] and ('T10' not in self.rules or all(node not in REPLICAS[key] for key in keys)):
+                    self.passed_over += 1
+                    break
                 keeps = yield from self.ask(me, node, lambda node=node: any(name in replica.kept for replica in self.data[node]))
                 if keeps is False or 'T5' not in self.rules:
                     break
@@ -297,7 +319,7 @@ class World:
         for _ in range(8):
             values = []
             for key in KEYS:
-                got = yield from self.at_primary(lambda node, key=key: self.read(node, key))
+                got = yield from self.at_primary(key, lambda node, key=key: self.read(node, key))
                 if got is None:
                     return
                 values.append(got[1])
@@ -334,7 +356,7 @@ def run(seed, without=None):
 
     def clients():
         for _ in range(14):
-            node = world.primary()
+            node = world.primary(world.rnd.choice(KEYS))
             world.spawn(world.transact(node), node)
             if world.rnd.random() < 0.6:
                 world.spawn(world.look())
@@ -356,7 +378,9 @@ def main():
     worlds = [run(seed) for seed in range(seeds)]
     wrong = [(seed, world.wrong) for seed, world in enumerate(worlds) if world.wrong]
     print(f'{seeds} seeds, {sum(w.acked for w in worlds)} transactions done, {sum(w.reads for w in worlds)} reads, {len(wrong)} wrong {wrong[:3]}')
-    failed = bool(wrong)
+    passed_over = sum(world.passed_over for world in worlds)
+    print(f'{passed_over} collections have not waited for a node that was down')
+    failed = bool(wrong) or not passed_over
     for rule in RULES:
         caught = next((f'seed {seed}: {w.wrong}' for seed in range(10 * seeds) if (w := run(seed, rule)).wrong), 'NOT CAUGHT')
         print(f'without {rule}: {caught}')
