@@ -28,6 +28,7 @@ import pipeline_load  # noqa: E402
 import report  # noqa: E402
 import rows as all_rows  # noqa: E402
 import servers  # noqa: E402
+import transaction_load  # noqa: E402
 from servers import kindred  # noqa: E402
 
 TURNS = 4  # of each side in a row of a round: the machine's speed changes while it is measured
@@ -103,7 +104,7 @@ def measure(rows, rounds, options, results):
 
 
 def _tool_of(work):
-    tools = (cache_load, collection_load, pipeline_load)
+    tools = (cache_load, collection_load, pipeline_load, transaction_load)
     return next((tool for tool in tools if tool.runs(work)), load)
 
 

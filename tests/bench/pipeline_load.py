@@ -26,6 +26,7 @@ UNITS = {
     "Sidekiq's push": "MULTI; SADD queues default; LPUSH queue:default N; EXEC",
     "MULTI, SETEX, PUBLISH, EXEC": "MULTI; SETEX result:N 600 VALUE; PUBLISH result:N done; EXEC",
     "script on two keys of one slot": "EVALSHA BOTH 2 {q}a {q}b",
+    "script, PUBLISH": "EVALSHA BOTH 2 {q}a {q}b; PUBLISH events N",
     "script on a random key": "EVALSHA LIMIT 1 limit:N",
     "SET, RENAME": "SET draft:N VALUE; RENAME draft:N final:N",
 }
@@ -49,7 +50,13 @@ def pipeline(unit, data, draw, units=UNITS_TOGETHER):
     return b"".join(commands)
 
 
-def _exchange(connection, request):
+def connect(port):
+    connection = socket.create_connection(("127.0.0.1", port), timeout=120)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return connection
+
+
+def exchange(connection, request):
     connection.sendall(request + encoded(["ECHO", "end"]))
     replies = b"\r\n"
     while not replies.endswith(END):
@@ -59,6 +66,7 @@ def _exchange(connection, request):
         replies += more
     if b"\r\n-" in replies:
         raise load.LoadError(replies.partition(b"\r\n-")[2].partition(b"\r\n")[0].decode())
+    return replies
 
 
 def runs(work):
@@ -70,14 +78,13 @@ def full_load(group, work, seconds, _rate=None):
     draw = random.Random()
     requests = [pipeline(UNITS[work.command], work.data, draw) for _ in range(PIPELINES)]
     times_ms = []
-    with socket.create_connection(("127.0.0.1", group.endpoints[0][0]), timeout=120) as connection:
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        _exchange(connection, b"".join(encoded(["SCRIPT", "LOAD", s]) for s in SCRIPTS.values()))
-        _exchange(connection, requests[-1])
+    with connect(group.endpoints[0][0]) as connection:
+        exchange(connection, b"".join(encoded(["SCRIPT", "LOAD", s]) for s in SCRIPTS.values()))
+        exchange(connection, requests[-1])
         cpu_before = group.cpu_seconds()
         while sum(times_ms) < seconds * 1000:
             begun = time.perf_counter()
-            _exchange(connection, requests[len(times_ms) % PIPELINES])
+            exchange(connection, requests[len(times_ms) % PIPELINES])
             times_ms.append((time.perf_counter() - begun) * 1000)
     units = UNITS_TOGETHER * len(times_ms)
     return load.Figures(units / sum(times_ms) * 1000, statistics.median(times_ms),

@@ -7,6 +7,7 @@ from cache_load import TTL_SECONDS
 from collection_load import key_of
 from load import Data, Work
 from pipeline_load import UNITS
+from transaction_load import SHAPES
 
 PIPELINES = (1, 16)
 STORED_KEYS = 2_000_000  # where absent keys are read and new ones written
@@ -99,15 +100,18 @@ def collections(keys, elements, wait, quick=False):
 
 
 def pipelines(keys, quick=False):
-    """What programs send on one connection, and BullMQ with default settings."""
+    """What programs send on one connection, their transactions, and BullMQ with default settings."""
     data = Data(keys)
     for unit in list(UNITS)[-2 if quick else 0:]:
         work = Work(unit, 1, data, "pipeline", words=(unit,))
-        yield Row(f"pipelines, {unit}", "kindred_three", work, "redis_always", work, 0.1)
+        yield Row(f"pipelines, {unit}", "kindred_three", work, "redis_always", work, 0.2)
+    for shape in list(SHAPES)[-2 if quick else 0:]:
+        work = Work(shape, 1, data, "transaction", words=(shape,))
+        yield Row(f"pipelines, {shape}", "kindred_three", work, "redis_always", work)
     if quick:  # it needs packages from npm
         return
     for name, mode, target in (("BullMQ's addBulk of 1,000 jobs", ("add",), 0.25),
-                               ("jobs of BullMQ with 10 workers", (), 0.4)):
+                               ("jobs of BullMQ with 10 workers", (), 0.6)):
         work = Work(name, 1, data, "bullmq", words=("bullmq", *mode))
         yield Row(f"pipelines, {name}", "kindred_three", work, "redis_always", work, target)
 

@@ -27,6 +27,7 @@ class CommandCluster {
     Request request;
     request.row = NodeCommands().Find(args[0]);
     request.args = args;
+    request.atomicity = atomicity;
     request.consistency = &consistency_;
     request.deadline_ms = nodes.now_ms() + timeout_ms;
     auto answer = std::make_shared<std::string>();
@@ -61,6 +62,7 @@ class CommandCluster {
     return messages;
   }
 
+  Atomicity atomicity = Atomicity::kOff;
   std::vector<SmallCluster::Flying> arrived;
   SmallCluster nodes;
 

@@ -9,6 +9,7 @@
 #include "causal/token.h"
 #include "fmt/format.h"
 #include "message/message_codec.h"
+#include "request/part.h"
 #include "tests/fixtures/message_describe.h"
 #include "tests/golden/small_cluster.h"
 
@@ -37,6 +38,21 @@ std::string WithSmallTimes(std::string_view text) {
 }
 
 std::string Quoted(std::string_view text) { return fmt::format("\"{}\"", text); }
+
+// The keys of a part in the place of its bytes. The writes that follow show their values.
+Message WithKeysOfPart(Message message) {
+  Forward* const forward = message.GetIf<Forward>();
+  if (forward == nullptr || forward->commands.empty()) return message;
+  std::vector<std::string>& words = forward->commands.front().args;
+  const std::optional<Part> part = Part::Decode(words);
+  if (!part.has_value()) return message;
+  words.pop_back();
+  for (const Share& share : part->shares) {
+    for (const Share::Key& each : share.keys)
+      words.push_back(each.key.substr(kRecordKeyPrefixBytes));
+  }
+  return message;
+}
 
 }  // namespace
 
@@ -82,11 +98,12 @@ std::string Names::Of(const Message& message) {
     return Shortened(Describe(shorter));
   }
   // What is the same in nearly every line is left out.
-  return absl::StrReplaceAll(Shortened(Describe(message)), {{" deadline-ms=1000", ""},
-                                                            {" protocol=2", ""},
-                                                            {" w=QUORUM", ""},
-                                                            {"same {}", "same"},
-                                                            {", keys=0 expiring=0", ""}});
+  return absl::StrReplaceAll(Shortened(Describe(WithKeysOfPart(message))),
+                             {{" deadline-ms=1000", ""},
+                              {" protocol=2", ""},
+                              {" w=QUORUM", ""},
+                              {"same {}", "same"},
+                              {", keys=0 expiring=0", ""}});
 }
 
 std::string Names::Of(const Record& record) {

@@ -69,8 +69,9 @@ void PipelinedClient::SendNext() {
   footprint.Add(*request.row, request.args, 0, node.view().topology(), /*is_alone=*/false);
   if (order_ == PipelineOrder::kStrict) footprint.MakeStrict();
   if (sent->command.is_transaction) {
-    const Request::Command only{request.row, request.args, 0};
-    sent_[pipeline_.AddWaiting(request, {&only, 1}, footprint, now_ms)] = std::move(sent);
+    Request compound = request;
+    compound.commands = {{request.row, request.args, 0}};
+    sent_[pipeline_.AddTransaction(compound, footprint, now_ms)] = std::move(sent);
   } else if (!pipeline_.IsFree(footprint)) {
     sent_[pipeline_.AddWaiting(request, footprint, now_ms)] = std::move(sent);
   } else {

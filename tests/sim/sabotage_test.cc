@@ -47,7 +47,9 @@ TEST_P(Sabotage, IsCaught) {
 // The rules for members that are down have theirs in outage_test.cc.
 // CheckReads needs write skew, which batch_test.cc has.
 // LocalAcks has its story in sites_test.cc, HeedPolls in settler_test.cc, and StandInActors in
-// stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc.
+// stand_in_edits_test.cc. The rules of retries have theirs in golden/retry_test.cc. ForgetShares,
+// QueueLarge and GiveWay have theirs in golden/transaction_test.cc, and AwaitShareReplicas in
+// decisions_test.cc.
 INSTANTIATE_TEST_SUITE_P(
     Rules, Sabotage,
     testing::Values(
@@ -84,7 +86,8 @@ INSTANTIATE_TEST_SUITE_P(
         Variant{"WatchSources", false, 2000}, Variant{"PruneSources", false, 2000},
         Variant{"MergeEdits", false, 2000}, Variant{"LocalBase", false, 500},
         Variant{"LocalReads", false, 500}, Variant{"LocalPlainOnly", false, 500},
-        Variant{"StreamMerges", false, 500}),
+        Variant{"StreamMerges", false, 500}, Variant{"VoteByShare", false, 2000},
+        Variant{"PrepareAll", false, 2000}, Variant{"ReadUnlessBlind", false, 500}),
     [](const auto& variant) { return variant.param.rule; });
 
 }  // namespace

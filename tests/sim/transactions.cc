@@ -45,6 +45,8 @@ void Transactions::Run(size_t node) {
     if (reads || random.Chance(0.3)) {
       commands.push_back({"get", key});
     } else {
+      // A key that is only set is written blindly.
+      if (random.Chance(0.3)) commands.push_back({"get", key});
       commands.push_back({"set", key, "v" + std::to_string(++last_value_)});
     }
   }

@@ -65,6 +65,13 @@ inline constexpr RuleName kRuleNames[] = {
     {"LookTwice", &Rules::look_twice},
     {"RunOnce", &Rules::run_once},
     {"CheckReads", &Rules::check_reads},
+    {"VoteByShare", &Rules::vote_by_share},
+    {"ForgetShares", &Rules::forget_shares},
+    {"PrepareAll", &Rules::prepare_all},
+    {"ReadUnlessBlind", &Rules::read_unless_blind},
+    {"QueueLarge", &Rules::queue_large},
+    {"GiveWay", &Rules::give_way},
+    {"AwaitShareReplicas", &Rules::await_share_replicas},
     {"SlotsInOrder", &Rules::slots_in_order},
     {"HandOverLast", &Rules::hand_over_last},
     {"PipelineBarriers", &Rules::pipeline_barriers},
@@ -185,6 +192,8 @@ inline bool LeaveOut(std::string_view name, WorldOptions* options) {
                       !rules.leases_hold_writes || !rules.leases_hold_grants ||
                       !rules.leases_hold_starts;
     options->readers = options->leases || granters_only;
+    if (!all.vote_by_share || !all.prepare_all || !all.read_unless_blind)
+      options->batches = options->groups = options->slots = true;
     if (!rules.check_reads) options->leases = options->groups = options->slots = true;
     if (!rules.tell_leased) {
       options->leases = options->readers = true;

@@ -24,7 +24,7 @@ void World::Command(size_t index, std::vector<std::string> args, const Consisten
   CHECK(request.row != nullptr);
   request.args = views;
   request.db = db;
-  request.is_atomic = true;
+  request.atomicity = Atomicity::kAlways;
   request.connection = connection != 0 ? connection : ++last_connection_;
   // Keys that have to be linearizable take no stand-ins.
   const char kind = args.size() > 1 ? args[1].front() : '-';

@@ -26,7 +26,7 @@ namespace kindred {
 
 class Computation : public std::enable_shared_from_this<Computation> {
  public:
-  // How often slow or large commands begin anew whose keys have changed meanwhile.
+  // How often slow commands begin anew whose keys have changed meanwhile.
   static constexpr uint32_t kTriesMax = 30;
 
   // A key that was not given, and has joined the run.

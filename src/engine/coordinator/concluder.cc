@@ -108,7 +108,7 @@ void Concluder::Decide(const std::string& decision, const Turn& turn) {
   // Without an answer whoever is still in doubt asks again.
   const auto hear = [this, decision](JobResult&& result, const Turn& then) {
     deciding_.erase(decision);
-    if (const auto stands = result.Text()) OnVerdict({decision, *stands == "done"}, then);
+    if (const auto stands = result.Text()) OnVerdict({decision, SaysDone(*stands)}, then);
   };
   parts_.router.SendOwn(CommandOnRecord(turn.topology(), DecideRow(), decision, "dropped"),
                         {.when_durable = true}, hear, turn);

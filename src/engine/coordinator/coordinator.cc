@@ -83,7 +83,7 @@ Submitted Coordinator::Submit(const Request& request, std::string* reply, const 
       parts_.router.Send(job(), {}, turn);
       break;
     case Path::kKeyByKey:
-      RunSplit(request, id, turn);
+      RunSplit(request, ReplyToClient(id), turn);
       break;
     case Path::kTransaction:
       RunTransaction(request, id, job(), turn);
@@ -117,7 +117,9 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
           request.writer,      ReplyToClient(id),    {},
           request.connection};
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
-  if (has_many_keys && (row.flags & kFlagWrite) == 0) job.FailAsRead();
+  const bool is_joined = row.join != Join::kOneKey && !turn.view->is_alone();
+  if (is_joined && request.atomicity == Atomicity::kAuto) SplitIfRefused(&job);
+  if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
   job.is_plain = !has_many_keys && row.join == Join::kOneKey;
@@ -138,10 +140,32 @@ bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
          (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
 }
 
-void Coordinator::RunSplit(Request request, uint64_t id, const Turn& turn) {
+// It may turn out only now that a key has no majority, or that a disk is full.
+void Coordinator::SplitIfRefused(Job* job) {
+  job->then = [this, whole = *job](JobResult&& result, const Turn& turn) {
+    if (result.outcome != Outcome::kRefused) return whole.then(std::move(result), turn);
+    const Commands::Command& command = whole.commands->list.front();
+    const Request request{.row = command.row,
+                          .args = command.args.args(),
+                          .db = command.db,
+                          .protocol = whole.commands->protocol,
+                          .consistency = &whole.consistency,
+                          .deadline_ms = turn.DeadlineMs(turn.timeout_ms),
+                          .writer = whole.writer,
+                          .atomicity = Atomicity::kAuto,
+                          .connection = whole.connection,
+                          .reply_bytes_max = whole.commands->reply_bytes_max};
+    const bool makes_room =
+        result.failure.reason == FailureReason::kDiskFull && !AddsData(*whole.commands);
+    const bool splits =
+        makes_room || !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
+    splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
+  };
+}
+
+void Coordinator::RunSplit(Request request, Job::Then then, const Turn& turn) {
   std::vector<std::string_view> args;
   if (request.row->join == Join::kAllOk) request.args = args = LastPairsOf(request.args);
-  Job::Then then = ReplyToClient(id);
   const KeyRange keys = KeysOf(*request.row, request.args);
   const bool has_parts = request.row->kind == RowKind::kWrite && keys.count > 1;
   const uint64_t tag = has_parts ? parts_.events.TagParts(request.writer) : request.writer;
@@ -191,7 +215,8 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();
   job.ExplainNoQuorum(*turn.view);
   if (!request.multi && request.commands.size() == 1 && request.commands[0].row->name == "move") {
-    const auto& [row, args, db] = request.commands.front();
+    const Args args = request.commands.front().args;
+    const uint8_t db = request.commands.front().db;
     const std::string_view words[] = {MoveRow().name, args[1], args[1], "db", args[2]};
     StagedRun::IfTooLarge(parts_, transactions_,
                           LocateCommand(turn.topology(), {&MoveRow(), words, db}, request.protocol),

@@ -50,7 +50,8 @@ class Coordinator {
  private:
   Submitted SubmitScript(const Request& request, std::string* reply, const Turn& turn);
   Job NewJob(const Request& request, uint64_t id, Path path, const Turn& turn);
-  void RunSplit(Request request, uint64_t id, const Turn& turn);
+  void RunSplit(Request request, Job::Then then, const Turn& turn);
+  void SplitIfRefused(Job* job);
   void RunTransaction(const Request& request, uint64_t id, Job job, const Turn& turn);
   Job::Then ReplyToClient(uint64_t id);
   void Relay(Job job, uint64_t to, const Turn& turn);

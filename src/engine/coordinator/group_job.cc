@@ -1,6 +1,7 @@
 #include "coordinator/group_job.h"
 
 #include "request/locate.h"
+#include "request/part.h"
 #include "store/keys.h"
 
 namespace kindred {
@@ -17,9 +18,22 @@ bool IsDecidedPop(const CommandRow& row, const Rules& rules) {
   return (row.flags & kFlagBlocking) != 0 && (row.key_use & kKeyDelete) != 0 && rules.decide_pops;
 }
 
+bool IsLarge(const Job& job) { return KeyCountOf(job) > Share::kKeysMax; }
+
+bool RunsAlone(const Job& job) {
+  return job.needs->is_slow || job.needs->queries != nullptr ||
+         (job.needs->is_long && IsLarge(job));
+}
+
+bool Overwrites(const Commands::Command& command) {
+  const CommandRow& row = *command.row;
+  return row.blind != nullptr && row.group == "string" && row.blind(command.args.args());
+}
+
 bool MayRunTogether(const Job& first, const Job& next) {
   return first.consistency == next.consistency && first.writer == next.writer &&
-         first.commands->protocol == next.commands->protocol && !next.commands->ReadRecords();
+         first.commands->protocol == next.commands->protocol && !next.commands->ReadRecords() &&
+         !RunsAlone(first) && !RunsAlone(next);
 }
 
 GroupKeys::GroupKeys(std::span<const Job> jobs, const Topology& topology) {
@@ -41,13 +55,14 @@ void GroupKeys::Add(const ScriptWants::Key& key, const Topology& topology) {
 }
 
 void GroupKeys::AddRecordKey(const std::string& record_key) {
-  if (!Has(record_key)) all_->keys.push_back(record_key);
+  if (!Find(record_key).has_value()) all_->keys.push_back(record_key);
 }
 
-bool GroupKeys::Has(std::string_view record_key) {
-  for (size_t i = names_.size(); i < size(); ++i) names_.emplace(WithoutPlace(all_->keys[i]));
-  return names_.contains(
-      absl::string_view(WithoutPlace(record_key).data(), WithoutPlace(record_key).size()));
+std::optional<size_t> GroupKeys::Find(std::string_view record_key) {
+  for (size_t i = places_.size(); i < size(); ++i) places_.emplace(WithoutPlace(all_->keys[i]), i);
+  const std::string_view name = WithoutPlace(record_key);
+  const auto found = places_.find(absl::string_view(name.data(), name.size()));
+  return found == places_.end() ? std::nullopt : std::optional(found->second);
 }
 
 void ScriptNeeds::AddKeys(std::span<const ScriptWants::Key> more) {

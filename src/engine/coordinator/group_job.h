@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "absl/container/btree_set.h"
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "request/job.h"
 #include "request/settings.h"
 #include "script/script_context.h"
@@ -39,6 +39,13 @@ inline size_t KeyCountOf(const Job& job) {
   return job.commands->keys.size() + job.needs->keys.size();
 }
 
+// It gets more time, and is answered when its primaries show it.
+bool IsLarge(const Job& job);
+// No other job shares its drafts.
+bool RunsAlone(const Job& job);
+// Its effect and its reply do not depend on what its keys hold.
+bool Overwrites(const Commands::Command& command);
+
 inline Job WithNeeds(Job job, std::shared_ptr<ScriptNeeds> needs) {
   job.needs = std::move(needs);
   return job;
@@ -57,7 +64,7 @@ class GroupKeys {
   GroupKeys(std::span<const Job> jobs, const Topology& topology);
 
   void Add(const ScriptWants::Key& key, const Topology& topology);
-  bool Has(std::string_view record_key);
+  std::optional<size_t> Find(std::string_view record_key);
 
   size_t size() const { return all_->keys.size(); }
   const std::string& operator[](size_t i) const { return all_->keys[i]; }
@@ -70,7 +77,7 @@ class GroupKeys {
 
   std::shared_ptr<Commands> all_ = std::make_shared<Commands>();
   // Of the first so many keys, without their slots; it grows when it is needed.
-  absl::flat_hash_set<std::string> names_;
+  absl::flat_hash_map<std::string, size_t> places_;
 };
 
 }  // namespace kindred

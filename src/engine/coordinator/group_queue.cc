@@ -11,7 +11,7 @@ namespace {
 
 // Of jobs that start together. Each may be a script.
 constexpr size_t kJobsTogetherMax = kScriptsTogetherMax;
-constexpr size_t kLocksTogetherMax = 256;
+constexpr size_t kLocksTogetherMax = 8192;
 constexpr size_t kBytesTogetherMax = size_t{1} << 20;  // of their arguments, but for the last
 // A gathering also takes no longer than the batch before it.
 constexpr uint64_t kGatheringMsMax = 5;
@@ -77,8 +77,9 @@ void GroupQueue::Begin(const std::shared_ptr<Waiting>& first, bool stops_time, c
   std::vector<std::shared_ptr<Waiting>> batch = {first};
   size_t bytes = first->group.commands->ArgumentBytes();
   queues_.Gather(first, [&](const auto& next, std::span<const uint64_t> new_locks) {
-    const bool fits = batch.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
-                      running->locks.size() + new_locks.size() <= kLocksTogetherMax;
+    const bool fits =
+        batch.size() < kJobsTogetherMax && bytes < kBytesTogetherMax &&
+        (new_locks.empty() || running->locks.size() + new_locks.size() <= kLocksTogetherMax);
     if (!fits || !MayRunTogether(first->group, next->group)) return false;
     batch.push_back(next);
     bytes += next->group.commands->ArgumentBytes();

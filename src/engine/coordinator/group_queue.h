@@ -1,6 +1,6 @@
 // Where the transactions of one coordinator wait for each other, in their order. They *lock* their
 // keys. Those that have gathered behind the same locks start together and share a decision, instead
-// of making each other begin anew (coordinator/optimistic_run.h). They keep the locks until all of
+// of making each other begin anew (coordinator/transaction_run.h). They keep the locks until all of
 // them have ended.
 //
 // Clients of a busy key come back as soon as they are answered, and would go in two batches that

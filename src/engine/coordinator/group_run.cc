@@ -8,7 +8,6 @@
 #include "base/hash.h"
 #include "coordinator/key_discovery.h"
 #include "coordinator/locked_run.h"
-#include "coordinator/optimistic_run.h"
 #include "coordinator/query_run.h"
 #include "request/locate.h"
 #include "resp/errors.h"
@@ -28,9 +27,10 @@ constexpr size_t kFoundKeysOnLoopMax = 2000;
 // Found keys that are sent to a primary, with each script of a transaction.
 constexpr size_t kSentKeysMax = 100'000;
 
-GroupQueue::Locks LocksOf(const Job& group) {
+// A slow script has none, as others would wait for as long as it computes.
+GroupQueue::Locks LocksOf(const Job& group, const Rules& rules) {
   GroupQueue::Locks locks;
-  if (OptimisticRun::IsHeavy(group)) return locks;
+  if (group.needs->is_slow || (IsLarge(group) && !rules.queue_large)) return locks;
   for (std::string_view key : group.commands->keys)
     locks.push_back(Hash64(key.substr(kRecordKeyPrefixBytes), FlaggedDbOf(key)));
   for (const ScriptWants::Key& key : group.needs->keys) locks.push_back(Hash64(key.name, key.db));
@@ -44,7 +44,7 @@ std::shared_ptr<const Commands> WithCalls(
   std::deque<ScriptWords> words;
   std::vector<Request::Command> commands;
   for (const Commands::Command& each : before.list) {
-    commands.push_back({each.row, each.args.args(), each.db});
+    commands.push_back({each.row, each.args.args(), each.db, each.protocol});
     ScriptCall call;
     if (each.row->kind != RowKind::kScript || !ReadScriptCall(each.args.args(), &call)) continue;
     edit(commands.size() - 1, call);
@@ -70,9 +70,10 @@ GroupRun::GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job 
 }
 
 void GroupRun::Run(const Turn& turn) {
-  const bool may_have_primary = !needs_->is_slow && needs_->queries == nullptr &&
-                                needs_->keys.size() * job_.commands->list.size() <= kSentKeysMax &&
-                                HasOneVnode(turn);
+  const bool may_have_primary =
+      !needs_->is_slow && needs_->queries == nullptr &&
+      needs_->keys.size() * job_.commands->list.size() <= kSentKeysMax &&
+      std::ranges::none_of(job_.commands->list, &Commands::Command::protocol) && HasOneVnode(turn);
   if (!may_have_primary) return RunHere(turn);
   Job attempt = Attempt();
   if (!needs_->keys.empty()) {
@@ -98,7 +99,7 @@ void GroupRun::RunHere(const Turn& turn) {
   group.consistency.strict = true;  // what it reads it writes with a guard
   if (turn.view->is_alone())
     return std::make_shared<LockedRun>(parts_, std::move(group), turn)->Run(turn);
-  GroupQueue::Locks locks = LocksOf(group);
+  GroupQueue::Locks locks = LocksOf(group, parts_.settings.rules);
   transactions_.Add(std::move(group), std::move(locks), turn);
 }
 

@@ -1,5 +1,5 @@
 // Commands that run as one, wherever that can be: at the primary of their keys if they have one,
-// else here (coordinator/optimistic_run.h, coordinator/locked_run.h).
+// else here (coordinator/transaction_run.h, coordinator/locked_run.h).
 //
 // A primary finds a script's further keys of its vnode by itself (primary/batch_run.h). For
 // anything else the script comes back, with nothing done, and says what it wants
@@ -30,7 +30,7 @@ namespace kindred {
 
 class GroupRun : public std::enable_shared_from_this<GroupRun> {
  public:
-  // `transactions` starts OptimisticRuns, and outlives it.
+  // `transactions` starts TransactionRuns, and outlives it.
   GroupRun(const CoordinatorParts& parts, GroupQueue& transactions, Job job);
 
   // See Job.

@@ -1,6 +1,7 @@
 // How a coordinator gets the records of keys and pages that it is to compute with. Those of one
-// vnode are asked for together, and a bounded number are under way at a time (routing/fan_out.h).
-// Each is what a majority holds, but they are not of one moment, and nothing is held.
+// primary are asked for together, and a bounded number are under way at a time
+// (routing/part_sender.h). Each is what a majority holds, but they are not of one moment, and
+// nothing is held.
 //
 // Of one loop.
 #ifndef KINDRED_COORDINATOR_RECORD_FETCH_H_
@@ -23,7 +24,7 @@ struct RecordFetch {
   std::vector<std::string> record_keys;  // each once
   bool in_site = false;       // from a majority of this site, and not from the keys' primaries
   bool when_durable = false;  // see RouteOptions
-  std::optional<Effort> each = {};  // see FanOut::Plan
+  std::optional<Effort> each = {};  // see PartSender::Plan
   size_t bytes_max = SIZE_MAX;
 };
 

@@ -1,5 +1,6 @@
 #include "coordinator/script_requests.h"
 
+#include <array>
 #include <deque>
 #include <vector>
 
@@ -20,12 +21,13 @@ bool IsFunction(const CommandRow& row) { return row.name.starts_with("fcall"); }
 bool IsReadOnly(const CommandRow& row) { return row.name.ends_with("_ro"); }
 bool IsEval(const CommandRow& row) { return row.name == "eval" || row.name == "eval_ro"; }
 
-// The same SORT, called by a script.
-std::vector<std::string_view> SortAsScript(const Request::Command& sort) {
-  const KeyRange keys = KeysOf(*sort.row, sort.args);
-  std::vector<std::string_view> words = {"eval", kSortScript, keys.count == 1 ? "1" : "2"};
-  for (size_t i = 0; i < keys.count; ++i) words.push_back(sort.args[keys.At(i)]);
-  words.insert(words.end(), sort.args.begin(), sort.args.end());
+// The same SORT, or read of the keyspace, called by a script.
+std::vector<std::string_view> AsScript(const Request::Command& command) {
+  constexpr std::array<std::string_view, 3> kCounts = {"0", "1", "2"};
+  const KeyRange keys = KeysOf(*command.row, command.args);
+  std::vector<std::string_view> words = {"eval", kSortScript, kCounts.at(keys.count)};
+  for (size_t i = 0; i < keys.count; ++i) words.push_back(command.args[keys.At(i)]);
+  words.insert(words.end(), command.args.begin(), command.args.end());
   return words;
 }
 
@@ -119,11 +121,12 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const
                                             uint64_t id, const Turn& turn) {
   std::vector<Request::Command> commands = request.commands;
   std::deque<OwnedCall> calls;
-  std::deque<std::vector<std::string_view>> sorts;
+  std::deque<std::vector<std::string_view>> scripted;
   for (Request::Command& command : commands) {
-    if (NeedsScript(*command.row, command.args))
-      command = {parts.commands.Find("eval"), sorts.emplace_back(SortAsScript(command)),
-                 command.db};
+    if (NeedsScript(*command.row, command.args) || command.row->kind == RowKind::kKeyspace) {
+      command.args = scripted.emplace_back(AsScript(command));
+      command.row = parts.commands.Find("eval");
+    }
     if (command.row->kind != RowKind::kScript) continue;
     const uint64_t own_id = id ^ (uint64_t{calls.size()} << 48);  // each draws other numbers
     calls.push_back(CallOfScript(parts, command, request, own_id, turn));

@@ -5,14 +5,21 @@
 #include <string>
 #include <utility>
 
-#include "coordinator/optimistic_run.h"
+#include "coordinator/transaction_run.h"
 
 namespace kindred {
 namespace {
 
-// One overtaken part makes the whole run begin anew, which is the likelier the more keys it has.
-constexpr size_t kSharingJobKeysMax = 8;
-constexpr size_t kSharedRunKeysMax = 64;
+// One conflict restarts the whole run, which is the likelier the more keys it has.
+constexpr size_t kSharingJobWeightMax = 32;
+constexpr size_t kSharedRunWeightMax = 256;
+
+// A key that is read counts more than one that is only overwritten, which seldom conflicts.
+size_t WeightOf(const Job& job) {
+  const bool is_blind =
+      job.commands->watches.empty() && std::ranges::all_of(job.commands->list, Overwrites);
+  return KeyCountOf(job) * (is_blind ? 1 : 4);
+}
 
 }  // namespace
 
@@ -25,15 +32,15 @@ void TransactionStarter::Start(std::vector<Job> jobs, const Turn& turn) {
 
 void TransactionStarter::EndTurn(const Turn& turn) {
   std::vector<Job> run;
-  size_t keys = 0;
+  size_t weight = 0;
   for (Job& each : std::exchange(waiting_, {})) {
-    const bool fits = run.empty() || (keys + KeyCountOf(each) <= kSharedRunKeysMax &&
+    const bool fits = run.empty() || (weight + WeightOf(each) <= kSharedRunWeightMax &&
                                       MayRunTogether(run.front(), each));
     if (!fits) {
       Run(std::exchange(run, {}), turn);
-      keys = 0;
+      weight = 0;
     }
-    keys += KeyCountOf(each);
+    weight += WeightOf(each);
     run.push_back(std::move(each));
   }
   if (!run.empty()) Run(std::move(run), turn);
@@ -44,15 +51,18 @@ bool TransactionStarter::MayShare(const Job& job, const Turn& turn) const {
   const auto is_contended = [&](const std::string& key) {
     return contended_.Has(key, turn.now_ms);
   };
-  const auto responds = [&](Peer peer) { return peer == kSelf || turn.view->responds(peer); };
-  return !commands.keys.empty() && KeyCountOf(job) <= kSharingJobKeysMax &&
-         job.needs->keys.empty() && !OptimisticRun::IsHeavy(job) && commands.MayWrite() &&
+  const auto has_majority = [&view = *turn.view](const std::string& key) {
+    const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(key));
+    return replicas.IsMajority(view.AliveOf(replicas));
+  };
+  return !commands.keys.empty() && WeightOf(job) <= kSharingJobWeightMax &&
+         job.needs->keys.empty() && !RunsAlone(job) && commands.MayWrite() &&
          !commands.ReadRecords() && std::ranges::none_of(commands.keys, is_contended) &&
-         std::ranges::all_of(turn.view->members(), responds);
+         (turn.view->are_all_alive() || std::ranges::all_of(commands.keys, has_majority));
 }
 
 void TransactionStarter::Run(std::vector<Job> jobs, const Turn& turn) {
-  std::make_shared<OptimisticRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
+  std::make_shared<TransactionRun>(parts_, contended_, std::move(jobs), turn)->Start(turn);
 }
 
 }  // namespace kindred

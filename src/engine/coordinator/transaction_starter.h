@@ -1,9 +1,9 @@
 // Starts the transactions that have got their keys (coordinator/group_queue.h). Small ones that
-// have nothing to do with each other wait for the end of the turn and start as one OptimisticRun:
+// have nothing to do with each other wait for the end of the turn and start as one TransactionRun:
 // they share its decision, which is a replicated write, and the verdict to all nodes.
 //
-// Who shares a run waits for its slowest part. So these start by themselves: what only reads, what
-// has a key that others compete for, and everything while a member does not respond.
+// Who shares a run waits for its slowest part. So these start by themselves: what only reads, and
+// what has a key that others compete for, or that lacks a majority.
 //
 // Owned by its loop's Coordinator.
 #ifndef KINDRED_COORDINATOR_TRANSACTION_STARTER_H_
@@ -11,9 +11,9 @@
 
 #include <vector>
 
-#include "coordinator/contended_keys.h"
 #include "coordinator/coordinator_parts.h"
 #include "coordinator/group_job.h"
+#include "loop/contended_keys.h"
 #include "request/turn.h"
 
 namespace kindred {

@@ -68,13 +68,33 @@ void Sweeper::OnTick(const Turn& turn) {
 void Sweeper::BeginDecisions(const Turn& turn) {
   decisions_ms_ = turn.now_ms + kDecisionsMs;
   const bool keeps = deps_.settings.rules.keep_decisions;
-  std::vector<Peer> members(turn.view->members().begin(), turn.view->members().end());
-  std::erase_if(members, [&](Peer peer) { return turn.view->IsVacant(peer); });
+  const ClusterView& view = *turn.view;
+  // No decision excuses a member that is a replica of everything.
+  const bool may_excuse =
+      view.members().size() > view.replicas() || !deps_.settings.rules.await_share_replicas;
+  std::vector<Peer> members, absent;
+  for (const Peer peer : view.members()) {
+    if (!view.IsVacant(peer))
+      (keeps && may_excuse && !view.alive(peer) ? absent : members).push_back(peer);
+  }
   const uint64_t needed_ms = keeps ? deps_.decisions.PartsFromMs(members) : turn.time_ms;
-  if (needed_ms == 0) return;
-  from_ = ExpiryKey(kExpiryOfDone, {});
+  // Decisions that wait for the absent are looked at once, and again when one of those returns.
+  if (absent.empty() || absent != absent_) decided_ms_ = 0;
+  absent_ = std::move(absent);
+  if (needed_ms <= decided_ms_) return;
+  from_ = ExpiryKey(kExpiryOfDone + std::exchange(decided_ms_, needed_ms), {});
   until_ms_ = kExpiryOfDone + needed_ms - 1;
   NextPage(turn);
+}
+
+// Whether a member that is down may keep a share of it.
+bool Sweeper::IsAwaited(const Record& decision, uint64_t until_ms, const Turn& turn) const {
+  const ClusterView& view = *turn.view;
+  const Version* const newest = Newest(decision);
+  return std::ranges::any_of(view.members(), [&](Peer peer) {
+    if (view.IsVacant(peer) || deps_.decisions.PartsFromMs({&peer, 1}) > until_ms) return false;
+    return newest == nullptr || !Excuses(newest->payload, view.dealt_epoch(), view.NumberOf(peer));
+  });
 }
 
 void Sweeper::BeginExpired(const Turn& turn) {
@@ -199,6 +219,9 @@ bool Sweeper::BuryHere(const Entry& expired, std::optional<uint64_t> as_of, bool
   }
   if (entry == nullptr) return true;
   const uint64_t ms = fields->expires_ms;
+  if (ms >= kExpiryOfDone && DbOf(key) != kOwnDatabase) return true;  // in thousands of years
+  const bool is_decision = ms >= kExpiryOfDone && deps_.settings.rules.keep_decisions;
+  if (is_decision && IsAwaited(entry->record, ms - kExpiryOfDone, turn)) return true;
   const Version* live = NewestLive(entry->record, turn.time_ms);
   const bool has_fields_due = live != nullptr && CollectionHead::Of(*live).due_ms == ms;
   if (has_fields_due || (ms == kMergeDueMs && IsMergeDue(entry->record))) {

@@ -17,7 +17,7 @@
 // primary then writes the key by `_trim`.
 //
 // The sweeper also collects the decisions of transactions (state/decisions.h). They expire when the
-// members report that no part needs them, and not by the clock.
+// members report that no share needs them, and not by the clock.
 //
 // Owned by loop 0's Node.
 #ifndef KINDRED_MAINTENANCE_SWEEPER_H_
@@ -72,6 +72,7 @@ class Sweeper {
   bool Pauses(const Turn& turn) const;
   void BeginExpired(const Turn& turn);
   void BeginDecisions(const Turn& turn);
+  bool IsAwaited(const Record& decision, uint64_t until_ms, const Turn& turn) const;
   bool TakeHasMergesDue();
   void LookForMerges(const Turn& turn);
   void AskForTrim(const std::string& record_key, const Turn& turn);
@@ -101,6 +102,8 @@ class Sweeper {
   uint64_t look_back_ms_ = 0;         // or one that begins earlier
   bool looks_back_ = false;           // the page that is read is the first of such a pass
   uint64_t decisions_ms_ = 0;         // when it is the decisions' turn
+  std::vector<Peer> absent_;          // the members that were down at their last turn,
+  uint64_t decided_ms_ = 0;           // and how far that has got
   uint64_t alone_ms_ = 0;             // when this node last was alone; 0: never
   uint64_t began_ms_ = 0;             // when this pass began
   uint64_t left_ms_ = UINT64_MAX;     // the earliest expiry that it has left for the next one

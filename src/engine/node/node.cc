@@ -277,6 +277,9 @@ void Node::Dispatch(Peer from, LinkId link, Message&& message, const Turn& turn)
             [&](Replicate& m) { OnReplicateMessage(from, link, m, turn); },
             [&](Prepare& m) { OnPrepareMessage(from, link, std::move(m), turn); },
             [&](GroupDecided& m) { OnGroupDecided(m, turn); },
+            [&](VerdictFrame& m) {
+              for (const GroupDecided& each : m.shares) OnGroupDecided(each, turn);
+            },
             [&](GroupAsk& m) { OnGroupAskMessage(link, m, turn); },
             [&](GroupTell& m) {
               WithPrimary(m.id, [&](Primary& primary) { primary.OnGroupTell(std::move(m), turn); });

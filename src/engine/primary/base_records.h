@@ -36,6 +36,7 @@ class BaseRecords {
   // REQUIRES: !AnyDiffers()
   void Add(CachedRecord* entry) { entries_.push_back(entry); }
 
+  void Reset(CachedRecords entries) { entries_ = std::move(entries); }  // likewise
   const CachedRecords& entries() const { return entries_; }
   size_t size() const { return entries_.size(); }
   const Record& operator[](size_t i) const {

@@ -10,6 +10,22 @@
 
 namespace kindred {
 
+namespace {
+
+// Only the last message for a link grows, so a verdict overtakes nothing.
+VerdictFrame& VerdictFrameFor(Peer peer, uint32_t lane, Outbox* out) {
+  const auto last =
+      std::find_if(out->sends.rbegin(), out->sends.rend(),
+                   [&](const Outbox::Send& each) { return each.to == peer && each.lane == lane; });
+  VerdictFrame* const open =
+      last == out->sends.rend() ? nullptr : last->message.GetIf<VerdictFrame>();
+  if (open != nullptr && open->shares.size() < kFrameEntriesMax) return *open;
+  out->sends.push_back({peer, lane, VerdictFrame()});
+  return out->sends.back().message.Get<VerdictFrame>();
+}
+
+}  // namespace
+
 void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
                         const ReplicaSet& replicas, uint32_t slot, const Turn& turn) {
   CHECK(!entries_.empty() && entries_.size() == message.items.size());
@@ -28,10 +44,10 @@ void GuardedWrite::Send(Guarded& message, std::span<const Change> patches,
   place_ = deps_.senders[turn.loop].Add(
       {message, patches, replicas, vnode_, slot, this, entries_.front(), is_in_step}, turn);
   tally_ = WriteTally(place_.frame->writes[place_.index].quorum);
-  LogOwn(message, patches, turn);
+  LogOwn(message, patches);
 }
 
-void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches, const Turn& turn) {
+void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches) {
   const bool last = deps_.node.settings.rules.own_copy_last;
   if (!is_kept_aside_) {
     if (!patches.empty() && replicas().size() > 1)
@@ -43,9 +59,8 @@ void GuardedWrite::LogOwn(Guarded& message, std::span<const Change> patches, con
   message_ = std::make_shared<const Guarded>(std::move(message));
   if (!last) {
     deps_.stripe.ShowGroup(entries_, *message_);
-  } else if (replicas().size() > 1) {
+  } else if (replicas().size() > 1 || !message_->decision.empty()) {
     sequence_ = deps_.stripe.LogEntry(entries_, message_, patches);
-    turn.out->syncs.push_back({message_->id, sequence_});
   }
 }
 
@@ -96,6 +111,8 @@ GuardedWrite::Outcome GuardedWrite::Evaluate(const Turn& turn) {
   if (waits_for_readers) return Outcome::kOpen;
   const bool waits_for_sync = own_would_do && !tally_.Decided() && is_kept_aside_ &&
                               sequence_ > deps_.stripe.store().durable();
+  if (waits_for_sync && !std::exchange(awaits_sync_, true))
+    turn.out->syncs.push_back({message_->id, sequence_});
   if (own_would_do && !waits_for_sync) tally_.AddOwn();
   if (is_part && tally_.Decided()) {
     // From now on this node tells of its own copy like the others.
@@ -132,6 +149,11 @@ void GuardedWrite::Doubt() {
   if (deps_.node.settings.rules.doubt_invalidates) deps_.node.generations.Leave(vnode_);
 }
 
+// While a share was kept the vnode may have been another's.
+bool GuardedWrite::IsOwnCurrent() const {
+  return tally_.own() && (!kept_ || deps_.grants.SinceOf(vnode_) == since_);
+}
+
 void GuardedWrite::Settle(const Turn& turn) {
   decided_ = true;
   deps_.node.changes.EndWrite(place_, true);
@@ -143,8 +165,7 @@ void GuardedWrite::Settle(const Turn& turn) {
     if (!deps_.stripe.ShowLogged(entry)) deps_.stripe.Write(entry, Merge(entry.record, next_));
     sequence_ = entry.sequence;
   }
-  // While a part was kept the vnode may have been another's.
-  const bool own = tally_.own() && (!kept_ || deps_.grants.SinceOf(vnode_) == since_);
+  const bool own = IsOwnCurrent();
   if (!own) Doubt();
   for (size_t i = 0; i < entries_.size(); ++i) {
     entries_[i]->fresh_since = own ? deps_.grants.SinceOf(vnode_) : 0;
@@ -152,18 +173,39 @@ void GuardedWrite::Settle(const Turn& turn) {
     entries_[i]->generation = own ? keys_[i].generation : 0;
     deps_.node.clock.Settle(keys_[i].dot.time, true, own ? sequence_ : 0);
   }
-  if (!is_kept_aside_) return;
+  if (is_kept_aside_) TellReplicas(message_->concluded, turn);
+  if (kept_ && !deps_.node.settings.rules.forget_shares) deps_.stripe.LogEntry(entries_, message_);
+}
+
+void GuardedWrite::TellReplicas(const std::vector<Dot>& concluded, const Turn& turn) const {
   const Guarded::Item& first = message_->items.front();
+  const uint32_t lane = deps_.node.stripes.LaneOfVnode(vnode_);
   for (Peer peer : turn.view->ReachableOf(replicas())) {
     if (peer == kSelf) continue;
-    turn.out->sends.push_back({peer, deps_.node.stripes.LaneOfVnode(vnode_),
-                               GroupDecided{first.key, first.dot, message_->concluded}});
+    GroupDecided decided{first.key, first.dot, concluded};
+    if (kept_ && turn.view->peer_version() >= kFramesVersion) {
+      VerdictFrameFor(peer, lane, turn.out).shares.push_back(std::move(decided));
+    } else {
+      turn.out->sends.push_back({peer, lane, std::move(decided)});
+    }
   }
 }
 
+// An aborted share needs no conclusion, as nobody will ever adopt it. No record has its dots, so
+// they need not count as undecided. A replica that misses this tells of the share, which is
+// concluded then.
 void GuardedWrite::Conclude(bool done, const Turn& turn) {
   CHECK(kept_ && !decided_);
-  done ? Settle(turn) : static_cast<void>(Abandon(true));
+  if (done) return Settle(turn);
+  deps_.node.changes.EndWrite(place_, true);
+  deps_.stripe.DropGroup(*message_);
+  const bool own = IsOwnCurrent();
+  if (!own) Doubt();
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    if (!own) entries_[i]->fresh_since = 0;
+    deps_.node.clock.Settle(keys_[i].dot.time, true, 0);
+  }
+  TellReplicas({NameOf(*message_)}, turn);
 }
 
 void GuardedWrite::Withdraw() {

@@ -66,7 +66,7 @@ class GuardedWrite {
   bool SendWhole(Peer to, const Turn& turn);
   Outcome Evaluate(const Turn& turn);
 
-  // What the decision of a part that is kept says. REQUIRES: kept()
+  // Commits or aborts a prepared share, here and at the replicas. REQUIRES: kept()
   void Conclude(bool done, const Turn& turn);
   bool kept() const { return kept_; }
   bool is_kept_aside() const { return is_kept_aside_; }
@@ -95,11 +95,13 @@ class GuardedWrite {
     Context base;
   };
 
-  void LogOwn(Guarded& message, std::span<const Change> patches, const Turn& turn);
+  void LogOwn(Guarded& message, std::span<const Change> patches);
   bool OwnMayTake() const;
   bool IsOverByFlush(const Turn& turn) const;
   void Doubt();
+  bool IsOwnCurrent() const;
   void Settle(const Turn& turn);
+  void TellReplicas(const std::vector<Dot>& concluded, const Turn& turn) const;
 
   const Deps& deps_;
   Changes::Place place_;
@@ -107,6 +109,7 @@ class GuardedWrite {
   const uint32_t vnode_;
   uint32_t sent_whole_ = 0;  // by ReplicaSet::BitOf
   bool is_kept_aside_ = false;
+  bool awaits_sync_ = false;
   bool withdrawn_ = false;
   bool kept_ = false;
   bool decided_ = false;

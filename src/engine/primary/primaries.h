@@ -25,6 +25,11 @@ class Primaries {
 
   FrameSender& SenderOf(uint32_t loop) { return senders_[loop]; }
 
+  // Held while a part queues for locks, so that any two parts have the same order in all queues. It
+  // is
+  // taken before a stripe's lock.
+  std::mutex& arrival_mutex() { return arrival_mutex_; }
+
   // Answers to the writes of a frame. REQUIRES: no stripe's lock is held.
   void OnAck(Peer from, const AckFrame& ack, const Turn& turn);
   void OnNack(Peer from, const Nack& nack, const Turn& turn);
@@ -41,6 +46,7 @@ class Primaries {
 
  private:
   const PrimaryParts parts_;
+  std::mutex arrival_mutex_;
   std::vector<FrameSender> senders_;  // by loop
   std::vector<std::unique_ptr<Primary>> primaries_;
 };

@@ -86,13 +86,8 @@ void Primary::Run(const Job& job, uint64_t id, CachedRecords entries, const Turn
     local_until_ms_ = std::max(local_until_ms_, operation->deadline_ms);
     LookAt(turn.now_ms);  // at what may hold it up
   }
-  const bool is_part = !commands.decision.empty();
-  const bool was_held = is_part && EndHeld(*operation);
-  if (is_part && !was_held && GivesWay(*operation)) {
-    replier_.AnswerNil(*operation, turn);
-  } else if (was_held || (is_part && !commands.Queues())) {
-    // Its transaction may hold a key for which one of those that wait here is waiting, too.
-    queues_.AddFirst(operation);
+  if (!commands.decision.empty()) {
+    QueueShare(operation, turn);
   } else if (!queues_.Add(operation)) {
     replier_.Refuse(*operation, {FailureReason::kQueueFull}, turn);
   }
@@ -142,6 +137,7 @@ void Primary::Begin(const OperationPtr& first, const Turn& turn) {
   work.number = last_work_;
   work.vnode = first->job.commands->vnode;
   work.replicas = turn.view->ReplicasOf(work.vnode);
+  first->deadline_ms = std::max(first->deadline_ms, std::exchange(first->full_deadline_ms, 0));
   if (!replier_.MayStart(*first, turn)) return End(work);
   work.batch.push_back(first);
   Gather(work, turn);
@@ -235,38 +231,6 @@ void Primary::EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn) {
   End(work);
 }
 
-// Whether it would wait for a transaction that it must not wait for (state/decisions.h).
-bool Primary::GivesWay(const Operation& part) const {
-  const std::string& own = part.job.commands->decision;
-  const auto is_earlier = [&](const Operation& other) {
-    if (other.job.commands == nullptr || other.job.commands->decision.empty()) return false;
-    const std::string& its = other.job.commands->decision;
-    if (!IsOfQueueing(its)) return IsEarlier(its, own);
-    return its != own && IsOfQueueing(own) && !part.job.commands->Queues();
-  };
-  return std::ranges::any_of(works_,
-                             [&](const auto& each) {
-                               const Work& work = *each.second;
-                               return work.base.SharesKeyWith(part.entries) &&
-                                      is_earlier(*work.batch.front());
-                             }) ||
-         std::ranges::any_of(part.entries, [&](CachedRecord* entry) {
-           return queues_.AnyWaits(entry, is_earlier);
-         });
-}
-
-bool Primary::EndHeld(const Operation& part) {
-  const auto found = std::ranges::find_if(works_, [&](const auto& each) {
-    const Work& work = *each.second;
-    return work.state == State::kHeld && work.vnode == part.job.commands->vnode &&
-           work.batch.front()->job.commands->decision == part.job.commands->decision &&
-           work.base.SharesKeyWith(part.entries);
-  });
-  if (found == works_.end()) return false;
-  End(*found->second);
-  return true;
-}
-
 void Primary::OnTick(const Turn& turn) {
   grants_.OnTick(turn);
   fetcher_.OnTick(turn);
@@ -285,7 +249,8 @@ void Primary::OnTick(const Turn& turn) {
   if (parts_.cluster.is_replaced()) PassOnWaiting(turn);
   const uint64_t over_ms = turn.now_ms - parts_.timeout_extension.MoreMs(turn.now_ms);
   for (const OperationPtr& late : queues_.TakeLate(over_ms)) {
-    replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
+    late->full_deadline_ms != 0 ? replier_.AnswerNil(*late, turn)
+                                : replier_.AnswerNoQuorum(*late, Outcome::kRefused, 0, turn);
   }
   Drain(turn);
 }
@@ -361,8 +326,9 @@ void Primary::Tick(Work& work, const Turn& turn) {
 // What only waits, or is kept until its decision is known, may take longer than anybody pauses.
 bool Primary::IsAtRest() {
   bool has_commands = false;
-  writes_.ForEach(
-      [&](const PendingWrite& write) { has_commands = has_commands || write.work == nullptr; });
+  writes_.ForEach([&](const PendingWrite& write) {
+    has_commands = has_commands || (write.work == nullptr && !write.kept());
+  });
   return !has_commands && std::ranges::all_of(works_, [](const auto& each) {
     const Work& work = *each.second;
     const bool waits = work.state == State::kAwaitsConclusion ||
@@ -375,7 +341,8 @@ bool Primary::IsAtRest() {
 std::vector<std::string> Primary::KeysInWork() {
   std::vector<std::string> keys;
   writes_.ForEach([&](const PendingWrite& write) {
-    if (write.work == nullptr) keys.emplace_back(write.entries().front()->key());
+    if (write.work != nullptr) return;
+    for (const CachedRecord* entry : write.entries()) keys.emplace_back(entry->key());
   });
   for (const auto& [number, work] : works_) {
     for (const CachedRecord* entry : work->base.entries()) keys.emplace_back(entry->key());

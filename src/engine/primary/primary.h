@@ -81,6 +81,8 @@
 
 namespace kindred {
 
+struct Share;
+
 class Primary final : private HeldGrants::Owner {
  public:
   Primary(Stripe& stripe, const PrimaryParts& parts, std::span<FrameSender> senders,
@@ -99,6 +101,9 @@ class Primary final : private HeldGrants::Owner {
   bool TryWrite(const Request& request, const Origin& origin, CachedRecord& entry, uint32_t vnode,
                 absl::FunctionRef<bool()> is_leased, const Turn& turn);
 
+  // The same for a share of the job's part, whose entries the caller has pinned once.
+  bool TryPrepare(const Job& part, const Share& share, uint64_t request,
+                  const CachedRecords& entries, uint32_t vnode, const Turn& turn);
   void FetchForWrite(uint32_t vnode);  // a hint that TryWrite follows
 
   // Takes this loop's job `id`, with its keys' entries. Its outcome comes as a Handover, maybe at
@@ -125,7 +130,7 @@ class Primary final : private HeldGrants::Owner {
   void OnAck(Peer from, const SentFrame& frame, size_t index, bool heard, const Standing* standing,
              const Turn& turn);
   void OnNack(Peer from, const Changes::Place& place, const Nack& nack, const Turn& turn);
-  // What becomes of a transaction of which this primary may keep a part. Parts are shown as long
+  // What becomes of a transaction of which this primary may keep shares. They are shown as long
   // as `keys_left`, which counts down, is above 0. False: some are left for another call.
   bool OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn);
   // The records that a work has missed (Outbox::Missed), in that order.
@@ -184,8 +189,6 @@ class Primary final : private HeldGrants::Owner {
 
   void End(Work& work);
   void EndWithoutQuorum(Work& work, Outcome outcome, const Turn& turn);
-  bool EndHeld(const Operation& part);  // true: its keys were held
-  bool GivesWay(const Operation& part) const;
   void Tick(Work& work, const Turn& turn);
   // For its operations, and those that wait for their keys.
   void RenewDeadlines(Work& work, const Effort& effort, const Turn& turn);
@@ -208,13 +211,21 @@ class Primary final : private HeldGrants::Owner {
   void RunAgain(Work& work, const Turn& turn);
   void AwaitReplicas(Work& work, const Turn& turn);  // it starts anew with a later tick
   void GiveUpWrite(Work& work, bool taken);
-  void AwaitDecision(Work& work, const Turn& turn);
   uint64_t Abandon(GuardedWrite& write, bool taken);
   PendingWrite* WriteAt(const SentFrame& frame, size_t index);  // null: it is over
   void JoinStep(std::string_view key, uint64_t time, Peer from, const Standing& standing,
                 const Turn& turn);
 
-  // --- the write of one command (primary_command.cc)
+  // --- shares of transactions (primary_share.cc)
+  void QueueShare(const OperationPtr& share, const Turn& turn);
+  CachedRecords Unlock(const Operation& share);  // returns its keys that were not locked for it
+  bool GivesWay(const Commands& share, const CachedRecords& entries);
+  void AwaitVerdict(PendingWrite& share, const Turn& turn);
+
+  // --- the write of one command or share (primary_command.cc)
+  bool IsFree(const CachedRecord& entry, uint32_t own_pins) const;
+  bool IsReady(const Consistency& consistency, const BaseRecords& base, uint32_t vnode,
+               const Turn& turn);
   bool MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
                       uint32_t vnode, const Turn& turn);
   std::optional<Change> RunAtOnce(const Request& request, const Record& record, uint32_t vnode,

@@ -27,15 +27,14 @@ void Primary::FetchForWrite(uint32_t vnode) {
   writes_.FetchFree();
 }
 
-// If not, an operation finds out why, and waits or is refused.
-bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
-                             uint32_t vnode, const Turn& turn) {
-  const CachedRecord& entry = *base.entries().front();
-  const bool is_free = entry.pins == 0 && stripe_.UndecidedOf(entry).empty() &&
-                       !unknown_.contains(entry.key()) && !parts_.cluster.IsDisplaced(entry.key());
-  if (!is_free || !IsSmallAndPlain(entry.record) || request.deadline_ms <= turn.now_ms)
-    return false;
+bool Primary::IsFree(const CachedRecord& entry, uint32_t own_pins) const {
+  return entry.pins == own_pins && stripe_.UndecidedOf(entry).empty() &&
+         !unknown_.contains(entry.key()) && !parts_.cluster.IsDisplaced(entry.key());
+}
 
+// Whether a guarded write can be computed from the own records, and sent now.
+bool Primary::IsReady(const Consistency& consistency, const BaseRecords& base, uint32_t vnode,
+                      const Turn& turn) {
   const ClusterView& view = *turn.view;
   const bool is_steady = !view.paused() && view.version() == parts_.cluster.view_version() &&
                          !parts_.cluster.is_replaced();
@@ -43,10 +42,19 @@ bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const
 
   const ReplicaSet& replicas = view.ReplicasOf(vnode);
   const bool has_quorum = replicas.Has(kSelf) && replicas.Majority() > 1 &&
-                          request.consistency->write.Of(replicas.n()) >= replicas.Majority() &&
+                          consistency.write.Of(replicas.n()) >= replicas.Majority() &&
                           replicas.IsMajority(view.ReachableOf(replicas));
   if (!has_quorum || !grants_.Use(vnode, turn)) return false;
-  if (!grants_.IsFresh(vnode) && !base.AreFresh(grants_.SinceOf(vnode))) return false;
+  return grants_.IsFresh(vnode) || base.AreFresh(grants_.SinceOf(vnode));
+}
+
+// If not, an operation finds out why, and waits or is refused.
+bool Primary::MayWriteAtOnce(const Request& request, const Origin& origin, const BaseRecords& base,
+                             uint32_t vnode, const Turn& turn) {
+  const CachedRecord& entry = *base.entries().front();
+  if (!IsFree(entry, 0) || !IsSmallAndPlain(entry.record) || request.deadline_ms <= turn.now_ms)
+    return false;
+  if (!IsReady(*request.consistency, base, vnode, turn)) return false;
 
   // This node retries its own command only when that has ended.
   return origin.sender == kSelf ||
@@ -123,8 +131,12 @@ bool Primary::TryWrite(const Request& request, const Origin& origin, CachedRecor
 
 void Primary::EvaluateCommand(PendingWrite& write, const Turn& turn) {
   switch (write.Evaluate(turn)) {
-    case GuardedWrite::Outcome::kOpen:
     case GuardedWrite::Outcome::kKept:
+      TimeReplicated(write.sent_us, turn);
+      replier_.AnswerIfReady(write.command, write.tally(), write.sequence(), turn);
+      if (!write.command.answered) LookAt(turn.now_ms);
+      return AwaitVerdict(write, turn);
+    case GuardedWrite::Outcome::kOpen:
       if (write.tally().OwnWouldDo()) LookAt(turn.now_ms);  // it waits for a lease to end
       return;
     case GuardedWrite::Outcome::kNobodyTook:
@@ -153,6 +165,11 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
       holds_up && !write.replicas().IsMajority(turn.view->AliveOf(write.replicas()));
   if (!gives_up && !replier_.IsLate(write.command, turn))
     return LookAt(holds_up ? turn.now_ms : write.command.deadline_ms);
+  if (write.kept() && !gives_up) {
+    if (!write.command.answered)
+      replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
+    return;
+  }
   if (!write.decided()) Abandon(write, /*taken=*/true);
   EndCommand(write, turn);
 }
@@ -160,7 +177,7 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
 void Primary::EndCommand(PendingWrite& write, const Turn& turn) {
   if (!write.command.answered)
     replier_.AnswerNoQuorum(write.command, Outcome::kUnknown, write.tally().total(), turn);
-  queues_.Unclaim(write.entries().front());
+  for (CachedRecord* entry : write.entries()) queues_.Unclaim(entry);
   writes_.Remove(write);
 }
 

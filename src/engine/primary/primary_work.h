@@ -56,7 +56,6 @@ struct PrimaryWork {
   std::vector<Operation*> missed_by;  // kAwaitsRecords: by record
   bool may_mark = false;              // keys that stay as they are (primary/named_changes.h)
   PendingWrite* write = nullptr;      // kWrite
-  uint64_t doubt_ms = 0;              // when it is no longer waited for the decision of a part
   std::unique_ptr<UnguardedWrite> unguarded;  // kUnguarded
   // What the records hold is made decided: before an unguarded write that spreads it, or before a
   // guarded one that tells of its expiry.

@@ -76,7 +76,7 @@ void Primary::Evaluate(Work& work, const Turn& turn) {
     case GuardedWrite::Outcome::kKept:
       TimeReplicated(work.sent_us, turn);
       AnswerWritten(work, turn);
-      return AwaitDecision(work, turn);
+      return AwaitVerdict(*work.write, turn);
     case GuardedWrite::Outcome::kNobodyTook:
       return RunAgain(work, turn);
     case GuardedWrite::Outcome::kUnknown:
@@ -111,50 +111,6 @@ void Primary::AnswerWritten(Work& work, const Turn& turn) {
     }
   }
   replier_.AnswerReady(work.batch, work.write->tally(), work.write->sequence(), turn);
-}
-
-// The keys are its own until then.
-void Primary::AwaitDecision(Work& work, const Turn& turn) {
-  if (work.doubt_ms == 0) {
-    const bool is_known = parts_.decisions.Find(work.write->message().decision).has_value();
-    work.doubt_ms =
-        turn.now_ms + (is_known ? 0 : parts_.settings.doubt_ms + turn.view->extra_timeout_ms());
-  } else if (turn.now_ms >= work.doubt_ms) {
-    work.doubt_ms = turn.now_ms + parts_.settings.doubt_ms + turn.view->extra_timeout_ms();
-    turn.out->doubts.push_back({work.write->message().decision});
-  }
-  LookAt(work.doubt_ms);
-}
-
-bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
-  std::vector<uint64_t> waiting, held;
-  bool is_whole = true;
-  for (const auto& [number, work] : works_) {
-    const bool holds = work->state == State::kHeld &&
-                       work->batch.front()->job.commands->decision == verdict.decision;
-    if (holds) held.push_back(number);
-    const bool waits = work->state == State::kWrite && work->write->kept() &&
-                       work->write->message().decision == verdict.decision;
-    if (waits && verdict.done && *keys_left == 0) {
-      is_whole = false;
-    } else if (waits) {
-      *keys_left -= std::min(*keys_left, work->base.size());
-      waiting.push_back(number);
-    }
-  }
-  for (uint64_t number : held) End(*works_.at(number));
-  for (uint64_t number : waiting) {
-    Work& work = *works_.at(number);
-    work.write->Conclude(verdict.done, turn);
-    for (const CachedRecord* entry : work.base.entries()) {
-      std::string key(entry->key());
-      verdict.done ? static_cast<void>(unknown_.erase(key))
-                   : static_cast<void>(unknown_.insert(std::move(key)));
-    }
-    EndWithoutQuorum(work, Outcome::kUnknown, turn);
-  }
-  Drain(turn);
-  return is_whole;
 }
 
 void Primary::GiveUpWrite(Work& work, bool taken) {
@@ -235,6 +191,10 @@ void Primary::OnNack(Peer from, const Changes::Place& place, const Nack& nack, c
 
 void Primary::OnSynced(uint64_t round, const Turn& turn) {
   if (Work* work = WorkOf(round, State::kWrite); work != nullptr) Evaluate(*work, turn);
+  if (const uint64_t first = RoundOf(index_, kFirstShareRound); round >= first) {
+    PendingWrite* const share = writes_.At(static_cast<uint32_t>(EntryIndex(first, round)));
+    if (share != nullptr && share->work == nullptr) EvaluateCommand(*share, turn);
+  }
   Drain(turn);
 }
 

@@ -39,11 +39,14 @@ class OwnedArgs {
 // millisecond.
 inline constexpr size_t kScriptsTogetherMax = 64;
 
+struct Part;
+
 struct Commands {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
     OwnedArgs args;
     uint8_t db = 0;
+    uint8_t protocol = 0;                 // see Request::Command; it is not forwarded
     absl::InlinedVector<size_t, 1> keys;  // which of the keys below, in the order of KeysOf
   };
   // Nothing is done if the key has been written since, or is gone.
@@ -63,9 +66,11 @@ struct Commands {
   // Of all replies together. Each that does not fit is kReplyTooLarge, although its command has
   // run.
   size_t reply_bytes_max = kNoReplyLimit;
-  // Not empty: a part of a transaction, whose primary keeps it until it learns what becomes of all
-  // (state/decisions.h). If it only reads records, the keys are held for the next part until then.
+  // Not empty: a share of a transaction, which its primary keeps until it learns the verdict
+  // (state/decisions.h). If it only reads records, its keys are locked until then.
   std::string decision = {};
+  // Not null: several shares, in the place of commands. `keys` and `vnode` name only the first key.
+  std::shared_ptr<const Part> part = {};
   uint64_t located_by = 0;  // digest of the Colocation that the keys' slots are by; 0: of any
 
   // The command, where it is one that came by itself.

@@ -56,6 +56,17 @@ bool IsEarlier(std::string_view decision, std::string_view other) {
          std::pair((*a)[1], (*a)[2]) < std::pair((*b)[1], (*b)[2]);
 }
 
+std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members) {
+  std::string value = members.empty() ? "done" : fmt::format("done {:x}: ", epoch);
+  for (const uint64_t member : members) value += fmt::format("{:x} ", member);
+  return value;
+}
+
+bool Excuses(std::string_view value, uint64_t epoch, uint64_t member) {
+  return value.starts_with(fmt::format("done {:x}:", epoch)) &&
+         value.find(fmt::format(" {:x} ", member)) != std::string_view::npos;
+}
+
 uint64_t ExpiryOfDecision(uint64_t until_ms, bool done) {
   constexpr uint64_t kDroppedMs = 3'600'000;  // far longer than clocks can differ
   return until_ms + (done ? kExpiryOfDone : kDroppedMs);

@@ -3,6 +3,7 @@
 #define KINDRED_REQUEST_DECISION_KEY_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -19,11 +20,19 @@ uint64_t DecideUntilMs(std::string_view name);  // 0: it is no decision's
 // A large transaction names a later time than usual. Until only the usual time is left its parts
 // may still be on their way, and nobody writes "dropped" for it. `decision` is the record key.
 bool HasExtraTime(std::string_view decision, const Settings& settings, uint64_t time_ms);
-// The `since` of a transaction that queues for its keys: it is later than all others.
+// The `since` of every transaction, except the large and slow ones of release 0.2.0.
 inline constexpr uint64_t kSinceOfQueueing = UINT64_MAX;
 bool IsOfQueueing(std::string_view decision);
 // Of two decisions' record keys: whether the first one's transaction began before the other's.
 bool IsEarlier(std::string_view decision, std::string_view other);
+
+// What a decision holds after a commit. It may *excuse* members, by their NumberOfNode: in that
+// dealt epoch they are no replica of any share, so its collection does not wait for them.
+//
+//   done := "done" [" " epoch ":" (" " member)+ " "]
+std::string DoneExcusing(uint64_t epoch, std::span<const uint64_t> members);
+inline bool SaysDone(std::string_view value) { return value.starts_with("done"); }
+bool Excuses(std::string_view value, uint64_t epoch, uint64_t member);
 
 // A decision's expiry lists it in the column `expiry`. "Done" has a time there that no clock
 // reaches: it ends when nobody needs it any more (maintenance/sweeper.h).

@@ -66,8 +66,8 @@ Change ExpireNothing(const ValueView*, Args, const Call&, ReplyWriter& reply) {
 
 Change Decide(const ValueView* value, Args args, const Call& call, ReplyWriter& reply) {
   const uint64_t until_ms = DecideUntilMs(args[1]);
-  const bool done = args[2] == "done" && call.now_ms < until_ms;
-  const std::string_view stands = value != nullptr ? value->payload : done ? "done" : "dropped";
+  const bool done = SaysDone(args[2]) && call.now_ms < until_ms;
+  const std::string_view stands = value != nullptr ? value->payload : done ? args[2] : "dropped";
   reply.Bulk(stands);
   if (value != nullptr) return Change::None();
   return Change::Put({Kind::kString, ExpiryOfDecision(until_ms, done), std::string(stands)});

@@ -61,6 +61,7 @@ std::shared_ptr<Commands> LocateCommands(const Topology& topology,
     into.row = command.row;
     into.args = OwnedArgs(command.args);
     into.db = command.db;
+    into.protocol = command.protocol;
     const KeyRange keys = KeysOf(*command.row, command.args);
     for (size_t i = 0; i < keys.count; ++i) {
       made->vnode =

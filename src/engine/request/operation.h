@@ -53,6 +53,9 @@ struct Operation : PendingReply {
   uint64_t number = 0;
   uint64_t arrived_us = 0;  // by Turn::steady_us
   uint32_t misses = 0;      // runs that were void, as it lacked records
+  // Not 0: a blind share, which gives way at `deadline_ms` if it still waits. This is its own
+  // deadline.
+  uint64_t full_deadline_ms = 0;
   RunChoices choices = {};
   bool has_returned = false;  // from a batch to the front of its queues
   // Not null: it takes too long for a loop. It is a batch by itself, and a worker computes it.

@@ -25,12 +25,17 @@ struct ScriptCaller {
   std::function<void(Args args, ReplyWriter& reply, uint64_t now_ms)> run;
 };
 
+// Whether MSET, MGET, DEL and their like run as one in a cluster: the option `atomic-multi-key`.
+// kAuto: unless they would fail where they work key by key.
+enum class Atomicity : uint8_t { kOff, kAuto, kAlways };
+
 // One command; or a *compound* of several that are to run as one (coordinator/group_run.h).
 struct Request {
   struct Command {
     const CommandRow* row = nullptr;  // kRead, kRecordRead, kWrite, kManyKeys or kScript
     Args args;                        // whose number fits the row; views
     uint8_t db = 0;
+    uint8_t protocol = 0;  // of its reply, behind a HELLO in a transaction; 0: that of the request
   };
   struct Watch {
     std::string_view key;
@@ -49,7 +54,7 @@ struct Request {
   uint64_t deadline_ms = 0;    // absolute, on the core's clock
   std::string_view user = {};  // whose permissions a script has; empty: all
   uint64_t writer = 0;         // see Forward
-  bool is_atomic = false;      // MSET, MGET, DEL and their like are to run as one in a cluster, too
+  Atomicity atomicity = Atomicity::kOff;
   // With cluster_face, by vnode: those that such a command covers as well. May be empty.
   std::vector<bool> extra_vnodes = {};
   std::shared_ptr<const ScriptCaller> caller = {};  // of a script

@@ -41,8 +41,15 @@ struct Rules {
   Rule look_twice = true;            // what is only read is read again, until nothing has changed
   Rule run_once = true;              // of two nodes that were sent a command one runs it
   Rule compute_from_decided = true;  // the own copy is read in place of the primary's only if it is
-  Rule queue_in_order = true;        // for contended keys, vnode by vnode (state/decisions.h)
+  Rule queue_in_order = true;        // contended keys are locked a primary at a time
   Rule check_reads = true;           // keys that get no part are checked when all parts are kept
+  Rule vote_by_share = true;         // the answer to a part has each share's own vote
+  Rule forget_shares = true;         // a stored share is deleted in the batch that commits it
+  Rule prepare_all = true;           // a share of unknown outcome does not count as prepared
+  Rule read_unless_blind = true;     // a key is not read only if all its commands overwrite it
+  Rule queue_large = true;           // transactions wait for each other however many keys they have
+  Rule give_way = true;              // only a request for locks waits long for another transaction
+  Rule await_share_replicas = true;  // a decision stays while a replica of its shares is down
   // Pipelines (pipeline/dependencies.h).
   Rule slots_in_order = true;
   Rule hand_over_last = true;

@@ -146,7 +146,7 @@ bool SharedDrafts::RunEach(const Commands& commands, Call call, std::string* byt
     for (size_t key : command.keys) keys.push_back(&At(touched_[key]).draft);
     // Of a command that was split this is one key, and the whole has been looked at.
     const bool is_on_one_key = !commands.multi && row.kind < RowKind::kManyKeys && keys.size() == 1;
-    ReplyWriter reply(bytes, commands.protocol, room);
+    ReplyWriter reply(bytes, command.protocol != 0 ? command.protocol : commands.protocol, room);
     const bool has_wanted = call.script != nullptr && !call.script->wants.empty();
     if (is_on_one_key && &row == &ExpireRow()) {
       RunExpire(command.args.args(), *keys.front(), call, reply);

@@ -8,6 +8,7 @@
 #include "replica/stripe.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
+#include "request/part.h"
 #include "resp/failure_text.h"
 #include "resp/reply_parser.h"
 #include "routing/legacy_failures.h"
@@ -91,6 +92,34 @@ bool IsAnswerTo(const Job& job, const Forwarded& answer, const Failure& failure)
   return agrees && answer.reply.starts_with('-');
 }
 
+// Null: they are not understood.
+std::shared_ptr<Commands> CommandsOf(const Forward& forward, const CommandTable& table,
+                                     const Topology& topology) {
+  if (auto part =
+          forward.commands.size() == 1 ? Part::Decode(forward.commands[0].args) : std::nullopt) {
+    if (forward.context.has_value() ||
+        forward.decision.empty() != (part->step == Part::Step::kRead))
+      return {};
+    return LocatePart(topology, *std::move(part), forward.decision);
+  }
+  absl::InlinedVector<absl::InlinedVector<std::string_view, 6>, 1> words(forward.commands.size());
+  absl::InlinedVector<Request::Command, 1> list;
+  for (const Forward::Command& command : forward.commands) {
+    auto& args = words[list.size()];
+    args.assign(command.args.begin(), command.args.end());
+    list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
+    if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
+  }
+  std::vector<Request::Watch> watches;
+  for (const Forward::Watch& watch : forward.watches) {
+    const auto parts = SplitRecordKey(watch.key);
+    if (!parts.has_value() || WithoutPageFlag(parts->db) >= Stripe::kDatabases) return {};
+    watches.push_back(
+        {parts->key, parts->db, {watch.seen, watch.seen.TimeOf(kWrittenActor), watch.existed}});
+  }
+  return LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision);
+}
+
 }  // namespace
 
 Forward ForwardOf(const Job& job, const Turn& turn) {
@@ -111,6 +140,7 @@ Forward ForwardOf(const Job& job, const Turn& turn) {
   const size_t kib = commands.reply_bytes_max / 1024 + 1;
   if (kib <= UINT32_MAX && turn.view->peer_version() >= kReplyLimitVersion)
     forward.reply_kib_max = static_cast<uint32_t>(kib);
+  if (commands.part != nullptr) forward.commands.push_back({0, commands.part->Encode()});
   for (const Commands::Command& command : commands.list) {
     Forward::Command& into = forward.commands.emplace_back();
     into.db = command.db;
@@ -129,23 +159,8 @@ std::optional<Job> JobOf(const Forward& forward, const CommandTable& table,
   const std::optional<Level> level = Level::Parse(forward.write_level, false);
   const bool is_empty = forward.commands.empty() && forward.watches.empty();
   if (!level.has_value() || is_empty || forward.protocol < 2 || forward.protocol > 3) return {};
-  absl::InlinedVector<absl::InlinedVector<std::string_view, 6>, 1> words(forward.commands.size());
-  absl::InlinedVector<Request::Command, 1> list;
-  for (const Forward::Command& command : forward.commands) {
-    auto& args = words[list.size()];
-    args.assign(command.args.begin(), command.args.end());
-    list.push_back({args.empty() ? nullptr : table.FindFor(args), args, command.db});
-    if (!MayBeForwarded(list.back()) || (!forward.multi && !PassesCheck(list.back()))) return {};
-  }
-  std::vector<Request::Watch> watches;
-  for (const Forward::Watch& watch : forward.watches) {
-    const auto parts = SplitRecordKey(watch.key);
-    if (!parts.has_value() || WithoutPageFlag(parts->db) >= Stripe::kDatabases) return {};
-    watches.push_back(
-        {parts->key, parts->db, {watch.seen, watch.seen.TimeOf(kWrittenActor), watch.existed}});
-  }
-  const std::shared_ptr<Commands> commands =
-      LocateCommands(topology, list, watches, forward.multi, forward.protocol, forward.decision);
+  const std::shared_ptr<Commands> commands = CommandsOf(forward, table, topology);
+  if (commands == nullptr) return {};
   commands->is_segment = forward.is_segment && forward.multi;
   if (forward.reply_kib_max != 0) commands->reply_bytes_max = size_t{forward.reply_kib_max} * 1024;
   Job job{commands};

@@ -34,6 +34,24 @@ NodePages::Finder FinderIn(Stripe& stripe) {
   };
 }
 
+// A key has no majority, so it needs stand-ins; or the disks take only plain deletions.
+bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
+  const bool has_stand_ins = view.members().size() > view.replicas();
+  const auto serves = [&](Peer peer) {
+    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) &&
+           !(request.row->kind == RowKind::kWrite && view.refuses_writes(peer));
+  };
+  if (std::ranges::all_of(view.members(), serves)) return false;
+  for (size_t i = 0; i < keys.count; ++i) {
+    const uint16_t slot = view.topology().SlotOf(request.args[keys.At(i)]);
+    const ReplicaSet& replicas = view.ReplicasOf(view.topology().VnodeOf(slot));
+    PeerList serving;
+    std::ranges::copy_if(replicas, std::back_inserter(serving), serves);
+    if (!replicas.IsMajority(serving)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
@@ -43,7 +61,14 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
   const Level& level = request.row->kind == RowKind::kWrite ? consistency.write : consistency.read;
   if (level.IsLocalQuorum() && view.has_sites()) return false;
   const bool wants_majority = !level.IsLocal() && level.Of(view.replicas()) > view.replicas() / 2;
-  return view.is_alone() || (request.is_atomic && wants_majority);
+  if (view.is_alone()) return true;
+  if (request.atomicity == Atomicity::kOff || !wants_majority) return false;
+  if (request.atomicity == Atomicity::kAlways) return true;
+  // A transaction reads only a majority.
+  if (request.row->kind != RowKind::kWrite && level.Of(view.replicas()) > view.replicas() / 2 + 1)
+    return false;
+  return (!request.cluster_face || InOneSlot(*request.row, request.args, view.topology())) &&
+         !WorksOnlyKeyByKey(request, keys, view);
 }
 
 OwnCopy::Covered OwnCopy::CoveredBy(const CommandRow& row, const Consistency& consistency,
@@ -233,7 +258,6 @@ bool OwnCopy::IsLeased(const Stripe& stripe, CachedRecord& entry, uint32_t vnode
          IsEnough(Covered::kByLease, stripe, entry, vnode, turn);
 }
 
-// REQUIRES: the stripe's lock.
 const CachedRecord* OwnCopy::FindLeased(Stripe& stripe, const std::string& record_key,
                                         uint32_t vnode, const Turn& turn) {
   if (!HasLeases(parts_.settings, turn) || !turn.view->IsReplica(vnode) ||

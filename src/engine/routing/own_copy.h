@@ -72,6 +72,9 @@ class OwnCopy {
   // show yet. Nothing: it has another group. REQUIRES: the stripe's lock.
   std::optional<Record> WithDoneParts(const Stripe& stripe, const CachedRecord& entry) const;
 
+  // The key's entry, if a lease covers it. REQUIRES: the stripe's lock.
+  const CachedRecord* FindLeased(Stripe& stripe, const std::string& record_key, uint32_t vnode,
+                                 const Turn& turn);
   // What a node without a copy is told of the key, if a lease covers it.
   std::optional<Answered> TellLeased(const Ask& ask, uint32_t vnode, const Turn& turn);
 
@@ -97,8 +100,6 @@ class OwnCopy {
                  ReplyWriter& writer, Submitted* submitted, KeyEvents* misses, const Turn& turn);
   bool IsEnough(Covered covered, const Stripe& stripe, CachedRecord& entry, uint32_t vnode,
                 const Turn& turn) const;
-  const CachedRecord* FindLeased(Stripe& stripe, const std::string& record_key, uint32_t vnode,
-                                 const Turn& turn);
   bool ReadTogether(const Request& request, KeyRange keys, Covered covered, std::string* reply,
                     Submitted* submitted, const Turn& turn);
   // `misses`: keys that are not there; they are told when the command has been answered, as it may

@@ -36,6 +36,10 @@ class RequestTimeouts {
     return deadline_ms <= turn.now_ms - timeout_extension_.MoreMs(turn.now_ms);
   }
   bool IsBelowCeiling(const Job& job, const Turn& turn) const;
+  // For one more attempt.
+  bool HasTime(const Job& job, const Turn& turn) const {
+    return turn.now_ms + settings_.hedge_ms_max < job.deadline_ms || IsBelowCeiling(job, turn);
+  }
   // Whether the job is to go on beyond its first deadline.
   bool MayGoOn(const Job& job, bool writes, const Turn& turn) const;
   // If so it gets a new deadline, a longer one each time.

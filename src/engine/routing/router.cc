@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "routing/forward.h"
+#include "routing/participant.h"
 
 namespace kindred {
 
@@ -38,7 +39,8 @@ Router::Router(const Parts& parts)
     : parts_(parts),
       timeouts_(parts.settings, parts.cluster, parts.timeout_extension, parts.disk),
       routes_(parts.ids),
-      site_barrier_(parts.stripes, parts.loader, parts.ids) {}
+      site_barrier_(parts.stripes, parts.loader, parts.ids),
+      participant_(std::make_unique<Participant>(parts_, *this)) {}
 Router::~Router() = default;
 
 void Router::Send(Job&& job, How how, const Turn& turn) {
@@ -169,6 +171,10 @@ void Router::NameOnce(Route& route, Peer primary, const Turn& turn) {
 
 void Router::RunHere(Route& route, const Turn& turn) {
   const Job& job = route.job;
+  if (job.commands->part != nullptr) {
+    route.place = JobPlace::kHere;
+    return participant_->Run(job, route.id, turn);
+  }
   // Keys that shared a slot when it began, and do not any more.
   if (job.commands->keys.size() > 1 && !turn.view->CommonVnode(job.commands->keys)) {
     return End(route, JobResult::Failed({FailureReason::kTopologyChanging}), turn);
@@ -223,7 +229,7 @@ void Router::OnForwarded(Forwarded&& forwarded, const Failure& failure, const Tu
 
 void Router::OnHandover(Outbox::Handover handover, const Turn& turn) {
   Route* route = routes_.Find(handover.request);
-  if (route == nullptr) return;
+  if (route == nullptr) return participant_->OnHandover(std::move(handover), turn);
   JobResult result = JobResult::Of(std::move(handover));
   if (!route->is_for_peer) return OnRan(*route, std::move(result), turn);
   End(*route, std::move(result), turn);

@@ -50,6 +50,9 @@
 
 namespace kindred {
 
+class OwnCopy;
+class Participant;
+
 class Router {
  public:
   using How = RouteOptions;
@@ -69,11 +72,12 @@ class Router {
     Waits& waits;
     RecordLoader& loader;
     PeerTimings& timings;
+    OwnCopy& own_copy;
   };
   explicit Router(const Parts& parts);
   ~Router();
 
-  // REQUIRES: its keys are of one vnode.
+  // REQUIRES: its keys are of one vnode, or it is a part (request/part.h).
   void Send(Job&& job, How how, const Turn& turn);
   // The same for commands of this node's own, which have a request timeout.
   void SendOwn(std::shared_ptr<const Commands> commands, How how, Job::Then then, const Turn& turn);
@@ -140,6 +144,7 @@ class Router {
   JobTable<Route> routes_;
   absl::btree_set<uint64_t> returned_;  // ids of those that are to be sent again
   SiteBarrier site_barrier_;
+  const std::unique_ptr<Participant> participant_;
   absl::flat_hash_map<Peer, uint64_t> silent_ms_;  // when a peer was found to be
 };
 

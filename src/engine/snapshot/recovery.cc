@@ -9,6 +9,7 @@
 #include "replica/hints.h"
 #include "replica/stored_entries.h"
 #include "replica/stored_group.h"
+#include "request/decision_key.h"
 #include "state/boot.h"
 #include "store/keys.h"
 
@@ -52,9 +53,9 @@ std::vector<Guarded> UndecidedIn(const Recovery::Inputs& inputs, const ClusterVi
   return groups;
 }
 
-bool SaysDone(const Record& decision) {
+bool IsCommitted(const Record& decision) {
   const Version* newest = Newest(decision);
-  return newest != nullptr && std::string_view(newest->payload) == "done";
+  return newest != nullptr && SaysDone(newest->payload);
 }
 
 }  // namespace
@@ -87,7 +88,7 @@ void Recovery::ConcludeGroups(const Inputs& inputs, const ClusterView& view, con
   std::vector<UndecidedGroup> groups;
   for (Guarded& group : UndecidedIn(inputs, view)) {
     const bool is_done =
-        !group.decision.empty() && SaysDone(MergedOf(inputs, group.decision, view));
+        !group.decision.empty() && IsCommitted(MergedOf(inputs, group.decision, view));
     if (is_done || !rules.snapshot_decisions) group.decision.clear();
     groups.push_back(std::make_shared<const Guarded>(std::move(group)));
   }

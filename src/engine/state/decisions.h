@@ -1,30 +1,31 @@
 // Two-phase commit, with optimistic concurrency control, for transactions on keys of several vnodes
-// in a cluster. The participants are the vnodes' primaries. Each prepares its *part* by storing it
-// as an undecided group at a majority of its replicas, which locks the keys. The commit record is
-// the *decision*: a write-once key of the internal database that says "done" (commit) or "dropped"
-// (abort). It is replicated like any key, so a failed coordinator does not block the participants.
+// in a cluster. The participants are the primaries. Each gets one *part*, which has a *share* for
+// each of its vnodes (request/part.h). A share is prepared by storing it as an undecided group at a
+// majority of its replicas, which locks the keys. The commit record is the *decision*: a write-once
+// key of the internal database that says "done" (commit) or "dropped" (abort). It is replicated
+// like any key, so a failed coordinator does not block the participants.
 //
-//   1. Prepare. The coordinator reads the keys, runs the commands (coordinator/optimistic_run.h),
-//      and sends all parts at once. A part is prepared only if its keys are unchanged.
-//   2. Commit. When all parts are prepared, the coordinator writes "done" unless a decision exists,
-//      and sends the outcome to the primaries.
-//   3. Recovery. A node that finds a prepared part and hears no outcome writes "dropped" unless a
+//   1. Prepare. The coordinator runs the commands (coordinator/transaction_run.h), and sends all
+//      parts at once. A share is prepared only if the keys that were read are unchanged.
+//   2. Commit. When all shares are prepared, the coordinator writes "done" unless a decision
+//      exists, and sends the outcome, the *verdict*, to the primaries.
+//   3. Recovery. A node that finds a prepared share and hears no verdict writes "dropped" unless a
 //      decision exists, and follows the stored one. It then reads a majority again and concludes
-//      the part like any undecided group (primary/conclusion.h), because the decision may have been
-//      collected after all replicas had applied it.
+//      the share like any undecided group (primary/conclusion.h), because the decision may have
+//      been collected after all replicas had applied it.
 //   4. Abort. The coordinator aborts on its own only if it has not tried to write "done".
 //   5. Garbage collection. "Done" can be written for a minute. It is removed when heartbeats show
-//      that no node has a prepared part that old. So a decision that is missing later was an abort,
-//      or has been applied everywhere.
+//      that no node has a prepared share that old, apart from members that it excuses
+//      (request/decision_key.h). So a decision that is missing later was an abort, or has been
+//      applied everywhere.
 //
-// Keys on which the coordinator has recently had conflicts are locked (*held*) before they are read
-// (coordinator/transaction_parts.h). To avoid deadlock, a transaction *queues* for them in the
-// order of their vnodes. If any other of its parts meets a lock, it releases all and restarts.
-// Large and slow transactions instead lock all keys at once, and yield to older ones. A part that
-// does not queue overtakes waiting commands, which may be waiting for another part of its
-// transaction.
+// Keys on which the coordinator has recently had conflicts are locked (*held*) before they are
+// read. To avoid deadlock, a transaction *queues* for them a primary at a time, in the order of the
+// members. If any other of its shares meets a lock, it gives way: it releases all and restarts. A
+// share that does not queue overtakes waiting commands, which may be waiting for another share of
+// its transaction.
 //
-// tests/models/decisions.py runs 2 to 5, and shows what goes wrong without each of its rules.
+// tests/models/decisions.py runs these steps, and shows what goes wrong without each of its rules.
 #ifndef KINDRED_STATE_DECISIONS_H_
 #define KINDRED_STATE_DECISIONS_H_
 

@@ -1,6 +1,7 @@
 #include "state/streams.h"
 
 #include "command/run_command.h"
+#include "request/part.h"
 #include "store/keys.h"
 #include "topology/slot.h"
 
@@ -15,10 +16,11 @@ uint32_t VnodeOf(std::string_view record_key, const Topology& topology) {
   return topology.VnodeOf(SplitRecordKey(record_key).value().slot);
 }
 
-// All of its keys are of one vnode.
+// All of its keys are of one vnode, unless it is a part.
 Stream StreamOfCommands(const Forward& forward, const CommandTable& commands,
                         const Topology& topology) {
   for (const Forward::Command& command : forward.commands) {
+    if (command.args.front() == kPartCommand) break;
     const absl::InlinedVector<std::string_view, 6> args(command.args.begin(), command.args.end());
     const KeyRange keys = KeysOf(*commands.FindFor(args), args);
     if (keys.count > 0)

@@ -208,9 +208,9 @@ constexpr std::array kRows = {
             "This node's share of the data, relative to the other nodes' weights."),
     Text("cluster-secret-file", "", kCluster,
          "A file with the shared secret that authenticates nodes; without one, peers are accepted from this machine only."),
-    OptionRow{"atomic-multi-key", "", OptionType::kBool, "no", 0, 0, "", kCluster, kRunTime,
-              "MSET, MGET, DEL and the other commands that run key by key in a cluster run as one "
-              "transaction, up to 1000 keys. That is slower, and needs a majority for each key."},
+    Enum("atomic-multi-key", "", "auto", "auto|yes|no", kCluster, kRunTime,
+         "In a cluster, MSET, MGET, DEL and their like run as one transaction, up to 1000 keys: "
+         "while each key has a majority (auto), or else not at all (yes). With no they run key by key, which is faster."),
     Enum("pipeline-order", "", "slot", "slot|strict", kCluster, kRunTime,
          "Which pipelined commands of a connection take effect in their order: those on one slot, "
          "transactions, scripts and pushes (slot), or all of them, which is slower (strict)."),

@@ -328,7 +328,8 @@ void PeerLinks::Send(Peer to, Message&& message) {
   Dialed* dialed = DialedTo(to);
   if (dialed == nullptr || (dialed->demand.rests() && !dialed->counts_as_up)) return;
   Touch(touched_peers_, to);
-  if (!message.Is<WriteFrame>() || !dialed->link->has_pieces()) return SendNow(*dialed, message);
+  if (!message.Is<WriteFrame, VerdictFrame>() || !dialed->link->has_pieces())
+    return SendNow(*dialed, message);
   for (const Message& write : Unframe(message)) SendNow(*dialed, write);
 }
 

@@ -34,15 +34,17 @@ uint64_t Pipeline::AddWaiting(const Request& request, Footprint command, uint64_
   return id;
 }
 
-uint64_t Pipeline::AddWaiting(const Request& request, std::span<const Request::Command> commands,
-                              Footprint footprint, uint64_t now_ms) {
+uint64_t Pipeline::AddTransaction(const Request& request, Footprint footprint, uint64_t now_ms) {
+  const std::vector<Request::Command>& commands = request.commands;
   footprint.is_ordered = true;
   footprint.hands_over = false;
   const auto reads_record = [](const auto& each) { return each.row->kind == RowKind::kRecordRead; };
-  footprint.may_join = footprint.may_join && std::ranges::none_of(commands, reads_record);
+  footprint.may_join =
+      footprint.may_join && request.watches.empty() && std::ranges::none_of(commands, reads_record);
   const uint64_t id = node_.NewRequestId();
   Kept& kept = Keep(id, request, std::move(footprint), now_ms);
   kept.is_transaction = true;
+  kept.watches = request.watches;
   for (size_t i = 0; i < commands.size(); ++i) {
     if (commands[i].row->channel_use != 0) {
       kept.messages.emplace_back(i, commands[i]);
@@ -61,7 +63,7 @@ Pipeline::Kept& Pipeline::Keep(uint64_t id, const Request& request, Footprint fo
               .writer = request.writer,
               .connection = request.connection,
               .cluster_face = request.cluster_face,
-              .is_atomic = request.is_atomic,
+              .atomicity = request.atomicity,
               .timeout_ms = request.deadline_ms - now_ms,
               .reply_bytes_max = request.reply_bytes_max};
   if (terms_ == nullptr || *terms_ != terms) {
@@ -109,7 +111,7 @@ Request Pipeline::RequestOf(const Kept& kept, const Request::Command& command,
           .deadline_ms = deadline_ms,
           .user = terms.user,
           .writer = terms.writer,
-          .is_atomic = terms.is_atomic,
+          .atomicity = terms.atomicity,
           .caller = caller_,
           .connection = terms.connection,
           .traced = kept.traced,
@@ -123,6 +125,7 @@ Request Pipeline::CompoundOf(const Sent& sent) const {
     compound.commands.insert(compound.commands.end(), kept.commands.begin(), kept.commands.end());
     compound.traced |= kept.traced;
   }
+  compound.watches = kept_.at(sent.ids.front()).watches;
   compound.multi = true;
   compound.is_segment = sent.ids.size() > 1;
   compound.gives_way = sent.gives_way();

@@ -27,7 +27,7 @@ namespace kindred {
 
 class Pipeline {
  public:
-  // None of these may call the pipeline.
+  // Only OnAnswered may call the pipeline, to add a transaction.
   class Owner {
    public:
     // A command that has waited is given to the node.
@@ -53,10 +53,10 @@ class Pipeline {
   void AddUnsynced(Footprint command, uint64_t after);
   // These return its id. Its time begins when it starts.
   uint64_t AddWaiting(const Request& request, Footprint command, uint64_t now_ms);
-  // A transaction on the terms of `request`. PUBLISH runs when the other commands are done.
-  // REQUIRES: there are others; the arguments live until it is answered.
-  uint64_t AddWaiting(const Request& request, std::span<const Request::Command> commands,
-                      Footprint footprint, uint64_t now_ms);
+  // A compound. PUBLISH runs when its other commands are done. REQUIRES: its arguments live until
+  // it is
+  // answered; with watches it has no PUBLISH.
+  uint64_t AddTransaction(const Request& request, Footprint footprint, uint64_t now_ms);
 
   bool may_start() const { return scheduler_.may_have_ready(); }
   void Start(uint64_t now_ms);
@@ -85,7 +85,7 @@ class Pipeline {
     uint64_t writer = 0;
     uint64_t connection = 0;
     bool cluster_face = false;
-    bool is_atomic = false;
+    Atomicity atomicity = Atomicity::kOff;
     uint64_t timeout_ms = 0;
     size_t reply_bytes_max = kNoReplyLimit;
 
@@ -97,6 +97,7 @@ class Pipeline {
     OwnedArgs args;                                             // of a command
     absl::InlinedVector<Request::Command, 1> commands;          // for the node's keys
     std::vector<std::pair<size_t, Request::Command>> messages;  // with their places
+    std::vector<Request::Watch> watches;
     bool is_transaction = false;
     uint8_t traced = 0;
     size_t bytes = 0;

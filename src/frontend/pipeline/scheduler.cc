@@ -18,11 +18,13 @@ constexpr size_t kTransactionRounds = 2;
 constexpr double kCommandsPerWidth = 32;
 
 // In round trips. Beside other requests each key costs a whole one more, up to some for each of
-// them, so that only a pipeline that is much longer than their number is worth it.
-double CostOfTransaction(size_t width, size_t load) {
+// them, so that only a pipeline that is much longer than their number is worth it. `strict_keys` of
+// them cost half of that, as in strict order nothing else could run beside their commands.
+double CostOfTransaction(size_t width, size_t strict_keys, size_t load) {
   constexpr double kKeysPerRound = 16;
   constexpr size_t kKeysPerRequest = 4;
-  return static_cast<double>(kTransactionRounds + std::min(width, kKeysPerRequest * load)) +
+  return static_cast<double>(kTransactionRounds +
+                             std::min(width - strict_keys / 2, kKeysPerRequest * load)) +
          static_cast<double>(width) / kKeysPerRound;
 }
 
@@ -37,8 +39,10 @@ class Scheduler::Draft {
     const Footprint& next = command.footprint;
     const size_t keys_before = keys_.size();
     for (const Footprint::Key& key : next.keys) keys_.insert(key.hash);
-    if (!next.is_ordered || next.OnlySlot() != Footprint::kNoSlot)
+    if (!next.is_ordered || next.OnlySlot() != Footprint::kNoSlot) {
       width_ += keys_.size() - keys_before;
+      if (next.follows_messages && next.scripts == 0) strict_keys_ += keys_.size() - keys_before;
+    }
     scripts_ += next.scripts;
     bytes_ += next.bytes;
     commands_max_ = std::min(commands_max_, command.together_max);
@@ -52,11 +56,13 @@ class Scheduler::Draft {
 
   std::span<Command* const> commands() const { return commands_; }
   size_t width() const { return width_; }
+  size_t strict_keys() const { return strict_keys_; }
 
  private:
   absl::InlinedVector<Command*, 1> commands_;
   absl::flat_hash_set<uint32_t> keys_;
   size_t width_ = 0;
+  size_t strict_keys_ = 0;
   size_t scripts_ = 0;
   size_t bytes_ = 0;
   size_t commands_max_ = kCommandsMax;
@@ -130,7 +136,7 @@ void Scheduler::TakeTransaction(size_t load, std::vector<Segment>* ready) {
     if (round == Dependencies::kLater) continue;
     if (!draft.Add(command) || static_cast<double>(draft.width()) > width_max_) break;
     rounds = std::max(rounds, round + 1);
-    const double saved = rounds - CostOfTransaction(draft.width(), load);
+    const double saved = rounds - CostOfTransaction(draft.width(), draft.strict_keys(), load);
     // A command that adds nothing to the cost would cost a round afterwards.
     if (saved <= 0 || saved < most_saved - 1) continue;
     most_saved = std::max(most_saved, saved);

@@ -372,7 +372,10 @@ void Server::PublishConfigLocked() {
     number->store(static_cast<uint64_t>(config_.GetNumber(name)), std::memory_order_relaxed);
   };
   publish("request-timeout-ms", &request_timeout_ms_);
-  publish("atomic-multi-key", &atomic_multi_key_);
+  const std::string atomic(config_.GetText("atomic-multi-key"));
+  atomicity_ = atomic == "auto"  ? Atomicity::kAuto
+               : atomic == "yes" ? Atomicity::kAlways
+                                 : Atomicity::kOff;
   has_strict_order_.store(config_.GetText("pipeline-order") == "strict" ? 1 : 0,
                           std::memory_order_relaxed);
   publish("client-query-buffer-limit", &query_buffer_bytes_max_);

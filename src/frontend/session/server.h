@@ -35,6 +35,7 @@
 #include "config/renamed_commands.h"
 #include "config/user_lines.h"
 #include "node/shared.h"
+#include "request/request.h"
 #include "session/info.h"
 #include "session/last_backup.h"
 #include "session/loading.h"
@@ -127,7 +128,7 @@ class Server {
 
   // Of the configuration, without its lock.
   uint64_t request_timeout_ms() const { return Load(request_timeout_ms_); }
-  bool atomic_multi_key() const { return Load(atomic_multi_key_) != 0; }
+  Atomicity atomicity() const { return atomicity_.load(std::memory_order_relaxed); }
   bool has_strict_order() const { return Load(has_strict_order_) != 0; }
   size_t query_buffer_bytes_max() const { return Load(query_buffer_bytes_max_); }
   size_t value_bytes_max() const { return value_bytes_max_; }
@@ -245,7 +246,7 @@ class Server {
   std::atomic<uint64_t> expired_keys_base_{0};  // At the last reset of statistics.
   std::atomic<uint64_t> evicted_keys_base_{0};  // Likewise.
   std::atomic<uint64_t> request_timeout_ms_{0};
-  std::atomic<uint64_t> atomic_multi_key_{0};
+  std::atomic<Atomicity> atomicity_{Atomicity::kAuto};
   std::atomic<uint64_t> has_strict_order_{0};
   std::atomic<uint64_t> query_buffer_bytes_max_{0};
   std::atomic<uint64_t> idle_timeout_s_{0};

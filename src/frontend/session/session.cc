@@ -115,7 +115,7 @@ void Session::OnReply(const Outbox::Reply& reply, uint64_t now_ms) {
   if (is_try) {
     OnTried(reply.bytes, reply.failure, reply.after, now_ms);
   } else if (is_step) {
-    TakeStep(reply.bytes, reply.failure, reply.after, now_ms);
+    TakeStep(*transaction_, reply.bytes, reply.failure, reply.after, now_ms);
     RunSteps(now_ms);
   } else {
     pipeline_.OnReply(reply, now_ms);

@@ -276,9 +276,8 @@ class Session final : private Pipeline::Owner {
   bool MayWaitInPipeline(const CommandRow& row, const Footprint& footprint) const;
   bool HasToWait(Awaits what);
   void Pend(uint64_t id, const Admission::Ticket& ticket, uint64_t now_ms);
-  bool MayExecInPipeline();
-  void ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms);
-  std::string EndExec(Transaction& transaction, std::string_view reply, uint64_t after);
+  bool MayOverlapExec();
+  uint64_t AddCompound(Request compound, uint64_t now_ms);
   void OnStarted(uint64_t id, uint64_t now_ms) override;
   void OnSubmitted(uint64_t request) override { new_requests_.push_back(request); }
   void OnAnswered(uint64_t id, std::string_view reply, const Failure& failure, uint64_t after,
@@ -323,11 +322,11 @@ class Session final : private Pipeline::Owner {
   void RunSteps(uint64_t now_ms);
   void RunSessionStep(size_t index, uint64_t now_ms);
   Submitted SubmitStep(std::string* reply, uint64_t now_ms);
-  void TakeStep(std::string_view reply, const Failure& failure, uint64_t after, uint64_t now_ms);
-  void CountStep(uint64_t after);
-  void CountQueued(const CommandRow& row, Args args, uint8_t db, std::string_view reply,
-                   CommandTimer::Span span, uint64_t after);
+  void TakeStep(Transaction& transaction, std::string_view reply, const Failure& failure,
+                uint64_t after, uint64_t now_ms);
+  void CountStep(Transaction& transaction, uint64_t after);
   void EndSteps();
+  void AnswerSteps(const Transaction& transaction);
   void TellExec(const Transaction& transaction);
   void NoteTransaction();
   bool in_transaction() const { return client_.queued.load(std::memory_order_relaxed) >= 0; }
@@ -405,7 +404,7 @@ class Session final : private Pipeline::Owner {
   size_t input_begin_ = 0;  // Before it, everything has been run.
   ReplyChain chain_;
   Pipeline pipeline_;
-  absl::flat_hash_map<uint64_t, std::unique_ptr<Transaction>> execs_;  // In it, by their ids.
+  absl::flat_hash_map<uint64_t, std::unique_ptr<Transaction>> execs_;  // That overlap, by id.
   Awaits awaits_ = Awaits::kNothing;
   std::optional<PipelineOrder> order_;
   std::vector<uint64_t> new_requests_;

@@ -63,15 +63,23 @@ bool Session::MayRunAllQueued() {
 }
 
 // A compound runs before what the session answers. So who each of its commands belongs to has to be
-// known beforehand, which depends on nothing but names and passwords; and whether a SELECT is
-// denied, as what follows it then stays where it is.
+// known beforehand, which depends on nothing but names and passwords; which protocol a HELLO gives
+// it; and whether a SELECT is denied, as what follows it then stays where it is.
 void Session::CheckCompounds(uint64_t now_ms) {
   SessionUser user = user_;
+  int protocol = protocol_;
   for (size_t i = 0; i < transaction_->queue.size(); ++i) {
-    const Transaction::Queued& queued = transaction_->queue[i];
-    if (IsDeniedAtExec(user, i, now_ms)) continue;
+    Transaction::Queued& queued = transaction_->queue[i];
+    queued.protocol = protocol;
+    if (IsDeniedAtExec(user, i, now_ms) || queued.command == nullptr) continue;
     const std::optional<Login> login = LoginOf(*queued.row, queued.args.args(), server_.acl());
-    if (login) user.LogIn(login->user, login->password);
+    if ((login && !user.LogIn(login->user, login->password)) || queued.row->name != "hello")
+      continue;
+    std::string unused;
+    ReplyWriter reply(&unused, protocol);
+    HelloOptions hello;
+    if (ParseHello(queued.args.args(), &hello, reply) && hello.protocol != 0)
+      protocol = hello.protocol;
   }
 }
 

@@ -14,9 +14,9 @@
 namespace kindred {
 namespace {
 
-// A script whose text has not been seen yet is not.
-bool IsConfinedScript(Server& server, const CommandRow& row, Args args) {
-  if (!IsClientScript(row) || KeysOf(row, args).count != 1) return false;
+// A script whose text has not been seen yet does not.
+bool KeepsToItsKeys(Server& server, const CommandRow& row, Args args) {
+  if (!IsClientScript(row)) return false;
   const Scripts& scripts = server.shared().scripts();
   const auto script = row.name.starts_with("fcall")     ? scripts.libraries()->Find(args[1])
                       : row.name.starts_with("evalsha") ? scripts.Find(args[1])
@@ -34,7 +34,10 @@ Footprint Session::FootprintOf(const CommandRow& row, Args args) {
   Footprint footprint;
   const ClusterView& view = node_.view();
   footprint.Add(row, args, db_, view.topology(), view.is_alone());
-  if (IsConfinedScript(server_, row, args)) footprint.Confine();
+  if (KeepsToItsKeys(server_, row, args)) {
+    footprint.follows_messages = false;  // it publishes nothing
+    if (footprint.keys.size() == 1) footprint.Confine();
+  }
   if (has_strict_order()) footprint.MakeStrict();
   return footprint;
 }
@@ -69,58 +72,30 @@ void Session::Pend(uint64_t id, const Admission::Ticket& ticket, uint64_t now_ms
 
 // It is one compound request and perhaps messages, and nothing has to happen before the next
 // command is read.
-bool Session::MayExecInPipeline() {
+bool Session::MayOverlapExec() {
   const Transaction& transaction = *transaction_;
   if (!transaction.watches.empty() || server_.monitors().any() ||
       transaction.queued_bytes >= Scheduler::kBytesMax || (tracking_.no_loop && tracks_reads()))
     return false;
   const auto fits = [this](const Transaction::Queued& queued) {
-    if (!queued.InCompound()) return queued.command == nullptr && queued.row->channel_use != 0;
+    if (!queued.IsOnKeys()) return queued.command == nullptr && queued.row->channel_use != 0;
     return !server_.waiters().any() ||
            !FollowUp(server_, *queued.called, queued.args.args(), db_, false, last_waiter_)
                 .runs_alone();
   };
   return std::ranges::all_of(transaction.queue, fits) &&
-         std::ranges::any_of(transaction.queue, &Transaction::Queued::InCompound) &&
+         std::ranges::any_of(transaction.queue, &Transaction::Queued::IsOnKeys) &&
          MayRunAllQueued();
 }
 
-void Session::ExecInPipeline(const CommandRow& row, Args args, uint64_t now_ms) {
-  std::unique_ptr<Transaction> transaction =
-      std::exchange(transaction_, std::make_unique<Transaction>());
+uint64_t Session::AddCompound(Request compound, uint64_t now_ms) {
   const ClusterView& view = node_.view();
   Footprint footprint;
-  std::vector<Request::Command> commands;
-  for (const Transaction::Queued& queued : transaction->queue) {
-    commands.push_back({queued.row, queued.args.args(), queued.db});
-    footprint.Add(*queued.row, queued.args.args(), queued.db, view.topology(), view.is_alone());
-  }
+  for (const Request::Command& each : compound.commands)
+    footprint.Add(*each.row, each.args, each.db, view.topology(), view.is_alone());
   if (has_strict_order()) footprint.MakeStrict();
-  Request request = RequestOf(row, args, consistency_, now_ms);
-  request.caller = AsScriptCaller();
-  request.traced = transaction->traced;
-  const uint64_t id = pipeline_.AddWaiting(request, commands, std::move(footprint), now_ms);
-  execs_[id] = std::move(transaction);
-  Pend(id, steps_ticket_, now_ms);
-  EndTransaction();
-  cached_commands_ = 0;
-  // Without peers it most often ends at once, and waiting for others would gain nothing.
-  if (!input_follows_ || node_.is_alone()) pipeline_.Start(now_ms);
-}
-
-// Returns the reply for the client.
-std::string Session::EndExec(Transaction& transaction, std::string_view reply, uint64_t after) {
-  if (reply.starts_with('-')) return std::string(reply);
-  const std::vector<std::string_view> elements = ReplyElements(reply);
-  const CommandTimer::Span span{transaction.begun_ns, server_.host().SteadyNs()};
-  for (size_t i = 0; i < transaction.queue.size(); ++i) {
-    Transaction::Queued& queued = transaction.queue[i];
-    queued.reply =
-        queued.follow_up != nullptr ? queued.follow_up->OnReply(elements.at(i)) : elements.at(i);
-    CountQueued(*queued.called, queued.args.args(), queued.db, queued.reply, span, after);
-    if (queued.follow_up != nullptr) queued.follow_up->Run(client_);
-  }
-  return transaction.Reply(protocol_);
+  compound.caller = AsScriptCaller();
+  return pipeline_.AddTransaction(compound, std::move(footprint), now_ms);
 }
 
 bool Session::StartWaiting(uint64_t durable, uint64_t now_ms) {
@@ -139,6 +114,7 @@ uint64_t Session::WaitsFor() const {
 
 void Session::OnStarted(uint64_t id, uint64_t now_ms) {
   if (admission_ != nullptr) admission_->Restart(id, now_ms);
+  if (transaction_->request == id) return;  // It has not waited for other commands.
   const uint64_t now_ns = timer_.Restart(id);
   if (const auto exec = execs_.find(id); exec != execs_.end()) exec->second->begun_ns = now_ns;
 }
@@ -146,16 +122,20 @@ void Session::OnStarted(uint64_t id, uint64_t now_ms) {
 void Session::OnAnswered(uint64_t id, std::string_view reply, const Failure& failure,
                          uint64_t after, uint64_t now_ms) {
   if (admission_ != nullptr) admission_->End(id, now_ms);
-  std::string of_exec;
+  window_.OnReply(reply.size());
   if (const auto exec = execs_.extract(id)) {
-    of_exec = EndExec(*exec.mapped(), reply, after);
-    reply = of_exec;
-  } else if (const auto follow_up = follow_ups_.extract(id)) {
+    TakeStep(*exec.mapped(), reply, failure, after, now_ms);
+    return AnswerSteps(*exec.mapped());
+  }
+  if (transaction_->request == id) {
+    TakeStep(*transaction_, reply, failure, after, now_ms);
+    return RunSteps(now_ms);
+  }
+  if (const auto follow_up = follow_ups_.extract(id)) {
     reply = follow_up.mapped()->OnReply(reply);
     follow_up.mapped()->Run(client_);
   }
   timer_.OnReply(id, reply, after);
-  window_.OnReply(reply.size());
   AnsweredLater(id, reply, after, failure);
   if (waits_for_ == id) waits_for_ = 0;
 }

@@ -1,5 +1,6 @@
-// How a session queues commands, and runs what takes several steps: WATCH, which reads the keys,
-// and an EXEC that the pipeline cannot take. While it does, nothing else of the connection runs.
+// How a session queues commands, and runs the steps of WATCH and EXEC (session/transaction.h). The
+// commands on keys go through its pipeline. Unless that is the only step, nothing else of the
+// connection runs meanwhile.
 #include <algorithm>
 #include <utility>
 
@@ -88,20 +89,16 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
       EndTransaction();
       return Fail(row, args, error);
     }
-    const bool is_pipelined = MayExecInPipeline();
-    if (!is_pipelined && HasToWait(Awaits::kEnds)) return Ran::kWaits;
+    transaction.overlaps = MayOverlapExec();
+    if (!transaction.overlaps && HasToWait(Awaits::kEnds)) return Ran::kWaits;
     steps_ticket_ = pipeline_.empty() ? TicketOfExec() : AsWaiting(TicketOfExec());
     if (!Admit(steps_ticket_, now_ms)) return Ran::kWaits;
     BeginUntold(row, args);
     transaction.is_exec = true;
     transaction.word = args[0];
-    if (!is_pipelined) CheckCompounds(now_ms);
+    CheckCompounds(now_ms);
     transaction.PlanCompounds(db_, face() == Face::kPlain);
     PlanFollowUpsOfExec();
-    if (is_pipelined) {
-      ExecInPipeline(row, args, now_ms);
-      return Ran::kYes;
-    }
     if (transaction.WasAbsentKeyWritten(now_ms))
       ReplyWriter(&transaction.outcome, protocol_).NilArray();
   }
@@ -109,6 +106,15 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
   transaction.open = false;
   transaction.done = 0;
   RunSteps(now_ms);
+  // Without peers it most often ends at once, and waiting for others would gain nothing.
+  const bool starts = !transaction.overlaps || !input_follows_ || node_.is_alone();
+  if (transaction.overlaps && transaction.running) {
+    const uint64_t id = transaction.request;
+    execs_[id] = std::exchange(transaction_, std::make_unique<Transaction>());
+    EndTransaction();
+    cached_commands_ = 0;
+  }
+  if (starts) pipeline_.Start(now_ms);
   return Ran::kYes;
 }
 
@@ -163,11 +169,12 @@ void Session::RunSteps(uint64_t now_ms) {
         roster_change_ != nullptr ? SubmitRosterChange(&reply, now_ms) : SubmitStep(&reply, now_ms);
     if (submitted.done) {
       CountLookups(submitted.lookups);
-      TakeStep(reply, submitted.failure, submitted.after, now_ms);
+      TakeStep(transaction, reply, submitted.failure, submitted.after, now_ms);
       continue;
     }
     transaction.request = submitted.id;
-    Expect(submitted.id, steps_ticket_, now_ms);
+    if (step.what != Transaction::Step::What::kCompound) new_requests_.push_back(submitted.id);
+    if (admission_ != nullptr) admission_->Begin(submitted.id, steps_ticket_, now_ms);
     if (transaction.first_request != 0) return;
     transaction.first_request = submitted.id;
     timer_.Pending(submitted.id);
@@ -199,38 +206,26 @@ void Session::RunSessionStep(size_t index, uint64_t now_ms) {
   if (queued.reply.empty()) reply.Simple("OK");
   transaction.after = std::max(transaction.after, reply_after_);
   transaction.failure = {};
-  CountStep(reply_after_);
+  CountStep(transaction, reply_after_);
   ++transaction.done;
 }
 
 Submitted Session::SubmitStep(std::string* reply, uint64_t now_ms) {
   Transaction& transaction = *transaction_;
   const Transaction::Step& step = transaction.steps[transaction.done];
-  const bool is_compound = step.what != Transaction::Step::What::kCommand;
-  Request request = is_compound ? transaction.CompoundOfStep() : Request();
-  request.protocol = protocol_;
-  request.consistency = &consistency_;
-  request.deadline_ms = now_ms + server_.request_timeout_ms();
-  request.user = ScriptUser();
-  request.connection = client_.id;
-  if (tracking_.no_loop) request.writer = writer();
+  const bool is_one = step.what == Transaction::Step::What::kCommand;
+  const Transaction::Queued* const queued = is_one ? &transaction.queue[step.index] : nullptr;
+  Request request = is_one ? RequestOf(*queued->row, queued->args.args(), consistency_, now_ms)
+                           : RequestOf(*server_.commands().Find("exec"), {}, consistency_, now_ms);
   request.reply_bytes_max = StepReplyBytesMax();
-  if (is_compound) {
-    request.caller = AsScriptCaller();
-    return node_.SubmitCompound(std::move(request), reply, now_ms);
-  }
-  const Transaction::Queued& queued = transaction.queue[step.index];
-  request.row = queued.row;
-  request.args = queued.args.args();
-  request.db = db_;
-  request.cluster_face = face() == Face::kCluster;
-  request.extra_vnodes = ExtraVnodes(*queued.row, request.args, now_ms);
-  return node_.Submit(std::move(request), reply, now_ms);
+  if (is_one) return node_.Submit(std::move(request), reply, now_ms);
+  transaction.FillCompound(&request);
+  if (transaction.is_exec) return {.id = AddCompound(std::move(request), now_ms)};
+  return node_.SubmitCompound(std::move(request), reply, now_ms);
 }
 
-void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t after,
-                       uint64_t now_ms) {
-  Transaction& transaction = *transaction_;
+void Session::TakeStep(Transaction& transaction, std::string_view reply, const Failure& failure,
+                       uint64_t after, uint64_t now_ms) {
   const Transaction::Step& step = transaction.steps[transaction.done];
   transaction.request = 0;
   transaction.failure = failure;
@@ -242,19 +237,20 @@ void Session::TakeStep(std::string_view reply, const Failure& failure, uint64_t 
   } else {
     transaction.TakeCompoundReply(reply, server_.shared().clock().TimeMs(now_ms));
   }
-  CountStep(after);
+  CountStep(transaction, after);
   ++transaction.done;
 }
 
 // The step at `done` has been answered, which may be told when `after` is durable: each command of
 // the queue that ran in it counts like one that came by itself. Those of a compound begin and end
 // together, so each of them took as long as all.
-void Session::CountStep(uint64_t after) {
-  Transaction& transaction = *transaction_;
+void Session::CountStep(Transaction& transaction, uint64_t after) {
   const Transaction::Step& step = transaction.steps[transaction.done];
   const CommandTimer::Span span{transaction.begun_ns, server_.host().SteadyNs()};
   const auto count = [&](const Transaction::Queued& queued) {
-    CountQueued(*queued.called, queued.args.args(), queued.db, queued.reply, span, after);
+    CountCommand(*queued.called, queued.args.args(), queued.db);
+    CountReply(queued.reply);
+    timer_.Ran(*queued.called, queued.args.args(), span, queued.reply, after);
     if (transaction.failure.is_unknown()) statistics_.Add(Counter::kUnknownOutcomes);
   };
   switch (step.what) {
@@ -270,22 +266,10 @@ void Session::CountStep(uint64_t after) {
   }
 }
 
-void Session::CountQueued(const CommandRow& row, Args args, uint8_t db, std::string_view reply,
-                          CommandTimer::Span span, uint64_t after) {
-  CountCommand(row, args, db);
-  CountReply(reply);
-  timer_.Ran(row, args, span, reply, after);
-}
-
 void Session::EndSteps() {
   Transaction& transaction = *transaction_;
-  const std::string reply = transaction.Reply(protocol_);
-  const Failure failure = transaction.outcome.empty() ? Failure() : transaction.failure;
-  const uint64_t first = transaction.first_request, after = transaction.after;
-  if (transaction.is_exec) {
-    TellExec(transaction);
-    cached_commands_ = 0;
-  }
+  AnswerSteps(transaction);
+  if (transaction.is_exec) cached_commands_ = 0;
   // Of a WATCH that failed nothing is known, so nothing is watched.
   if (transaction.is_exec || !transaction.outcome.empty()) {
     EndTransaction();
@@ -294,6 +278,13 @@ void Session::EndSteps() {
     transaction.Clear();
     transaction.watches = std::move(watches);
   }
+}
+
+void Session::AnswerSteps(const Transaction& transaction) {
+  const std::string reply = transaction.Reply(protocol_);
+  const Failure failure = transaction.outcome.empty() ? Failure() : transaction.failure;
+  const uint64_t first = transaction.first_request, after = transaction.after;
+  if (transaction.is_exec) TellExec(transaction);
   if (first == 0) {
     chain_.Open()->append(reply);
     return Answered(reply, after, failure);

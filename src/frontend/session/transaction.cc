@@ -29,6 +29,16 @@ class OneSlot {
   std::optional<uint16_t> slot_;
 };
 
+bool ReadsKeyspace(const CommandRow& row) {
+  return row.name == "dbsize" || row.name == "scan" || row.name == "keys" ||
+         row.name == "randomkey";
+}
+
+bool ChangesScripts(const CommandRow& row) {
+  return row.kind == RowKind::kKeyspace &&
+         (row.name.starts_with("script|") || row.name.starts_with("function|"));
+}
+
 bool IsNil(std::string_view reply) { return reply.starts_with("*-1") || reply.starts_with("_"); }
 
 }  // namespace
@@ -59,7 +69,7 @@ void Transaction::PlanCompounds(uint8_t db, bool may_select) {
   size_t begin = 0;
   bool written = false;
   for (size_t i = 0; i < queue.size(); ++i) {
-    if (!queue[i].Parts()) continue;
+    if (!Splits(i)) continue;
     written = PlanPart(begin, i, written) || queue[i].Writes();
     steps.push_back(StepOf(i));
     begin = i + 1;
@@ -67,18 +77,52 @@ void Transaction::PlanCompounds(uint8_t db, bool may_select) {
   PlanPart(begin, queue.size(), written);
 }
 
-// What stands from `begin` to before `end`: a compound, and behind it what has no keys.
-// `written`: something before it writes; returned is whether that is so behind it.
+bool Transaction::HasScript(size_t begin, size_t end) const {
+  return std::ranges::any_of(std::span(queue).subspan(begin, end - begin),
+                             [](const Queued& each) { return IsClientScript(*each.row); });
+}
+
+bool Transaction::Splits(size_t index) const {
+  const Queued& queued = queue[index];
+  if (!queued.IsOrdered()) return false;
+  if (!ChangesScripts(*queued.row)) return queued.Writes();
+  return queued.row->name != "script|load" && HasScript(0, index) && HasScript(index, queue.size());
+}
+
+// What stands from `begin` to before `end`: a compound, and around it what has no keys. `written`:
+// something before it writes; returned is whether that is so behind it.
 bool Transaction::PlanPart(size_t begin, size_t end, bool written) {
+  size_t first = begin;  // of the compound: behind the ordered commands that no key comes before
+  for (size_t i = begin; i < end && !queue[i].IsOnKeys(); ++i) {
+    if (queue[i].IsOrdered()) first = i + 1;
+  }
+  size_t last = end;
+  while (last > first && !queue[last - 1].IsOnKeys()) --last;
+
+  std::vector<Step> before, behind;
+  bool writes = false;
+  for (size_t i = begin; i < end; ++i) {
+    Queued& queued = queue[i];
+    if (queued.denied) continue;
+    queued.in_compound =
+        overlaps || queued.IsOnKeys() || (i >= first && i < last && ReadsKeyspace(*queued.row));
+    writes = writes || queued.Writes();
+    if (queued.in_compound) continue;
+    const bool is_before = i < first || (ChangesScripts(*queued.row) && HasScript(i, end));
+    (is_before ? before : behind).push_back(StepOf(i));
+  }
+  if (!before.empty()) PlanCompound(begin, begin, written);
+  steps.insert(steps.end(), before.begin(), before.end());
+  PlanCompound(first, end, written);
+  steps.insert(steps.end(), behind.begin(), behind.end());
+  return written || writes;
+}
+
+void Transaction::PlanCompound(size_t begin, size_t end, bool written) {
   Step compound{Step::What::kCompound, begin, {}, end, !written};
   for (size_t i = 0; i < watches.size() && !written; ++i) compound.watched.push_back(i);
-  const std::vector<Queued*> commands = CommandsOf(compound);
-  if (!commands.empty() || !compound.watched.empty()) steps.push_back(std::move(compound));
-  for (size_t i = begin; i < end; ++i) {
-    if (!queue[i].InCompound() && !queue[i].denied) steps.push_back(StepOf(i));
-  }
-  return written || std::any_of(commands.begin(), commands.end(),
-                                [](const Queued* queued) { return queued->Writes(); });
+  if (!compound.watched.empty() || !CommandsOf(compound).empty())
+    steps.push_back(std::move(compound));
 }
 
 // As the SELECTs of the queue will have it, the denied ones left out.
@@ -115,34 +159,34 @@ std::vector<Transaction::Step> Transaction::StepsBySlot(Step::What what, size_t 
   return by_order;
 }
 
-Request Transaction::CompoundOfStep() {
+void Transaction::FillCompound(Request* compound) {
   const Step& step = steps[done];
-  Request compound;
-  compound.multi = true;
-  compound.traced = traced;
+  compound->multi = true;
+  compound->traced = traced;
   if (step.what == Step::What::kRecords) {
     record_args_.clear();
     record_args_.reserve(step.watched.size());
     for (size_t i : step.watched) {
       record_args_.push_back({RecordRow().name, watches[i].key});
-      compound.commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
+      compound->commands.push_back({&RecordRow(), record_args_.back(), watches[i].db});
     }
-    return compound;
+    return;
   }
   for (const Queued* queued : CommandsOf(step)) {
-    compound.commands.push_back({queued->row, queued->args.args(), queued->db});
+    const auto protocol =
+        static_cast<uint8_t>(queued->protocol == compound->protocol ? 0 : queued->protocol);
+    compound->commands.push_back({queued->row, queued->args.args(), queued->db, protocol});
   }
   for (size_t i : step.watched) {
     const Watched& watched = watches[i];
-    compound.watches.push_back({watched.key, watched.db, watched.state, watched.seen_in});
+    compound->watches.push_back({watched.key, watched.db, watched.state, watched.seen_in});
   }
-  return compound;
 }
 
 std::vector<Transaction::Queued*> Transaction::CommandsOf(const Step& step) {
   std::vector<Queued*> commands;
   for (size_t i = step.index; i < step.end; ++i) {
-    if (queue[i].InCompound()) commands.push_back(&queue[i]);
+    if (queue[i].in_compound) commands.push_back(&queue[i]);
   }
   return commands;
 }

@@ -3,16 +3,15 @@
 
 // What a session knows of MULTI and WATCH: the commands that are queued, the keys that are watched
 // and what they were, and, while EXEC or WATCH runs, its steps.
+// EXEC is one *compound* request: all or nothing, and never seen half done. A read of the keyspace
+// (DBSIZE, SCAN) between two commands on keys is in it, and runs as in a script. Other commands
+// without keys run when it is done, so whoever hears a PUBLISH sees what was written. Only what
+// loads a script for a later command runs before it.
 //
-// EXEC is one *compound* request: all or nothing, and never seen half done. A command over the
-// whole keyspace (DBSIZE, FLUSHALL) cannot be in a compound, and has to see what stands before it
-// in the queue, and nothing of what stands behind: so it parts the queue, and what is before it and
-// behind it is a compound each. Until something has been written the watched keys are looked at
+// FLUSHALL, FLUSHDB and SWAPDB cannot be in a compound, and split the queue. So does a change of
+// the functions between two calls. Until something has been written the watched keys are looked at
 // with each compound, also where it has no commands: so nothing is written once one of them has
 // changed, and the transaction's own writes do not count.
-//
-// PUBLISH does not part the queue: what it says is told when the compound that it stands in is
-// done, so that whoever hears it sees what was written.
 //
 // Owned by its session.
 
@@ -49,12 +48,14 @@ class Transaction {
     bool denied = false;                  // At EXEC, by rules that changed: it does not run.
     std::unique_ptr<FollowUp> follow_up;  // May be null.
 
-    // Whether it is one of those that run in compounds, if the transaction does; and whether it is
-    // one that parts them.
-    bool InCompound() const {
+    int protocol = 2;          // Of its reply.
+    bool in_compound = false;  // As planned.
+
+    bool IsOnKeys() const {
       return command == nullptr && row->kind != RowKind::kKeyspace && !denied;
     }
-    bool Parts() const {
+    // It has no keys, but shows or changes what commands on keys do.
+    bool IsOrdered() const {
       const bool publishes = row->channel_use != 0;
       return (command != nullptr ? command->after_all
                                  : row->kind == RowKind::kKeyspace && !publishes) &&
@@ -95,6 +96,8 @@ class Transaction {
   // While EXEC or WATCH runs.
   bool running = false;
   bool is_exec = false;
+  bool overlaps =
+      false;         // It is one step, PUBLISH included, and later commands are read meanwhile.
   std::string word;  // "EXEC", as the client wrote it.
   std::vector<Step> steps;
   size_t done = 0;
@@ -115,8 +118,8 @@ class Transaction {
   void PlanCompounds(uint8_t db, bool may_select);
   // The steps of WATCH, for the watches from `from` on.
   void PlanWatch(size_t from, const Topology& topology);
-  // The compound of the step at `done`, which must be one of the first three.
-  Request CompoundOfStep();
+  // Adds the commands and watches of the step at `done`, which is kRecords or kCompound.
+  void FillCompound(Request* compound);
   // The commands of a step that is a kCompound.
   std::vector<Queued*> CommandsOf(const Step& step);
   // Takes the reply to it. REQUIRES: it is whole.
@@ -130,7 +133,10 @@ class Transaction {
   std::vector<Step> StepsBySlot(Step::What what, size_t from, const Topology& topology) const;
   Step StepOf(size_t index) const;
   void SetDatabases(uint8_t db, bool may_select);
+  bool HasScript(size_t begin, size_t end) const;
+  bool Splits(size_t index) const;
   bool PlanPart(size_t begin, size_t end, bool written);
+  void PlanCompound(size_t begin, size_t end, bool written);
 
   std::vector<std::array<std::string_view, 2>> record_args_;  // Of the compound that is made.
 };

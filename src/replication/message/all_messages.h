@@ -37,13 +37,13 @@
   X(ClusterVersion) X(GroupAsk) X(GroupTell) X(HistoryAsk) X(HistoryTell) X(RangeRead) \
   X(RangeFrame) X(MarkNews) X(SuccessorAsk) X(SuccessorTell) X(GiveUpAsk) X(GiveUpTell) \
   X(ForwardFailed) X(ChangeFailed) X(ForwardFrame) X(ReplyFrame) X(WriteFrame) X(AckFrame) \
-  X(HoldersAsk) X(HoldersTell)
+  X(HoldersAsk) X(HoldersTell) X(VerdictFrame)
 // clang-format on
 
 namespace kindred {
 
 // Their numbers are 0 to kMessageTypes - 1.
-inline constexpr size_t kMessageTypes = 93;
+inline constexpr size_t kMessageTypes = 94;
 
 // Calls `visitor` with the struct that `message` holds.
 template <typename Visitor, typename MessageRef>

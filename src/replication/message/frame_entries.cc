@@ -153,6 +153,8 @@ std::vector<Message> Unframe(const Message& message) {
   if (const auto* frame = message.GetIf<ReplyFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<WriteFrame>()) AddEntriesOf(*frame, &messages);
   if (const auto* frame = message.GetIf<AckFrame>()) AddEntriesOf(*frame, &messages);
+  if (const auto* frame = message.GetIf<VerdictFrame>())
+    messages.assign(frame->shares.begin(), frame->shares.end());
   return messages;
 }
 

@@ -25,6 +25,8 @@ void Fields(auto& io, Is<WriteFrame> auto& frame) {
   io.Blob("history", frame.history);
 }
 
+void Fields(auto& io, Is<VerdictFrame> auto& frame) { io.List("shares", frame.shares, kAsFields); }
+
 void Fields(auto& io, Is<AckFrame> auto& frame) {
   io.Id(frame.id);
   io.Blob("taken", frame.taken);

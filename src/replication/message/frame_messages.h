@@ -62,10 +62,16 @@ struct AckFrame {
   bool heard = false;                     // see Ack
 };
 
+// What a primary tells a replica when transactions are decided: the end of each of their shares.
+struct VerdictFrame {
+  std::vector<GroupDecided> shares;
+};
+
 KINDRED_MESSAGE_TYPE(ForwardFrame, 87);
 KINDRED_MESSAGE_TYPE(ReplyFrame, 88);
 KINDRED_MESSAGE_TYPE(WriteFrame, 89);
 KINDRED_MESSAGE_TYPE(AckFrame, 90);
+KINDRED_MESSAGE_TYPE(VerdictFrame, 93);
 
 }  // namespace kindred
 

@@ -199,7 +199,8 @@ struct Nack {  // the write was refused, whole; the record says why
 };
 
 // A group that a replica may have kept is decided: it is named by the key and the dot of its first
-// write. With it everything is that it has concluded, also for a replica that has refused it.
+// write. With it everything is that it has concluded, also for a replica that has refused it. An
+// aborted share concludes itself.
 struct GroupDecided {
   std::string key;
   Dot dot;

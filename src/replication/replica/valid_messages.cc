@@ -104,6 +104,7 @@ bool HasValidFields(const SettleAsk& m) { return HaveRecordKeys(m.items); }
 bool HasValidFields(const Replicate& m) { return IsRecordKey(m.key); }
 bool HasValidFields(const Hint& m) { return IsRecordKey(m.key); }
 bool HasValidFields(const GroupDecided& m) { return IsRecordKey(m.key); }
+bool HasValidFields(const VerdictFrame& m) { return HaveRecordKeys(m.shares); }
 
 template <typename Inner>
 bool HasValidFields(const Relayed<Inner>& m) {

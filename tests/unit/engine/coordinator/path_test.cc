@@ -39,7 +39,7 @@ TEST_F(PathTest, FollowsTheKindOfTheCommandAndTheSlotsOfItsKeys) {
 }
 
 TEST_F(PathTest, AnAtomicMsetIsATransactionUnlessItHasOneVnode) {
-  request_.is_atomic = true;
+  request_.atomicity = Atomicity::kAlways;
   EXPECT_EQ(Of({"mset", "a", "1", "b", "2"}), Path::kTransaction);
   EXPECT_EQ(Of({"mset", "{t}a", "1", "{t}b", "2"}), Path::kPrimary);
 }

@@ -15,6 +15,7 @@
 #include "message/message_fields.h"
 #include "request/cluster_view.h"
 #include "request/locate.h"
+#include "request/part.h"
 #include "script/script_context.h"
 #include "store/keys.h"
 #include "tests/unit/replication/message/random_message.h"
@@ -178,10 +179,26 @@ class PlausibleDrawer {
       forward->protocol = 2;
       forward->deadline_in_ms = 500;
       for (Forward::Command& command : forward->commands) command.args = Command();
+      if (random_.Chance(0.3)) FillPart(forward);
     }
     if (auto* frame = message.GetIf<WriteFrame>()) FillFrame(frame);
     if (auto* frame = message.GetIf<ForwardFrame>()) FillFrame(frame);
     return message;
+  }
+
+  void FillPart(Forward* forward) {
+    Part part{forward->decision.empty() ? Part::Step::kRead
+                                        : static_cast<Part::Step>(1 + random_.Below(3)),
+              {}};
+    do {
+      Share::Key& key = part.shares.emplace_back().keys.emplace_back();
+      LocateKey(topology_, Name(), 0, &key.key);
+      key.change = DrawChange();
+      if (random_.Chance(0.5)) key.seen = WatchedState();
+    } while (random_.Chance(0.5));
+    forward->commands = {{0, part.Encode()}};
+    forward->attempt = {};
+    MayDamage(&forward->commands[0].args.back());
   }
 
   void FillFrame(WriteFrame* frame) {

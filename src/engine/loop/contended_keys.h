@@ -2,8 +2,8 @@
 // queue for them from the start, since a lost try costs a dropped part in each of its other vnodes.
 //
 // Owned by its loop's TransactionStarter.
-#ifndef KINDRED_COORDINATOR_CONTENDED_KEYS_H_
-#define KINDRED_COORDINATOR_CONTENDED_KEYS_H_
+#ifndef KINDRED_LOOP_CONTENDED_KEYS_H_
+#define KINDRED_LOOP_CONTENDED_KEYS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -29,4 +29,4 @@ class ContendedKeys {
 
 }  // namespace kindred
 
-#endif  // KINDRED_COORDINATOR_CONTENDED_KEYS_H_
+#endif  // KINDRED_LOOP_CONTENDED_KEYS_H_

@@ -1,4 +1,4 @@
-#include "coordinator/contended_keys.h"
+#include "loop/contended_keys.h"
 
 namespace kindred {
 

@@ -1,0 +1,112 @@
+#include "coordinator/commit_record.h"
+
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "coordinator/concluder.h"
+#include "request/decision_key.h"
+#include "request/internal_commands.h"
+#include "request/locate.h"
+#include "routing/router.h"
+#include "state/dot_clock.h"
+
+namespace kindred {
+
+namespace {
+
+constexpr int kNamesTriedMax = 32;
+
+// What speaks against a decision in this vnode, the worst first: it cannot be written, it cannot be
+// collected though others can, or it takes one more hop.
+int DrawbackOf(uint32_t vnode, const ClusterView& view) {
+  const ReplicaSet& replicas = view.ReplicasOf(vnode);
+  const PeerList alive = view.AliveOf(replicas);
+  if (!replicas.IsMajority(alive)) return 3;
+  if (alive.size() < replicas.size() && view.members().size() > replicas.size()) return 2;
+  return view.PrimaryOf(vnode) == kSelf ? 0 : 1;
+}
+
+std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
+  std::set<Peer> peers;
+  for (const std::string& key : keys) {
+    const ReplicaSet& replicas = view.ReplicasOf(view.VnodeOfRecordKey(key));
+    peers.insert(replicas.begin(), replicas.end());
+    if (peers.size() == view.members().size()) break;
+  }
+  return peers;
+}
+
+}  // namespace
+
+void CommitRecord::Open(uint64_t extra_ms, const Turn& turn) {
+  epoch_ = turn.view->dealt_epoch();
+  const uint64_t until_ms = turn.time_ms + parts_.settings.decide_ms + extra_ms;
+  const Dot since{parts_.clock.actor(), kSinceOfQueueing};
+  std::string key;
+  for (int i = 0, least = INT32_MAX; i < kNamesTriedMax && least > 0; ++i) {
+    const std::string name = NameOfDecision(until_ms, since, parts_.clock.Name(turn.now_ms));
+    const int drawback =
+        DrawbackOf(LocateKey(turn.topology(), name, kOwnDatabase, &key), *turn.view);
+    if (drawback >= least) continue;
+    least = drawback;
+    key_ = key;
+  }
+}
+
+void CommitRecord::Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn) {
+  const ClusterView& view = *turn.view;
+  std::vector<uint64_t> excused;
+  const bool is_steady = epoch_ == view.dealt_epoch() && !view.topology().is_moving() &&
+                         terms.commands->located_by == view.topology().colocation().digest();
+  if (!view.are_all_alive() && is_steady && view.peer_version() >= kMajoritiesVersion) {
+    const std::set<Peer> replicas = ReplicasOfAll(keys, view);
+    for (const Peer peer : view.members()) {
+      const bool is_awaited = replicas.contains(peer) && parts_.settings.rules.await_share_replicas;
+      if (!view.alive(peer) && !is_awaited) excused.push_back(view.NumberOf(peer));
+    }
+  }
+  Write(CommandOnRecord(turn.topology(), DecideRow(), key_, DoneExcusing(epoch_, excused)),
+        /*may_stand=*/false, terms, then, turn);
+}
+
+void CommitRecord::Write(const std::shared_ptr<const Commands>& decide, bool may_stand,
+                         const Job& terms, const Then& then, const Turn& turn) {
+  const auto hear = [this, decide, may_stand, &terms, then](JobResult&& result, const Turn& later) {
+    const Rules& rules = parts_.settings.rules;
+    if (const std::optional<std::string> stands = result.Text()) {
+      if (SaysDone(*stands) || !rules.heed_decision) return then(Result::kCommitted, later);
+      const bool is_late = later.time_ms > DecideUntilMs(SplitRecordKey(key_)->key);
+      if (!is_late) return then(Result::kAborted, later);
+      // An earlier "done" may have been applied and collected since.
+      if (!may_stand) return then(Result::kExpired, later);
+    }
+    if ((!may_stand && result.outcome == Outcome::kRefused) || !rules.drop_before_asked)
+      return then(Result::kRefused, later);
+    // Its primary may have changed. To ask again does no harm: the first decision stands.
+    if (result.outcome == Outcome::kUnknown && parts_.router.timeouts().HasTime(terms, later))
+      return Write(decide, /*may_stand=*/true, terms, then, later);
+    key_.clear();
+    then(Result::kUnknown, later);
+  };
+  parts_.router.Send(terms.Part(decide, hear), {.when_durable = true}, turn);
+}
+
+// A node that is left out and keeps a share asks for the decision.
+void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
+  if (!is_open()) return;
+  const ClusterView& view = *turn.view;
+  const Verdict verdict{std::exchange(key_, {}), is_committed};
+  const bool tells_all = !view.is_large() || view.topology().is_moving();
+  const std::set<Peer> replicas = ReplicasOfAll(tells_all ? Keys() : keys, view);
+  for (const Peer peer : view.members()) {
+    const Peer hop = view.FirstHopTo(peer);
+    if (peer == kSelf || !view.link_up(hop) || !(tells_all || replicas.contains(peer))) continue;
+    Message message = verdict;
+    if (hop != peer) message = Relayed<Verdict>{view.NumberOf(peer), verdict};
+    turn.out->sends.push_back({hop, turn.loop, std::move(message)});
+  }
+  parts_.concluder.OnVerdict(verdict, turn);
+}
+
+}  // namespace kindred

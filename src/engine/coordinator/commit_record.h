@@ -1,0 +1,54 @@
+// The decision of one attempt at a transaction, as its coordinator has it (state/decisions.h). It
+// is *open* from before the first lock or share until the verdict has been told.
+//
+// Part of a TransactionRun.
+#ifndef KINDRED_COORDINATOR_COMMIT_RECORD_H_
+#define KINDRED_COORDINATOR_COMMIT_RECORD_H_
+
+#include <functional>
+#include <span>
+#include <string>
+
+#include "coordinator/coordinator_parts.h"
+#include "request/job.h"
+
+namespace kindred {
+
+class CommitRecord {
+ public:
+  enum class Result : uint8_t {
+    kCommitted,
+    kAborted,  // by a participant that was in doubt
+    kExpired,  // aborted, as the attempt has taken too long
+    kRefused,  // nothing was written
+    kUnknown,  // it is closed, and the participants find out
+  };
+  using Then = std::function<void(Result, const Turn&)>;
+  using Keys = std::span<const std::string>;  // all record keys of the transaction
+
+  // `parts` outlives it.
+  explicit CommitRecord(const CoordinatorParts& parts) : parts_(parts) {}
+
+  bool is_open() const { return !key_.empty(); }
+  const std::string& key() const { return key_; }
+
+  // Participants wait `extra_ms` longer than usual before they abort.
+  void Open(uint64_t extra_ms, const Turn& turn);
+  // Writes "done" unless a decision exists. `then` keeps this and `terms` alive.
+  // REQUIRES: every share is prepared
+  void Commit(Keys keys, const Job& terms, const Then& then, const Turn& turn);
+  // Tells the participants, if it is open.
+  void Close(Keys keys, bool is_committed, const Turn& turn);
+
+ private:
+  void Write(const std::shared_ptr<const Commands>& decide, bool may_stand, const Job& terms,
+             const Then& then, const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  std::string key_;
+  uint64_t epoch_ = 0;  // the dealt one, when it was opened
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_COMMIT_RECORD_H_

@@ -1,0 +1,65 @@
+#include "coordinator/read_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "store/keys.h"
+
+namespace kindred {
+
+ReadSet::ReadSet(std::span<const Job> jobs, const Topology& topology)
+    : keys_(jobs, topology), records_(keys_.size()), states_(keys_.size()) {}
+
+void ReadSet::Rebuild(std::span<const Job> jobs, const Topology& topology) {
+  ReadSet before = std::exchange(*this, ReadSet(jobs, topology));
+  for (size_t key = 0; key < size(); ++key) {
+    const bool is_in_place = key < before.size() && before.keys_[key] == keys_[key];
+    const std::optional<size_t> place = is_in_place ? key : before.keys_.Find(keys_[key]);
+    if (!place.has_value() || IsPageKey(keys_[key])) continue;
+    records_[key] = std::move(before.records_[*place]);
+    states_[key] = before.states_[*place];
+  }
+}
+
+void ReadSet::Add(const ScriptWants::Key& key, const Topology& topology) {
+  keys_.Add(key, topology);
+  records_.resize(size());
+  states_.resize(size());
+}
+
+// A script may read any key.
+void ReadSet::MarkBlindKeys(std::span<const Job> jobs, const Rules& rules) {
+  if (std::ranges::any_of(jobs, [](const Job& job) { return job.commands->HasScripts(); })) return;
+  std::vector<bool> is_overwritten(size()), is_read(size());
+  for (const Job& job : jobs) {
+    const auto place_of = [&](size_t key) {
+      return &job == &jobs.front() ? key : keys_.Find(job.commands->keys[key]).value();
+    };
+    for (const Commands::Watch& watch : job.commands->watches) is_read[place_of(watch.key)] = true;
+    for (const Commands::Command& command : job.commands->list) {
+      std::vector<bool>& marks = Overwrites(command) ? is_overwritten : is_read;
+      for (const size_t key : command.keys) marks[place_of(key)] = true;
+    }
+  }
+  for (size_t key = 0; key < size(); ++key) {
+    if (is_overwritten[key] && !(is_read[key] && rules.read_unless_blind))
+      states_[key] = State::kBlind;
+  }
+}
+
+void ReadSet::Set(size_t key, Record record, bool is_current) {
+  if (is_blind(key)) return;
+  records_[key] = std::move(record);
+  states_[key] = State::kRead;
+  read_last_ = is_current ? std::optional(key) : std::nullopt;
+}
+
+std::vector<size_t> ReadSet::Where(absl::FunctionRef<bool(size_t key)> holds) const {
+  std::vector<size_t> keys;
+  for (size_t key = 0; key < size(); ++key) {
+    if (holds(key)) keys.push_back(key);
+  }
+  return keys;
+}
+
+}  // namespace kindred

@@ -1,0 +1,53 @@
+// The keys of a transaction, and the records that it computes from. They outlive an attempt, so the
+// next one reads only what has changed.
+//
+// A key is *blind* if all commands on it overwrite it. It is neither read nor checked.
+//
+// A plain value of one loop.
+#ifndef KINDRED_COORDINATOR_READ_SET_H_
+#define KINDRED_COORDINATOR_READ_SET_H_
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "coordinator/group_job.h"
+
+namespace kindred {
+
+class ReadSet {
+ public:
+  ReadSet(std::span<const Job> jobs, const Topology& topology);
+
+  // The jobs or their keys have changed. Pages are forgotten, as their roots may be read anew.
+  void Rebuild(std::span<const Job> jobs, const Topology& topology);
+  // As unread, unless it is here already.
+  void Add(const ScriptWants::Key& key, const Topology& topology);
+  void MarkBlindKeys(std::span<const Job> jobs, const Rules& rules);
+
+  // A blind key stays so. `is_current`: a majority has had it since all other records were set.
+  void Set(size_t key, Record record, bool is_current = false);
+  void Forget(size_t key) { states_[key] = State::kUnread; }
+
+  size_t size() const { return keys_.size(); }
+  const GroupKeys& keys() const { return keys_; }
+  const std::vector<Record>& records() const { return records_; }
+  bool is_unread(size_t key) const { return states_[key] == State::kUnread; }
+  bool is_blind(size_t key) const { return states_[key] == State::kBlind; }
+  // If all others are found unchanged later, the records are those of the moment when it was read.
+  bool is_read_last(size_t key) const { return read_last_ == key; }
+  std::vector<size_t> Where(absl::FunctionRef<bool(size_t key)> holds) const;
+
+ private:
+  enum class State : uint8_t { kUnread, kRead, kBlind };
+
+  GroupKeys keys_;
+  std::vector<Record> records_;
+  std::vector<State> states_;
+  std::optional<size_t> read_last_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_READ_SET_H_

@@ -1,0 +1,481 @@
+#include "coordinator/transaction_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/hash.h"
+#include "channels/change_feed.h"
+#include "channels/writer_tag.h"
+#include "coordinator/keyspace.h"
+#include "loop/waits.h"
+#include "routing/own_copy.h"
+#include "state/event_feed.h"
+
+namespace kindred {
+
+namespace {
+
+// It restarts as long as it has time; this bound is never met in practice.
+constexpr uint32_t kRestartsMax = 1000;
+// After so many conflicts it locks all of its keys. After more restarts it backs off.
+constexpr uint32_t kLocksAllAfter = 2;
+constexpr uint32_t kBackoffMsMax = 32;
+// After so many it discovers no key in its own copy, and takes a wrong page for damage.
+constexpr uint32_t kTrustsOwnCopyUntil = 8;
+constexpr uint32_t kWrongPagesMax = 16;
+// A script that needs more runs to find its keys leaves that to dry runs
+// (coordinator/key_discovery.h). One that has begun to write gets more: while it was away others
+// would take the job that it has popped, and it would want other keys.
+constexpr uint32_t kDiscoveriesMax = 4;
+constexpr uint32_t kDiscoveriesOfWriterMax = 32;
+// Locks last for twice the time that a worker has taken, of which so many request timeouts count.
+constexpr uint64_t kWorkerTimeoutsMax = 5;
+// To look up more keys in this node's copy would hold up the loop.
+constexpr size_t kOwnKeysMax = 16'384;
+// A batch of small jobs with more keys gets the time of a large one.
+constexpr size_t kQuickBatchKeysMax = 1024;
+// Sets the parts of several clients' jobs apart from every connection's own commands.
+constexpr uint64_t kNoClientBit = uint64_t{1} << 62;
+
+bool IsAbandoned(const Job& job) { return job.is_abandoned != nullptr && job.is_abandoned(); }
+
+bool GivesWay(const Job& job) { return job.needs->gives_way; }
+
+const JobResult& GaveWay() {
+  static const JobResult kResult = JobResult::Failed({FailureReason::kGaveWay});
+  return kResult;
+}
+
+JobResult NoQuorumFor(const Job& job, const Turn& turn) {
+  return JobResult::Failed(Failure::NoQuorum(0, job.WriteNeed(*turn.view)));
+}
+
+// By name, as clients track them.
+size_t CountChangedKeys(const GroupKeys& keys, std::span<const Change> changes) {
+  absl::flat_hash_set<std::string_view> names;
+  for (size_t i = 0; i < changes.size(); ++i) {
+    if (changes[i].what != Change::What::kNone && FlaggedDbOf(keys[i]) < kDatabases)
+      names.insert(std::string_view(keys[i]).substr(kRecordKeyPrefixBytes));
+  }
+  return names.size();
+}
+
+}  // namespace
+
+TransactionRun::TransactionRun(const CoordinatorParts& parts, ContendedKeys& contended,
+                               std::vector<Job> jobs, const Turn& turn)
+    : parts_(parts),
+      contended_(contended),
+      jobs_(std::move(jobs)),
+      terms_(jobs_.front().Part(jobs_.front().commands, nullptr)),
+      reads_(jobs_, turn.topology()) {
+  if (jobs_.size() > 1) terms_.connection = parts.ids.Next() | kNoClientBit;
+  for (const Job& each : jobs_) terms_.deadline_ms = std::max(terms_.deadline_ms, each.deadline_ms);
+}
+
+void TransactionRun::Start(const Turn& turn) {
+  // The events `new` and `expired` depend on what a key held.
+  if ((parts_.channels.wanted_events() & (EventBit('n') | EventBit('x'))) == 0)
+    reads_.MarkBlindKeys(jobs_, parts_.settings.rules);
+  // A wide segment may queue for one key, such as that of a list.
+  const auto is_contended = [&](const std::string& key) {
+    return contended_.Has(key, turn.now_ms);
+  };
+  const bool competes = std::ranges::count_if(reads_.keys().record_keys(), is_contended) > 1;
+  if (competes && Dismiss(GivesWay, GaveWay(), turn)) return Restart(turn);
+  Read(turn);
+}
+
+void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn) {
+  if (keys.empty()) return (this->*next)({}, turn);
+  PartSender::Plan plan{step, reads_.keys().all(), std::move(keys), decision_.key()};
+  // A lock lasts until the deadline of the job that has taken it.
+  Effort work = effort();
+  work.holds_keys = step == Part::Step::kLock || step == Part::Step::kTryLock;
+  if (work.holds_keys) work.late_ms = 2 * worker_ms_;
+  if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0) plan.each = work;
+  if (step == Part::Step::kPrepare) {
+    plan.when_durable = decision_.is_open();
+    plan.describe = [this](size_t key, Share::Key* share) {
+      share->change = computation_->changes()[key];
+      const bool is_checked =
+          parts_.settings.rules.keep_unchanged || share->change.what == Change::What::kNone;
+      if (is_checked && !reads_.is_blind(key))
+        share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
+    };
+  }
+  auto hear = [self = shared_from_this(), step, next](Votes&& votes, const Turn& then) {
+    self->after_ = std::max(self->after_, votes.after);
+    if (votes.failure.has_value()) {
+      const bool was_final = step == Part::Step::kPrepare && !self->decision_.is_open();
+      return was_final ? self->Fail(*votes.failure, then)
+                       : self->OnFailure(*votes.failure, votes.failed_keys, then);
+    }
+    votes.conflicts.empty() ? ((*self).*next)(std::move(votes), then)
+                            : self->OnConflict(votes.conflicts, then);
+  };
+  std::make_shared<PartSender>(parts_.router, parts_.settings.rules, terms_, std::move(plan),
+                               std::move(hear))
+      ->Start(turn);
+}
+
+Effort TransactionRun::effort() const {
+  uint64_t bytes = 0;
+  for (const Record& record : reads_.records()) {
+    for (const Version& version : record.versions) bytes += version.payload.size();
+  }
+  if (computation_ != nullptr) {
+    for (const Change& change : computation_->changes()) bytes += change.bytes.size();
+  }
+  const bool is_large = reads_.size() > kQuickBatchKeysMax || std::ranges::any_of(jobs_, IsLarge);
+  return {.transaction_keys = is_large ? reads_.size() : 0,
+          .value_bytes = bytes < TimeoutExtension::kLargeBytes ? 0 : bytes,
+          .tries = restarts_};
+}
+
+bool TransactionRun::IsLeased(size_t key, const Turn& turn) const {
+  return reads_.size() <= kOwnKeysMax &&
+         parts_.own_copy.IsLeasedAs(reads_.keys()[key], reads_.records()[key], computed_ms_, turn);
+}
+
+// --- read
+
+// A read waits for other transactions, which is safe only while this one has no lock.
+void TransactionRun::Read(const Turn& turn) {
+  const auto is_unread = [this](size_t key) { return reads_.is_unread(key); };
+  if (decision_.is_open())
+    return Ask(Part::Step::kTryLock, reads_.Where(is_unread), &TransactionRun::OnLocked, turn);
+
+  // The pages of a contended key are in its slot.
+  absl::flat_hash_set<uint16_t> slots;
+  const bool locks_all = conflicts_ >= (RunsAlone(jobs_.front()) ? 1 : kLocksAllAfter);
+  for (const std::string& key : reads_.keys().record_keys()) {
+    if (locks_all || (!jobs_.front().needs->is_slow && contended_.Has(key, turn.now_ms)))
+      slots.insert(SplitRecordKey(key)->slot);
+  }
+  std::vector<size_t> elsewhere;
+  for (size_t key = 0; key < reads_.size(); ++key) {
+    const std::string& name = reads_.keys()[key];
+    if (!slots.empty() && slots.contains(SplitRecordKey(name)->slot)) {
+      attempt_.to_lock.push_back(key);
+    } else if (is_unread(key)) {
+      auto own =
+          reads_.size() <= kOwnKeysMax ? parts_.own_copy.DecidedRecord(name, turn) : std::nullopt;
+      own.has_value() ? reads_.Set(key, *std::move(own)) : elsewhere.push_back(key);
+    }
+  }
+  Ask(Part::Step::kRead, std::move(elsewhere), &TransactionRun::OnRead, turn);
+}
+
+void TransactionRun::OnRead(Votes&& votes, const Turn& turn) {
+  for (auto& [key, record] : votes.records)
+    reads_.Set(key, std::move(record), votes.records.size() == 1);
+  if (attempt_.to_lock.empty()) return Compute(turn);
+  decision_.Open(ExtraTimeMs(effort(), turn) + 2 * worker_ms_, turn);
+  Ask(Part::Step::kLock, std::exchange(attempt_.to_lock, {}), &TransactionRun::OnLocked, turn);
+}
+
+void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
+  for (auto& [key, record] : votes.records) {
+    reads_.Set(key, std::move(record));
+    // Jobs have gathered, so the key is still in demand.
+    const std::string& name = reads_.keys()[key];
+    if (jobs_.size() > 1 && contended_.Has(name, turn.now_ms)) contended_.Note(name, turn.now_ms);
+  }
+  if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
+  Compute(turn);
+}
+
+void TransactionRun::Compute(const Turn& turn) {
+  computed_ms_ = turn.time_ms;
+  computation_ = std::make_shared<Computation>(parts_, jobs_, reads_.keys(), turn);
+  if (computation_->needs_worker()) {
+    const auto go_on = [self = shared_from_this(), begun_ms = turn.now_ms](const Turn& then) {
+      self->worker_ms_ = std::min(then.now_ms - begun_ms, kWorkerTimeoutsMax * then.timeout_ms);
+      ExtendDeadline(&self->terms_.deadline_ms, then);
+      self->OnComputed(then);
+    };
+    return computation_->RunBeside(reads_.records(), parts_.waits, go_on, turn);
+  }
+  const auto discover = [&](size_t job, const ScriptWants::Key& key,
+                            const std::string& record_key) {
+    const bool has_room = KeyCountOf(jobs_[job]) < Share::kKeysMax &&
+                          reads_.size() + computation_->discovered().size() < kOwnKeysMax;
+    if (!has_room || contended_.Has(record_key, turn.now_ms)) return std::optional<Record>();
+    std::optional<Record> own = parts_.own_copy.DecidedRecord(record_key, turn);
+    if (own.has_value()) jobs_[job].needs->AddKeys({&key, 1});
+    return own;
+  };
+  // After a failed validation the own copy may be behind for further keys, too.
+  const bool discovers =
+      !RunsAlone(jobs_.front()) && failed_validations_ == 0 && conflicts_ < kTrustsOwnCopyUntil;
+  computation_->Run(reads_.records(), discovers ? Computation::Discoverer(discover) : nullptr);
+  for (Computation::Discovered& each : computation_->discovered()) {
+    reads_.Add(each.key, turn.topology());
+    reads_.Set(reads_.size() - 1, std::move(each.record));
+    attempt_.found.push_back(std::move(each.key));
+  }
+  OnComputed(turn);
+}
+
+void TransactionRun::OnComputed(const Turn& turn) {
+  const Job& first = jobs_.front();
+  // Without locks a long command would lose to every other writer, or want other pages each time.
+  const bool needs_locks =
+      computation_->has_met_long() ||
+      (computation_->is_void() && IsLarge(first) && first.needs->is_long && !decision_.is_open());
+  if (needs_locks) return OnConflict(reads_.Where([](size_t) { return true; }), turn);
+  if (computation_->has_met_wrong_page() && conflicts_ < kWrongPagesMax) {
+    for (size_t key = 0; key < reads_.size(); ++key) reads_.Forget(key);
+    return OnConflict({}, turn);
+  }
+  if (computation_->is_void()) return Discover(turn);
+  // Such as by a SET whose time is over: that deletes the key, if it exists.
+  const std::vector<size_t> not_overwritten = reads_.Where([this](size_t key) {
+    return reads_.is_blind(key) && computation_->changes()[key].what != Change::What::kPut;
+  });
+  for (const size_t key : not_overwritten) reads_.Forget(key);
+  if (!not_overwritten.empty()) return Read(turn);
+  computation_->writes() ? Prepare(turn) : Validate(turn);
+}
+
+// A job that is by itself and misses keys for the first time may find others waiting for them, so
+// it goes through the queue again.
+bool TransactionRun::MayDiscover(const Job& job, const ScriptWants& wants) const {
+  if (IsLarge(job) && job.needs->is_long) return attempt_.discoveries < kDiscoveriesOfWriterMax;
+  const bool is_first_miss = jobs_.size() == 1 && restarts_ == 0 && job.needs->keys.empty();
+  const bool writes = computation_->has_begun_to_write();
+  return wants.AreOnlyKeys() && job.needs->queries == nullptr && (writes || !job.needs->is_slow) &&
+         !is_first_miss &&
+         attempt_.discoveries < (writes ? kDiscoveriesOfWriterMax : kDiscoveriesMax) &&
+         KeyCountOf(job) + wants.keys.size() <= Share::kKeysMax && reads_.size() < kOwnKeysMax;
+}
+
+void TransactionRun::Discover(const Turn& turn) {
+  std::vector<Job> staying;
+  std::vector<std::pair<Job::Then, JobResult>> leaving;
+  for (size_t i = 0; i < jobs_.size(); ++i) {
+    const ScriptWants& wants = computation_->wants(i);
+    if (!wants.empty() && !MayDiscover(jobs_[i], wants)) {
+      leaving.emplace_back(std::move(jobs_[i].then), JobResult{Outcome::kWants, 0, wants.Encode()});
+      continue;
+    }
+    jobs_[i].needs->AddKeys(wants.keys);
+    for (const ScriptWants::Key& key : wants.keys) reads_.Add(key, turn.topology());
+    attempt_.found.insert(attempt_.found.end(), wants.keys.begin(), wants.keys.end());
+    staying.push_back(std::move(jobs_[i]));
+  }
+  jobs_ = std::move(staying);
+  ExtendDeadline(&terms_.deadline_ms, turn);
+  ++attempt_.discoveries;
+  if (jobs_.empty()) TellVerdict(false, turn);
+  for (auto& [then, result] : leaving) then(std::move(result), turn);
+  if (!jobs_.empty()) Read(turn);
+}
+
+// --- prepare, or validate
+
+// Each key was read by itself. The records are those of one moment if each is still the same later.
+void TransactionRun::Validate(const Turn& turn) {
+  if (computation_->was_killed() || !parts_.settings.rules.look_twice) return Finish(turn);
+  const auto is_in_doubt = [&](size_t key) {
+    return !reads_.is_read_last(key) && !IsLeased(key, turn);
+  };
+  Ask(decision_.is_open() ? Part::Step::kTryLock : Part::Step::kRead, reads_.Where(is_in_doubt),
+      &TransactionRun::OnValidated, turn);
+}
+
+void TransactionRun::OnValidated(Votes&& votes, const Turn& turn) {
+  std::vector<size_t> changed;
+  for (auto& [key, record] : votes.records) {
+    if (record.versions == reads_.records()[key].versions) continue;  // markers do not count
+    changed.push_back(key);
+    reads_.Set(key, std::move(record), votes.records.size() == 1);
+  }
+  if (changed.empty()) return Finish(turn);
+  // The first time, its own copy may just have been behind.
+  ++failed_validations_ % 2 == 1 ? Compute(turn) : OnConflict(changed, turn);
+}
+
+// One share needs no decision: its primary writes it for good.
+void TransactionRun::Prepare(const Turn& turn) {
+  const auto pops = [this](const Job& each) {
+    const Commands::Command* const single = each.commands->single();
+    return single != nullptr && IsDecidedPop(*single->row, parts_.settings.rules);
+  };
+  const bool is_one_share = reads_.size() <= Share::kKeysMax &&
+                            turn.view->CommonVnode(reads_.keys().record_keys()).has_value();
+  if (!decision_.is_open() && (!is_one_share || std::ranges::any_of(jobs_, pops)))
+    decision_.Open(ExtraTimeMs(effort(), turn), turn);
+  if (!is_one_share) terms_.writer = parts_.events.TagParts(writer_);
+  std::vector<size_t> keys;
+  for (size_t key = 0; key < reads_.size(); ++key) {
+    const bool is_written = computation_->changes()[key].what != Change::What::kNone;
+    (is_one_share || is_written || !IsLeased(key, turn) ? keys : attempt_.leased).push_back(key);
+  }
+  Ask(Part::Step::kPrepare, std::move(keys), &TransactionRun::OnPrepared, turn);
+}
+
+void TransactionRun::OnPrepared(Votes&& votes, const Turn& turn) {
+  if (!decision_.is_open()) return Finish(turn);
+  std::ranges::move(votes.prepared, std::back_inserter(attempt_.prepared));
+  // Keys that are still leased are checked once more when the others have their shares.
+  std::vector<size_t> unleased;
+  for (const size_t key : std::exchange(attempt_.leased, {}))
+    (IsLeased(key, turn) ? attempt_.leased : unleased).push_back(key);
+  if (!unleased.empty() && parts_.settings.rules.check_reads)
+    return Ask(Part::Step::kPrepare, std::move(unleased), &TransactionRun::OnPrepared, turn);
+  // However long it has waited: to run out of time now would leave the outcome unknown.
+  ExtendDeadline(&terms_.deadline_ms, turn);
+  if (Dismiss(IsAbandoned, GaveWay(), turn)) return Restart(turn);
+  const auto hear = [self = shared_from_this()](CommitRecord::Result result, const Turn& then) {
+    self->OnDecided(result, then);
+  };
+  decision_.Commit(reads_.keys().record_keys(), terms_, hear, turn);
+}
+
+// --- decide
+
+void TransactionRun::OnDecided(CommitRecord::Result result, const Turn& turn) {
+  switch (result) {
+    case CommitRecord::Result::kCommitted:
+      TellVerdict(true, turn);
+      return std::ranges::any_of(jobs_, IsLarge) ? AwaitPrimaries(turn) : Finish(turn);
+    case CommitRecord::Result::kAborted:
+      return Restart(turn);
+    case CommitRecord::Result::kExpired:
+      if (restarts_ < parts_.settings.request_timeouts_max) return Restart(turn);
+      [[fallthrough]];
+    case CommitRecord::Result::kRefused:
+      return Fail(NoQuorumFor(terms_, turn), turn);
+    case CommitRecord::Result::kUnknown:
+      return Fail(JobResult::Failed(Failure::WriteTimeout(0, terms_.WriteNeed(*turn.view))), turn);
+  }
+}
+
+void TransactionRun::TellVerdict(bool is_committed, const Turn& turn) {
+  if (const uint64_t tag = std::exchange(terms_.writer, writer_); tag != writer_) {
+    const uint64_t keys =
+        is_committed ? CountChangedKeys(reads_.keys(), computation_->changes()) : kPartsDropped;
+    parts_.events.TellEndOfParts(tag, decision_.is_open() ? keys : 0, turn);
+  }
+  decision_.Close(reads_.keys().record_keys(), is_committed, turn);
+}
+
+// --- finish
+
+// To show a large transaction takes the primaries a while, in which DBSIZE would count a part of it
+// and other commands might time out. So the client is answered after a DBSIZE, which reaches each
+// primary behind the verdict. The transaction is committed, whatever comes of that.
+void TransactionRun::AwaitPrimaries(const Turn& turn) {
+  const std::string_view args[] = {"dbsize"};
+  const Request request{.row = parts_.commands.Find(args[0]),
+                        .args = args,
+                        .consistency = &terms_.consistency,
+                        .deadline_ms = turn.now_ms + ExtraTimeMs(effort(), turn)};
+  const auto end = [self = shared_from_this()](const std::string&, const Failure&,
+                                               const Turn& then) { self->Finish(then); };
+  parts_.keyspace.Submit(request, turn, end);
+}
+
+void TransactionRun::Finish(const Turn& turn) {
+  TellVerdict(false, turn);  // frees the locks of jobs that have written nothing
+  const auto answer = [this, self = shared_from_this()](uint64_t after, const Turn& then) {
+    for (size_t i = 0; i < jobs_.size(); ++i) {
+      JobResult result = computation_->End(i, std::max(after, after_), then);
+      TellNotifications(parts_.channels, computation_->events(i), then.topology().databases(),
+                        then.loop, then.out, parts_.events.DeliveryIn(*then.view));
+      jobs_[i].then(std::move(result), then);
+    }
+  };
+  ExtendDeadline(&terms_.deadline_ms, turn);
+  parts_.router.site_barrier().Await(attempt_.prepared, terms_.deadline_ms, answer, turn);
+}
+
+void TransactionRun::Fail(const JobResult& result, const Turn& turn) {
+  TellVerdict(false, turn);
+  for (size_t i = 0; i < jobs_.size(); ++i) {
+    if (result.outcome == Outcome::kUnknown)
+      parts_.events.TellEventsOfUnknown(computation_->events(i), turn.loop, turn);
+    jobs_[i].then(JobResult(result), turn);
+  }
+}
+
+// --- abort
+
+void TransactionRun::OnConflict(std::span<const size_t> keys, const Turn& turn) {
+  // A blind share has waited in vain, most likely in a circle through another key of this run.
+  const auto is_blind = [this](size_t key) { return reads_.is_blind(key); };
+  if (std::ranges::any_of(keys, is_blind)) {
+    for (const size_t key : reads_.Where(is_blind))
+      contended_.Note(reads_.keys()[key], turn.now_ms);
+  }
+  for (const size_t key : keys) {
+    contended_.Note(reads_.keys()[key], turn.now_ms);
+    if (!is_blind(key)) reads_.Forget(key);
+  }
+  ++conflicts_;
+  // Others have got on, so the cluster works, and to wait for them is no reason to fail.
+  if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
+  Dismiss(GivesWay, GaveWay(), turn);
+  Restart(turn);
+}
+
+// Whatever has become of the share, it is aborted with the others, so nothing was done.
+void TransactionRun::OnFailure(const JobResult& result, std::span<const size_t> keys,
+                               const Turn& turn) {
+  const bool is_unknown = result.outcome == Outcome::kUnknown;
+  if (is_unknown && parts_.router.timeouts().HasTime(terms_, turn)) return Restart(turn);
+  const auto has_key = [&](const Job& job) {
+    GroupKeys its({&job, 1}, turn.topology());
+    return std::ranges::any_of(
+        keys, [&](size_t key) { return its.Find(reads_.keys()[key]).has_value(); });
+  };
+  Dismiss(
+      has_key,
+      is_unknown || result.failure.lacks_quorum() ? NoQuorumFor(terms_, turn) : result.AsRefusal(),
+      turn);
+  // The router gives a client's jobs more time if their replicas respond, and only then.
+  terms_.deadline_ms = std::max(terms_.deadline_ms, turn.now_ms);
+  Restart(turn);
+}
+
+bool TransactionRun::Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
+                             const Turn& turn) {
+  if (std::ranges::none_of(jobs_, leaves)) return false;
+  TellVerdict(false, turn);
+  for (Job& each : std::exchange(jobs_, {}))
+    leaves(each) ? each.then(JobResult(refusal), turn) : jobs_.push_back(std::move(each));
+  return true;
+}
+
+void TransactionRun::Restart(const Turn& turn) {
+  TellVerdict(false, turn);
+  if (jobs_.empty()) return;
+  if (++restarts_ >= (jobs_.front().needs->is_slow ? Computation::kTriesMax : kRestartsMax))
+    return Fail(JobResult::Failed({FailureReason::kContended}), turn);
+  // A name that a script has built from a counter is another's by now, and to queue for it would
+  // only take time. A key that is found a second time stays.
+  std::erase_if(attempt_.found,
+                [this](const ScriptWants::Key& key) { return dropped_.contains(key); });
+  for (const ScriptWants::Key& key : attempt_.found) {
+    for (Job& each : jobs_) each.needs->DropKey(key);
+    dropped_.insert(key);
+  }
+  attempt_ = {};
+  reads_.Rebuild(jobs_, turn.topology());
+  const uint64_t backoff_ms = restarts_ <= kLocksAllAfter
+                                  ? 0
+                                  : Hash64(std::to_string(turn.steady_us), parts_.clock.actor()) %
+                                        std::min(restarts_, kBackoffMsMax);
+  ReadAt(turn.now_ms + backoff_ms, turn);
+}
+
+void TransactionRun::ReadAt(uint64_t at_ms, const Turn& turn) {
+  if (turn.now_ms >= at_ms) return Read(turn);
+  parts_.waits.UntilTick(
+      [self = shared_from_this(), at_ms](const Turn& then) { self->ReadAt(at_ms, then); });
+}
+
+}  // namespace kindred

@@ -1,0 +1,113 @@
+// The coordinator of two-phase commit (state/decisions.h). It runs jobs that no primary can: their
+// keys are of several vnodes, or there are none, or a script among them takes too long for a loop,
+// or they are blocking pops. The jobs run back to back, and commit together.
+//
+//   read, lock, compute -> prepare -> decide -> finish
+//     ^               \--> validate ----------/
+//     \--- restart, after a conflict or an unknown outcome
+//
+// Read. Contended keys are locked. Others come from this node's copy where it has one, since they
+// are checked later. So a key that a job discovers, or a page that it changes, mostly joins at
+// once.
+//
+// Prepare. A key that is only read needs no share if this node's lease covers it. It is checked
+// when all shares are prepared, as Silo validates its read set (Tu et al., SOSP 2013). Jobs that
+// write nothing are only validated: by leases, or else by reading again.
+//
+// Each job has its own reply. One whose key cannot be read or written is refused, and one whose
+// script wants more than a few keys ends as kWants; the others go on without it.
+//
+// Kept alive by the one step that it waits for; of one loop.
+#ifndef KINDRED_COORDINATOR_TRANSACTION_RUN_H_
+#define KINDRED_COORDINATOR_TRANSACTION_RUN_H_
+
+#include <memory>
+#include <vector>
+
+#include "coordinator/commit_record.h"
+#include "coordinator/computation.h"
+#include "coordinator/read_set.h"
+#include "loop/contended_keys.h"
+#include "routing/part_sender.h"
+
+namespace kindred {
+
+class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
+ public:
+  // REQUIRES: the jobs MayRunTogether
+  TransactionRun(const CoordinatorParts& parts, ContendedKeys& contended, std::vector<Job> jobs,
+                 const Turn& turn);
+
+  void Start(const Turn& turn);
+
+ private:
+  using Next = void (TransactionRun::*)(Votes&& votes, const Turn& turn);
+
+  // `next` follows only if all shares have voted yes.
+  void Ask(Part::Step step, std::vector<size_t> keys, Next next, const Turn& turn);
+  Effort effort() const;
+  bool IsLeased(size_t key, const Turn& turn) const;
+
+  // --- read
+  void Read(const Turn& turn);
+  void OnRead(Votes&& votes, const Turn& turn);
+  void OnLocked(Votes&& votes, const Turn& turn);
+  void Compute(const Turn& turn);
+  void OnComputed(const Turn& turn);
+  bool MayDiscover(const Job& job, const ScriptWants& wants) const;
+  void Discover(const Turn& turn);
+
+  // --- prepare, or validate
+  void Validate(const Turn& turn);
+  void OnValidated(Votes&& votes, const Turn& turn);
+  void Prepare(const Turn& turn);
+  void OnPrepared(Votes&& votes, const Turn& turn);
+
+  // --- decide
+  void OnDecided(CommitRecord::Result result, const Turn& turn);
+  void TellVerdict(bool is_committed, const Turn& turn);
+
+  // --- finish
+  void AwaitPrimaries(const Turn& turn);
+  void Finish(const Turn& turn);
+  void Fail(const JobResult& result, const Turn& turn);
+
+  // --- abort
+  void OnConflict(std::span<const size_t> keys, const Turn& turn);
+  void OnFailure(const JobResult& result, std::span<const size_t> keys, const Turn& turn);
+  // Aborts and ends the jobs that leave. False: none does.
+  bool Dismiss(absl::FunctionRef<bool(const Job&)> leaves, const JobResult& refusal,
+               const Turn& turn);
+  void Restart(const Turn& turn);
+  void ReadAt(uint64_t at_ms, const Turn& turn);
+
+  const CoordinatorParts& parts_;
+  ContendedKeys& contended_;
+  std::vector<Job> jobs_;                  // that have not ended
+  Job terms_;                              // of its parts
+  const uint64_t writer_ = terms_.writer;  // of its jobs
+  ReadSet reads_;
+  CommitRecord decision_{parts_};
+  uint32_t restarts_ = 0;
+  uint32_t conflicts_ = 0;  // that have caused some of them
+  uint32_t failed_validations_ = 0;
+  absl::btree_set<ScriptWants::Key> dropped_;  // keys that earlier attempts have found
+  uint64_t after_ = 0;                         // see JobResult
+
+  // Of the last run of the commands.
+  std::shared_ptr<Computation> computation_;
+  uint64_t computed_ms_ = 0;  // by Turn::time_ms
+  uint64_t worker_ms_ = 0;    // how long it took beside the loop
+
+  struct {
+    std::vector<size_t> to_lock;
+    uint32_t discoveries = 0;
+    std::vector<ScriptWants::Key> found;
+    std::vector<size_t> leased;  // keys that are only read, and have no share
+    std::vector<SiteBarrier::Group> prepared;
+  } attempt_;
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_COORDINATOR_TRANSACTION_RUN_H_

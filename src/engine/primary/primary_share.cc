@@ -1,0 +1,195 @@
+// How a primary locks, prepares and concludes the shares of transactions (state/decisions.h).
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "primary/named_changes.h"
+#include "primary/primary.h"
+#include "primary/primary_work.h"
+#include "primary/round.h"
+#include "request/decision_key.h"
+#include "request/part.h"
+#include "state/decisions.h"
+#include "state/event_feed.h"
+
+namespace kindred {
+
+namespace {
+
+// A blind share is still good after another transaction, so it waits before it gives way. Two that
+// wait for each other lose this much time, and then queue for locks.
+constexpr uint64_t kBlindWaitMs = 40;
+
+// By key; none if all stay as they are. Nothing: a delta does not fit its record.
+std::optional<std::vector<Change>> ChangesOf(const Share& share, const BaseRecords& base) {
+  std::vector<Change> changes;
+  for (size_t i = 0; i < base.size(); ++i) {
+    const Change& change = share.keys[i].change;
+    if (change.what == Change::What::kNone) continue;
+    if (change.what == Change::What::kDelta && !Change(change).Complete(Newest(base[i]))) return {};
+    changes.resize(base.size());
+    changes[i] = change;
+  }
+  return changes;
+}
+
+// For clients that track the keys, or wait for them. The coordinator tells keyspace events.
+void NoteChangedKeys(const Share& share, KeyEvents* events) {
+  for (const Share::Key& each : share.keys) {
+    if (each.change.what == Change::What::kNone || IsPageKey(each.key)) continue;
+    events->push_back({each.key.substr(kRecordKeyPrefixBytes), DbOf(each.key), 'g'});
+  }
+}
+
+bool IsLockOf(const PrimaryWork& work, const std::string& decision) {
+  return work.state == WorkState::kHeld && work.batch.front()->job.commands->decision == decision;
+}
+
+}  // namespace
+
+bool Primary::TryPrepare(const Job& part, const Share& share, uint64_t request,
+                         const CachedRecords& entries, uint32_t vnode, const Turn& turn) {
+  const BaseRecords base(stripe_, entries);
+  const auto is_free = [this](const CachedRecord* entry) { return IsFree(*entry, 1); };
+  if (!std::ranges::all_of(entries, is_free) || part.deadline_ms <= turn.now_ms ||
+      part.consistency.write.IsLocalQuorum() || !IsReady(part.consistency, base, vnode, turn))
+    return false;
+  const ReplicaSet& replicas = turn.view->ReplicasOf(vnode);
+  PendingReply vote{.request = request,
+                    .loop = turn.loop,
+                    .need = part.consistency.write.Of(replicas.n()),
+                    .deadline_ms = part.deadline_ms,
+                    .writer = part.writer};
+  for (size_t i = 0; i < base.size(); ++i) {
+    const std::optional<WatchedState>& seen = share.keys[i].seen;
+    if (!seen.has_value() || seen->IsUnchanged(base[i], turn.time_ms)) continue;
+    replier_.Answer(vote, Outcome::kDone, "*-1\r\n", 0, turn);
+    return true;
+  }
+  std::optional<std::vector<Change>> changes = ChangesOf(share, base);
+  NamedChanges named;
+  const auto may_mark = [](size_t) { return true; };
+  if (!changes.has_value() ||
+      !NameChanges(parts_, base, *std::move(changes), may_mark, /*alone=*/false,
+                   grants_.UntilOf(vnode), turn.now_ms, &named))
+    return false;
+  if (KeyEvents* events = parts_.events.ListenTo(&vote.events)) NoteChangedKeys(share, events);
+
+  for (CachedRecord* entry : named.entries) queues_.Claim(entry);
+  PendingWrite& write = writes_.Add(write_deps_, vnode, std::move(named.entries));
+  write.command = std::move(vote);
+  write.sent_us = turn.steady_us;
+  named.message.id = RoundOf(index_, kFirstShareRound + write.slot);
+  named.message.history = named.history.Encode();
+  named.message.decision = part.commands->decision;
+  write.Send(named.message, named.patches, replicas, write.slot, turn);
+  stage_times_.queue.AddSpan(turn.steady_us, turn.steady_us);
+  LookAt(MayHoldUpLocal(turn) ? turn.now_ms : part.deadline_ms);
+  return true;
+}
+
+void Primary::QueueShare(const OperationPtr& share, const Turn& turn) {
+  const Commands& commands = *share->job.commands;
+  const CachedRecords others = Unlock(*share);
+  const bool had_locks = others.size() < share->entries.size();
+  if (parts_.settings.rules.give_way && GivesWay(commands, others)) {
+    if (!commands.MayWrite() || !commands.watches.empty()) return replier_.AnswerNil(*share, turn);
+    const uint64_t until_ms = std::min(share->deadline_ms, turn.DeadlineMs(kBlindWaitMs));
+    share->full_deadline_ms = std::exchange(share->deadline_ms, until_ms);
+  } else if (had_locks || !commands.Queues()) {
+    // Its transaction may hold a key for which one of those that wait here is waiting, too.
+    return queues_.AddFirst(share);
+  }
+  if (!queues_.Add(share)) replier_.Refuse(*share, {FailureReason::kQueueFull}, turn);
+}
+
+CachedRecords Primary::Unlock(const Operation& share) {
+  const Commands& commands = *share.job.commands;
+  CachedRecords others = share.entries;
+  std::vector<Work*> empty;
+  for (const auto& [number, work] : works_) {
+    if (work->vnode != commands.vnode || !IsLockOf(*work, commands.decision)) continue;
+    CachedRecords still_locked;
+    for (CachedRecord* entry : work->base.entries()) {
+      if (const auto wanted = std::ranges::find(others, entry); wanted != others.end()) {
+        others.erase(wanted);
+        queues_.Release({&entry, 1});
+      } else {
+        still_locked.push_back(entry);
+      }
+    }
+    if (still_locked.empty()) empty.push_back(work.get());
+    work->base.Reset(std::move(still_locked));
+  }
+  for (Work* work : empty) End(*work);
+  return others;
+}
+
+// Whether it would wait for a transaction that it must not wait for (state/decisions.h).
+bool Primary::GivesWay(const Commands& share, const CachedRecords& entries) {
+  const auto is_free = [this](CachedRecord* entry) { return queues_.IsFree(entry); };
+  if (std::ranges::all_of(entries, is_free)) return false;
+  const auto is_rival = [&](const std::string& other) {
+    if (other.empty() || other == share.decision || parts_.decisions.Find(other).has_value())
+      return false;
+    // The large transactions of 0.2.0 take their keys in no order, and wait for all later ones.
+    if (!IsOfQueueing(other)) return IsEarlier(other, share.decision);
+    return IsOfQueueing(share.decision) && !share.Queues();
+  };
+  const auto is_of_rival = [&](const Operation& other) {
+    return is_rival(other.job.commands->decision);
+  };
+  bool meets = std::ranges::any_of(
+      entries, [&](CachedRecord* entry) { return queues_.AnyWaits(entry, is_of_rival); });
+  for (const auto& [number, work] : works_) {
+    meets = meets || (work->vnode == share.vnode && work->base.SharesKeyWith(entries) &&
+                      is_of_rival(*work->batch.front()));
+  }
+  writes_.ForEach([&](const PendingWrite& write) {
+    if (meets || write.vnode() != share.vnode || write.work != nullptr || !write.is_kept_aside())
+      return;
+    meets = std::ranges::find_first_of(entries, write.entries()) != entries.end() &&
+            is_rival(write.message().decision);
+  });
+  return meets;
+}
+
+// The keys are its own until then.
+void Primary::AwaitVerdict(PendingWrite& share, const Turn& turn) {
+  const std::string& decision = share.message().decision;
+  if (share.doubt_ms == 0) {
+    const bool is_known = parts_.decisions.Find(decision).has_value();
+    share.doubt_ms = is_known ? turn.now_ms : turn.DeadlineMs(parts_.settings.doubt_ms);
+  } else if (turn.now_ms >= share.doubt_ms) {
+    share.doubt_ms = turn.DeadlineMs(parts_.settings.doubt_ms);
+    turn.out->doubts.push_back({decision});
+  }
+  LookAt(share.doubt_ms);
+}
+
+bool Primary::OnVerdict(const Verdict& verdict, size_t* keys_left, const Turn& turn) {
+  if (idle()) return true;
+  std::vector<Work*> locks;
+  for (const auto& [number, work] : works_) {
+    if (IsLockOf(*work, verdict.decision)) locks.push_back(work.get());
+  }
+  for (Work* work : locks) End(*work);
+  bool is_whole = true;
+  writes_.ForEach([&](PendingWrite& share) {
+    if (!share.kept() || share.message().decision != verdict.decision) return;
+    is_whole = *keys_left > 0;
+    if (!is_whole) return;
+    *keys_left -= std::min(*keys_left, share.entries().size());
+    share.Conclude(verdict.done, turn);
+    if (share.work == nullptr) return EndCommand(share, turn);
+    if (!verdict.done && share.work->base.AnyDiffers()) DoubtBase(*share.work);
+    if (verdict.done && !unknown_.empty()) {
+      for (const CachedRecord* entry : share.entries()) unknown_.erase(std::string(entry->key()));
+    }
+    EndWithoutQuorum(*share.work, Outcome::kUnknown, turn);
+  });
+  Drain(turn);
+  return is_whole;
+}
+
+}  // namespace kindred

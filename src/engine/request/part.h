@@ -1,0 +1,86 @@
+// What a transaction's coordinator asks of one primary, and the answer (state/decisions.h). A
+// *part* has a *share* for each vnode, and each share gets a *vote*. Plain values.
+//
+// A part travels as a Forward of the command `_part step shares`. The reply is a bulk string of
+// votes.
+//
+//   share := count:varint key*
+//   key   := record_key:bytes change has_seen:u8 [context written:varint existed:u8]
+//   vote  := what:u8 group_time:varint count:varint record*
+#ifndef KINDRED_REQUEST_PART_H_
+#define KINDRED_REQUEST_PART_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "causal/watched_state.h"
+#include "request/job.h"
+#include "value/change.h"
+
+namespace kindred {
+
+inline constexpr std::string_view kPartCommand = "_part";
+
+struct Share {
+  // A vnode with more of the keys has several shares.
+  static constexpr size_t kKeysMax = 256;
+
+  struct Key {
+    std::string key;  // a record key
+    // To be prepared only if it is still so. Nothing: the write is blind.
+    std::optional<WatchedState> seen = {};
+    Change change = {};
+  };
+
+  OfKeys<Key> keys;
+};
+
+struct Part {
+  enum class Step : uint8_t {
+    kRead,     // the records that a majority has
+    kLock,     // waits for the keys, locks them, and reads the primary's records
+    kTryLock,  // kRead and a lock, but it gives way to another transaction
+    kPrepare,
+  };
+
+  std::vector<std::string> Encode() const;
+  // Nothing: these are not the words of a part.
+  static std::optional<Part> Decode(std::span<const std::string> words);
+
+  Step step = Step::kRead;
+  std::vector<Share> shares;
+};
+
+struct Vote {
+  enum class What : uint8_t {
+    kYes,
+    kConflict,  // a key has changed, or another transaction has it
+    kNotRun,    // nothing was prepared, and the share may be sent again
+    kUnknown,
+  };
+
+  // Of a share with so many keys that has run by itself.
+  static Vote Of(const JobResult& result, Part::Step step, size_t keys);
+  void Encode(ByteWriter& out) const;
+  // kUnknown unless it fits such a share.
+  static Vote Decode(ByteReader& in, Part::Step step, size_t keys);
+
+  What what = What::kUnknown;
+  uint64_t group_time = 0;      // see JobResult
+  OfKeys<Record> records = {};  // by key, if they were read
+};
+
+// `decision` is empty for kRead. REQUIRES: it has shares
+std::shared_ptr<Commands> LocatePart(const Topology& topology, Part part, std::string decision);
+// A share by itself, as the commands that do the same (request/internal_commands.h).
+std::shared_ptr<const Commands> LocateShare(const Topology& topology, const Share& share,
+                                            Part::Step step, const std::string& decision);
+
+}  // namespace kindred
+
+#endif  // KINDRED_REQUEST_PART_H_

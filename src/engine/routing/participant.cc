@@ -1,0 +1,151 @@
+#include "routing/participant.h"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "loop/key_prefetcher.h"
+#include "loop/record_loader.h"
+#include "primary/primaries.h"
+#include "request/locate.h"
+#include "routing/own_copy.h"
+
+namespace kindred {
+
+namespace {
+
+// Of the records in one answer. The shares beyond it are asked for again, by themselves.
+constexpr size_t kVotedBytesMax = size_t{2} << 20;
+
+}  // namespace
+
+void Participant::Run(const Job& job, uint64_t request, const Turn& turn) {
+  const Part& part = *job.commands->part;
+  const size_t count = part.shares.size();
+  const uint64_t id = deps_.ids.Next(count);
+  Ballot& ballot =
+      ballots_[id] = {id, request, job.commands->part, std::vector<Vote>(count), count + 1};
+  std::vector<Located> located;
+  located.reserve(count);
+  for (uint32_t i = 0; i < count; ++i) {
+    if (const std::optional<uint32_t> vnode = VnodeOf(part.shares[i], turn)) {
+      located.push_back({deps_.stripes.IndexOf(*vnode), i, *vnode});
+    } else {
+      Cast(ballot, i, {Vote::What::kNotRun}, turn);
+    }
+  }
+
+  std::vector<size_t> leaving;
+  const auto key_of = [&](const Located& share) -> std::string_view {
+    return part.shares[share.index].keys.front().key;
+  };
+  const auto fetch = [this](uint32_t vnode) {
+    deps_.primaries.OfVnode(vnode).FetchForWrite(vnode);
+  };
+  const auto run = [&](Stripe&, std::span<const Located> shares) {
+    for (const Located& share : shares) {
+      const bool has_run =
+          (part.step == Part::Step::kRead && TryRead(ballot, share, turn)) ||
+          (part.step == Part::Step::kPrepare && TryPrepare(job, ballot, share, turn));
+      if (!has_run) leaving.push_back(share.index);
+    }
+  };
+  VisitByStripe(located, deps_.stripes, *turn.view, key_of, fetch, run);
+
+  std::unique_lock in_order(deps_.primaries.arrival_mutex(), std::defer_lock);
+  if (part.step == Part::Step::kLock) in_order.lock();
+  for (const size_t index : leaving) RunAsJob(job, ballot, index, turn);
+  AnswerIfComplete(ballot, turn);
+}
+
+// Nothing if this node locates its keys otherwise, or is not their primary: the router has chosen
+// it for the first share alone.
+std::optional<uint32_t> Participant::VnodeOf(const Share& share, const Turn& turn) {
+  const uint32_t vnode = turn.view->VnodeOfRecordKey(share.keys.front().key);
+  for (const Share::Key& each : share.keys) {
+    const RecordKeyFields key = *SplitRecordKey(each.key);
+    if (LocateKey(turn.topology(), key.key, key.db, &record_key_) != vnode ||
+        record_key_ != each.key)
+      return {};
+  }
+  const bool is_own =
+      turn.view->PrimaryOf(vnode) == kSelf || !deps_.settings.rules.first_alive_is_primary;
+  return is_own ? std::optional(vnode) : std::nullopt;
+}
+
+bool Participant::TryRead(Ballot& ballot, const Located& share, const Turn& turn) {
+  Vote vote{Vote::What::kYes};
+  for (const Share::Key& each : ballot.part->shares[share.index].keys) {
+    const CachedRecord* const entry =
+        deps_.own_copy.FindLeased(deps_.stripes[share.stripe], each.key, share.vnode, turn);
+    if (entry == nullptr) return false;
+    vote.records.push_back(entry->record);
+    ballot.after = std::max(ballot.after, entry->sequence);
+  }
+  Cast(ballot, share.index, std::move(vote), turn);
+  return true;
+}
+
+bool Participant::TryPrepare(const Job& job, const Ballot& ballot, const Located& share,
+                             const Turn& turn) {
+  const Share& keys = ballot.part->shares[share.index];
+  HeldRecords held;
+  for (const Share::Key& each : keys.keys) {
+    CachedRecord* const entry =
+        deps_.loader.IsLoading(each.key) ? nullptr : deps_.stripes[share.stripe].Find(each.key);
+    if (entry == nullptr) return false;
+    held.Add(entry);
+  }
+  return deps_.primaries[share.stripe].TryPrepare(job, keys, EntryId(ballot.id, share.index),
+                                                  held.entries(), share.vnode, turn);
+}
+
+void Participant::RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn) {
+  const Part& part = *ballot.part;
+  const auto hear = [this, &ballot, index](JobResult&& result, const Turn& then) {
+    OnResult(ballot, index, result, then);
+  };
+  Job share = job.Part(
+      LocateShare(turn.topology(), part.shares[index], part.step, job.commands->decision), hear);
+  share.sender = job.sender;
+  share.once = job.once;
+  router_.RunForPeer(std::move(share), turn);
+}
+
+void Participant::OnHandover(Outbox::Handover&& handover, const Turn& turn) {
+  const auto next = ballots_.upper_bound(handover.request);
+  if (next == ballots_.begin()) return;
+  Ballot& ballot = std::prev(next)->second;
+  const uint64_t index = EntryIndex(ballot.id, handover.request);
+  if (index < ballot.votes.size())
+    OnResult(ballot, index, JobResult::Of(std::move(handover)), turn);
+}
+
+void Participant::OnResult(Ballot& ballot, size_t index, const JobResult& result,
+                           const Turn& turn) {
+  ballot.after = std::max(ballot.after, result.after);
+  Cast(ballot, index, Vote::Of(result, ballot.part->step, ballot.part->shares[index].keys.size()),
+       turn);
+}
+
+void Participant::Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn) {
+  if (ballot.bytes > kVotedBytesMax && !vote.records.empty()) vote = {Vote::What::kNotRun};
+  for (const Record& record : vote.records) ballot.bytes += record.MemoryBytes();
+  ballot.votes[index] = std::move(vote);
+  AnswerIfComplete(ballot, turn);
+}
+
+void Participant::AnswerIfComplete(Ballot& ballot, const Turn& turn) {
+  if (--ballot.open > 0) return;
+  const bool is_each =
+      deps_.settings.rules.vote_by_share || ballot.part->step != Part::Step::kPrepare;
+  std::string votes, reply;
+  ByteWriter out(&votes);
+  for (const Vote& vote : ballot.votes) (is_each ? vote : ballot.votes.front()).Encode(out);
+  ReplyWriter(&reply, 2).Bulk(votes);
+  turn.out->handovers.push_back(
+      {turn.loop, ballot.request, Outcome::kDone, ballot.after, std::move(reply)});
+  ballots_.erase(uint64_t{ballot.id});
+}
+
+}  // namespace kindred

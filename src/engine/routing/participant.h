@@ -1,0 +1,62 @@
+// The participant of two-phase commit: runs the parts for which this node is the primary
+// (request/part.h), and answers each once, with the votes of all its shares.
+//
+// The shares are taken in one pass. One whose keys are free and fresh is prepared at once, and one
+// that a lease covers is read at once. Any other leaves the pass, and runs as a job of its own.
+//
+// Part of a loop's Router.
+#ifndef KINDRED_ROUTING_PARTICIPANT_H_
+#define KINDRED_ROUTING_PARTICIPANT_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "request/part.h"
+#include "routing/router.h"
+
+namespace kindred {
+
+class Participant {
+ public:
+  // Both outlive it.
+  Participant(const Router::Parts& deps, Router& router) : deps_(deps), router_(router) {}
+
+  // The answer comes as a Handover for `request`.
+  void Run(const Job& job, uint64_t request, const Turn& turn);
+  // Of a share that was prepared at once.
+  void OnHandover(Outbox::Handover&& handover, const Turn& turn);
+
+ private:
+  struct Ballot {
+    uint64_t id = 0;  // of its first share
+    uint64_t request = 0;
+    std::shared_ptr<const Part> part;
+    std::vector<Vote> votes;  // by share
+    size_t open = 0;          // shares, and the pass
+    size_t bytes = 0;         // of records
+    uint64_t after = 0;       // see JobResult
+  };
+  struct Located {
+    uint32_t stripe = 0, index = 0, vnode = 0;
+  };
+
+  std::optional<uint32_t> VnodeOf(const Share& share, const Turn& turn);
+  // REQUIRES, for these two: the stripe's lock
+  bool TryRead(Ballot& ballot, const Located& share, const Turn& turn);
+  bool TryPrepare(const Job& job, const Ballot& ballot, const Located& share, const Turn& turn);
+  void RunAsJob(const Job& job, Ballot& ballot, size_t index, const Turn& turn);
+  void OnResult(Ballot& ballot, size_t index, const JobResult& result, const Turn& turn);
+  void Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn);
+  void AnswerIfComplete(Ballot& ballot, const Turn& turn);
+
+  const Router::Parts& deps_;
+  Router& router_;
+  std::map<uint64_t, Ballot> ballots_;  // by id
+  std::string record_key_;              // it keeps its memory
+};
+
+}  // namespace kindred
+
+#endif  // KINDRED_ROUTING_PARTICIPANT_H_

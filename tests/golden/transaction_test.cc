@@ -1,0 +1,161 @@
+// Two-phase commit in a cluster of three. The primary of `k` is A, that of `color` is C.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "request/part.h"
+#include "tests/golden/command_cluster.h"
+
+namespace kindred {
+
+namespace {
+
+class TransactionStory : public CommandCluster {
+ public:
+  static constexpr size_t kA = 0, kB = 1, kC = 2;
+
+  explicit TransactionStory(const SmallCluster::Options& options = {}) : CommandCluster(options) {
+    atomicity = Atomicity::kAuto;
+  }
+
+  // The words of `head`, and then so many keys, each with `value` unless that is empty.
+  Answer StartOnKeys(size_t node, Words head, size_t count, std::string_view value = {}) {
+    std::vector<std::string> keys(count);
+    for (size_t i = 0; i < count; ++i) {
+      head.push_back(keys[i] = "key" + std::to_string(i));
+      if (!value.empty()) head.push_back(value);
+    }
+    return Start(node, head);
+  }
+
+  // Each prepares the share of its own node first, so they meet crosswise.
+  std::vector<Answer> StartCrosswise(const Words& at_a, const Words& at_c) {
+    Run(kB, {"mset", "k", "0", "color", "0"});
+    arrived.clear();
+    return {Start(kA, at_a), Start(kC, at_c)};
+  }
+
+  std::vector<Part> PartsAt(size_t node) const {
+    std::vector<Part> parts;
+    for (const Forward& each : Arrived<Forward>(node)) {
+      if (each.commands.empty()) continue;
+      if (auto part = Part::Decode(each.commands.front().args)) parts.push_back(*std::move(part));
+    }
+    return parts;
+  }
+
+  auto Aborts() const { return std::ranges::count(Arrived<Verdict>(), false, &Verdict::done); }
+
+  size_t SharesKeptBy(size_t node) {
+    Stripes& stripes = nodes.node(node).shared().stripes();
+    size_t shares = 0;
+    for (uint32_t i = 0; i < stripes.size(); ++i) shares += stripes[i].undecided().All().size();
+    return shares;
+  }
+};
+
+constexpr std::string_view kIncrAll =
+    "for i = 2, #KEYS do redis.call('incr', KEYS[i]) end return redis.call('incr', KEYS[1])";
+
+TEST(Transaction, AnMsetReadsNothingAndHasOneMessageOfEachKindForEachPrimary) {
+  TransactionStory story;
+  story.Await(story.StartOnKeys(story.kB, {"mset"}, 40, "old"));
+  story.arrived.clear();
+  EXPECT_EQ(story.Await(story.StartOnKeys(story.kB, {"mset"}, 40, "new")), "+OK\r\n");
+
+  ASSERT_EQ(story.Arrived<Forward>(story.kA).size(), 1u);
+  const Part part = story.PartsAt(story.kA).at(0);
+  EXPECT_EQ(part.step, Part::Step::kPrepare);
+  EXPECT_GT(part.shares.size(), 1u);
+  EXPECT_FALSE(part.shares.at(0).keys.at(0).seen.has_value());
+  EXPECT_EQ(story.Arrived<WriteFrame>(story.kB).size(), 2u) << "from A and from C";
+  EXPECT_EQ(story.Arrived<VerdictFrame>(story.kB).size(), 2u);
+  EXPECT_EQ(story.Run(story.kC, {"get", "key39"}), "$3\r\nnew\r\n");
+}
+
+TEST(Transaction, TheLastReleaseIsSentEachShareByItself) {
+  TransactionStory story({.peer_version = kOldestMessageVersion});
+  EXPECT_EQ(story.Await(story.StartOnKeys(story.kB, {"mset"}, 40, "v")), "+OK\r\n");
+  EXPECT_EQ(story.Await(story.StartOnKeys(story.kC, {"del"}, 41)), ":40\r\n");
+  EXPECT_TRUE(story.PartsAt(SIZE_MAX).empty());
+  EXPECT_TRUE(story.Arrived<VerdictFrame>().empty());
+}
+
+// It could bring its key back once that is deleted and collected.
+TEST(Transaction, NoShareOutlivesItsCommit) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.forget_shares = has_rule}});
+    story.Run(story.kB, {"mset", "k", "1", "color", "1"});
+    story.nodes.Crash(story.kA);
+    story.nodes.Restart(story.kA);
+    EXPECT_EQ(story.SharesKeptBy(story.kA) == 0, has_rule);
+  }
+}
+
+// Time stands still, so no timeout ends a deadlock.
+TEST(Transaction, TwoThatMeetCrosswiseGiveWayAndLeaveNothingToConclude) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.give_way = has_rule}});
+    const CommandCluster::Words both = {"eval", kIncrAll, "2", "k", "color"};
+    const auto answers = story.StartCrosswise(both, both);
+    story.nodes.RunUntilQuiet();
+    EXPECT_EQ(std::max(*answers[0], *answers[1]), has_rule ? ":2\r\n" : "");
+    EXPECT_EQ(story.SharesKeptBy(story.kB) == 0, has_rule);
+    for (const Guarded& write : story.Arrived<Guarded>()) EXPECT_TRUE(write.concluded.empty());
+  }
+}
+
+TEST(Transaction, ABlindShareWaitsForAnotherTransaction) {
+  TransactionStory story;
+  const auto answers = story.StartCrosswise({"mset", "k", "a", "{color}a", "a"},
+                                            {"mset", "k", "c", "{color}c", "c"});
+  for (const auto& answer : answers) EXPECT_EQ(story.Await(answer), "+OK\r\n");
+  EXPECT_EQ(story.Aborts(), 0);
+}
+
+TEST(Transaction, BlindSharesThatWaitForEachOtherGiveWayLongBeforeATimeout) {
+  TransactionStory story;
+  const auto answers =
+      story.StartCrosswise({"mset", "k", "a", "color", "a"}, {"mset", "k", "c", "color", "c"});
+  for (const auto& answer : answers) EXPECT_EQ(story.Await(answer), "+OK\r\n");
+  EXPECT_GT(story.Aborts(), 0);
+  EXPECT_LT(story.nodes.now_ms(), SmallCluster::kStartMs + 100);
+  EXPECT_EQ(story.Run(story.kB, {"get", "k"}), story.Run(story.kB, {"get", "color"}));
+}
+
+TEST(Transaction, AReplicaThatMissesAnAbortNeverShowsTheShare) {
+  TransactionStory story;
+  story.Run(story.kB, {"mset", "k", "old", "color", "old"});
+  story.nodes.node(story.kC).shared().disk().set_full(true);
+  const auto refused = story.Start(story.kA, {"mset", "k", "new", "color", "new"});
+  story.nodes.Deliver(story.kA, story.kB);
+  story.nodes.Deliver(story.kB, story.kA);
+  story.nodes.Deliver(story.kA, story.kC);
+  story.nodes.Crash(story.kB);
+  EXPECT_TRUE(story.Await(refused).ends_with("nothing was done\r\n")) << *refused;
+  EXPECT_EQ(story.SharesKeptBy(story.kA), 0u);
+
+  story.nodes.node(story.kC).shared().disk().set_full(false);
+  story.nodes.Restart(story.kB);
+  ASSERT_EQ(story.SharesKeptBy(story.kB), 1u);
+  story.nodes.Crash(story.kA);
+  story.nodes.Tick(10);
+  EXPECT_EQ(story.Run(story.kB, {"get", "k"}), "$3\r\nold\r\n");
+}
+
+TEST(Transaction, LargeOnesOfOneCoordinatorWaitAndRunAsOneBatch) {
+  for (const bool has_rule : {true, false}) {
+    TransactionStory story({.rules = {.queue_large = has_rule}});
+    std::vector<CommandCluster::Answer> answers(6);
+    for (auto& answer : answers) answer = story.StartOnKeys(story.kB, {"mset"}, 600, "v");
+    for (const auto& answer : answers) EXPECT_EQ(story.Await(answer), "+OK\r\n");
+    EXPECT_EQ(story.Arrived<Verdict>(story.kA).size() == 2, has_rule)
+        << "the first, and all others";
+  }
+}
+
+}  // namespace
+
+}  // namespace kindred

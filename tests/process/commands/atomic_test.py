@@ -1,0 +1,153 @@
+"""With default settings MSET, MGET and DEL are atomic, and so is a MULTI with commands that have no
+keys. Where a transaction cannot run, they run key by key."""
+
+import collections
+import concurrent.futures
+import contextlib
+import random
+import threading
+import time
+
+from kindred import Cluster, ReplyError, info, run, wait_until
+
+KEYS = [f"key{i}" for i in range(8)]
+
+
+def mset(keys, value):
+    return ("MSET", *(word for key in keys for word in (key, value)))
+
+
+def transact(client, *commands):
+    return client.pipeline([("MULTI",), *commands, ("EXEC",)])[-1]
+
+
+@contextlib.contextmanager
+def repeating(works):
+    """Repeats each (server, work) on a connection of its own. Yields a function that waits until
+    each has run so many more times. A work that fails fails the test."""
+    over, counts = threading.Event(), collections.Counter()
+
+    def repeat(number, server, work):
+        with server.client(timeout=40) as client:
+            while not over.is_set():
+                work(client, f"{number}-{counts[number]}")
+                counts[number] += 1
+
+    def wait_for(times):
+        before = counts.copy()
+        wait_until(lambda: any(each.done() for each in futures) or
+                   all(counts[i] >= before[i] + times for i in range(len(works))), 60)
+
+    with concurrent.futures.ThreadPoolExecutor(len(works)) as pool:
+        futures = [pool.submit(repeat, number, *each) for number, each in enumerate(works)]
+        try:
+            yield wait_for
+        finally:
+            over.set()
+    for each in futures:
+        each.result()
+
+
+def write_all(client, value):
+    assert client(*mset(KEYS, value)) == "OK"
+
+
+def delete_all(client, _):
+    assert client("DEL", *KEYS) in (0, len(KEYS))
+
+
+def read_all(client, _):
+    values = client("MGET", *KEYS)
+    assert len(set(values)) == 1, values
+
+
+def test_nobody_sees_a_half_or_an_error_while_a_node_is_paused_or_killed(directory):
+    cluster = Cluster(directory).start()
+    works = [(cluster[i], work) for i in (0, 1) for work in (write_all, delete_all, read_all)]
+    with repeating(works) as wait_for:
+        for fault in (cluster[2].pause, cluster[2].resume, cluster[2].kill,
+                      lambda: cluster[2].start().wait_ready()):
+            wait_for(20)
+            fault()
+        wait_for(20)
+
+
+def test_commands_without_keys_see_earlier_writes_and_split_nothing(directory):
+    cluster = Cluster(directory).start()
+    client = cluster[0].client()
+    assert transact(client, ("DBSIZE",), ("SET", "a", 1), ("DBSIZE",), ("KEYS", "*"), ("RANDOMKEY",),
+                    ("SCAN", 0), ("SELECT", 1), ("DBSIZE",), ("SELECT", 0), ("DEL", "a"), ("DBSIZE",)
+                    ) == [0, "OK", 1, [b"a"], b"a", [b"0", [b"a"]], "OK", 0, "OK", 1, 0]
+    sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
+    assert transact(client, ("HSET", "h", "f", 1), ("SCRIPT", "LOAD", "return 1"),
+                    ("EVALSHA", sha, 0)) == [1, sha.encode(), 1]
+    replies = transact(client, ("HGETALL", "h"), ("HELLO", 4), ("HGETALL", "h"), ("HELLO", 3),
+                       ("HGETALL", "h"))
+    assert replies[::2] == [[b"f", b"1"], [b"f", b"1"], {b"f": b"1"}], replies
+
+    def write(client, value):
+        between = random.choice([("INFO",), ("DBSIZE",), ("SCAN", 0), ("HELLO", 2), ("HELLO", 3)])
+        replies = transact(client, mset(KEYS[:4], value), between, mset(KEYS[4:], value))
+        assert replies[::2] == ["OK", "OK"] and not isinstance(replies[1], ReplyError), replies
+
+    with repeating([(cluster[0], write), (cluster[1], write), (cluster[2], read_all)]) as wait_for:
+        wait_for(40)
+
+
+def test_a_set_that_overwrites_nothing_is_not_blind(directory):
+    client = Cluster(directory).start()[0].client()
+    client(*mset("abc", "old"))
+    replies = transact(client, ("SET", "a", "new", "EXAT", 1), ("SETEX", "b", 0, "new"),
+                       ("SET", "c", "new"))
+    assert isinstance(replies[1], ReplyError), replies
+    assert client("MGET", *"abc") == [None, b"old", b"new"]
+
+
+def test_large_transactions_on_common_keys_all_count(directory):
+    cluster = Cluster(directory, 3, ("--threads", 2)).start()
+    learned = []
+
+    def learn(client, mail):
+        keys = [*range(300), *(f"{mail}:{i}" for i in range(100))]
+        counts = transact(client, *(("HINCRBY", key, "spam", 1) for key in keys))
+        assert counts == [counts[0]] * 300 + [1] * 100, counts
+        learned.append(counts[0])
+
+    with repeating([(server, learn) for server in cluster] * 3) as wait_for:
+        wait_for(2)
+    assert sorted(learned) == list(range(1, len(learned) + 1))
+
+
+def test_without_a_majority_they_run_key_by_key_unless_told_not_to(directory):
+    cluster = Cluster(directory, 5).start()
+    client, keys = cluster[0].client(), range(100)
+    cluster[3].kill()
+    cluster[4].kill()
+    wait_until(lambda: client.pipeline([mset(keys, "v")]) == ["OK"])
+    assert client("MGET", *keys) == [b"v"] * len(keys)
+    client("CONFIG", "SET", "atomic-multi-key", "yes")
+    assert str(client.pipeline([mset(keys, "w")])[0]).endswith("nothing was done")
+    client("CONFIG", "SET", "atomic-multi-key", "auto")
+    assert client("MGET", *keys) == [b"v"] * len(keys)
+
+
+def test_memory_stays_level_for_ten_minutes_with_a_node_down(directory):
+    cluster = Cluster(directory, 3, ("--cache-bytes", "16mb")).start()
+    cluster[2].kill()
+    client, mib, count = cluster[0].client(), [], 0
+    for _ in range(60):
+        until = time.monotonic() + 10
+        while time.monotonic() < until:
+            count += 1
+            assert client(*mset(random.sample(range(10_000), 10), f"{count:0100}")) == "OK"
+            time.sleep(0.002)
+        mib.append(sum(int(info(cluster[i], "memory")["used_memory_rss"]) for i in (0, 1)) >> 20)
+    print(f"{count} MSETs; MiB of both nodes, every 10 s: {mib}")
+    assert max(mib[45:]) < 1.15 * max(mib[:30]), mib
+    cluster[2].start()
+    cluster.wait_ready()
+    assert cluster[2].client()("MGET", *range(1000)) == client("MGET", *range(1000))
+
+
+if __name__ == "__main__":
+    run(globals())
