@@ -123,7 +123,9 @@ std::shared_ptr<const Commands> LocateGroup(const CoordinatorParts& parts, const
   std::deque<OwnedCall> calls;
   std::deque<std::vector<std::string_view>> scripted;
   for (Request::Command& command : commands) {
-    if (NeedsScript(*command.row, command.args) || command.row->kind == RowKind::kKeyspace) {
+    const bool has_no_keys =
+        command.row->kind == RowKind::kKeyspace || command.row->kind == RowKind::kSession;
+    if (has_no_keys || NeedsScript(*command.row, command.args)) {
       command.args = scripted.emplace_back(AsScript(command));
       command.row = parts.commands.Find("eval");
     }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <utility>
 
+#include "replica/stored_entries.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
 #include "store/keys.h"

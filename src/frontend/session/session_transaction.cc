@@ -114,7 +114,7 @@ Session::Ran Session::BeginSteps(const CommandRow& row, Args args, uint64_t now_
     EndTransaction();
     cached_commands_ = 0;
   }
-  if (starts) pipeline_.Start(now_ms);
+  while (starts && pipeline_.may_start() && !client_.is_held) pipeline_.Start(now_ms);
   return Ran::kYes;
 }
 

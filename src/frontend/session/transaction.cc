@@ -31,7 +31,7 @@ class OneSlot {
 
 bool ReadsKeyspace(const CommandRow& row) {
   return row.name == "dbsize" || row.name == "scan" || row.name == "keys" ||
-         row.name == "randomkey";
+         row.name == "randomkey" || row.name.ends_with("keysinslot");
 }
 
 bool ChangesScripts(const CommandRow& row) {

@@ -41,7 +41,7 @@ TEST(Part, ComesBackAsItWasAndDamageIsRefusedOrValid) {
     const Part damaged = Part::Decode(words).value_or(Part());
     for (const Share& share : damaged.shares) {
       EXPECT_FALSE(share.keys.empty());
-      for (const Share::Key& key : share.keys) EXPECT_TRUE(IsRecordKey(key.key));
+      for (const Share::Key& key : share.keys) EXPECT_TRUE(SplitRecordKey(key.key).has_value());
     }
   }
 }

@@ -90,7 +90,7 @@ TEST_F(CommandTimerTest, ACommandInATransactionTakesAsLongAsItsStep) {
 
 TEST_F(CommandTimerTest, StepsThatWaitForTheDiskTakeTheirOwnTimes) {
   store_.set_not_in_memory_chance(1);
-  Send("MULTI\r\nGET a\r\nDBSIZE\r\nSTRLEN b\r\nEXEC\r\n");  // DBSIZE parts the two
+  Send("MULTI\r\nGET a\r\nFLUSHDB\r\nSTRLEN b\r\nEXEC\r\n");  // FLUSHDB splits the two
   After(3);
   store_.set_not_in_memory_chance(0);
   Say("");

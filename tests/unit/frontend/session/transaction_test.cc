@@ -89,7 +89,8 @@ TEST_F(TransactionTest, AWatchedKeyMayChangeNoMoreUntilSomethingIsWritten) {
   Say("WATCH {t}a\r\nMULTI\r\nSET {t}b 2\r\nKEYS x\r\nGET {t}a\r\n");
   Send("EXEC\r\n");
   EXPECT_EQ(Say(*other, "SET {t}a 3\r\n"), "+OK\r\n");
-  EXPECT_EQ(Say(""), "*3\r\n+OK\r\n*0\r\n$1\r\n3\r\n") << "too late to be undone";
+  EXPECT_EQ(Say(""), "*-1\r\n") << "KEYS does not split it";
+  EXPECT_EQ(Say("GET {t}b\r\n"), "$1\r\n1\r\n");
 }
 
 TEST_F(TransactionTest, AFlushRunsOnlyIfTheWatchedKeysAreAsTheyWere) {
@@ -103,10 +104,10 @@ TEST_F(TransactionTest, AFlushRunsOnlyIfTheWatchedKeysAreAsTheyWere) {
 }
 
 TEST_F(TransactionTest, AnErrorOfAGroupIsThatOfAllAsLongAsNothingIsWritten) {
-  const std::string_view get[] = {"GET", "a"}, set[] = {"SET", "a", "1"}, dbsize[] = {"DBSIZE"};
+  const std::string_view get[] = {"GET", "a"}, set[] = {"SET", "a", "1"}, flush[] = {"FLUSHDB"};
   Transaction transaction;
   transaction.is_exec = true;
-  for (const Args args : {Args(get), Args(dbsize), Args(set), Args(dbsize), Args(get), Args(get)}) {
+  for (const Args args : {Args(get), Args(flush), Args(set), Args(flush), Args(get), Args(get)}) {
     Transaction::Queued& queued = transaction.queue.emplace_back();
     queued.row = server_->commands().Find(args[0]);
     queued.args = OwnedArgs(args);
@@ -117,7 +118,7 @@ TEST_F(TransactionTest, AnErrorOfAGroupIsThatOfAllAsLongAsNothingIsWritten) {
   transaction.done = 4;
   transaction.TakeCompoundReply("-ERR late\r\n", kNow);
   EXPECT_EQ(transaction.Reply(2), "*6\r\n+\r\n+\r\n+\r\n+\r\n-ERR late\r\n-ERR late\r\n");
-  transaction.done = 2;
+  transaction.done = 0;
   transaction.TakeCompoundReply("-ERR early\r\n", kNow);
   EXPECT_EQ(transaction.Reply(2), "-ERR early\r\n");
 }
