@@ -10,6 +10,7 @@
 #include "coordinator/script_requests.h"
 #include "coordinator/staged_run.h"
 #include "keys/key_families.h"
+#include "request/internal_commands.h"
 #include "request/locate.h"
 #include "resp/errors.h"
 #include "routing/forward.h"
@@ -45,6 +46,30 @@ std::vector<std::string_view> LastPairsOf(Args args) {
     last[place->second + 1] = args[i + 1];
   }
   return last;
+}
+
+// The reply to the reads of a WATCH, if leases cover all its keys.
+std::optional<JobResult> LeasedRecordsOf(const Commands& commands, const CoordinatorParts& parts,
+                                         const Turn& turn) {
+  const auto is_read = [](const Commands::Command& each) { return each.row == &RecordRow(); };
+  if (!commands.multi || !commands.watches.empty() ||
+      !std::ranges::all_of(commands.list, is_read) || turn.view->is_alone() ||
+      turn.view->has_left())
+    return {};
+  JobResult result;
+  ReplyWriter reply(&result.reply, commands.protocol);
+  reply.Array(commands.list.size());
+  for (const Commands::Command& each : commands.list) {
+    const std::string& key = commands.keys[each.keys.front()];
+    const uint32_t vnode = turn.view->VnodeOfRecordKey(key);
+    Stripe& stripe = parts.stripes.OfVnode(vnode);
+    std::lock_guard lock(stripe.mutex());
+    const CachedRecord* const entry = parts.own_copy.FindLeased(stripe, key, vnode, turn);
+    if (entry == nullptr) return {};
+    result.after = std::max(result.after, entry->sequence);
+    RecordRow().read_record(entry->record, {}, {}, reply);
+  }
+  return result;
 }
 
 // DEL answers how many keys it has changed. MSET changes all that it has `named`.
@@ -140,7 +165,7 @@ bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
          (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
 }
 
-// It may turn out only now that a key has no majority, or that a disk is full.
+// It may turn out only now that a key has no majority, or that its primary takes no transaction.
 void Coordinator::SplitIfRefused(Job* job) {
   job->then = [this, whole = *job](JobResult&& result, const Turn& turn) {
     if (result.outcome != Outcome::kRefused) return whole.then(std::move(result), turn);
@@ -155,10 +180,13 @@ void Coordinator::SplitIfRefused(Job* job) {
                           .atomicity = Atomicity::kAuto,
                           .connection = whole.connection,
                           .reply_bytes_max = whole.commands->reply_bytes_max};
-    const bool makes_room =
-        result.failure.reason == FailureReason::kDiskFull && !AddsData(*whole.commands);
+    const FailureReason reason = result.failure.reason;
+    const bool is_only_as_one =
+        whole.commands->MayWrite()
+            ? reason == FailureReason::kDiskFull && !AddsData(*whole.commands)
+            : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
     const bool splits =
-        makes_room || !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
+        is_only_as_one || !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
     splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
   };
 }
@@ -210,6 +238,10 @@ Submitted Coordinator::SubmitCompound(const Request& request, const Turn& turn) 
           ReplyToClient(id),
           request.caller,
           request.connection};
+  if (std::optional<JobResult> watched = LeasedRecordsOf(*job.commands, parts_, turn)) {
+    job.then(*std::move(watched), turn);
+    return {.id = id};
+  }
   if (job.consistency.read.IsLocalQuorum()) job.consistency.read = Level::Quorum();
   const auto only_reads = [](const auto& each) { return (each.row->flags & kFlagReadonly) != 0; };
   if (!request.multi && std::ranges::all_of(request.commands, only_reads)) job.FailAsRead();

@@ -34,12 +34,11 @@ NodePages::Finder FinderIn(Stripe& stripe) {
   };
 }
 
-// A key has no majority, so it needs stand-ins; or the disks take only plain deletions.
+// A key has no majority, so it needs stand-ins; or the disks allow only plain reads and deletions.
 bool WorksOnlyKeyByKey(const Request& request, KeyRange keys, const ClusterView& view) {
   const bool has_stand_ins = view.members().size() > view.replicas();
   const auto serves = [&](Peer peer) {
-    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) &&
-           !(request.row->kind == RowKind::kWrite && view.refuses_writes(peer));
+    return (!has_stand_ins || view.link_up(view.FirstHopTo(peer))) && !view.refuses_writes(peer);
   };
   if (std::ranges::all_of(view.members(), serves)) return false;
   for (size_t i = 0; i < keys.count; ++i) {
