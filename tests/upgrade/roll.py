@@ -87,6 +87,13 @@ class Writers:
         replies = client.pipeline([("multi",), ("incr", f"{{t{number}}}a"),
                                    ("incr", f"{{t{number}}}b"), ("exec",)])
         assert replies[-1] == [turn + 1] * 2, f"MULTI: {replies}"
+        # All writers compete for these, the first two blindly.
+        replies = client.pipeline([("multi",), ("mset", "left", turn, "right", turn), ("exec",),
+                                   ("multi",), ("mget", "left", "right"), ("incr", "up"),
+                                   ("decr", "down"), ("exec",)])
+        assert replies[2] == ["OK"] and isinstance(replies[-1], list), f"MULTI: {replies}"
+        (left, right), up, down = replies[-1]
+        assert (left, up) == (right, -down), f"half of a transaction: {replies}"
         for kind in TYPES:
             fill(client, kind, f"{kind}:{number}", ELEMENTS + turn + 1, ELEMENTS + turn)
         expect(element(turn), "lindex", f"list:{number}", turn)
