@@ -28,7 +28,7 @@ class CommandCluster {
     request.row = NodeCommands().Find(args[0]);
     request.args = args;
     request.atomicity = atomicity;
-    request.consistency = &consistency_;
+    request.consistency = &consistency;
     request.deadline_ms = nodes.now_ms() + timeout_ms;
     auto answer = std::make_shared<std::string>();
     nodes.Submit(node, request, [answer](const std::string& reply) { *answer = reply; });
@@ -62,12 +62,10 @@ class CommandCluster {
     return messages;
   }
 
+  Consistency consistency;
   Atomicity atomicity = Atomicity::kOff;
   std::vector<SmallCluster::Flying> arrived;
   SmallCluster nodes;
-
- private:
-  Consistency consistency_;
 };
 
 }  // namespace kindred

@@ -156,6 +156,24 @@ TEST(Transaction, LargeOnesOfOneCoordinatorWaitAndRunAsOneBatch) {
   }
 }
 
+TEST(Transaction, WithoutAMajorityAShareInDoubtMakesWayForAWriteAtOne) {
+  TransactionStory story;
+  story.Run(story.kB, {"mset", "k", "old", "color", "old"});
+  story.Start(story.kB, {"mset", "k", "new", "color", "new"});
+  story.nodes.Deliver(story.kB, story.kA);
+  story.nodes.Deliver(story.kA, story.kB);
+  story.nodes.Deliver(story.kB, story.kA);
+  ASSERT_EQ(story.SharesKeptBy(story.kA), 1u);
+  story.nodes.Crash(story.kB);
+  story.nodes.Crash(story.kC);
+  story.consistency.write = Level::Parse("ONE", false).value_or(Level::Quorum());
+  EXPECT_EQ(story.Await(story.Start(story.kA, {"set", "k", "one"})), "+OK\r\n");
+
+  story.nodes.Restart(story.kB);
+  story.nodes.Tick(10);
+  EXPECT_EQ(story.Run(story.kB, {"mget", "k", "color"}), "*2\r\n$3\r\none\r\n$3\r\nold\r\n");
+}
+
 }  // namespace
 
 }  // namespace kindred

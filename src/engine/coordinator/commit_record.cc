@@ -1,10 +1,12 @@
 #include "coordinator/commit_record.h"
 
+#include <mutex>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "coordinator/concluder.h"
+#include "loop/held_records.h"
 #include "request/decision_key.h"
 #include "request/internal_commands.h"
 #include "request/locate.h"
@@ -16,6 +18,7 @@ namespace kindred {
 namespace {
 
 constexpr int kNamesTriedMax = 32;
+constexpr size_t kShownAtOnceKeysMax = 1024;
 
 // What speaks against a decision in this vnode, the worst first: it cannot be written, it cannot be
 // collected though others can, or it takes one more hop.
@@ -35,6 +38,29 @@ std::set<Peer> ReplicasOfAll(CommitRecord::Keys keys, const ClusterView& view) {
     if (peers.size() == view.members().size()) break;
   }
   return peers;
+}
+
+// As a replica, this node need not wait for the key's primary to pass the verdict on. So INFO and R
+// LOCAL show a client its own writes.
+void ShowOwnCopy(Stripe& stripe, const std::string& key, const std::string& decision,
+                 uint64_t own_actor) {
+  std::lock_guard lock(stripe.mutex());
+  const std::vector<UndecidedGroup> groups = stripe.undecided().Of(key);
+  if (groups.size() != 1 || groups.front()->decision != decision) return;
+  const Guarded& share = *groups.front();
+  if (share.items.front().key != key || NameOf(share).actor == own_actor) return;
+  HeldRecords held;
+  absl::InlinedVector<bool, 8> are_settled;
+  for (const Guarded::Item& item : share.items) {
+    CachedRecord* const entry = stripe.Find(item.key);
+    if (entry == nullptr || entry->pins > 0 || entry->record.context != item.base ||
+        item.flushed != stripe.flushed(DbOf(item.key)))
+      return;
+    held.Add(entry);
+    are_settled.push_back(!item.is_marker() || entry->settled);
+  }
+  stripe.ShowGroup(held.entries(), share);
+  for (size_t i = 0; i < are_settled.size(); ++i) held.entries()[i]->settled = are_settled[i];
 }
 
 }  // namespace
@@ -107,6 +133,10 @@ void CommitRecord::Close(Keys keys, bool is_committed, const Turn& turn) {
     turn.out->sends.push_back({hop, turn.loop, std::move(message)});
   }
   parts_.concluder.OnVerdict(verdict, turn);
+  if (!is_committed || keys.size() > kShownAtOnceKeysMax) return;
+  for (const std::string& key : keys)
+    ShowOwnCopy(parts_.stripes.OfVnode(view.VnodeOfRecordKey(key)), key, verdict.decision,
+                parts_.clock.actor());
 }
 
 }  // namespace kindred

@@ -138,12 +138,14 @@ Job Coordinator::NewJob(const Request& request, uint64_t id, Path path, const Tu
   std::shared_ptr<Commands> commands =
       LocateCommands(turn.topology(), {&command, 1}, {}, as_multi, request.protocol);
   commands->reply_bytes_max = request.reply_bytes_max;
+  const bool is_joined = row.join != Join::kOneKey && !turn.view->is_alone();
+  const bool may_split = is_joined && request.atomicity == Atomicity::kAuto;
+  commands->is_segment = may_split && path == Path::kTransaction;
   Job job{std::move(commands), *request.consistency, request.deadline_ms,
           request.writer,      ReplyToClient(id),    {},
           request.connection};
   const bool has_many_keys = row.kind == RowKind::kManyKeys;
-  const bool is_joined = row.join != Join::kOneKey && !turn.view->is_alone();
-  if (is_joined && request.atomicity == Atomicity::kAuto) SplitIfRefused(&job);
+  if (may_split) SplitIfRefused(&job);
   if ((has_many_keys || is_joined) && (row.flags & kFlagWrite) == 0) job.FailAsRead();
   if (path == Path::kSite || path == Path::kStaged) return job;
   if (MakesCollection(row)) StagedRun::IfTooLarge(parts_, transactions_, job.commands, &job);
@@ -165,7 +167,8 @@ bool Coordinator::MayJoinSegment(const Request& request, const Turn& turn) {
          (request.row->kind != RowKind::kScript || ErrorOfScript(parts_, request, turn).empty());
 }
 
-// It may turn out only now that a key has no majority, or that its primary takes no transaction.
+// It may turn out only now that a key has no majority, that the values are too large, or that a
+// primary takes no transaction.
 void Coordinator::SplitIfRefused(Job* job) {
   job->then = [this, whole = *job](JobResult&& result, const Turn& turn) {
     if (result.outcome != Outcome::kRefused) return whole.then(std::move(result), turn);
@@ -185,8 +188,8 @@ void Coordinator::SplitIfRefused(Job* job) {
         whole.commands->MayWrite()
             ? reason == FailureReason::kDiskFull && !AddsData(*whole.commands)
             : reason == FailureReason::kDiskFailed || reason == FailureReason::kTopologyChanging;
-    const bool splits =
-        is_only_as_one || !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
+    const bool splits = is_only_as_one || reason == FailureReason::kGaveWay ||
+                        !RunsAsOne(request, KeysOf(*request.row, request.args), *turn.view);
     splits ? RunSplit(request, whole.then, turn) : whole.then(std::move(result), turn);
   };
 }

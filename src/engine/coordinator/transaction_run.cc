@@ -95,6 +95,8 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
   work.holds_keys = step == Part::Step::kLock || step == Part::Step::kTryLock;
   if (work.holds_keys) work.late_ms = 2 * worker_ms_;
   if (work.holds_keys || work.transaction_keys > 0 || work.value_bytes > 0) plan.each = work;
+  if (step == Part::Step::kRead && jobs_.size() == 1 && jobs_.front().commands->is_segment)
+    plan.bytes_max = kOptionalTransactionBytesMax;
   if (step == Part::Step::kPrepare) {
     plan.when_durable = decision_.is_open();
     plan.describe = [this](size_t key, Share::Key* share) {
@@ -105,8 +107,10 @@ void TransactionRun::Ask(Part::Step step, std::vector<size_t> keys, Next next, c
         share->seen = WatchedState::Of(reads_.records()[key], computed_ms_);
     };
   }
-  auto hear = [self = shared_from_this(), step, next](Votes&& votes, const Turn& then) {
+  auto hear = [self = shared_from_this(), step, next, bytes_max = plan.bytes_max](
+                  Votes&& votes, const Turn& then) {
     self->after_ = std::max(self->after_, votes.after);
+    if (votes.bytes > bytes_max) return self->Fail(GaveWay(), then);
     if (votes.failure.has_value()) {
       const bool was_final = step == Part::Step::kPrepare && !self->decision_.is_open();
       return was_final ? self->Fail(*votes.failure, then)

@@ -292,8 +292,10 @@ void Primary::Tick(Work& work, const Turn& turn) {
     replier_.AnswerNoQuorum(*operation, writes ? Outcome::kUnknown : Outcome::kRefused, work.got(),
                             turn);
   }
-  // A part that is given up stays kept, and is concluded as after a change of primary.
-  if (is_kept && !gives_up) return;
+  // A share that is given up stays kept, and is concluded as after a change of primary.
+  // Without a majority it makes way for unguarded writes.
+  if (is_kept && !gives_up && work.replicas.IsMajority(turn.view->ReachableOf(work.replicas)))
+    return;
   // The members do not answer a node that has left, and send it no verdicts.
   const bool is_sent = work.state == State::kWrite || work.state == State::kUnguarded;
   if (!is_sent && parts_.cluster.is_replaced()) return PassOn(work, turn);

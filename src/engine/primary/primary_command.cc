@@ -161,8 +161,10 @@ void Primary::TickCommand(PendingWrite& write, const Turn& turn) {
   if (writes_.At(slot) == nullptr) return;
   // Cut off from the other sites, it would keep local writes waiting until their own deadlines.
   const bool holds_up = MayHoldUpLocal(turn);
-  const bool gives_up =
-      holds_up && !write.replicas().IsMajority(turn.view->AliveOf(write.replicas()));
+  // Without a majority, a prepared share likewise makes way for unguarded writes.
+  const ReplicaSet& replicas = write.replicas();
+  const bool gives_up = (holds_up && !replicas.IsMajority(turn.view->AliveOf(replicas))) ||
+                        (write.kept() && !replicas.IsMajority(turn.view->ReachableOf(replicas)));
   if (!gives_up && !replier_.IsLate(write.command, turn))
     return LookAt(holds_up ? turn.now_ms : write.command.deadline_ms);
   if (write.kept() && !gives_up) {

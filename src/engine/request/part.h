@@ -26,6 +26,9 @@ namespace kindred {
 
 inline constexpr std::string_view kPartCommand = "_part";
 
+// Commands that need not be atomic are no transaction if they would send or fetch more than this.
+inline constexpr size_t kOptionalTransactionBytesMax = size_t{16} << 20;
+
 struct Share {
   // A vnode with more of the keys has several shares.
   static constexpr size_t kKeysMax = 256;

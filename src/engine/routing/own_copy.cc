@@ -5,6 +5,7 @@
 #include "command/run_command.h"
 #include "merging/merge_siblings.h"
 #include "request/locate.h"
+#include "request/part.h"
 #include "state/stripe_locks.h"
 #include "store/keys.h"
 
@@ -63,9 +64,11 @@ bool RunsAsOne(const Request& request, KeyRange keys, const ClusterView& view) {
   if (view.is_alone()) return true;
   if (request.atomicity == Atomicity::kOff || !wants_majority) return false;
   if (request.atomicity == Atomicity::kAlways) return true;
-  // A transaction reads only a majority.
-  if (request.row->kind != RowKind::kWrite && level.Of(view.replicas()) > view.replicas() / 2 + 1)
-    return false;
+  size_t bytes = 0;
+  for (const std::string_view arg : request.args) bytes += arg.size();
+  if (bytes > kOptionalTransactionBytesMax) return false;
+  // A transaction reads only a majority, and is answered before the replicas show its writes.
+  if (level.Of(view.replicas()) > view.replicas() / 2 + 1) return false;
   return (!request.cluster_face || InOneSlot(*request.row, request.args, view.topology())) &&
          !WorksOnlyKeyByKey(request, keys, view);
 }

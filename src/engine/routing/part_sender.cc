@@ -14,6 +14,9 @@ constexpr size_t kPartKeysMax = 512;
 constexpr size_t kLockedPartKeysMax = 16'384;
 constexpr size_t kPartBytesMax = size_t{128} << 10;
 constexpr size_t kLaneKeysMax = 1024;  // under way at a time, about
+// A large share counts as more keys. So does a read that a part has left out, as it may be large.
+constexpr size_t kBytesPerLaneKey = size_t{8} << 10;
+constexpr size_t kLeftOutReadKeys = 64;
 
 }  // namespace
 
@@ -121,7 +124,9 @@ void PartSender::SendPart(Lane& lane, const Turn& turn) {
 
 void PartSender::Send(std::shared_ptr<const Commands> commands, Lane& lane,
                       std::vector<Keys> shares, const Turn& turn) {
-  size_t count = 0;
+  const bool is_left_out =
+      plan_.step == Part::Step::kRead && commands->part == nullptr && lanes_.size() > 1;
+  size_t count = is_left_out ? kLeftOutReadKeys : commands->ArgumentBytes() / kBytesPerLaneKey;
   for (const Keys keys : shares) count += keys.size();
   lane.sent_keys += count;
   ++open_;

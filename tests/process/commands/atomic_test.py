@@ -78,6 +78,10 @@ def test_commands_without_keys_see_earlier_writes_and_split_nothing(directory):
     assert transact(client, ("DBSIZE",), ("SET", "a", 1), ("DBSIZE",), ("KEYS", "*"), ("RANDOMKEY",),
                     ("SCAN", 0), ("SELECT", 1), ("DBSIZE",), ("SELECT", 0), ("DEL", "a"), ("DBSIZE",)
                     ) == [0, "OK", 1, [b"a"], b"a", [b"0", [b"a"]], "OK", 0, "OK", 1, 0]
+    for _ in range(20):  # with W ALL this node has each share
+        client("CONSISTENCY", "W", "ALL")
+        assert b"db0:keys=8," in transact(client, mset(KEYS, 1), ("INFO", "keyspace"), ("GET", "a"))[1]
+        transact(client, ("DEL", *KEYS))
     sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
     assert transact(client, ("HSET", "h", "f", 1), ("SCRIPT", "LOAD", "return 1"),
                     ("EVALSHA", sha, 0)) == [1, sha.encode(), 1]
@@ -147,6 +151,17 @@ def test_memory_stays_level_for_ten_minutes_with_a_node_down(directory):
     cluster[2].start()
     cluster.wait_ready()
     assert cluster[2].client()("MGET", *range(1000)) == client("MGET", *range(1000))
+
+
+def test_values_above_16_mib_in_all_are_written_and_read(directory):
+    cluster = Cluster(directory, 3, ("--cache-bytes", "4mb")).start()
+    keys, value = range(40), random.randbytes(1 << 20)
+    for mode in ("auto", "yes"):
+        client = cluster[0].client(timeout=60)
+        client("CONFIG", "SET", "atomic-multi-key", mode)
+        assert client(*mset(keys, value)) == "OK"
+        assert client("MGET", *keys) == [value] * len(keys)
+        assert client("DEL", *keys) == len(keys)
 
 
 if __name__ == "__main__":
