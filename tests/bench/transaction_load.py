@@ -1,6 +1,7 @@
 """Transactions in the shapes that rspamd and JuiceFS send. The clients are spread over the nodes."""
 
 import concurrent.futures
+import functools
 import random
 import statistics
 import time
@@ -13,8 +14,13 @@ COMMON_TOKENS = 300  # that all mails have
 MAILS = 16  # different ones for each client, which are encoded beforehand
 
 
+@functools.lru_cache(maxsize=1 << 18)
+def _command(text):
+    return encoded(text.split())
+
+
 def _transaction(commands):
-    return b"".join(encoded(command.split()) for command in ["MULTI", *commands, "EXEC"])
+    return b"".join(_command(command) for command in ["MULTI", *commands, "EXEC"])
 
 
 def _mails(commands, keys, client):
