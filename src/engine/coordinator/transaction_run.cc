@@ -187,6 +187,15 @@ void TransactionRun::OnLocked(Votes&& votes, const Turn& turn) {
     const std::string& name = reads_.keys()[key];
     if (jobs_.size() > 1 && contended_.Has(name, turn.now_ms)) contended_.Note(name, turn.now_ms);
   }
+  // Those that it has waited for may have written its other keys, too.
+  const bool has_waited = attempt_.discoveries == 0 && reads_.size() <= kOwnKeysMax;
+  for (size_t key = 0; has_waited && key < reads_.size(); ++key) {
+    if (reads_.is_blind(key)) continue;
+    std::optional<Record> own = parts_.own_copy.DecidedRecord(reads_.keys()[key], turn);
+    if (own.has_value() && !KnowsNoMoreThan(*own, reads_.records()[key].context) &&
+        KnowsNoMoreThan(reads_.records()[key], own->context))
+      reads_.Set(key, *std::move(own));
+  }
   if (restarts_ < Computation::kTriesMax) ExtendDeadline(&terms_.deadline_ms, turn);
   Compute(turn);
 }

@@ -25,9 +25,8 @@ class Primaries {
 
   FrameSender& SenderOf(uint32_t loop) { return senders_[loop]; }
 
-  // Held while a part queues for locks, so that any two parts have the same order in all queues. It
-  // is
-  // taken before a stripe's lock.
+  // Held while a part queues for locks, so that two parts have the same order in all queues.
+  // It is taken before a stripe's lock.
   std::mutex& arrival_mutex() { return arrival_mutex_; }
 
   // Answers to the writes of a frame. REQUIRES: no stripe's lock is held.

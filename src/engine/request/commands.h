@@ -61,6 +61,7 @@ struct Commands {
   bool multi = false;                        // the reply is an array of the commands' replies
   // They are separate commands of a pipeline. If they take too long for a loop they come back, as
   // a script does, and each gets the time and the limits that it has by itself.
+  // An MGET or its like has it if it may run key by key instead.
   bool is_segment = false;
   int protocol = 2;
   // Of all replies together. Each that does not fit is kReplyTooLarge, although its command has

@@ -53,9 +53,8 @@ class Pipeline {
   void AddUnsynced(Footprint command, uint64_t after);
   // These return its id. Its time begins when it starts.
   uint64_t AddWaiting(const Request& request, Footprint command, uint64_t now_ms);
-  // A compound. PUBLISH runs when its other commands are done. REQUIRES: its arguments live until
-  // it is
-  // answered; with watches it has no PUBLISH.
+  // A compound. PUBLISH runs when its other commands are done.
+  // REQUIRES: its arguments live until it is answered; with watches it has no PUBLISH.
   uint64_t AddTransaction(const Request& request, Footprint footprint, uint64_t now_ms);
 
   bool may_start() const { return scheduler_.may_have_ready(); }

@@ -96,8 +96,8 @@ class Transaction {
   // While EXEC or WATCH runs.
   bool running = false;
   bool is_exec = false;
-  bool overlaps =
-      false;         // It is one step, PUBLISH included, and later commands are read meanwhile.
+  // It is one step, PUBLISH included, and later commands are read meanwhile.
+  bool overlaps = false;
   std::string word;  // "EXEC", as the client wrote it.
   std::vector<Step> steps;
   size_t done = 0;
