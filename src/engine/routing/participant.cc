@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "loop/job_ids.h"
 #include "loop/key_prefetcher.h"
 #include "loop/record_loader.h"
 #include "primary/primaries.h"
@@ -109,7 +110,7 @@ void Participant::RunAsJob(const Job& job, Ballot& ballot, size_t index, const T
       LocateShare(turn.topology(), part.shares[index], part.step, job.commands->decision), hear);
   share.sender = job.sender;
   share.once = job.once;
-  router_.RunForPeer(std::move(share), turn);
+  run_share_(std::move(share), turn);
 }
 
 void Participant::OnHandover(Outbox::Handover&& handover, const Turn& turn) {

@@ -9,19 +9,39 @@
 #define KINDRED_ROUTING_PARTICIPANT_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "request/part.h"
-#include "routing/router.h"
+#include "request/settings.h"
 
 namespace kindred {
 
+class JobIds;
+class OwnCopy;
+class Primaries;
+class RecordLoader;
+class Stripes;
+
 class Participant {
  public:
-  // Both outlive it.
-  Participant(const Router::Parts& deps, Router& router) : deps_(deps), router_(router) {}
+  // All of them outlive it.
+  struct Deps {
+    const Settings& settings;
+    Stripes& stripes;
+    Primaries& primaries;
+    JobIds& ids;
+    RecordLoader& loader;
+    OwnCopy& own_copy;
+  };
+  // Gets a share that leaves the pass.
+  using RunShare = std::function<void(Job job, const Turn& turn)>;
+
+  Participant(const Deps& deps, RunShare run_share)
+      : deps_(deps), run_share_(std::move(run_share)) {}
 
   // The answer comes as a Handover for `request`.
   void Run(const Job& job, uint64_t request, const Turn& turn);
@@ -51,8 +71,8 @@ class Participant {
   void Cast(Ballot& ballot, size_t index, Vote vote, const Turn& turn);
   void AnswerIfComplete(Ballot& ballot, const Turn& turn);
 
-  const Router::Parts& deps_;
-  Router& router_;
+  const Deps deps_;
+  const RunShare run_share_;
   std::map<uint64_t, Ballot> ballots_;  // by id
   std::string record_key_;              // it keeps its memory
 };

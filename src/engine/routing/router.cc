@@ -40,7 +40,10 @@ Router::Router(const Parts& parts)
       timeouts_(parts.settings, parts.cluster, parts.timeout_extension, parts.disk),
       routes_(parts.ids),
       site_barrier_(parts.stripes, parts.loader, parts.ids),
-      participant_(std::make_unique<Participant>(parts_, *this)) {}
+      participant_(std::make_unique<Participant>(
+          Participant::Deps{parts.settings, parts.stripes, parts.primaries, parts.ids, parts.loader,
+                            parts.own_copy},
+          [this](Job share, const Turn& turn) { RunForPeer(std::move(share), turn); })) {}
 Router::~Router() = default;
 
 void Router::Send(Job&& job, How how, const Turn& turn) {
